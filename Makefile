@@ -19,9 +19,17 @@ LINTED := RUSTC_WORKSPACE_WRAPPER=clippy-driver CLIPPY_ARGS=-Dwarnings__CLIPPY_H
 FUZZED := Cargo.toml proto libs/engine libs/model libs/proto libs/query libs/syntax tests/fuzz
 # How long `make fuzz` takes for each target.
 SECONDS ?= 60
+# How many seeds `make simulate` runs. Its program is built together with its test, so that it shares their dependencies.
+SEEDS ?= 100
+SIMULATE := cargo build --workspace --test simulation && $(TARGET)/debug/simulate
+# With RELEASE=1 it is optimised, shares the dependencies of `make build`, and keeps the switches of planted bugs.
+ifdef RELEASE
+SIMULATE := cargo build --release -p ax -p ax-simulation --bin simulate \
+  --config profile.release.package.ax-planted.debug-assertions=true && $(TARGET)/release/simulate
+endif
 
 .DEFAULT_GOAL := help
-.PHONY: help install build run test check fuzz lint deny installable deployable image package test-kubernetes watch watch-down pictures lighthouse bench bench-server loadtest cluster cluster-down cluster-status clean
+.PHONY: help install build run test check fuzz simulate planted faults lint deny installable deployable image package test-kubernetes watch watch-down pictures lighthouse bench bench-server bench-quorum loadtest cluster cluster-down cluster-status clean
 
 help: ## Say what each word does
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -55,6 +63,17 @@ fuzz: ## Fuzz what reads bytes from outside, SECONDS=60 for each target, two at 
 	@tests/servers/install.sh build
 	$(if $(CI),tests/unless_passed.sh fuzz $(FUZZED) --) tests/fuzz/fuzz.sh $(SECONDS)
 
+simulate: ## Run a cluster under faults on simulated time: SEEDS=100, or SEED=7 [BUG=NAME] for one with its trace
+	@tests/servers/install.sh build
+	@$(SIMULATE) $(if $(SEED),trace $(SEED) $(BUG),seeds $(SEEDS))
+
+planted: ## Plant each bug, or BUG=NAME, and print the first seed of the simulation that finds it
+	@tests/servers/install.sh build
+	@$(SIMULATE) planted $(BUG)
+
+faults: $(if $(AX_BIN),,build) ## Cause faults among real processes and check each answer, as root: FAULTS=100 SEED=1
+	@AX_BIN=$(or $(AX_BIN),$(AX)) tests/cluster/faults.sh "$(FAULTS)" "$(SEED)"
+
 lint: deny installable deployable ## Check format, lints, documentation, dependencies and house rules
 	@tests/servers/install.sh build
 	cargo fmt --all --check
@@ -71,7 +90,7 @@ installable: ## Install ax with `cargo install --git`, as the README says, if a 
 
 deployable: ## Check chart, Terraform modules, alerts, dashboards, image and packages, if they have changed
 	@tests/unless_passed_test.sh
-	@tests/unless_passed.sh chart helm tests/kubernetes docs/configuration.md -- tests/kubernetes/chart.sh
+	@tests/unless_passed.sh chart helm .github tests/kubernetes docs/configuration.md -- tests/kubernetes/chart.sh
 	@tests/unless_passed.sh terraform terraform tests/terraform libs/store/src/layout.rs helm/automatosx -- \
 	  tests/terraform/terraform.sh
 	@tests/unless_passed.sh watch helm/automatosx/alerts helm/automatosx/dashboards docs/runbooks tests/watch -- tests/watch/check.sh
@@ -100,6 +119,11 @@ bench: ## Measure the engine on Linux 6.1 source beside ripgrep: build, index si
 bench-server: build ## Measure a whole server on Linux 6.1 source, over HTTP: reports in bench/
 	@tests/servers/install.sh tools
 	tests/bench/server.sh
+
+bench-quorum: ## Measure how soon a quorum serves again after kills, pauses and partitions of its leader: FAULTS=200
+	@tests/servers/install.sh build
+	cargo build --workspace --example quorum_failover
+	$${CARGO_TARGET_DIR:-target}/debug/examples/quorum_failover $(FAULTS)
 
 loadtest: build ## Load a server that runs: SCENARIO=smoke|load|stress|spike|breakpoint|failover|soak SERVER=URL
 	AX_BIN=$(abspath $(AX)) loadtests/run.sh $(SCENARIO) $(SERVER)

@@ -6,6 +6,11 @@ permissions: {}
 concurrency: release
 
 jobs:
+  test:
+    uses: ./.github/workflows/ci.yml
+    permissions:
+      contents: read
+
   # Runs the code of all dependencies, and so may write nothing.
   build:
     runs-on: ubuntu-24.04
@@ -39,7 +44,7 @@ jobs:
           if-no-files-found: error
 
   publish:
-    needs: build
+    needs: [test, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:
@@ -54,12 +59,12 @@ jobs:
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with: {name: package, path: package}
       - uses: sigstore/cosign-installer@6f9f17788090df1f26f669e9d70d6ae9567deba6 # v4.1.2
-      - name: Pack the chart, with the version and the image of this release
+      - name: Pack the chart, with the image and the runbooks of this release
         run: |
           sed -i "s|^\(  repository: [^/]*\)/[^/]*|\1/${GITHUB_REPOSITORY_OWNER,,}|" helm/automatosx/values.yaml
           sed -i "s|runbook_url: .*/blob/main/|runbook_url: $GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/|" \
             helm/automatosx/alerts/*.yaml
-          helm package helm/automatosx --version "${GITHUB_REF_NAME#v}" --destination package
+          helm package helm/automatosx --destination package
       - name: Push image and chart, and sign them
         id: push
         env:
@@ -69,6 +74,12 @@ jobs:
           registry=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GITHUB_TOKEN"
 
+          # A registry would let this chart replace that of an earlier release.
+          chart=$registry/charts/automatosx
+          if helm show chart "oci://$chart" --version "$(sed -n 's/^version: *//p' helm/automatosx/Chart.yaml)" >published; then
+            grep -Eqx "appVersion: \"?$version\"?" published || { echo 'raise the version in Chart.yaml'; exit 1; }
+          fi
+
           image=$registry/automatosx
           skopeo copy --preserve-digests --digestfile digest \
             "oci-archive:$(ls package/*.image.tar)" "docker://$image:$version"
@@ -77,7 +88,6 @@ jobs:
           helm template package/automatosx-*.tgz | grep -F "image: $image:$version"
           echo "image-digest=$(cat digest)" >>"$GITHUB_OUTPUT"
 
-          chart=$registry/charts/automatosx
           helm push package/automatosx-*.tgz "oci://${chart%/*}" 2>&1 | tee pushed
           digest=$(grep -o 'sha256:[0-9a-f]*' pushed)
           cosign sign --yes "$chart@$digest"

@@ -14,7 +14,8 @@ image:
   pullSecrets: []
 
 # -- Settings of `ax`, by the sections and keys of `docs/configuration.md`, as in `{query: {timeout_ms: 5000}}`.
-# `mode: cluster` needs `changes.bootstrap`, `coordination.endpoints` and `store.url`.
+# `mode: cluster` needs `changes.bootstrap`, `coordination.endpoints` and `store.url`. With
+# `coordination.backend: quorum` it needs no etcd and no endpoints.
 config: {}
 
 # -- Settings that are secret, by the same sections and keys. Each names a secret of yours, as in
@@ -24,7 +25,7 @@ secrets:
   store: {}
   # -- `password` for Kafka
   changes: {}
-  # -- `password` for etcd
+  # -- `password` for etcd or the quorum
   coordination: {}
   # -- `webhook_secret`. With it, pushes may be announced at `/webhooks/`
   ingest: {}
@@ -40,7 +41,8 @@ adminToken:
 # -- Certificates, each from a secret of yours, as cert-manager makes them. `ca`, `certificate` and `key` are the names of the
 # files in it; an empty one is not used.
 certificates:
-  # -- Mutual TLS between query nodes, which share a certificate for the DNS name `query.automatosx`
+  # -- Mutual TLS between query nodes, which share a certificate for the DNS name `query.automatosx`. With a quorum it
+  # needs `coordinator.automatosx`, too
   cluster: {existingSecret: "", ca: ca.crt, certificate: tls.crt, key: tls.key}
   # -- HTTPS for the search page and the API. The certificate has to be for the service, `NAME.NAMESPACE.svc`; `ca` is for the
   # chart's jobs and for `kubectl exec … ax`. Pods that answer searches then trust it beside the system's authorities
@@ -54,6 +56,9 @@ certificates:
   # -- The collector of traces
   telemetry: {existingSecret: "", ca: ca.crt}
 
+# -- API keys for programs, by name, as `ax keys generate NAME` prints them. They have only hashes. What is taken out is refused.
+keys: {}
+
 # -- Repositories to keep, as in `[{source: "https://github.com/BurntSushi/ripgrep", branches: [master]}]`. `name` and
 # `branches` may be left out. What is taken out of the list goes from the index; repositories that people added stay.
 repositories: []
@@ -65,6 +70,10 @@ repositoriesJob:
   always: false
   backoffLimit: 10
   activeDeadlineSeconds: 600
+
+# -- Code hosts whose repositories are indexed, by name, with the keys of docs/connections.md, as in `{acme: {kind: github,
+# orgs: [acme], token: {existingSecret: github, key: token}}}`. What is taken out goes, with its repositories.
+connections: {}
 
 # -- Passwords and tokens for repositories over HTTPS: a file with lines `https://user:token@host[/path]`, read at each fetch.
 gitCredentials:
@@ -112,7 +121,7 @@ metrics:
     interval: 15s
     # -- As your Prometheus selects them, often `release: …`
     labels: {}
-  # -- Alerts for the Prometheus operator.
+  # -- Alerts for the Prometheus operator. They cover all namespaces: enable them in only one release per Prometheus.
   prometheusRule:
     enabled: false
     labels: {}
@@ -238,7 +247,7 @@ coordinator:
   replicas: 2
   persistence:
     enabled: false
-    size: 1Gi
+    size: 3Gi # `ax snapshot verify` has two segments on it
     storageClass: ""
   resources:
     requests: {cpu: 100m, memory: 128Mi}

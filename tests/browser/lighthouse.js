@@ -1,26 +1,40 @@
 // Prints Lighthouse's scores of the main pages, and the time from an answer to its first paint. Fails below 100.
+// An empty page comes first: it shows what browser and machine take by themselves.
+// For a phone, Lighthouse counts all work four times. SLOWDOWN=1 suits a machine that is as slow as a phone already.
+import { createServer } from "node:http";
 import lighthouse, { desktopConfig } from "lighthouse";
 import { PAGES, freePort, launch, serveOwn } from "./support.js";
 
+const cpuSlowdownMultiplier = Number(process.env.SLOWDOWN ?? 4);
+const phoneConfig = { extends: "lighthouse:default", settings: { throttling: { cpuSlowdownMultiplier } } };
 const port = await freePort();
 const [server, browser] = [await serveOwn(), await launch([`--remote-debugging-port=${port}`])];
-for (const [name, path] of Object.entries(PAGES)) {
-  console.log(`${name}: first paint ${await firstPaint(server.base + path)} ms after the answer (median of 9)`);
-  for (const [device, config] of [["phone"], ["desktop", desktopConfig]]) {
-    const { lhr } = await lighthouse(server.base + path, { port }, config);
+for (const [name, path] of Object.entries({ empty: await serveEmpty(), ...PAGES })) {
+  const [url, isOurs] = [new URL(path, server.base).href, name in PAGES];
+  console.log(`${name}: first paint ${await firstPaint(url)} ms after the answer (median of 9)`);
+  for (const [device, config] of [["phone", phoneConfig], ["desktop", desktopConfig]]) {
+    const { lhr } = await lighthouse(url, { port, onlyCategories: isOurs ? null : ["performance"] }, config);
     const categories = Object.values(lhr.categories);
-    console.log(`  ${device}:`, categories.map((it) => `${it.id} ${Math.round(it.score * 100)}`).join(", "));
+    console.log(`  ${device} (benchmark index ${lhr.environment.benchmarkIndex}):`, categories.map((it) => `${it.id} ${Math.round(it.score * 100)}`).join(", "));
     for (const { id, weight } of categories.filter((it) => it.score < 1).flatMap((it) => it.auditRefs)) {
       const { score, displayValue, details } = lhr.audits[id];
       if (weight && score < 1) console.log("   ", id, displayValue ?? JSON.stringify(details?.items?.[0]));
-      process.exitCode = 1;
+      if (isOurs) process.exitCode = 1;
     }
   }
 }
 await Promise.all([browser.close(), server.stop()]);
 
+async function serveEmpty() {
+  const [port, html] = [await freePort(), '<!doctype html><link rel="icon" href="data:,"><p>Empty'];
+  createServer((_, answer) => answer.setHeader("content-type", "text/html").end(html)).listen(port, "127.0.0.1").unref();
+  return `http://127.0.0.1:${port}/`;
+}
+
+/** From the last byte of the answer, in a browser that has seen the page before. */
 async function firstPaint(url) {
   const [page, times] = [await browser.newPage(), []];
+  await page.goto(url, { waitUntil: "networkidle" });
   for (let run = 0; run < 9; run++) {
     await page.goto(url, { waitUntil: "networkidle" });
     const time = await page.waitForFunction(

@@ -58,6 +58,9 @@ function visit(name, path, options, steps) {
   });
 }
 
+/** Asks the page itself: `page.url()` learns of a change by a script some time later. */
+const addressOf = (page) => page.evaluate(() => location.href);
+
 /** Waits until nothing covers the top or the bottom of an element. */
 const inView = (page, selector) =>
   page.waitForFunction((selector) => {
@@ -175,12 +178,12 @@ visit("ranges of lines, and few stops of the Tab key", `${FILE}#L220-L225`, {}, 
   await page.click("#L222 > a");
   await page.click("#L224 > a", { modifiers: ["Shift"] });
   await press("Shift+J");
-  assert.match(page.url(), /commit=\w{40}.*#L222-L225$/);
+  assert.match(await addressOf(page), /commit=\w{40}.*#L222-L225$/);
   assert.match(await page.getAttribute("text=Blame", "href"), /#L222-L225$/);
   assert.ok((await page.locator("a:not([tabindex='-1'])").count()) < 20);
   await page.evaluate(() => document.querySelector("#L350").scrollIntoView());
   await press("j");
-  assert.match(page.url(), /#L3[45]\d$/);
+  assert.match(await addressOf(page), /#L3[45]\d$/);
 });
 
 visit("a click or keys show definitions and uses", `${FILE}#L150`, {}, async ({ page, see, press, texts }) => {
@@ -207,7 +210,7 @@ visit("outline, tree, breadcrumbs and branches", FILE, {}, async ({ page, see, f
 
 visit("a permanent link outlives a push; blame and history", "/file?repo=shop&path=docs/notes.txt#L2", {}, async ({ page, see, press, follow, open, texts }) => {
   await press("y");
-  const link = page.url();
+  const link = await addressOf(page);
   commit("shop", "Put a line on top", { "docs/notes.txt": "zeroth\nfirst\nsecond\n" });
   const head = git("shop", "rev-parse", "HEAD").toString().trim();
   await eventually("the push", async () => (await server.api("search?q=zeroth")).files.length && JSON.stringify(await server.api("repos/shop")).includes(head));
@@ -229,7 +232,7 @@ visit("t finds a file by a few letters", FILE, {}, async ({ page, see, press, fo
   await see("#q:focus");
   await page.keyboard.type("smn");
   await follow(() => press("Enter"));
-  assert.match(page.url(), /path=src\/main.rs/);
+  assert.match(await addressOf(page), /path=src\/main.rs/);
 });
 
 visit("filters, repositories, languages and names are suggested", "/", {}, async ({ page, see, press }) => {

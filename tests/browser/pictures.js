@@ -10,6 +10,7 @@ for (const [name, path, options] of [
 ]) {
   const page = await browser.newPage({ viewport: { width: 1360, height: 760 }, ...options });
   await page.goto(server.base + path, { waitUntil: "networkidle" });
+  await page.waitForSelector("[data-ready]");
   if (name === "dark") await Promise.all([page.keyboard.press("Enter"), page.waitForSelector("#panel h1")]);
   await page.screenshot({ path: `docs/pictures/${name}.png` });
   console.log(`docs/pictures/${name}.png`);

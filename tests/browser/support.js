@@ -57,6 +57,7 @@ export async function serve(repos) {
 /** Serves the last commit of this repository. */
 export function serveOwn() {
   execFileSync("git", ["clone", "-q", "--bare", "--single-branch", ".", `${folder}/own`]);
+  execFileSync("git", ["-C", `${folder}/own`, "branch", "-M", "main"]);
   return serve({ automatosx: `${folder}/own` });
 }
 

@@ -14,7 +14,7 @@ AX_CLUSTER=$(mktemp -d -t ax-drill.XXXXXX)
 export AX_CLUSTER
 trap 'tests/cluster/cluster.sh down' EXIT
 tests/cluster/cluster.sh up
-cargo run --quiet -p ax-e2e --example drill -- "${1:-30}"
+cargo run --quiet -p ax-e2e --example drill -- losses "${1:-30}"
 trap - EXIT
 tests/cluster/cluster.sh down
 rm -r "$AX_CLUSTER"

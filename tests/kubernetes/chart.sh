@@ -11,7 +11,8 @@ chart=$root/helm/automatosx
 builds=${CARGO_TARGET_DIR:-$root/target}
 ax=${AX_BIN:-$({ find "$builds" -maxdepth 2 -name ax -type f -printf '%T@ %p\n' 2>/dev/null || true; } | sort -rn | sed -n '1s/^[^ ]* //p')}
 # What to render: the defaults, every example, and everything switched on in both modes.
-cases=("" "$chart/examples/trial.yaml" "$chart/examples/cluster.yaml" "$here/values/standalone.yaml" "$here/values/cluster.yaml")
+cases=("" "$chart/examples/trial.yaml" "$chart/examples/cluster.yaml" "$here/values/standalone.yaml" "$here/values/cluster.yaml"
+  "$chart/examples/quorum.yaml")
 # Kinds that Kubernetes itself does not have, and so no schema of.
 foreign=ServiceMonitor,PrometheusRule,ScaledObject,HTTPRoute
 work=$(mktemp -d)
@@ -57,7 +58,7 @@ settings() {
   for values in "${cases[@]}"; do
     helm template test "$chart" --show-only templates/config.yaml ${values:+--values "$values"} |
       sed -n '/^  ax\.toml: |$/,/^---$/{s/^    //p}' >"$work/ax.toml"
-    "$ax" config check --config "$work/ax.toml" >/dev/null
+    AX_CLUSTER__ADMIN_TOKEN=given "$ax" config check --config "$work/ax.toml" >/dev/null
   done
 }
 
@@ -67,7 +68,17 @@ readme() {
     { echo 'the README of the chart is stale: helm-docs -s file -c helm'; return 1; }
 }
 
-for check in lint settings unit_tests manifests readme; do
+release() {
+  local workflows=$root/.github/workflows
+  if ! { grep -q '^  workflow_call:' "$workflows/ci.yml" && grep -q 'uses: ./.github/workflows/ci.yml' "$workflows/release.yml" &&
+    grep -q 'needs: .*test' "$workflows/release.yml"; }; then
+    echo 'a release does not wait for the tests'
+    return 1
+  fi
+  ! grep 'helm package.* --version' "$workflows/release.yml" || { echo 'a release overrides the version of the chart'; return 1; }
+}
+
+for check in lint settings unit_tests manifests readme release; do
   echo "== $check"
   "$check"
 done

@@ -2,17 +2,18 @@
 # Installs the Helm chart in a real Kubernetes, in both modes, and does to it what operators do, while people search.
 # It needs root, and takes some minutes. A failure leaves the logs of Kubernetes and of all pods, and says where.
 #
-#   cluster.sh [standalone|cluster]...      AX_BIN names the `ax` to test
+#   cluster.sh [standalone|declared|cluster]...      AX_BIN names the `ax` to test
 set -euo pipefail
 source "$(dirname "$0")/tools.sh"
 
 root=$(cd "$here/../.." && pwd)
 chart=$root/helm/automatosx
+ax_bin=${AX_BIN:-${CARGO_TARGET_DIR:-$root/target}/release/ax}
 if [ -z "${AX_IN_NODE:-}" ]; then
   "$here/install.sh" chart cluster
   "$servers_dir/install.sh" etcd kafka s3
   nice python3 "$here/images.py" "$tools/images" "$kafka_jars" "$versitygw"
-  nice "$root/services/ax/package/image.sh" "${AX_BIN:-${CARGO_TARGET_DIR:-$root/target}/release/ax}" "$tools/images"
+  nice "$root/services/ax/package/image.sh" "$ax_bin" "$tools/images"
   exec "$here/node.sh" "$tools/images" "$0" "$@"
 fi
 
@@ -23,7 +24,7 @@ step() { printf '\n== %s\n' "$*"; }
 # `finds SERVICE WORD [FILES]` waits until a whole answer has the word in so many files, or in one, and says what the server
 # last answered when it never does.
 finds() {
-  local deadline=$((SECONDS + 90)) answer
+  local deadline=$((SECONDS + 150)) answer
   until answer=$(curl -sS -m 5 "http://$(address "$1")/api/v1/search?q=$2" 2>&1) &&
     jq -e ".summary | .num_files == ${3:-1} and .partial == false" <<<"$answer" >/dev/null; do
     [ $SECONDS -lt $deadline ] || { echo "$2 is not in ${3:-1} files: $answer"; return 1; }
@@ -61,7 +62,7 @@ previous_chart() {
 # Both charts get the same image. This makes the upgrade replace all pods, as a new image would.
 previous=(--set pods.annotations.release=previous)
 
-# `replacing COMMAND...` runs a command, and fails if a pod of the chart outlives it.
+# `replacing COMMAND...` runs a command, and fails if a pod of the chart outlives it. Those of Jobs stay when done.
 replacing() {
   local before
   before=$(pods)
@@ -69,7 +70,7 @@ replacing() {
   ! pods | grep -Fx "$before" || { echo 'these pods were not replaced'; return 1; }
 }
 pods() {
-  k get pods -l 'app.kubernetes.io/instance in (solo, automatosx)' -o json |
+  k get pods -l 'app.kubernetes.io/instance in (solo, automatosx),!job-name' -o json |
     jq -r '.items[].metadata | select(.deletionTimestamp | not) | "\(.name) \(.uid)"'
 }
 
@@ -121,6 +122,34 @@ standalone() {
   k exec statefulset/solo-automatosx -c ax -- ax search anchorword
   "$root/loadtests/job.sh" smoke solo
   helm uninstall solo --namespace test --wait >/dev/null
+}
+
+declared() {
+  # A connection leaves alone what was added by hand, so it gets a repository of its own.
+  local repository=$AX_IN_NODE/volumes/1/listed values=$AX_IN_NODE/declared.json generated key
+  git init -q --bare --initial-branch=main "$repository"
+  push listedword
+  generated=$("$ax_bin" keys generate ci --scope admin --json)
+  key=$(jq -r .key <<<"$generated")
+  jq '{keys: .keys, connections: {few: {kind: "list", urls: ["git://git/listed"]}}}' <<<"$generated" >"$values"
+
+  step 'declared: a key and a connection are applied'
+  helm install solo "$chart" --namespace test --values "$values" --wait --timeout 3m >/dev/null
+  finds solo-automatosx listedword
+  removal_says "$key" AX-H002    # the key is taken, but only the values remove what they declare
+
+  step 'declared: taken out, they go'
+  replacing upgrade_solo
+  finds solo-automatosx listedword 0    # after a minute
+  removal_says "$key" AX-A014
+  helm uninstall solo --namespace test --wait >/dev/null
+}
+
+# `removal_says KEY CODE` asks to remove the connection, and fails unless it is refused with that code.
+removal_says() {
+  local answer
+  answer=$(curl -sS -m 10 -X DELETE -H "Authorization: Bearer $1" "http://$(address solo-automatosx)/api/v1/connections/few")
+  grep -o "$2" <<<"$answer" || { echo "not $2: $answer"; return 1; }
 }
 
 # `certificate NAME` makes the secret `page`, as cert-manager would.
@@ -183,8 +212,6 @@ cluster() {
   finds $service laterword
   step 'cluster: scale in'
   searching $service release upgrade "$chart" --reuse-values --set query.replicas=2,indexer.replicas=1
-  step 'cluster: the load test as a Job'
-  "$root/loadtests/job.sh" smoke automatosx
 
   step 'cluster: uninstall, and install again on the same bucket'
   helm uninstall automatosx --namespace test --wait >/dev/null
@@ -199,6 +226,10 @@ cluster() {
   step 'cluster: a rollback brings it back'
   mitigate AxRoleMissing
   finds $service anchorword
+
+  # Last, since a busy machine makes it invalid.
+  step 'cluster: the load test as a Job'
+  "$root/loadtests/job.sh" smoke automatosx
 }
 
 # What pods said last, when something fails.
@@ -218,5 +249,5 @@ kubectl config set-context --current --namespace=test >/dev/null
 kubectl label namespace test pod-security.kubernetes.io/enforce=restricted >/dev/null
 trap '[ $? = 0 ] || keep_logs' EXIT
 repositories
-[ $# -gt 0 ] || set -- standalone cluster
+[ $# -gt 0 ] || set -- standalone declared cluster
 for mode in "$@"; do "$mode"; done

@@ -1,6 +1,6 @@
 """aws.py PORT TLS_PORT CERTIFICATE KEY: gives out credentials on loopback as AWS does, and prints those that writers show.
 
-It answers as STS, the agent for pod identity, and an instance's metadata (version 2). The token of a workload is
+It answers as STS, the agents of EKS and ECS, and an instance's metadata (version 2). The token of a workload is
 `workload`. Credentials are named for where they came from. `/bucket` is empty and refuses writes; no signature is checked."""
 
 import json
@@ -35,6 +35,8 @@ class Handler(BaseHTTPRequestHandler):
                 return 200, element("AssumeRoleWithWebIdentityResponse", result)
             case "GET", "/pod" if self.headers["authorization"] == "workload":
                 return 200, json.dumps(credentials("pod"))
+            case "GET", "/task":
+                return 200, json.dumps(credentials("task"))
             case "PUT", "/latest/api/token":
                 return 200, "session"
             case "GET", path if path.startswith(ROLES) and has_session:

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs what building and testing need and this machine lacks, and says what and how long.
 #
-#   install.sh [build|browser|linters|deny|etcd|kafka|s3|clouds|sshd|https|haproxy|tools|perf|all]... (all when nothing is named)
+#   install.sh [build|browser|linters|deny|etcd|kafka|s3|clouds|sshd|https|haproxy|network|tools|perf|all]... (all when nothing is named)
 #
 # Idempotent, and quick when nothing is missing. Debian packages need root or sudo; the rest goes to
 # ${AX_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/automatosx} and needs neither.
@@ -61,6 +61,11 @@ install_linters() {
 
 install_haproxy() {
   has haproxy || packages '5 s' haproxy
+}
+
+# For faults between network namespaces.
+install_network() {
+  has nft && has tc || packages '5 s' nftables iproute2
 }
 
 # ripgrep is the oracle that search results are compared with; setpriv (util-linux) ties a server's
@@ -165,8 +170,8 @@ flock 9
 [ $# -gt 0 ] || set -- all
 for what in "$@"; do
   case $what in
-    build | browser | linters | deny | etcd | kafka | s3 | clouds | sshd | https | haproxy | tools | perf) "install_$what" 9>&- ;;
+    build | browser | linters | deny | etcd | kafka | s3 | clouds | sshd | https | haproxy | network | tools | perf) "install_$what" 9>&- ;;
     all) for each in build tools perf etcd haproxy git_servers clouds kafka s3; do "install_$each" 9>&-; done ;;
-    *) die "unknown: $what; known: build browser linters deny etcd kafka s3 clouds sshd https haproxy tools perf all" ;;
+    *) die "unknown: $what; known: build browser linters deny etcd kafka s3 clouds sshd https haproxy network tools perf all" ;;
   esac
 done

@@ -33,6 +33,8 @@ StrictModes no
 PasswordAuthentication no
 KbdInteractiveAuthentication no
 AcceptEnv GIT_PROTOCOL
+# The shell of each login would run the start-up files of this user, which can take seconds.
+SetEnv HOME=$data
 CONFIG
 # Where a server of root confines what it does for strangers.
 [ "$(id -u)" != 0 ] || mkdir -p -m 755 /run/sshd

@@ -57,6 +57,7 @@ endpoints = ["http://$(address 3)"]
 url = "s3://code"
 endpoint = "$s3"
 keep_seconds = 1
+retention_seconds = 5
 orphan_grace_seconds = 60
 [ingest]
 spread = 1
@@ -96,12 +97,16 @@ for i in {1..10}; do echo "fn step$i() {}" >"$repository/b.rs"; commit "$i"; awa
 # A change that was set aside is put back, which removes it from the list.
 put /g1/s00003/quarantine/00000000000000000077.pb "$root/libs/store/testdata/quarantined-v1.pb"
 "$ax" replay 3 77
+"$ax" snapshot create once
+"$ax" restore once
+"$ax" generation drop
+"$ax" snapshot delete once
 "$ax" repos remove repository
 await 'the removal' bash -c "! '$ax' search step10"
 
 # What is rare has to have happened as well. Segments are collected a minute after their upload.
 for made in 'indexer s3_CompleteMultipartUpload' 'ingest s3_PutObject .*/blobs/' 'query s3_DeleteObject' \
-  'coordinator s3_DeleteObject .*/segments/'; do
+  'coordinator s3_DeleteObject .*/segments/' 'coordinator s3_DeleteObject .*/archive/'; do
   await "a request of $made" grep -E " ${made/ / .* }" "$work/requests"
 done
 if grep ' 403 ' "$work/requests"; then fail 'requests were refused'; fi

@@ -94,6 +94,7 @@ tests:
       - {series: 'ax_query_ready{instance="a"}', values: '1 1 0 1x30'}
       - {series: 'ax_indexer_shards{instance="a"}', values: '2x33'}
       - {series: 'ax_ingest_repositories{instance="a"}', values: '2x33'}
+      - {series: 'ax_coordinator_leading{instance="a"}', values: '1x33'}
     promql_expr_test:
       - {expr: 'ALERTS{alertstate="firing"}', eval_time: 30m, exp_samples: []}
 
@@ -104,17 +105,55 @@ tests:
       - {series: 'ax_query_ready{instance="b"}', values: '1x30 0x30'}
       - {series: 'ax_ingest_repositories{instance="c",role="standalone"}', values: '9x60'}
       - {series: 'ax_indexer_shards{instance="d"}', values: '2x30 stale'}
+      - {series: 'ax_coordinator_leading{instance="e"}', values: '1x60'}
     promql_expr_test:
       - {expr: 'ALERTS{alertstate="firing"}', eval_time: 30m, exp_samples: []}
       - expr: 'count by (alertname, severity, role) (ALERTS{alertstate="firing"})'
         eval_time: 35m
         exp_samples: [{labels: '{alertname="AxRoleMissing",severity="page",role="indexer"}', value: 1}]
 
+  - name: ingest never starts, and indexers and coordinators stay away for more than a day
+    interval: 1m
+    input_series:
+      - {series: 'ax_query_ready', values: '1x1500'}
+      - {series: 'ax_indexer_shards', values: '1x5 stale'}
+      - {series: 'ax_coordinator_leading', values: '1x5 stale'}
+    promql_expr_test:
+      - expr: 'count by (alertname, role) (ALERTS{alertstate="firing"})'
+        eval_time: 25h
+        exp_samples:
+          - {labels: '{alertname="AxRoleMissing",role="indexer"}', value: 1}
+          - {labels: '{alertname="AxRoleMissing",role="ingest"}', value: 1}
+          - {labels: '{alertname="AxNoLeader"}', value: 1}
+
+  - name: three roles and the leader are missed for as long as there are targets, and a day more
+    interval: 1m
+    input_series:
+      - {series: 'ax_query_ready{namespace="gone"}', values: '1x5 stale'}
+      - {series: 'up{namespace="pods",container="ax",role="standalone"}', values: '0x1500'}
+      - {series: 'up{namespace="machines",job="automatosx"}', values: '0x1500'}
+      - {series: 'up{namespace="foreign",role="query"}', values: '0x1500'}
+    promql_expr_test:
+      - expr: 'count by (namespace) (ALERTS{alertstate="firing"})'
+        eval_time: 23h
+        exp_samples:
+          - {labels: '{namespace="gone"}', value: 4}
+          - {labels: '{namespace="pods"}', value: 4}
+          - {labels: '{namespace="machines"}', value: 4}
+      - expr: 'count by (namespace) (ALERTS{alertstate="firing"})'
+        eval_time: 25h
+        exp_samples:
+          - {labels: '{namespace="pods"}', value: 4}
+          - {labels: '{namespace="machines"}', value: 4}
+
   - name: the lead changes, then nobody has it
     interval: 1m
     input_series:
       - {series: 'ax_coordinator_leading{instance="a"}', values: '1x20 0x60'}
       - {series: 'ax_coordinator_leading{instance="b"}', values: '0x20 1x20 stale'}
+      - {series: 'ax_query_ready', values: '1x60'}
+      - {series: 'ax_indexer_shards', values: '1x60'}
+      - {series: 'ax_ingest_repositories', values: '1x60'}
     promql_expr_test:
       - {expr: 'ALERTS{alertstate="firing"}', eval_time: 40m, exp_samples: []}
       - expr: 'count by (alertname, severity) (ALERTS{alertstate="firing"})'
@@ -164,10 +203,42 @@ tests:
         eval_time: 15m
         exp_samples: [{labels: '{alertname="AxChangesSetAside",severity="ticket"}', value: 1}]
 
+  - name: one connection loses its token, one fails now and then, and one holds removals
+    interval: 1m
+    input_series:
+      - {series: 'ax_ingest_listings_total{connection="refused",result="complete"}', values: '0+1x10 10x110'}
+      - {series: 'ax_ingest_listings_total{connection="refused",result="AX-H003"}', values: '_x10 1+1x110'}
+      - {series: 'ax_ingest_listings_total{connection="flaky",result="complete"}', values: '0+1x120'}
+      - {series: 'ax_ingest_listings_total{connection="flaky",result="AX-H005"}', values: '0+1x120'}
+      - {series: 'ax_ingest_held_removals{connection="flaky"}', values: '0x120'}
+      - {series: 'ax_ingest_held_removals{connection="held"}', values: '0x60 7x60'}
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 80m
+        exp_samples: []
+      - expr: 'count by (alertname, severity, connection) (ALERTS{alertstate="firing"})'
+        eval_time: 110m
+        exp_samples:
+          - {labels: '{alertname="AxConnectionStuck",severity="ticket",connection="refused"}', value: 1}
+          - {labels: '{alertname="AxConnectionStuck",severity="ticket",connection="held"}', value: 1}
+
+  - name: an invariant is violated once
+    interval: 1m
+    input_series:
+      - {series: 'ax_invariant_violations_total{invariant="I4"}', values: '0x25'}
+      - {series: 'ax_invariant_violations_total{invariant="I8"}', values: '0x5 1x20'}
+    promql_expr_test:
+      - expr: 'count by (alertname, invariant) (ALERTS{alertstate="firing"})'
+        eval_time: 15m
+        exp_samples: [{labels: '{alertname="AxInvariantViolated",invariant="I8"}', value: 1}]
+
   - name: volumes fill, of ours and of somebody else
     interval: 1m
     input_series:
       - {series: 'ax_query_ready{namespace="a"}', values: '1x40'}
+      - {series: 'ax_indexer_shards{namespace="a"}', values: '1x40'}
+      - {series: 'ax_ingest_repositories{namespace="a"}', values: '1x40'}
+      - {series: 'ax_coordinator_leading{namespace="a"}', values: '1x40'}
       - {series: 'kubelet_volume_stats_available_bytes{namespace="a",persistentvolumeclaim="data-0"}', values: '5x40'}
       - {series: 'kubelet_volume_stats_capacity_bytes{namespace="a",persistentvolumeclaim="data-0"}', values: '100x40'}
       - {series: 'kubelet_volume_stats_available_bytes{namespace="a",persistentvolumeclaim="data-1"}', values: '50x40'}
@@ -183,6 +254,9 @@ tests:
     interval: 1m
     input_series:
       - {series: 'ax_query_ready', values: '1x40'}
+      - {series: 'ax_indexer_shards', values: '1x40'}
+      - {series: 'ax_ingest_repositories', values: '1x40'}
+      - {series: 'ax_coordinator_leading', values: '1x40'}
       - {series: 'node_filesystem_avail_bytes{mountpoint="/var"}', values: '5x40'}
       - {series: 'node_filesystem_size_bytes{mountpoint="/var"}', values: '100x40'}
       - {series: 'node_filesystem_avail_bytes{mountpoint="/run/lock"}', values: '0x40'}
@@ -207,6 +281,17 @@ tests:
         exp_samples:
           - {labels: '{alertname="AxEtcdFull",severity="ticket"}', value: 1}
           - {labels: '{alertname="AxEtcdFull",severity="page"}', value: 1}
+
+  - name: snapshots fail for ten minutes in one cluster, and for good in another
+    interval: 1m
+    input_series:
+      - {series: 'ax_coordinator_snapshot_failing{namespace="a"}', values: '0x25 1x10'}
+      - {series: 'ax_coordinator_snapshot_failing{namespace="b"}', values: '1x35'}
+    promql_expr_test:
+      - expr: 'count by (alertname, namespace) (ALERTS{alertstate="firing"})'
+        eval_time: 35m
+        exp_samples:
+          - {labels: '{alertname="AxSnapshotFailing",namespace="b"}', value: 1}
 
   - name: certificates end in 30 days, in 10, and tomorrow
     interval: 1m

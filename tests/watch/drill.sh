@@ -70,7 +70,7 @@ unthrottle() {
 # For each alert the fault, and in `mend_` what its runbook says in words rather than commands.
 declare -A faults=(
   [AxSearchErrors]="query nodes start with limits that are far too low"
-  [AxSearchSlow]="query nodes get a core for a tenth of the time"
+  [AxSearchSlow]="query nodes get a core for a few milliseconds in a hundred"
   [AxPushesLate]="the object store stops for 3 s again and again"
   [AxStoreAway]="the object store is killed"
   [AxShardBlocked]="Kafka is killed"
@@ -88,7 +88,8 @@ fault_AxSearchErrors() {
 }
 mend_AxSearchErrors() { unset AX_QUERY__MAX_REQUESTS AX_QUERY__MAX_QUEUED; }
 
-fault_AxSearchSlow() { throttle query 0.05 0.4; }
+# A node times a search from when it has read it: each must need more than one turn.
+fault_AxSearchSlow() { throttle query 0.003 0.1; }
 fault_AxPushesLate() { throttle s3 0.1 3; }
 
 fault_AxStoreAway() { cluster kill s3; }
@@ -138,9 +139,11 @@ look() {
     jq -r '.[].labels | "\(.severity) \(.alertname)"') || die "Alertmanager does not answer"
   pages=$(grep '^page ' <<<"$pages"$'\n'"$now" | sort -u || true)
 }
-fires() { look && grep -q " $1$" <<<"$now"; }
+# Most alerts have a ticket beside their page, which does not pass for it.
+expected() { case $1 in AxChangesSetAside | AxDiskFilling) echo "ticket $1" ;; *) echo "page $1" ;; esac; }
+fires() { look && grep -qx "$(expected "$1")" <<<"$now"; }
 # Tickets about an objective stay for long, since they are about days.
-is_over() { look && ! grep -qE "^page |^ticket $1$" <<<"$now"; }
+is_over() { look && ! grep -qE "^page |^$(expected "$1")$" <<<"$now"; }
 
 # The commands below a runbook's heading "Mitigation".
 mitigation() {

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Searches five times a second, however long that takes, and commits to a repository once a second, until it is ended.
+# Each second, five people search at once, however long that takes, and one commits to a repository, until it is ended.
 #
 #   load.sh SERVER REPOSITORY
 set -euo pipefail
@@ -7,7 +7,9 @@ server=$1 repository=$2
 trap 'kill $(jobs -p)' EXIT
 
 searches() {
-  while sleep 0.2; do curl -s -m 5 -o /dev/null "$server/api/v1/search?q=line" & done
+  while sleep 1; do
+    curl --parallel --parallel-immediate -m 5 "$server/api/v1/search?q=line+OR+99&cache=false&limit=[1-5]" &>/dev/null &
+  done
 }
 
 commits() {

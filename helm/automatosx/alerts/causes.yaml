@@ -9,8 +9,23 @@ groups:
           count by (namespace, role) (label_replace(
             ax_query_ready == 1 or on (__name__) {__name__=~"ax_indexer_shards|ax_ingest_repositories"}, "role", "$1", "__name__", "ax_([a-z]+)_.+"
           ))
+      # Where a process of ours runs, or Prometheus tries to reach one.
+      - record: ax:present
+        expr: |
+          group by (namespace) (
+            {__name__=~"ax_query_ready|ax_indexer_shards|ax_ingest_repositories|ax_coordinator_leading"}
+              or up{job="automatosx"} or up{container="ax",role=~"standalone|query|indexer|ingest|coordinator"}
+          )
+      # When even the targets are gone, an outage looks like an uninstallation. It counts as an outage for a day.
+      - record: ax:expected
+        expr: max_over_time(ax:present[1d])
       - alert: AxRoleMissing
-        expr: max_over_time(ax:processes:count[1d]) unless ax:processes:count
+        expr: |
+          (
+            label_replace(ax:expected, "role", "query", "", "")
+              or label_replace(ax:expected, "role", "indexer", "", "")
+              or label_replace(ax:expected, "role", "ingest", "", "")
+          ) unless ax:processes:count
         for: 2m
         labels: {severity: page}
         annotations:
@@ -19,7 +34,7 @@ groups:
 
       # Without etcd nobody leads, and pushes wait. With etcd, the shards of an indexer that ends go to nobody.
       - alert: AxNoLeader
-        expr: max by (namespace) (max_over_time(ax_coordinator_leading[1d])) == 1 unless max by (namespace) (ax_coordinator_leading) == 1
+        expr: ax:expected unless max by (namespace) (ax_coordinator_leading) == 1
         for: 5m
         labels: {severity: page}
         annotations:
@@ -55,6 +70,26 @@ groups:
           summary: Changes could not be indexed and are set aside
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxChangesSetAside.md
 
+      # A rate limit may last an hour, and mends itself.
+      - alert: AxConnectionStuck
+        expr: |
+          (
+            sum by (namespace, connection) (increase(ax_ingest_listings_total{result!="complete"}[1h])) > 0
+              unless sum by (namespace, connection) (increase(ax_ingest_listings_total{result="complete"}[1h])) > 0
+          ) or max by (namespace, connection) (ax_ingest_held_removals) > 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: The connection {{ $labels.connection }} cannot list its code host, or holds removals back
+          runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxConnectionStuck.md
+
+      - alert: AxInvariantViolated
+        expr: sum by (namespace, invariant) (increase(ax_invariant_violations_total[1h])) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: An answer or a manifest broke invariant {{ $labels.invariant }}
+          runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxInvariantViolated.md
+
       # Volumes by the kubelet, and file systems of plain machines by node_exporter. In Kubernetes, the latter is in another
       # namespace, and does not count.
       - alert: AxDiskFilling
@@ -85,6 +120,14 @@ groups:
         annotations:
           summary: etcd has grown to {{ $value | humanize1024 }}B, and refuses writes at its quota, 2 GiB by default
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxEtcdFull.md
+
+      - alert: AxSnapshotFailing
+        expr: max by (namespace) (ax_coordinator_snapshot_failing) == 1
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: The scheduled snapshot, or its copy, has failed for half an hour
+          runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxSnapshotFailing.md
 
       - alert: AxCertificateEnds
         expr: ax_certificate_expires_seconds - time() < 2 * 86400

@@ -1,9 +1,25 @@
 {{/* What a schema cannot say. Each message names the value. */}}
 {{- define "automatosx.check" -}}
 {{- $config := .Values.config }}
+{{- $quorum := include "automatosx.quorum" . }}
+{{- if and (dig "coordination" "backend" "" $config) (ne .Values.mode "cluster") }}
+{{- fail "\n\nconfig.coordination.backend needs mode: cluster\n" }}
+{{- end }}
+{{- if $quorum }}
+{{- if or (lt (int .Values.coordinator.replicas) 3) (not .Values.coordinator.persistence.enabled) }}
+{{- fail "\n\na quorum needs coordinator.replicas: 3 or 5, and coordinator.persistence.enabled: true\n" }}
+{{- end }}
+{{- if dig "coordination" "endpoints" "" $config }}
+{{- fail "\n\nleave out config.coordination.endpoints: the chart names the members of a quorum itself\n" }}
+{{- end }}
+{{- if not (or .Values.certificates.cluster.existingSecret .Values.secrets.coordination.password
+      (dig "cluster" "ca_file" "" $config) (dig "coordination" "password_file" "" $config)) }}
+{{- fail "\n\na quorum needs certificates.cluster or secrets.coordination.password\n" }}
+{{- end }}
+{{- end }}
 {{- if eq .Values.mode "cluster" }}
 {{- range $section, $key := dict "changes" "bootstrap" "coordination" "endpoints" "store" "url" }}
-{{- if not (dig $section $key "" $config) }}
+{{- if not (or (dig $section $key "" $config) (and $quorum (eq $section "coordination"))) }}
 {{- $what := get (dict "changes" "the Kafka brokers, as in kafka:9092"
       "coordination" "the addresses of etcd, as in [http://etcd:2379]"
       "store" "the bucket, as in s3://code-search") $section }}

@@ -56,6 +56,14 @@ changes:
   backend: kafka
 coordination:
   backend: etcd
+  {{- if include "automatosx.quorum" . }}
+  listen: {{ printf "%s:7086" $any | quote }}
+  endpoints:
+    {{- $name := include "automatosx.workload" (list . "coordinator") }}
+    {{- range until (int .Values.coordinator.replicas) }}
+    - {{ include "automatosx.member" (list $ (printf "%s-%d" $name .)) | quote }}
+    {{- end }}
+  {{- end }}
 {{- end }}
 {{- end }}
 
@@ -77,6 +85,10 @@ coordination:
 {{- define "automatosx.config" -}}
 {{- $all := mergeOverwrite (include "automatosx.ownConfig" . | fromYaml)
       (include "automatosx.certificateConfig" . | fromYaml) (deepCopy .Values.config) }}
+{{- range $name, $key := .Values.keys }}
+{{- if not $.Values.adminToken.enabled }}{{ fail "keys: without adminToken.enabled everybody may change everything" }}{{ end }}
+{{- $_ := set $all (print "keys." $name) $key }}
+{{- end }}
 {{- range $section, $keys := $all }}
 
 [{{ $section }}]

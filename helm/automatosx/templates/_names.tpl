@@ -19,6 +19,17 @@
 {{ if eq .Values.mode "cluster" }}coordinator ingest indexer query{{ else }}standalone{{ end }}
 {{- end }}
 
+{{/* Not empty when the coordinators form a quorum. */}}
+{{- define "automatosx.quorum" -}}
+{{ if eq (dig "coordination" "backend" "" .Values.config) "quorum" }}true{{ end }}
+{{- end }}
+
+{{/* The address of a member of the quorum, from a list of context and the name of its pod. */}}
+{{- define "automatosx.member" -}}
+{{- $root := index . 0 -}}
+{{ index . 1 }}.{{ include "automatosx.workload" (list $root "coordinator") }}.{{ $root.Release.Namespace }}.svc:7086
+{{- end }}
+
 {{/* The role that answers searches. */}}
 {{- define "automatosx.front" -}}
 {{ if eq .Values.mode "cluster" }}query{{ else }}standalone{{ end }}

@@ -55,6 +55,9 @@ role, as YAML.
 {{- $own := include "automatosx.settings" . | fromYaml }}
 {{- $name := include "automatosx.workload" . }}
 {{- $answers := has $role (list "query" "standalone") }}
+{{- $reads := has $role (list "ingest" "standalone") }}
+{{- $tokens := and $reads (include "automatosx.connectionTokens" $root | trim) }}
+{{- $votes := and (eq $role "coordinator") (include "automatosx.quorum" $root) }}
 {{- $scheme := ternary (include "automatosx.scheme" $root) "http" $answers }}
 {{- $host := printf "%s.%s.svc" (include "automatosx.fullname" $root) $root.Release.Namespace -}}
 metadata:
@@ -67,6 +70,9 @@ metadata:
     {{- /* A changed configuration or secret rolls the pods, one after the other. */}}
     checksum/config: {{ include "automatosx.config" $root | sha256sum }}
     checksum/secrets: {{ toJson $values.secrets | sha256sum }}
+    {{- if and $reads $values.connections }}
+    checksum/connections: {{ include "automatosx.connections" $root | sha256sum }}
+    {{- end }}
     {{- if $values.metrics.annotations }}
     prometheus.io/scrape: "true"
     prometheus.io/port: {{ include "automatosx.port" $role | quote }}
@@ -127,6 +133,10 @@ spec:
           valueFrom: {fieldRef: {fieldPath: metadata.name}}
         - name: AX_CLUSTER__NODE
           value: $(POD_NAME)
+        {{- if $votes }}
+        - name: AX_COORDINATION__ADVERTISE
+          value: {{ include "automatosx.member" (list $root "$(POD_NAME)") }}
+        {{- end }}
         {{- if eq $role "query" }}
         {{- /* An address is right at once when a pod has moved; names take as long as caches of DNS. */}}
         - name: POD_IP
@@ -153,6 +163,9 @@ spec:
         {{- if eq $role "query" }}
         - name: grpc
           containerPort: 7081
+        {{- else if $votes }}
+        - name: quorum
+          containerPort: 7086
         {{- end }}
         {{- if and (eq $role "standalone") $values.secrets.ingest.webhook_secret }}
         - name: webhooks
@@ -184,6 +197,9 @@ spec:
         - {name: certificates-{{ $section }}, mountPath: /etc/automatosx/certificates/{{ $section }}, readOnly: true}
         {{- end }}
         {{- end }}
+        {{- if $tokens }}
+        - {name: connections, mountPath: /etc/automatosx/connections, readOnly: true}
+        {{- end }}
         {{- if and $values.gitCredentials.existingSecret (has $role (list "ingest" "standalone")) }}
         - {name: git, mountPath: /etc/automatosx/git, readOnly: true}
         {{- end }}
@@ -199,6 +215,11 @@ spec:
     - name: certificates-{{ $section }}
       secret: {secretName: {{ $given.existingSecret }}}
     {{- end }}
+    {{- end }}
+    {{- with $tokens }}
+    - name: connections
+      projected:
+        sources: {{- . | nindent 10 }}
     {{- end }}
     {{- if and $values.gitCredentials.existingSecret (has $role (list "ingest" "standalone")) }}
     - name: git
@@ -220,7 +241,7 @@ host's disk. The claims of a StatefulSet need no such entry.
 {{- else if not $disk.enabled }}
 - name: data
   emptyDir: {sizeLimit: {{ $disk.size }}}
-{{- else if has $role (list "indexer" "coordinator") }}
+{{- else if or (eq $role "indexer") (and (eq $role "coordinator") (not (include "automatosx.quorum" (index . 0)))) }}
 - name: data
   ephemeral:
     volumeClaimTemplate:

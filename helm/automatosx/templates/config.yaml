@@ -7,6 +7,7 @@ metadata:
 data:
   ax.toml: |
     {{- regexReplaceAll "(?m) +$" (include "automatosx.config" . | trim | nindent 4) "" }}
+    {{- with include "automatosx.connections" . | trim }}{{ . | nindent 4 }}{{ end }}
 {{- $given := dict }}
 {{- range $section, $keys := .Values.secrets }}
 {{- range $key, $secret := $keys }}

@@ -24,9 +24,15 @@ open instead. Nobody needs a rule for the probes of the host.
 {{- range list (dig "store" "endpoint" "" $config) (dig "telemetry" "otlp_endpoint" "" $config) (dig "changes" "token_url" "" $config) }}
 {{- if . }}{{ $ports = append $ports (include "automatosx.portOf" . | int) }}{{ end }}
 {{- end }}
-{{- $store := dig "store" "url" "" $config }}
-{{- $remote := and $store (not (hasPrefix "file:" $store)) }}
-{{- if and $remote (not (dig "store" "endpoint" "" $config)) }}{{ $ports = append $ports 443 }}{{ end }}
+{{- $remote := false }}
+{{- range prepend (dig "store" "others" list $config | default list) (dig "store" "url" "" $config | default "") }}
+{{- if and (contains "://" .) (not (hasPrefix "file:" .)) }}
+{{- $remote = true }}
+{{- $endpoint := dig "store" "endpoint" "" $config | default "" }}
+{{- with regexFind "[?&]endpoint=[^&]*" . }}{{ $endpoint = (splitn "=" 2 .)._1 }}{{ end }}
+{{- $ports = append $ports (include "automatosx.portOf" $endpoint | int) }}
+{{- end }}
+{{- end }}
 {{- range $role := splitList " " (include "automatosx.roles" .) }}
 {{- $http := include "automatosx.port" $role | int }}
 {{- $reads := has $role (list "ingest" "standalone") }}
@@ -65,8 +71,16 @@ spec:
     - ports: [{port: 7081}]
       from: [{podSelector: {matchLabels: {{ include "automatosx.selector" (list $ $role) | fromYaml | toJson }}}}]
     {{- end }}
+    {{- if and (eq $role "coordinator") (include "automatosx.quorum" $) }}
+    - ports: [{port: 7086}]
+      from: [{{ toJson $own }}]
+    {{- end }}
   egress:
     - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
+    {{- if include "automatosx.quorum" $ }}
+    - ports: [{port: 7086}]
+      to: [{podSelector: {matchLabels: {{ include "automatosx.selector" (list $ "coordinator") | fromYaml | toJson }}}}]
+    {{- end }}
     {{- with $ports | uniq }}
     - ports:
         {{- range . }}
@@ -81,7 +95,7 @@ spec:
     {{- end }}
     {{- if $reads }}
     {{- /* Remote repositories, whose addresses are what people say; never the cloud's own service for credentials. */}}
-    - ports: [{port: 443}, {port: 22}, {port: 80}, {port: 9418}]
+    - ports: [{port: 443}, {port: 22}, {port: 80}, {port: 9418}{{ include "automatosx.connectionPorts" $ }}]
       to:
         - ipBlock: {cidr: 0.0.0.0/0, except: [169.254.0.0/16]}
         - ipBlock: {cidr: "::/0", except: ["fe80::/10", "fd00:ec2::/32"]}

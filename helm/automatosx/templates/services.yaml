@@ -38,6 +38,8 @@ spec:
     - {name: http, port: {{ include "automatosx.port" $role }}, targetPort: http}
     {{- if eq $role "query" }}
     - {name: grpc, port: 7081, targetPort: grpc}
+    {{- else if and (eq $role "coordinator") (include "automatosx.quorum" $) }}
+    - {name: quorum, port: 7086, targetPort: quorum}
     {{- end }}
 {{- end }}
 {{- end }}

@@ -2,8 +2,9 @@
 {{- range $role := splitList " " (include "automatosx.roles" .) }}
 {{- $own := index $.Values $role }}
 {{- $name := include "automatosx.workload" (list $ $role) }}
-{{- /* Clones of repositories and segments are worth keeping; a coordinator and an indexer begin anew. */}}
-{{- $keeps := has $role (list "standalone" "ingest" "query") }}
+{{- $votes := not (empty (and (eq $role "coordinator") (include "automatosx.quorum" $))) }}
+{{- /* Clones of repositories, segments and the log of a quorum are worth keeping; the others begin anew. */}}
+{{- $keeps := or $votes (has $role (list "standalone" "ingest" "query")) }}
 ---
 apiVersion: apps/v1
 kind: {{ ternary "StatefulSet" "Deployment" $keeps }}
@@ -21,7 +22,10 @@ spec:
   serviceName: {{ $name }}
   podManagementPolicy: Parallel
   {{- if and $own.persistence.enabled (not $own.persistence.existingClaim) }}
-  {{- if ne $role "standalone" }}
+  {{- if $votes }}
+  {{- /* Scaling down by mistake must not take the logs of the majority. */}}
+  persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete, whenScaled: Retain}
+  {{- else if ne $role "standalone" }}
   {{- /* What is on them can be fetched again, so they end with their pod's place. */}}
   persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete, whenScaled: Delete}
   {{- end }}

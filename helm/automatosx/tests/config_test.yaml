@@ -12,6 +12,13 @@ tests:
       - matchRegex: {path: 'data["ax.toml"]', pattern: '(?m)^endpoints = \["http://trial-etcd:2379"\]$'}
       - matchRegex: {path: 'data["ax.toml"]', pattern: '(?m)^\[changes\.kafka\]\n"client\.rack" = "1"$'}
 
+  - it: declares keys
+    set:
+      keys.ci: {hashes: ["01010101:abababababababababababababababababababababababababababababababab"], scope: ingest}
+    documentSelector: {path: kind, value: ConfigMap}
+    asserts:
+      - matchRegex: {path: 'data["ax.toml"]', pattern: '(?m)^\[keys\.ci\]\nhashes = \["01010101:(ab)+"\]\nscope = "ingest"$'}
+
   - it: keeps the cache smaller than its volume
     set: {standalone.persistence.size: 1.5Ti}
     documentSelector: {path: kind, value: ConfigMap}

@@ -12,6 +12,29 @@ tests:
     asserts:
       - equal: {path: "spec.egress[1].ports", value: [{port: 9093}, {port: 9094}, {port: 443}, {port: 2379}, {port: 80}]}
 
+  - it: opens the ports of other stores, which have the endpoint of the first unless they name one
+    documentSelector: {path: metadata.name, value: RELEASE-NAME-automatosx}
+    set:
+      config.store:
+        url: s3://code-search
+        endpoint: http://minio:9000
+        others: ["s3://a", "s3://b?endpoint=https://far:9443&region=r", "s3://c?region=r&endpoint=http://near", /backups]
+    asserts:
+      - equal: {path: "spec.egress[1].ports", value: [{port: 9000}, {port: 9443}, {port: 80}]}
+
+  - it: lets a server with an embedded store reach a bucket for copies, and its credentials
+    documentSelector: {path: metadata.name, value: RELEASE-NAME-automatosx}
+    set: {config.store.others: ["s3://backups/ax"]}
+    asserts:
+      - equal: {path: "spec.egress[1].ports", value: [{port: 443}]}
+      - equal: {path: "spec.egress[3].ports", value: [{port: 80}, {port: 988}]}
+
+  - it: opens nothing for folders
+    documentSelector: {path: metadata.name, value: RELEASE-NAME-automatosx}
+    set: {config.store.others: [/backups, "file:///copies"]}
+    asserts:
+      - lengthEqual: {path: spec.egress, count: 2}
+
   - it: lets only the named clients search
     documentSelector: {path: metadata.name, value: RELEASE-NAME-automatosx}
     set: {networkPolicy.clients: [{ipBlock: {cidr: 10.0.0.0/8}}]}

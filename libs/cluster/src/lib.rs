@@ -4,23 +4,35 @@
 //! copies to the object store what only coordination would know. The services decide what follows from the records.
 
 mod cluster;
+mod connections;
+mod drain;
 mod facts_proto;
+mod generation_watch;
+mod generations;
+mod level;
 mod lock;
 mod membership;
 mod record;
 pub mod replication;
+mod submit;
 mod table;
 
 pub use cluster::{Cluster, ClusterError, PutOutcome, Stored};
+pub use connections::CONNECTION_TASK_MS;
 pub use facts_proto::{facts_from_proto, facts_to_proto, registered_facts};
+pub use generation_watch::GenerationWatch;
+pub use generations::{Generations, state_name};
+pub use level::LEVEL;
 pub use lock::Lock;
 pub use membership::Membership;
-pub use record::{Record, shard_key};
+pub use record::{ELECTION_KEY, Record, SCHEDULED_JOB, role_name, shard_key};
 pub use table::{Rows, Table};
 
 pub use ax_coordination::UsageWatch;
 pub use ax_proto::cluster::{
-    Assignment, BranchPosition, Cause, IngestCheckpoint, IngestProgress, KeptState, Member,
-    Overtaken, PendingEmission, Published, RebuildProgress, RebuildRequest, Registration,
-    RepositoryFacts, Role, Shape, StreamMark,
+    Assignment, BranchPosition, Cause, DrainRequest, GenerationEntry, GenerationState,
+    IngestCheckpoint, IngestProgress, KeptState, Member, Overtaken, PendingEmission, Published,
+    RebuildProgress, RebuildRequest, Registration, RepositoryFacts, Role, Shape, StreamMark,
 };
+pub use ax_proto::connections::Connection;
+pub use ax_proto::jobs;

@@ -16,7 +16,7 @@ pub struct Lock {
 }
 
 impl Lock {
-    /// Takes the lock `name` if it is free; `None` when another holds it.
+    /// Takes the lock `name` if it is free or tied to `lease`; `None` when another holds it.
     pub async fn try_take(
         cluster: &Cluster,
         name: &str,
@@ -25,11 +25,26 @@ impl Lock {
     ) -> Result<Option<Self>, ClusterError> {
         let key = format!("{PREFIX}{name}");
         let value = Bytes::copy_from_slice(holder.as_bytes());
-        let taken = cluster.store().put(&key, value, Expect::Absent, Some(lease.id())).await?;
+        let put = |expect| cluster.store().put(&key, value.clone(), expect, Some(lease.id()));
+        let taken = match put(Expect::Absent).await? {
+            // Left by an attempt whose answer was lost, or by a release that failed. It is written again, so that a
+            // release that is still on its way does not remove it.
+            CasOutcome::Conflict(Some(left))
+                if left.lease == Some(lease.id()) && !ax_planted::bug("own-lock-refused") =>
+            {
+                put(Expect::At(left.modified)).await?
+            }
+            outcome => outcome,
+        };
         Ok(match taken {
             CasOutcome::Done(at) => Some(Self { cluster: cluster.clone(), key, at }),
             CasOutcome::Conflict(_) => None,
         })
+    }
+
+    /// Whether anybody holds the lock `name`.
+    pub async fn is_held(cluster: &Cluster, name: &str) -> Result<bool, ClusterError> {
+        Ok(cluster.store().get(&format!("{PREFIX}{name}")).await?.is_some())
     }
 
     /// Releases the lock, if it is still ours.

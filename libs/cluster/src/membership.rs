@@ -31,7 +31,12 @@ impl Membership {
 
     /// Tells the others that this process is about to leave.
     pub async fn drain(&mut self) -> Result<(), ClusterError> {
-        self.member.draining = true;
+        self.update(Member { draining: true, ..self.member.clone() }).await
+    }
+
+    /// Replaces the record that the others see.
+    pub async fn update(&mut self, member: Member) -> Result<(), ClusterError> {
+        self.member = member;
         self.cluster.put(&self.member, Expect::Any, Some(self.lease.id())).await?;
         Ok(())
     }

@@ -1,19 +1,26 @@
 //! The key of each kind of record in the coordination store.
 
 use ax_proto::cluster::{
-    Assignment, IngestCheckpoint, IngestProgress, KeptState, Member, Overtaken, Published,
-    RebuildRequest, Registration, Role, Shape,
+    Assignment, DrainRequest, Generations, IngestCheckpoint, IngestProgress, KeptState, Member,
+    Overtaken, Published, RebuildRequest, Registration, Role, Shape,
 };
+use ax_proto::jobs::Job;
+
+/// Holds the id of the coordinator that leads.
+pub const ELECTION_KEY: &str = "election/coordinator";
 
 /// A message stored under `PREFIX` + `id()`.
 pub trait Record: prost::Message + Default + Clone + PartialEq + 'static {
     /// Start of every key of this kind. No prefix is a prefix of another.
     const PREFIX: &'static str;
 
+    /// Each generation has its own records of this kind.
+    const IS_OF_GENERATION: bool = false;
+
     /// The rest of the key.
     fn id(&self) -> String;
 
-    /// The whole key.
+    /// The whole key, in the first generation.
     fn key(&self) -> String {
         format!("{}{}", Self::PREFIX, self.id())
     }
@@ -40,6 +47,7 @@ impl Record for Member {
 
 impl Record for Assignment {
     const PREFIX: &'static str = "assignments/";
+    const IS_OF_GENERATION: bool = true;
     fn id(&self) -> String {
         shard_key(self.shard)
     }
@@ -68,6 +76,7 @@ impl Record for IngestProgress {
 
 impl Record for Published {
     const PREFIX: &'static str = "published/";
+    const IS_OF_GENERATION: bool = true;
     fn id(&self) -> String {
         shard_key(self.shard)
     }
@@ -82,6 +91,7 @@ impl Record for Overtaken {
 
 impl Record for RebuildRequest {
     const PREFIX: &'static str = "rebuilds/";
+    const IS_OF_GENERATION: bool = true;
     fn id(&self) -> String {
         shard_key(self.shard)
     }
@@ -94,7 +104,32 @@ impl Record for KeptState {
     }
 }
 
-fn role_name(role: Role) -> &'static str {
+impl Record for Generations {
+    const PREFIX: &'static str = "generations/";
+    fn id(&self) -> String {
+        "all".to_owned()
+    }
+}
+
+/// Id of the job that takes the scheduled snapshots. It keeps the last failure while it is tried again.
+pub const SCHEDULED_JOB: &str = "scheduled";
+
+impl Record for Job {
+    const PREFIX: &'static str = "jobs/";
+    fn id(&self) -> String {
+        self.id.clone()
+    }
+}
+
+impl Record for DrainRequest {
+    const PREFIX: &'static str = "drains/";
+    fn id(&self) -> String {
+        self.member.clone()
+    }
+}
+
+/// A role as keys and people name it.
+pub fn role_name(role: Role) -> &'static str {
     match role {
         Role::Unspecified => "unspecified",
         Role::Ingest => "ingest",
@@ -121,6 +156,9 @@ mod tests {
             RebuildRequest::PREFIX,
             KeptState::PREFIX,
             Overtaken::PREFIX,
+            Generations::PREFIX,
+            Job::PREFIX,
+            DrainRequest::PREFIX,
         ];
         for (i, a) in prefixes.iter().enumerate() {
             for b in &prefixes[i + 1..] {

@@ -26,15 +26,15 @@ impl<R> Clone for Table<R> {
 }
 
 impl<R: Record> Table<R> {
-    /// Starts following.
-    pub(crate) fn follow(store: Arc<dyn Coordination>) -> Self {
+    /// Starts following the keys below `prefix`.
+    pub(crate) fn follow(store: Arc<dyn Coordination>, prefix: String) -> Self {
         let (publish, rows) = watch::channel(None);
         let stop = CancellationToken::new();
         let stopped = stop.clone();
         tokio::spawn(async move {
             tokio::select! {
                 () = stopped.cancelled() => {}
-                () = follow(store, publish) => {}
+                () = follow(store, &prefix, publish) => {}
             }
         });
         Self { rows, stop: Arc::new(stop.drop_guard()) }
@@ -68,10 +68,17 @@ impl<R: Record> Table<R> {
 }
 
 /// Lists, then watches; lists again whenever the watch cannot go on.
-async fn follow<R: Record>(store: Arc<dyn Coordination>, publish: watch::Sender<Option<Rows<R>>>) {
+async fn follow<R: Record>(
+    store: Arc<dyn Coordination>,
+    prefix: &str,
+    publish: watch::Sender<Option<Rows<R>>>,
+) {
     loop {
-        if let Err(error) = follow_once(&*store, &publish).await {
-            tracing::debug!(prefix = R::PREFIX, %error, "following anew");
+        if let Err(error) = follow_once(&*store, prefix, &publish).await {
+            tracing::debug!(prefix, %error, "following anew");
+            if ax_planted::bug("watch-given-up") {
+                return;
+            }
         }
         tokio::time::sleep(RETRY_AFTER).await;
     }
@@ -79,9 +86,10 @@ async fn follow<R: Record>(store: Arc<dyn Coordination>, publish: watch::Sender<
 
 async fn follow_once<R: Record>(
     store: &dyn Coordination,
+    prefix: &str,
     publish: &watch::Sender<Option<Rows<R>>>,
 ) -> Result<(), CoordinationError> {
-    let Listing { entries, revision } = store.list(R::PREFIX).await?;
+    let Listing { entries, revision } = store.list(prefix).await?;
     let mut rows = BTreeMap::new();
     for entry in entries {
         set_row::<R>(&mut rows, entry.key, &entry.value);
@@ -94,7 +102,7 @@ async fn follow_once<R: Record>(
         differs
     });
     let mut changes =
-        store.watch(R::PREFIX, ax_coordination::Revision(revision.0.saturating_add(1))).await?;
+        store.watch(prefix, ax_coordination::Revision(revision.0.saturating_add(1))).await?;
     loop {
         for event in changes.next().await? {
             match event {
@@ -122,5 +130,5 @@ fn set_row<R: Record>(rows: &mut BTreeMap<String, R>, key: String, value: &bytes
 }
 
 fn id_of<R: Record>(key: &str) -> &str {
-    key.strip_prefix(R::PREFIX).unwrap_or(key)
+    key.split_once(R::PREFIX).map_or(key, |(_, id)| id)
 }

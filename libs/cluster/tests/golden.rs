@@ -38,6 +38,7 @@ fn a_member() {
             started_at_ms: 1_700_000_000_000,
             weight: 4,
             draining: true,
+            ..Default::default()
         },
     );
 }
@@ -66,6 +67,7 @@ fn a_registration() {
             number: 0,
             host_id: String::new(),
             declared: false,
+            connection: String::new(),
         },
     );
 }

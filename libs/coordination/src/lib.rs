@@ -1,7 +1,7 @@
 //! Coordination: a small, strongly consistent key-value store with compare-and-set, leases and
 //! watches. The main type is [`Coordination`]; etcd ([`etcd`]) and an embedded Raft store
-//! ([`embedded`]) fulfil it. [`election`] builds leadership and fencing terms on top. What a shard
-//! is, this crate does not know.
+//! ([`embedded`]) fulfil it, the latter in one process or as a [quorum](embedded::quorum) of several. [`election`]
+//! builds leadership and fencing terms on top. What a shard is, this crate does not know.
 
 pub mod election;
 pub mod embedded;

@@ -304,6 +304,11 @@ pub trait Coordination: Send + Sync + 'static {
         Ok(None)
     }
 
+    /// How many more voters may end before there is no majority; `None` unless coordinators are the voters.
+    async fn spare_voters(&self) -> Option<usize> {
+        None
+    }
+
     /// Drops the history before `revision`, for all users of the store. Keys stay as they are; a watch that is that far
     /// behind has to list. A store that drops its history by itself does nothing.
     async fn compact(&self, revision: Revision) -> Result<(), CoordinationError> {

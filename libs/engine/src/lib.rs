@@ -53,6 +53,7 @@ pub use navigate::{
 pub use ranking_parameters::{Parameter, ParameterError, RankingParameters};
 pub use repositories::repository_to_proto;
 pub use reuse::KnownSegment;
+pub use search::unindexed::matching_lines;
 pub use segment::Segment;
 pub use snapshot::Snapshot;
 pub use types::{

@@ -16,6 +16,7 @@ mod repository;
 mod repository_message;
 mod route;
 mod saved_text;
+mod sharding;
 mod source;
 
 pub use branches::{BranchHistory, BranchOrigin};
@@ -35,4 +36,5 @@ pub use position::{
 pub use repository::{BranchHead, RepositoryInfo};
 pub use route::Router;
 pub use saved_text::{NotText, decode_saved_text};
+pub use sharding::Sharding;
 pub use source::without_secrets;

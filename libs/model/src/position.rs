@@ -20,7 +20,7 @@ macro_rules! number {
 }
 
 number! {
-    /// A shard, which is also a partition of the change stream: `0..shards`.
+    /// A shard, or a partition of the change stream, from zero. In the first generation they are the same.
     ShardId(u32)
 }
 number! {
@@ -43,6 +43,16 @@ number! {
 number! {
     /// The number of a shard's rebuild. It grows, with gaps; zero before the first rebuild.
     RebuildNumber(u64)
+}
+
+impl Generation {
+    /// The one that a cluster is formed with.
+    pub const FIRST: Self = Self(1);
+
+    /// A shard of it as metrics name it: `3` in the first generation, `g2.3` in the second.
+    pub fn label(self, shard: ShardId) -> String {
+        if self == Self::FIRST { shard.to_string() } else { format!("g{self}.{shard}") }
+    }
 }
 
 /// Positions consumed, `[from, to)`. An empty range is legal: a fencing manifest applies nothing.

@@ -7,6 +7,18 @@ pub mod changes {
     tonic::include_proto!("ax.changes.v1");
 }
 
+/// `ax.connections.v1`: connections to code hosts.
+pub mod connections {
+    #![allow(missing_docs)] // generated; documented in the .proto files
+    tonic::include_proto!("ax.connections.v1");
+}
+
+/// `ax.jobs.v1`: what operators ask of the leader.
+pub mod jobs {
+    #![allow(missing_docs)] // generated; documented in the .proto files
+    tonic::include_proto!("ax.jobs.v1");
+}
+
 /// `ax.manifest.v1`: manifests, segment footers, quarantined changes.
 pub mod manifest {
     #![allow(missing_docs)] // generated; documented in the .proto files

@@ -1,7 +1,7 @@
 //! The errors of this crate.
 
 use crate::chain::BrokenChain;
-use ax_model::{Code, ContentHash, Epoch, ManifestVersion, ShardId};
+use ax_model::{Code, ContentHash, Epoch, Fault, ManifestVersion, ShardId};
 use ax_telemetry::Panicked;
 use std::{error::Error, io, path::PathBuf};
 
@@ -111,6 +111,12 @@ pub enum StoreError {
         /// What is wrong, and what is expected.
         message: String,
     },
+}
+
+impl From<StoreError> for Fault {
+    fn from(error: StoreError) -> Self {
+        Self::new(error.code(), error.to_string())
+    }
 }
 
 impl From<Panicked> for StoreError {

@@ -3,16 +3,19 @@
 //! ```text
 //! g{generation}/s{shard:05}/manifests/{version:020}.pb    one link of the chain
 //! g{generation}/s{shard:05}/boundary/{version:020}        the greatest is the oldest link kept
+//! g{generation}/s{shard:05}/archive/{version:020}-{from}-{until}.pb   links that have left the chain
 //! g{generation}/s{shard:05}/segments/{id}.seg             one segment
 //! g{generation}/s{shard:05}/quarantine/{offset:020}.pb    one quarantined change
 //! blobs/{first two digits}/{blake3 in hex}                one blob too large for the stream, of era zero
 //! copies/{first two digits}/{blake3 in hex}/{era:020}     the same of a later era
 //! eras/{era:020}                                          the greatest is the era of blobs written now
 //! records/{kind}/{name's hash}/{number:020}.pb            one version of a record that coordination has, too
+//! snapshots/{name}.pb                                     one snapshot
 //! probe/{random}                                          used and removed at start-up
+//! marker                                                  only in another store than the cluster's, that has generations
 //! ```
 
-use crate::RecordId;
+use crate::{ArchiveId, RecordId};
 use ax_model::{Epoch, Generation, ManifestVersion, Offset, SegmentId, ShardId, StoredBlob};
 use object_store::path::Path;
 use uuid::Uuid;
@@ -73,6 +76,14 @@ impl ShardLayout {
         self.numbered("boundary", version.0, "")
     }
 
+    pub(crate) fn archives(&self) -> Path {
+        self.folder("archive")
+    }
+
+    pub(crate) fn archive(&self, id: ArchiveId) -> Path {
+        self.numbered("archive", id.first.0, &format!("-{}-{}.pb", id.from_ms, id.until_ms))
+    }
+
     pub(crate) fn segments(&self) -> Path {
         self.folder("segments")
     }
@@ -100,6 +111,26 @@ pub(crate) fn number_of(path: &Path, ending: &str) -> Option<u64> {
 pub(crate) fn segment_of(path: &Path) -> Option<SegmentId> {
     let id = path.filename()?.strip_suffix(".seg")?;
     is_segment_id(id).then(|| SegmentId(id.to_owned()))
+}
+
+/// The archive that a name stands for; `None` for an object that is not ours.
+pub(crate) fn archive_of(path: &Path) -> Option<ArchiveId> {
+    let (first, times) = path.filename()?.strip_suffix(".pb")?.split_once('-')?;
+    let (from, until) = times.split_once('-')?;
+    let first = ManifestVersion(first.parse().ok()?);
+    Some(ArchiveId { first, from_ms: from.parse().ok()?, until_ms: until.parse().ok()? })
+}
+
+pub(crate) fn marker() -> Path {
+    Path::from("marker")
+}
+
+pub(crate) fn snapshots() -> Path {
+    Path::from("snapshots")
+}
+
+pub(crate) fn snapshot(name: &str) -> Path {
+    snapshots().join(format!("{name}.pb"))
 }
 
 /// A blob's copy of one era.

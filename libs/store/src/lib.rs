@@ -3,6 +3,7 @@
 //! collects one shard. [`chain`] has the rules by which only one writer can publish, through conditional
 //! creation and epochs. Who should write, when, and what a segment holds is left to other crates.
 
+mod archive;
 mod backends;
 mod blobs;
 pub mod chain;
@@ -14,14 +15,17 @@ mod layout;
 mod local_sources;
 pub mod manifest;
 mod objects;
+mod other_stores;
 mod packing;
 mod probe;
 mod quarantine;
 mod records;
 mod segments;
 mod shard;
+mod snapshots;
 mod store;
 
+pub use archive::ArchiveId;
 pub use backends::{AzureConfig, Backend, GoogleConfig, S3Config};
 pub use blobs::{BlobSweep, BlobWriter, SweptBlobs};
 pub use chain::{Link, rebuild::RebuildStart};
@@ -31,8 +35,10 @@ pub use error::StoreError;
 pub use layout::{epoch_of_segment, segment_id};
 pub use local_sources::{LocalSegmentSources, has_bytes_of, local_folder};
 pub use objects::RetryPolicy;
+pub use other_stores::OpenStore;
 pub use packing::Compression;
 pub use quarantine::Quarantined;
 pub use records::{RecordId, RecordVersion, StoredRecord};
 pub use shard::ShardStore;
+pub use snapshots::{Snapshot, Snapshots, is_snapshot_name};
 pub use store::Store;

@@ -130,7 +130,9 @@ impl Objects {
 
     /// One conditional creation, without retries: only the caller knows what an unknown outcome means.
     pub(crate) async fn create(&self, path: &Path, bytes: Bytes) -> Created {
-        match self.inner.put_opts(path, bytes.into(), PutMode::Create.into()).await {
+        let mode =
+            if ax_planted::bug("unconditional-put") { PutMode::Overwrite } else { PutMode::Create };
+        match self.inner.put_opts(path, bytes.into(), mode.into()).await {
             Ok(_) => Created::Yes,
             // A stale 412, or S3's 409 for two requests at once. Both mean that the name may be taken. Neither proves
             // that the object exists.
@@ -152,6 +154,7 @@ impl Objects {
                 Created::Exists if self.stat(path).await?.is_some() => {
                     self.make_durable(path).await.map(|()| false)
                 }
+                Created::Exists if ax_planted::bug("conflict-trusted") => Ok(true),
                 Created::Exists => Err(exists_but_missing(path)),
                 Created::Unknown(error) | Created::No(error) => Err(error),
             }

@@ -17,6 +17,9 @@ use std::sync::Arc;
 /// for each publication, so it cannot be first many times in a row.
 const TAKE_OVER_ROUNDS: usize = 64;
 
+/// The boundary of a shard whose generation was dropped.
+pub(crate) const CLOSED: ManifestVersion = ManifestVersion(u64::MAX);
+
 /// A shard's objects: its chain of manifests, its segments, and its quarantined changes. Cheap to clone;
 /// clones share the newest link that they have seen.
 ///
@@ -114,6 +117,27 @@ impl ShardStore {
         Err(StoreError::Unavailable { path: self.layout.manifests().to_string(), source })
     }
 
+    /// Begins the chain with what `restored` serves, whose segments must be here. False when the shard has other
+    /// content already. The link has the first epoch, so that indexers need a greater one.
+    pub async fn seed(&self, restored: &Manifest, now_ms: i64) -> Result<bool, StoreError> {
+        if let Some(head) = self.head().await? {
+            return Ok(head.manifest.segments == restored.segments);
+        }
+        let before = Link { manifest: restored.clone(), hash: ContentHash::default() };
+        let (link, bytes) = Link::seal(Manifest {
+            generation: self.generation(),
+            version: ManifestVersion(1),
+            rebuild: None,
+            ..chain::fence(&before, Epoch(1), "restore", now_ms)
+        });
+        self.create_link(&link, bytes).await.map(|()| true)
+    }
+
+    /// Ends the chain for good. Who still reads or writes it gets an error, never an empty shard.
+    pub async fn close(&self) -> Result<(), StoreError> {
+        self.advance_boundary(CLOSED).await
+    }
+
     /// Publishes `next` after `previous`, the head that the caller knows.
     ///
     /// - [`StoreError::Fenced`]: another writer owns the shard.
@@ -169,6 +193,7 @@ impl ShardStore {
                 Created::Yes => return Ok(()),
                 Created::No(error) => return Err(error),
                 Created::Exists => {}
+                Created::Unknown(_) if ax_planted::bug("timeout-trusted") => return Ok(()),
                 Created::Unknown(error) => failure = Some(error),
             }
             let found = match self.read_link(link.version()).await {
@@ -194,7 +219,7 @@ impl ShardStore {
     /// Fails when the link's name was collected before this writer created it, as after a long stop. The collector
     /// moves its boundary before it deletes, so the boundary tells, if it is read after the creation.
     async fn check_not_collected(&self, link: &Link) -> Result<(), StoreError> {
-        if link.version() >= self.boundary().await? {
+        if link.version() >= self.boundary().await? || ax_planted::bug("boundary-unread") {
             return Ok(());
         }
         // Nobody reads a name before the boundary, so a failure to remove it does no harm.
@@ -228,6 +253,7 @@ impl ShardStore {
         match numbers.max().map(ManifestVersion) {
             Some(newest) if newest >= from => Ok(Some(newest)),
             None if from.0 == 0 => Ok(None),
+            _ if from == CLOSED => Err(self.corrupt(from, "its generation was dropped")),
             // The collector never deletes the newest link. To go on with an older one would show old data as new.
             _ => Err(self.corrupt(from, "it was the newest link and is gone, with nothing newer")),
         }
@@ -268,11 +294,16 @@ impl ShardStore {
         StoreError::ManifestCorrupt { path: path.to_string(), reason }
     }
 
-    /// Remembers `link` if it is the newest one seen, and returns it.
+    /// Remembers `link` if it is the newest one seen, and returns it. One that cannot follow the last is reported.
     fn remember(&self, link: Link) -> Arc<Link> {
         let link = Arc::new(link);
         let mut newest = self.newest.lock();
         if newest.as_ref().is_none_or(|known| known.version() < link.version()) {
+            if let Some(known) = newest.as_ref()
+                && let Err(violation) = ax_invariants::check_order(&known.manifest, &link.manifest)
+            {
+                ax_telemetry::report_violation(violation.invariant.name(), &violation.evidence);
+            }
             *newest = Some(link.clone());
         }
         link
@@ -281,6 +312,7 @@ impl ShardStore {
     fn check_owner(&self, head: &Link, epoch: Epoch, writer: &str) -> Result<(), StoreError> {
         match head.manifest.epoch == epoch && head.manifest.writer == writer {
             true => Ok(()),
+            false if ax_planted::bug("shared-epoch") => Ok(()),
             false => Err(self.fenced_by(head)),
         }
     }

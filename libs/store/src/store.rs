@@ -2,7 +2,7 @@
 
 use crate::{
     Compression, RetryPolicy, ShardStore, StoreConfig, StoreError, layout::ShardLayout,
-    objects::Objects, probe,
+    objects::Objects, other_stores::OtherStores, probe,
 };
 use ax_model::{Generation, ShardId};
 use object_store::ObjectStore;
@@ -12,11 +12,12 @@ use std::{sync::Arc, time::Duration};
 #[derive(Debug, Clone)]
 pub struct Store {
     pub(crate) objects: Objects,
+    pub(crate) others: OtherStores,
 }
 
 impl From<Objects> for Store {
     fn from(objects: Objects) -> Self {
-        Self { objects }
+        Self { objects, others: OtherStores::default() }
     }
 }
 
@@ -41,7 +42,7 @@ impl Store {
 
     /// The same store, with another compression for what is written.
     pub fn packing(&self, compression: Compression) -> Self {
-        Self::from(Objects { compression, ..self.objects.clone() })
+        Self { objects: Objects { compression, ..self.objects.clone() }, ..self.clone() }
     }
 
     /// The same store behind a decorator, for fault injection.
@@ -51,7 +52,7 @@ impl Store {
         retry_policy: RetryPolicy,
     ) -> Self {
         let inner = decorate(self.objects.inner.clone());
-        Self::from(Objects { inner, retry_policy, ..self.objects.clone() })
+        Self { objects: Objects { inner, retry_policy, ..self.objects.clone() }, ..self.clone() }
     }
 
     /// Checks that the store honours conditional creation: several writers race for the same name. Fails with
@@ -60,9 +61,9 @@ impl Store {
         probe::run(&self.objects).await
     }
 
-    /// One shard of one generation.
+    /// One shard of one generation: here, or where that is [mounted](Store::mount).
     pub fn shard(&self, generation: Generation, shard: ShardId) -> ShardStore {
-        ShardStore::new(self.objects.clone(), ShardLayout { generation, shard })
+        ShardStore::new(self.objects_of(generation), ShardLayout { generation, shard })
     }
 
     /// Removes files that killed processes left half-written and that are older than `age`; returns their number.

@@ -15,19 +15,31 @@ const LOW: u8 = 8;
 
 /// A task ended without a result: it panicked, or the runtime stopped.
 #[derive(Debug, thiserror::Error)]
-#[error("{0}")]
-pub struct Panicked(String);
+#[error("{message}")]
+pub struct Panicked {
+    message: String,
+    /// As at the end of a process, which is no reason for an alarm.
+    is_cancelled: bool,
+}
+
+impl Panicked {
+    fn new(message: impl ToString) -> Self {
+        Self { message: message.to_string(), is_cancelled: false }
+    }
+}
 
 impl From<JoinError> for Panicked {
     fn from(error: JoinError) -> Self {
-        Self(error.to_string())
+        Self { is_cancelled: error.is_cancelled(), ..Self::new(error) }
     }
 }
 
 /// Logs the panic. The fault does not contain the panic's message, which is not for clients.
 impl From<Panicked> for Fault {
-    fn from(Panicked(panic): Panicked) -> Self {
-        tracing::error!(%panic, "a task panicked");
+    fn from(panic: Panicked) -> Self {
+        if !panic.is_cancelled {
+            tracing::error!(%panic, "a task panicked");
+        }
         Fault::new(Code::Internal, Code::Internal.meaning())
     }
 }
@@ -67,14 +79,23 @@ pub fn in_background<T: Send + 'static, E: From<Panicked> + Send + 'static>(
         let _ = done.send(span.in_scope(work)); // fails when the caller has given up
     });
     async move {
-        started.map_err(|error| Panicked(error.to_string()))?;
-        outcome.await.map_err(|_| Panicked("a thread in the background panicked".to_owned()))?
+        started.map_err(Panicked::new)?;
+        outcome.await.map_err(|_| Panicked::new("a thread in the background panicked"))?
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// What broke: a node that was told to end logged an error about a panic.
+    #[tokio::test]
+    async fn a_cancelled_task_is_no_panic() {
+        let task = tokio::spawn(std::future::pending::<()>());
+        task.abort();
+        assert!(Panicked::from(task.await.unwrap_err()).is_cancelled);
+        assert!(!blocking(|| panic!("real")).await.map(|()| 0).unwrap_err().is_cancelled);
+    }
 
     #[tokio::test]
     async fn a_panic_fails_only_its_call() {

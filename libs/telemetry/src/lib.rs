@@ -17,7 +17,7 @@ mod traces;
 pub use blocking::{Panicked, blocking, in_background, try_blocking};
 pub use causes::Causes;
 pub use logs::LogFormat;
-pub use metric::{MetricsHandle, retire};
+pub use metric::{MetricsHandle, report_violation, retire};
 
 use misspelt::Misspelt;
 use serde::{Deserialize, Serialize};

@@ -50,6 +50,7 @@ const FROM_ZERO: &[(&str, &[&str])] = &[
     ),
     ("ax_ingest_skipped_total", &["binary", "too-large", "undecodable", "unreadable"]),
     ("ax_ingest_webhook_refused_total", &["AX-A009"]),
+    ("ax_invariant_violations_total", &["I2", "I3", "I4", "I6", "I7", "I8", "I13"]),
     ("ax_store_collected_total", &["blob", "link", "segment"]),
     ("ax_store_publish_total", &["conflict", "failed", "fenced", "published"]),
     ("ax_store_refetch_total", &["blob", "manifest", "segment"]),
@@ -66,6 +67,12 @@ impl MetricsHandle {
         self.0.run_upkeep();
         without_retired(&self.0.render())
     }
+}
+
+/// Counts and logs the violation of an invariant, which is named as in `I8`.
+pub fn report_violation(invariant: &'static str, evidence: &str) {
+    metrics::counter!("ax_invariant_violations_total", "invariant" => invariant).increment(1);
+    tracing::error!(invariant, evidence, "an invariant is violated");
 }
 
 /// Removes gauges from the page: all those of `role` whose `label` has this value, such as the number of a shard that

@@ -7,6 +7,6 @@ mod reloaded;
 mod server;
 
 pub use certificates::{CertificateFiles, TlsError, end_of, note_end};
-pub use peers::{PEER_NAME, PeerCertificates};
+pub use peers::{COORDINATOR_NAME, NODE_NAME, PEER_NAME, PeerCertificates, Port, has_name};
 pub use server::ServerCertificates;
 pub use tokio_rustls::client::TlsStream;

@@ -36,6 +36,48 @@ use tokio_stream::{Stream, wrappers::ReceiverStream};
 /// The DNS name that the certificate of each query node has.
 pub const PEER_NAME: &str = "query.automatosx";
 
+/// The DNS name that the certificate of each member of the quorum has.
+pub const COORDINATOR_NAME: &str = "coordinator.automatosx";
+/// The DNS name in the certificate of a process that is only a client of the quorum.
+pub const NODE_NAME: &str = "node.automatosx";
+
+/// What nodes connect to. It decides which names their certificates need.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Port {
+    /// That of a query node, for other query nodes.
+    Query,
+    /// That of a member of the quorum, for all roles.
+    Quorum,
+}
+
+impl Port {
+    fn server_name(self) -> &'static str {
+        match self {
+            Self::Query => PEER_NAME,
+            Self::Quorum => COORDINATOR_NAME,
+        }
+    }
+
+    fn client_names(self) -> &'static [&'static str] {
+        match self {
+            Self::Query => &[PEER_NAME],
+            Self::Quorum => &[NODE_NAME, PEER_NAME, COORDINATOR_NAME],
+        }
+    }
+
+    fn count_refusal(self) {
+        match self {
+            Self::Query => metrics::counter!("ax_query_peers_refused_total").increment(1),
+            Self::Quorum => metrics::counter!("ax_quorum_refused_total").increment(1),
+        }
+    }
+}
+
+/// Whether a certificate in DER is for the DNS name `name`. Its signature is not checked.
+pub fn has_name(certificate: &[u8], name: &str) -> bool {
+    verify_name(&CertificateDer::from(certificate), name).is_ok()
+}
+
 /// Greetings that go on at the same time.
 const MOST_GREETINGS: usize = 256;
 /// Pause after a connection that could not be accepted.
@@ -46,6 +88,7 @@ const PAUSE: Duration = Duration::from_millis(100);
 pub struct PeerCertificates {
     server: Arc<Reloaded<ServerConfig>>,
     client: Arc<Reloaded<ClientConfig>>,
+    port: Port,
 }
 
 impl PeerCertificates {
@@ -55,31 +98,45 @@ impl PeerCertificates {
     ///
     /// When one of them cannot be read, or they do not belong together.
     pub fn open(authority: PathBuf, files: CertificateFiles) -> Result<Self, TlsError> {
+        Self::open_for(Port::Query, authority, files)
+    }
+
+    /// As [`open`](Self::open), which is for [`Port::Query`].
+    ///
+    /// # Errors
+    ///
+    /// The same.
+    pub fn open_for(
+        port: Port,
+        authority: PathBuf,
+        files: CertificateFiles,
+    ) -> Result<Self, TlsError> {
         let watched = vec![authority.clone(), files.certificate.clone(), files.key.clone()];
         let (ca, own) = (authority.clone(), files.clone());
-        let server = Reloaded::new(watched.clone(), move || server_config(&ca, &own))?;
+        let server = Reloaded::new(watched.clone(), move || server_config(port, &ca, &own))?;
         let client = Reloaded::new(watched, move || client_config(&authority, &files))?;
-        Ok(Self { server: Arc::new(server), client: Arc::new(client) })
+        Ok(Self { server: Arc::new(server), client: Arc::new(client), port })
     }
 
     /// Greets the node at the other end of a connection that this one has made.
     ///
     /// # Errors
     ///
-    /// When the other is no query node of this authority.
+    /// When the other lacks the name for the port, or is of another authority.
     pub async fn connect(&self, stream: TcpStream) -> io::Result<client::TlsStream<TcpStream>> {
         let connector = TlsConnector::from(self.client.get());
-        let greeting = connector.connect(peer_name()?, stream);
+        let name = ServerName::try_from(self.port.server_name()).map_err(io::Error::other)?;
+        let greeting = connector.connect(name, stream);
         tokio::time::timeout(HANDSHAKE_WITHIN, greeting).await?
     }
 
-    /// The connections of other nodes. Whoever is no query node of this authority is refused, which is logged.
+    /// The connections of other nodes. Whoever has no certificate for the port is refused, which is logged.
     pub fn incoming(
         &self,
         listener: TcpListener,
     ) -> impl Stream<Item = io::Result<server::TlsStream<TcpStream>>> + use<> {
         let (accepted, connections) = mpsc::channel(1);
-        let config = self.server.clone();
+        let (config, port) = (self.server.clone(), self.port);
         tokio::spawn(async move {
             let greetings = Arc::new(Semaphore::new(MOST_GREETINGS));
             loop {
@@ -101,7 +158,7 @@ impl PeerCertificates {
                             match greet(&config, stream).await {
                                 Ok(stream) => drop(accepted.send(Ok(stream)).await),
                                 Err(error) => {
-                                    metrics::counter!("ax_query_peers_refused_total").increment(1);
+                                    port.count_refusal();
                                     tracing::warn!(%address, %error, "refused a connection to the port for nodes");
                                 }
                             }
@@ -129,15 +186,16 @@ async fn greet(
     tokio::time::timeout(HANDSHAKE_WITHIN, greeting).await?
 }
 
-fn peer_name() -> io::Result<ServerName<'static>> {
-    ServerName::try_from(PEER_NAME).map_err(io::Error::other)
+fn verify_name(certificate: &CertificateDer<'_>, name: &str) -> Result<(), Error> {
+    let name = ServerName::try_from(name).map_err(|error| Error::General(error.to_string()))?;
+    verify_server_name(&ParsedCertificate::try_from(certificate)?, &name)
 }
 
-fn server_config(ca: &Path, own: &CertificateFiles) -> Result<ServerConfig, TlsError> {
+fn server_config(port: Port, ca: &Path, own: &CertificateFiles) -> Result<ServerConfig, TlsError> {
     let verifier = WebPkiClientVerifier::builder(Arc::new(authorities(ca)?)).build();
     let verifier = verifier.map_err(|error| TlsError::new(ca, error))?;
     let mut config = ServerConfig::builder()
-        .with_client_cert_verifier(Arc::new(PeerVerifier(verifier)))
+        .with_client_cert_verifier(Arc::new(PeerVerifier(verifier, port)))
         .with_single_cert(certificates(&own.certificate)?, key(&own.key)?)
         .map_err(|error| TlsError::new(&own.certificate, error))?;
     config.alpn_protocols = vec![b"h2".to_vec()];
@@ -153,9 +211,9 @@ fn client_config(ca: &Path, own: &CertificateFiles) -> Result<ClientConfig, TlsE
     Ok(config)
 }
 
-/// Takes certificates of an authority only if they have the name of a query node.
+/// Takes certificates of an authority only if they have a name that may use the port.
 #[derive(Debug)]
-struct PeerVerifier(Arc<dyn ClientCertVerifier>);
+struct PeerVerifier(Arc<dyn ClientCertVerifier>, Port);
 
 impl ClientCertVerifier for PeerVerifier {
     fn root_hint_subjects(&self) -> &[DistinguishedName] {
@@ -169,8 +227,8 @@ impl ClientCertVerifier for PeerVerifier {
         now: UnixTime,
     ) -> Result<ClientCertVerified, Error> {
         let verified = self.0.verify_client_cert(certificate, intermediates, now)?;
-        let name = peer_name().map_err(|error| Error::General(error.to_string()))?;
-        verify_server_name(&ParsedCertificate::try_from(certificate)?, &name)?;
+        let checks = self.1.client_names().iter().map(|name| verify_name(certificate, name));
+        checks.reduce(Result::or).unwrap_or(Err(Error::UnsupportedNameType))?;
         Ok(verified)
     }
 

@@ -29,6 +29,14 @@ umask 022
 binary() {
   [ -x "$1" ] || die "there is no program $1: \`make build\` makes it"
   objcopy --strip-debug --remove-section=.gnu_debuglink "$1" "$2"
+  # The linker's build id covers the debug information, too. So it becomes a hash of what is left.
+  python3 - "$2" "$(readelf --notes "$2" | sed -n 's/.*Build ID: //p')" <<'PYTHON'
+import hashlib, pathlib, sys
+file, old = pathlib.Path(sys.argv[1]), bytes.fromhex(sys.argv[2])
+if old:
+    before, after = file.read_bytes().split(old, 1)
+    file.write_bytes(before + hashlib.shake_256(before + after).digest(len(old)) + after)
+PYTHON
   chmod 755 "$2"
 }
 

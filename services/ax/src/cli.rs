@@ -2,11 +2,15 @@
 
 use crate::{
     client::{
-        ServerArgs, replay::ReplayArgs, repos::ReposArgs, search::SearchArgs, shards::ShardsArgs,
-        status::StatusArgs, symbols::SymbolsArgs,
+        ServerArgs, connections::ConnectionsArgs, drain::DrainArgs, drill::DrillArgs,
+        generation::GenerationArgs, replay::ReplayArgs, repos::ReposArgs, restore::RestoreCommand,
+        search::SearchArgs, shards::ShardsArgs, snapshot::SnapshotArgs, status::StatusArgs,
+        symbols::SymbolsArgs,
     },
     config_command::ConfigArgs,
-    perf::PerfArgs,
+    keys_command::KeysArgs,
+    perf::{PerfArgs, shadow::ShadowArgs},
+    quorum_command::QuorumArgs,
     roles::{RoleArgs, query::QueryArgs},
     serve::ServeArgs,
 };
@@ -38,10 +42,22 @@ pub enum Command {
     Mcp(ServerArgs),
     /// List, add, remove and inspect repositories.
     Repos(ReposArgs),
+    /// Index whole organisations of code hosts. See docs/connections.md.
+    Connections(ConnectionsArgs),
     /// Show the cluster: members, shards, lag, imports, changes set aside.
     Status(StatusArgs),
     /// Ask something of single shards: rebuild them.
     Shards(ShardsArgs),
+    /// Take, list, copy, verify, delete and schedule snapshots. See docs/backup.md.
+    Snapshot(SnapshotArgs),
+    /// Go back to a snapshot or a point in time, within the cluster or into another store.
+    Restore(RestoreCommand),
+    /// Build the index anew beside the one that is served, as with more shards, and switch to it.
+    Generation(GenerationArgs),
+    /// Have a process hand its work over and end, and wait for that.
+    Drain(DrainArgs),
+    /// Take a redundant process away on purpose, and report what searches saw. See docs/drills.md.
+    Drill(DrillArgs),
     /// Run everything in this one process, on embedded parts.
     Serve(ServeArgs),
     /// Run the ingest role: repositories to changes.
@@ -55,8 +71,14 @@ pub enum Command {
     Query(QueryArgs),
     /// Measure, compare, replay and inspect servers. See docs/perf.md.
     Perf(PerfArgs),
+    /// Have a node of a new release answer a share of real queries, too. Exit status: 0 alike, 1 differences, 2 error.
+    Shadow(ShadowArgs),
+    /// Show and change the members of the coordinators' quorum. See docs/quorum.md.
+    Quorum(QuorumArgs),
     /// Check or show the configuration.
     Config(ConfigArgs),
+    /// Make API keys for programs. See docs/secure.md.
+    Keys(KeysArgs),
     /// Put a change that was set aside back into the stream.
     Replay(ReplayArgs),
     /// Print the version.

@@ -95,7 +95,7 @@ fn check_ranking(file: &str) -> Result<(), Fault> {
 /// list of those to come: rather one hidden too many.
 fn without_secrets(table: Table) -> Table {
     let shown = |(key, value): (String, Value)| {
-        let value = if is_secret(&key) { hidden(value) } else { shown(value) };
+        let value = if is_secret(&key) && !value.is_table() { hidden(value) } else { shown(value) };
         (key, value)
     };
     table.into_iter().map(shown).collect()

@@ -5,8 +5,10 @@ mod cli;
 mod client;
 mod config;
 mod config_command;
+mod keys_command;
 mod perf;
 mod query_args;
+mod quorum_command;
 mod roles;
 mod serve;
 
@@ -25,8 +27,14 @@ fn main() -> ExitCode {
         Command::Symbols(args) => client::run(client::symbols::run(args)),
         Command::Mcp(args) => client::run(client::mcp::run(args)),
         Command::Repos(args) => client::run(client::repos::run(args)),
+        Command::Connections(args) => client::run_or_fail(client::connections::run(args)),
         Command::Status(args) => client::run(client::status::run(args)),
         Command::Shards(args) => client::run(client::shards::run(args)),
+        Command::Snapshot(args) => client::run_or_fail(client::snapshot::run(args)),
+        Command::Restore(args) => client::run_or_fail(client::restore::run(args)),
+        Command::Generation(args) => client::run_or_fail(client::generation::run(args)),
+        Command::Drain(args) => client::run_or_fail(client::drain::run(args)),
+        Command::Drill(args) => client::run_or_fail(client::drill::run(args)),
         Command::Serve(args) => serve::run(args),
         Command::Ingest(args) => run_role(&args, "ingest", roles::ingest::run),
         Command::Indexer(args) => run_role(&args, "indexer", roles::indexer::run),
@@ -36,7 +44,10 @@ fn main() -> ExitCode {
             None => run_role(&args.role, "query", roles::query::run),
         },
         Command::Perf(args) => perf::run(args),
+        Command::Shadow(args) => client::run(perf::shadow::run(args)),
+        Command::Quorum(args) => client::run(quorum_command::run(args)),
         Command::Config(args) => config_command::run(&args),
+        Command::Keys(args) => keys_command::run(args),
         Command::Replay(args) => client::run(client::replay::run(args)),
         Command::Version => config_command::version(),
     }

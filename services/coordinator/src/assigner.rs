@@ -3,13 +3,16 @@
 use crate::assign;
 use ax_cluster::{Assignment, Cluster, ClusterError, Member, Published, PutOutcome, Role, Stored};
 use ax_coordination::{Expect, Guard, Revision};
-use ax_model::Code;
+use ax_model::{Code, Generation, Sharding};
 use std::collections::BTreeMap;
 
-/// Writes assignments in one term of a leader.
+/// Writes the assignments of one generation in one term of a leader.
 pub(crate) struct Assigner {
+    /// With the records of the generation.
     pub cluster: Cluster,
-    pub shards: u32,
+    pub sharding: Sharding,
+    /// A restore has taken the first epoch of each shard.
+    pub is_restored: bool,
     pub term: u64,
     /// Prevents every write once another one leads (invariant I12).
     pub guard: Guard,
@@ -34,21 +37,30 @@ impl Assigner {
         let current = stored.into_iter().map(|s| (s.value.shard, s.value)).collect();
         let seen = self.seen_epochs(&current).await?;
         let mut assigned = Assigned { num_indexers: members.len(), ..Assigned::default() };
-        for change in assign::plan(self.shards, &members, &current, &seen, self.term) {
+        for change in assign::plan(self.sharding.shards, &members, &current, &seen, self.term) {
             let expect = revisions.get(&change.shard).map_or(Expect::Absent, |at| Expect::At(*at));
             match self.cluster.put_guarded(&change, expect, self.guard.clone()).await? {
                 PutOutcome::Done(_) => assigned.num_written += 1,
                 PutOutcome::Conflict => assigned.conflict = true,
             }
             let Assignment { shard, indexer, epoch, term } = change;
-            tracing::info!(shard, indexer, epoch, term, "assigned");
+            tracing::info!(
+                shard,
+                indexer,
+                epoch,
+                term,
+                generation = self.sharding.generation.0,
+                "assigned"
+            );
         }
         Ok(assigned)
     }
 
     async fn indexers(&self) -> Result<BTreeMap<String, Member>, ClusterError> {
         let members = self.cluster.list::<Member>().await?.into_iter().map(|stored| stored.value);
-        let indexers = members.filter(|member| member.role() == Role::Indexer);
+        let is_first = self.sharding.generation == Generation::FIRST;
+        let indexers =
+            members.filter(|it| it.role() == Role::Indexer && (is_first || it.level > 0));
         Ok(indexers.map(|member| (member.id.clone(), member)).collect())
     }
 
@@ -65,6 +77,8 @@ impl Assigner {
             let is_taken = is_refused && assigned == Some(value.epoch);
             (value.shard, value.epoch.saturating_add(is_taken.into()))
         };
-        Ok(hints.into_iter().map(seen).collect())
+        let restored = self.sharding.all().filter(|_| self.is_restored).map(|shard| (shard.0, 1));
+        let seen = hints.into_iter().map(seen).filter(|_| !ax_planted::bug("epochs-forgotten"));
+        Ok(restored.chain(seen).collect())
     }
 }

@@ -6,6 +6,7 @@
 
 use crate::CoordinatorConfig;
 use ax_changes::{ChangeLog, LogError, ReadLimits};
+use ax_cluster::{Generations, replication::ReplicationError};
 use ax_model::{Offset, ShardId};
 use ax_store::{BlobSweep, ShardStore, Store, StoreError};
 use futures::future::BoxFuture;
@@ -34,6 +35,8 @@ pub(crate) struct BlobSweeps {
 enum SweepError {
     #[error(transparent)]
     Store(#[from] StoreError),
+    #[error(transparent)]
+    Records(#[from] ReplicationError),
     #[error(transparent)]
     Log(#[from] LogError),
     #[error("the change stream cannot be opened: {0}")]
@@ -88,8 +91,12 @@ async fn finish(
     sweep: &mut BlobSweep,
     open: &OpenLog,
 ) -> Result<(), SweepError> {
-    let shards = (0..config.shards).map(ShardId);
-    let shards: Vec<_> = shards.map(|shard| store.shard(config.generation, shard)).collect();
+    let generations = Generations::read(store, config.partitions).await?;
+    let shards: Vec<_> = generations
+        .searchable()
+        .into_iter()
+        .flat_map(|of| of.all().map(move |shard| store.shard(of.generation, shard)))
+        .collect();
     // Quarantined changes first: a replay appends a change to the stream before it takes it out of quarantine.
     for shard in &shards {
         for offset in shard.quarantined_offsets(usize::MAX).await?.0 {
@@ -99,8 +106,9 @@ async fn finish(
         }
     }
     let log = open().await.map_err(SweepError::Closed)?;
-    for shard in &shards {
-        read(&*log, shard, sweep).await?;
+    for partition in 0..config.partitions {
+        read(&*log, &store.shard(generations.served().generation, ShardId(partition)), sweep)
+            .await?;
     }
     let swept = sweep.finish().await?;
     tracing::info!(?swept, "collected large texts that no change names");

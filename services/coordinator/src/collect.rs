@@ -1,26 +1,64 @@
 //! Deletes segments and manifests from the object store that nobody needs: the leader's work.
 
 use crate::CoordinatorConfig;
-use ax_model::{ShardId, now_ms};
+use ax_cluster::{GenerationEntry, GenerationState, GenerationWatch};
+use ax_model::now_ms;
 use ax_store::{CollectPolicy, Collector, Pins, Store};
+use std::collections::BTreeMap;
+
+/// A dropped generation is collected in one of so many rounds: only the end of an archive or a snapshot frees more of it.
+const DROPPED_ONCE_IN: u64 = 10;
+/// Half-written files are looked for in one of so many rounds: only a kill leaves them, and the look reads every folder.
+const SWEEP_ONCE_IN: u64 = 100;
 
 /// Collects the garbage of every shard, again and again, until dropped. Logs a failure and tries again in the next
 /// round, since nothing waits for it.
-pub(crate) async fn run(store: &Store, config: &CoordinatorConfig) {
-    let (keep_for, orphan_grace) = (config.keep, config.orphan_grace);
-    let policy = CollectPolicy { keep_for, orphan_grace, ..CollectPolicy::default() };
-    let shards = (0..config.shards).map(ShardId);
-    let mut collectors: Vec<_> =
-        shards.map(|shard| Collector::new(store.shard(config.generation, shard), policy)).collect();
-    loop {
+pub(crate) async fn run(
+    store: &Store,
+    config: &CoordinatorConfig,
+    mut generations: GenerationWatch,
+) {
+    let CoordinatorConfig { keep: keep_for, orphan_grace, retention, .. } = *config;
+    let policy = CollectPolicy { keep_for, orphan_grace, retention, ..CollectPolicy::default() };
+    let (snapshots, mut collectors) = (store.snapshots(), BTreeMap::new());
+    for round in 0.. {
         tokio::time::sleep(config.collect_every).await;
-        for (shard, collector) in collectors.iter_mut().enumerate() {
-            collect(shard, collector).await;
+        let all = generations.confirmed().await;
+        if round % SWEEP_ONCE_IN == 0
+            && let Err(error) = store.sweep(orphan_grace).await
+        {
+            tracing::warn!(%error, "half-written files stay in the store's folder for now");
+        }
+        for entry in all.entries() {
+            let (sharding, is_unread) = (all.sharding(entry), is_unread(entry, config));
+            let is_retired = || !entry.store.is_empty() && store.other(&entry.store).is_err();
+            if is_unread && (round % DROPPED_ONCE_IN != 0 || is_retired()) {
+                continue;
+            }
+            for shard in sharding.all() {
+                let label = sharding.generation.label(shard);
+                let new = || {
+                    Collector::new(store.shard(sharding.generation, shard), policy)
+                        .sharing(snapshots.clone())
+                };
+                let collector = collectors.entry(label.clone()).or_insert_with(new);
+                if is_unread {
+                    collector.set_dropped();
+                }
+                collect(&label, collector).await;
+            }
         }
     }
 }
 
-async fn collect(shard: usize, collector: &mut Collector) {
+/// Whether a generation was dropped so long ago that its last readers are done.
+fn is_unread(entry: &GenerationEntry, config: &CoordinatorConfig) -> bool {
+    let waited =
+        u128::try_from(now_ms() - entry.since_ms).is_ok_and(|ms| ms >= config.keep.as_millis());
+    entry.state() == GenerationState::Dropped && waited
+}
+
+async fn collect(shard: &str, collector: &mut Collector) {
     match collector.run(&Pins::default(), now_ms()).await {
         Ok(report) => tracing::debug!(shard, ?report, "collected"),
         Err(error) => {

@@ -1,5 +1,6 @@
 //! The coordinator. One process leads: it assigns every shard to a live indexer, replicates coordination's records to
-//! the object store, and deletes from there what nobody needs. The main types are [`Coordinator`], the process, and
+//! the object store, deletes from there what nobody needs, and carries out jobs about snapshots and generations. The
+//! main types are [`Coordinator`], the process, and
 //! [`assign::plan`], the pure function that decides. No query waits for the coordinator. It only avoids double work;
 //! the manifest chains keep the data safe.
 
@@ -9,7 +10,10 @@ mod blobs;
 mod collect;
 mod compact;
 mod config;
+mod generations;
+mod jobs;
 mod reconcile;
+mod schedule;
 mod service;
 
 pub use blobs::OpenLog;

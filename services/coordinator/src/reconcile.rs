@@ -7,7 +7,8 @@
 //! compares everything now and then.
 
 use ax_cluster::{
-    Cluster, IngestCheckpoint, KeptState, Overtaken, RebuildRequest, Registration, Shape, Table,
+    Cluster, GenerationWatch, IngestCheckpoint, KeptState, Overtaken, RebuildRequest, Registration,
+    Shape, Table,
     replication::{ReplicationError, Replicator},
 };
 use ax_coordination::Expect;
@@ -29,11 +30,19 @@ const WARN_EVERY: Duration = Duration::from_secs(60);
 const KEEP_REPLACED_FOR: Duration = Duration::from_secs(600);
 
 /// Replicates and restores until dropped. Logs each failure and tries again.
-pub(crate) async fn run(cluster: &Cluster, store: &Store) {
+pub(crate) async fn run(
+    cluster: &Cluster,
+    store: &Store,
+    generations: GenerationWatch,
+    retention: Duration,
+) {
     let mut reconciler = Reconciler {
         replicator: Replicator::new(cluster.clone(), store.clone()),
         registrations: cluster.table(),
-        rebuilds: cluster.table(),
+        rebuilds: cluster.of_generation(generations.now().served().generation).table(),
+        store: store.clone(),
+        generations,
+        retention,
         mark: KeptState::default(),
         compared_at: None,
     };
@@ -55,6 +64,10 @@ pub(crate) async fn run(cluster: &Cluster, store: &Store) {
 
 struct Reconciler {
     replicator: Replicator,
+    store: Store,
+    generations: GenerationWatch,
+    /// How long replaced registrations stay, for a restore to a point in time.
+    retention: Duration,
     registrations: Table<Registration>,
     rebuilds: Table<RebuildRequest>,
     /// The newest mark that was read or written.
@@ -70,6 +83,10 @@ impl Reconciler {
         let changed = tokio::select! {
             () = self.registrations.changed() => true,
             () = self.rebuilds.changed() => true,
+            () = self.generations.changed() => {
+                self.rebuilds = self.of_served().cluster().table();
+                true
+            }
             () = tokio::time::sleep_until(next) => false,
         };
         tokio::time::sleep_until(next).await; // changes often come in groups
@@ -97,8 +114,9 @@ impl Reconciler {
     }
 
     async fn copy_changes(&self) -> Result<(), ReplicationError> {
-        let (replicator, before_ms) = (&self.replicator, before_ms());
-        let registrations = replicator.differences::<Registration>(false, before_ms).await?;
+        let (replicator, before_ms) = (self.of_served(), before_ms());
+        let registrations =
+            replicator.differences::<Registration>(false, self.retained_ms()).await?;
         replicator.reconcile(registrations).await?;
         let rebuilds = replicator.differences::<RebuildRequest>(false, before_ms).await?;
         replicator.reconcile(rebuilds).await
@@ -106,9 +124,10 @@ impl Reconciler {
 
     /// Reconciles all records. Registrations come before checkpoints, since people see them.
     async fn compare_all(&mut self, is_older: bool) -> Result<(), ReplicationError> {
-        let (replicator, before_ms) = (self.replicator.clone(), before_ms());
+        let (replicator, before_ms) = (self.of_served(), before_ms());
         let shape = replicator.differences::<Shape>(false, before_ms).await?;
-        let registrations = replicator.differences::<Registration>(is_older, before_ms).await?;
+        let registrations =
+            replicator.differences::<Registration>(is_older, self.retained_ms()).await?;
         let rebuilds = replicator.differences::<RebuildRequest>(false, before_ms).await?;
         let checkpoints = replicator.differences::<IngestCheckpoint>(false, before_ms).await?;
         let counts = [
@@ -129,6 +148,7 @@ impl Reconciler {
         // All are tried before the first error is returned: a record that cannot be read must not stop the others.
         let done = [
             replicator.reconcile(shape).await,
+            replicator.reconcile_generations().await,
             replicator.reconcile(registrations).await,
             replicator.reconcile(rebuilds).await,
             replicator.reconcile(checkpoints).await,
@@ -137,12 +157,29 @@ impl Reconciler {
         // Not counted as missing: coordination did not lose these notes, but was full or away when they were written.
         let overtaken = replicator.differences::<Overtaken>(false, before_ms).await?;
         replicator.reconcile(overtaken).await?;
+        // Ingest copies these, but may not delete the replaced versions, which have former tokens.
+        if self.registrations.rows().values().any(|it| !it.connection.is_empty()) {
+            let connections = replicator.differences::<ax_cluster::Connection>(false, before_ms);
+            replicator.reconcile(connections.await?).await?;
+        }
         if missing > 0 {
             tracing::info!(restored = missing, "coordination is whole again");
             metrics::counter!("ax_coordinator_records_restored_total").increment(missing);
             (self.mark.restored, self.mark.restored_at_ms) = (missing, now_ms());
         }
         self.write_mark(0).await
+    }
+
+    /// The replicator with the requests for rebuilds of the generation that is served.
+    fn of_served(&self) -> Replicator {
+        let cluster =
+            self.replicator.cluster().of_generation(self.generations.now().served().generation);
+        Replicator::new(cluster, self.store.clone())
+    }
+
+    /// Registrations that were replaced before this time are not restored any more.
+    fn retained_ms(&self) -> i64 {
+        before_ms().saturating_sub(i64::try_from(self.retention.as_millis()).unwrap_or(i64::MAX))
     }
 
     async fn write_mark(&mut self, missing: u64) -> Result<(), ReplicationError> {

@@ -5,23 +5,30 @@ use crate::{
     CoordinatorConfig,
     assigner::Assigner,
     blobs::{self, BlobSweeps, OpenLog},
-    collect, compact, reconcile,
+    collect, compact,
+    jobs::Jobs,
+    reconcile, schedule,
 };
-use ax_cluster::{Cluster, ClusterError, Member, Membership, Published};
-use ax_coordination::election::Election;
-use ax_model::Code;
+use ax_cluster::{
+    Cluster, ClusterError, ELECTION_KEY, GenerationWatch, Generations, Member, Membership,
+    Published, Role, replication::Replicator,
+};
+use ax_coordination::election::{Election, Leadership};
+use ax_model::{Code, Sharding};
+use ax_snapshots::Backups;
 use ax_store::Store;
-use std::time::Duration;
+use futures::future::try_join_all;
+use std::{path::PathBuf, time::Duration};
 use tokio_util::sync::CancellationToken;
 
-/// Key of the election.
-const ELECTION_KEY: &str = "election/coordinator";
-/// Wait after a change of members, so that a rolling start moves shards once and not once per node.
+/// Wait after a change of members unless an indexer leaves, so that a rolling start moves shards once and not once per node.
 const DEBOUNCE: Duration = Duration::from_millis(100);
 /// Longest time between two runs of the assigner, in case a change was missed.
 const ASSIGN_EVERY: Duration = Duration::from_secs(5);
 /// Wait after a failure of coordination.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
+/// Longest wait for coordination at the end: the lease ends by itself otherwise.
+const LEAVE_WITHIN: Duration = Duration::from_secs(1);
 
 /// Why a coordinator stopped.
 #[derive(Debug, thiserror::Error)]
@@ -41,12 +48,26 @@ pub struct Coordinator {
     config: CoordinatorConfig,
     member: Member,
     sweeps: Option<BlobSweeps>,
+    backups: Backups,
+    generations: GenerationWatch,
 }
 
 impl Coordinator {
-    /// A coordinator that the others see as `member`.
+    /// A coordinator that the others see as `member`. To be made within a tokio runtime.
     pub fn new(cluster: Cluster, store: Store, config: CoordinatorConfig, member: Member) -> Self {
-        Self { cluster, store, config, member, sweeps: None }
+        let generations = GenerationWatch::follow(
+            Some(&cluster),
+            store.clone(),
+            Generations::first(config.partitions),
+        );
+        let backups = Backups { store: store.clone(), scratch: std::env::temp_dir() };
+        Self { cluster, store, config, member, sweeps: None, backups, generations }
+    }
+
+    /// Verifies snapshots in the folder `scratch`.
+    pub fn with_scratch(mut self, scratch: PathBuf) -> Self {
+        self.backups.scratch = scratch;
+        self
     }
 
     /// Also deletes large texts that no change names, once in each `every`.
@@ -59,6 +80,7 @@ impl Coordinator {
     pub async fn run(self, shutdown: CancellationToken) -> Result<(), CoordinatorError> {
         metrics::gauge!("ax_coordinator_leading").set(0.0);
         metrics::gauge!("ax_coordinator_records_missing").set(0.0); // the next leader counts them
+        metrics::gauge!("ax_coordinator_snapshot_failing").set(0.0);
         tokio::select! {
             result = self.campaign(&shutdown) => result,
             () = compact::run(&**self.cluster.store(), self.config.history) => Ok(()),
@@ -67,11 +89,7 @@ impl Coordinator {
 
     async fn campaign(&self, shutdown: &CancellationToken) -> Result<(), CoordinatorError> {
         while !shutdown.is_cancelled() {
-            let ended = tokio::select! {
-                () = shutdown.cancelled() => break,
-                ended = self.run_until_lease_lost() => ended,
-            };
-            if let Err(error) = ended {
+            if let Err(error) = self.run_as_member(shutdown).await {
                 metrics::counter!("ax_coordinator_errors_total").increment(1);
                 tracing::warn!(%error, "not coordinating; trying again");
             }
@@ -83,10 +101,21 @@ impl Coordinator {
         Ok(())
     }
 
-    /// Joins the members, campaigns, and leads until the lease is lost.
-    async fn run_until_lease_lost(&self) -> Result<(), CoordinatorError> {
-        let ttl = self.config.lease_ttl;
-        let joined = Membership::join(&self.cluster, self.member.clone(), ttl).await?;
+    /// Joins the members, and works until the lease is lost. At `shutdown` it ends the lease, and so hands the lead over.
+    async fn run_as_member(&self, shutdown: &CancellationToken) -> Result<(), CoordinatorError> {
+        let joining = Membership::join(&self.cluster, self.member.clone(), self.config.lease_ttl);
+        let Some(joined) = shutdown.run_until_cancelled(joining).await.transpose()? else {
+            return Ok(());
+        };
+        if let Some(ended) = shutdown.run_until_cancelled(self.lead(&joined)).await {
+            return ended;
+        }
+        let leaving = self.cluster.store().revoke(joined.lease().id());
+        Ok(tokio::time::timeout(LEAVE_WITHIN, leaving).await.unwrap_or(Ok(()))?)
+    }
+
+    /// Campaigns, and leads until the lease is lost.
+    async fn lead(&self, joined: &Membership) -> Result<(), CoordinatorError> {
         let store = self.cluster.store().clone();
         let (candidate, lease) = (self.member.id.clone(), joined.lease().clone());
         let leadership = Election::campaign(store, ELECTION_KEY, candidate, lease).await?;
@@ -94,23 +123,27 @@ impl Coordinator {
         tracing::info!(term, "leading");
         metrics::gauge!("ax_coordinator_leading").set(1.0);
         metrics::gauge!("ax_coordinator_term").set(term as f64);
-        let assigner = Assigner {
-            cluster: self.cluster.clone(),
-            shards: self.config.shards,
-            term,
+        let jobs = Jobs {
+            records: Replicator::new(self.cluster.clone(), self.store.clone()),
+            backups: self.backups.clone(),
+            partitions: self.config.partitions,
             guard: leadership.guard(),
         };
+        let generations = || self.generations.clone();
         let result = tokio::select! {
             () = leadership.lost() => {
                 tracing::warn!(term, "the leadership is lost");
                 Ok(())
             }
-            result = self.assign_shards(&assigner) => result,
-            () = collect::run(&self.store, &self.config) => Ok(()),
+            result = self.assign_generations(&leadership) => result,
+            () = collect::run(&self.store, &self.config, generations()) => Ok(()),
+            () = Box::pin(jobs.run()) => Ok(()),
+            () = schedule::run(&jobs, self.config.collect_every) => Ok(()),
             () = self.sweep_blobs() => Ok(()),
-            () = reconcile::run(&self.cluster, &self.store) => Ok(()),
+            () = reconcile::run(&self.cluster, &self.store, generations(), self.config.retention) => Ok(()),
         };
         // Only the leader knows these.
+        metrics::gauge!("ax_coordinator_snapshot_failing").set(0.0);
         metrics::gauge!("ax_coordinator_leading").set(0.0);
         metrics::gauge!("ax_coordinator_records_missing").set(0.0);
         metrics::gauge!("ax_coordinator_indexers").set(f64::NAN); // leaves the page
@@ -124,10 +157,33 @@ impl Coordinator {
         }
     }
 
+    /// Runs an assigner for each generation that follows the stream.
+    async fn assign_generations(&self, leadership: &Leadership) -> Result<(), CoordinatorError> {
+        let mut generations = self.generations.clone();
+        loop {
+            let all = generations.confirmed().await;
+            let assign = |sharding: Sharding| {
+                self.assign_shards(Assigner {
+                    cluster: self.cluster.of_generation(sharding.generation),
+                    sharding,
+                    is_restored: all
+                        .entry(sharding.generation)
+                        .is_some_and(|it| it.restored_as_of_ms != 0),
+                    term: leadership.term(),
+                    guard: leadership.guard(),
+                })
+            };
+            tokio::select! {
+                Err(error) = try_join_all(all.following().into_iter().map(assign)) => return Err(error),
+                () = generations.changed() => {}
+            }
+        }
+    }
+
     /// Runs the assigner after each change of members.
-    async fn assign_shards(&self, assigner: &Assigner) -> Result<(), CoordinatorError> {
+    async fn assign_shards(&self, assigner: Assigner) -> Result<(), CoordinatorError> {
         let mut members = self.cluster.table::<Member>();
-        let mut hints = self.cluster.table::<Published>();
+        let mut hints = assigner.cluster.table::<Published>();
         loop {
             let began = tokio::time::Instant::now();
             let assigned = match assigner.run().await {
@@ -151,7 +207,12 @@ impl Coordinator {
                 () = writer_fenced(&mut hints) => {}
                 () = tokio::time::sleep(ASSIGN_EVERY) => {}
             }
-            tokio::time::sleep(DEBOUNCE).await;
+            // An indexer that drains may have left already.
+            let now = members.rows();
+            let takers = now.values().filter(|it| it.role() == Role::Indexer && !it.draining);
+            if takers.count() >= assigned.num_indexers {
+                tokio::time::sleep(DEBOUNCE).await;
+            }
         }
     }
 }

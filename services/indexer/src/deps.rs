@@ -2,7 +2,6 @@
 
 use ax_changes::ChangeLog;
 use ax_cluster::Cluster;
-use ax_model::Generation;
 use ax_store::Store;
 use std::sync::Arc;
 
@@ -15,6 +14,4 @@ pub struct IndexerDeps {
     pub log: Arc<dyn ChangeLog>,
     /// The object store.
     pub store: Store,
-    /// The generation in use.
-    pub generation: Generation,
 }

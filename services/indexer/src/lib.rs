@@ -9,6 +9,7 @@
 //! Who indexes what is left to the coordinator, the format of segments to `ax-engine`, and the safety of manifests to
 //! `ax-store`.
 
+mod assignments;
 mod batch_collector;
 mod build;
 mod compaction;

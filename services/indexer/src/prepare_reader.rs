@@ -22,6 +22,8 @@ use tokio::time::Instant;
 
 /// Time between two looks at a rebuild that was put off. Each opens the reader anew.
 const LOOK_AGAIN_AFTER: Duration = Duration::from_secs(30);
+/// A rebuild that reads nothing for so long asks where the stream ends.
+const IDLE_REBUILD: Duration = Duration::from_secs(5);
 
 /// A reader at the position that the manifest names, and the stream that it reads.
 pub(crate) struct PositionedReader {
@@ -113,10 +115,8 @@ impl Worker {
         let Some(next) = link.activate_rebuild(now_ms()) else { return Ok(link) };
         let number = next.rebuilt;
         let known = self.caught_up_at.lock().filter(|(of, _)| *of == number);
-        let until = match known {
-            Some((_, until)) => until,
-            None => self.deps.log.bounds(self.shard).await?.end,
-        };
+        let end = self.deps.log.bounds(self.partition()).await?.end;
+        let until = known.map_or(end, |(_, until)| until.min(end)); // the stream may have lost its end since
         *self.caught_up_at.lock() = Some((number, until));
         if link.manifest.reading_from() < until {
             return Ok(link);
@@ -167,9 +167,29 @@ impl Worker {
         Ok(store.publish(&link, next).await?)
     }
 
+    /// Returns once [`Self::prepare_reader`] has to decide again. Cancel-safe.
+    pub(crate) async fn decision_due(&self, manifest: &Manifest) {
+        tokio::select! {
+            () = self.rebuild_requested(manifest) => {}
+            () = self.read_to_the_end(manifest), if manifest.rebuild.is_some() => {}
+        }
+    }
+
+    /// Returns once nothing is left to read. A rebuild then waits for records that the stream has lost: its reader notices
+    /// only losses before its own position.
+    async fn read_to_the_end(&self, manifest: &Manifest) {
+        loop {
+            tokio::time::sleep(IDLE_REBUILD).await;
+            let bounds = self.deps.log.bounds(self.partition()).await;
+            if bounds.is_ok_and(|bounds| bounds.end <= manifest.reading_from()) {
+                return;
+            }
+        }
+    }
+
     /// Returns once an operator requests a rebuild that `manifest` does not name yet, or it is time to look again at one
     /// that was put off. Cancel-safe.
-    pub(crate) async fn rebuild_requested(&self, manifest: &Manifest) {
+    async fn rebuild_requested(&self, manifest: &Manifest) {
         let mut requests = self.rebuild_requests.clone();
         while self.requested_rebuild() <= manifest.last_rebuild() {
             requests.changed().await;
@@ -212,7 +232,9 @@ impl Worker {
 
     /// Why the shard cannot be rebuilt from a stream yet; `None` when it can.
     async fn why_not(&self, stream: (&str, Needed)) -> Option<String> {
-        self.completeness.why_not(&self.replicator(), &*self.deps.log, self.shard, stream).await
+        self.completeness
+            .why_not(&self.replicator(), &*self.deps.log, self.partition(), stream)
+            .await
     }
 
     /// Begins a rebuild from the stream `log_id`; fails if the stream is another one by now.
@@ -226,7 +248,7 @@ impl Worker {
     ) -> Result<Arc<Link>, IndexerError> {
         let log = &self.deps.log;
         let at_ms = now_ms(); // before the bounds: at this moment the stream held what lies between them
-        let bounds = log.bounds(self.shard).await?;
+        let bounds = log.bounds(self.partition()).await?;
         let (log_id, found) = (log_id.to_owned(), log.log_id().await?);
         if found != log_id {
             let position = link.manifest.reading_from();
@@ -262,25 +284,52 @@ impl Worker {
         let mut from = manifest.reading_from();
         if is_first {
             // Nothing was ever read: the first record to read is the oldest one kept, whatever its offset.
-            from = from.max(log.bounds(self.shard).await?.start);
+            from = from.max(log.bounds(self.partition()).await?.start);
         }
-        if let Some(epoch) = manifest.reading_epoch()
-            && let Err(error) = log.check_kept(self.shard, from, epoch).await
+        if !is_first && ax_planted::bug("resume-at-end") {
+            from = log.bounds(self.partition()).await?.end;
+        }
+        let epoch = manifest.reading_epoch();
+        self.check_kept(&log_id, from, epoch).await?;
+        let reader = log.read(self.partition(), from, &log_id).await?;
+        if epoch.is_some()
+            && reader.leader_epoch() != epoch
+            && !ax_planted::bug("loss-while-opening")
         {
-            // The epochs of a stream that was created again are others, which looks like a loss.
-            let is_lost = matches!(error, LogError::Truncated { .. });
-            let found = if is_lost { log.log_id().await? } else { log_id.clone() };
-            return Err(match found == log_id {
-                true => error,
-                false => LogError::Recreated { expected: log_id, found, position: from },
-            });
+            // The reader notices only losses after it was opened, and there may have been one since the check.
+            self.check_kept(&log_id, from, epoch).await?;
         }
-        let reader = log.read(self.shard, from, &log_id).await?;
+        if let Some(rebuild) = &manifest.rebuild {
+            let (partition, position) = (self.partition(), rebuild.target);
+            let end = log.bounds(partition).await?.end;
+            if end < position && !ax_planted::bug("target-lost") {
+                return Err(LogError::Truncated { partition, position, end });
+            }
+        }
         if !is_first && !just_begun {
-            log.check_complete(self.shard, from, complete_at_ms).await?;
+            log.check_complete(self.partition(), from, complete_at_ms).await?;
         }
         self.takeovers.reset();
         let leader_epoch = reader.leader_epoch();
         Ok(PositionedReader { reader, opened: Opened { log_id, at_ms, leader_epoch } })
+    }
+
+    /// Fails unless the stream `log_id` still holds what was before `position` in a leader epoch.
+    async fn check_kept(
+        &self,
+        log_id: &str,
+        position: Offset,
+        epoch: Option<u32>,
+    ) -> Result<(), LogError> {
+        let (log, Some(epoch)) = (&self.deps.log, epoch) else { return Ok(()) };
+        match log.check_kept(self.partition(), position, epoch).await {
+            Err(LogError::Truncated { .. }) if ax_planted::bug("lost-end-unseen") => Ok(()),
+            // The epochs of a stream that was created again are others, which looks like a loss.
+            Err(lost @ LogError::Truncated { .. }) => Err(match log.log_id().await? {
+                found if found == log_id => lost,
+                found => LogError::Recreated { expected: log_id.to_owned(), found, position },
+            }),
+            checked => checked,
+        }
     }
 }

@@ -2,6 +2,7 @@
 
 use crate::{
     IndexerConfig, IndexerDeps, IndexerError,
+    assignments::{Assignments, Followed, Place},
     stale_writes::StaleWriteDetector,
     status::{
         HintWriter, LagClock,
@@ -11,8 +12,8 @@ use crate::{
     trace::RecentCauses,
     worker::{End, Worker},
 };
-use ax_cluster::{Assignment, Cluster, Member, Membership, RebuildRequest, Rows, Table};
-use ax_model::{Epoch, ShardId};
+use ax_cluster::{Cluster, GenerationWatch, Generations, Member, Membership};
+use ax_model::{Epoch, Generation, ShardId};
 use std::{collections::BTreeMap, time::Duration};
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -22,29 +23,25 @@ pub struct Indexer {
     deps: IndexerDeps,
     config: IndexerConfig,
     member: Member,
-    rebuild_requests: Table<RebuildRequest>,
     completeness: StreamCompleteness,
     warning: Warning,
-    workers: BTreeMap<u32, Running>,
-    ended: JoinSet<(u32, u64, End)>,
+    workers: BTreeMap<Place, Running>,
+    ended: JoinSet<(Place, u64, End)>,
 }
 
 /// A worker that was started, under which epoch, and how to stop it.
 struct Running {
     epoch: u64,
     stop: CancellationToken,
-    /// It was fenced, and is kept only so that it is not started again.
-    halted: bool,
 }
 
 impl Indexer {
     /// An indexer that the others see as `member`. To be made within a tokio runtime.
     pub fn new(deps: IndexerDeps, config: IndexerConfig, member: Member) -> Self {
-        let rebuild_requests = deps.cluster.table();
         let (workers, ended) = (BTreeMap::new(), JoinSet::new());
         let (completeness, warning) =
             (StreamCompleteness::default(), warnings::follow(deps.log.clone()));
-        Self { deps, config, member, rebuild_requests, completeness, warning, workers, ended }
+        Self { deps, config, member, completeness, warning, workers, ended }
     }
 
     /// Works until `shutdown`, then finishes the steps under way, and leaves the cluster.
@@ -55,7 +52,10 @@ impl Indexer {
     /// makes nothing safer, and indexing would stop at every blip of coordination.
     pub async fn run(mut self, shutdown: CancellationToken) -> Result<(), IndexerError> {
         wipe(&self.config.scratch).await?;
-        let mut assignments = self.deps.cluster.table::<Assignment>();
+        let IndexerDeps { cluster, log, store } = self.deps.clone();
+        let generations =
+            GenerationWatch::follow(Some(&cluster), store, Generations::first(log.partitions()));
+        let mut assignments = Assignments::follow(cluster, generations);
         loop {
             let joining =
                 join(self.deps.cluster.clone(), self.member.clone(), self.config.lease_ttl);
@@ -76,12 +76,12 @@ impl Indexer {
     async fn follow<T>(
         &mut self,
         event: impl Future<Output = T>,
-        assignments: &mut Table<Assignment>,
+        assignments: &mut Assignments,
         shutdown: &CancellationToken,
     ) -> Option<T> {
         tokio::pin!(event);
         loop {
-            self.reconcile(&assignments.rows());
+            self.reconcile(assignments);
             tokio::select! {
                 () = shutdown.cancelled() => return None,
                 given = &mut event => return Some(given),
@@ -92,44 +92,39 @@ impl Indexer {
     }
 
     /// Stops workers that are not assigned here any more, and starts those that are.
-    fn reconcile(&mut self, assignments: &Rows<Assignment>) {
-        let mine: BTreeMap<u32, u64> = assignments
-            .values()
-            .filter(|assignment| assignment.indexer == self.member.id)
-            .map(|assignment| (assignment.shard, assignment.epoch))
-            .collect();
+    fn reconcile(&mut self, assignments: &Assignments) {
+        let mine = assignments.of(&self.member.id);
         self.workers.retain(|shard, running| {
-            let keep = mine.get(shard) == Some(&running.epoch);
+            let keep = mine.get(shard).is_some_and(|(epoch, _)| *epoch == running.epoch);
             if !keep {
                 running.stop.cancel();
-                if running.halted {
-                    remove_gauges(*shard); // of the others once they have ended
-                }
             }
             keep
         });
-        for (shard, epoch) in mine {
+        for (shard, (epoch, of)) in mine {
             if !self.workers.contains_key(&shard) {
-                self.start(shard, epoch);
+                self.start(shard, epoch, of, assignments.generations.clone());
             }
         }
         self.config.health.retain(|shard| self.workers.contains_key(&shard));
         metrics::gauge!("ax_indexer_shards").set(self.workers.len() as f64);
     }
 
-    fn start(&mut self, shard: u32, epoch: u64) {
+    fn start(&mut self, shard: Place, epoch: u64, of: &Followed, generations: GenerationWatch) {
         let stop = CancellationToken::new();
         let worker = Worker {
-            deps: self.deps.clone(),
+            deps: IndexerDeps { cluster: of.cluster.clone(), ..self.deps.clone() },
+            sharding: of.sharding,
+            generations,
             config: self.config.clone(),
             indexer: self.member.id.clone(),
-            shard: ShardId(shard),
+            shard: ShardId(shard.1),
             epoch: Epoch(epoch),
-            rebuild_requests: self.rebuild_requests.clone(),
+            rebuild_requests: of.rebuild_requests.clone(),
             lag: LagClock::default(),
             causes: RecentCauses::default(),
             hints: HintWriter::new(
-                self.deps.cluster.clone(),
+                of.cluster.clone(),
                 self.config.health.add_shard(shard, epoch),
                 self.warning.clone(),
             ),
@@ -142,19 +137,15 @@ impl Indexer {
         };
         let work = worker.run(stop.clone());
         self.ended.spawn(async move { (shard, epoch, work.await) });
-        self.workers.insert(shard, Running { epoch, stop, halted: false });
+        self.workers.insert(shard, Running { epoch, stop });
     }
 
-    /// A fenced worker stays in the list, so that it is not started again under the same epoch. The coordinator sees
-    /// the newer epoch in the worker's hint, and assigns the shard anew.
-    fn note_end(&mut self, ended: Result<(u32, u64, End), tokio::task::JoinError>) {
+    fn note_end(&mut self, ended: Result<(Place, u64, End), tokio::task::JoinError>) {
         match ended {
             Ok((shard, epoch, end)) => {
-                tracing::info!(shard, epoch, ?end, "worker ended");
-                match self.workers.get_mut(&shard) {
-                    Some(running) if running.epoch == epoch => running.halted = true,
-                    Some(_) => {} // the next worker sets the gauges
-                    None => remove_gauges(shard),
+                tracing::info!(shard = shard.1, epoch, generation = shard.0, ?end, "worker ended");
+                if !self.workers.contains_key(&shard) {
+                    remove_gauges(shard); // otherwise the next worker sets them
                 }
             }
             Err(error) => {
@@ -199,8 +190,8 @@ async fn join(cluster: Cluster, member: Member, lease_ttl: Duration) -> Membersh
 }
 
 /// Removes the gauges of a shard that is worked on elsewhere.
-fn remove_gauges(shard: u32) {
-    ax_telemetry::retire("indexer", "shard", &shard.to_string());
+fn remove_gauges((generation, shard): Place) {
+    ax_telemetry::retire("indexer", "shard", &Generation(generation).label(ShardId(shard)));
 }
 
 /// Empties the scratch folder: everything that an earlier run left there is in the store, or of no use.

@@ -3,7 +3,7 @@
 
 use crate::{status::report, worker::Worker};
 use ax_cluster::Published;
-use ax_model::{Code, Offset, now_ms};
+use ax_model::{Code, Offset};
 use std::{
     convert::Infallible,
     time::{Duration, Instant},
@@ -40,11 +40,11 @@ impl Worker {
         let mut timer = StallTimer::default();
         loop {
             tokio::time::sleep(CHECK_EVERY.min(stalled_after)).await;
-            let Ok(bounds) = self.deps.log.bounds(self.shard).await else { continue };
+            let Ok(bounds) = self.deps.log.bounds(self.partition()).await else { continue };
             // No await below: the worker publishes in the same task, and its hints are never replaced by older ones.
             let Some(last) = self.last_hint.lock().clone() else { continue };
             let position = position(&last);
-            let lag = self.lag.look(position, bounds.end, now_ms());
+            let lag = self.lag_at(position, bounds.end);
             let waited = timer.observe(position, bounds.end, Instant::now());
             let mut hint = Published { lag: lag.records, ..last };
             if waited >= stalled_after && has_no_other_failure(&hint) {

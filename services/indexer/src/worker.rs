@@ -18,13 +18,13 @@ use crate::{
     prepare_reader::PutOff,
     rebuild::{self, Opened},
     stale_writes::StaleWriteDetector,
-    status::{HintWriter, LagClock, report},
+    status::{HintWriter, Lag, LagClock, report},
     stream_completeness::StreamCompleteness,
     trace::{BatchTrace, RecentCauses},
 };
 use ax_changes::Batch;
-use ax_cluster::{Published, RebuildRequest, Table, shard_key};
-use ax_model::{Epoch, Offset, RebuildNumber, Router, ShardId, now_ms};
+use ax_cluster::{GenerationWatch, Published, RebuildRequest, Table, shard_key};
+use ax_model::{Epoch, Offset, RebuildNumber, ShardId, Sharding, now_ms};
 use ax_store::{Link, Quarantined, ShardStore};
 use parking_lot::Mutex;
 use std::{sync::Arc, time::Duration};
@@ -45,7 +45,10 @@ pub(crate) enum End {
 
 /// A shard's worker under one assignment.
 pub(crate) struct Worker {
+    /// With the records of its generation.
     pub deps: IndexerDeps,
+    pub sharding: Sharding,
+    pub generations: GenerationWatch,
     pub config: IndexerConfig,
     pub indexer: String,
     pub shard: ShardId,
@@ -67,9 +70,9 @@ pub(crate) struct Worker {
 }
 
 impl Worker {
-    /// Works until stopped or fenced. After any other failure it starts again, each time after a longer wait.
+    /// Works until stopped. When fenced it idles; after any other failure it starts again, each time after a longer wait.
     pub async fn run(self, stop: CancellationToken) -> End {
-        let store = self.deps.store.shard(self.deps.generation, self.shard);
+        let store = self.deps.store.shard(self.sharding.generation, self.shard);
         let mut wait = BACKOFF.0;
         let mut rebuild_requests = self.rebuild_requests.clone();
         loop {
@@ -78,6 +81,11 @@ impl Worker {
                 Ok(()) => return End::Stopped,
                 Err(error) if error.is_fenced() => {
                     self.report_fenced(&store, &error).await;
+                    // Only its hint makes the coordinator assign a greater epoch, so that must be written again if it
+                    // is lost.
+                    if !ax_planted::bug("fence-said-once") {
+                        stop.cancelled().await;
+                    }
                     return End::Fenced;
                 }
                 Err(error) => self.report_blocked(&store, &error).await,
@@ -93,13 +101,28 @@ impl Worker {
         }
     }
 
+    /// The partition of the change stream that it reads.
+    pub(crate) fn partition(&self) -> ShardId {
+        self.sharding.partition_of(self.shard)
+    }
+
+    /// The lag at a position. Nobody waits for a generation that is not served, so that it is never late.
+    pub(crate) fn lag_at(&self, position: Offset, end: Offset) -> Lag {
+        let lag = self.lag.look(position, end, now_ms());
+        if self.is_served() { lag } else { Lag { ms: 0, ..lag } }
+    }
+
+    fn is_served(&self) -> bool {
+        self.generations.now().served() == self.sharding
+    }
+
     /// Takes the shard over and works until the first failure, or until stopped.
     async fn run_until_error(
         &self,
         store: &ShardStore,
         stop: &CancellationToken,
     ) -> Result<(), IndexerError> {
-        let place = (self.deps.generation, self.shard, self.epoch);
+        let place = (self.sharding.generation, self.shard, self.epoch);
         let scratch = Scratch::fresh(
             &self.config.scratch,
             place,
@@ -135,7 +158,7 @@ impl Worker {
             compaction.start_due(&link.manifest);
             tokio::select! {
                 () = stop.cancelled() => return Ok(()),
-                () = self.rebuild_requested(&link.manifest) => {
+                () = self.decision_due(&link.manifest) => {
                     let (prepared, reading) = self.prepare_reader(store, link).await?;
                     (link, opened) = (prepared, reading.opened);
                     intake = BatchCollector::new(reading.reader, self.config.intake());
@@ -167,9 +190,8 @@ impl Worker {
         batches: Vec<Batch>,
         scratch: &Scratch,
     ) -> Result<Arc<Link>, IndexerError> {
-        let router = Router::new(self.deps.log.partitions());
         self.takeovers.check(&self.replicator(), &batches).await?;
-        let folded = fold::fold(self.shard, router, link.manifest.reading_from(), &batches);
+        let folded = fold::fold(self.shard, self.sharding, link.manifest.reading_from(), &batches);
         drop(batches);
         let trace = BatchTrace::begin(self.shard, &folded);
         let work = self.apply(store, link, opened, folded, scratch).instrument(trace.span());
@@ -194,13 +216,14 @@ impl Worker {
             if is_worth_looking { scratch.known_of(&link.manifest).await? } else { Vec::new() };
         let plan = BuildPlan {
             shard: self.shard,
-            generation: self.deps.generation,
+            generation: self.sharding.generation,
             epoch: self.epoch,
             range: folded.range,
             symbols: self.config.symbols,
             symbols_within: self.config.symbols_within,
             folder: scratch.folder().to_owned(),
             known,
+            is_urgent: self.is_served(),
         };
         let max_text = self.config.max_segment_text_bytes;
         let building = tracing::info_span!("build", ops = ops.len());
@@ -211,9 +234,12 @@ impl Worker {
         let mut entries = Vec::with_capacity(built.len());
         for segment in &built {
             let upload = store.put_segment(&segment.path, &segment.entry);
-            entries.push(self.wait_for_store(&link, upload).await?);
+            entries.push(match self.wait_for_store(&link, upload).await {
+                Err(_) if ax_planted::bug("upload-ignored") => segment.entry.clone(),
+                uploaded => uploaded?,
+            });
         }
-        let is_replay = link.manifest.rebuild.is_some();
+        let is_replay = link.manifest.rebuild.is_some() || !self.is_served();
         let mut next = link.next(now_ms());
         rebuild::add(&mut next, opened, &folded, entries.into_iter());
         let publishing = tracing::info_span!("publish", version = %next.version);
@@ -224,7 +250,7 @@ impl Worker {
             self.causes.add(&folded.causes, &link.manifest);
         }
         report::count(&link.manifest, folded.num_records, built.len(), now_ms());
-        // A rebuild reads changes that were published long ago: their age is no delay.
+        // A rebuild and a new generation read changes that were published long ago: their age is no delay.
         if !is_replay {
             report::count_freshness(folded.emitted_at_ms, now_ms());
         }
@@ -285,7 +311,7 @@ impl Worker {
         let failed_here =
             |last: &Published| !last.failure.is_empty() && last.position == position.0;
         if let Some(last) = last.filter(failed_here) {
-            let bounds = self.deps.log.bounds(self.shard).await;
+            let bounds = self.deps.log.bounds(self.partition()).await;
             if bounds.is_ok_and(|bounds| bounds.end > position) {
                 return report::publish_hint(&self.hints, last, None);
             }
@@ -297,9 +323,9 @@ impl Worker {
     /// stream does not answer.
     pub(crate) async fn announce(&self, link: &Link, failure: String) {
         let now_ms = now_ms();
-        let bounds = self.deps.log.bounds(self.shard).await.ok();
+        let bounds = self.deps.log.bounds(self.partition()).await.ok();
         let position = link.manifest.reading_from();
-        let lag = bounds.map(|bounds| self.lag.look(position, bounds.end, now_ms));
+        let lag = bounds.map(|bounds| self.lag_at(position, bounds.end));
         let hint = Published {
             failure,
             indexer: self.indexer.clone(),
@@ -339,7 +365,7 @@ impl Worker {
         }
         let last = last.unwrap_or_else(|| Published {
             shard: self.shard.0,
-            generation: self.deps.generation.0,
+            generation: self.sharding.generation.0,
             epoch: self.epoch.0,
             ..Published::default()
         });

@@ -11,6 +11,7 @@ mod charset;
 mod checkpoint;
 pub mod cluster;
 mod config;
+pub mod connections;
 pub mod content;
 mod emit;
 mod error;

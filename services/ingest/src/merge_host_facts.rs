@@ -21,7 +21,8 @@ pub(crate) fn merge_host_facts(
     registration: &Registration,
     report: &HostReport,
 ) -> Option<Registration> {
-    if registration.removed {
+    // A connection takes facts from its listings, which would undo what differs.
+    if registration.removed || !registration.connection.is_empty() {
         return None;
     }
     let before = facts_from_proto(registration.heard.as_ref());

@@ -2,7 +2,9 @@
 
 use async_trait::async_trait;
 use ax_cluster::Registration;
-use ax_model::{Fault, Offset, PartialFacts, RebuildNumber, RepoName, ShardId, VersionToken};
+use ax_model::{
+    Fault, Offset, PartialFacts, RebuildNumber, RepoName, ShardId, Sharding, VersionToken,
+};
 
 /// A repository to register.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -44,8 +46,13 @@ pub trait Admin: Send + Sync + 'static {
     async fn remove(&self, name: &RepoName) -> Result<Registration, Fault>;
 
     /// Moves a change from quarantine back to the stream. The returned token names its new position.
-    async fn replay(&self, shard: ShardId, offset: Offset) -> Result<VersionToken, Fault>;
+    async fn replay(
+        &self,
+        of: Sharding,
+        shard: ShardId,
+        offset: Offset,
+    ) -> Result<VersionToken, Fault>;
 
     /// Requests a rebuild of a shard from the start of the stream. Nothing changes when one is under way.
-    async fn rebuild(&self, shard: ShardId) -> Result<AskedRebuild, Fault>;
+    async fn rebuild(&self, of: Sharding, shard: ShardId) -> Result<AskedRebuild, Fault>;
 }

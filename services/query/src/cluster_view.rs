@@ -2,11 +2,18 @@
 
 use ax_cluster::{
     Assignment, Cluster, IngestProgress, KeptState, Member, Published, Registration, Table,
-    UsageWatch,
+    UsageWatch, jobs::Job,
 };
+use ax_model::Generation;
+use std::sync::Arc;
 
 /// Live copies of the records that a query node shows or acts on.
+#[derive(Clone)]
 pub struct ClusterView {
+    /// The store that has them.
+    pub cluster: Cluster,
+    /// What operators have asked for.
+    pub jobs: Table<Job>,
     /// Every process of the cluster.
     pub members: Table<Member>,
     /// Which indexer has which shard.
@@ -20,20 +27,31 @@ pub struct ClusterView {
     /// Whether coordination lost records, and whether they are restored.
     pub kept: Table<KeptState>,
     /// How full the coordination store is.
-    pub usage: UsageWatch,
+    pub usage: Arc<UsageWatch>,
 }
 
 impl ClusterView {
     /// Starts following `cluster`. To be called within a tokio runtime.
     pub fn follow(cluster: &Cluster) -> Self {
         Self {
+            cluster: cluster.clone(),
+            jobs: cluster.table(),
             members: cluster.table(),
             assignments: cluster.table(),
             registrations: cluster.table(),
             progress: cluster.table(),
             published: cluster.table(),
             kept: cluster.table(),
-            usage: cluster.usage(),
+            usage: Arc::new(cluster.usage()),
         }
+    }
+
+    /// The same with the assignments and hints of a generation.
+    pub fn of_generation(&self, generation: Generation) -> Self {
+        if generation == Generation::FIRST {
+            return self.clone();
+        }
+        let cluster = self.cluster.of_generation(generation);
+        Self { assignments: cluster.table(), published: cluster.table(), ..self.clone() }
     }
 }

@@ -4,7 +4,6 @@ use crate::{
     hedge::HedgeRule, http::KeepAlive, placement::PlacementRules, query_log::QueryLogRules,
     result_cache::ResultRules, root::RequestLimits, scrub::ScrubRules,
 };
-use ax_model::Generation;
 use ax_store::LocalSegmentSources;
 use std::{net::SocketAddr, path::PathBuf, time::Duration};
 
@@ -23,12 +22,12 @@ pub struct QueryConfig {
     pub mcp_origins: Vec<String>,
     /// How others reach the HTTP server; empty: the bound address.
     pub advertise_http: String,
-    /// Generation to serve.
-    pub generation: Generation,
-    /// Number of shards of that generation.
+    /// Number of shards that the cluster was formed with.
     pub shards: u32,
     /// Serve every shard here and ask no other node, whatever the members are.
     pub local_only: bool,
+    /// Whether it joins the members, so that drains and switches count on it.
+    pub is_member: bool,
     /// Relative capacity for placement.
     pub weight: u32,
     /// Replicas and load slack.
@@ -96,9 +95,9 @@ impl QueryConfig {
             mcp_origins: Vec::new(),
             advertise_grpc: String::new(),
             advertise_http: String::new(),
-            generation: Generation(1),
             shards,
             local_only: false,
+            is_member: true,
             weight: 1,
             placement: PlacementRules::default(),
             member_ttl: Duration::from_secs(5),

@@ -1,23 +1,14 @@
 //! The `Search` service: what HTTP offers, over gRPC.
 
-use crate::{grpc_error::to_status, leaf::span_of, response_budget::Reader, root::Root};
+use crate::{generations::Servings, grpc_error::to_status, leaf::span_of, response_budget::Reader};
 use ax_proto::search::{SearchEvent, SearchRequest, SearchResponse, search_server};
 use futures::{Stream, StreamExt};
 use std::pin::Pin;
 use tonic::{Request, Response, Status};
 use tracing::Instrument;
 
-/// The gRPC service over a [`Root`].
-pub struct SearchService {
-    root: Root,
-}
-
-impl SearchService {
-    /// Serves `root`.
-    pub fn new(root: Root) -> Self {
-        Self { root }
-    }
-}
+/// The gRPC service over the root of the generation that is served.
+pub(crate) struct SearchService(pub Servings);
 
 #[tonic::async_trait]
 impl search_server::Search for SearchService {
@@ -28,7 +19,7 @@ impl search_server::Search for SearchService {
         request: Request<SearchRequest>,
     ) -> Result<Response<SearchResponse>, Status> {
         let span = span_of(&request, "search");
-        let answer = self.root.search(request.into_inner()).instrument(span).await;
+        let answer = self.0.served().root.search(request.into_inner()).instrument(span).await;
         answer.map(Response::new).map_err(|fault| to_status(&fault))
     }
 
@@ -38,9 +29,10 @@ impl search_server::Search for SearchService {
     ) -> Result<Response<Self::SearchStreamStream>, Status> {
         let span = span_of(&request, "search_stream");
         // A connection may carry other calls, so the stream needs a timeout of its own.
-        let timeout = Some(self.root.limits().reader_timeout);
+        let timeout = Some(self.0.served().root.limits().reader_timeout);
         let reader = Reader { timeout, ..Default::default() };
-        let started = self.root.search_stream(request.into_inner(), reader).instrument(span).await;
+        let started =
+            self.0.served().root.search_stream(request.into_inner(), reader).instrument(span).await;
         let events = started.map_err(|fault| to_status(&fault))?;
         let events = events.map(|event| event.map_err(|fault| to_status(&fault)));
         Ok(Response::new(Box::pin(events)))

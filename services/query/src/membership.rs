@@ -2,16 +2,20 @@
 
 use crate::{
     config::QueryConfig,
+    generations::Servings,
     node::Certificates,
     peers::{GrpcLeaves, Peer, Peers},
 };
 use ax_cluster::{Cluster, Member, Membership, Role, Table};
-use ax_model::now_ms;
+use ax_model::{Generation, now_ms};
 use std::{net::SocketAddr, sync::Arc, time::Duration};
+use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 /// Pause before joining again while coordination is unavailable.
 const REJOIN_AFTER: Duration = Duration::from_millis(500);
+/// Time between two looks at which generations are loaded.
+const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// How long the first opening of shards waits for the members, on which their placement depends.
 const FIRST_MEMBERS: Duration = Duration::from_secs(2);
 
@@ -25,8 +29,7 @@ pub(crate) fn member_of(
     let address = |advertised: &str, bound: Option<String>, is_secure: bool| match bound {
         Some(bound) if advertised.is_empty() && is_secure => format!("https://{bound}"),
         Some(bound) if advertised.is_empty() => format!("http://{bound}"),
-        Some(_) => advertised.to_owned(),
-        None => String::new(),
+        _ => advertised.to_owned(),
     };
     // Who listens on every interface is reached by the name or address that it told for gRPC.
     let http = http.map(|bound| match host_of(&config.advertise_grpc) {
@@ -43,6 +46,8 @@ pub(crate) fn member_of(
         started_at_ms: now_ms(),
         weight: config.weight,
         draining: false,
+        level: ax_cluster::LEVEL,
+        generations: Vec::new(),
     }
 }
 
@@ -58,53 +63,77 @@ pub(crate) async fn stay_member(
     cluster: Cluster,
     member: Member,
     ttl: Duration,
+    servings: Servings,
     leaving: CancellationToken,
 ) {
     loop {
-        match Membership::join(&cluster, member.clone(), ttl).await {
-            Ok(membership) => stay(membership, &leaving).await,
+        match Membership::join(&cluster, as_of_now(&member, &servings, &leaving), ttl).await {
+            Ok(membership) => stay(membership, &servings, &leaving).await,
             Err(error) => tracing::debug!(%error, "cannot join; trying again"),
         }
         tokio::time::sleep(REJOIN_AFTER).await;
     }
 }
 
-async fn stay(mut membership: Membership, leaving: &CancellationToken) {
-    tokio::select! {
-        () = membership.lost() => {
-            tracing::warn!("membership is lost; queries go on, and it joins again");
-            return;
+async fn stay(mut membership: Membership, servings: &Servings, leaving: &CancellationToken) {
+    let mut told = membership.member().clone();
+    loop {
+        let now = as_of_now(&told, servings, leaving);
+        let drains = now.draining;
+        if now != told {
+            match membership.update(now.clone()).await {
+                Ok(()) => told = now,
+                Err(error) => tracing::debug!(%error, "cannot say how this node is; trying again"),
+            }
         }
-        () = leaving.cancelled() => {}
+        tokio::select! {
+            () = membership.lost() => break,
+            () = leaving.cancelled(), if !drains => {}
+            () = tokio::time::sleep(LOOK_EVERY) => {}
+        }
     }
-    if let Err(error) = membership.drain().await {
-        tracing::debug!(%error, "cannot say that this node drains");
-    }
-    std::future::pending::<()>().await; // dropped with the node, and the lease with it
+    tracing::warn!("membership is lost; queries go on, and it joins again");
+}
+
+fn as_of_now(member: &Member, servings: &Servings, leaving: &CancellationToken) -> Member {
+    Member { draining: leaving.is_cancelled(), generations: servings.loaded(), ..member.clone() }
 }
 
 /// Updates the peers when members change. While coordination is unavailable, the last known ones stay.
 pub(crate) async fn follow(
     mut members: Table<Member>,
+    generation: Generation,
     peers: Arc<Peers>,
     grpc_leaves: Arc<GrpcLeaves>,
 ) {
     loop {
         if members.is_loaded() {
-            let query_nodes: Vec<_> =
-                members.rows().values().filter(|member| is_leaf(member)).map(peer_of).collect();
-            grpc_leaves.retain(&query_nodes);
-            metrics::gauge!("ax_query_members").set(query_nodes.len() as f64);
-            peers.set_members(query_nodes);
+            let rows = members.rows();
+            let (mut warm, mut warming) = (Vec::new(), Vec::new());
+            for member in rows.values().filter(|member| is_leaf(member)) {
+                match member.level {
+                    0 if generation == Generation::FIRST => warm.push(peer_of(member)),
+                    0 => {} // it would answer from the first
+                    _ if member.generations.contains(&generation.0) => warm.push(peer_of(member)),
+                    _ => warming.push(peer_of(member)),
+                }
+            }
+            let all = [&warm[..], &warming].concat();
+            grpc_leaves.retain(&all);
+            metrics::gauge!("ax_query_members").set(all.len() as f64);
+            if !all.iter().any(|peer| peers.is_me(peer)) {
+                warming.push(peers.me().clone()); // or it would be ready, with nothing loaded
+            }
+            peers.set_members_beside(warm, warming);
         }
         members.changed().await;
     }
 }
 
 /// Waits until the members are known, but not for long.
-pub(crate) async fn wait_until_known(members: Option<Table<Member>>) {
-    if let Some(members) = members
-        && tokio::time::timeout(FIRST_MEMBERS, members.loaded()).await.is_err()
+pub(crate) async fn wait_until_known(members: Option<watch::Receiver<()>>) {
+    if let Some(mut members) = members
+        && tokio::time::timeout(FIRST_MEMBERS, members.changed()).await.is_err()
     {
         tracing::warn!("coordination does not answer; serving every shard from here for now");
     }

@@ -4,26 +4,24 @@ use crate::{
     admin::Admin,
     cluster_view::ClusterView,
     config::QueryConfig,
+    generations::{self, Servings},
     grpc::SearchService,
     grpc_error::add_missing_fault,
     history::History,
-    http::{AdminToken, HttpState, RenderMetrics, Shutdown, Timeouts, router, serve},
+    http::{AdminToken, RenderMetrics, Shutdown, Timeouts, serve},
     leaf::{Admission, Leaf, LeafService},
-    mcp, membership, page,
-    peers::{GrpcLeaves, MAX_MESSAGE_BYTES, Peers},
-    quarantine::{self, QuarantineCache},
+    membership,
+    peers::{MAX_MESSAGE_BYTES, Peers, RemoteLeaves},
     query_log::QueryLog,
-    ranking::RankingFile,
+    ranking::{Ranking, RankingFile},
     readiness::Readiness,
-    result_cache::{self, ResultCache},
-    root::{Root, RootParts},
-    scrub,
+    root::Root,
     segment_cache::{CacheError, SegmentCache},
-    shards::{RefreshRules, ShardRefresher, Shards},
-    status::Status,
+    serving::Shared,
+    shards::Shards,
 };
 use ax_cluster::Cluster;
-use ax_model::{Code, Fault};
+use ax_model::{Code, Fault, Generation};
 use ax_proto::search::{leaf_server::LeafServer, search_server::SearchServer};
 use ax_store::Store;
 use ax_telemetry::blocking;
@@ -115,11 +113,7 @@ impl StartError {
 
 /// A running query node. [`QueryNode::shutdown`] ends it gracefully; dropping it ends it at once.
 pub struct QueryNode {
-    root: Root,
-    shards: Arc<Shards>,
-    peers: Arc<Peers>,
-    readiness: Arc<Readiness>,
-    router: Router,
+    servings: Servings,
     http: Option<SocketAddr>,
     grpc: Option<SocketAddr>,
     drain: Duration,
@@ -137,74 +131,69 @@ impl QueryNode {
     /// Opens the cache, binds the listeners and starts to follow members and manifests. Must be called
     /// within a tokio runtime. Returns before the shards are loaded: see [`QueryNode::readiness`].
     pub async fn start(config: QueryConfig, deps: Deps) -> Result<Self, StartError> {
+        Self::start_with_leaves(config, deps, None).await
+    }
+
+    /// The same, but other nodes are asked through `remote` if it is given, and not over gRPC.
+    pub async fn start_with_leaves(
+        config: QueryConfig,
+        deps: Deps,
+        remote: Option<RemoteLeaves>,
+    ) -> Result<Self, StartError> {
         let cache = open_cache(&config).await?;
-        let manifest_dir = config.manifest_dir.clone();
-        let shards =
-            Shards::new(&deps.store, config.generation, config.shards, cache, manifest_dir);
-        let shards = Arc::new(shards);
-        let peers = Arc::new(peers_of(&config));
         let admission = Admission::new(
             config.max_searches,
             config.max_waiting,
             metrics::gauge!("ax_query_leaf_waiting"),
         );
-        let results = ResultCache::new(config.results);
-        let mut leaf = Leaf::new(shards.clone(), admission, &config.node_id)
-            .with_result_cache(results.clone());
-        let mut background = JoinSet::new();
+        let (mut background, mut ranking) = (JoinSet::new(), Ranking::default());
         if let Some(path) = config.ranking_file.clone() {
             let file = RankingFile::open(path).await.map_err(StartError::Ranking)?;
-            leaf = leaf.with_ranking(file.ranking());
+            ranking = file.ranking();
             background.spawn(file.follow());
         }
-        let grpc_leaves =
-            Arc::new(GrpcLeaves::new(config.connect_timeout, deps.certificates.peers.clone()));
         let query_log = QueryLog::start(&config.query_log).map_err(|source| {
             let path = config.query_log.path.clone().unwrap_or_default();
             StartError::QueryLog { path, source }
         })?;
-        let readiness = Arc::new(Readiness::new(shards.clone(), peers.clone()));
-        let cluster = deps.cluster.as_ref().map(|cluster| Arc::new(ClusterView::follow(cluster)));
-        let root = root_of(&config, &peers, &leaf, &grpc_leaves, query_log, cluster.clone());
-        let status = Status {
-            node_id: config.node_id.clone(),
-            shards: shards.clone(),
-            peers: peers.clone(),
-            cluster: cluster.clone(),
-            readiness: readiness.clone(),
-            quarantine: QuarantineCache::default(),
-        };
-        let state = HttpState {
-            root: root.clone(),
-            readiness: readiness.clone(),
-            status: Arc::new(status),
-            cluster: cluster.clone(),
-            admin: deps.admin,
-            history: deps.history,
-            admin_token: deps.admin_token,
-            render_metrics: deps.render_metrics,
-        };
-        let fronts = page::routes().merge(mcp::routes(state.clone(), &config.mcp_origins));
+        let (cluster, certificates) = (deps.cluster.clone(), deps.certificates.clone());
+        let (generations, leaving) =
+            (generations::watch(&config, &deps).await, CancellationToken::new());
+        let (servings, following) = Servings::open(Shared {
+            config: config.clone(),
+            deps,
+            remote,
+            generations,
+            cluster: cluster.as_ref().map(ClusterView::follow),
+            cache,
+            admission,
+            ranking,
+            query_log,
+            leaving: leaving.clone(),
+        });
+        background.spawn(following);
         let mut node = Self {
-            root,
-            shards,
-            peers,
-            readiness,
-            router: router(state, fronts, deps.operations),
+            servings: servings.clone(),
             http: None,
             grpc: None,
             drain: config.drain,
             grace: config.grace,
             stop: CancellationToken::new(),
-            leaving: CancellationToken::new(),
+            leaving: leaving.clone(),
             servers: JoinSet::new(),
             _background: background,
         };
-        node.listen(&config, leaf, &deps.certificates).await?;
-        if let Some(results) = results {
-            node._background.spawn(result_cache::run(results, node.shards.clone()));
+        node.listen(&config, &certificates).await?;
+        if let Some(cluster) = cluster.filter(|_| config.is_member) {
+            let member = membership::member_of(&config, &certificates, node.http, node.grpc);
+            node._background.spawn(membership::stay_member(
+                cluster,
+                member,
+                config.member_ttl,
+                servings,
+                leaving,
+            ));
         }
-        node.follow(&config, deps.cluster, cluster, grpc_leaves, &deps.certificates);
         Ok(node)
     }
 
@@ -219,34 +208,38 @@ impl QueryNode {
     }
 
     /// Searches within the process.
-    pub fn root(&self) -> &Root {
-        &self.root
+    pub fn root(&self) -> Root {
+        self.servings.served().root.clone()
+    }
+
+    /// What answers the roots of other nodes for a generation.
+    pub fn leaf(&self, generation: Generation) -> Result<Leaf, Fault> {
+        Ok(self.servings.named(generation.to_string().as_bytes())?.leaf.clone())
     }
 
     /// The shards that this node can search.
-    pub fn shards(&self) -> &Arc<Shards> {
-        &self.shards
+    pub fn shards(&self) -> Arc<Shards> {
+        self.servings.served().shards.clone()
     }
 
     /// Members and placement.
-    pub fn peers(&self) -> &Arc<Peers> {
-        &self.peers
+    pub fn peers(&self) -> Arc<Peers> {
+        self.servings.served().peers.clone()
     }
 
     /// Whether this node should get requests.
-    pub fn readiness(&self) -> &Arc<Readiness> {
-        &self.readiness
+    pub fn readiness(&self) -> Arc<Readiness> {
+        self.servings.served().readiness.clone()
     }
 
     /// The HTTP routes, for tests and for other listeners.
     pub fn router(&self) -> Router {
-        self.router.clone()
+        self.servings.router()
     }
 
     /// Marks the node as shutting down, in its readiness and its membership. It still answers.
     pub fn start_leaving(&self) {
-        self.readiness.drain();
-        self.root.query_log().end_live();
+        self.root().query_log().end_live();
         self.leaving.cancel();
     }
 
@@ -266,7 +259,6 @@ impl QueryNode {
     async fn listen(
         &mut self,
         config: &QueryConfig,
-        leaf: Leaf,
         certificates: &Certificates,
     ) -> Result<(), StartError> {
         if let Some(address) = config.http {
@@ -279,55 +271,16 @@ impl QueryNode {
             };
             let shutdown = Shutdown { leaving: self.leaving.clone(), stop: self.stop.clone() };
             let certificates = certificates.http.clone();
-            let router = self.router.clone();
+            let router = self.servings.router();
             self.servers.spawn(serve(listener, router, timeouts, certificates, shutdown));
         }
         if let Some(address) = config.grpc {
             let (listener, bound) = bind(address).await?;
             self.grpc = Some(bound);
-            let (peers, root) = (certificates.peers.clone(), self.root.clone());
-            self.servers.spawn(serve_grpc(listener, peers, leaf, root, self.stop.clone()));
+            let (peers, servings) = (certificates.peers.clone(), self.servings.clone());
+            self.servers.spawn(serve_grpc(listener, peers, servings, self.stop.clone()));
         }
         Ok(())
-    }
-
-    fn follow(
-        &mut self,
-        config: &QueryConfig,
-        cluster: Option<Cluster>,
-        view: Option<Arc<ClusterView>>,
-        grpc_leaves: Arc<GrpcLeaves>,
-        certificates: &Certificates,
-    ) {
-        let rules = RefreshRules {
-            generation: config.generation,
-            poll: config.poll,
-            stale_after: config.stale_after,
-            idle: config.idle,
-        };
-        let refresher =
-            ShardRefresher::new(self.shards.clone(), self.peers.clone(), view.clone(), rules);
-        self._background.spawn(scrub::run(self.shards.clone(), config.scrub));
-        self._background.spawn(quarantine::watch(self.shards.clone()));
-        let members = view.map(|view| view.members.clone()).filter(|_| !config.local_only);
-        let first_members = members.clone();
-        self._background.spawn(async move {
-            membership::wait_until_known(first_members).await;
-            refresher.run().await;
-        });
-        if let Some(members) = members {
-            self._background.spawn(membership::follow(members, self.peers.clone(), grpc_leaves));
-        }
-        if let Some(cluster) = cluster {
-            let member = membership::member_of(config, certificates, self.http, self.grpc);
-            let leaving = self.leaving.clone();
-            self._background.spawn(membership::stay_member(
-                cluster,
-                member,
-                config.member_ttl,
-                leaving,
-            ));
-        }
     }
 }
 
@@ -344,31 +297,6 @@ async fn open_cache(config: &QueryConfig) -> Result<Arc<SegmentCache>, CacheErro
     Ok(Arc::new(blocking(opening).await??))
 }
 
-fn peers_of(config: &QueryConfig) -> Peers {
-    Peers::new(&config.node_id, config.weight, config.shards, config.placement, config.penalty)
-}
-
-fn root_of(
-    config: &QueryConfig,
-    peers: &Arc<Peers>,
-    leaf: &Leaf,
-    grpc_leaves: &Arc<GrpcLeaves>,
-    query_log: QueryLog,
-    cluster: Option<Arc<ClusterView>>,
-) -> Root {
-    Root::new(RootParts {
-        generation: config.generation,
-        shards: config.shards,
-        limits: config.limits,
-        hedge: config.hedge,
-        peers: peers.clone(),
-        local: Arc::new(leaf.clone()),
-        remote: grpc_leaves.clone(),
-        query_log,
-        cluster,
-    })
-}
-
 async fn bind(address: SocketAddr) -> Result<(TcpListener, SocketAddr), StartError> {
     let failed = |source| StartError::Listen { address, source };
     let listener = TcpListener::bind(address).await.map_err(failed)?;
@@ -379,14 +307,13 @@ async fn bind(address: SocketAddr) -> Result<(TcpListener, SocketAddr), StartErr
 async fn serve_grpc(
     listener: TcpListener,
     certificates: Option<PeerCertificates>,
-    leaf: Leaf,
-    root: Root,
+    servings: Servings,
     stop: CancellationToken,
 ) {
-    let leaf = LeafServer::new(LeafService::new(leaf))
+    let leaf = LeafServer::new(LeafService(servings.clone()))
         .max_decoding_message_size(MAX_REQUEST_BYTES)
         .max_encoding_message_size(MAX_MESSAGE_BYTES);
-    let search = SearchServer::new(SearchService::new(root))
+    let search = SearchServer::new(SearchService(servings))
         .max_decoding_message_size(MAX_REQUEST_BYTES)
         .max_encoding_message_size(usize::MAX); // bounded by `RequestLimits::max_answer_bytes`
     let server = Server::builder()

@@ -6,6 +6,7 @@ use std::sync::{
     Arc,
     atomic::{AtomicBool, Ordering},
 };
+use tokio_util::sync::CancellationToken;
 
 /// Ready as soon as every shard placed here is open, and until the node drains. A later placement, or an
 /// outage of coordination or the store, does not change that: the node still answers, and otherwise all
@@ -14,25 +15,25 @@ pub struct Readiness {
     shards: Arc<Shards>,
     peers: Arc<Peers>,
     was_ready: AtomicBool,
-    draining: AtomicBool,
+    leaving: CancellationToken,
 }
 
 impl Readiness {
-    /// Not ready yet.
-    pub fn new(shards: Arc<Shards>, peers: Arc<Peers>) -> Self {
-        Self { shards, peers, was_ready: AtomicBool::new(false), draining: AtomicBool::new(false) }
-    }
-
-    /// Makes the node unready from now on.
-    pub fn drain(&self) {
-        self.draining.store(true, Ordering::Release);
+    /// Not ready yet, and never again once `leaving` is cancelled.
+    pub fn new(shards: Arc<Shards>, peers: Arc<Peers>, leaving: CancellationToken) -> Self {
+        Self { shards, peers, was_ready: AtomicBool::new(false), leaving }
     }
 
     /// Why the node should not get requests; `None` when it is ready.
     pub fn why_not(&self) -> Option<Fault> {
-        if self.draining.load(Ordering::Acquire) {
+        if self.leaving.is_cancelled() {
             return Some(Fault::new(Code::NotReady, "the node is shutting down"));
         }
+        self.why_cold()
+    }
+
+    /// What is not loaded yet; `None` once everything has been.
+    pub(crate) fn why_cold(&self) -> Option<Fault> {
         if self.was_ready.load(Ordering::Acquire) {
             return None;
         }

@@ -5,19 +5,25 @@ use crate::{
     peers::Peers,
     quarantine::{QuarantineCache, QuarantinedChanges},
     readiness::Readiness,
+    root::Root,
     shards::Shards,
 };
-use ax_cluster::shard_key;
+use ax_cluster::{ELECTION_KEY, SCHEDULED_JOB, role_name, shard_key};
 use ax_model::{Code, Fault, Offset, ShardId};
 use ax_store::Quarantined;
 use schemars::JsonSchema;
 use serde::Serialize;
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
+
+/// The status has to come while coordination is away, too.
+const LEADER_WITHIN: Duration = Duration::from_millis(250);
 
 /// Gathers the status.
 pub struct Status {
     /// This node's id.
     pub node_id: String,
+    /// For the generation.
+    pub root: Root,
     /// The shards that it has open.
     pub shards: Arc<Shards>,
     /// Members and placement.
@@ -36,6 +42,14 @@ pub struct StatusBody {
     node: NodeBody,
     coordination: CoordinationBody,
     store: StoreBody,
+    /// The generation that `shards` are of.
+    generation: u32,
+    /// The time that it shows, in milliseconds since 1970; null unless it is frozen.
+    frozen_as_of_ms: Option<i64>,
+    /// Why the last scheduled snapshot failed; empty when it did not.
+    snapshot_failure: String,
+    /// The id of the coordinator that leads; empty when none is known.
+    leader: String,
     members: Vec<MemberBody>,
     shards: Vec<ShardStatusBody>,
     repositories: Vec<ImportBody>,
@@ -148,6 +162,8 @@ struct MemberBody {
     started_at_ms: i64,
     weight: u32,
     draining: bool,
+    /// What its release can do; see docs/upgrade.md.
+    level: u32,
 }
 
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -237,6 +253,7 @@ impl Status {
         let why_not = self.readiness.why_not();
         let QuarantinedChanges { changes, total, unknown, failure } =
             self.quarantine.list(&self.shards).await;
+        let generation = self.root.sharding().generation;
         StatusBody {
             node: NodeBody {
                 id: self.node_id.clone(),
@@ -246,6 +263,10 @@ impl Status {
             },
             coordination: CoordinationBody::of(self.cluster.as_deref()),
             store: StoreBody { failure: failure.map(store_away).unwrap_or_default() },
+            generation: generation.0,
+            frozen_as_of_ms: self.root.generations().frozen_as_of_ms(generation),
+            snapshot_failure: self.snapshot_failure().unwrap_or_default(),
+            leader: self.leader().await.unwrap_or_default(),
             members: self.members(),
             shards: (0..self.shards.len()).map(|shard| self.shard(ShardId(shard))).collect(),
             repositories: self.repositories(),
@@ -253,6 +274,18 @@ impl Status {
             num_quarantined: total,
             quarantine_unknown: unknown,
         }
+    }
+
+    fn snapshot_failure(&self) -> Option<String> {
+        let failure = self.cluster.as_ref()?.jobs.rows().get(SCHEDULED_JOB)?.failure.clone()?;
+        Some(format!("{}: {}", failure.code, failure.message))
+    }
+
+    async fn leader(&self) -> Option<String> {
+        let view = self.cluster.as_ref().filter(|view| view.usage.failure().is_none())?;
+        let read = tokio::time::timeout(LEADER_WITHIN, view.cluster.store().get(ELECTION_KEY));
+        let entry = read.await.ok()?.ok()??;
+        Some(String::from_utf8_lossy(&entry.value).into_owned())
     }
 
     fn members(&self) -> Vec<MemberBody> {
@@ -267,6 +300,7 @@ impl Status {
             started_at_ms: member.started_at_ms,
             weight: member.weight,
             draining: member.draining,
+            level: member.level,
         };
         rows.values().map(member).collect()
     }
@@ -363,15 +397,5 @@ impl From<&Quarantined> for QuarantinedBody {
             key: String::from_utf8_lossy(&change.key).replace('\0', ":"),
             at_ms: change.at_ms,
         }
-    }
-}
-
-fn role_name(role: ax_cluster::Role) -> &'static str {
-    match role {
-        ax_cluster::Role::Unspecified => "unspecified",
-        ax_cluster::Role::Ingest => "ingest",
-        ax_cluster::Role::Indexer => "indexer",
-        ax_cluster::Role::Coordinator => "coordinator",
-        ax_cluster::Role::Query => "query",
     }
 }

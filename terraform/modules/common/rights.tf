@@ -4,8 +4,8 @@
 locals {
   # Folders by their patterns. Those of a shard are below its generation and its number.
   folders = merge(
-    { for folder in ["boundary", "manifests", "quarantine", "segments"] : folder => "g*/s*/${folder}/" },
-    { for folder in ["blobs", "copies", "eras", "probe", "records"] : folder => "${folder}/" },
+    { for folder in ["archive", "boundary", "manifests", "quarantine", "segments"] : folder => "g*/s*/${folder}/" },
+    { for folder in ["blobs", "copies", "eras", "probe", "records", "snapshots"] : folder => "${folder}/" },
   )
 
   # `create` is to write names that are not there, `replace` to write over others.
@@ -28,9 +28,10 @@ locals {
       delete  = ["manifests", "probe", "segments"]
     }
     coordinator = {
-      create  = ["boundary", "eras", "probe", "records"]
+      # Manifests and segments for a restore.
+      create  = ["archive", "boundary", "eras", "manifests", "probe", "records", "segments", "snapshots"]
       replace = []
-      delete  = ["blobs", "boundary", "copies", "eras", "manifests", "probe", "records", "segments"]
+      delete  = ["archive", "blobs", "boundary", "copies", "eras", "manifests", "probe", "records", "segments", "snapshots"]
     }
   }
 }

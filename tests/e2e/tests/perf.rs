@@ -237,7 +237,29 @@ async fn shadowed(setup: &Setup) -> anyhow::Result<()> {
     let differ = ["replay", "one.jsonl", "--server", &base, "--shadow", &second];
     let text = ended(&setup.perf(&differ).await?, 1);
     ensure!(text.contains("only the first has project:src/file_0.rs"), "{text}");
+    ensure!(
+        shadowed_live(setup, &base.replace("127.0.0.1", "localhost"), 0)
+            .await?
+            .contains("3 alike, 0 different")
+    );
+    ensure!(shadowed_live(setup, &second, 1).await?.contains("0 alike, 3 different"));
+    let quiet = ax::client(&base, &["shadow", &second, "--for", "100ms"]).await?;
+    ensure!(quiet.status.code() == Some(2), "nothing was compared: {quiet:?}");
     Ok(())
+}
+
+/// Asks queries until `ax shadow` has compared three, and has ended with `status`.
+async fn shadowed_live(setup: &Setup, candidate: &str, status: i32) -> anyhow::Result<String> {
+    let (api, command) =
+        (setup.server.api(), ["shadow", candidate, "--share", "50%", "--queries", "3"]);
+    let asking = eventually(RECORDED_WITHIN, "the command ends", async || {
+        api.search("common_word count:all", &[]).await?;
+        anyhow::bail!("it goes on")
+    });
+    tokio::select! {
+        output = ax::client(api.base(), &command) => Ok(ended(&output?, status)),
+        failed = asking => failed,
+    }
 }
 
 /// Whether `perf` is there and may sample a process of ours.

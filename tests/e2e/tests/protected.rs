@@ -35,14 +35,21 @@ impl Client {
     }
 }
 
-async fn start(folder: &Path, authority: &Authority) -> anyhow::Result<(Process, Client)> {
+async fn start(
+    folder: &Path,
+    authority: &Authority,
+    config: &str,
+) -> anyhow::Result<(Process, Client)> {
     let port = free_port()?;
     let identity = authority.sign("server", &["127.0.0.1"])?;
     // With a line end, as most editors leave it.
     std::fs::write(folder.join("token"), format!("{TOKEN}\n"))?;
+    std::fs::write(folder.join("ax.toml"), config)?;
     let server = Spec::new("ax serve", ax::binary().await?)
         .args(["serve", "--listen", &format!("127.0.0.1:{port}"), "--data"])
         .arg(folder.join("data"))
+        .arg("--config")
+        .arg(folder.join("ax.toml"))
         .env("AX_QUERY__GRPC_LISTEN", "127.0.0.1:0")
         .env("AX_CLUSTER__ADMIN_TOKEN_FILE", folder.join("token"))
         .env("AX_QUERY__CERTIFICATE_FILE", identity.certificate)
@@ -55,8 +62,52 @@ async fn start(folder: &Path, authority: &Authority) -> anyhow::Result<(Process,
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_who_has_the_token_changes_something() {
     let (folder, authority) = (tempfile::tempdir().unwrap(), Authority::new().unwrap());
-    let (server, client) = start(folder.path(), &authority).await.unwrap();
+    let (server, client) = start(folder.path(), &authority, "").await.unwrap();
     drill(folder.path(), &client).await.with_context(|| server.log_tail()).unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_declared_key_works_within_its_scope_until_it_is_taken_out() {
+    let (folder, authority) = (tempfile::tempdir().unwrap(), Authority::new().unwrap());
+    let ([ingest, of_ingest], [admin, of_admin]) =
+        (generate("ingest").await.unwrap(), generate("admin").await.unwrap());
+    let add_remote = format!("repos add http://127.0.0.1:{}/a.git --name a", free_port().unwrap());
+    let [add_folder, add_file] =
+        ["", "file://"].map(|it| format!("repos add {it}{}", folder.path().display()));
+    let with_both = vec![
+        (&ingest, add_remote.as_str(), ""),
+        (&ingest, &add_folder, "AX-A017"), // it has the admin token
+        (&ingest, &add_file, "AX-A017"),
+        (&ingest, "shards rebuild 0", "AX-A017"),
+        (&ingest, "repos remove a", ""),
+        (&admin, "shards rebuild 0", ""),
+    ];
+    let with_one =
+        vec![(&ingest, add_remote.as_str(), "not declared"), (&admin, "shards rebuild 0", "")];
+    for (config, cases) in [(format!("{of_ingest}\n{of_admin}"), with_both), (of_admin, with_one)] {
+        let (server, client) = start(folder.path(), &authority, &config).await.unwrap();
+        eventually(WITHIN, "it answers", async || client.repositories().await).await.unwrap();
+        for (key, command, refusal) in cases {
+            let ran = client.run(key, &command.split(' ').collect::<Vec<_>>()).await.unwrap();
+            let said = String::from_utf8_lossy(&ran.stderr);
+            assert!(
+                ran.status.success() == refusal.is_empty() && said.contains(refusal),
+                "{command}: {said}"
+            );
+        }
+        assert!(!server.log_tail().contains("axk_"));
+    }
+}
+
+/// A key and its declaration, as a person copies them.
+async fn generate(scope: &str) -> anyhow::Result<[String; 2]> {
+    let printed = Command::new(ax::binary().await?)
+        .args(["keys", "generate", scope, "--scope", scope])
+        .output()
+        .await?;
+    let printed = String::from_utf8(printed.stdout)?;
+    Ok(["axk_", "[keys."]
+        .map(|start| printed.split("\n\n").filter(|it| it.starts_with(start)).collect()))
 }
 
 async fn drill(folder: &Path, client: &Client) -> anyhow::Result<()> {
@@ -126,7 +177,6 @@ async fn spans_go_over_mutual_tls() -> anyhow::Result<()> {
     .await
 }
 
-/// ECS's task role is left out: its address is fixed, so that no double can take its place.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn writes_to_s3_show_the_credentials_of_each_source_and_the_kms_key() -> anyhow::Result<()> {
     let (folder, authority) = (tempfile::tempdir()?, Authority::new()?);
@@ -150,10 +200,13 @@ async fn writes_to_s3_show_the_credentials_of_each_source_and_the_kms_key() -> a
         ("AWS_SECRET_ACCESS_KEY", "secret"),
         ("AWS_SESSION_TOKEN", "given-token"),
     ];
-    let sources: [(&str, &[(&str, &str)]); 4] = [
+    // This follows the fixed address of ECS's agent in a URL. The `@` makes a user name of that, and the double the host.
+    let task = format!("{}/task", plain.replace("http://", "@"));
+    let sources: [(&str, &[(&str, &str)]); 5] = [
         ("given", &given),
         ("web", &[("AWS_WEB_IDENTITY_TOKEN_FILE", &token), ("AWS_ROLE_ARN", "role")]),
         ("pod", &[("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", &token)]),
+        ("task", &[("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", &task)]),
         ("instance", &[]),
     ];
     for (source, variables) in sources {

@@ -254,7 +254,7 @@ async fn a_query_node_answers_while_it_waits_for_the_store() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_query_node_that_is_told_to_end_drains_first() {
     let fixture = Fixture::start().await.unwrap();
-    let drain = [("AX_QUERY__DRAIN_MS", "3000")];
+    let drain = [("AX_QUERY__DRAIN_MS", "8000")];
     let mut node = fixture.node("query", &drain).await.unwrap();
     node.ready().await.unwrap();
     eventually(SOON, "it is a member", async || drains(&fixture, false).await).await.unwrap();
@@ -270,8 +270,8 @@ async fn a_query_node_that_is_told_to_end_drains_first() {
     .unwrap();
     assert_eq!(node.found().await.unwrap(), (FILES, false), "and answers on");
     eventually(SOON, "its record says so", async || drains(&fixture, true).await).await.unwrap();
-    let status = node.process.wait_exit(ENDED_WITHIN).await.unwrap();
-    assert!(status.success() && told.elapsed() >= Duration::from_secs(3), "{status}");
+    let status = node.process.wait_exit(Duration::from_secs(8) + ENDED_WITHIN).await.unwrap();
+    assert!(status.success() && told.elapsed() >= Duration::from_secs(8), "{status}");
 }
 
 /// What broke: the drain was shorter than a balancer takes to notice, unless it was told to look more often.

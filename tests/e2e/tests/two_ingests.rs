@@ -97,7 +97,7 @@ fn ingest(
 async fn index(cluster: Cluster, store: &Store, log: Arc<KafkaLog>, folder: &Path) -> Result<()> {
     let assignment = Assignment { shard: 0, indexer: "i".into(), epoch: 1, term: 1 };
     cluster.put(&assignment, Expect::Any, None).await?;
-    let deps = IndexerDeps { cluster, log, store: store.clone(), generation: GENERATION };
+    let deps = IndexerDeps { cluster, log, store: store.clone() };
     let member = Member { id: "i".into(), role: Role::Indexer.into(), ..Default::default() };
     let indexer = Indexer::new(deps, IndexerConfig::new(folder.join("indexer")), member);
     tokio::spawn(indexer.run(CancellationToken::new()));

@@ -65,6 +65,11 @@ impl AnswerProxy {
         lock(&self.rules).push(Rule { request, times, harm });
     }
 
+    /// Harms no more answers, and returns how many were left.
+    pub fn heal(&self) -> u32 {
+        lock(&self.rules).drain(..).map(|rule| rule.times).sum()
+    }
+
     /// How many answers are still to be harmed.
     pub fn left(&self) -> u32 {
         lock(&self.rules).iter().map(|rule| rule.times).sum()
@@ -80,6 +85,8 @@ impl Drop for AnswerProxy {
 /// Serves one connection, until either side, an error or a lost answer ends it.
 async fn serve(mut client: TcpStream, target: String, rules: Arc<Mutex<Vec<Rule>>>) -> Option<()> {
     let mut server = TcpStream::connect(target).await.ok()?;
+    // Or small messages would wait 40 ms for one another.
+    client.set_nodelay(true).and(server.set_nodelay(true)).ok()?;
     let (mut request, mut answer) = (vec![0; CHUNK_BYTES], vec![0; CHUNK_BYTES]);
     let mut harm = None;
     loop {

@@ -164,7 +164,15 @@ impl Process {
 
     /// Stops it in its tracks (SIGSTOP): connections stay, nothing answers.
     pub fn pause(&self) -> anyhow::Result<()> {
-        self.signal(Signal::SIGSTOP)
+        self.signal(Signal::SIGSTOP)?;
+        // Its other threads work on until the one that takes the signal gets a core.
+        let status = format!("/proc/{}/status", self.pid().context("it has ended")?);
+        let runs = |text: String| !text.contains("(stopped)") && !text.contains("(zombie)");
+        let began = std::time::Instant::now();
+        while std::fs::read_to_string(&status).is_ok_and(runs) && began.elapsed().as_secs() < 5 {
+            std::thread::yield_now();
+        }
+        Ok(())
     }
 
     /// Lets a paused process go on (SIGCONT).

@@ -10,6 +10,8 @@
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
 
 use anyhow::Context as _;
@@ -46,7 +48,15 @@ pub enum Fault {
 pub struct Proxy {
     address: SocketAddr,
     fault: watch::Sender<Fault>,
+    hits: Arc<AtomicU64>,
     accepting: JoinHandle<()>,
+}
+
+/// A connection's view of the fault, and where it counts what that did.
+#[derive(Clone)]
+struct Switch {
+    current: watch::Receiver<Fault>,
+    hits: Arc<AtomicU64>,
 }
 
 impl Proxy {
@@ -55,14 +65,21 @@ impl Proxy {
         let target = target.into();
         let address = SocketAddr::from((Ipv4Addr::LOCALHOST, free_port()?));
         let listener = TcpListener::bind(address).await.context("bind the proxy's port")?;
-        let (fault, seen) = watch::channel(Fault::None);
+        let (fault, current) = watch::channel(Fault::None);
+        let hits = Arc::<AtomicU64>::default();
+        let seen = Switch { current, hits: hits.clone() };
         let accepting = tokio::spawn(accept(listener, target, seen));
-        Ok(Self { address, fault, accepting })
+        Ok(Self { address, fault, hits, accepting })
     }
 
     /// Where clients connect to.
     pub fn address(&self) -> SocketAddr {
         self.address
+    }
+
+    /// How often it has delayed something, or reset a connection.
+    pub fn num_hits(&self) -> u64 {
+        self.hits.load(Relaxed)
     }
 
     /// Changes the fault, for connections there are and for new ones.
@@ -78,20 +95,21 @@ impl Drop for Proxy {
     }
 }
 
-async fn accept(listener: TcpListener, target: String, fault: watch::Receiver<Fault>) {
+async fn accept(listener: TcpListener, target: String, fault: Switch) {
     while let Ok((client, _)) = listener.accept().await {
         tokio::spawn(serve(client, target.clone(), fault.clone()));
     }
 }
 
 /// Serves one connection, until either side, an error or a fault ends it.
-async fn serve(mut client: TcpStream, target: String, fault: watch::Receiver<Fault>) {
+async fn serve(mut client: TcpStream, target: String, fault: Switch) {
     let mut server = None;
     let ended = tokio::select! {
         _ = relay(&mut client, &mut server, &target, &fault) => None,
         fault = end(fault.clone()) => fault,
     };
     if ended == Some(Fault::Reset) {
+        fault.hits.fetch_add(1, Relaxed);
         for stream in [Some(client), server].into_iter().flatten() {
             // A close that lets nothing linger is what makes the kernel send a reset.
             let _ = stream.set_zero_linger();
@@ -100,8 +118,8 @@ async fn serve(mut client: TcpStream, target: String, fault: watch::Receiver<Fau
 }
 
 /// Waits for a fault that ends connections; `None` when the proxy itself is gone.
-async fn end(mut fault: watch::Receiver<Fault>) -> Option<Fault> {
-    let fault = fault.wait_for(|fault| matches!(fault, Fault::Close | Fault::Reset)).await;
+async fn end(mut fault: Switch) -> Option<Fault> {
+    let fault = fault.current.wait_for(|fault| matches!(fault, Fault::Close | Fault::Reset)).await;
     fault.ok().map(|fault| *fault)
 }
 
@@ -109,10 +127,13 @@ async fn relay(
     client: &mut TcpStream,
     server: &mut Option<TcpStream>,
     target: &str,
-    fault: &watch::Receiver<Fault>,
+    fault: &Switch,
 ) -> io::Result<()> {
     pass(Instant::now(), &mut fault.clone()).await;
     let server = server.insert(TcpStream::connect(target).await?);
+    // Or small messages would wait 40 ms for one another.
+    client.set_nodelay(true)?;
+    server.set_nodelay(true)?;
     let (client_in, client_out) = client.split();
     let (server_in, server_out) = server.split();
     let requests = pump(client_in, server_out, fault.clone());
@@ -122,11 +143,7 @@ async fn relay(
 
 /// Passes on one direction. A reader stamps what arrives and a writer delays it, so that latency costs no
 /// bandwidth; a single loop would deliver one chunk per delay.
-async fn pump(
-    from: ReadHalf<'_>,
-    to: WriteHalf<'_>,
-    fault: watch::Receiver<Fault>,
-) -> io::Result<()> {
+async fn pump(from: ReadHalf<'_>, to: WriteHalf<'_>, fault: Switch) -> io::Result<()> {
     let (sender, chunks) = mpsc::channel(MAX_CHUNKS);
     tokio::try_join!(read(from, sender), write(chunks, to, fault)).map(drop)
 }
@@ -145,7 +162,7 @@ async fn read(mut from: ReadHalf<'_>, chunks: mpsc::Sender<(Instant, Vec<u8>)>) 
 async fn write(
     mut chunks: mpsc::Receiver<(Instant, Vec<u8>)>,
     mut to: WriteHalf<'_>,
-    mut fault: watch::Receiver<Fault>,
+    mut fault: Switch,
 ) -> io::Result<()> {
     while let Some((arrived, chunk)) = chunks.recv().await {
         pass(arrived, &mut fault).await;
@@ -155,12 +172,15 @@ async fn write(
 }
 
 /// Waits until a chunk that arrived at that time may be passed on.
-async fn pass(arrived: Instant, fault: &mut watch::Receiver<Fault>) {
+async fn pass(arrived: Instant, fault: &mut Switch) {
     loop {
-        let now = *fault.borrow_and_update();
+        let now = *fault.current.borrow_and_update();
         match now {
-            Fault::Delay(delay) => return sleep_until(arrived + delay).await,
-            Fault::Blackhole if fault.changed().await.is_ok() => {}
+            Fault::Delay(delay) => {
+                fault.hits.fetch_add(1, Relaxed);
+                return sleep_until(arrived + delay).await;
+            }
+            Fault::Blackhole if fault.current.changed().await.is_ok() => {}
             _ => return,
         }
     }

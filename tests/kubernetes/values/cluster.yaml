@@ -25,3 +25,12 @@ ingest: {persistence: {storageClass: slow}}
 coordinator: {podDisruptionBudget: {enabled: false}}
 ipv6: true
 fullnameOverride: search
+keys:
+  ci: {hashes: ["01010101:abababababababababababababababababababababababababababababababab"], scope: ingest, expires: "2027-06-30"}
+connections:
+  acme:
+    kind: gitlab
+    url: https://git.example.org:8443
+    groups: [acme/platform]
+    token: {existingSecret: gitlab, key: token}
+    exclude: {archived: true, larger_than_bytes: 2000000000, repos: ["**/old-*"]}

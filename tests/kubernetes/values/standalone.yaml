@@ -38,3 +38,10 @@ extraObjects:
     apiVersion: v1
     kind: ConfigMap
     metadata: {name: {{ .Release.Name }}-b}
+connections:
+  acme:
+    kind: gitlab
+    url: https://git.example.org:8443
+    groups: [acme/platform]
+    token: {existingSecret: gitlab, key: token}
+    exclude: {archived: true, larger_than_bytes: 2000000000, repos: ["**/old-*"]}

@@ -17,7 +17,7 @@ use rdkafka::producer::{BaseRecord, Producer as _, ProducerContext, ThreadedProd
 use rdkafka::{ClientConfig, ClientContext};
 use std::error::Error;
 use std::sync::{
-    Arc,
+    Arc, Mutex, PoisonError,
     atomic::{AtomicBool, Ordering},
 };
 use std::time::{Duration, Instant};
@@ -30,6 +30,8 @@ const MIN_TIMEOUT: Duration = Duration::from_secs(1);
 /// that it gives up are returned to the caller, who decides how bad they are.
 pub(super) struct Context {
     tokens: Option<TokenSource>,
+    /// The brokers answered the last question of [`Client::ask`], and no connection has failed since.
+    is_answered: AtomicBool,
 }
 
 impl ClientContext for Context {
@@ -51,6 +53,7 @@ impl ClientContext for Context {
         if error.rdkafka_error_code() == Some(RDKafkaErrorCode::PartitionEOF) {
             return; // readers ask to be told of it
         }
+        self.is_answered.store(false, Ordering::Relaxed);
         tracing::info!(%error, reason, "the Kafka client reports a problem");
     }
 }
@@ -58,7 +61,7 @@ impl ClientContext for Context {
 impl Context {
     /// For a client of this configuration.
     pub(super) fn of(config: &KafkaConfig) -> Self {
-        Self { tokens: config.tokens.clone() }
+        Self { tokens: config.tokens.clone(), is_answered: AtomicBool::new(false) }
     }
 }
 
@@ -100,8 +103,7 @@ impl ProducerContext for Context {
 /// their own.
 pub(super) struct Client {
     producer: Option<ThreadedProducer<Context>>,
-    /// The brokers answered the last question of [`Client::ask`].
-    is_answered: AtomicBool,
+    bootstrapped_at: Mutex<Instant>,
 }
 
 impl Client {
@@ -120,7 +122,16 @@ impl Client {
         let producer = ThreadedProducer::from_config_and_context(properties, Context::of(config));
         let producer = producer.map_err(failed)?;
         authorize(config, producer.client()).map_err(failed)?;
-        Ok(Self { producer: Some(producer), is_answered: AtomicBool::new(false) })
+        Ok(Self { producer: Some(producer), bootstrapped_at: Mutex::new(Instant::now()) })
+    }
+
+    /// For a client that gets no answers, and may have [lost its brokers](native::bootstrap).
+    pub fn bootstrap_again(&self, config: &KafkaConfig) {
+        let mut last = self.bootstrapped_at.lock().unwrap_or_else(PoisonError::into_inner);
+        if last.elapsed() >= config.request_timeout {
+            *last = Instant::now();
+            native::bootstrap::add_servers(self.producer().client(), &config.bootstrap);
+        }
     }
 
     /// Puts a record into the queue, after those put there before.
@@ -219,13 +230,13 @@ impl Client {
         question: impl FnOnce(&rdkafka::client::Client<Context>, Duration) -> KafkaResult<T>,
     ) -> KafkaResult<T> {
         let (began, client) = (Instant::now(), self.producer().client());
-        if !self.is_answered.load(Ordering::Relaxed) {
+        if !client.context().is_answered.load(Ordering::Relaxed) {
             client.fetch_metadata(Some(topic), timeout)?;
         }
         let left = timeout.saturating_sub(began.elapsed()).max(MIN_TIMEOUT);
         let answer = question(client, left);
         let is_answered = answer.as_ref().map_or_else(errors::is_absent, |_| true);
-        self.is_answered.store(is_answered, Ordering::Relaxed);
+        client.context().is_answered.store(is_answered, Ordering::Relaxed);
         answer
     }
 

@@ -41,7 +41,8 @@ impl Identity {
     }
 
     async fn ask(&self) -> Result<String, LogError> {
-        let found = self.client.describe(&self.config).await?;
+        let found = self.client.describe(&self.config).await;
+        let found = found.inspect_err(|_| self.client.bootstrap_again(&self.config))?;
         let found = found.ok_or_else(|| errors::absent(&self.config))?;
         found.id.ok_or_else(|| {
             LogError::Misconfigured("topics have no ids: Kafka 2.8 or later is needed".into())

@@ -201,7 +201,10 @@ impl Shared {
                 Err(error) if errors::is_passing(&error) && Instant::now() < deadline => {
                     tokio::time::sleep(PAUSE).await;
                 }
-                Err(error) => return Err(errors::of_request(&self.config, &error)),
+                Err(error) => {
+                    self.asking.bootstrap_again(&self.config);
+                    return Err(errors::of_request(&self.config, &error));
+                }
             }
         }
     }

@@ -58,7 +58,7 @@ impl Producer {
         // Waits for all of them even after a failure, so that the caller's next attempt comes after this one.
         let mut appended = Vec::with_capacity(deliveries.len());
         for (partition, num_bytes, delivery) in deliveries {
-            match delivery.await.unwrap_or(Err(KafkaError::Canceled)) {
+            match self.delivered(delivery).await {
                 Ok(raw) => match u64::try_from(raw) {
                     Ok(offset) => appended.push(Appended { partition, offset: Offset(offset) }),
                     // The library reports a success without a position when it only guesses. A guess is not
@@ -74,6 +74,15 @@ impl Producer {
         metrics::histogram!("ax_changes_append_seconds").record(started.elapsed());
         metrics::counter!("ax_changes_appended_records_total").increment(num_records);
         Ok(appended)
+    }
+
+    async fn delivered(&self, mut delivery: Delivery) -> Result<i64, KafkaError> {
+        loop {
+            match tokio::time::timeout(self.config.request_timeout, &mut delivery).await {
+                Ok(outcome) => return outcome.unwrap_or(Err(KafkaError::Canceled)),
+                Err(_) => self.client().bootstrap_again(&self.config),
+            }
+        }
     }
 
     async fn enqueue(&self, record: NewRecord) -> Result<Delivery, LogError> {

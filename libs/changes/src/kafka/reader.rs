@@ -2,7 +2,7 @@
 
 use super::client::{Context, authorize};
 use super::connection_errors::{ConnectionErrors, RecoveryAction};
-use super::native::leader_epoch;
+use super::native::{bootstrap, leader_epoch};
 use super::{Shared, drop_in_background, errors, offset};
 use crate::{Batch, Bounds, LogError, LogReader, ReadLimits, Record};
 use ax_model::{Offset, ShardId};
@@ -228,6 +228,18 @@ impl KafkaReader {
         }
     }
 
+    /// Fails when the partition has no leader. If it has records that do not come, the consumer may have
+    /// [lost its brokers](bootstrap).
+    async fn check_leader(&mut self) -> Result<(), LogError> {
+        let Bounds { end, .. } = self.shared.bounds(self.partition).await?;
+        self.led_at = Instant::now();
+        let is_stuck = end > self.position && self.received_at.elapsed() > LEADER_CHECK;
+        if is_stuck && let Some(consumer) = &self.consumer {
+            bootstrap::add_servers(consumer.client(), &self.shared.config.bootstrap);
+        }
+        Ok(())
+    }
+
     /// Finds out why a position is out of range: the stream may be another one, or shorter.
     async fn explain_range(&self) -> LogError {
         let bounds = self.shared.bounds(self.partition).await;
@@ -314,8 +326,7 @@ impl LogReader for KafkaReader {
             let recently = Instant::now().checked_sub(IDLE_CHECK).unwrap_or(self.received_at);
             self.check_identity(recently).await?;
             if self.led_at.elapsed() > LEADER_CHECK {
-                self.shared.bounds(self.partition).await?;
-                self.led_at = Instant::now();
+                self.check_leader().await?;
             }
         } else {
             self.check_identity(self.received_at).await?;

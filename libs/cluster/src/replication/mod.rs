@@ -27,12 +27,15 @@
 //! - **Registrations** are written by query nodes, which may only read the object store, and by ingest. Their number is
 //!   the time. The coordinator's leader copies them to the object store within a second; until then only coordination
 //!   has them.
+//! - **Connections** are written as registrations are. Ingest copies and restores them; a removed one keeps its record.
+//! - **The generations** are written by the leader, to the object store first.
 //! - **Notes of overtaken changes** are written by indexers, to the object store first.
 //!
 //! Registrations and checkpoints may be restored in any order: ingest takes neither's absence for a removal before the
 //! object store confirms it. The leader may be killed at any moment: the next one compares again, and does the rest.
 
 mod checkpoints;
+mod generations;
 mod overtaken;
 mod reconcile;
 mod registrations;
@@ -41,7 +44,7 @@ pub use reconcile::Differences;
 pub use registrations::Found;
 
 use crate::{Cluster, ClusterError, RebuildRequest, Record, Registration, Shape, Stored};
-use ax_model::Code;
+use ax_model::{Code, Fault};
 use ax_proto::cluster::IngestCheckpoint;
 use ax_store::{RecordId, RecordVersion, Store, StoreError};
 use parking_lot::Mutex;
@@ -161,6 +164,12 @@ impl ReplicationError {
     }
 }
 
+impl From<ReplicationError> for Fault {
+    fn from(error: ReplicationError) -> Self {
+        Self::new(error.code(), error.to_string())
+    }
+}
+
 /// What makes a record the same in both places.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Action {
@@ -184,6 +193,7 @@ pub fn decide(current: Option<u64>, backup: Option<RecordVersion>, is_older: boo
         (Some(0), backup) if backup.is_none() || !is_older => Action::AssignNumber,
         (Some(_), None) => Action::BackUp,
         (None, Some(backup)) if backup.is_gone => Action::None,
+        (None, Some(_)) if ax_planted::bug("nothing-restored") => Action::None,
         (None, Some(_)) => Action::Restore,
         (Some(current), Some(backup)) if current > backup.number => Action::BackUp,
         (Some(_), Some(backup)) if backup.is_gone => Action::Delete,
@@ -226,21 +236,55 @@ impl Replicator {
         &self,
         id: RecordId,
     ) -> Result<Option<(u64, Option<R>)>, ReplicationError> {
-        let Some(newest) = self.store.newest_record(R::KIND, id).await? else { return Ok(None) };
-        let malformed = |error: prost::DecodeError| ReplicationError::Malformed {
-            kind: R::KIND,
-            id: id.to_string(),
-            reason: error.to_string(),
-        };
-        let record = newest.value.map(|value| R::decode(value).map_err(malformed));
-        Ok(Some((newest.number, record.transpose()?)))
+        newest_in(&self.store, &self.kind::<R>(), id).await
     }
 
-    /// Writes the version of the record's number to the object store. False when another writer has that number.
     async fn write_version<R: Replicated>(&self, record: &R) -> Result<bool, ReplicationError> {
-        let (id, bytes) = (record.object_id(), record.encode_to_vec());
-        Ok(self.store.create_record_version(R::KIND, id, record.number(), Some(&bytes)).await?)
+        write_to(&self.store, &self.kind::<R>(), record).await
     }
+
+    /// The folder of such records, which each generation may have for itself.
+    fn kind<R: Replicated>(&self) -> String {
+        self.cluster
+            .scope::<R>()
+            .map_or_else(|| R::KIND.to_owned(), |generation| format!("{}-g{generation}", R::KIND))
+    }
+}
+
+/// Every record of a kind in an object store, each in its newest version whose number is at most `max_number`.
+pub async fn read_all<R: Replicated>(
+    store: &Store,
+    max_number: u64,
+) -> Result<Vec<R>, ReplicationError> {
+    let values = store.records_up_to(R::KIND, max_number).await?;
+    values.into_iter().map(|value| decode(value, "record")).collect()
+}
+
+/// Writes the version of the record's number into the folder `kind`. False when another writer has that number.
+pub async fn write_to<R: Replicated>(
+    store: &Store,
+    kind: &str,
+    record: &R,
+) -> Result<bool, ReplicationError> {
+    let (id, bytes) = (record.object_id(), record.encode_to_vec());
+    Ok(store.create_record_version(kind, id, record.number(), Some(&bytes)).await?)
+}
+
+async fn newest_in<R: Replicated>(
+    store: &Store,
+    kind: &str,
+    id: RecordId,
+) -> Result<Option<(u64, Option<R>)>, ReplicationError> {
+    let Some(newest) = store.newest_record(kind, id).await? else { return Ok(None) };
+    Ok(Some((newest.number, newest.value.map(|value| decode(value, id)).transpose()?)))
+}
+
+fn decode<R: Replicated>(value: bytes::Bytes, id: impl ToString) -> Result<R, ReplicationError> {
+    R::decode(value).map_err(|error| ReplicationError::Malformed {
+        kind: R::KIND,
+        id: id.to_string(),
+        reason: error.to_string(),
+    })
 }
 
 #[cfg(test)]

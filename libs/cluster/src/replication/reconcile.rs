@@ -43,7 +43,7 @@ impl Replicator {
         let current: BTreeMap<RecordId, Stored<R>> =
             current.map(|stored| (stored.value.object_id(), stored)).collect();
         let backups: BTreeMap<RecordId, RecordVersion> =
-            self.store.newest_record_versions(R::KIND, before_ms).await?;
+            self.store.newest_record_versions(&self.kind::<R>(), before_ms).await?;
         let lacking: Vec<RecordId> =
             backups.keys().copied().filter(|id| !current.contains_key(id)).collect();
         let both = current.into_iter().map(|(id, stored)| (id, Some(stored)));

@@ -71,6 +71,16 @@ impl Replicator {
         }
         let (kind, id) = (Registration::KIND, RecordId::of(name));
         let newest = self.store.newest_record(kind, id).await?.map_or(0, |newest| newest.number);
+        if (1..newest).contains(&current.value.number)
+            && self
+                .newest_version::<Registration>(id)
+                .await?
+                .and_then(|it| it.1)
+                .is_some_and(|it| !it.removed)
+            && !ax_planted::bug("renewal-removed")
+        {
+            return Ok(()); // the removal comes from a backup of coordination; the leader restores the renewal
+        }
         // One more than the removal has, and less than any renewal gets ([`numbered`]).
         let number = current.value.number.max(newest) + 1;
         self.store.create_record_version(kind, id, number, None).await?;

@@ -4,7 +4,7 @@
 //! stall everything else. Requests that arrive while the disk is busy form a batch, and share one fsync.
 //!
 //! When the disk fails, the node is dropped. Nobody may act on a command that is not durable, and only the log
-//! tells which ones are. So the log is opened again and replayed, and its only voter becomes leader in a new
+//! tells which ones are. So the log is opened again and replayed, and an only voter becomes leader in a new
 //! term. While the disk keeps failing, this is tried ever less often. Meanwhile each request fails at once with
 //! [`CoordinationError::Unavailable`], whose outcome is unknown, and watches wait.
 
@@ -13,7 +13,7 @@ use super::{
     handle::{Handle, Request},
     health::{Backoff, Health},
     log_file::LogFile,
-    node::{Node, VolatileState},
+    node::{Network, Node, Standing, VolatileState},
 };
 use crate::{CoordinationError, Revision};
 use std::{sync::Arc, thread, time::Duration};
@@ -59,10 +59,12 @@ impl Driver {
     pub(super) async fn start(
         config: EmbeddedConfig,
         disk: Disk,
+        network: Option<Network>,
     ) -> Result<Self, CoordinationError> {
         let (requests_tx, requests) = mpsc::channel(QUEUE);
         let (revision_tx, revision) = watch::channel(Revision::default());
         let (health_tx, health) = watch::channel(Health::Healthy);
+        let (standing_tx, standing) = watch::channel(Standing::default());
         let (ended_tx, ended) = watch::channel(());
         let (opened_tx, opened) = oneshot::channel();
         let stop = CancellationToken::new();
@@ -70,6 +72,8 @@ impl Driver {
         let driver = DriverThread {
             requests,
             revision: revision_tx,
+            standing: standing_tx,
+            network,
             health: Arc::new(health_tx),
             stop: stop.clone(),
             answered_at: config.clock.now(),
@@ -84,7 +88,7 @@ impl Driver {
         let died = || CoordinationError::Broken("the driver died while it opened the log".into());
         let outcome = opened.await.map_err(|_| died())?;
         outcome.map_err(|error| error.into_coordination(&dir))?;
-        let handle = Handle { requests: requests_tx, revision, health, timeout };
+        let handle = Handle { requests: requests_tx, revision, health, standing, timeout };
         Ok(Self { handle, stop, ended })
     }
 
@@ -110,6 +114,8 @@ fn spawn(run: impl FnOnce() + Send + 'static) -> Result<(), CoordinationError> {
 struct DriverThread {
     requests: mpsc::Receiver<Request>,
     revision: watch::Sender<Revision>,
+    standing: watch::Sender<Standing>,
+    network: Option<Network>,
     health: Arc<watch::Sender<Health>>,
     stop: CancellationToken,
     config: EmbeddedConfig,
@@ -128,7 +134,7 @@ impl DriverThread {
         match opening {
             Err(error) => drop(opened.send(Err(error))),
             Ok((runtime, node)) => {
-                self.publish_revision(&node);
+                self.publish(&node);
                 if opened.send(Ok(())).is_ok() {
                     runtime.block_on(self.serve_and_recover(node));
                 }
@@ -137,7 +143,12 @@ impl DriverThread {
     }
 
     fn open(&mut self) -> Result<Node, LogError> {
-        Node::open(self.config.clone(), &mut self.file, self.config.clock.now())
+        Node::open(
+            self.config.clone(),
+            &mut self.file,
+            self.network.clone(),
+            self.config.clock.now(),
+        )
     }
 
     /// Serves until asked to stop, with a new node after each failure of the disk.
@@ -145,6 +156,7 @@ impl DriverThread {
         // Dropped before the node, so that callers whose replies go with it find it set.
         let _end = EndGuard(self.health.clone());
         while let Err(error) = self.serve(&mut node).await {
+            self.standing.send_modify(Standing::withdraw);
             if !error.is_of_disk() {
                 return self.give_up(&error);
             }
@@ -172,7 +184,7 @@ impl DriverThread {
             }
             self.answered_at = self.config.clock.now();
             node.drive(self.answered_at)?;
-            self.publish_revision(node);
+            self.publish(node);
         }
     }
 
@@ -187,6 +199,7 @@ impl DriverThread {
                     node.propose(command, reply);
                 }
                 Request::Read(query) => queries.push(query),
+                Request::Run(work) => work(node),
             }
             num_requests += 1;
             let full = num_requests >= MAX_BATCH || num_bytes >= MAX_BATCH_BYTES;
@@ -195,8 +208,11 @@ impl DriverThread {
         node.read(queries);
     }
 
-    /// Tells watches the revision that the node has reached.
-    fn publish_revision(&self, node: &Node) {
+    /// Tells watches the revision that the node has reached, and the quorum's service how it stands.
+    fn publish(&self, node: &Node) {
+        if self.network.is_some() {
+            self.standing.send_if_modified(|known| known.update(node.standing()));
+        }
         let revision = node.revision();
         self.revision.send_if_modified(|known| {
             let moved = *known != revision;
@@ -233,7 +249,7 @@ impl DriverThread {
         metrics::counter!("ax_coordination_recoveries_total").increment(1);
         tracing::info!(silence = ?outage, "the embedded coordination store goes on");
         self.health.send_replace(Health::Healthy);
-        self.publish_revision(&node);
+        self.publish(&node);
         node
     }
 

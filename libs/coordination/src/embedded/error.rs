@@ -15,6 +15,14 @@ pub(super) enum LogError {
     Locked,
     #[error("the log was removed or replaced while in use")]
     Replaced,
+    #[error(
+        "the log lacks entries that it has acknowledged; empty the folder and run `ax quorum replace`"
+    )]
+    SetBack,
+    #[error(
+        "the log is that of the member at {0}; a member at another address needs an empty folder"
+    )]
+    Moved(String),
     #[error("the log lacks {0}")]
     Missing(&'static str),
     #[error("not supported: {0}")]

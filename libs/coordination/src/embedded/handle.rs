@@ -2,7 +2,7 @@
 
 use super::{
     health::Health,
-    node::{Query, Reply, View},
+    node::{Node, Query, Reply, Standing, View},
     state_machine::Applied,
     wire::{Command, Op},
 };
@@ -18,6 +18,8 @@ use tokio::{
 pub(super) enum Request {
     Propose(Vec<u8>, Reply),
     Read(Query),
+    /// Runs on the node as it is, whether it leads or not.
+    Run(Box<dyn FnOnce(&mut Node) + Send>),
 }
 
 /// A client of the driver. Cheap to clone.
@@ -26,6 +28,7 @@ pub(super) struct Handle {
     pub(super) requests: mpsc::Sender<Request>,
     pub(super) revision: watch::Receiver<Revision>,
     pub(super) health: watch::Receiver<Health>,
+    pub(super) standing: watch::Receiver<Standing>,
     pub(super) timeout: Duration,
 }
 
@@ -47,6 +50,26 @@ impl Handle {
             let _ = reply.send(query(view)); // the caller may have given up
         };
         self.ask(Request::Read(Box::new(query)), answer).await
+    }
+
+    /// Runs `work` on the node, whose state may be behind the leader's.
+    pub(super) async fn run<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&mut Node) -> T + Send + 'static,
+    ) -> Result<T, CoordinationError> {
+        let (reply, answer) = oneshot::channel();
+        let work = move |node: &mut Node| drop(reply.send(work(node)));
+        self.ask(Request::Run(Box::new(work)), answer).await
+    }
+
+    /// Queues `work` for the node. It is dropped while the disk fails, and when the store has ended.
+    pub(super) async fn tell(&self, work: impl FnOnce(&mut Node) + Send + 'static) {
+        let _ = self.requests.send(Request::Run(Box::new(work))).await;
+    }
+
+    /// As [`tell`](Self::tell), and dropped as well when the queue is full.
+    pub(super) fn try_tell(&self, work: impl FnOnce(&mut Node) + Send + 'static) {
+        let _ = self.requests.try_send(Request::Run(Box::new(work)));
     }
 
     async fn ask<T>(

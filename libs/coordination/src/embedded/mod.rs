@@ -1,6 +1,5 @@
 //! A store of our own, for clusters without etcd: Raft with a durable log. The main type is
-//! [`EmbeddedStore`]. So far there is one voter, in this process; log, snapshots, restart and reads work
-//! as several voters need it.
+//! [`EmbeddedStore`]. It is one voter, in this process; [`quorum`] runs the same store on several.
 //!
 //! A full or failing disk does not end the store. It refuses requests with [`CoordinationError::Unavailable`] until
 //! its log can be opened and written again, and then goes on (see `driver`).
@@ -17,6 +16,7 @@ mod lessor;
 mod log_file;
 mod log_store;
 mod node;
+pub mod quorum;
 mod raft_log;
 mod state_machine;
 mod watch;
@@ -55,7 +55,7 @@ pub struct EmbeddedConfig {
     pub history_bytes: usize,
     /// Time, for leases.
     pub clock: Arc<dyn Clock>,
-    /// Determines the election timeout, which has to differ between voters.
+    /// Determines the election timeout of an only voter. Several voters take turns by their identities.
     pub seed: u64,
 }
 
@@ -96,7 +96,7 @@ impl EmbeddedStore {
     }
 
     async fn open_on(config: EmbeddedConfig, disk: Disk) -> Result<Self, CoordinationError> {
-        Ok(Self { driver: Driver::start(config, disk).await? })
+        Ok(Self { driver: Driver::start(config, disk, None).await? })
     }
 
     /// Stops, and returns when the folder is free for another process. Later calls fail with
@@ -136,7 +136,7 @@ impl Coordination for EmbeddedStore {
     }
 
     async fn grant(&self, ttl: Duration) -> Result<LeaseId, CoordinationError> {
-        let ttl_ms = u64::try_from(ttl.as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX);
+        let ttl_ms = whole_ms(ttl);
         match self.propose(Op::Grant(GrantCommand { ttl_ms })).await? {
             Applied::Granted(id, _) => Ok(id),
             other => Err(unexpected(&other)),
@@ -160,6 +160,11 @@ impl Coordination for EmbeddedStore {
     ) -> Result<Box<dyn Watch>, CoordinationError> {
         Ok(Box::new(watch::EmbeddedWatch::new(self.driver.handle.clone(), prefix, from)))
     }
+}
+
+/// Rounded up.
+fn whole_ms(time: Duration) -> u64 {
+    u64::try_from(time.as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX)
 }
 
 fn command(write: Write) -> WriteCommand {

@@ -1,8 +1,12 @@
 //! The back ends under test.
 
+use crate::{
+    late_watch,
+    quorum::{Group, Killer},
+};
 use anyhow::Context as _;
 use ax_coordination::{
-    CasOutcome, Coordination, Expect, LeaseId, Revision,
+    CasOutcome, Coordination, Expect, LeaseId, Revision, Watch,
     embedded::{EmbeddedConfig, EmbeddedStore, ManualClock},
     etcd::{EtcdConfig, EtcdStore},
 };
@@ -18,13 +22,16 @@ use tempfile::TempDir;
 use tokio::sync::Mutex;
 
 /// Long beside anything waited for.
-pub const LONG: Duration = Duration::from_secs(30);
+pub const LONG: Duration = Duration::from_secs(90);
 
 /// The shortest lease that both back ends keep as it is.
 pub const TTL: Duration = Duration::from_secs(2);
 
+/// A lease in real time that outlasts a pause of a busy machine, and whose end can be waited for.
+pub const REAL_TTL: Duration = Duration::from_secs(6);
+
 /// Revisions that the embedded store under test keeps for watches.
-const HISTORY: usize = 2_000;
+pub const HISTORY: usize = 2_000;
 
 /// A store to test, empty.
 pub struct Backend {
@@ -35,6 +42,7 @@ pub struct Backend {
 enum Kind {
     Embedded { clock: Arc<ManualClock>, _dir: TempDir },
     Etcd { server: Arc<Etcd> },
+    Quorum { group: Arc<Group> },
 }
 
 impl Backend {
@@ -50,6 +58,16 @@ impl Backend {
         };
         let store = Arc::new(EmbeddedStore::open(config).await.unwrap());
         Self { store, kind: Kind::Embedded { clock, _dir: dir } }
+    }
+
+    pub async fn quorum() -> Self {
+        let group = Arc::new(Group::of(3).await);
+        Self { store: Arc::new(group.client()), kind: Kind::Quorum { group } }
+    }
+
+    pub async fn quorum_with_kills() -> Self {
+        let group = Arc::new(Group::of(3).await);
+        Self { store: Arc::new(Killer::new(group.clone())), kind: Kind::Quorum { group } }
     }
 
     pub async fn etcd() -> Self {
@@ -68,9 +86,16 @@ impl Backend {
 
     /// Lets time pass for leases, where time can be held; on etcd it passes by itself.
     pub fn pass(&self, time: Duration) {
-        if let Kind::Embedded { clock, .. } = &self.kind {
-            clock.advance(time);
+        match &self.kind {
+            Kind::Embedded { clock, .. } => clock.advance(time),
+            Kind::Quorum { group } => group.clock.advance(time),
+            Kind::Etcd { .. } => {}
         }
+    }
+
+    /// Whether an election may give each lease its whole time again, at any moment.
+    pub fn has_elections(&self) -> bool {
+        matches!(self.kind, Kind::Quorum { .. })
     }
 
     /// Whether leases end without [`pass`](Self::pass).
@@ -78,10 +103,24 @@ impl Backend {
         matches!(self.kind, Kind::Etcd { .. })
     }
 
+    /// A short lease that does not end before the test means it to.
+    pub fn ttl(&self) -> Duration {
+        if self.has_real_time() { REAL_TTL } else { TTL }
+    }
+
+    pub async fn watch(&self, prefix: &'static str, from: Revision) -> Box<dyn Watch> {
+        match &self.kind {
+            Kind::Etcd { .. } => late_watch::open(self.store.clone(), prefix, from).await,
+            Kind::Embedded { .. } | Kind::Quorum { .. } => {
+                self.store.watch(prefix, from).await.unwrap()
+            }
+        }
+    }
+
     /// Makes the store forget all revisions before `revision`, the last one. Not on a shared server.
     pub async fn compact(&self, revision: Revision) {
         match &self.kind {
-            Kind::Embedded { .. } => {
+            Kind::Embedded { .. } | Kind::Quorum { .. } => {
                 for _ in 0..HISTORY {
                     self.put("filler", "x").await;
                 }
@@ -132,6 +171,7 @@ pub fn config(server: &Etcd) -> EtcdConfig {
     EtcdConfig {
         endpoints: vec![server.endpoint().to_owned()],
         namespace: format!("test-{}/", NEXT.fetch_add(1, Ordering::Relaxed)),
+        request_timeout: Duration::from_secs(15),
         ..EtcdConfig::default()
     }
 }

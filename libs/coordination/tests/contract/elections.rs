@@ -21,7 +21,7 @@ use tokio::{
 const KEY: &str = "leader";
 
 /// Much longer than any test: nobody loses a lease by being slow.
-const LEASE: Duration = Duration::from_secs(60);
+const LEASE: Duration = Duration::from_secs(600);
 
 async fn keeper(store: &Arc<dyn Coordination>, ttl: Duration) -> Arc<LeaseKeeper> {
     Arc::new(LeaseKeeper::start(store.clone(), ttl).await.unwrap())

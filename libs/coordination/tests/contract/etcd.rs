@@ -2,6 +2,7 @@
 
 use crate::{
     backend::{LONG, config, connect, put},
+    late_watch,
     watches::{Fold, after},
 };
 use ax_coordination::{
@@ -44,7 +45,7 @@ async fn a_watch_resumes_without_a_gap_when_etcd_is_killed_and_restarted() {
     for writer in 0..4 {
         writers.spawn(write_until(store.clone(), writer, stop.clone()));
     }
-    let mut watch = store.watch("w/", after(start)).await.unwrap();
+    let mut watch = late_watch::open(store.clone(), "w/", after(start)).await;
     let mut fold = Fold::default();
     for _ in 0..3 {
         let goal = fold.revisions.len() + 200;
@@ -79,7 +80,7 @@ async fn a_watch_resumes_without_a_gap_when_etcd_is_killed_and_restarted() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn calls_fail_in_bounded_time_while_etcd_is_away_and_work_once_it_is_back() {
     let mut server = Etcd::start().await.unwrap();
-    let request_timeout = Duration::from_millis(500);
+    let request_timeout = Duration::from_secs(4);
     let store =
         EtcdStore::connect(EtcdConfig { request_timeout, ..config(&server) }).await.unwrap();
     put(&store, "k", "0", None).await;
@@ -89,15 +90,20 @@ async fn calls_fail_in_bounded_time_while_etcd_is_away_and_work_once_it_is_back(
             _ => server.kill9().unwrap(),
         }
         let began = Instant::now();
-        let write = store.put("k", "1".into(), Expect::Any, None).await;
-        let (read, list) = (store.get("k").await, store.list("").await);
-        let (grant, renew) =
-            (store.grant(LONG).await, store.renew(ax_coordination::LeaseId(7)).await);
+        let (write, read, list, grant, renew) = tokio::join!(
+            store.put("k", "1".into(), Expect::Any, None),
+            store.get("k"),
+            store.list(""),
+            store.grant(LONG),
+            store.renew(ax_coordination::LeaseId(7))
+        );
+        let took = began.elapsed();
         let errors = [write.err(), read.err(), list.err(), grant.err(), renew.err()];
         for error in errors {
             assert!(matches!(error, Some(CoordinationError::Unavailable(_))), "{round}: {error:?}");
         }
-        assert!(began.elapsed() < 6 * request_timeout, "{round}: {:?}", began.elapsed());
+        assert!(took < request_timeout * 7 / 4, "{round}: {took:?}");
+        assert!(round > 0 || took >= request_timeout, "another time-out ended them: {took:?}");
         match round {
             0 => server.resume().unwrap(),
             _ => server.restart().await.unwrap(),
@@ -171,7 +177,7 @@ async fn a_listing_of_large_values_comes_in_pages_that_fit() {
     assert!(listing.entries.is_sorted_by_key(|entry| entry.key.clone()));
     assert!(listing.entries.iter().all(|entry| entry.value == value));
     // A watch from the beginning would need one such message too, and is sent to the listing.
-    let mut watch = store.watch("k", Revision(1)).await.unwrap();
+    let mut watch = late_watch::open(Arc::new(store), "k", Revision(1)).await;
     let refused = timeout(LONG, watch.next()).await.unwrap();
     assert!(matches!(refused, Err(CoordinationError::Compacted { .. })), "{refused:?}");
 }
@@ -184,7 +190,7 @@ async fn namespaces_do_not_see_each_other() {
     assert_eq!(other.get("k").await.unwrap(), None);
     let at = put(&other, "k", "other", None).await;
     assert_eq!(one.list("").await.unwrap().entries.len(), 1);
-    let mut watch = other.watch("", Revision(1)).await.unwrap();
+    let mut watch = late_watch::open(Arc::new(other), "", Revision(1)).await;
     let events = timeout(LONG, watch.next()).await.unwrap().unwrap();
     assert_eq!((events.len(), events[0].key(), events[0].revision()), (1, "k", at));
 }
@@ -275,7 +281,7 @@ async fn a_user_needs_its_password_and_its_namespace_and_outlives_its_token() {
     forget_tokens();
     let revision = put(&store, "key", "value", Some(lease)).await;
     forget_tokens();
-    let mut watch = store.watch("", revision).await.unwrap();
+    let mut watch = late_watch::open(Arc::new(store.clone()), "", revision).await;
     timeout(LONG, watch.next()).await.unwrap().unwrap();
     store.renew(lease).await.unwrap();
     store.compact(store.usage().await.unwrap().unwrap().revision).await.unwrap();

@@ -1,6 +1,6 @@
 //! The lease keeper: its holder knows of the loss before the store ends the lease.
 
-use crate::backend::{Backend, LONG, TTL, connect, put};
+use crate::backend::{Backend, LONG, REAL_TTL, TTL, connect, put};
 use anyhow::ensure;
 use ax_coordination::{
     LeaseKeeper,
@@ -15,9 +15,10 @@ use std::{
 use tokio::time::timeout;
 
 pub async fn a_keeper_holds_and_lets_go(backend: &Backend) {
-    let keeper = LeaseKeeper::start(backend.store.clone(), TTL).await.unwrap();
+    let ttl = if backend.has_real_time() { REAL_TTL } else { LONG };
+    let keeper = LeaseKeeper::start(backend.store.clone(), ttl).await.unwrap();
     put(&*backend.store, "k", "v", Some(keeper.id())).await;
-    let other = backend.store.grant(TTL).await.unwrap();
+    let other = backend.store.grant(ttl).await.unwrap();
     put(&*backend.store, "other", "v", Some(other)).await;
     if backend.has_real_time() {
         gone(backend, "other").await;
@@ -83,7 +84,7 @@ async fn a_lease_is_lost_a_ttl_after_the_store_went_away() {
 async fn a_store_that_hangs_is_a_store_that_is_gone() {
     let server = Etcd::start().await.unwrap();
     let store = Arc::new(connect(&server).await);
-    let keeper = LeaseKeeper::start(store.clone(), TTL).await.unwrap();
+    let keeper = LeaseKeeper::start(store.clone(), REAL_TTL).await.unwrap();
     put(&*store, "k", "v", Some(keeper.id())).await;
     server.pause().unwrap();
     timeout(LONG, keeper.lost()).await.unwrap();
@@ -131,16 +132,16 @@ async fn child_that_holds_a_lease() {
     let Some(endpoint) = std::env::var_os(ENDPOINT) else { return };
     let config = holder_config(endpoint.to_str().unwrap());
     let store = Arc::new(EtcdStore::connect(config).await.unwrap());
-    let keeper = LeaseKeeper::start(store.clone(), TTL).await.unwrap();
+    let keeper = LeaseKeeper::start(store.clone(), REAL_TTL).await.unwrap();
     put(&*store, "held", "v", Some(keeper.id())).await;
-    println!("holding");
     let watching = tokio::task::spawn_blocking(move || {
         // One look at the clock a round: with two, nobody would notice a pause between them.
         let mut last = Instant::now();
+        println!("holding"); // only now would it notice a pause
         let pause = loop {
             let (before, now) = (last, Instant::now());
             last = now;
-            if now - before >= TTL / 4 {
+            if now - before >= REAL_TTL / 4 {
                 break now - before;
             }
             std::thread::yield_now();

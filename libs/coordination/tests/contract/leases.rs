@@ -12,7 +12,7 @@ const STEP: Duration = Duration::from_millis(100);
 
 pub async fn an_ended_lease_takes_its_keys_along(backend: &Backend) {
     let store = &*backend.store;
-    let lease = store.grant(TTL).await.unwrap();
+    let lease = store.grant(backend.ttl()).await.unwrap();
     let mut last = Revision(0);
     for key in ["t/a", "t/b", "t/c"] {
         last = put(store, key, "v", Some(lease)).await;
@@ -20,10 +20,16 @@ pub async fn an_ended_lease_takes_its_keys_along(backend: &Backend) {
     backend.put("t/free", "v").await;
     let free = store.get("t/free").await.unwrap().unwrap();
     assert_eq!(store.get("t/a").await.unwrap().unwrap().lease, Some(lease));
-    let mut watch = store.watch("t/", Revision(last.0 + 1)).await.unwrap();
+    let mut watch = backend.watch("t/", Revision(last.0 + 1)).await;
     assert_eq!(watch.next().await.unwrap(), [Event::Put(free)]);
     backend.pass(TTL);
-    let events = timeout(LONG, watch.next()).await.unwrap().unwrap();
+    let events = eventually(LONG, "the lease ends", async || {
+        if backend.has_elections() {
+            backend.pass(TTL);
+        }
+        Ok(timeout(STEP, watch.next()).await?.unwrap())
+    });
+    let events = events.await.unwrap();
     let keys: Vec<_> = events.iter().map(Event::key).collect();
     assert_eq!(keys, ["t/a", "t/b", "t/c"], "all in one go");
     assert!(events.iter().all(|event| matches!(event, Event::Deleted { .. })));
@@ -45,14 +51,14 @@ async fn assert_gone(backend: &Backend, lease: LeaseId) {
 /// Beside one that is not renewed, which tells that its time has passed.
 pub async fn a_renewed_lease_lives_on(backend: &Backend) {
     let store = &*backend.store;
-    let renewed = store.grant(TTL).await.unwrap();
+    let renewed = store.grant(backend.ttl()).await.unwrap();
     put(store, "renewed", "v", Some(renewed)).await;
     for round in 0..2 {
-        let other = store.grant(TTL).await.unwrap();
+        let other = store.grant(backend.ttl()).await.unwrap();
         put(store, "other", "v", Some(other)).await;
         eventually(LONG, "the other lease ends", async || {
             let left = store.renew(renewed).await?;
-            ensure!(left >= TTL, "{left:?} left of a ttl of {TTL:?}");
+            ensure!(left >= backend.ttl(), "{left:?} left of a ttl of {:?}", backend.ttl());
             backend.pass(STEP);
             match store.get("other").await? {
                 Some(_) => bail!("it is there"),

@@ -9,8 +9,10 @@ mod embedded;
 mod etcd;
 mod keeper;
 mod kv;
+mod late_watch;
 mod leases;
 mod network;
+mod quorum;
 mod watches;
 
 use backend::Backend;
@@ -22,6 +24,20 @@ macro_rules! contract {
             $($(#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
             async fn $case() {
                 crate::$module::$case(&crate::Backend::embedded().await).await;
+            })+)+
+        }
+
+        mod on_quorum {
+            $($(#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+            async fn $case() {
+                crate::$module::$case(&crate::Backend::quorum().await).await;
+            })+)+
+        }
+
+        mod on_quorum_whose_leader_dies {
+            $($(#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+            async fn $case() {
+                crate::$module::$case(&crate::Backend::quorum_with_kills().await).await;
             })+)+
         }
 

@@ -2,6 +2,7 @@
 
 use crate::{
     backend::{LONG, config, done, put},
+    late_watch,
     watches::{Fold, after, write_concurrently},
 };
 use ax_coordination::{
@@ -30,9 +31,16 @@ async fn net(request_timeout: Duration) -> Net {
     Net {
         _server: server,
         proxy,
-        through: Arc::new(EtcdStore::connect(through).await.unwrap()),
+        through: Arc::new(connect_impatient(through).await),
         direct: Arc::new(EtcdStore::connect(direct).await.unwrap()),
     }
+}
+
+/// On a busy machine its short time-out may pass without any fault.
+async fn connect_impatient(config: EtcdConfig) -> EtcdStore {
+    eventually(LONG, "it connects", async || Ok(EtcdStore::connect(config.clone()).await?))
+        .await
+        .unwrap()
 }
 
 async fn start_proxy(server: &Etcd) -> Proxy {
@@ -47,7 +55,7 @@ fn endpoint(proxy: &Proxy) -> String {
 async fn no_fault_of_the_network_opens_a_gap() {
     let net = net(Duration::from_secs(3)).await;
     let start = put(&*net.direct, "start", "x", None).await;
-    let mut watch = net.through.watch("w/", after(start)).await.unwrap();
+    let mut watch = late_watch::open(net.through.clone(), "w/", after(start)).await;
     let (mut fold, mut written) =
         (Fold::default(), vec![put(&*net.direct, "w/0", "x", None).await]);
     // From here on it has something to resume from.
@@ -97,18 +105,21 @@ async fn a_write_that_timed_out_may_happen_yet() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_campaign_recognises_its_own_win() {
     let net = net(Duration::from_millis(300)).await;
-    let lease = Arc::new(LeaseKeeper::start(net.through.clone(), LONG).await.unwrap());
+    let lease = Arc::new(LeaseKeeper::start(net.direct.clone(), LONG).await.unwrap());
     net.proxy.set(Fault::Blackhole);
     let campaign = Election::campaign(net.through.clone(), "leader", "c", lease);
     let campaign = tokio::spawn(campaign);
     // Long enough for the first attempt to time out; nothing reaches etcd meanwhile.
-    let mut watch = net.direct.watch("leader", Revision(1)).await.unwrap();
+    let mut watch = late_watch::open(net.direct.clone(), "leader", Revision(1)).await;
     assert!(timeout(Duration::from_millis(700), watch.next()).await.is_err());
     net.proxy.set(Fault::None);
     let leadership = timeout(LONG, campaign).await.unwrap().unwrap().unwrap();
     let entry = net.direct.get("leader").await.unwrap().unwrap();
     assert_eq!(Revision(leadership.term()), entry.created);
-    done(leadership.put("work", "x".into(), Expect::Any, None).await.unwrap());
+    let written = eventually(LONG, "an answer", async || {
+        Ok(leadership.put("work", "x".into(), Expect::Any, None).await?)
+    });
+    done(written.await.unwrap());
 }
 
 /// A connection falls silent without an end: pings find out, and another endpoint serves.
@@ -116,17 +127,17 @@ async fn a_campaign_recognises_its_own_win() {
 async fn a_silent_connection_is_left_for_another() {
     let server = Etcd::start().await.unwrap();
     let proxies = [start_proxy(&server).await, start_proxy(&server).await];
+    let direct = config(&server);
     let config = EtcdConfig {
         endpoints: proxies.iter().map(endpoint).collect(),
         request_timeout: Duration::from_secs(1),
         keep_alive: Duration::from_secs(1),
         keep_alive_timeout: Duration::from_millis(500),
-        ..config(&server)
+        ..direct.clone()
     };
-    let direct = EtcdConfig { endpoints: vec![server.endpoint().to_owned()], ..config.clone() };
     let direct = EtcdStore::connect(direct).await.unwrap();
-    let store = EtcdStore::connect(config).await.unwrap();
-    let mut watch = store.watch("k", Revision(1)).await.unwrap();
+    let store = Arc::new(connect_impatient(config).await);
+    let mut watch = late_watch::open(store, "k", Revision(1)).await;
     put(&direct, "k", "first", None).await;
     timeout(LONG, watch.next()).await.expect("events in time").unwrap();
     // The watch runs over one of them: silencing each in turn is sure to hit it.

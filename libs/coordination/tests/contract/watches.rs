@@ -19,7 +19,7 @@ pub async fn a_watch_begins_in_the_past(backend: &Backend) {
     backend.put("b/1", "x").await;
     backend.put("a/2", "y").await;
     let deleted = done(store.delete("a/1", Expect::Any).await.unwrap());
-    let mut watch = store.watch("a/", first).await.unwrap();
+    let mut watch = backend.watch("a/", first).await;
     let events = collect(&mut *watch, 3).await;
     let seen: Vec<_> = events.iter().map(|event| (event.key(), is_put(event))).collect();
     assert_eq!(seen, [("a/1", true), ("a/2", true), ("a/1", false)]);
@@ -46,7 +46,7 @@ async fn collect(watch: &mut dyn Watch, num_events: usize) -> Vec<Event> {
 /// As every follower does after a listing.
 pub async fn a_watch_waits_for_the_next_revision(backend: &Backend) {
     let listing = backend.store.list("k").await.unwrap();
-    let mut watch = backend.store.watch("k", after(listing.revision)).await.unwrap();
+    let mut watch = backend.watch("k", after(listing.revision)).await;
     assert!(timeout(Duration::from_millis(100), watch.next()).await.is_err(), "nothing happened");
     let at = backend.put("k", "0").await;
     assert_eq!(collect(&mut *watch, 1).await[0].revision(), at);
@@ -124,9 +124,8 @@ pub async fn nothing_is_missed_or_seen_twice_among_concurrent_writers(backend: &
     let writers = tokio::spawn(async move { write_concurrently(&store, "w/", 8, 125).await });
     let mut watchers = JoinSet::new();
     for _ in 0..3 {
-        let store = backend.store.clone();
+        let mut watch = backend.watch("w/", after(start)).await;
         watchers.spawn(async move {
-            let mut watch = store.watch("w/", after(start)).await.unwrap();
             let mut fold = Fold::default();
             while fold.revisions.len() < 1_000 {
                 fold.add(timeout(LONG, watch.next()).await.expect("events in time").unwrap());
@@ -147,13 +146,18 @@ pub async fn a_watch_that_is_cut_off_again_and_again_loses_nothing(backend: &Bac
     let start = backend.put("start", "x").await;
     let store = backend.store.clone();
     let writers = tokio::spawn(async move { write_concurrently(&store, "w/", 4, 50).await });
-    let mut watch = backend.store.watch("w/", after(start)).await.unwrap();
+    let mut watch = backend.watch("w/", after(start)).await;
     let mut fold = Fold::default();
     let deadline = Instant::now() + LONG;
     let mut patience = Duration::from_micros(50);
     while fold.revisions.len() < 200 && Instant::now() < deadline {
         match timeout(patience, watch.next()).await {
-            Ok(events) => fold.add(events.unwrap()),
+            Ok(events) => {
+                fold.add(events.unwrap());
+                patience = patience.min(Duration::from_millis(20));
+            }
+            // Opening takes several requests, and begins again each time that it is cut off.
+            Err(_) if fold.revisions.is_empty() => patience = patience * 5 / 4,
             Err(_) => patience = (patience * 5 / 4).min(Duration::from_millis(20)),
         }
     }
@@ -171,7 +175,7 @@ async fn check_forgotten(backend: &Backend) {
     let first = backend.put("k", "0").await;
     let last = backend.put("k", "1").await;
     backend.compact(last).await;
-    let mut watch = backend.store.watch("k", first).await.unwrap();
+    let mut watch = backend.watch("k", first).await;
     for attempt in 0..2 {
         let Err(CoordinationError::Compacted { asked, oldest }) = watch.next().await else {
             panic!("attempt {attempt}")
@@ -180,7 +184,7 @@ async fn check_forgotten(backend: &Backend) {
         assert!(oldest > first);
     }
     let listing = backend.store.list("k").await.unwrap();
-    let mut watch = backend.store.watch("k", after(listing.revision)).await.unwrap();
+    let mut watch = backend.watch("k", after(listing.revision)).await;
     let next = backend.put("k", "2").await;
     assert_eq!(collect(&mut *watch, 1).await[0].revision(), next);
 }

@@ -125,6 +125,11 @@ impl SegmentBuilder {
         self.budget.limit = Some(limit);
     }
 
+    /// Works on the threads of merges, so that builds of new changes do not wait for it.
+    pub fn give_way(&mut self) {
+        self.runs_on(BuildPool::Merges);
+    }
+
     /// Works on the threads of `pool`.
     pub(crate) fn runs_on(&mut self, pool: BuildPool) {
         self.pool = pool;

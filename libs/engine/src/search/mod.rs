@@ -25,6 +25,7 @@ mod required_bytes;
 mod scratch;
 mod snippets;
 pub(crate) mod stop_poller;
+pub(crate) mod unindexed;
 
 use crate::{
     ExplainedSegment, Explanation, GroupBy, GroupCount, Result, SearchOptions, SearchOutcome,

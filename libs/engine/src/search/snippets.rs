@@ -38,15 +38,30 @@ pub(super) fn show(
     let matched: Vec<Line> = ends.map(|end| numbers.line_ending_at(text, end)).collect();
     for (i, line) in matched.iter().enumerate() {
         add_before(text, line, options, &mut shown);
-        while spans.first().is_some_and(|(_, end)| (*end as usize) < line.range.start) {
-            spans = &spans[1..];
-        }
+        spans = from_line(line, spans);
         let ranges = ranges_on(line, spans);
         shown.push(line_hit(text, line, &ranges, options.max_line_bytes));
         let next = matched.get(i + 1).map_or(u64::MAX, |next| next.number);
         add_after(text, line, next, options, &mut shown);
     }
     shown
+}
+
+/// Builds every matched line of a text, without context.
+pub(super) fn show_all(text: &[u8], found: &Collected, max_line_bytes: usize) -> Vec<LineHit> {
+    let (mut line, mut spans) = (Line { range: 0..0, number: 1 }, found.spans.as_slice());
+    let show = |end: usize| {
+        line.number += memchr_iter(b'\n', &text[line.range.end..end]).count() as u64;
+        line.range = memrchr(b'\n', &text[..end]).map_or(0, |at| at + 1)..end;
+        spans = from_line(&line, spans);
+        line_hit(text, &line, &ranges_on(&line, spans), max_line_bytes)
+    };
+    found.lines.iter().map(|end| *end as usize).map(show).collect()
+}
+
+/// `spans` from the first one that reaches a line.
+fn from_line<'a>(line: &Line, spans: &'a [(u32, u32)]) -> &'a [(u32, u32)] {
+    &spans[spans.iter().take_while(|(_, end)| (*end as usize) < line.range.start).count()..]
 }
 
 /// The parts of `spans` on a line, relative to its start. Overlapping ones are merged.

@@ -187,7 +187,7 @@ fn over_time(page: &mut Page, result: &RunResult) {
     let most = result.series.iter().map(rates).fold(1.0, f64::max) * 1.1;
     let y = Axis { logarithmic: false, range: (0.0, most), name: String::new(), spelt: plain };
     let mut lines = vec![all(2, "", &rates)];
-    let mut key = vec![("answers per second".to_owned(), 2)];
+    let mut key = vec![("answers per second, by when they were asked for".to_owned(), 2)];
     if result.overall.num_errors() > 0 {
         lines.push(all(1, "dash", &errors));
         key.push(("errors per second".to_owned(), 1));

@@ -152,7 +152,7 @@ fn times_as_people_write_and_read_them() {
     for (text, ms) in [("500ms", 500), ("10s", 10_000), ("2m", 120_000), ("1.5", 1500), ("0", 0)] {
         assert_eq!(duration(text), Some(Duration::from_millis(ms)), "{text}");
     }
-    for text in ["", "s", "1d", "-1s", "1e400s", "ten"] {
+    for text in ["", "s", "1y", "-1s", "1e400s", "ten"] {
         assert_eq!(duration(text), None, "{text}");
     }
     assert_eq!([spelt(12.34), spelt(1234.0), spelt(45_600.0)], ["12.3 µs", "1.23 ms", "45.6 ms"]);

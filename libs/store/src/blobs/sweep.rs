@@ -99,7 +99,7 @@ impl BlobSweep {
             if let Some(hash) = bytes.strip_prefix(&BEFORE_HASH)
                 && let Some(blob) = self.blobs.get_mut(hash)
             {
-                blob.is_named = true;
+                blob.is_named = !ax_planted::bug("named-text-swept");
             }
         }
     }

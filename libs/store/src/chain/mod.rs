@@ -145,7 +145,7 @@ fn check_version(expected: ManifestVersion, next: &Manifest) -> Result<(), Broke
 }
 
 fn check_owner(before: &Manifest, next: &Manifest) -> Result<(), BrokenChain> {
-    if next.epoch < before.epoch {
+    if next.epoch < before.epoch && !ax_planted::bug("older-epoch") {
         return Err(BrokenChain::Epoch { previous: before.epoch, found: next.epoch });
     }
     if next.epoch == before.epoch && next.writer != before.writer {
@@ -261,7 +261,7 @@ pub enum Verdict {
 /// Nothing is read back after a clear yes, nor after a refusal for good, such as a full disk.
 pub fn judge(ours: &Link, found: Option<&Link>) -> Verdict {
     let Some(found) = found else { return Verdict::Again };
-    if found.hash == ours.hash {
+    if found.hash == ours.hash || ax_planted::bug("any-link-is-ours") {
         return Verdict::Ours;
     }
     rank(&ours.manifest, &found.manifest)

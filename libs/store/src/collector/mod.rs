@@ -6,13 +6,16 @@
 //! - a. the newest `keep_last` links, at least one;
 //! - b. each link until `keep_for` after the next one replaced it, for readers that still use it;
 //! - c. each pinned link, and everything newer than the oldest link kept: the boundary is one number;
-//! - d. each segment that a kept link names, served or being rebuilt, or that is pinned by itself (a
-//!   snapshot does that);
+//! - d. each segment that a kept link names, served or being rebuilt, that an archive within the `retention` names, or
+//!   that a snapshot pins;
 //! - e. each segment that no link there ever named, while it is younger than `orphan_grace`;
 //! - f. each such segment while its writer may still name it: the epoch in its name is that of the newest link, a
-//!   greater one, or missing.
+//!   greater one, or missing;
+//! - g. one old link or archive for each segment that only a snapshot needs: it tells later that the segment is dead.
 //!
-//! So a segment that a merge replaced goes with the last link that named it, after `keep_for`: no writer names a
+//! Of a dropped generation it keeps only what archives and snapshots need.
+//!
+//! So a segment that a merge replaced goes with the last link that named it: no writer names a
 //! segment again. Rule f covers what no grace period can: a writer may stop after its upload for longer than any
 //! period, and publish when it wakes. It cannot once a greater epoch is in the chain.
 
@@ -20,7 +23,7 @@ mod run;
 
 pub use run::{CollectReport, Collector};
 
-use crate::layout::epoch_of_segment;
+use crate::{ArchiveId, layout::epoch_of_segment, shard::CLOSED};
 use ax_model::{Epoch, ManifestVersion, SegmentId};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -36,6 +39,8 @@ pub struct CollectPolicy {
     pub keep_for: Duration,
     /// How long an upload that nothing names is kept.
     pub orphan_grace: Duration,
+    /// How long a link can be restored after the next one replaced it. With zero, none is archived.
+    pub retention: Duration,
 }
 
 impl Default for CollectPolicy {
@@ -44,6 +49,7 @@ impl Default for CollectPolicy {
             keep_last: 10,
             keep_for: Duration::from_secs(15 * 60),
             orphan_grace: Duration::from_secs(24 * 3600),
+            retention: Duration::ZERO,
         }
     }
 }
@@ -78,6 +84,10 @@ pub struct View {
     /// Every segment whose object is there, with the time when the store got it, in milliseconds
     /// since 1970. Listed before the links were.
     pub segments: BTreeMap<SegmentId, i64>,
+    /// Every archive, with the segments that it names. Listed after the links were.
+    pub archives: BTreeMap<ArchiveId, BTreeSet<SegmentId>>,
+    /// Its generation was dropped.
+    pub is_dropped: bool,
 }
 
 /// What to do, in this order. Each step is durable before the next begins. A plan may be interrupted anywhere: the next
@@ -90,29 +100,45 @@ pub struct CollectPlan {
     pub segments: Vec<SegmentId>,
     /// Last, delete the links that named them: as long as these exist, they tell which segments are dead.
     pub links: Vec<ManifestVersion>,
+    /// And the archives that did.
+    pub archives: Vec<ArchiveId>,
 }
 
 /// Decides what is deleted. `now_ms` is in milliseconds since 1970, by a clock that differs from the store's by much
 /// less than the policy's periods.
 pub fn plan(view: &View, pins: &Pins, policy: &CollectPolicy, now_ms: i64) -> CollectPlan {
-    let Some((&newest, head)) = view.links.last_key_value() else {
-        return CollectPlan::default(); // nothing was published yet: the uploads may be soon
+    let head = view.links.last_key_value();
+    let boundary = match head {
+        _ if view.is_dropped => CLOSED,
+        None => return CollectPlan::default(), // nothing was published yet: the uploads may be soon
+        // The chain is damaged: a person must look first.
+        Some((newest, _)) if *newest < view.boundary => return CollectPlan::default(),
+        Some(_) => oldest_kept(view, pins, policy, now_ms).max(view.boundary),
     };
-    if newest < view.boundary {
-        return CollectPlan::default(); // the chain is damaged: a person must look first
-    }
-    let boundary = oldest_kept(view, pins, policy, now_ms).max(view.boundary);
-    let needed: BTreeSet<_> =
-        view.links.range(boundary..).flat_map(|(_, link)| &link.segments).collect();
-    let dead: BTreeSet<_> =
-        view.links.range(..boundary).flat_map(|(_, link)| &link.segments).collect();
+    let (expired, retained): (Vec<_>, Vec<_>) =
+        view.archives.iter().partition(|(id, _)| age(id.until_ms, now_ms) >= policy.retention);
+    let (old, kept) = (view.links.range(..boundary), view.links.range(boundary..));
+    let needed: BTreeSet<_> = kept
+        .flat_map(|(_, link)| &link.segments)
+        .chain(retained.iter().flat_map(|it| it.1))
+        .collect();
+    let dead: BTreeSet<_> = old
+        .clone()
+        .flat_map(|(_, link)| &link.segments)
+        .chain(expired.iter().flat_map(|it| it.1))
+        .collect();
     let may_go = |id: &SegmentId, stored_at_ms: i64| {
         let is_orphan = || {
             age(stored_at_ms, now_ms) >= policy.orphan_grace
-                && epoch_of_segment(id).is_some_and(|epoch| epoch < head.epoch)
+                && epoch_of_segment(id).zip(head).is_some_and(|(epoch, (_, head))| {
+                    epoch < head.epoch || ax_planted::bug("upload-collected")
+                })
         };
-        !needed.contains(id) && !pins.segments.contains(id) && (dead.contains(id) || is_orphan())
+        (!needed.contains(id) || dead.contains(id) && ax_planted::bug("live-collected"))
+            && (!pins.segments.contains(id) || ax_planted::bug("pins-ignored"))
+            && (view.is_dropped || dead.contains(id) || is_orphan())
     };
+    let mut only_pinned = pins.segments.iter().filter(|id| !needed.contains(id)).collect();
     CollectPlan {
         boundary: (boundary > view.boundary).then_some(boundary),
         segments: view
@@ -121,8 +147,24 @@ pub fn plan(view: &View, pins: &Pins, policy: &CollectPolicy, now_ms: i64) -> Co
             .filter(|(id, at)| may_go(id, **at))
             .map(|s| s.0.clone())
             .collect(),
-        links: view.links.range(..boundary).map(|(version, _)| *version).collect(),
+        links: old
+            .filter(|(_, link)| !take_any(&mut only_pinned, &link.segments))
+            .map(|it| *it.0)
+            .collect(),
+        archives: expired
+            .iter()
+            .filter(|it| !take_any(&mut only_pinned, it.1))
+            .map(|it| *it.0)
+            .collect(),
     }
+}
+
+/// Takes `named` out of `left`; true when there was one of them.
+fn take_any<'a>(
+    left: &mut BTreeSet<&SegmentId>,
+    named: impl IntoIterator<Item = &'a SegmentId>,
+) -> bool {
+    named.into_iter().filter(|id| left.remove(*id)).count() > 0
 }
 
 /// The oldest link that one of the rules a, b and c keeps.
@@ -130,7 +172,7 @@ fn oldest_kept(view: &View, pins: &Pins, policy: &CollectPolicy, now_ms: i64) ->
     let live: Vec<_> = view.links.range(view.boundary..).collect();
     let by_count = live.len().saturating_sub(policy.keep_last.max(1));
     let is_recent = |pair: &[(&ManifestVersion, &SeenLink)]| {
-        age(pair[1].1.stored_at_ms, now_ms) < policy.keep_for
+        age(pair[1].1.stored_at_ms, now_ms) < policy.keep_for && !ax_planted::bug("readers-ignored")
     };
     let by_age = live.windows(2).position(is_recent).unwrap_or(live.len() - 1);
     let by_pin = live.iter().position(|(version, _)| pins.versions.contains(version));

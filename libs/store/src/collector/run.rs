@@ -1,7 +1,7 @@
 //! Runs the collector: lists a shard's objects, asks [`collector::plan`], and deletes what it names.
 
 use crate::{
-    ShardStore, StoreError, chain,
+    ShardStore, Snapshots, Store, StoreError, chain,
     collector::{self, CollectPlan, CollectPolicy, Pins, SeenLink, View},
     layout,
 };
@@ -30,8 +30,9 @@ pub struct CollectReport {
 pub struct Collector {
     shard: ShardStore,
     policy: CollectPolicy,
-    /// The links seen, all of them still in the store.
-    seen: BTreeMap<ManifestVersion, SeenLink>,
+    snapshots: Snapshots,
+    /// What was seen in the last run.
+    view: View,
 }
 
 impl ShardStore {
@@ -58,7 +59,7 @@ impl ShardStore {
     }
 
     /// Every version in the store, with the time when it was stored.
-    async fn versions(&self) -> Result<BTreeMap<ManifestVersion, i64>, StoreError> {
+    pub(crate) async fn versions(&self) -> Result<BTreeMap<ManifestVersion, i64>, StoreError> {
         let found = self.objects.list(&self.layout.manifests(), None).await?;
         let versions = found.iter().filter_map(|meta| {
             let version = layout::number_of(&meta.location, ".pb")?;
@@ -66,30 +67,67 @@ impl ShardStore {
         });
         Ok(versions.collect())
     }
+
+    /// Moves the boundary. It is the greatest name in its folder, and so can only grow, even if an old collector writes
+    /// late. Rejected: one object that is replaced if its tag matches, which a directory cannot do.
+    pub(crate) async fn advance_boundary(
+        &self,
+        boundary: ManifestVersion,
+    ) -> Result<(), StoreError> {
+        let Self { objects, layout, .. } = self;
+        let text = format!("The oldest version kept is {boundary}.\n");
+        objects.ensure(&layout.boundary(boundary), Bytes::from(text)).await?;
+        objects.make_durable(&layout.boundary(boundary)).await?;
+        for old in objects.list(&layout.boundaries(), None).await? {
+            if layout::number_of(&old.location, "").is_some_and(|number| number < boundary.0) {
+                objects.delete(&old.location).await?;
+            }
+        }
+        Ok(())
+    }
 }
 
 impl Collector {
     /// A collector of `shard` that has seen nothing yet.
     pub fn new(shard: ShardStore, policy: CollectPolicy) -> Self {
-        Self { shard, policy, seen: BTreeMap::new() }
+        let snapshots = Store::from(shard.objects.clone()).snapshots();
+        Self { shard, policy, snapshots, view: View::default() }
     }
 
-    /// Deletes what neither the policy nor `pins` keep. A reader that pins a version checks
+    /// The same, sharing what it reads of snapshots with other collectors. A shard in another store than the
+    /// cluster's needs this, since the snapshots that pin it are not there.
+    pub fn sharing(self, snapshots: Snapshots) -> Self {
+        Self { snapshots, ..self }
+    }
+
+    /// The shard's generation was dropped: the next run closes its chain.
+    pub fn set_dropped(&mut self) {
+        self.view.is_dropped = true;
+    }
+
+    /// Deletes what neither the policy, snapshots nor `pins` keep. A reader that pins a version checks
     /// afterwards, with [`ShardStore::link`], that it is still there. `now_ms` is milliseconds since
     /// 1970.
     ///
     /// A link that cannot be read stops the run before it deletes anything: the segments of that link would look like
     /// orphans.
     pub async fn run(&mut self, pins: &Pins, now_ms: i64) -> Result<CollectReport, StoreError> {
-        let view = self.view().await?;
-        let plan = collector::plan(&view, pins, &self.policy, now_ms);
+        self.see_chain().await?;
+        if let Some(boundary) = collector::plan(&self.view, pins, &self.policy, now_ms).boundary {
+            self.retire_links(boundary, now_ms).await?;
+        }
+        // Both after the boundary has moved: what is written later names no link before it.
+        self.see_archives(now_ms).await?;
+        let mut pins = pins.clone();
+        pins.segments.extend(self.snapshots.pinned(&self.shard).await?);
+        let plan = collector::plan(&self.view, &pins, &self.policy, now_ms);
         self.carry_out(&plan).await?;
         metrics::counter!("ax_store_collected_total", "kind" => "link")
             .increment(plan.links.len() as u64);
         metrics::counter!("ax_store_collected_total", "kind" => "segment")
             .increment(plan.segments.len() as u64);
         Ok(CollectReport {
-            boundary: plan.boundary.unwrap_or(view.boundary),
+            boundary: self.view.boundary,
             num_links: plan.links.len(),
             num_segments: plan.segments.len(),
         })
@@ -97,21 +135,68 @@ impl Collector {
 
     /// Lists segments before links. So a segment that is published meanwhile is either not in the list, or named by a
     /// link that is.
-    async fn view(&mut self) -> Result<View, StoreError> {
+    async fn see_chain(&mut self) -> Result<(), StoreError> {
         let segments = self.segments().await?;
         let boundary = self.shard.boundary().await?;
         let versions = self.shard.versions().await?;
-        self.seen.retain(|version, _| versions.contains_key(version));
-        let fresh: Vec<_> =
-            versions.into_iter().filter(|(version, _)| !self.seen.contains_key(version)).collect();
-        let shard = &self.shard;
+        self.view.links.retain(|version, _| versions.contains_key(version));
+        let fresh: Vec<_> = versions
+            .into_iter()
+            .filter(|(version, _)| !self.view.links.contains_key(version))
+            .collect();
+        let (shard, is_dropped) = (&self.shard, self.view.is_dropped);
         let links: Vec<_> = stream::iter(fresh)
-            .map(|(version, at)| see(shard, version, at))
+            .map(|(version, at)| see(shard, version, at, is_dropped))
             .buffer_unordered(AT_ONCE)
             .try_collect()
             .await?;
-        self.seen.extend(links.into_iter().flatten());
-        Ok(View { boundary, links: self.seen.clone(), segments })
+        self.view.links.extend(links.into_iter().flatten());
+        (self.view.boundary, self.view.segments) = (boundary, segments);
+        Ok(())
+    }
+
+    /// Archives the links before `boundary`, and moves the boundary there.
+    async fn retire_links(
+        &mut self,
+        boundary: ManifestVersion,
+        now_ms: i64,
+    ) -> Result<(), StoreError> {
+        if !self.policy.retention.is_zero() && !ax_planted::bug("no-archive") {
+            let links = self.view.links.range(self.view.boundary..=boundary);
+            let versions: Vec<_> = links.map(|(version, _)| *version).collect();
+            match self.shard.archive(&versions, self.view.is_dropped.then_some(now_ms)).await {
+                // Rights that were granted to a release without archives must not fill the store.
+                Err(error @ StoreError::Refused { .. }) => {
+                    tracing::error!(%error, "the past is not kept for a restore: grant the right, or set `store.retention_seconds = 0`");
+                }
+                archived => archived?,
+            }
+        }
+        if !ax_planted::bug("no-boundary") {
+            self.shard.advance_boundary(boundary).await?;
+        }
+        self.view.boundary = boundary;
+        Ok(())
+    }
+
+    /// Reads new archives. A damaged one stops the run, as a damaged link does, until it expires.
+    async fn see_archives(&mut self, now_ms: i64) -> Result<(), StoreError> {
+        let (shard, seen) = (&self.shard, &mut self.view.archives);
+        let mut ids = shard.archives().await?;
+        seen.retain(|id, _| ids.binary_search(id).is_ok());
+        ids.retain(|id| !seen.contains_key(id));
+        let read = |id| async move { (id, shard.read_archive(id).await) };
+        let mut archives = stream::iter(ids).map(read).buffer_unordered(AT_ONCE);
+        while let Some((id, kept)) = archives.next().await {
+            let is_expired = collector::age(id.until_ms, now_ms) >= self.policy.retention;
+            let kept = match kept {
+                Err(StoreError::ManifestCorrupt { .. }) if is_expired => Vec::new(),
+                kept => kept?,
+            };
+            let segments = kept.iter().flat_map(|(manifest, _)| &manifest.segments);
+            seen.insert(id, segments.map(|entry| entry.id.clone()).collect());
+        }
+        Ok(())
     }
 
     async fn segments(&self) -> Result<BTreeMap<SegmentId, i64>, StoreError> {
@@ -125,9 +210,6 @@ impl Collector {
     /// Follows the order of the plan: what a later step deletes, an earlier one has made unreachable.
     async fn carry_out(&self, plan: &CollectPlan) -> Result<(), StoreError> {
         let ShardStore { objects, layout, .. } = &self.shard;
-        if let Some(boundary) = plan.boundary {
-            self.advance(boundary).await?;
-        }
         let segments = plan.segments.iter().map(|id| layout.segment(id));
         let segments = stream::iter(segments.collect::<Vec<_>>());
         segments
@@ -135,26 +217,12 @@ impl Collector {
             .try_for_each_concurrent(AT_ONCE, |path| async move { objects.delete(&path).await })
             .await?;
         let links = plan.links.iter().map(|version| layout.manifest(*version));
-        let links = stream::iter(links.collect::<Vec<_>>());
+        let archives = plan.archives.iter().map(|id| layout.archive(*id));
+        let links = stream::iter(links.chain(archives).collect::<Vec<_>>());
         links
             .map(Ok)
             .try_for_each_concurrent(AT_ONCE, |path| async move { objects.delete(&path).await })
             .await
-    }
-
-    /// Moves the boundary. It is the greatest name in its folder, and so can only grow, even if an old collector writes
-    /// late. Rejected: one object that is replaced if its tag matches, which a directory cannot do.
-    async fn advance(&self, boundary: ManifestVersion) -> Result<(), StoreError> {
-        let ShardStore { objects, layout, .. } = &self.shard;
-        let text = format!("The oldest version kept is {boundary}.\n");
-        objects.ensure(&layout.boundary(boundary), Bytes::from(text)).await?;
-        objects.make_durable(&layout.boundary(boundary)).await?;
-        for old in objects.list(&layout.boundaries(), None).await? {
-            if layout::number_of(&old.location, "").is_some_and(|number| number < boundary.0) {
-                objects.delete(&old.location).await?;
-            }
-        }
-        Ok(())
     }
 }
 
@@ -163,8 +231,13 @@ async fn see(
     shard: &ShardStore,
     version: ManifestVersion,
     stored_at_ms: i64,
+    is_dropped: bool,
 ) -> Result<Option<(ManifestVersion, SeenLink)>, StoreError> {
-    let Some(link) = shard.read_link(version).await? else { return Ok(None) };
+    let link = match shard.read_link(version).await {
+        Err(StoreError::ManifestCorrupt { .. }) if is_dropped => None, // damage may be why it was dropped
+        link => link?,
+    };
+    let Some(link) = link else { return Ok(None) };
     let segments = link.manifest.all_segments().map(|entry| entry.id.clone()).collect();
     let epoch = link.manifest.epoch;
     Ok(Some((version, SeenLink { epoch, segments, stored_at_ms })))

@@ -10,6 +10,7 @@ fn policy(keep_last: usize, keep_for: i64, grace: i64) -> CollectPolicy {
         keep_last,
         keep_for: Duration::from_millis(keep_for as u64),
         orphan_grace: Duration::from_millis(grace as u64),
+        retention: Duration::ZERO,
     }
 }
 
@@ -204,7 +205,9 @@ proptest! {
             let is_old = (now - view.segments[id]).max(0) >= grace * SECOND;
             prop_assert!(ever.contains(&id) || (is_old && epoch_of_segment(id) < Some(epoch)));
         }
-        prop_assert!(after.links.range(..after.boundary).next().is_none());
+        for (_, left) in after.links.range(..after.boundary) {
+            prop_assert!(left.segments.iter().any(|id| pins.segments.contains(id) && !named.contains(&id)));
+        }
     }
 
     /// Done or cut short anywhere, the next plan only finishes it.

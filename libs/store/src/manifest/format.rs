@@ -2,11 +2,13 @@
 //!
 //! ```text
 //! object   := magic version length payload checksum
-//! magic    := "AXMF" | "AXQU" | "AXRE"  4 bytes: a manifest, a quarantined change, or a record
+//! magic    := "AXMF" | "AXQU" | "AXRE"  4 bytes: a manifest, a quarantined change, a record,
+//!           | "AXAR" | "AXSN"           an archive of manifests, or a snapshot
 //! version  := u32, little endian    1; 2 for a manifest that names a packed segment
 //! length   := u64, little endian    bytes of payload
 //! payload  := protobuf              ax.manifest.v1.Manifest, ax.manifest.v1.Quarantined, or what
 //!                                   coordination has under the same name; empty: it is deleted
+//!           | zstd(protobuf)        ax.manifest.v1.Archive, or ax.cluster.v1.Snapshot
 //! checksum := BLAKE3 of all before  32 bytes
 //! ```
 //!
@@ -31,6 +33,8 @@ pub(crate) enum Kind {
     Manifest,
     Quarantined,
     Record,
+    Archive,
+    Snapshot,
 }
 
 impl Kind {
@@ -38,7 +42,7 @@ impl Kind {
     fn newest(self) -> u32 {
         match self {
             Self::Manifest => 2,
-            Self::Quarantined | Self::Record => 1,
+            Self::Quarantined | Self::Record | Self::Archive | Self::Snapshot => 1,
         }
     }
 
@@ -47,6 +51,8 @@ impl Kind {
             Self::Manifest => *b"AXMF",
             Self::Quarantined => *b"AXQU",
             Self::Record => *b"AXRE",
+            Self::Archive => *b"AXAR",
+            Self::Snapshot => *b"AXSN",
         }
     }
 }

@@ -1,6 +1,7 @@
 //! A manifest as stored: [`encode`] writes it, [`decode`] reads it and finds every flipped bit.
 
 mod format;
+pub(crate) mod packed;
 mod reader;
 mod writer;
 

@@ -14,11 +14,13 @@ use crate::{
     objects::{Created, exists_but_missing},
 };
 use bytes::Bytes;
-use futures::{TryStreamExt, stream};
+use futures::{StreamExt, TryStreamExt, stream};
 use std::collections::BTreeMap;
 
 /// Most deletions at the same time.
 const AT_ONCE: usize = 8;
+/// Most reads at the same time.
+const READS: usize = 32;
 /// Most tries to read a record whose newest version is replaced and deleted between listing and reading.
 const READ_ATTEMPTS: usize = 5;
 
@@ -132,6 +134,29 @@ impl Store {
         Frame(Kind::Record).unwrap(&object).map(Some).map_err(|reason| {
             StoreError::ManifestCorrupt { path: path.to_string(), reason: reason.to_string() }
         })
+    }
+
+    /// Every record of a kind, each in its newest version whose number is at most `max_number`.
+    pub async fn records_up_to(
+        &self,
+        kind: &str,
+        max_number: u64,
+    ) -> Result<Vec<Bytes>, StoreError> {
+        let mut newest = BTreeMap::<RecordId, u64>::new();
+        for meta in self.objects.list(&layout::records(kind), None).await? {
+            if let Some((id, number)) = layout::record_version_of(&meta.location)
+                && number <= max_number
+            {
+                let known = newest.entry(id).or_default();
+                *known = number.max(*known);
+            }
+        }
+        let read = |(id, number)| async move {
+            let value = self.read_record_version(kind, id, number).await?;
+            value.ok_or_else(|| exists_but_missing(&layout::record_version(kind, id, number)))
+        };
+        let values: Vec<_> = stream::iter(newest).map(read).buffered(READS).try_collect().await?;
+        Ok(values.into_iter().filter(|value| !value.is_empty()).collect())
     }
 
     /// Whether a record has a version of this number. Cheaper than [`Store::newest_record_number`].

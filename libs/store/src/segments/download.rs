@@ -32,7 +32,7 @@ impl ShardStore {
             return Err(StoreError::wrong_size(path.as_ref(), entry.stored_bytes(), found.size));
         }
         let sink = Sink::open(path, entry, dest).await?;
-        let parts = stream::iter(ranges(found.size));
+        let parts = stream::iter(ranges(found.size, PART_BYTES));
         let parts = parts.map(|range| self.read_range(path, range)).buffered(PARTS_IN_FLIGHT);
         let (sender, receiver) = mpsc::channel(1);
         let (passed, drained) =
@@ -44,7 +44,11 @@ impl ShardStore {
         Ok(())
     }
 
-    async fn read_range(&self, path: &Path, range: Range<u64>) -> Result<Bytes, StoreError> {
+    pub(super) async fn read_range(
+        &self,
+        path: &Path,
+        range: Range<u64>,
+    ) -> Result<Bytes, StoreError> {
         let once = || async {
             let part = self.objects.inner.get_range(path, range.clone()).await;
             part.map_err(|e| StoreError::of(path, e))
@@ -54,9 +58,9 @@ impl ShardStore {
 }
 
 /// The parts of an object of `num_bytes`.
-fn ranges(num_bytes: u64) -> impl Iterator<Item = Range<u64>> {
-    let starts = (0..num_bytes.div_ceil(PART_BYTES)).map(|part| part * PART_BYTES);
-    starts.map(move |start| start..num_bytes.min(start + PART_BYTES))
+pub(super) fn ranges(num_bytes: u64, part_bytes: u64) -> impl Iterator<Item = Range<u64>> {
+    let starts = (0..num_bytes.div_ceil(part_bytes)).map(move |part| part * part_bytes);
+    starts.map(move |start| start..num_bytes.min(start + part_bytes))
 }
 
 /// Passes parts on until there are no more, or the receiver is gone.
@@ -74,15 +78,15 @@ async fn pass(
 }
 
 /// Unpacks and checks downloaded bytes, and writes them to a file if there is one.
-struct Sink {
+pub(super) struct Sink {
     unpacker: Option<Unpacker>,
-    check: Check,
+    pub(super) check: Check,
     file: Option<(File, PathBuf)>,
 }
 
 impl Sink {
     /// Creates the file before a thread gets it, so that a caller who gives up finds a file to remove.
-    async fn open(
+    pub(super) async fn open(
         path: &Path,
         entry: &SegmentEntry,
         dest: Option<&FilePath>,
@@ -110,7 +114,7 @@ impl Sink {
         self.check.finish()
     }
 
-    fn take(&mut self, part: &[u8]) -> Result<(), StoreError> {
+    pub(super) fn take(&mut self, part: &[u8]) -> Result<(), StoreError> {
         let (check, file) = (&mut self.check, &mut self.file);
         let mut keep = |bytes: &[u8]| {
             check.take(bytes)?;

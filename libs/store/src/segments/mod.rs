@@ -4,6 +4,7 @@
 //! so. Checksums are always of the raw bytes, so that an error in packing is found like any other damage.
 
 mod check;
+mod copy;
 mod download;
 mod upload;
 
@@ -80,8 +81,8 @@ impl ShardStore {
         }
     }
 
-    /// Removes a segment that this writer uploaded and will not publish, such as that of a merge that was given up. The
-    /// caller must still own the epoch in its name.
+    /// Removes a segment that no link names, or ever will: one of a merge that was given up, by the owner of the epoch in
+    /// its name, or one of a shard that has no chain.
     pub async fn remove_unpublished(&self, id: &SegmentId) -> Result<(), StoreError> {
         self.check_id(id)?;
         self.objects.delete(&self.layout.segment(id)).await

@@ -135,8 +135,12 @@ async fn reload(handle: &ax_store::ShardStore) -> Arc<Link> {
 }
 
 async fn collector(fixture: &Fixture) {
-    let policy =
-        CollectPolicy { keep_last: 2, keep_for: Duration::ZERO, orphan_grace: Duration::ZERO };
+    let policy = CollectPolicy {
+        keep_last: 2,
+        keep_for: Duration::ZERO,
+        orphan_grace: Duration::ZERO,
+        retention: Duration::ZERO,
+    };
     loop {
         // It fails and begins again, as often as the store makes it.
         let _ = shard(&fixture.store).collect(&policy, &Pins::default(), i64::MAX).await;

@@ -6,8 +6,12 @@ use ax_store::{CollectPolicy, Link, Pins, RebuildStart, RetryPolicy, Store};
 use object_store::memory::InMemory;
 use std::{sync::Arc, time::Duration};
 
-const EVERYTHING: CollectPolicy =
-    CollectPolicy { keep_last: 1, keep_for: Duration::ZERO, orphan_grace: Duration::ZERO };
+const EVERYTHING: CollectPolicy = CollectPolicy {
+    keep_last: 1,
+    keep_for: Duration::ZERO,
+    orphan_grace: Duration::ZERO,
+    retention: Duration::ZERO,
+};
 
 async fn collect(store: &Store) -> usize {
     let report = shard(store).collect(&EVERYTHING, &Pins::default(), i64::MAX).await.unwrap();

@@ -2,7 +2,7 @@
 
 use super::out::visible;
 use crate::config;
-use ax_model::Code;
+use ax_model::{Code, Fault};
 use reqwest::header::{self, HeaderMap, HeaderValue};
 use serde_json::Value;
 use std::time::Duration;
@@ -46,6 +46,19 @@ pub enum ApiError {
     /// The answer is not what this version expects.
     #[error("the server's answer cannot be read: {0}")]
     Unreadable(String),
+}
+
+impl ApiError {
+    /// Whether the server refused with this code.
+    pub fn is(&self, code: Code) -> bool {
+        matches!(self, Self::Refused(refusal) if refusal.code == code.as_str())
+    }
+}
+
+impl From<Fault> for ApiError {
+    fn from(Fault { code, message, span, hint, .. }: Fault) -> Self {
+        Self::Refused(Box::new(Refusal { code: code.to_string(), message, span, hint }))
+    }
 }
 
 /// A fault as the API gives it.
@@ -111,6 +124,16 @@ impl Api {
     /// `GET` with query parameters, as JSON.
     pub async fn get(&self, path: &str, query: &[(&str, String)]) -> Result<Value, ApiError> {
         self.json(self.http.get(self.url(path, query)?)).await
+    }
+
+    /// A search in one generation, whether that is served or not.
+    pub async fn search_in(
+        &self,
+        generation: u32,
+        query: &[(&str, String)],
+    ) -> Result<Value, ApiError> {
+        let request = self.http.get(self.url("/api/v1/search", query)?);
+        self.json(request.header(ax_query_node::GENERATION_HEADER, generation)).await
     }
 
     /// `POST` of a JSON body, as JSON.

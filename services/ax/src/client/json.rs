@@ -11,3 +11,8 @@ pub fn text(value: &Value, name: &str) -> String {
 pub fn number(value: &Value, name: &str) -> u64 {
     value[name].as_u64().unwrap_or(0)
 }
+
+/// The items of a field that is a list.
+pub fn rows<'a>(value: &'a Value, name: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
+    value[name].as_array().into_iter().flatten()
+}

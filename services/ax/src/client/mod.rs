@@ -1,16 +1,23 @@
 //! The client's side of `ax`: it speaks the HTTP API of any query node, or of the load balancer.
 
 pub mod advice;
+pub mod connections;
+pub mod drain;
+pub mod drill;
 pub mod explain;
+pub mod generation;
 pub mod http;
 pub mod import_progress;
+pub mod jobs;
 pub mod json;
 pub mod mcp;
 pub mod out;
 pub mod replay;
 pub mod repos;
+pub mod restore;
 pub mod search;
 pub mod shards;
+pub mod snapshot;
 pub mod sse;
 pub mod status;
 pub mod style;
@@ -41,4 +48,9 @@ pub fn run(command: impl Future<Output = ExitCode>) -> ExitCode {
         Ok(runtime) => runtime.block_on(command),
         Err(error) => out::fail(error),
     }
+}
+
+/// The same for a command that ends with status 2 at its first error.
+pub fn run_or_fail(command: impl Future<Output = Result<ExitCode, http::ApiError>>) -> ExitCode {
+    run(async { command.await.unwrap_or_else(out::fail) })
 }

@@ -3,14 +3,15 @@
 use super::{
     ServerArgs,
     http::Api,
-    json::text,
+    json::{rows, text},
     out::{fail, line, visible},
     style::{Styles, paint},
     table::{Align, age, lines, size},
 };
+use ax_snapshots::time;
 use clap::Args;
 use serde_json::Value;
-use std::{collections::BTreeSet, process::ExitCode};
+use std::{collections::BTreeSet, io::IsTerminal, process::ExitCode, time::Duration};
 
 /// How full etcd may be without a warning.
 const WARN_AT_PERCENT: u64 = 75;
@@ -23,6 +24,9 @@ pub struct StatusArgs {
     /// JSON instead of tables.
     #[arg(long)]
     pub json: bool,
+    /// Show it again each second, until interrupted.
+    #[arg(long)]
+    pub watch: bool,
     /// Which server to ask.
     #[command(flatten)]
     pub server: ServerArgs,
@@ -30,17 +34,31 @@ pub struct StatusArgs {
 
 /// Prints the cluster. Exit status 0 when all is well, 1 when something needs a look, 2 on an error.
 pub async fn run(args: StatusArgs) -> ExitCode {
-    let status = async { Api::new(&args.server.server)?.get("/api/v1/status", &[]).await };
-    let status = match status.await {
-        Ok(status) => status,
+    let api = match Api::new(&args.server.server) {
+        Ok(api) => api,
         Err(error) => return fail(error),
     };
-    if args.json {
-        line(&status);
-    } else {
-        print_all(&status);
+    loop {
+        let status = api.get("/api/v1/status", &[]).await;
+        if args.watch && !args.json {
+            let clear = if std::io::stdout().is_terminal() { "\x1b[H\x1b[2J" } else { "" };
+            line(format!("{clear}{}\n", time::show(ax_model::now_ms())));
+        }
+        let ended = status.map_or_else(fail, |status| show(&status, args.json));
+        if !args.watch {
+            return ended;
+        }
+        tokio::time::sleep(Duration::from_secs(1)).await;
     }
-    if troubles(&status).is_empty() { ExitCode::SUCCESS } else { ExitCode::from(1) }
+}
+
+fn show(status: &Value, as_json: bool) -> ExitCode {
+    if as_json {
+        line(status);
+    } else {
+        print_all(status);
+    }
+    if troubles(status).is_empty() { ExitCode::SUCCESS } else { ExitCode::from(1) }
 }
 
 fn print_all(status: &Value) {
@@ -53,13 +71,17 @@ fn print_all(status: &Value) {
         line("");
     }
     section("members", &members(status));
-    section("shards", &shards(status));
+    let generation = status["generation"].as_u64().filter(|number| *number > 1);
+    section(
+        &generation.map_or_else(|| "shards".to_owned(), |it| format!("shards of generation {it}")),
+        &shards(status),
+    );
     section("repositories", &repositories(status));
     section("changes set aside (put one back with `ax replay SHARD OFFSET`)", &quarantined(status));
 }
 
 /// What needs a look, a line each.
-fn troubles(status: &Value) -> Vec<String> {
+pub fn troubles(status: &Value) -> Vec<String> {
     let mut troubles = Vec::new();
     if !status["node"]["ready"].as_bool().unwrap_or(true) {
         troubles.push(format!("not ready: {}", text(&status["node"], "why_not")));
@@ -74,6 +96,14 @@ fn troubles(status: &Value) -> Vec<String> {
     }
     troubles.extend(nearly_full(&coordination["usage"]));
     troubles.extend(failure_of(&status["store"]));
+    troubles.extend(status["frozen_as_of_ms"].as_i64().map(|at_ms| {
+        format!(
+            "the index is frozen as of {}: `ax generation resume` lets it catch up",
+            time::show(at_ms)
+        )
+    }));
+    let failure = status["snapshot_failure"].as_str().filter(|failure| !failure.is_empty());
+    troubles.extend(failure.map(|why| format!("the last scheduled snapshot failed: {why}")));
     match coordination["missing"].as_u64() {
         Some(count) if count > 0 => troubles.push(format!(
             "coordination lost its data: {count} registrations and checkpoints are being restored from the object store"
@@ -283,10 +313,6 @@ fn quarantined(status: &Value) -> Vec<String> {
         ]
     };
     lines(&header, &rows(status, "quarantined").map(row).collect::<Vec<_>>())
-}
-
-fn rows<'a>(status: &'a Value, name: &str) -> impl Iterator<Item = &'a Value> {
-    status[name].as_array().into_iter().flatten()
 }
 
 fn figure(value: &Value, name: &str) -> String {

@@ -22,16 +22,13 @@ pub async fn wait_until_known(api: &Api, name: &str) -> Result<Value, ApiError> 
     let path = format!("/api/v1/repos/{}", segment(name));
     for _ in 1..MAX_FIRST_POLLS {
         match api.get(&path, &[]).await {
-            Err(error) if is_unknown(&error) => tokio::time::sleep(POLL_INTERVAL).await,
+            Err(error) if error.is(Code::UnknownRepository) => {
+                tokio::time::sleep(POLL_INTERVAL).await
+            }
             answer => return answer,
         }
     }
     api.get(&path, &[]).await
-}
-
-fn is_unknown(error: &ApiError) -> bool {
-    let code = Code::UnknownRepository.as_str();
-    matches!(error, ApiError::Refused(refusal) if refusal.code == code)
 }
 
 /// Shows the import until it is done, then waits for a search that includes all of it. An error that does not
@@ -159,7 +156,7 @@ pub async fn wait_until_gone(api: &Api, name: &str) -> Result<(), ApiError> {
     let query = [("q", of_repository(name)), ("count", "true".to_owned())];
     loop {
         match api.get(&path, &[]).await {
-            Err(error) if is_unknown(&error) => {
+            Err(error) if error.is(Code::UnknownRepository) => {
                 let answer = api.get("/api/v1/search", &query).await?;
                 let summary = &answer["summary"];
                 if number(summary, "num_files") == 0 && summary["partial"] == false {

@@ -29,6 +29,7 @@ pub fn validate(config: &Config) -> Result<(), Fault> {
     within("store.orphan_grace_seconds", config.store.orphan_grace_seconds, 60, 30 * 86_400)?;
     within("store.compression_level", config.store.compression_level.into(), 1, 19)?;
     within("store.keep_seconds", config.store.keep_seconds, 0, 30 * 86_400)?;
+    within("store.retention_seconds", config.store.retention_seconds, 0, 90 * 86_400)?;
     if config.coordination.history_seconds > 0 {
         within(
             "coordination.history_seconds",
@@ -47,6 +48,7 @@ pub fn validate(config: &Config) -> Result<(), Fault> {
     // An import that lasts longer than two of these begins again.
     let every = config.coordinator.collect_blobs_seconds;
     within("coordinator.collect_blobs_seconds", every, 86_400, 365 * 86_400)?;
+    super::connections::validate(config)?;
     within("ingest.max_file_bytes", config.ingest.max_file_bytes, 1024, 256 << 20)?;
     within("ingest.max_branches", config.ingest.max_branches.into(), 1, 1024)?;
     within("ingest.spread", config.ingest.spread.into(), 1, 4096)?;
@@ -82,7 +84,8 @@ fn backends(config: &Config) -> Result<(), Fault> {
     store_url(&config.store.url)?;
     one_of("store.compression", &config.store.compression, &["zstd", "none"])?;
     one_of("changes.backend", &config.changes.backend, &["embedded", "kafka"])?;
-    one_of("coordination.backend", &config.coordination.backend, &["embedded", "etcd"])?;
+    one_of("coordination.backend", &config.coordination.backend, &["embedded", "etcd", "quorum"])?;
+    config.coordination.check_quorum()?;
     if config.changes.backend == "kafka" && config.changes.bootstrap.is_empty() {
         return Err(bad("changes.bootstrap", "Kafka needs at least one broker".to_owned()));
     }
@@ -100,6 +103,14 @@ fn backends(config: &Config) -> Result<(), Fault> {
 fn identity(config: &Config) -> Result<(), Fault> {
     let (cluster, changes, query) = (&config.cluster, &config.changes, &config.query);
     let coordination = &config.coordination;
+    ax_access::Keys::new(&config.keys)?;
+    if !config.keys.is_empty() && cluster.admin_token.is_empty() {
+        return Err(bad(
+            "keys",
+            "without `cluster.admin_token` everybody may change everything; set that too"
+                .to_owned(),
+        ));
+    }
     if !cluster.admin_token.is_empty() && cluster.admin_token.trim().is_empty() {
         return Err(bad("cluster.admin_token", "it is blank".to_owned()));
     }
@@ -157,7 +168,7 @@ fn store_url(url: &str) -> Result<(), Fault> {
     }
 }
 
-fn within(key: &str, value: u64, least: u64, most: u64) -> Result<(), Fault> {
+pub(super) fn within(key: &str, value: u64, least: u64, most: u64) -> Result<(), Fault> {
     if (least..=most).contains(&value) {
         return Ok(());
     }
@@ -171,6 +182,6 @@ fn one_of(key: &str, value: &str, known: &[&str]) -> Result<(), Fault> {
     Err(bad(key, format!("`{value}` is not one of: {}", known.join(", "))))
 }
 
-fn bad(key: &str, message: String) -> Fault {
+pub(super) fn bad(key: &str, message: String) -> Fault {
     Fault::new(Code::ConfigBadValue, format!("{key}: {message}")).in_field(key)
 }

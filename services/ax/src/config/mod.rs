@@ -4,9 +4,12 @@
 
 pub mod address;
 mod check;
+mod connections;
+mod coordination;
 mod raw;
 mod secret_files;
 
+pub use coordination::CoordinationConfig;
 pub use raw::{load, load_with_defaults, token, variables};
 
 use ax_telemetry::TelemetryConfig;
@@ -20,6 +23,8 @@ use std::{collections::BTreeMap, path::PathBuf};
 pub struct Config {
     /// The shape of the cluster.
     pub cluster: ClusterConfig,
+    /// API keys, by name.
+    pub keys: BTreeMap<String, ax_access::DeclaredKey>,
     /// The change stream.
     pub changes: ChangesConfig,
     /// Leases, elections and small facts.
@@ -28,6 +33,8 @@ pub struct Config {
     pub store: StoreSection,
     /// Reading repositories.
     pub ingest: IngestSection,
+    /// Code hosts whose repositories are indexed, by name.
+    pub connections: BTreeMap<String, ax_proto::connections::ConnectionSettings>,
     /// Building segments.
     pub indexer: IndexerSection,
     /// Assigning shards.
@@ -44,7 +51,7 @@ pub struct Config {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct ClusterConfig {
-    /// Number of shards, which is the number of partitions; fixed once the cluster is formed.
+    /// Number of partitions, and of the first generation's shards; fixed once the cluster is formed.
     pub shards: u32,
     /// Name of this process among its peers; empty takes the role's.
     pub node: String,
@@ -100,32 +107,6 @@ pub struct ChangesConfig {
     pub kafka: BTreeMap<String, String>,
 }
 
-/// `[coordination]`
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub struct CoordinationConfig {
-    /// `etcd`, or `embedded` for everything in one process.
-    pub backend: String,
-    /// etcd endpoints, as in `["http://10.0.0.1:2379"]`.
-    pub endpoints: Vec<String>,
-    /// Prefix of every key, so that several clusters can share an etcd.
-    pub prefix: String,
-    /// How long etcd keeps the history of its keys, in seconds; zero leaves it to etcd.
-    pub history_seconds: u64,
-    /// PEM file of the authorities to trust at `https://` endpoints; empty takes the system's.
-    pub ca_file: String,
-    /// PEM file with a certificate of ours, where etcd wants one.
-    pub certificate_file: String,
-    /// PEM file with its key.
-    pub key_file: String,
-    /// User, where etcd wants one.
-    pub username: String,
-    /// Its password.
-    pub password: String,
-    /// File with the password.
-    pub password_file: String,
-}
-
 /// `[store]`
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -163,6 +144,10 @@ pub struct StoreSection {
     pub compression_level: u32,
     /// Old manifests are kept at least this long, in seconds, so that slow readers still find their segments.
     pub keep_seconds: u64,
+    /// How far back a restore to a point in time reaches, in seconds.
+    pub retention_seconds: u64,
+    /// URLs of other stores that may be used, for copies of snapshots and for generations.
+    pub others: Vec<String>,
     /// Segments that no manifest names are kept at least this long after their upload, in seconds.
     pub orphan_grace_seconds: u64,
     /// Longest time to connect to the object store, in milliseconds.
@@ -261,6 +246,8 @@ pub struct QuerySection {
     pub history_urls: Vec<String>,
     /// Origins that requests to `/mcp` may have.
     pub mcp_origins: Vec<String>,
+    /// Whether it searches every shard itself, and is asked by no other node.
+    pub local_only: bool,
     /// Most bytes of segments kept on the local disk.
     pub cache_bytes: u64,
     /// Most bytes of answers cached in memory for repeated queries; zero caches none.
@@ -350,23 +337,6 @@ impl Default for ChangesConfig {
     }
 }
 
-impl Default for CoordinationConfig {
-    fn default() -> Self {
-        Self {
-            backend: "embedded".to_owned(),
-            endpoints: Vec::new(),
-            prefix: "/automatosx/".to_owned(),
-            history_seconds: 300,
-            ca_file: String::new(),
-            certificate_file: String::new(),
-            key_file: String::new(),
-            username: String::new(),
-            password: String::new(),
-            password_file: String::new(),
-        }
-    }
-}
-
 impl Default for StoreSection {
     fn default() -> Self {
         Self {
@@ -386,6 +356,8 @@ impl Default for StoreSection {
             compression: "zstd".to_owned(),
             compression_level: 3,
             keep_seconds: 600,
+            retention_seconds: 7 * 86_400,
+            others: Vec::new(),
             orphan_grace_seconds: 24 * 3600,
             connect_ms: 2_000,
             request_seconds: 10,
@@ -450,6 +422,7 @@ impl Default for QuerySection {
             advertise: String::new(),
             history_urls: Vec::new(),
             mcp_origins: Vec::new(),
+            local_only: false,
             cache_bytes: 64 << 30,
             result_cache_bytes: 32 << 20,
             result_cache_seconds: 300,

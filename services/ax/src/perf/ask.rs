@@ -7,6 +7,7 @@ use ax_perf::{
     workload::{Ask, Class, Load},
 };
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use reqwest::header::HeaderMap;
 use serde::Deserialize;
 use std::time::{Duration, Instant};
 
@@ -108,7 +109,17 @@ pub struct QueryClient {
 impl QueryClient {
     /// A client of the server at `base`. `longest` is the longest deadline of its queries.
     pub fn new(base: &str, longest: Duration) -> Result<Self, PerfError> {
+        Self::with_headers(base, longest, HeaderMap::new())
+    }
+
+    /// The same, with headers for each request.
+    pub fn with_headers(
+        base: &str,
+        longest: Duration,
+        headers: HeaderMap,
+    ) -> Result<Self, PerfError> {
         let http = reqwest::Client::builder()
+            .default_headers(headers)
             .no_proxy()
             .connect_timeout(Duration::from_secs(3))
             .timeout(longest + GRACE)

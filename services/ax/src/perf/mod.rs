@@ -4,13 +4,14 @@
 mod ask;
 mod compare;
 mod corpus;
-mod error;
-mod files;
+pub mod error;
+pub mod files;
 mod inspect;
+mod live_queries;
 mod load_generator;
 mod machine;
 mod metrics_sampler;
-mod options;
+pub mod options;
 mod places;
 mod progress;
 mod push;
@@ -19,7 +20,7 @@ mod relevance;
 mod replay;
 mod ripgrep;
 mod run;
-mod shadow;
+pub mod shadow;
 mod target;
 
 use crate::client::out::fail;

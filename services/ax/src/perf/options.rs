@@ -6,5 +6,5 @@ use std::time::Duration;
 pub fn span(text: &str) -> Result<Duration, String> {
     ax_perf::workload::duration(text)
         .filter(|span| !span.is_zero())
-        .ok_or_else(|| "expected a time as in `500ms`, `10s` or `2m`".to_owned())
+        .ok_or_else(|| "expected a time as in `500ms`, `10s`, `2m`, `6h` or `7d`".to_owned())
 }

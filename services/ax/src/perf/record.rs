@@ -1,16 +1,14 @@
 //! `ax perf record`: writes the queries of a node to a file, as they come.
 
-use super::{error::PerfError, options::span};
-use crate::client::{http::Api, sse::SseParser};
-use clap::Args;
-use futures::StreamExt;
-use std::{
-    fs::File,
-    io::{BufWriter, Write},
-    path::PathBuf,
-    process::ExitCode,
-    time::Duration,
+use super::{
+    error::PerfError,
+    live_queries::{self, Live},
+    options::span,
 };
+use crate::client::http::Api;
+use clap::Args;
+use futures::{StreamExt, TryStreamExt};
+use std::{fs::File, io::Write, path::PathBuf, process::ExitCode, time::Duration};
 
 /// Arguments of `ax perf record`.
 #[derive(Debug, Args)]
@@ -32,31 +30,19 @@ pub async fn run(args: RecordArgs) -> Result<ExitCode, PerfError> {
         PerfError::Other(format!("cannot write {}: {error}", args.output.display()))
     };
     let api = Api::new(&args.server)?;
-    let response = api.stream("/debug/queries", &[]).await?;
-    let mut file = BufWriter::new(File::create(&args.output).map_err(failed)?);
+    let live = live_queries::follow(&api).await?;
+    let mut file = File::create(&args.output).map_err(failed)?;
     eprintln!("recording for {} s", args.seconds.as_secs_f64());
-    let end = tokio::time::sleep(args.seconds);
-    tokio::pin!(end);
-    let (mut bytes, mut parser) = (response.bytes_stream(), SseParser::default());
+    let mut live = Box::pin(live.take_until(tokio::time::sleep(args.seconds)));
     let (mut queries, mut lost) = (0_u64, 0_u64);
-    loop {
-        let piece = tokio::select! {
-            () = &mut end => break,
-            piece = bytes.next() => piece,
-        };
-        let Some(piece) = piece else { break };
-        let piece = piece.map_err(|error| api.connection_error(&error))?;
-        for event in parser.push(&piece) {
-            match event.name.as_str() {
-                "query" => {
-                    queries += 1;
-                    writeln!(file, "{}", event.data).map_err(failed)?;
-                }
-                "lost" => lost += event.data.parse::<u64>().unwrap_or(1),
-                _ => {} // an event of a newer server
+    while let Some(told) = live.try_next().await? {
+        match told {
+            Live::Query(line) => {
+                queries += 1;
+                file.write_all((line + "\n").as_bytes()).map_err(failed)?; // at once, so that a kill leaves whole lines
             }
+            Live::Lost(num) => lost += num,
         }
-        file.flush().map_err(failed)?;
     }
     eprintln!("{queries} queries in {}", args.output.display());
     if lost > 0 {

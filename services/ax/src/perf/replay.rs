@@ -50,9 +50,9 @@ pub struct ReplayArgs {
 }
 
 /// Deadline of queries that were recorded without one.
-const TIMEOUT: Duration = Duration::from_secs(10);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(10);
 /// The longest deadline that a server takes.
-const LONGEST: Duration = Duration::from_secs(300);
+pub(super) const LONGEST: Duration = Duration::from_secs(300);
 
 /// Runs the command.
 pub async fn run(args: ReplayArgs) -> Result<ExitCode, PerfError> {
@@ -61,7 +61,7 @@ pub async fn run(args: ReplayArgs) -> Result<ExitCode, PerfError> {
         recorded.iter().map(|query| Query::recorded(query, TIMEOUT, args.cache)).collect();
     if let Some(shadow) = &args.shadow {
         let clients = usize::from(args.clients);
-        return shadow::run(&args.server, shadow, &queries, clients, LONGEST).await;
+        return shadow::replay(&args.server, shadow, queries, clients).await;
     }
     let speed = (!args.fast).then_some(args.speed);
     let facts = facts(&args, &queries);

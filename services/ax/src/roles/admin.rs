@@ -4,13 +4,13 @@
 use async_trait::async_trait;
 use ax_changes::{ChangeLog, NewRecord};
 use ax_cluster::{
-    Cluster, ClusterError, Published, PutOutcome, RebuildRequest, Registration, facts_from_proto,
-    facts_to_proto, replication::Replicator, shard_key,
+    Cluster, Published, PutOutcome, RebuildRequest, Registration, facts_from_proto, facts_to_proto,
+    replication::Replicator, shard_key,
 };
 use ax_coordination::Expect;
 use ax_model::{
-    Code, Fault, Generation, Manifest, Offset, RebuildNumber, RepoName, ShardId, VersionToken,
-    without_secrets,
+    Code, Fault, Generation, Manifest, Offset, RebuildNumber, RepoName, ShardId, Sharding,
+    VersionToken, without_secrets,
 };
 use ax_query_node::{Admin, AskedRebuild, NewRepository};
 use ax_store::{Store, StoreError};
@@ -30,21 +30,15 @@ pub struct ClusterAdmin {
     cluster: Cluster,
     keeper: Replicator,
     store: Store,
-    generation: Generation,
     open_log: ChangeLogOpener,
     log: OnceCell<Arc<dyn ChangeLog>>,
 }
 
 impl ClusterAdmin {
     /// An admin of `cluster`.
-    pub fn new(
-        cluster: Cluster,
-        store: Store,
-        generation: Generation,
-        open_log: ChangeLogOpener,
-    ) -> Self {
+    pub fn new(cluster: Cluster, store: Store, open_log: ChangeLogOpener) -> Self {
         let keeper = Replicator::new(cluster.clone(), store.clone());
-        Self { cluster, keeper, store, generation, open_log, log: OnceCell::new() }
+        Self { cluster, keeper, store, open_log, log: OnceCell::new() }
     }
 
     async fn log(&self) -> Result<&Arc<dyn ChangeLog>, Fault> {
@@ -52,12 +46,16 @@ impl ClusterAdmin {
     }
 
     /// Asks for a rebuild, unless one is on its way. Returns its number, and whether it was on its way already.
-    async fn request_rebuild(&self, shard: ShardId) -> Result<(RebuildNumber, bool), Fault> {
-        let id = shard_key(shard.0);
+    async fn request_rebuild(
+        &self,
+        of: Generation,
+        shard: ShardId,
+    ) -> Result<(RebuildNumber, bool), Fault> {
+        let (id, cluster) = (shard_key(shard.0), self.cluster.of_generation(of));
         loop {
-            let there = self.cluster.get::<RebuildRequest>(&id).await.map_err(fault)?;
-            let hint = self.cluster.get::<Published>(&id).await.map_err(fault)?;
-            let head = self.store.shard(self.generation, shard).head().await.map_err(of_store)?;
+            let there = cluster.get::<RebuildRequest>(&id).await?;
+            let hint = cluster.get::<Published>(&id).await?;
+            let head = self.store.shard(of, shard).head().await?;
             let requested = RebuildNumber(there.as_ref().map_or(0, |there| there.value.number));
             let last = last_rebuild(head.as_deref().map(|link| &link.manifest), requested);
             let stands_still = hint.is_some_and(|hint| !hint.value.failure.is_empty());
@@ -68,9 +66,7 @@ impl ClusterAdmin {
             let at_ms = ax_model::now_ms();
             let request = RebuildRequest { shard: shard.0, number: number.0, at_ms };
             let expect = there.map_or(Expect::Absent, |there| Expect::At(there.revision));
-            if let PutOutcome::Done(_) =
-                self.cluster.put(&request, expect, None).await.map_err(fault)?
-            {
+            if let PutOutcome::Done(_) = cluster.put(&request, expect, None).await? {
                 return Ok((number, false));
             }
         }
@@ -114,7 +110,7 @@ pub async fn register(keeper: &Replicator, wanted: NewRepository) -> Result<Regi
     };
     ax_ingest::check_registration(&registration)?;
     loop {
-        let found = keeper.find_registration(name.as_str()).await.map_err(fault)?;
+        let found = keeper.find_registration(name.as_str()).await?;
         let registration = match &found.value {
             None => registration.clone(),
             Some(there) if source_shown(there) != source_shown(&registration) => {
@@ -127,7 +123,7 @@ pub async fn register(keeper: &Replicator, wanted: NewRepository) -> Result<Regi
             },
         };
         let put = keeper.put_registration(&found, registration).await;
-        if let Some(registration) = put.map_err(fault)? {
+        if let Some(registration) = put? {
             return Ok(registration);
         }
     }
@@ -148,6 +144,7 @@ fn renewed(there: &Registration, wanted: &Registration) -> Registration {
         number,
         host_id,
         declared,
+        connection: there.connection.clone(),
         ..wanted.clone()
     }
 }
@@ -197,14 +194,6 @@ fn repo_name(name: &str) -> Result<RepoName, Fault> {
     })
 }
 
-fn fault(error: ClusterError) -> Fault {
-    Fault::new(error.code(), error.to_string())
-}
-
-fn of_store(error: StoreError) -> Fault {
-    Fault::new(error.code(), error.to_string())
-}
-
 #[async_trait]
 impl Admin for ClusterAdmin {
     async fn register(&self, wanted: NewRepository) -> Result<Registration, Fault> {
@@ -213,30 +202,40 @@ impl Admin for ClusterAdmin {
 
     async fn remove(&self, name: &RepoName) -> Result<Registration, Fault> {
         loop {
-            let found = self.keeper.find_registration(name.as_str()).await.map_err(fault)?;
+            let found = self.keeper.find_registration(name.as_str()).await?;
             let Some(there) = found.value.clone() else {
                 let message = format!("no repository `{name}` is registered");
                 return Err(Fault::new(Code::UnknownRepository, message).in_field("name"));
             };
             let removed = Registration { removed: true, ..there };
             let put = self.keeper.put_registration(&found, removed).await;
-            if let Some(removed) = put.map_err(fault)? {
+            if let Some(removed) = put? {
                 return Ok(removed);
             }
         }
     }
 
-    async fn replay(&self, shard: ShardId, offset: Offset) -> Result<VersionToken, Fault> {
-        let store = self.store.shard(self.generation, shard);
-        let Some(change) = store.quarantined(offset).await.map_err(of_store)? else {
+    async fn replay(
+        &self,
+        of: Sharding,
+        shard: ShardId,
+        offset: Offset,
+    ) -> Result<VersionToken, Fault> {
+        let store = self.store.shard(of.generation, shard);
+        let Some(change) = store.quarantined(offset).await? else {
             let message = format!("no change of shard {shard} is set aside at offset {offset}");
             return Err(Fault::new(Code::BadRequest, message).hint("`ax status` lists them"));
         };
         let value = (!change.value.is_empty()).then_some(change.value);
-        let record = NewRecord { partition: shard, key: change.key, value, headers: Vec::new() };
+        let record = NewRecord {
+            partition: of.partition_of(shard),
+            key: change.key,
+            value,
+            headers: Vec::new(),
+        };
         let of_log = |error: ax_changes::LogError| Fault::new(error.code(), error.to_string());
         let appended = self.log().await?.append(vec![record]).await.map_err(of_log)?;
-        let mut token = VersionToken::new(self.generation);
+        let mut token = VersionToken::new(Generation::FIRST);
         for appended in appended {
             token.raise(appended.partition, Offset(appended.offset.0 + 1));
         }
@@ -246,14 +245,14 @@ impl Admin for ClusterAdmin {
             Err(error @ StoreError::Refused { .. }) => {
                 tracing::warn!(%shard, %offset, %error, "a change was replayed and stays set aside");
             }
-            removed => removed.map_err(of_store)?,
+            removed => removed?,
         }
         Ok(token)
     }
 
-    async fn rebuild(&self, shard: ShardId) -> Result<AskedRebuild, Fault> {
-        let stream_positions = self.stream_positions(shard).await;
-        let (number, already) = self.request_rebuild(shard).await?;
+    async fn rebuild(&self, of: Sharding, shard: ShardId) -> Result<AskedRebuild, Fault> {
+        let stream_positions = self.stream_positions(of.partition_of(shard)).await;
+        let (number, already) = self.request_rebuild(of.generation, shard).await?;
         Ok(AskedRebuild { shard, number, already, stream_positions })
     }
 }

@@ -1,6 +1,6 @@
 //! The back ends that roles work on, as the configuration names them: coordination, change stream, object store.
 
-use super::kafka;
+use super::{kafka, other_stores};
 use crate::config::{Config, CoordinationConfig, StoreSection};
 use ax_changes::{
     ChangeLog,
@@ -20,9 +20,6 @@ use std::{
     sync::Arc,
     time::Duration,
 };
-
-/// The generation that a new cluster starts with.
-pub const FIRST_GENERATION: Generation = Generation(1);
 
 /// Where an indexer keeps what it builds and merges.
 pub fn scratch_folder(config: &Config) -> PathBuf {
@@ -65,6 +62,9 @@ pub async fn coordination(config: &Config) -> Result<Arc<dyn Coordination>, Back
         BackendError::new(error.code(), "coordination", &error, error.is_retryable())
     };
     let section = &config.coordination;
+    if section.is_quorum() {
+        return super::quorum::connect(config).await;
+    }
     if section.backend == "etcd" {
         let etcd = EtcdConfig {
             endpoints: section.endpoints.clone(),
@@ -135,7 +135,9 @@ pub async fn store(config: &Config) -> Result<Store, BackendError> {
 /// Opens the object store without a request. A process that only reads may have no right to write, so that
 /// the probe would fail.
 pub fn unprobed_store(config: &Config) -> Result<Store, BackendError> {
-    store_config(config).and_then(|config| Store::open(&config)).map_err(store_failed)
+    let store =
+        store_config(config).and_then(|config| Store::open(&config)).map_err(store_failed)?;
+    Ok(store.with_others(other_stores::listed(config.clone())))
 }
 
 fn store_failed(error: StoreError) -> BackendError {
@@ -205,7 +207,7 @@ pub async fn restore_shape(cluster: &Cluster, store: &Store) -> Result<(), Backe
 /// Forms the cluster, or joins the one that exists. A configuration with another number of shards is refused.
 pub async fn form_cluster(cluster: &Cluster, shards: u32) -> Result<Shape, BackendError> {
     let wanted =
-        Shape { id: uuid::Uuid::new_v4().to_string(), generation: FIRST_GENERATION.0, shards };
+        Shape { id: uuid::Uuid::new_v4().to_string(), generation: Generation::FIRST.0, shards };
     cluster.form(wanted).await.map_err(|error| match error {
         ClusterError::OtherShape { found, wanted, .. } => {
             BackendError { fault: shard_count_mismatch(found, wanted), retryable: false }
@@ -243,8 +245,9 @@ pub fn shard_count_mismatch(found: u32, wanted: u32) -> Fault {
     let message = format!(
         "cluster.shards: this cluster was formed with {found} shards; the configuration says {wanted}"
     );
-    let hint =
-        format!("set `cluster.shards = {found}`: the number is fixed once a cluster is formed");
+    let hint = format!(
+        "set `cluster.shards = {found}`: the number is fixed once a cluster is formed; `ax generation start --shards N` makes more"
+    );
     Fault::new(Code::ConfigBadValue, message).in_field("cluster.shards").hint(hint)
 }
 

@@ -65,6 +65,10 @@ impl Coordination for DeferredCoordination {
         self.connected()?.usage().await
     }
 
+    async fn spare_voters(&self) -> Option<usize> {
+        self.0.get()?.spare_voters().await
+    }
+
     async fn compact(&self, revision: Revision) -> Result<(), CoordinationError> {
         self.connected()?.compact(revision).await
     }

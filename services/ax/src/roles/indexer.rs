@@ -3,12 +3,13 @@
 use super::{
     backends, member, ops,
     process::Started,
+    shutdown::on_drain,
     startup::{Backends, Startup},
 };
 use crate::config::Config;
 use ax_cluster::Role;
 use ax_indexer::{Indexer, IndexerConfig, IndexerDeps};
-use ax_model::{Fault, Generation};
+use ax_model::Fault;
 use ax_store::LocalSegmentSources;
 use axum::Router;
 use std::time::Duration;
@@ -36,11 +37,11 @@ pub async fn run(started: Started) -> Result<(), Fault> {
     tokio::spawn(ops::serve(listener, router, shutdown.clone()));
     let opened = start.finish(start.connect_with_changes(&config)).await?;
     let Some((connected, log)) = opened else { return Ok(()) };
-    let Backends { cluster, shape, store } = connected;
-    let generation = Generation(shape.generation);
+    let Backends { cluster, store, .. } = connected;
     let http = format!("http://{}", config.indexer.listen);
     let member = member(&config, Role::Indexer, "indexer", http);
-    Indexer::new(IndexerDeps { cluster, log, store, generation }, settings, member)
+    on_drain(&cluster, &member.id, &shutdown);
+    Indexer::new(IndexerDeps { cluster, log, store }, settings, member)
         .run(shutdown)
         .await
         .map_err(|error| Fault::new(error.code(), error.to_string()))

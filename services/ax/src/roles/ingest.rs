@@ -3,14 +3,17 @@
 use super::{
     member_id, ops,
     process::Started,
+    shutdown::on_drain,
     startup::{Backends, Startup},
 };
 use crate::config::Config;
 use ax_changes::ChangeLog;
-use ax_cluster::{Cluster, Member, Membership, Role};
+use ax_cluster::{Cluster, Member, Membership, Role, replication::Replicator};
 use ax_ingest::{
     Access, Deps, IngestConfig, IngestHandle, IngestService, WebhookSecrets,
-    cluster::ClusterRecords, webhook,
+    cluster::ClusterRecords,
+    connections::{Connections, ConnectionsConfig},
+    webhook,
 };
 use ax_model::{Fault, Generation, Router};
 use ax_store::Store;
@@ -48,6 +51,7 @@ pub fn settings(config: &Config) -> IngestConfig {
             ca_file: path_of(&section.ca_file),
             credentials_file: path_of(&section.credentials_file),
             idle_timeout: Duration::from_secs(section.silence_seconds),
+            connection: None,
         },
         webhooks: WebhookSecrets {
             github: secret(),
@@ -74,7 +78,6 @@ pub async fn start(
     cluster: &Cluster,
     store: &Store,
     log: &Arc<dyn ChangeLog>,
-    generation: Generation,
     work: &mut JoinSet<()>,
     shutdown: &CancellationToken,
 ) -> Result<IngestHandle, Fault> {
@@ -87,13 +90,23 @@ pub async fn start(
         blobs: Arc::new(store.clone()),
         records: Arc::new(records),
         router: Router::new(log.partitions()),
-        generation,
+        generation: Generation::FIRST, // whose shards are the partitions
     };
     let (service, handle) = IngestService::new(deps, settings);
+    let connections = ConnectionsConfig {
+        declared: config.connections.clone(),
+        ca_file: path_of(&config.ingest.ca_file),
+        webhook_secret: config.ingest.webhook_secret.clone(),
+        holder: holder.clone(),
+        lease_ttl: ttl,
+    };
+    let replicator = Replicator::new(cluster.clone(), store.clone());
+    work.spawn(Connections::start(replicator, connections, handle.clone(), shutdown.clone())?);
     let stop = shutdown.clone();
     work.spawn(service.run(stop));
     let member =
         Member { id: holder, ..super::member(config, Role::Ingest, "ingest", http(config)) };
+    on_drain(cluster, &member.id, shutdown);
     work.spawn(stay_member(cluster.clone(), member, ttl, shutdown.clone()));
     Ok(handle)
 }
@@ -131,9 +144,8 @@ pub async fn run(started: Started) -> Result<(), Fault> {
     work.spawn(ops::serve(listener, router, shutdown.clone()));
     let opened = starting.finish(starting.connect_with_changes(&config)).await?;
     let Some((connected, log)) = opened else { return Ok(()) };
-    let Backends { cluster, shape, store } = connected;
-    let generation = Generation(shape.generation);
-    let handle = start(&config, &cluster, &store, &log, generation, &mut work, &shutdown).await?;
+    let Backends { cluster, store, .. } = connected;
+    let handle = start(&config, &cluster, &store, &log, &mut work, &shutdown).await?;
     let routes = webhook::router(handle, settings(&config).webhooks);
     let _ = pushes.set(routes.merge(super::history::routes(&config, &cluster))); // set only here
     while work.join_next().await.is_some() {}

@@ -12,10 +12,12 @@ pub mod indexer;
 pub mod ingest;
 mod kafka;
 pub mod ops;
+pub mod other_stores;
 pub mod process;
 pub mod profile;
 pub mod protection;
 pub mod query;
+pub mod quorum;
 mod shape_cache;
 pub mod shutdown;
 pub mod startup;
@@ -51,7 +53,7 @@ pub fn resolve_config(mut config: Config, role: &str) -> Result<Config, Fault> {
     for (key, text) in listeners {
         *text = address::resolve(key, text)?.to_string();
     }
-    if role != "coordinator" || config.coordination.backend == "embedded" {
+    if role != "coordinator" || config.coordination.backend != "etcd" {
         data_folder::ensure_writable(&config.cluster.data)?;
     }
     Ok(config)
@@ -76,5 +78,7 @@ pub fn member(config: &Config, role: Role, name: &str, http: String) -> Member {
         started_at_ms: now_ms(),
         weight: 1,
         draining: false,
+        level: ax_cluster::LEVEL,
+        generations: Vec::new(),
     }
 }

@@ -1,6 +1,7 @@
 //! What a process protects itself with: the admin token, and certificates.
 
 use crate::config::Config;
+use ax_access::Keys;
 use ax_model::{Code, Fault};
 use ax_query_node::{Certificates, http::AdminToken};
 use ax_tls::{CertificateFiles, PeerCertificates, ServerCertificates, TlsError};
@@ -9,9 +10,11 @@ use std::{path::Path, time::Duration};
 /// Time between two looks at when certificates end.
 const NOTE_EVERY: Duration = Duration::from_secs(60);
 
-/// The token that changes need.
+/// The token that changes need, or a key.
 pub fn admin_token(config: &Config) -> AdminToken {
+    // The declarations were checked when they were read.
     AdminToken::new(&config.cluster.admin_token)
+        .or_keys(Keys::new(&config.keys).unwrap_or_default())
 }
 
 /// The certificates of a query node's listeners.

@@ -8,6 +8,7 @@ use super::{
     history, member_id, ops,
     process::Started,
     protection, shape_cache,
+    shutdown::on_drain,
     startup::Startup,
 };
 use crate::{
@@ -17,9 +18,9 @@ use crate::{
 use ax_changes::ChangeLog;
 use ax_cluster::{Cluster, Shape, replication::Replicator};
 use ax_coordination::Coordination;
-use ax_model::{Code, Fault, Generation};
+use ax_model::{Fault, Generation};
 use ax_query_node::{
-    Deps, QueryConfig, QueryNode, StartError,
+    Deps, History, QueryConfig, QueryNode, StartError,
     config::waiting_for,
     http::{self, KeepAlive, Shutdown, Timeouts},
     query_log::QueryLogRules,
@@ -71,10 +72,12 @@ fn settings(config: &Config, shape: &Shape) -> Result<QueryConfig, Fault> {
     let id = member_id(config, "query");
     let mut settings = QueryConfig::new(id, shape.shards, backends::cache_folder(config));
     settings.http = Some(address::resolve("query.listen", &section.listen)?);
-    settings.grpc = Some(address::resolve("query.grpc_listen", &section.grpc_listen)?);
-    settings.advertise_grpc.clone_from(&section.advertise);
+    (settings.local_only, settings.is_member) = (section.local_only, !section.local_only);
+    if !section.local_only {
+        settings.grpc = Some(address::resolve("query.grpc_listen", &section.grpc_listen)?);
+        settings.advertise_grpc.clone_from(&section.advertise);
+    }
     settings.mcp_origins.clone_from(&section.mcp_origins);
-    settings.generation = Generation(shape.generation);
     settings.member_ttl = Duration::from_millis(config.cluster.lease_ttl_ms);
     settings.manifest_dir = Some(backends::manifest_folder(config).map_err(|error| error.fault)?);
     settings.cache_bytes = section.cache_bytes;
@@ -127,7 +130,7 @@ pub async fn start_local(
     shutdown: &CancellationToken,
 ) -> Result<QueryNode, Fault> {
     let mut settings = settings(config, shape)?;
-    settings.local_only = true;
+    (settings.local_only, settings.is_member) = (true, true);
     settings.grpc = None;
     settings.drain = Duration::ZERO; // there is no other node to go to
     settings.manifest_dir = None; // the store is in the same folder
@@ -136,7 +139,16 @@ pub async fn start_local(
         let log = log.clone();
         Box::pin(async move { Ok(log) })
     });
-    start(config, settings, telemetry, cluster, store, open, shutdown).await
+    start(
+        config,
+        settings,
+        telemetry,
+        cluster,
+        store,
+        (open, history::local(config, cluster)),
+        shutdown,
+    )
+    .await
 }
 
 async fn start(
@@ -145,19 +157,17 @@ async fn start(
     telemetry: &Telemetry,
     cluster: &Cluster,
     store: &Store,
-    open: ChangeLogOpener,
+    (open, history): (ChangeLogOpener, Option<Arc<dyn History>>),
     shutdown: &CancellationToken,
 ) -> Result<QueryNode, Fault> {
-    let admin = ClusterAdmin::new(cluster.clone(), store.clone(), settings.generation, open);
+    let admin = ClusterAdmin::new(cluster.clone(), store.clone(), open);
+    on_drain(cluster, &settings.node_id, shutdown);
     let metrics = telemetry.metrics();
     let deps = Deps {
         store: store.clone(),
         cluster: Some(cluster.clone()),
         admin: Some(Arc::new(admin)),
-        history: match settings.local_only {
-            true => history::local(config, cluster),
-            false => history::remote(config),
-        },
+        history,
         render_metrics: Arc::new(move || metrics.render()),
         operations: ops::debug_routes(config, shutdown),
         admin_token: protection::admin_token(config),
@@ -203,12 +213,20 @@ pub async fn run(started: Started) -> Result<(), Fault> {
         )
     });
     let settings = settings(&config, &shape)?;
-    let node =
-        self::start(&config, settings, &telemetry, &cluster, &store, open, &shutdown).await?;
+    let node = self::start(
+        &config,
+        settings,
+        &telemetry,
+        &cluster,
+        &store,
+        (open, history::remote(&config)),
+        &shutdown,
+    )
+    .await?;
     tokio::select! {
         () = shutdown.cancelled() => {}
         // The node was no member yet, so that only its own clients have asked it.
-        fault = join_unless_refused(&config, &start, &shape, &coordination) => return Err(fault),
+        fault = join_unless_refused(&config, &start, &coordination) => return Err(fault),
         fault = refused_by_store(&shape, &keeper), if shape.id.is_empty() => return Err(fault),
     }
     node.shutdown().await;
@@ -270,7 +288,7 @@ async fn shape_to_serve(
         known = in_store.ok().and_then(Result::ok).flatten();
     }
     match known {
-        None => Ok(Shape { id: String::new(), generation: backends::FIRST_GENERATION.0, shards }),
+        None => Ok(Shape { id: String::new(), generation: Generation::FIRST.0, shards }),
         Some(known) if known.shards == shards => Ok(known),
         Some(known) => {
             let asked = timeout(SHAPE_TIMEOUT, shape_in_coordination(config, start));
@@ -316,16 +334,10 @@ async fn shape_in_coordination(
 async fn join_unless_refused(
     config: &Config,
     start: &Startup,
-    served: &Shape,
     deferred: &DeferredCoordination,
 ) -> Fault {
     match shape_in_coordination(config, start).await {
         Err(fault) => fault,
-        Ok((_, shape)) if shape.generation != served.generation => {
-            let (now, then) = (shape.generation, served.generation);
-            let message = format!("the cluster is at generation {now}, this node served {then}");
-            Fault::new(Code::NotReady, message).hint("started again, it serves the new one")
-        }
         Ok((coordination, _)) => {
             deferred.connect(coordination);
             std::future::pending().await

@@ -1,5 +1,6 @@
-//! SIGTERM and SIGINT: the first asks for an orderly end, a second one ends at once.
+//! What ends a process in order: `ax drain`, SIGTERM or SIGINT. A second signal ends it at once.
 
+use ax_cluster::Cluster;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 
@@ -23,4 +24,15 @@ pub fn on_signal() -> std::io::Result<CancellationToken> {
         }
     });
     Ok(shutdown)
+}
+
+/// Cancels `shutdown` when the member of this id is asked to drain.
+pub fn on_drain(cluster: &Cluster, member: &str, shutdown: &CancellationToken) {
+    let (cluster, member, shutdown) = (cluster.clone(), member.to_owned(), shutdown.clone());
+    tokio::spawn(async move {
+        if shutdown.run_until_cancelled(cluster.drain_requested(&member)).await.is_some() {
+            tracing::info!("asked to drain; shutting down");
+            shutdown.cancel();
+        }
+    });
 }

@@ -1,9 +1,10 @@
 //! Compaction of the embedded change stream: drops changes that a later change of the same key replaces, up to the
 //! position that each shard has published and its rebuild has reached. Kafka's cleaner does the same for its topic.
 
-use ax_changes::embedded::EmbeddedLog;
-use ax_cluster::{Cluster, Published};
-use ax_model::{Offset, ShardId};
+use ax_changes::{ChangeLog, embedded::EmbeddedLog};
+use ax_cluster::{Cluster, Generations, Published};
+use ax_model::{Fault, Offset, ShardId};
+use ax_store::Store;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio_util::sync::CancellationToken;
 
@@ -13,29 +14,52 @@ const INTERVAL: Duration = Duration::from_secs(60);
 const MIN_NEW_RECORDS: u64 = 20_000;
 
 /// Compacts until `shutdown`.
-pub async fn run(log: Arc<EmbeddedLog>, cluster: Cluster, shutdown: CancellationToken) {
-    let published = cluster.table::<Published>();
+pub async fn run(
+    log: Arc<EmbeddedLog>,
+    cluster: Cluster,
+    store: Store,
+    shutdown: CancellationToken,
+) {
     let mut done = BTreeMap::<u32, u64>::new();
     loop {
         tokio::select! {
             () = shutdown.cancelled() => return,
             () = tokio::time::sleep(INTERVAL) => {}
         }
-        for hint in published.rows().values() {
-            let before = done.get(&hint.shard).copied().unwrap_or(0);
-            let upto = compactable_position(hint);
+        let positions = passed(&cluster, &store, log.partitions()).await;
+        let positions = positions.inspect_err(|error| tracing::warn!(%error, "not compacted"));
+        for (shard, upto) in positions.unwrap_or_default() {
+            let before = done.get(&shard).copied().unwrap_or(0);
             if upto < before + MIN_NEW_RECORDS {
                 continue;
             }
-            match log.compact(ShardId(hint.shard), Offset(upto)).await {
+            match log.compact(ShardId(shard), Offset(upto)).await {
                 Ok(compacted) => {
-                    tracing::debug!(shard = hint.shard, ?compacted, "compacted the change stream");
-                    done.insert(hint.shard, upto);
+                    tracing::debug!(shard, ?compacted, "compacted the change stream");
+                    done.insert(shard, upto);
                 }
-                Err(error) => tracing::warn!(shard = hint.shard, %error, "not compacted"),
+                Err(error) => tracing::warn!(shard, %error, "not compacted"),
             }
         }
     }
+}
+
+/// By partition: the position that its shards have passed, in all generations that follow the stream.
+async fn passed(
+    cluster: &Cluster,
+    store: &Store,
+    partitions: u32,
+) -> Result<BTreeMap<u32, u64>, Fault> {
+    let mut passed = BTreeMap::new();
+    for sharding in Generations::read(store, partitions).await?.following() {
+        let hints = cluster.of_generation(sharding.generation).list::<Published>().await?;
+        for shard in sharding.all() {
+            let hint = hints.iter().find(|hint| hint.value.shard == shard.0);
+            let least = passed.entry(sharding.partition_of(shard).0).or_insert(u64::MAX);
+            *least = hint.map_or(0, |hint| compactable_position(&hint.value)).min(*least);
+        }
+    }
+    Ok(passed)
 }
 
 /// The position that every reader of the shard has passed for good; zero while the shard's position may

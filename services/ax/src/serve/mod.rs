@@ -15,10 +15,10 @@ use crate::{
 };
 use ax_changes::{ChangeLog, embedded::EmbeddedLog};
 use ax_cluster::{Cluster, Registration, Role, Shape, replication::Replicator};
-use ax_coordinator::{Coordinator, OpenLog};
+use ax_coordinator::OpenLog;
 use ax_indexer::{Indexer, IndexerDeps};
 use ax_ingest::{IngestHandle, webhook};
-use ax_model::{Code, Fault, Generation, without_secrets};
+use ax_model::{Code, Fault, without_secrets};
 use ax_store::Store;
 use clap::Args;
 use std::{io::IsTerminal, path::PathBuf, process::ExitCode, sync::Arc};
@@ -95,12 +95,14 @@ async fn serve(started: Started, args: ServeArgs) -> Result<(), Fault> {
     start_indexer(&config, &shared, &mut work, &shutdown);
     let SharedBackends { cluster, shape, store, log, embedded } = &shared;
     if let Some(embedded) = embedded {
-        work.spawn(compaction::run(embedded.clone(), cluster.clone(), shutdown.clone()));
+        work.spawn(compaction::run(
+            embedded.clone(),
+            cluster.clone(),
+            store.clone(),
+            shutdown.clone(),
+        ));
     }
-    let generation = Generation(shape.generation);
-    let pushes =
-        roles::ingest::start(&config, cluster, store, log, generation, &mut work, &shutdown)
-            .await?;
+    let pushes = roles::ingest::start(&config, cluster, store, log, &mut work, &shutdown).await?;
     register(cluster, store, &args.repos).await?;
     let query =
         roles::query::start_local(&config, &telemetry, cluster, store, log, shape, &shutdown)
@@ -158,14 +160,18 @@ fn start_coordinator(
     work: &mut JoinSet<()>,
     shutdown: &CancellationToken,
 ) {
-    let generation = Generation(shared.shape.generation);
-    let settings = roles::coordinator::settings(config, shared.shape.shards, generation);
     let member = roles::member(config, Role::Coordinator, "coordinator", String::new());
     let (cluster, store) = (shared.cluster.clone(), shared.store.clone());
     let log = shared.log.clone();
     let open: OpenLog = Arc::new(move || Box::pin(std::future::ready(Ok(log.clone()))));
-    let coordinator = Coordinator::new(cluster, store, settings, member)
-        .sweeping_blobs(roles::coordinator::blobs_every(config), open);
+    roles::shutdown::on_drain(&cluster, &member.id, shutdown);
+    let coordinator = roles::coordinator::coordinator(
+        config,
+        (cluster, store),
+        shared.shape.shards,
+        member,
+        open,
+    );
     let shutdown = shutdown.clone();
     work.spawn(async move {
         if let Err(error) = coordinator.run(shutdown).await {
@@ -184,9 +190,9 @@ fn start_indexer(
         cluster: shared.cluster.clone(),
         log: shared.log.clone(),
         store: shared.store.clone(),
-        generation: Generation(shared.shape.generation),
     };
     let member = roles::member(config, Role::Indexer, "indexer", String::new());
+    roles::shutdown::on_drain(&shared.cluster, &member.id, shutdown);
     let indexer = Indexer::new(deps, roles::indexer::settings(config), member);
     let shutdown = shutdown.clone();
     work.spawn(async move {

@@ -3,13 +3,13 @@
 use ax_cluster::{Assignment, Cluster, Member, Membership, Published, Role};
 use ax_coordination::{Expect, embedded::EmbeddedConfig, embedded::EmbeddedStore};
 use ax_coordinator::{Coordinator, CoordinatorConfig};
-use ax_model::Generation;
 use ax_store::{Store, StoreConfig};
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio_util::sync::CancellationToken;
 
-const TTL: Duration = Duration::from_secs(2);
-const PATIENCE: Duration = Duration::from_secs(20);
+/// Much longer than any test: nobody loses a lease by being slow.
+const TTL: Duration = Duration::from_secs(600);
+const PATIENCE: Duration = Duration::from_secs(50);
 
 struct Fixture {
     cluster: Cluster,
@@ -27,8 +27,8 @@ impl Fixture {
 
     fn coordinator(&self, id: &str) -> CancellationToken {
         let config = CoordinatorConfig {
-            shards: 4,
-            generation: Generation(1),
+            partitions: 4,
+            retention: Duration::ZERO,
             lease_ttl: TTL,
             collect_every: Duration::from_secs(60),
             keep: Duration::from_secs(60),

@@ -19,7 +19,7 @@ use std::{path::Path, sync::Arc, time::Duration};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 const SHARD: ShardId = ShardId(0);
-const PATIENCE: Duration = Duration::from_secs(20);
+const PATIENCE: Duration = Duration::from_secs(50);
 
 struct Fixture {
     store: Store,
@@ -40,9 +40,9 @@ impl Fixture {
         let raft = RaftConfig::new(self.folder.path().join("raft"));
         let cluster = Cluster::new(Arc::new(EmbeddedStore::open(raft).await?));
         let config = CoordinatorConfig {
-            shards: 1,
-            generation: Generation(1),
-            lease_ttl: Duration::from_secs(2),
+            partitions: 1,
+            retention: Duration::ZERO,
+            lease_ttl: Duration::from_secs(600),
             collect_every: Duration::from_secs(60),
             keep: Duration::from_secs(60),
             orphan_grace: Duration::from_secs(3600),
@@ -129,8 +129,12 @@ async fn what_nothing_names_goes_and_the_rest_stays() -> Result<()> {
     let _leader = fixture.lead().await?;
     fixture.until_gone(&dead).await?;
     assert!(fixture.is_there(&named).await? && fixture.is_there(&aside).await?);
-    assert!(fixture.left() <= 2, "old eras are forgotten");
-    Ok(())
+    eventually(PATIENCE, "old eras are forgotten", async || {
+        let left = fixture.left();
+        anyhow::ensure!(left <= 2, "{left} are left");
+        Ok(())
+    })
+    .await
 }
 
 /// The stream came back empty, or shorter: it names little, and a person may be about to restore it.

@@ -38,6 +38,8 @@ pub(crate) struct BuildPlan {
     pub folder: PathBuf,
     /// Where definitions may be copied from.
     pub known: Vec<Arc<KnownSegment>>,
+    /// Somebody waits for it. Otherwise it gives way to searches and to other changes.
+    pub is_urgent: bool,
 }
 
 /// What was built, and what could not be.
@@ -156,6 +158,9 @@ fn write(
     })?;
     builder.reuse(plan.known.clone());
     builder.parse_within(plan.symbols_within);
+    if !plan.is_urgent {
+        builder.give_way();
+    }
     for planned in ops {
         apply(&mut builder, &planned.op, fetched)?;
     }
@@ -169,6 +174,7 @@ fn apply(builder: &mut SegmentBuilder, op: &Op, fetched: &Fetched) -> Result<(),
             builder.put(key, docs.collect())?;
         }
         Op::Delete(key) => builder.delete(key)?,
+        Op::DeleteRepository(_) if ax_planted::bug("removal-ignored") => {}
         Op::DeleteRepository(repo) => builder.delete_repository(repo),
         Op::Repository(info) => builder.repository(info),
     }

@@ -60,6 +60,9 @@ fn replace(segments: &[SegmentEntry], merged: &Merged) -> Option<Vec<SegmentEntr
     }
     let mut replaced = segments.to_vec();
     replaced.splice(first..end, merged.entries.iter().cloned());
+    if ax_planted::bug("merge-is-newest") {
+        replaced[first..].rotate_left(merged.entries.len());
+    }
     Some(replaced)
 }
 
@@ -77,7 +80,11 @@ pub(crate) async fn merge(
     let Job { range, parse } = job;
     // The engine is given the segment before the range, too: deletions in the range are kept only while there is an
     // older segment that they may concern.
-    let first = range.start.saturating_sub(1);
+    let first = if ax_planted::bug("tombstones-merged") {
+        range.start
+    } else {
+        range.start.saturating_sub(1)
+    };
     let entries = manifest.growing();
     let mut segments = Vec::with_capacity(range.len() + 1);
     for entry in &entries[first..range.end] {

@@ -5,13 +5,15 @@
 //! |---|---|
 //! | decodes, key in this shard | an [`Op`]; replaces an earlier one of the same key |
 //! | deletion of a repository | an [`Op`]; drops every earlier one of the repository |
+//! | key that another shard of the partition keeps | nothing |
+//! | a repository's record | an [`Op`] in each shard of the partition; in all but the first as a copy |
 //! | does not decode | [`Poison`] with `AX-C004`; the shard goes on |
 //! | key that no spread puts in this shard | [`Poison`] with `AX-C005`; the shard goes on |
 
 use ax_changes::{Batch, Record, codec};
 use ax_model::{
     Change, ChangeBody, Code, DocKey, FileVersion, Offset, OffsetRange, RepoName, RepositoryInfo,
-    Router, ShardId,
+    Router, ShardId, Sharding,
 };
 use ax_telemetry::Causes;
 use std::collections::HashMap;
@@ -79,7 +81,8 @@ pub struct Folded {
 }
 
 /// Folds `batches` for `shard`. They follow one another from position `from` on.
-pub fn fold(shard: ShardId, router: Router, from: Offset, batches: &[Batch]) -> Folded {
+pub fn fold(shard: ShardId, sharding: Sharding, from: Offset, batches: &[Batch]) -> Folded {
+    let (partition, router) = (sharding.partition_of(shard), Router::new(sharding.partitions));
     let to = batches.last().map_or(from, |batch| batch.next);
     let mut last = LastOfKey::default();
     let mut folded = Folded {
@@ -94,12 +97,13 @@ pub fn fold(shard: ShardId, router: Router, from: Offset, batches: &[Batch]) -> 
     };
     for record in batches.iter().flat_map(|batch| &batch.records) {
         folded.note_record(record);
-        match admit(shard, router, record) {
-            Ok(change) => {
+        match admit(partition, router, record).map(|change| share_of(shard, sharding, change)) {
+            Ok(Some(change)) => {
                 folded.note_times(&change);
                 last.apply(change, record);
             }
-            Err(poison) => folded.poison.push(*poison),
+            Err(poison) if shard == partition => folded.poison.push(*poison),
+            Ok(None) | Err(_) => {}
         }
     }
     folded.ops = last.into_ops();
@@ -132,6 +136,19 @@ fn admit(shard: ShardId, router: Router, record: &Record) -> Result<Change, Box<
     let reason =
         format!("no spread of `{}` puts {} into shard {shard}", change.key.repo, change.key);
     Err(poison(Code::ChangeMisrouted, reason))
+}
+
+/// What a shard gets of a change in its partition.
+fn share_of(shard: ShardId, sharding: Sharding, mut change: Change) -> Option<Change> {
+    match &mut change.body {
+        ChangeBody::Put(_) if ax_planted::bug("split-keeps-all") => {}
+        ChangeBody::Put(_) | ChangeBody::Delete if !sharding.keeps(shard, &change.key) => {
+            return None;
+        }
+        ChangeBody::Repository(info) => info.is_copy |= shard != sharding.partition_of(shard),
+        _ => {}
+    }
+    Some(change)
 }
 
 /// True when the key may be in `shard` under some spread. Deletions of repositories and copies of their records go to

@@ -64,7 +64,7 @@ fn record(offset: u64, change: &Change) -> Record {
 fn folded(changes: &[Change]) -> Folded {
     let records: Vec<_> = changes.iter().zip(10..).map(|(c, at)| record(at, c)).collect();
     let next = Offset(10 + changes.len() as u64);
-    fold(SHARD, Router::new(1), Offset(10), &[Batch { records, next }])
+    fold(SHARD, Sharding::first(1), Offset(10), &[Batch { records, next }])
 }
 
 fn ops(folded: &Folded) -> Vec<Op> {
@@ -111,7 +111,7 @@ fn what_does_not_decode_is_set_aside_and_the_rest_goes_on() {
     };
     let records = vec![broken.clone(), record(11, &put("a", "1"))];
     let batch = Batch { records, next: Offset(12) };
-    let folded = fold(SHARD, Router::new(1), Offset(10), &[batch]);
+    let folded = fold(SHARD, Sharding::first(1), Offset(10), &[batch]);
     assert_eq!(ops(&folded), [op("a", "1")]);
     assert_eq!(folded.poison.len(), 1);
     assert_eq!(folded.poison[0].code, Code::ChangeMalformed);
@@ -126,19 +126,19 @@ fn a_key_of_another_shard_is_set_aside() {
     let elsewhere = router.all().find(|shard| *shard != home).unwrap();
     let own = change(DocKey::of_repo(repo("r")), ChangeBody::Repository(info("r")));
     let batch = Batch { records: vec![record(0, &own)], next: Offset(1) };
-    let folded = fold(elsewhere, router, Offset(0), &[batch]);
+    let folded = fold(elsewhere, Sharding::first(router.shards()), Offset(0), &[batch]);
     assert_eq!(folded.poison[0].code, Code::ChangeMisrouted);
     let copy = ChangeBody::Repository(RepositoryInfo { is_copy: true, ..info("r") });
     let copy = change(DocKey::of_repo(repo("r")), copy);
     let batch = Batch { records: vec![record(0, &copy)], next: Offset(1) };
-    let folded = fold(elsewhere, router, Offset(0), &[batch]);
+    let folded = fold(elsewhere, Sharding::first(router.shards()), Offset(0), &[batch]);
     assert_eq!((folded.ops.len(), folded.poison.len()), (1, 0), "a copy may stand anywhere");
 }
 
 #[test]
 fn a_gap_at_the_end_is_consumed() {
     let batch = Batch { records: vec![record(10, &put("a", "1"))], next: Offset(20) };
-    let folded = fold(SHARD, Router::new(1), Offset(10), &[batch]);
+    let folded = fold(SHARD, Sharding::first(1), Offset(10), &[batch]);
     assert_eq!(folded.range.to, Offset(20));
-    assert!(fold(SHARD, Router::new(1), Offset(20), &[]).range.is_empty());
+    assert!(fold(SHARD, Sharding::first(1), Offset(20), &[]).range.is_empty());
 }

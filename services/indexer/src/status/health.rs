@@ -28,8 +28,8 @@ pub struct Health(Arc<Mutex<State>>);
 struct State {
     /// When it became a member; before that no shard is assigned to it.
     joined_at: Option<Instant>,
-    /// By shard: the epoch of its worker, and its state.
-    shards: BTreeMap<u32, (u64, ShardState)>,
+    /// By generation and shard: the epoch of its worker, and its state.
+    shards: BTreeMap<(u32, u32), (u64, ShardState)>,
 }
 
 /// By which the worker of a shard reports its state.
@@ -54,7 +54,7 @@ impl Health {
     pub fn why_not(&self) -> Option<String> {
         let state = self.0.lock();
         let shards: Vec<_> =
-            state.shards.iter().map(|(shard, (_, state))| (*shard, state)).collect();
+            state.shards.iter().map(|(shard, (_, state))| (shard.1, state)).collect();
         why_not(&shards, state.joined_at.map(|at| at.elapsed()))
     }
 
@@ -64,13 +64,13 @@ impl Health {
     }
 
     /// Adds a shard whose worker starts.
-    pub(crate) fn add_shard(&self, shard: u32, epoch: u64) -> ShardHealth {
+    pub(crate) fn add_shard(&self, shard: (u32, u32), epoch: u64) -> ShardHealth {
         self.0.lock().shards.insert(shard, (epoch, ShardState::Starting));
         ShardHealth { health: self.clone(), epoch }
     }
 
     /// Removes the shards that it does not work on any more.
-    pub(crate) fn retain(&self, is_ours: impl Fn(u32) -> bool) {
+    pub(crate) fn retain(&self, is_ours: impl Fn((u32, u32)) -> bool) {
         self.0.lock().shards.retain(|shard, _| is_ours(*shard));
     }
 }
@@ -78,7 +78,8 @@ impl Health {
 impl ShardHealth {
     /// Takes the state from a hint of the worker. Hints of an earlier worker are ignored.
     pub fn update(&self, hint: &Published) {
-        if let Some((epoch, state)) = self.health.0.lock().shards.get_mut(&hint.shard)
+        if let Some((epoch, state)) =
+            self.health.0.lock().shards.get_mut(&(hint.generation, hint.shard))
             && *epoch == self.epoch
         {
             *state = match hint.failure.as_str() {

@@ -143,7 +143,7 @@ mod tests {
     }
 
     fn health() -> ShardHealth {
-        crate::Health::default().add_shard(3, 1)
+        crate::Health::default().add_shard((1, 3), 1)
     }
 
     fn none() -> Warning {

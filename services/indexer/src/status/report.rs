@@ -2,7 +2,7 @@
 
 use super::{HintWriter, Lag};
 use ax_cluster::{Published, RebuildProgress};
-use ax_model::{Manifest, Rebuild};
+use ax_model::{Generation, Manifest, Rebuild, ShardId};
 
 /// The hint of a manifest, and of the lag if it is known.
 pub(crate) fn hint(manifest: &Manifest, lag: Option<Lag>) -> Published {
@@ -15,6 +15,7 @@ pub(crate) fn hint(manifest: &Manifest, lag: Option<Lag>) -> Published {
         lag: lag.map_or(0, |lag| lag.records),
         rebuild: manifest.rebuild.as_ref().map(progress),
         rebuilt: manifest.rebuilt.0,
+        unparsed_bytes: manifest.unparsed().1,
         ..Published::default()
     }
 }
@@ -22,7 +23,7 @@ pub(crate) fn hint(manifest: &Manifest, lag: Option<Lag>) -> Published {
 /// Sets the gauges of a manifest: its version, its segments, and the files whose definitions are not extracted yet.
 /// Its counter begins at zero here.
 pub(crate) fn set_gauges(manifest: &Manifest) {
-    let (shard, (num, bytes)) = (manifest.shard.to_string(), manifest.unparsed());
+    let (shard, (num, bytes)) = (manifest.generation.label(manifest.shard), manifest.unparsed());
     let num_segments = manifest.segments.len() as f64;
     metrics::counter!("ax_indexer_changes_total", "shard" => shard.clone()).increment(0);
     metrics::gauge!("ax_indexer_segments", "shard" => shard.clone()).set(num_segments);
@@ -34,7 +35,7 @@ pub(crate) fn set_gauges(manifest: &Manifest) {
 
 /// Writes a hint for query nodes and `ax status`, and sets the gauges of the same facts.
 pub(crate) fn publish_hint(hints: &HintWriter, hint: Published, lag: Option<Lag>) {
-    let shard = hint.shard.to_string();
+    let shard = Generation(hint.generation).label(ShardId(hint.shard));
     if let Some(Lag { records, ms }) = lag {
         metrics::gauge!("ax_indexer_lag_records", "shard" => shard.clone()).set(records as f64);
         metrics::gauge!("ax_indexer_lag_seconds", "shard" => shard.clone()).set(ms as f64 / 1000.0);
@@ -58,7 +59,7 @@ fn progress(rebuild: &Rebuild) -> RebuildProgress {
 
 /// Counts a publication and what it holds.
 pub(crate) fn count(manifest: &Manifest, num_records: usize, num_segments: usize, now_ms: i64) {
-    let shard = manifest.shard.to_string();
+    let shard = manifest.generation.label(manifest.shard);
     metrics::counter!("ax_indexer_changes_total", "shard" => shard).increment(num_records as u64);
     metrics::counter!("ax_indexer_segments_total").increment(num_segments as u64);
     metrics::counter!("ax_indexer_publications_total").increment(1);

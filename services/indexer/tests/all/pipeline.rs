@@ -92,9 +92,12 @@ async fn a_worker_that_hangs_is_reported() -> Result<()> {
     faults.inject(Rule::always(Op::Replace, "quarantine", hangs));
     let malformed = NewRecord { value: Some("no change".into()), ..put("y", "two") };
     let at = fixture.append(vec![malformed, put("z", "three")]).await?;
-    let hint = fixture.until_hint("it is reported", |hint| !hint.failure.is_empty()).await?;
-    assert!(hint.failure.starts_with("AX-S010: 2 changes wait"), "{hint:?}");
-    assert_eq!(hint.lag, 2);
+    // On a busy machine the first change may have been reported, too.
+    fixture
+        .until_hint("it is reported", |hint| {
+            hint.failure.starts_with("AX-S010: 2 changes wait") && hint.lag == 2
+        })
+        .await?;
     let _next = fixture.succeed(running, &faults, 2).await?;
     assert_eq!(fixture.paths_at(at).await?, set(&["x", "z"]));
     fixture.until_hint("all is well again", |hint| hint.failure.is_empty()).await?;

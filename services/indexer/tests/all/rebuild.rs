@@ -8,7 +8,7 @@ use ax_cluster::{IngestCheckpoint, Published, replication::Replicator};
 use ax_harness::eventually;
 use ax_model::{Manifest, Offset, RebuildNumber, now_ms};
 use ax_store::{
-    Link,
+    Link, RebuildStart,
     faults::{Fault, Rule},
 };
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
@@ -86,6 +86,26 @@ async fn a_request_waits_for_what_the_stream_lost() -> Result<()> {
     let _second = fixture.start("b"); // looks at once
     ensure!(fixture.paths_rebuilt(1, at).await? == set(&["x", "y"]));
     fixture.until_hint("all is well", |hint| hint.warning.is_empty()).await.map(drop)
+}
+
+/// What broke: it waited for the lost records, and what was served stood still.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_rebuild_whose_target_was_lost_begins_again() -> Result<()> {
+    let fixture = Fixture::new().await?;
+    let at = fixture.append(vec![put("x", "one")]).await?;
+    let link = fixture.shard().take_over(ax_model::Epoch(1), "a", now_ms()).await?;
+    let start = RebuildStart {
+        number: RebuildNumber(1),
+        log_id: fixture.log.log_id().await?,
+        from: Offset(0),
+        target: Offset(at.0 + 5),
+        reason: String::new(),
+    };
+    fixture.shard().publish(&link, link.begin_rebuild(start, now_ms())).await?;
+    fixture.assign("b", 2).await?;
+    let _second = fixture.start("b");
+    ensure!(fixture.paths_rebuilt(2, at).await? == set(&["x"]));
+    Ok(())
 }
 
 /// The deletion of `x` is forgotten while nobody reads: to go on from the old position would show it

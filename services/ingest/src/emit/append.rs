@@ -180,6 +180,9 @@ impl Appender {
                         }
                         return (Ok(Watermarks::new(&appended, &epochs)), batch);
                     }
+                    Err(_) if ax_planted::bug("append-unchecked") => {
+                        return (Ok(Watermarks::default()), batch);
+                    }
                     Err(error) if error.is_retryable() && started.elapsed() < retry_for => {
                         note_retry(&error);
                         tokio::time::sleep(wait).await;

@@ -4,7 +4,8 @@
 //! - G2 Checks of one repository take at most a tenth of the time, so that a large directory is scanned less often. The
 //!   quicker of its last two checks counts: the other one may have met a busy machine, and the next push must not wait
 //!   for that. The checks of all repositories on this machine share a 25th of a core. A repository without changes for
-//!   a long time is checked less often. It waits at most a minute longer for the sake of the others.
+//!   a long time is checked less often. It waits at most a minute longer for the sake of the others. Fetches of
+//!   a remote take at most half of the time.
 //! - G3 After failures the waits double, up to a limit. They are random within a range, so that not all repositories of
 //!   a code host come at once when it is back.
 //! - G4 Remotes that hang do not delay repositories on this machine: each kind has its lane. First imports have lanes
@@ -225,7 +226,10 @@ impl Scheduler {
             Ended::Succeeded(Check { took, found_changes, is_watched }) => {
                 entry.changed_at = if found_changes { now } else { entry.changed_at };
                 let took = took.min(std::mem::replace(&mut entry.took, took));
-                let alone = entry.every.max(took * (DUTY - 1));
+                let alone = entry.every.max(match entry.lane {
+                    Lane::Local => took * (DUTY - 1),
+                    Lane::Remote => took, // a fetch mostly waits for the other machine
+                });
                 if is_watched { alone } else { alone.max(self.shared_wait(&mut entry, took, now)) }
             }
             Ended::ClaimedElsewhere => CLAIM_EVERY.max(self.shared_wait(&mut entry, CLAIMING, now)),
@@ -250,7 +254,7 @@ impl Scheduler {
     /// budget, this one leaves the least staleness.
     fn shared_wait(&self, entry: &mut Entry, took: Duration, now: Moment) -> Duration {
         if entry.lane == Lane::Remote {
-            return Duration::ZERO; // a fetch mostly waits for the other machine
+            return Duration::ZERO;
         }
         let idle = now.saturating_sub(entry.changed_at).clamp(Duration::from_secs(1), IDLE);
         let (took, idle) = (took.as_secs_f64(), idle.as_secs_f64());

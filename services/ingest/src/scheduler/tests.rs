@@ -29,6 +29,18 @@ fn one_check_per_interval_and_never_two_at_a_time() {
     assert_eq!(s.next_due(), Some(at(110)));
 }
 
+/// What broke: a remote that took 4 s to answer was asked every 40 s, whatever its interval.
+#[test]
+fn a_slow_remote_keeps_its_interval() {
+    for (took, wait) in [(4, 10), (30, 30)] {
+        let mut s = scheduler(&[]);
+        s.set("x", Lane::Remote, EVERY, at(0));
+        s.take_due(at(0));
+        s.finished("x", well(at(took)), at(took), 0.0);
+        assert_eq!(s.next_due(), Some(at(took + wait)));
+    }
+}
+
 #[test]
 fn the_longest_overdue_goes_first() {
     let mut s = scheduler(&["a", "b"]);

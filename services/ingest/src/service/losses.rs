@@ -104,7 +104,7 @@ async fn find_lost(deps: &Deps, checks: &mut Checks) -> Result<Vec<String>, Inge
                 break; // the stream would say the same of the others, each after a wait; the next check tries again
             }
         };
-        if found.value.lost || is_lost {
+        if found.value.lost || is_lost && !ax_planted::bug("loss-unseen") {
             if mark_lost(deps, found).await.is_err() {
                 continue;
             }

@@ -1,5 +1,6 @@
 //! Follows the registered repositories: the [`Scheduler`] says when, and a [`Worker`] for each makes the steps.
 
+mod connected;
 mod log_outcome;
 mod losses;
 mod orphans;
@@ -80,6 +81,7 @@ pub struct IngestHandle {
 
 #[derive(Default)]
 struct Shared {
+    connections: std::sync::OnceLock<Arc<crate::connections::Connections>>,
     registrations: Mutex<BTreeMap<String, Registration>>,
     progress: watch::Sender<BTreeMap<String, IngestProgress>>,
 }
@@ -343,7 +345,9 @@ impl IngestService {
     fn lane_and_interval(&self, registration: &Registration) -> (Lane, Duration) {
         let remote =
             matches!(SourceLocation::parse(&registration.source), Ok(SourceLocation::Remote(_)));
-        let (lane, usual) = match remote {
+        // What a connection hides must not wait behind fetches.
+        let is_hidden = registration.removed && !registration.connection.is_empty();
+        let (lane, usual) = match remote && !is_hidden {
             true => (Lane::Remote, self.config.remote_poll),
             false => (Lane::Local, self.config.local_poll),
         };

@@ -98,6 +98,8 @@ impl Step {
             watcher: self.watcher.clone(),
             also: self.trace.also(),
         };
+        self.config.access.connection =
+            self.shared.account_of(self.worker.registration()).map(Box::new);
         let work = self.worker.step(&self.deps, &self.config, &control);
         tokio::pin!(work);
         let first = (started + PUBLISH_EVERY).into();

@@ -16,6 +16,7 @@ pub use git::{GitRepo, Refs};
 pub(crate) use heads::compile as compile_branches;
 pub use heads::{BranchTip, Chosen, choose};
 pub use location::SourceLocation;
+pub(crate) use remote::read_authorities;
 pub use remote::{Access, Mirror};
 pub use submodules::{MissingSubmodule, Submodules};
 

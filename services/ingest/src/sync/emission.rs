@@ -169,7 +169,7 @@ impl Emission<'_> {
         target: &Written,
     ) -> Result<Option<u64>, IngestError> {
         let revision = self.stored.as_ref().map(|stored| stored.revision);
-        if !needed {
+        if !needed || ax_planted::bug("no-intent") {
             return Ok(revision);
         }
         let before = self.stored.as_ref().map(|stored| stored.value.clone());

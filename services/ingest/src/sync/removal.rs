@@ -53,9 +53,13 @@ pub async fn remove(
         stored.revision = deps.records.save(takeover.sign(intent), Some(stored.revision)).await?;
     }
     let holds_claim = control.holds_claim.clone();
-    let mut appender = Appender::new(deps.log.clone(), holds_claim, deps.generation, config)
-        .with_backpressure(control.capacity.import_share().backpressure);
+    let mut appender = Appender::new(deps.log.clone(), holds_claim, deps.generation, config);
     let records = record_maker(deps, control, name, &known, (spread, takeover.number));
+    if !registration.connection.is_empty() {
+        // It may have become private: hide it now, however long the deletion of its paths takes.
+        appender.append(records.wipe()).await?;
+    }
+    let mut appender = appender.with_backpressure(control.capacity.import_share().backpressure);
     let files_emitted =
         delete_paths(deps, config, control, registration, known, &records, &mut appender).await?;
     appender.append([records.wipe(), records.leave()].concat()).await?;

@@ -4,6 +4,8 @@
 //! forged or repeated push costs one check, and a lost one costs one polling interval. Requests are
 //! authenticated all the same, since anybody could otherwise make a cluster fetch without end. The facts in a
 //! push (archived, a fork, public, its stars) are saved with the registration.
+//!
+//! Connections hear of every event, too, and hide what was deleted or made private.
 
 mod payload;
 mod signature;
@@ -20,12 +22,14 @@ use axum::{
     routing::post,
 };
 use serde_json::json;
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 use tracing::{Instrument, Span, field::Empty};
 
 /// Largest accepted body, in bytes. Code hosts send up to 25 MB, but a push of 2,048 commits, the most that they list,
 /// is well below this.
 pub const MAX_BODY_BYTES: usize = 8 << 20;
+/// Longest wait for coordination. GitHub gives up after 10 s.
+const HIDE_WITHIN: Duration = Duration::from_secs(7);
 
 /// Kinds of code hosts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -75,12 +79,12 @@ async fn push(
 /// Checks the signature, saves the facts, and wakes the repositories that the push is about; returns their names.
 async fn receive(
     webhooks: &Webhooks,
-    host: &str,
+    route: &str,
     headers: &HeaderMap,
     body: Result<Bytes, BytesRejection>,
 ) -> Result<Vec<String>, Fault> {
-    let host = Host::named(host).ok_or_else(|| {
-        Fault::new(Code::NotFound, format!("no webhook for `{host}`"))
+    let host = Host::named(route).ok_or_else(|| {
+        Fault::new(Code::NotFound, format!("no webhook for `{route}`"))
             .hint("use /webhooks/github, /webhooks/gitlab, /webhooks/gitea or /webhooks/bitbucket")
     })?;
     let body = body.map_err(|error| {
@@ -91,6 +95,7 @@ async fn receive(
         Fault::new(code, format!("the body cannot be read: {error}"))
     })?;
     signature::check(host, &webhooks.secrets, headers, &body)?;
+    tell_connections(&webhooks.ingest, route, headers, &body).await?;
     // Pings and events of a group name none. To refuse them would have the host switch the webhook off.
     let Some(repository) = payload::repository(host, &body)? else { return Ok(Vec::new()) };
     let registrations = webhooks.ingest.registrations();
@@ -104,6 +109,25 @@ async fn receive(
     metrics::counter!("ax_ingest_webhooks_total").increment(1);
     tracing::debug!(?repository, ?kicked, "push");
     Ok(kicked)
+}
+
+/// Fails when the event cannot be saved, so that the host shows the delivery as failed.
+async fn tell_connections(
+    ingest: &IngestHandle,
+    route: &str,
+    headers: &HeaderMap,
+    body: &[u8],
+) -> Result<(), Fault> {
+    let Some(connections) = ingest.connections() else { return Ok(()) };
+    let event = ax_hosts::Event::read(
+        route,
+        headers,
+        &serde_json::from_slice(&payload::json_of(body)).unwrap_or_default(),
+    );
+    let late = |_| Fault::new(Code::CoordinationUnavailable, "the event was not saved in time");
+    tokio::time::timeout(HIDE_WITHIN, connections.receive(route, &event, ingest))
+        .await
+        .map_err(late)?
 }
 
 impl Host {

@@ -163,7 +163,7 @@ pub fn repository(host: Host, body: &[u8]) -> Result<Option<Pushed>, Fault> {
 }
 
 /// The JSON of a body, which is the field `payload` of a form when the webhook has GitHub's default content type.
-fn json_of(body: &[u8]) -> Cow<'_, [u8]> {
+pub fn json_of(body: &[u8]) -> Cow<'_, [u8]> {
     let Some(field) = body.strip_prefix(b"payload=") else { return body.into() };
     let field = field.split(|byte| *byte == b'&').next().unwrap_or_default();
     let spaced: Vec<u8> =

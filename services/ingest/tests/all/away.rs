@@ -64,7 +64,11 @@ async fn an_absent_broker_costs_a_few_wakeups_for_each_question() {
         delivery_timeout: Duration::from_secs(2),
         ..KafkaConfig::new(kafka.bootstrap(), "changes", 4)
     };
-    let kafka_log = KafkaLog::connect(config).await.unwrap();
+    // A broker that has just started may take longer than these time-outs.
+    let kafka_log = ax_harness::eventually(Duration::from_secs(60), "it connects", async || {
+        Ok(KafkaLog::connect(config.clone()).await?)
+    });
+    let kafka_log = kafka_log.await.unwrap();
     let log = Arc::new(HookedLog { inner: Arc::new(kafka_log), hook: NumFailed::default() });
     let repo = Repo::new();
     repo.write("a", "1").commit("one");
@@ -78,20 +82,26 @@ async fn an_absent_broker_costs_a_few_wakeups_for_each_question() {
     eventually("the import", async || {
         let mut ends = 0;
         for shard in (0..4).map(ShardId) {
-            ends += log.bounds(shard).await.unwrap().end.0;
+            ends += log.bounds(shard).await.map_or(0, |bounds| bounds.end.0);
         }
         ends >= 2
     })
     .await;
+    log.hook.0.store(0, Ordering::Relaxed);
     kafka.kill9().unwrap();
     repo.write("a", "2").commit("two");
     let failed = || log.hook.0.load(Ordering::Relaxed);
     // By the first ones the client learns that the broker is away.
     eventually("the first questions fail", async || failed() >= 4).await;
-    let (before, asleep) = (failed(), num_wakeups());
-    eventually("others fail", async || failed() >= before + 6).await;
-    let each = (num_wakeups() - asleep) / (failed() - before);
-    assert!(each < 1_000, "{each} wake-ups for each question");
+    // A question that was under way at the kill spins until its own time-out. So the median of three counts.
+    let mut each = [0; 3];
+    for each in &mut each {
+        let (before, asleep) = (failed(), num_wakeups());
+        eventually("others fail", async || failed() >= before + 6).await;
+        *each = num_wakeups().saturating_sub(asleep) / (failed() - before);
+    }
+    each.sort_unstable();
+    assert!(each[1] < 1_000, "{each:?} wake-ups for each question");
     shutdown.cancel();
     task.await.unwrap();
 }

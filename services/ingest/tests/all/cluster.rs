@@ -19,7 +19,8 @@ use ax_store::{Store, StoreConfig};
 use std::{path::Path, sync::Arc, time::Duration};
 use tokio_util::sync::CancellationToken;
 
-const TTL: Duration = Duration::from_secs(2);
+/// Much longer than any test: nobody loses a lease by being slow.
+const TTL: Duration = Duration::from_secs(600);
 
 async fn cluster(dir: &Path) -> Cluster {
     let store = EmbeddedStore::open(EmbeddedConfig::new(dir.join("coordination"))).await.unwrap();
@@ -108,7 +109,8 @@ async fn records_in_the_coordination_store() {
     let there = ClusterRecords::new(cluster.clone(), store(dir), "there", TTL);
     let name = RepoName::new("acme/api").unwrap();
 
-    let claim = here.claim(&name).await.unwrap().expect("it is free");
+    std::mem::forget(here.claim(&name).await.unwrap().expect("it is free")); // as if the answer were lost
+    let claim = here.claim(&name).await.unwrap().expect("its own lock keeps no process out");
     assert!(there.claim(&name).await.unwrap().is_none(), "it is taken");
     drop(claim);
     eventually("the claim is free", async || there.claim(&name).await.unwrap().is_some()).await;

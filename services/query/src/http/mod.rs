@@ -4,14 +4,18 @@
 
 mod admin_token;
 mod budget_middleware;
+mod connections;
 mod csrf;
 mod error;
 mod error_body_stream;
 mod explain;
 mod file;
+mod generations;
 mod health;
+mod jobs;
 mod keep_alive;
 mod live_queries;
+mod members;
 mod navigate;
 mod openapi;
 mod operations;
@@ -21,6 +25,7 @@ mod search;
 mod search_body;
 mod serve;
 mod shards;
+mod snapshots;
 mod status;
 mod trace;
 mod write_timeout;
@@ -44,6 +49,7 @@ use crate::{
     status::Status,
 };
 use ax_model::{Code, Fault};
+use ax_store::{Snapshots, Store};
 use axum::{
     Router,
     middleware::{from_fn, from_fn_with_state},
@@ -66,6 +72,8 @@ pub struct HttpState {
     pub status: Arc<Status>,
     /// Registrations and progress; `None` without coordination.
     pub cluster: Option<Arc<ClusterView>>,
+    /// The object store, and what was read of its snapshots.
+    pub store: Arc<(Store, Snapshots)>,
     /// Applies changes to the cluster; without it they are refused.
     pub admin: Option<Arc<dyn Admin>>,
     /// The past of files; `None` where it is not at hand.
@@ -80,7 +88,10 @@ pub struct HttpState {
 pub fn router(state: HttpState, pages: Router<HttpState>, operations: Router) -> Router {
     let operations = operations.with_state(());
     let api = self::operations::all().into_iter().fold(Router::new(), |routes, operation| {
-        routes.route(operation.path, guarded(operation.handler, &state.admin_token))
+        routes.route(
+            operation.path,
+            guarded(operation.handler, &state.admin_token.needing(operation.scope)),
+        )
     });
     api.route("/api/v1/openapi.json", get(openapi::describe))
         .route("/debug/queries", get(live_queries::follow))

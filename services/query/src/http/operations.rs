@@ -1,11 +1,14 @@
 //! The operations of the API. Both the router and the OpenAPI description are made from this list.
 
 use super::{
-    AnswerBody, HttpState, KnownRepository, file,
+    AnswerBody, HttpState, KnownRepository, connections, file, generations, jobs, members,
     navigate::{self, bodies},
-    repos, search, shards, status,
+    repos, search, shards, snapshots, status,
 };
 use crate::status::StatusBody;
+use ax_access::Scope;
+use ax_cluster::jobs::{Job, job::Task};
+use ax_snapshots::report::{SnapshotDetails, SnapshotList};
 use axum::routing::{MethodRouter, delete, get, post};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 
@@ -27,6 +30,8 @@ pub(super) struct Operation {
     /// The media types of an answer. All but JSON are text.
     pub(super) media: &'static [&'static str],
     pub(super) response: Body,
+    /// What a key needs, if it changes something.
+    pub(super) scope: Scope,
 }
 
 pub(super) const JSON: &str = "application/json";
@@ -61,16 +66,47 @@ pub(super) fn all() -> Vec<Operation> {
             .takes(repos::PARAMETERS, &[]),
         answers::<KnownRepository>("post /api/v1/repos", post(repos::register))
             .named("addRepository", "Register a repository")
+            .needs(Scope::Ingest)
             .reads::<repos::RegisterBody>()
             .accepted(),
         answers::<KnownRepository>("get /api/v1/repos/{id}", get(repos::show))
             .named("getRepository", "One repository"),
         answers::<KnownRepository>("delete /api/v1/repos/{id}", delete(repos::remove))
             .named("removeRepository", "Remove a repository")
+            .needs(Scope::Ingest)
             .accepted(),
         answers::<repos::SkippedBody>("get /api/v1/repos/{id}/skipped", get(repos::skipped))
             .named("listSkipped", "Files whose text is left out, by path")
             .takes(repos::PARAMETERS, &[]),
+        answers::<connections::ConnectionsBody>("get /api/v1/connections", get(connections::list))
+            .named("listConnections", "Connections to code hosts"),
+        answers::<connections::ConnectionBody>("post /api/v1/connections", post(connections::add))
+            .named("addConnection", "Add or replace a connection")
+            .reads::<connections::NewConnection>()
+            .accepted(),
+        answers::<connections::ConnectionBody>(
+            "get /api/v1/connections/{connection}",
+            get(connections::show),
+        )
+        .named("getConnection", "One connection"),
+        answers::<connections::ConnectionBody>(
+            "delete /api/v1/connections/{connection}",
+            delete(connections::remove),
+        )
+        .named("removeConnection", "Remove a connection with its repositories")
+        .accepted(),
+        answers::<connections::ConnectionTask>(
+            "post /api/v1/connections/{connection}/tasks",
+            post(connections::submit),
+        )
+        .named("submitConnectionTask", "Ask for a plan, a listing or webhooks")
+        .reads::<connections::ConnectionRequest>()
+        .accepted(),
+        answers::<connections::ConnectionTask>(
+            "get /api/v1/connections/{connection}/tasks/{task}",
+            get(connections::task),
+        )
+        .named("getConnectionTask", "A task, with its result once it has ended"),
         answers::<StatusBody>("get /api/v1/status", get(status::status))
             .named("getStatus", "The cluster as this node sees it"),
         answers::<status::ReplayedBody>(
@@ -86,6 +122,25 @@ pub(super) fn all() -> Vec<Operation> {
             post(shards::rebuild_one),
         )
         .named("rebuildShard", "Build one shard anew")
+        .accepted(),
+        answers::<SnapshotList>("get /api/v1/snapshots", get(snapshots::list))
+            .named("listSnapshots", "Snapshots, and their schedule"),
+        answers::<SnapshotDetails>("get /api/v1/snapshots/{snapshot}", get(snapshots::show))
+            .named("getSnapshot", "One snapshot"),
+        answers::<generations::GenerationsBody>("get /api/v1/generations", get(generations::list))
+            .named("listGenerations", "The generations of the index"),
+        answers::<Job>("post /api/v1/jobs", post(jobs::submit))
+            .named("submitJob", "Ask for something about snapshots or generations")
+            .reads::<Task>()
+            .accepted(),
+        answers::<Job>("get /api/v1/jobs/{job}", get(jobs::show))
+            .named("getJob", "How far a job is"),
+        answers::<members::DrainingBody>(
+            "post /api/v1/members/{member}/drain",
+            post(members::drain),
+        )
+        .named("drainMember", "Have a process hand its work over and end")
+        .reads::<members::DrainBody>()
         .accepted(),
     ]
 }
@@ -104,6 +159,7 @@ fn answers<T: JsonSchema>(route: &'static str, handler: MethodRouter<HttpState>)
         status: "200",
         media: &[JSON],
         response: SchemaGenerator::subschema_for::<T>,
+        scope: Scope::Admin,
     }
 }
 
@@ -122,6 +178,10 @@ impl Operation {
 
     fn media(self, media: &'static [&'static str]) -> Self {
         Self { media, ..self }
+    }
+
+    fn needs(self, scope: Scope) -> Self {
+        Self { scope, ..self }
     }
 
     fn accepted(self) -> Self {

@@ -5,13 +5,14 @@ use crate::{
     admin::{Admin, NewRepository},
     root::RepositoryPage,
 };
+use ax_access::Scope;
 use ax_model::{Code, Fault, PartialFacts, RepoName, RepositoryFacts, copy_facts};
 use ax_proto::{
     cluster::{IngestProgress, Registration},
     search::{Repository, SkippedFile},
 };
 use axum::{
-    Json,
+    Extension, Json,
     body::{Body, Bytes},
     extract::{RawPathParams, RawQuery, Request, State, rejection::RawPathParamsRejection},
     response::{IntoResponse, Response},
@@ -24,7 +25,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 pub(super) const PARAMETERS: &[&str] = &["after", "limit"];
 
 const DEFAULT_PAGE: u32 = 1_000;
-const MAX_PAGE: u32 = 10_000;
+pub(super) const MAX_PAGE: u32 = 10_000;
 /// Largest body of a registration: a source and some branch patterns.
 const MAX_BODY_BYTES: usize = 64 << 10;
 /// Most time that a client may take to send it.
@@ -212,10 +213,21 @@ pub(super) async fn skipped(
 /// Registers a repository, which ingest then imports.
 pub(super) async fn register(
     State(state): State<HttpState>,
+    Extension(scope): Extension<Scope>,
     request: Request,
 ) -> Result<Response, HttpFault> {
     let body = read_body(request.into_body(), BODY_TIMEOUT).await?;
     let wanted = read_registration(&body)?;
+    // Who can have a node's folders indexed can read its secrets.
+    let is_remote =
+        matches!(wanted.source.split_once("://"), Some(("https" | "http" | "ssh" | "git", _)));
+    if scope < Scope::Admin && !is_remote {
+        let message = "this key adds only repositories at https://, http://, ssh:// and git://";
+        return Err(Fault::new(Code::OutOfScope, message)
+            .in_field("source")
+            .hint("write git@host:a/b as ssh://git@host/a/b")
+            .into());
+    }
     let registration = admin_of(&state)?.register(wanted).await?;
     Ok((StatusCode::ACCEPTED, Json(registered(&registration))).into_response())
 }
@@ -231,9 +243,29 @@ pub(super) async fn remove(
 }
 
 pub(super) fn admin_of(state: &HttpState) -> Result<&Arc<dyn Admin>, Fault> {
-    state.admin.as_ref().ok_or_else(|| {
-        Fault::new(Code::CoordinationUnavailable, "this node runs without coordination")
-    })
+    state.admin.as_ref().ok_or_else(without_coordination)
+}
+
+pub(super) fn cluster_of(state: &HttpState) -> Result<&ax_cluster::Cluster, Fault> {
+    state.cluster.as_ref().map(|view| &view.cluster).ok_or_else(without_coordination)
+}
+
+fn without_coordination() -> Fault {
+    Fault::new(Code::CoordinationUnavailable, "this node runs without coordination")
+}
+
+/// The JSON of a request; `example` is shown to who sends something else.
+pub(super) async fn json_of<T: serde::de::DeserializeOwned>(
+    request: Request,
+    example: &str,
+) -> Result<T, Fault> {
+    let body = read_body(request.into_body(), BODY_TIMEOUT).await?;
+    serde_json::from_slice(body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&body)).map_err(
+        |error| {
+            Fault::new(Code::BadRequest, format!("the body cannot be read: {error}"))
+                .hint(format!("expected something like {example}"))
+        },
+    )
 }
 
 /// Reads the whole body. Fails when it is too large, too slow or incomplete.

@@ -34,12 +34,12 @@ pub(super) async fn rebuild_one(
     State(state): State<HttpState>,
     path: Result<RawPathParams, RawPathParamsRejection>,
 ) -> Result<(StatusCode, Json<RebuildsBody>), HttpFault> {
-    let (shard, (_, shards)) = (shard_of(&path)?, state.root.shape());
+    let (shard, shards) = (shard_of(&path)?, state.root.sharding().shards);
     if shard.0 >= shards {
         let message = format!("there is no shard {shard}; the last one is {}", shards - 1);
         return Err(Fault::new(Code::BadRequest, message).in_field("shard").into());
     }
-    let asked = admin_of(&state)?.rebuild(shard).await?;
+    let asked = admin_of(&state)?.rebuild(state.root.sharding(), shard).await?;
     Ok(accepted(vec![asked]))
 }
 
@@ -49,8 +49,8 @@ pub(super) async fn rebuild_all(
     State(state): State<HttpState>,
 ) -> Result<(StatusCode, Json<RebuildsBody>), HttpFault> {
     let mut asked = Vec::new();
-    for shard in (0..state.root.shape().1).map(ShardId) {
-        asked.push(admin_of(&state)?.rebuild(shard).await?);
+    for shard in state.root.sharding().all() {
+        asked.push(admin_of(&state)?.rebuild(state.root.sharding(), shard).await?);
     }
     Ok(accepted(asked))
 }
@@ -84,9 +84,15 @@ pub(super) fn number_of(
     path: &Result<RawPathParams, RawPathParamsRejection>,
     name: &str,
 ) -> Result<u64, Fault> {
-    let params = path.as_ref().map_err(|_| not_a_number(name))?;
-    let text = params.iter().find(|(key, _)| *key == name).map_or("", |(_, value)| value);
-    text.parse().map_err(|_| not_a_number(name))
+    text_of(path, name).parse().map_err(|_| not_a_number(name))
+}
+
+/// A part of the path; empty when it is no text.
+pub(super) fn text_of<'a>(
+    path: &'a Result<RawPathParams, RawPathParamsRejection>,
+    name: &str,
+) -> &'a str {
+    path.iter().flatten().find(|(key, _)| *key == name).map_or("", |(_, value)| value)
 }
 
 fn not_a_number(field: &str) -> Fault {

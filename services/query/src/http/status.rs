@@ -33,6 +33,6 @@ pub(super) async fn replay(
 ) -> Result<Json<ReplayedBody>, HttpFault> {
     let shard = shard_of(&path)?;
     let offset = Offset(number_of(&path, "offset")?);
-    let version = admin_of(&state)?.replay(shard, offset).await?;
+    let version = admin_of(&state)?.replay(state.root.sharding(), shard, offset).await?;
     Ok(Json(ReplayedBody { version: version.to_string() }))
 }

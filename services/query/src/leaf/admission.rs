@@ -25,6 +25,13 @@ impl Admission {
         Self { permits, waiting: Arc::default(), max_waiting, gauge }
     }
 
+    /// The same permits, for which `factor` times as many may wait.
+    pub(crate) fn with_queue_times(&self, factor: usize) -> Self {
+        let (permits, waiting, gauge) =
+            (self.permits.clone(), self.waiting.clone(), self.gauge.clone());
+        Self { permits, waiting, max_waiting: self.max_waiting.saturating_mul(factor), gauge }
+    }
+
     /// Waits for a permit. `AX-A008` when too many wait already, `AX-Q006` when the deadline comes first.
     pub async fn enter(&self, deadline: Instant) -> Result<OwnedSemaphorePermit, Fault> {
         let _slot = self.take_slot()?;

@@ -94,7 +94,7 @@ fn group(group: &GroupCount) -> pb::Group {
     pb::Group { name, num_files, num_lines }
 }
 
-fn line(hit: LineHit) -> pb::Line {
+pub(crate) fn line(hit: LineHit) -> pb::Line {
     pb::Line { number: hit.number, text: hit.text, ranges: spans(hit.ranges), cut: hit.cut }
 }
 

@@ -1,14 +1,14 @@
 //! The leaf: searches single shards that are open on this node.
 
 mod admission;
-mod convert;
+pub(crate) mod convert;
 mod explain;
 mod navigate;
 mod paths;
 mod service;
 
 pub use admission::Admission;
-pub use service::LeafService;
+pub(crate) use service::LeafService;
 pub(crate) use service::span_of;
 
 use crate::{

@@ -2,6 +2,7 @@
 
 use super::Leaf;
 use crate::{
+    generations::{GENERATION_HEADER, Servings},
     grpc_error::to_status,
     peers::{REQUEST_ID, ShardQuestion, ShardReply},
 };
@@ -14,15 +15,15 @@ use std::pin::Pin;
 use tonic::{Request, Response, Status};
 use tracing::Instrument;
 
-/// The gRPC service over a [`Leaf`].
-pub struct LeafService {
-    leaf: Leaf,
-}
+/// The gRPC service over the leaves of all generations.
+pub(crate) struct LeafService(pub Servings);
 
 impl LeafService {
-    /// Serves `leaf`.
-    pub fn new(leaf: Leaf) -> Self {
-        Self { leaf }
+    /// A root that names no generation is of a release that knows only the first.
+    fn leaf<T>(&self, request: &Request<T>) -> Result<Leaf, Status> {
+        let number =
+            request.metadata().get(GENERATION_HEADER).map_or(&b"1"[..], |it| it.as_bytes());
+        self.0.named(number).map(|it| it.leaf.clone()).map_err(|fault| to_status(&fault))
     }
 }
 
@@ -41,8 +42,9 @@ impl leaf_server::Leaf for LeafService {
         &self,
         request: Request<LeafRequest>,
     ) -> Result<Response<Self::SearchShardStream>, Status> {
+        let leaf = self.leaf(&request)?;
         let span = span_of(&request, "leaf_search");
-        let search = self.leaf.search_shard(request.into_inner());
+        let search = leaf.search_shard(request.into_inner());
         let reply = search.instrument(span).await.map_err(|fault| to_status(&fault))?;
         Ok(Response::new(Box::pin(events_of(reply))))
     }
@@ -51,8 +53,9 @@ impl leaf_server::Leaf for LeafService {
         &self,
         request: Request<ListRequest>,
     ) -> Result<Response<ListResponse>, Status> {
+        let leaf = self.leaf(&request)?;
         let span = span_of(&request, "leaf_list");
-        let list = self.leaf.list_shard(request.into_inner()).instrument(span).await;
+        let list = leaf.list_shard(request.into_inner()).instrument(span).await;
         list.map(Response::new).map_err(|fault| to_status(&fault))
     }
 
@@ -60,8 +63,9 @@ impl leaf_server::Leaf for LeafService {
         &self,
         request: Request<FileRequest>,
     ) -> Result<Response<FileResponse>, Status> {
+        let leaf = self.leaf(&request)?;
         let span = span_of(&request, "leaf_file");
-        let file = self.leaf.get_file(request.into_inner()).instrument(span).await;
+        let file = leaf.get_file(request.into_inner()).instrument(span).await;
         file.map(Response::new).map_err(|fault| to_status(&fault))
     }
 
@@ -69,9 +73,10 @@ impl leaf_server::Leaf for LeafService {
         &self,
         request: Request<NavigateRequest>,
     ) -> Result<Response<NavigateResponse>, Status> {
+        let leaf = self.leaf(&request)?;
         let span = span_of(&request, "leaf_navigate");
         let question = ShardQuestion { query: None, request: request.into_inner() };
-        let answer = self.leaf.navigate(question).instrument(span).await;
+        let answer = leaf.navigate(question).instrument(span).await;
         answer.map(Response::new).map_err(|fault| to_status(&fault))
     }
 }

@@ -11,12 +11,18 @@ use super::{
     tree::{self, Tree},
     version::{Age, Version, history},
 };
+use crate::{leaf::convert, root::FoundFile};
+use ax_engine::{Stop, matching_lines};
 use ax_model::Fault;
 use ax_proto::search::{Commit, HistoryPart, Line, SearchOptions};
-use ax_syntax::{Budget, Kind};
+use ax_query::Atom;
+use ax_syntax::{Budget, Definition, Kind};
 use ax_telemetry::blocking;
 use axum::response::Response;
-use std::{collections::HashMap, time::Duration};
+use std::{
+    collections::HashMap,
+    time::{Duration, Instant},
+};
 
 /// Most lines shown; the raw text has all.
 const MAX_LINES: usize = 50_000;
@@ -28,6 +34,8 @@ const MAX_LINE_BYTES: usize = 4096;
 const BLOCK: u64 = 40;
 /// Most definitions of the outline.
 const MAX_OUTLINE: usize = 1_000;
+/// Most time to find the matches of a version that is not indexed.
+const MATCHING_TIME: Duration = Duration::from_secs(1);
 
 /// What the page shows.
 struct Shown {
@@ -43,13 +51,12 @@ struct Shown {
 /// Shows the file at `repo` and `path`, in the version of `branch`, `commit` and `blob`.
 pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
     let version = Version::of(&visit).await?;
-    let options = SearchOptions { max_lines_per_file: MAX_LINES as u32, ..Default::default() };
     let (found, tree, blame) = futures::join!(
-        matches_in(&visit, &version.file.blob, options),
+        matches(&visit, &version),
         Tree::around(&visit.state.root, &version),
         blame(&visit, &version)
     );
-    let found = found.into_iter().flat_map(|it| it.lines).map(|line| (line.number, line)).collect();
+    let found = found.into_iter().flatten().map(|line| (line.number, line)).collect();
     let shown = Shown { visit, version, found, tree, blame };
     let write = move || {
         layout::page(
@@ -58,6 +65,22 @@ pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
         )
     };
     Ok(blocking(write).await?)
+}
+
+/// The lines that match `q`. `None` without a valid one.
+async fn matches(visit: &Visit, version: &Version) -> Option<Vec<Line>> {
+    if version.is_indexed() {
+        let options = SearchOptions { max_lines_per_file: MAX_LINES as u32, ..Default::default() };
+        return Some(matches_in(visit, &version.file.blob, options).await?.lines);
+    }
+    let (parsed, file) = (visit.parsed().await.ok()?, version.file.clone());
+    let find = move || {
+        let has_names = parsed.query.atoms().iter().any(|it| matches!(it.0, Atom::Sym { .. }));
+        let definitions = if has_names { definitions_of(&file) } else { Vec::new() };
+        let stop = Stop::at(Instant::now() + MATCHING_TIME);
+        matching_lines(&parsed.query, &file.text, &definitions, MAX_LINES, &stop).ok()
+    };
+    Some(blocking(find).await.ok()??.into_iter().map(convert::line).collect())
 }
 
 async fn blame(visit: &Visit, version: &Version) -> Result<Vec<Commit>, Fault> {
@@ -98,8 +121,7 @@ impl Shown {
     fn warnings(&self, html: &mut Html) {
         let (version, query) = (&self.version, self.visit.query());
         if !version.is_indexed() {
-            html.raw("<p class=\"box\">This is an earlier version");
-            html.raw(if query.is_empty() { ". " } else { ", in which matches are not marked. " });
+            html.raw("<p class=\"box\">This is an earlier version. ");
             let present = version.address("/file", &[("q", query)]);
             match version.age {
                 Age::Deleted => html.raw("The file was moved or deleted since.</p>"),
@@ -200,10 +222,7 @@ impl Shown {
 
     fn outline(&self, html: &mut Html) {
         let file = &self.version.file;
-        let budget = Budget { max_bytes: code::MAX_BYTES, timeout: Duration::from_millis(300) };
-        let language = ax_syntax::find_language(&file.language);
-        let outline = language.and_then(|it| ax_syntax::outline(it, &file.text, &budget).ok()?);
-        let mut all = outline.unwrap_or_default().definitions;
+        let mut all = definitions_of(file);
         all.retain(|it| !matches!(it.kind, Kind::Field | Kind::Variant));
         if all.is_empty() {
             return;
@@ -225,6 +244,13 @@ impl Shown {
         }
         html.raw("</ul></details></nav>");
     }
+}
+
+fn definitions_of(file: &FoundFile) -> Vec<Definition> {
+    let budget = Budget { max_bytes: code::MAX_BYTES, timeout: Duration::from_millis(300) };
+    let language = ax_syntax::find_language(&file.language);
+    let outline = language.and_then(|it| ax_syntax::outline(it, &file.text, &budget).ok()?);
+    outline.unwrap_or_default().definitions
 }
 
 /// The part of a long line around its matches, or its beginning, after a note, since the part may fill a window.

@@ -3,7 +3,7 @@
 use super::Peer;
 use crate::grpc_error::LeafError;
 use async_trait::async_trait;
-use ax_model::{Code, Fault};
+use ax_model::{Code, Fault, Generation};
 use ax_proto::search::{
     FileMatch, FileRequest, FileResponse, LeafRequest, LeafSummary, ListRequest, ListResponse,
     NavigateRequest, NavigateResponse, leaf_client::LeafClient, leaf_event::Event,
@@ -110,8 +110,9 @@ pub trait Leaves: Send + Sync + 'static {
     ) -> Result<NavigateResponse, LeafError>;
 }
 
-/// Leaves over gRPC, with one connection per node, opened when first used.
+/// The leaves of a generation over gRPC, with one connection per node, opened when first used.
 pub struct GrpcLeaves {
+    generation: Generation,
     connect_timeout: Duration,
     certificates: Option<PeerCertificates>,
     channels: Mutex<HashMap<String, Channel>>,
@@ -120,8 +121,12 @@ pub struct GrpcLeaves {
 impl GrpcLeaves {
     /// Without connections yet; opening one may take `connect_timeout`. With certificates, only nodes that have some of the
     /// same authority are asked.
-    pub fn new(connect_timeout: Duration, certificates: Option<PeerCertificates>) -> Self {
-        Self { connect_timeout, certificates, channels: Mutex::default() }
+    pub fn new(
+        generation: Generation,
+        connect_timeout: Duration,
+        certificates: Option<PeerCertificates>,
+    ) -> Self {
+        Self { generation, connect_timeout, certificates, channels: Mutex::default() }
     }
 
     /// Drops connections to nodes that are no longer members.
@@ -187,7 +192,7 @@ impl Leaves for GrpcLeaves {
         max_bytes: usize,
     ) -> Result<ShardReply, LeafError> {
         let request_id = search.request.request_id.clone();
-        let request = outgoing(search.into_message(), &request_id, deadline);
+        let request = outgoing(self.generation, search.into_message(), &request_id, deadline);
         let of_peer = |status: Status| LeafError::of_status(&status, &peer.id);
         let mut events =
             self.client(peer)?.search_shard(request).await.map_err(of_peer)?.into_inner();
@@ -210,7 +215,10 @@ impl Leaves for GrpcLeaves {
         deadline: Instant,
     ) -> Result<ListResponse, LeafError> {
         let request_id = request.request_id.clone();
-        let answer = self.client(peer)?.list_shard(outgoing(request, &request_id, deadline)).await;
+        let answer = self
+            .client(peer)?
+            .list_shard(outgoing(self.generation, request, &request_id, deadline))
+            .await;
         answer
             .map(tonic::Response::into_inner)
             .map_err(|status| LeafError::of_status(&status, &peer.id))
@@ -223,7 +231,10 @@ impl Leaves for GrpcLeaves {
         deadline: Instant,
     ) -> Result<FileResponse, LeafError> {
         let request_id = request.request_id.clone();
-        let answer = self.client(peer)?.get_file(outgoing(request, &request_id, deadline)).await;
+        let answer = self
+            .client(peer)?
+            .get_file(outgoing(self.generation, request, &request_id, deadline))
+            .await;
         answer
             .map(tonic::Response::into_inner)
             .map_err(|status| LeafError::of_status(&status, &peer.id))
@@ -237,7 +248,10 @@ impl Leaves for GrpcLeaves {
     ) -> Result<NavigateResponse, LeafError> {
         let request = question.request;
         let request_id = request.request_id.clone();
-        let answer = self.client(peer)?.navigate(outgoing(request, &request_id, deadline)).await;
+        let answer = self
+            .client(peer)?
+            .navigate(outgoing(self.generation, request, &request_id, deadline))
+            .await;
         answer
             .map(tonic::Response::into_inner)
             .map_err(|status| LeafError::of_status(&status, &peer.id))
@@ -276,9 +290,15 @@ impl ReplyBuilder {
     }
 }
 
-/// A gRPC request with the deadline, the correlation id and the trace.
-fn outgoing<T>(message: T, request_id: &str, deadline: Instant) -> Request<T> {
+/// A gRPC request with the generation, the deadline, the correlation id and the trace.
+fn outgoing<T>(
+    generation: Generation,
+    message: T,
+    request_id: &str,
+    deadline: Instant,
+) -> Request<T> {
     let mut request = Request::new(message);
+    request.metadata_mut().insert(crate::GENERATION_HEADER, generation.0.into());
     request.set_timeout(deadline.saturating_duration_since(Instant::now()));
     let trace = ax_telemetry::propagation::current();
     let headers = [

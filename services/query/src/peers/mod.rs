@@ -17,6 +17,10 @@ use std::{
     sync::Arc,
     time::{Duration, Instant},
 };
+use tokio::sync::watch;
+
+/// Makes the client by which the root of a generation asks other nodes.
+pub type RemoteLeaves = Arc<dyn Fn(ax_model::Generation) -> Arc<dyn Leaves> + Send + Sync>;
 
 /// A query node as the root sees it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -41,11 +45,14 @@ pub struct Peers {
     penalty: Duration,
     known: ArcSwap<Known>,
     health: Mutex<Health>,
+    changes: watch::Sender<()>,
 }
 
 struct Known {
     members: Vec<Peer>,
     placement: Placement,
+    /// The shards of this node, now and once all that are warming are asked.
+    here: Vec<ShardId>,
 }
 
 impl Peers {
@@ -58,7 +65,11 @@ impl Peers {
         penalty: Duration,
     ) -> Self {
         let me = Peer { id: node_id.to_owned(), grpc: String::new(), weight, draining: false };
-        let known = Known { members: Vec::new(), placement: Placement::default() };
+        let known = Known {
+            members: Vec::new(),
+            placement: Placement::default(),
+            here: (0..shards).map(ShardId).collect(),
+        };
         Self {
             me,
             shards,
@@ -66,6 +77,7 @@ impl Peers {
             penalty,
             known: ArcSwap::from_pointee(known),
             health: Mutex::default(),
+            changes: watch::Sender::new(()),
         }
     }
 
@@ -80,16 +92,43 @@ impl Peers {
     }
 
     /// Replaces the list of members. Draining ones are left out, unless all of them drain.
-    pub fn set_members(&self, mut members: Vec<Peer>) {
+    pub fn set_members(&self, members: Vec<Peer>) {
+        self.set_members_beside(members, Vec::new());
+    }
+
+    /// The same beside members that are `warming`: these load the shards that they will get, and are asked only while
+    /// there is no other.
+    pub fn set_members_beside(&self, warm: Vec<Peer>, warming: Vec<Peer>) {
+        let soon = self.placed([warm.clone(), warming].concat());
+        let mut known = self.placed(if warm.is_empty() { soon.members } else { warm });
+        known.here.extend(soon.here);
+        known.here.sort_unstable();
+        known.here.dedup();
+        self.known.store(Arc::new(known));
+        self.changes.send_replace(());
+    }
+
+    /// Tells when the members were replaced.
+    pub fn changes(&self) -> watch::Receiver<()> {
+        self.changes.subscribe()
+    }
+
+    fn placed(&self, mut members: Vec<Peer>) -> Known {
         if members.iter().any(|member| !member.draining) {
             members.retain(|member| !member.draining);
         }
+        members.sort_by(|a, b| a.id.cmp(&b.id));
         let candidates: Vec<_> = members
             .iter()
             .map(|member| Candidate { id: member.id.clone(), weight: member.weight })
             .collect();
         let placement = place(self.shards, &candidates, self.rules);
-        self.known.store(Arc::new(Known { members, placement }));
+        let here = match members.iter().position(|member| self.is_me(member)) {
+            Some(member) => placement.shards_of(member),
+            None if members.is_empty() => (0..self.shards).map(ShardId).collect(),
+            None => Vec::new(),
+        };
+        Known { members, placement, here }
     }
 
     /// The nodes to ask for `shard`, in order: its replicas, then those of them that failed lately, and
@@ -113,12 +152,7 @@ impl Peers {
 
     /// The shards that this node should keep open: all of them while no member is known.
     pub fn placed_here(&self) -> Vec<ShardId> {
-        let known = self.known.load();
-        match known.members.iter().position(|member| member.id == self.me.id) {
-            Some(member) => known.placement.shards_of(member),
-            None if known.members.is_empty() => (0..self.shards).map(ShardId).collect(),
-            None => Vec::new(),
-        }
+        self.known.load().here.clone()
     }
 
     /// Notes that `peer` could not be reached.
@@ -199,5 +233,20 @@ mod tests {
         assert_eq!(peers.members(), vec![peer("b")]);
         peers.set_members(vec![leaving.clone()]);
         assert_eq!(peers.members(), vec![leaving]);
+    }
+
+    #[test]
+    fn a_new_node_loads_its_shards_before_it_is_asked() {
+        let peer = |id: &str| Peer { id: id.into(), grpc: id.into(), weight: 1, draining: false };
+        let seen_from = |id| {
+            let peers = Peers::new(id, 1, 12, PlacementRules::default(), Duration::ZERO);
+            peers.set_members_beside(vec![peer("a"), peer("z")], vec![peer("new")]);
+            peers
+        };
+        let (old, new) = (seen_from("a"), seen_from("new"));
+        assert!((0..12).all(|shard| !old.candidates(ShardId(shard)).contains(&peer("new"))));
+        let loaded = new.placed_here();
+        new.set_members(["a", "new", "z"].map(peer).to_vec());
+        assert!(!loaded.is_empty() && loaded == new.placed_here());
     }
 }

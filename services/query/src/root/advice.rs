@@ -25,6 +25,15 @@ impl Root {
         let (notes, mut variants): (Vec<_>, Vec<_>) =
             resolved.others.iter().cloned().partition(|reading| reading.query.is_empty());
         let mut advice: Vec<Advice> = notes.iter().map(offer).collect();
+        advice.extend(self.generations().frozen_as_of_ms(self.sharding().generation).map(
+            |at_ms| Advice {
+                text: format!(
+                    "The index is frozen as of {}: later pushes are not in it.",
+                    ax_snapshots::time::show(at_ms)
+                ),
+                query: String::new(),
+            },
+        ));
         if is_empty {
             variants.extend(relaxed(&resolved.typed, &resolved.query));
         }
@@ -134,7 +143,7 @@ impl Root {
         let limits = &self.inner.limits;
         let search =
             ResolvedSearch::of(request, parsed.query.clone(), limits, Instant::now()).ok()?;
-        let mut builder = SummaryBuilder::new(limits.generation, &search.request_id);
+        let mut builder = SummaryBuilder::new(limits.sharding.generation, &search.request_id);
         let mut answers = std::pin::pin!(self.ask_shards(&search));
         while let Some((shard, result)) = answers.next().await {
             builder.add(shard, result);

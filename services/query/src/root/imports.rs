@@ -2,7 +2,7 @@
 
 use super::{Root, branches::may_search};
 use ax_cluster::IngestProgress;
-use ax_model::{RepoName, VersionToken};
+use ax_model::{RepoName, Sharding, VersionToken};
 use ax_proto::search::Advice;
 use ax_query::Query;
 use futures::future::join_all;
@@ -21,7 +21,7 @@ impl Root {
             registrations.iter().filter(|(name, it)| !it.removed && may_search(&query.expr, name));
         for (name, _) in searched {
             match progress.get(name) {
-                Some(progress) if is_ahead(progress, &read) => behind.push(name),
+                Some(progress) if is_ahead(progress, self.sharding(), &read) => behind.push(name),
                 Some(progress) if progress.phase == "done" => {}
                 _ => unsure.push(name),
             }
@@ -45,10 +45,10 @@ impl Root {
 }
 
 /// Whether ingest has emitted, or is emitting, what the version `read` does not have.
-fn is_ahead(progress: &IngestProgress, read: &VersionToken) -> bool {
+fn is_ahead(progress: &IngestProgress, sharding: Sharding, read: &VersionToken) -> bool {
     let is_unread = |emitted: VersionToken| {
         let at = |shard| read.positions.get(shard).map_or(0, |offset| offset.0);
-        emitted.positions.iter().any(|(shard, offset)| offset.0 > at(shard))
+        sharding.translate(emitted).positions.iter().any(|(shard, offset)| offset.0 > at(shard))
     };
     progress.phase == "emitting" || progress.version.parse().is_ok_and(is_unread)
 }

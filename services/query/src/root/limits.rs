@@ -1,6 +1,7 @@
 //! The limits of requests.
 
-use ax_model::Generation;
+use ax_cluster::GenerationWatch;
+use ax_model::Sharding;
 use std::time::Duration;
 
 /// Bounds of one request. Larger values are refused with `AX-Q005`, never cut in silence.
@@ -53,12 +54,12 @@ impl Default for RequestLimits {
 }
 
 /// What requests are checked against.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone)]
 pub(super) struct ClusterLimits {
-    /// Generation served.
-    pub(super) generation: Generation,
-    /// Its number of shards.
-    pub(super) shards: u32,
+    /// The generation that is searched.
+    pub(super) sharding: Sharding,
+    /// All of them.
+    pub(super) generations: GenerationWatch,
     /// Bounds of each request.
     pub(super) requests: RequestLimits,
 }

@@ -103,7 +103,7 @@ impl Root {
 
     /// The record of one repository; `None` when the index does not hold it.
     pub async fn repository(&self, repo: &RepoName) -> Result<Option<Repository>, Fault> {
-        let home = Router::new(self.inner.limits.shards).home_of_repo(repo);
+        let home = Router::new(self.sharding().partitions).home_of_repo(repo);
         let request =
             ListRequest { repo: repo.as_str().to_owned(), limit: 1, ..Default::default() };
         let list = self.list_shard(home, &request).await?;
@@ -139,7 +139,7 @@ impl Root {
         request_id: &str,
     ) -> Result<FoundFile, Fault> {
         let deadline = Instant::now() + LISTING_TIMEOUT;
-        let mut asked: FuturesUnordered<_> = (0..self.inner.limits.shards)
+        let mut asked: FuturesUnordered<_> = (0..self.sharding().shards)
             .map(|shard| {
                 let request = FileRequest {
                     shard,
@@ -203,7 +203,7 @@ impl Root {
         request: ListRequest,
     ) -> Result<(Vec<ListResponse>, Vec<Missing>), Fault> {
         let request = &request;
-        let calls = (0..self.inner.limits.shards).map(ShardId);
+        let calls = (0..self.sharding().shards).map(ShardId);
         let mut asked: FuturesUnordered<_> = calls
             .map(|shard| async move { (shard, self.list_shard(shard, request).await) })
             .collect();

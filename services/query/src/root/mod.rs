@@ -1,6 +1,7 @@
 //! The root: takes a request, asks a replica of every shard, and merges their answers into one.
 
 mod advice;
+mod audit;
 mod branches;
 mod hedged_call;
 mod imports;
@@ -13,6 +14,7 @@ mod place;
 mod request;
 mod stream;
 
+pub use audit::coverage_of;
 pub use limits::RequestLimits;
 pub(crate) use listing::unknown_repository;
 pub use listing::{FoundFile, RepositoryPage, SkippedPage};
@@ -31,7 +33,8 @@ use crate::{
     query_parsing,
     response_budget::{MIN_IDLE, Reservation, ResponseBudget},
 };
-use ax_model::{Code, Fault, Generation, ShardId};
+use ax_cluster::{GenerationWatch, Generations};
+use ax_model::{Code, Fault, ShardId, Sharding};
 use ax_proto::search::{FileMatch, SearchOptions, SearchRequest, SearchResponse, Summary};
 use futures::{Stream, StreamExt, future::BoxFuture, stream::FuturesUnordered};
 use limits::ClusterLimits;
@@ -45,10 +48,10 @@ use tracing::Instrument;
 
 /// What a root is built from.
 pub struct RootParts {
-    /// Generation served.
-    pub generation: Generation,
-    /// Its number of shards.
-    pub shards: u32,
+    /// The generation to search.
+    pub sharding: Sharding,
+    /// All of them.
+    pub generations: GenerationWatch,
     /// Bounds of requests.
     pub limits: RequestLimits,
     /// When to hedge.
@@ -88,8 +91,8 @@ impl Root {
     /// A root over these parts.
     pub fn new(parts: RootParts) -> Self {
         let RootParts {
-            generation,
-            shards,
+            sharding,
+            generations,
             limits,
             hedge,
             peers,
@@ -99,7 +102,7 @@ impl Root {
             cluster,
         } = parts;
         let inner = Inner {
-            limits: ClusterLimits { generation, shards, requests: limits },
+            limits: ClusterLimits { sharding, generations, requests: limits },
             hedge,
             peers,
             local,
@@ -122,9 +125,14 @@ impl Root {
         self.inner.limits.requests
     }
 
-    /// Generation and number of shards.
-    pub fn shape(&self) -> (Generation, u32) {
-        (self.inner.limits.generation, self.inner.limits.shards)
+    /// The generation that it searches.
+    pub fn sharding(&self) -> Sharding {
+        self.inner.limits.sharding
+    }
+
+    /// All generations.
+    pub fn generations(&self) -> Arc<Generations> {
+        self.inner.limits.generations.now()
     }
 
     /// Bounds the responses that wait for their readers.
@@ -201,6 +209,9 @@ impl Root {
 
     /// Counts and logs how a search ended.
     fn note(&self, resolved: &ResolvedSearch, answer: Result<Option<&Summary>, &Fault>) {
+        if let Ok(Some(summary)) = answer {
+            audit::audit(summary, self.sharding(), &resolved.wait_for);
+        }
         note_answer(resolved, answer);
         self.log(resolved, answer);
     }
@@ -236,7 +247,7 @@ impl Root {
         resolved: &ResolvedSearch,
         reservation: &Reservation,
     ) -> Result<SearchResponse, Fault> {
-        let mut builder = SummaryBuilder::new(self.inner.limits.generation, &resolved.request_id)
+        let mut builder = SummaryBuilder::new(self.sharding().generation, &resolved.request_id)
             .asking_names(resolved.asks_names);
         let (mut replies, mut reserved) = (Vec::new(), 0);
         let mut answers = std::pin::pin!(self.ask_shards(resolved));
@@ -264,14 +275,14 @@ impl Root {
         &'a self,
         resolved: &'a ResolvedSearch,
     ) -> impl Stream<Item = (ShardId, ShardResult)> + 'a {
-        let calls = (0..self.inner.limits.shards)
+        let calls = (0..self.sharding().shards)
             .map(ShardId)
             .map(|shard| async move { (shard, self.ask_shard(resolved, shard).await) });
         calls.collect::<FuturesUnordered<_>>()
     }
 
     async fn ask_shard(&self, resolved: &ResolvedSearch, shard: ShardId) -> ShardResult {
-        let share = self.inner.limits.requests.max_answer_bytes / self.inner.limits.shards as usize;
+        let share = self.inner.limits.requests.max_answer_bytes / self.sharding().shards as usize;
         let asked = Instant::now();
         let deadline = resolved.deadline;
         let result = self

@@ -258,7 +258,7 @@ impl Root {
         question: Question,
     ) -> Result<(Vec<NavigateResponse>, Summary), Fault> {
         let _permit = self.inner.admission.enter(resolved.deadline).await?;
-        let mut builder = SummaryBuilder::new(self.inner.limits.generation, &resolved.request_id)
+        let mut builder = SummaryBuilder::new(self.sharding().generation, &resolved.request_id)
             .asking_names(!matches!(question, Question::Paths(_)));
         let mut found = Vec::new();
         let mut answers = std::pin::pin!(self.navigate(resolved, &question));
@@ -280,7 +280,7 @@ impl Root {
         resolved: &'a ResolvedOptions,
         question: &'a Question,
     ) -> impl futures::Stream<Item = (ShardId, Result<NavigateResponse, Fault>)> + 'a {
-        let calls = (0..self.inner.limits.shards).map(ShardId).map(move |shard| async move {
+        let calls = (0..self.sharding().shards).map(ShardId).map(move |shard| async move {
             let deadline = resolved.deadline;
             let answer = self.ask(shard, deadline, |leaves, peer| {
                 let question = resolved.for_shard(shard, question);

@@ -4,7 +4,7 @@ use super::{
     limits::{ClusterLimits, RequestLimits},
     merge::Bounds,
 };
-use ax_model::{Code, Fault, ShardId, VersionToken};
+use ax_model::{Code, Fault, Generation, ShardId, VersionToken};
 use ax_proto::search::{LeafRequest, SearchOptions, SearchRequest};
 use ax_query::{Atom, Count, Location, OutputOptions, Query, QuerySpan, Sort, Suggestion};
 use std::{
@@ -215,23 +215,26 @@ fn to_ms(time: Duration) -> u32 {
 
 pub(super) fn resolve_token(text: &str, cluster: &ClusterLimits) -> Result<VersionToken, Fault> {
     if text.is_empty() {
-        return Ok(VersionToken::new(cluster.generation));
+        return Ok(VersionToken::new(cluster.sharding.generation));
     }
     let refused = |message: String| Fault::new(Code::QueryBadValue, message).in_field("wait_for");
     let token: VersionToken =
         text.parse().map_err(|error: ax_model::InvalidToken| refused(error.to_string()))?;
-    if token.generation != cluster.generation {
+    let all = cluster.generations.now();
+    // Ingest gives tokens of the first generation, whose shards are the partitions.
+    let of_stream = (token.generation == Generation::FIRST).then_some(cluster.sharding.partitions);
+    let Some(shards) = of_stream.or(all.entry(token.generation).map(|it| it.shards)) else {
         let message = format!(
             "the token is of generation {}; this cluster serves {}",
-            token.generation, cluster.generation
+            token.generation, cluster.sharding.generation
         );
         return Err(refused(message));
-    }
-    if let Some(shard) = token.positions.keys().find(|shard| shard.0 >= cluster.shards) {
-        let message = format!("the token names shard {shard}; there are {}", cluster.shards);
+    };
+    if let Some(shard) = token.positions.keys().find(|shard| shard.0 >= shards) {
+        let message = format!("the token names shard {shard}; there are {shards}");
         return Err(refused(message));
     }
-    Ok(token)
+    Ok(cluster.sharding.translate(token))
 }
 
 /// The caller's id if it fits into logs and headers, else a new one.
@@ -245,10 +248,15 @@ pub(crate) fn request_id(given: String) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use ax_model::Generation;
+    use ax_cluster::{GenerationWatch, Generations};
+    use ax_model::Sharding;
 
     fn limits() -> ClusterLimits {
-        ClusterLimits { generation: Generation(1), shards: 4, requests: RequestLimits::default() }
+        ClusterLimits {
+            sharding: Sharding::first(4),
+            generations: GenerationWatch::fixed(Generations::first(4)),
+            requests: RequestLimits::default(),
+        }
     }
 
     fn resolve(change: impl FnOnce(&mut SearchRequest)) -> Result<ResolvedSearch, Fault> {

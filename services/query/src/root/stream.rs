@@ -127,7 +127,7 @@ impl Root {
         resolved: &ResolvedSearch,
         queue: &mut EventQueue,
     ) -> Result<Summary, Fault> {
-        let mut builder = SummaryBuilder::new(self.inner.limits.generation, &resolved.request_id)
+        let mut builder = SummaryBuilder::new(self.sharding().generation, &resolved.request_id)
             .asking_names(resolved.asks_names);
         let mut answers = std::pin::pin!(self.ask_shards(resolved));
         loop {

@@ -127,8 +127,8 @@ fn root(members: &[&str], behaviours: &[(&'static str, Behaviour)]) -> Root {
     Root::new(RootParts {
         cluster: None,
         query_log: QueryLog::default(),
-        generation: Generation(1),
-        shards: SHARDS,
+        sharding: Sharding::first(SHARDS),
+        generations: GenerationWatch::fixed(Generations::first(SHARDS)),
         limits: RequestLimits { max_requests: 2, max_queued: 1, ..Default::default() },
         hedge: HedgeRule::fixed(Duration::from_millis(50)),
         peers: Arc::new(peers),

@@ -192,6 +192,7 @@ impl SegmentCache {
         let (path, entry) = (path.to_owned(), entry.clone());
         blocking(move || match has_bytes_of(&path, &entry) {
             Ok(true) => Ok(true),
+            Ok(false) if ax_planted::bug("disk-trusted") => Ok(true),
             Ok(false) => {
                 metrics::counter!("ax_query_cache_corrupt_total").increment(1);
                 tracing::warn!(?path, "a cached segment is damaged; fetching it again");

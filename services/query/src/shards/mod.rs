@@ -177,7 +177,7 @@ impl Shards {
         let mut positions = self.slot(shard)?.position.subscribe();
         let reached = async {
             let mut view = self.view(shard).await?;
-            while !view.has_reached(position) {
+            while !view.has_reached(position) && !ax_planted::bug("token-ignored") {
                 tokio::select! {
                     _ = positions.changed() => {}
                     () = tokio::time::sleep(WAIT_POLL) => self.refresh_unless_refreshing(shard).await,
@@ -341,7 +341,7 @@ impl Shards {
         let oldest = self.now_ms().saturating_sub(to_ms(idle));
         if slot.asked_at.load(Ordering::Relaxed) <= oldest && slot.view.swap(None).is_some() {
             tracing::debug!(%shard, "closed: not placed here and not used");
-            ax_telemetry::retire("query", "shard", &shard.to_string());
+            ax_telemetry::retire("query", "shard", &slot.store.generation().label(shard));
         }
     }
 

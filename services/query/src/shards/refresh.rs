@@ -96,6 +96,7 @@ impl ShardRefresher {
 
     async fn follow(self: Arc<Self>, shard: ShardId, mut hint: watch::Receiver<Hint>) {
         let mut open_spans = OpenSpans::new(shard);
+        let mut placement = self.peers.changes();
         loop {
             self.shards.update_owner(shard, self.has_lost_its_indexer(shard));
             let is_placed = self.peers.placed_here().contains(&shard);
@@ -111,6 +112,7 @@ impl ShardRefresher {
             tokio::select! {
                 () = tokio::time::sleep(self.rules.poll) => {}
                 Ok(()) = hint.changed() => {}
+                Ok(()) = placement.changed(), if !is_placed => {}
             }
         }
     }
@@ -134,7 +136,7 @@ impl ShardRefresher {
             Ok(view) => {
                 open_spans.shown(view.version());
                 if let Some(head) = view.head() {
-                    metrics::gauge!("ax_query_shard_age_seconds", "shard" => shard.to_string())
+                    metrics::gauge!("ax_query_shard_age_seconds", "shard" => self.rules.generation.label(shard))
                         .set(since(head.manifest.created_at_ms).as_secs_f64());
                 }
             }

@@ -211,7 +211,7 @@ impl ShardView {
 
     /// Updates metrics when this view becomes the current one.
     pub(super) fn note_shown(&self) {
-        let shard = self.shard.to_string();
+        let shard = self.generation.label(self.shard);
         let Some(Link { manifest, .. }) = self.head().filter(|_| !self.is_unconfirmed) else {
             return;
         };
@@ -250,5 +250,6 @@ fn segments(opened: &[Arc<OpenSegment>]) -> Vec<Arc<Segment>> {
 }
 
 fn starts_with(all: &[Arc<OpenSegment>], first: &[Arc<OpenSegment>]) -> bool {
-    all.len() >= first.len() && all.iter().zip(first).all(|(a, b)| Arc::ptr_eq(a, b))
+    all.len() >= first.len()
+        && all.iter().zip(first).all(|(a, b)| Arc::ptr_eq(a, b) || ax_planted::bug("view-reused"))
 }

@@ -118,7 +118,7 @@ async fn a_store_that_goes_away_for_long_is_named_in_the_answers() {
     config.stale_after = Duration::from_millis(500);
     let node = QueryNode::start(config, Deps { store, ..corpus.deps() }).await.unwrap();
     ready(&node).await;
-    assert_eq!(search(&node).await["partial"], false);
+    eventually("fresh", || async { search(&node).await["partial"] == false }).await;
     go_away(&switch);
     eventually("it says so", || async { search(&node).await["partial"] == true }).await;
     let summary = search(&node).await;

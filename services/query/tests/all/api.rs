@@ -306,7 +306,7 @@ async fn health_metrics_and_status() {
     assert_eq!(status["shards"][0]["here"]["manifest_version"], 2);
     assert_eq!(status["shards"][3]["here"]["position"], 0);
     assert_eq!(status["coordination"]["configured"], false);
-    node.readiness().drain();
+    node.start_leaving();
     let draining = get(&node, "/readyz").await;
     assert_eq!(draining.status, StatusCode::SERVICE_UNAVAILABLE);
     assert_eq!(draining.json()["code"], "AX-A010");

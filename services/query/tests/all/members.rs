@@ -1,7 +1,7 @@
 //! Nodes that find one another through coordination, and go on without it.
 
 use crate::support::*;
-use ax_cluster::Cluster;
+use ax_cluster::{Cluster, Member};
 use ax_coordination::embedded::{EmbeddedConfig, EmbeddedStore};
 use ax_query_node::{Deps, QueryNode};
 use std::sync::Arc;
@@ -59,10 +59,16 @@ async fn a_node_that_drains_gets_nothing_new() {
     let cluster = Cluster::new(Arc::new(EmbeddedStore::open(embedded).await.unwrap()));
     let a = member(&corpus, &cluster, "a").await;
     let b = member(&corpus, &cluster, "b").await;
-    eventually("both see both", || async { a.peers().members().len() == 2 }).await;
+    eventually("both are warm, and a sees both", || async {
+        let members = cluster.list::<Member>().await.unwrap();
+        members.iter().all(|it| !it.value.generations.is_empty()) && a.peers().members().len() == 2
+    })
+    .await;
     b.start_leaving();
-    eventually("only a is left", || async { a.peers().members().len() == 1 }).await;
-    assert_eq!(a.peers().members()[0].id, "a");
+    eventually("only a is left", || async {
+        a.peers().members().iter().map(|it| &it.id).eq(["a"])
+    })
+    .await;
     assert!(b.readiness().why_not().is_some());
     b.shutdown().await;
 }

@@ -78,10 +78,10 @@ run "each_role_has_its_own_rights" {
       coordinator = {
         List  = [""]
         Read  = ["/*"]
-        Write = ["/g*/s*/boundary/*", "/eras/*", "/probe/*", "/records/*"]
+        Write = ["/g*/s*/archive/*", "/g*/s*/boundary/*", "/eras/*", "/g*/s*/manifests/*", "/probe/*", "/records/*", "/g*/s*/segments/*", "/snapshots/*"]
         Delete = [
-          "/blobs/*", "/g*/s*/boundary/*", "/copies/*", "/eras/*", "/g*/s*/manifests/*", "/probe/*", "/records/*",
-          "/g*/s*/segments/*",
+          "/g*/s*/archive/*", "/blobs/*", "/g*/s*/boundary/*", "/copies/*", "/eras/*", "/g*/s*/manifests/*", "/probe/*", "/records/*",
+          "/g*/s*/segments/*", "/snapshots/*",
         ]
       }
     }

@@ -51,10 +51,10 @@ run "each_role_has_its_own_rights" {
         for term in split(" OR ", grant.condition) : regex("blobs:path\\] StringLike '(.*)'$", term)[0]
       ]
       } == {
-      coordinator-write = ["g*/s*/boundary/*", "eras/*", "probe/*", "records/*"]
+      coordinator-write = ["g*/s*/archive/*", "g*/s*/boundary/*", "eras/*", "g*/s*/manifests/*", "probe/*", "records/*", "g*/s*/segments/*", "snapshots/*"]
       coordinator-delete = [
-        "blobs/*", "g*/s*/boundary/*", "copies/*", "eras/*", "g*/s*/manifests/*", "probe/*", "records/*",
-        "g*/s*/segments/*",
+        "g*/s*/archive/*", "blobs/*", "g*/s*/boundary/*", "copies/*", "eras/*", "g*/s*/manifests/*", "probe/*", "records/*",
+        "g*/s*/segments/*", "snapshots/*",
       ]
       indexer-write  = ["g*/s*/manifests/*", "probe/*", "g*/s*/quarantine/*", "records/*", "g*/s*/segments/*"]
       indexer-delete = ["g*/s*/manifests/*", "probe/*", "g*/s*/segments/*"]

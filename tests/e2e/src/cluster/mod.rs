@@ -9,7 +9,7 @@ use crate::{
 };
 use anyhow::Context as _;
 use ax_changes::kafka::{KafkaConfig, KafkaLog};
-use ax_harness::{Etcd, Kafka, Process, Proxy, S3, free_port};
+use ax_harness::{Etcd, Kafka, Process, Proxy, S3, Spec, free_port};
 use ax_model::{Generation, ShardId};
 use ax_store::{Backend, S3Config, Secret, Store, StoreConfig};
 use std::{
@@ -92,7 +92,7 @@ impl Cluster {
         let mut cluster = Self { nodes, etcd, kafka, s3, etcd_of_one, log, settings, folder };
         cluster.write_config()?;
         for name in ROLES {
-            cluster.start_role(name).await?;
+            cluster.start_role(name, ax::binary().await?)?;
         }
         for name in ROLES {
             cluster.ready(name).await?;
@@ -254,12 +254,25 @@ impl Cluster {
         self.folder.join("logs").join(format!("{name}.log"))
     }
 
-    async fn start_role(&mut self, name: &'static str) -> anyhow::Result<()> {
+    /// Starts a role, or a further one such as `coordinator-2`, from another program or with other variables than
+    /// before, and waits until it is ready.
+    pub async fn start_anew(&mut self, name: &'static str, program: &Path) -> anyhow::Result<()> {
+        self.start_role(name, program)?;
+        self.ready(name).await
+    }
+
+    /// Sets a variable for the roles that are started anew from now on.
+    pub fn set_variable(&mut self, name: &'static str, value: &str) {
+        self.settings.variables.push((name, value.to_owned()));
+    }
+
+    fn start_role(&mut self, name: &'static str, program: &Path) -> anyhow::Result<()> {
         let role = name.split('-').next().unwrap_or(name);
-        let port = free_port()?;
+        let port = self.nodes.remove(name).map_or_else(free_port, |before| Ok(before.port))?;
         let section = role.to_uppercase();
-        let mut spec = ax::role(name, role, &self.config_path())
-            .await?
+        let mut spec = Spec::new(name, program)
+            .args([role, "--config"])
+            .arg(self.config_path())
             .env("AX_CLUSTER__NODE", name)
             .env("AX_CLUSTER__DATA", self.data_of(name))
             .env(format!("AX_{section}__LISTEN"), format!("127.0.0.1:{port}"))
@@ -290,7 +303,8 @@ impl Cluster {
         self.ready("haproxy").await
     }
 
-    fn config_path(&self) -> PathBuf {
+    /// The configuration file of all roles.
+    pub fn config_path(&self) -> PathBuf {
         self.folder.join("ax.toml")
     }
 

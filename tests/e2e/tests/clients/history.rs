@@ -28,21 +28,83 @@ async fn history_has_both_sides_of_a_merge_unless_it_is_off() {
             .unwrap();
         server.ready().await.unwrap();
         server.imported("shop").await.unwrap();
-        let (mut listed, mut from) = (BTreeSet::new(), Some(String::new()));
-        while let Some(commit) = from {
-            let (_, page) = server
-                .api()
-                .get_text("/log", &[("repo", "shop"), ("path", "f"), ("commit", &commit)])
-                .await
-                .unwrap();
-            let mut links: Vec<_> = page
-                .split("commit=")
-                .skip(1)
-                .map(|it| it.split('"').next().unwrap().to_owned())
-                .collect();
-            from = links.pop_if(|_| page.contains("older commits"));
-            listed.extend(links);
-        }
+        let listed: BTreeSet<_> = history(&server).await.into_iter().collect();
         assert_eq!(listed, expected.lines().map(String::from).collect());
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn history_goes_on_before_a_file_was_deleted_and_made_again() {
+    let folder = tempfile::tempdir().unwrap();
+    let repo = GitRepo::init(folder.path().join("shop"), "shop").await.unwrap();
+    // The second life begins with the text that the first ended with. In between, the name is a folder's.
+    for life in [["1", "2"], ["2", "3"], ["4", "5"]] {
+        for (path, texts) in [("f/inner", ["a", "b"]), ("f", life)] {
+            repo.git(&["rm", "-r", "--ignore-unmatch", "f"]).await.unwrap();
+            for text in texts {
+                repo.write(path, text).unwrap();
+                repo.commit("change").await.unwrap();
+            }
+        }
+    }
+    let of_git = ["log", "--format=%H", "--diff-filter=AM", "--", "f", ":!f/inner"];
+    let of_git = repo.git(&of_git).await.unwrap();
+    assert_eq!(of_git.lines().count(), 6);
+    let mut server = Standalone::start(&folder.path().join("data"), &[repo.path()]).await.unwrap();
+    server.imported("shop").await.unwrap();
+    assert_eq!(history(&server).await, of_git.lines().collect::<Vec<_>>());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_earlier_version_has_the_marks_of_its_patterns() {
+    let folder = tempfile::tempdir().unwrap();
+    let repo = GitRepo::init(folder.path().join("shop"), "shop").await.unwrap();
+    let text = format!("fn lock() {{}}\r\n\r\nstruct Lock; // é lock\r\n//{}far", " ".repeat(9000));
+    for text in [text.as_str(), "// nothing of it"] {
+        repo.write("a.rs", text).unwrap();
+        repo.commit("change").await.unwrap();
+    }
+    let commit = repo.git(&["rev-parse", "HEAD^"]).await.unwrap();
+    let mut server = Standalone::start(&folder.path().join("data"), &[repo.path()]).await.unwrap();
+    server.imported("shop").await.unwrap();
+    for (query, expected) in [
+        ("lock", "1:lock 3:Lock 3:lock"),
+        ("case:yes Lock -fn lang:rust", "3:Lock"),
+        ("far OR é", "3:é 4:far"),
+        ("/lock$/", "3:lock"),
+        (r"/k\n\W/", "3:k 4:/"),
+        ("sym:/^lo/", "1:lo 3:Lo"),
+        ("sym:lock symkind:struct", "3:Lock"),
+        ("nothing", ""),
+        ("", ""),
+    ] {
+        let asked = [("repo", "shop"), ("path", "a.rs"), ("commit", commit.trim()), ("q", query)];
+        let (_, page) = server.api().get_text("/file", &asked).await.unwrap();
+        assert!(page.contains("This is an earlier version"), "{query}: {page}");
+        let marks = page.split(" id=\"L").enumerate().flat_map(|(number, row)| {
+            let marks = row.split("<mark>").skip(1);
+            marks.map(move |it| format!("{number}:{}", it.split('<').next().unwrap()))
+        });
+        assert_eq!(marks.collect::<Vec<_>>().join(" "), expected, "{query}");
+    }
+}
+
+/// The commits that all pages of the history of `f` list.
+async fn history(server: &Standalone) -> Vec<String> {
+    let (mut listed, mut from) = (Vec::new(), Some(String::new()));
+    while let Some(commit) = from {
+        let (_, page) = server
+            .api()
+            .get_text("/log", &[("repo", "shop"), ("path", "f"), ("commit", &commit)])
+            .await
+            .unwrap();
+        let mut links: Vec<_> = page
+            .split("commit=")
+            .skip(1)
+            .map(|it| it.split('"').next().unwrap().to_owned())
+            .collect();
+        from = links.pop_if(|_| page.contains("older commits"));
+        listed.extend(links);
+    }
+    listed
 }

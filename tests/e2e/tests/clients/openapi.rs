@@ -4,8 +4,8 @@ use ax_e2e::{GitRepo, standalone::Standalone};
 use serde_json::{Value, json};
 
 /// A value for each text, and for the numbers that need one.
-const VALUES: &str = "q=lock repo=shop id=shop path=a.rs branch=main blob= lang=rust \
-    kind=function timeout=9s wait_for= after= symbol=lock col=4 shard=0 offset=0";
+const VALUES: &str = "q=lock repo=shop id=shop path=a.rs branch=main blob= lang=rust connection=few \
+    kind=function timeout=9s wait_for= after= symbol=lock col=4 shard=0 offset=0 snapshot=first member=nobody";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_server_answers_as_its_description_says() {
@@ -18,26 +18,49 @@ async fn the_server_answers_as_its_description_says() {
     server.imported("shop").await.unwrap();
     let mut description = server.api().get_ok("/api/v1/openapi.json", &[]).await.unwrap();
     for schema in description["components"]["schemas"].as_object_mut().unwrap().values_mut() {
-        schema["additionalProperties"] = false.into(); // a field that is not described fails, too
+        if schema.get("properties").is_some() {
+            schema["additionalProperties"] = false.into(); // a field that is not described fails, too
+        }
     }
     let paths = description["paths"].as_object().unwrap();
     assert!(paths.len() >= 13);
-    let (http, body) = (reqwest::Client::new(), json!({"source": repo.path()}));
+    assert!(server.client(&["snapshot", "create", "first"]).await.unwrap().status.success());
+    let http = reqwest::Client::new();
+    let settings =
+        json!({"kind": "list", "urls": [format!("{}/a", server.api().base())], "paused": true});
+    let connection = json!({"name": "few", "settings": settings});
+    let added = http.post(format!("{}/api/v1/connections", server.api().base())).json(&connection);
+    assert_eq!(added.send().await.unwrap().status(), 202);
     for method in ["get", "post", "delete"] {
         for (path, operation) in paths.iter().filter_map(|(path, it)| Some((path, it.get(method)?)))
         {
+            for (address, is_within) in around_bounds(path, operation) {
+                let answer = http.get(format!("{}{address}", server.api().base())).send().await;
+                let text = answer.unwrap().text().await.unwrap(); // a stream refuses with status 200
+                assert_eq!(text.contains("AX-Q005"), !is_within, "{address}: {text}");
+            }
             for address in addresses(path, operation) {
                 let mut request = http.request(
                     method.to_uppercase().parse().unwrap(),
                     format!("{}{address}", server.api().base()),
                 );
                 if let Some(wanted) = operation.get("requestBody") {
+                    let body = match path.rsplit('/').next() {
+                        Some("connections") => connection.clone(),
+                        Some("tasks") => json!({"action": "plan"}),
+                        Some("repos") => json!({"source": repo.path()}),
+                        Some("jobs") => json!({"verify_snapshot": {"name": "first"}}),
+                        _ => json!({}),
+                    };
                     validate(&description, &wanted["content"]["application/json"], &body);
                     request = request.json(&body);
                 }
                 let answer = request.send().await.unwrap();
-                // No change is set aside, so that this one shows the form of errors.
-                let status = if path.ends_with("/replay") {
+                // There is no such change, job or member, so that these show the form of errors.
+                let status = if ["/replay", "/{job}", "/{task}", "/drain"]
+                    .iter()
+                    .any(|end| path.ends_with(end))
+                {
                     "default".to_owned()
                 } else {
                     answer.status().as_str().to_owned()
@@ -80,6 +103,24 @@ fn addresses(path: &str, operation: &Value) -> Vec<String> {
             format!("{path}?{}{pair}", if pair.starts_with("&symbol") { "" } else { &needed })
         })
         .collect()
+}
+
+/// Each optional number at its bounds and just beyond them, and whether it is within.
+fn around_bounds(path: &str, operation: &Value) -> Vec<(String, bool)> {
+    let (plain, mut all) = (addresses(path, operation).remove(0), Vec::new());
+    for parameter in operation["parameters"].as_array().unwrap() {
+        let (name, schema) = (parameter["name"].as_str().unwrap(), &parameter["schema"]);
+        let is_given = parameter["in"] == "path" || plain.contains(&format!("&{name}="));
+        if is_given || schema["type"] != "integer" {
+            continue;
+        }
+        let [least, most] = ["minimum", "maximum"].map(|bound| schema[bound].as_i64().expect(name));
+        let beside = if name == "offset" { "&limit=1" } else { "" };
+        for value in [least - 1, least, most, most + 1] {
+            all.push((format!("{plain}{beside}&{name}={value}"), (least..=most).contains(&value)));
+        }
+    }
+    all
 }
 
 fn validate(description: &Value, content: &Value, value: &Value) {

@@ -12,6 +12,12 @@ use std::{
 use tokio::process::Command;
 use walkdir::WalkDir;
 
+/// The folder of the first [`NUM_SAMPLED`] files from crates.
+pub const SAMPLE: &str = "sample/";
+/// The folder of the others.
+pub const BULK: &str = "crates/";
+
+const NUM_SAMPLED: usize = 100;
 /// Files taken from crates.
 const NUM_FILES: usize = 3_000;
 /// A pattern such as `.` matches at every character, and all of them are listed.
@@ -54,9 +60,11 @@ impl Corpus {
             let bytes = fs::read(&source)?;
             // Text in an encoding that ripgrep would have to be told is for the edge cases.
             if bytes.contains(&0) || std::str::from_utf8(&bytes).is_ok() {
-                put(&root, &format!("crates/{name}"), &bytes)?;
-                put(&unix_root, &format!("crates/{name}"), &with_line_feeds(&bytes)?)?;
-                paths.push(format!("crates/{name}"));
+                let path =
+                    format!("{}{name}", if paths.len() < NUM_SAMPLED { SAMPLE } else { BULK });
+                put(&root, &path, &bytes)?;
+                put(&unix_root, &path, &with_line_feeds(&bytes)?)?;
+                paths.push(path);
             }
         }
         ensure!(paths.len() == NUM_FILES, "only {} files of crates", paths.len());

@@ -92,7 +92,8 @@ fn large() -> Vec<(&'static str, Vec<u8>)> {
     let long_last = format!("short\n{}needle", "ab ".repeat(50_000));
     let many =
         (0..5_000).map(|i| format!("line {i}{}\n", if i % 997 == 0 { " needle" } else { "" }));
-    let late_nul = format!("needle\n{}\0 needle\nlast needle\n", "filler line\n".repeat(20_000));
+    let filler = format!("{}\n", "filler ".repeat(1_000)).repeat(35);
+    let late_nul = format!("needle\n{filler}\0 needle\nlast needle\n");
     vec![
         ("edges/long-line.txt", long_line.into_bytes()),
         ("edges/long-last-line.txt", long_last.into_bytes()),

@@ -1,5 +1,8 @@
 //! The oracle: `ax serve` and ripgrep over the same files find the same lines, for hundreds of patterns
 //! drawn from those files and for every edge that was thought of by hand. None is excepted.
+//!
+//! A pattern that matches all over, such as `.`, is compared on the edges and a sample of the other files: millions of
+//! further lines would take minutes, and show nothing new.
 
 mod corpus;
 mod edges;
@@ -8,7 +11,7 @@ mod ripgrep;
 
 use anyhow::{Context as _, ensure};
 use ax_e2e::{Api, standalone::Standalone};
-use corpus::Corpus;
+use corpus::{BULK, Corpus, SAMPLE};
 use futures::{StreamExt as _, stream};
 use patterns::Pattern;
 use ripgrep::Ripgrep;
@@ -20,6 +23,10 @@ type Line = (String, u64);
 
 /// Differences shown for one pattern.
 const SHOWN: usize = 5;
+/// A pattern with more lines in the sample matches all over.
+const MAX_SAMPLED_LINES: usize = 100;
+/// Compared on all files nevertheless, for an answer with thousands of them.
+const ALL_OVER: &str = "^$";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_pattern_finds_the_lines_that_ripgrep_finds() {
@@ -75,9 +82,15 @@ async fn binary_files_are_the_same(
 
 async fn compare(api: &Api, rg: &Ripgrep<'_>, pattern: &Pattern) -> anyhow::Result<usize> {
     let what = || format!("{pattern:?}");
-    let theirs = rg.search(pattern).await.with_context(what)?;
-    let ours = match ask(api, pattern).await {
-        Err(error) if is_late(&error) => ask(api, pattern).await.with_context(what)?,
+    let mut query = pattern.query();
+    let mut theirs = rg.search_sample(pattern).await.with_context(what)?;
+    let num_sampled = theirs.iter().filter(|(path, _)| path.starts_with(SAMPLE)).count();
+    match num_sampled <= MAX_SAMPLED_LINES || pattern.text == ALL_OVER {
+        true => theirs.append(&mut rg.search_bulk(pattern).await.with_context(what)?),
+        false => query += &format!(" -file:^{BULK}"),
+    }
+    let ours = match ask(api, &query).await {
+        Err(error) if is_late(&error) => ask(api, &query).await.with_context(what)?,
         ours => ours.with_context(what)?,
     };
     let (ours_only, theirs_only): (Vec<_>, Vec<_>) =
@@ -125,10 +138,9 @@ struct Summary {
 }
 
 /// Asks ax for every line; the counts of the answer must be those of what it lists.
-async fn ask(api: &Api, pattern: &Pattern) -> anyhow::Result<BTreeSet<Line>> {
+async fn ask(api: &Api, query: &str) -> anyhow::Result<BTreeSet<Line>> {
     let options = [("all", "true"), ("lines", "100000"), ("timeout", "60s")];
-    let query = pattern.query();
-    let asked = [&[("q", query.as_str())], &options[..]].concat();
+    let asked = [&[("q", query)], &options[..]].concat();
     let (status, text) = api.get_text("/api/v1/search", &asked).await?;
     ensure!(status == 200, "{query}: {status} {text}");
     let answer: Answer = serde_json::from_str(&text)?;

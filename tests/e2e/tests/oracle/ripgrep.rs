@@ -2,7 +2,7 @@
 
 use crate::{
     Line,
-    corpus::Corpus,
+    corpus::{BULK, Corpus, SAMPLE},
     edges::{LATIN1_FOLDER, LONE_RETURNS},
     patterns::{Kind, Pattern},
 };
@@ -22,41 +22,62 @@ impl<'a> Ripgrep<'a> {
         Self { corpus, left_out }
     }
 
-    /// The lines that a pattern matches. Within lines, ripgrep finds them with `--crlf` in the files as they were saved.
-    /// A pattern over several lines, and files with returns alone, need the line ends of Unix.
-    pub async fn search(&self, pattern: &Pattern) -> anyhow::Result<BTreeSet<Line>> {
-        let unix = self.corpus.unix_root();
-        // To ripgrep, a return in a pattern is a part of a line's end.
-        if pattern.kind == Kind::MultiLine
-            || pattern.text.contains(['\r'])
-            || pattern.text.contains(r"\r")
-        {
-            let text = pattern.text.replace(r"\r\n", r"\n");
-            return self.search_in(unix, &Pattern { text, ..pattern.clone() }, &[], &["./"]).await;
-        }
-        let mut found = self.search_in(self.corpus.root(), pattern, &["--crlf"], &["./"]).await?;
-        found.retain(|(path, _)| !LONE_RETURNS.contains(&path.as_str()));
-        found.extend(self.search_in(unix, pattern, &[], LONE_RETURNS).await?);
+    /// The lines that a pattern matches in all but the bulk of the crates.
+    pub async fn search_sample(&self, pattern: &Pattern) -> anyhow::Result<BTreeSet<Line>> {
+        let mut found = self.search(pattern, &["edges", SAMPLE]).await?;
+        found.retain(|(path, _)| {
+            !path.starts_with(LATIN1_FOLDER) && !LONE_RETURNS.contains(&path.as_str())
+        });
+        // ax recognises Windows-1252 by itself; ripgrep has to be told.
+        found.extend(self.search(pattern, &["-E", "windows-1252", LATIN1_FOLDER]).await?);
+        found.extend(self.search_unix(pattern, LONE_RETURNS).await?);
         Ok(found)
+    }
+
+    /// The lines that it matches there.
+    pub async fn search_bulk(&self, pattern: &Pattern) -> anyhow::Result<BTreeSet<Line>> {
+        self.search(pattern, &[BULK]).await
+    }
+
+    /// Within lines, ripgrep finds matches with `--crlf` in the files as they were saved. A pattern over several lines
+    /// needs the line ends of Unix.
+    async fn search(&self, pattern: &Pattern, args: &[&str]) -> anyhow::Result<BTreeSet<Line>> {
+        // To ripgrep, a return in a pattern is a part of a line's end.
+        let has_return = pattern.text.contains('\r') || pattern.text.contains(r"\r");
+        match pattern.kind == Kind::MultiLine || has_return {
+            true => self.search_unix(pattern, args).await,
+            false => {
+                self.search_in(self.corpus.root(), pattern, &[&["--crlf"], args].concat()).await
+            }
+        }
+    }
+
+    async fn search_unix(
+        &self,
+        pattern: &Pattern,
+        args: &[&str],
+    ) -> anyhow::Result<BTreeSet<Line>> {
+        let pattern = Pattern { text: pattern.text.replace(r"\r\n", r"\n"), ..pattern.clone() };
+        self.search_in(self.corpus.unix_root(), &pattern, args).await
     }
 
     async fn search_in(
         &self,
         root: &Path,
         pattern: &Pattern,
-        more: &[&str],
-        places: &[&str],
+        args: &[&str],
     ) -> anyhow::Result<BTreeSet<Line>> {
-        let mut found = BTreeSet::new();
-        // ax recognises Windows-1252 by itself; ripgrep has to be told.
-        let (all_but, latin1) = (format!("!/{LATIN1_FOLDER}/"), format!("/{LATIN1_FOLDER}/**"));
-        for extra in [&["--glob", &all_but][..], &["--glob", &latin1, "-E", "windows-1252"]] {
-            let mut rg = rg(root);
-            rg.args(["--text", "--line-number", "--no-heading", "--with-filename", "--null"]);
-            rg.args(extra).args(more).args(flags(pattern)).args(["-e", &pattern.text]);
-            rg.args(places);
-            parse(&run(rg).await?, &mut found)?;
-        }
+        let (mut rg, mut found) = (rg(root), BTreeSet::new());
+        rg.args([
+            "--text",
+            "--line-number",
+            "--no-heading",
+            "--with-filename",
+            "--null",
+            "--threads=1",
+        ]);
+        rg.args(flags(pattern)).args(["-e", &pattern.text]).args(args);
+        parse(&run(rg).await?, &mut found)?;
         found.retain(|(path, _)| !self.left_out.contains(path));
         Ok(found)
     }
@@ -100,11 +121,11 @@ async fn run(mut rg: Command) -> anyhow::Result<Vec<u8>> {
     }
 }
 
-/// Reads lines of the form `./path NUL number : text`.
+/// Reads lines of the form `path NUL number : text`.
 fn parse(printed: &[u8], found: &mut BTreeSet<Line>) -> anyhow::Result<()> {
     for line in printed.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()) {
         let nul = line.iter().position(|byte| *byte == 0).context("a path ends at a NUL")?;
-        let path = std::str::from_utf8(&line[..nul])?.trim_start_matches("./");
+        let path = std::str::from_utf8(&line[..nul])?;
         let rest = &line[nul + 1..];
         let colon =
             rest.iter().position(|byte| *byte == b':').context("a number ends at a colon")?;

@@ -1,4 +1,4 @@
-//! Calls of the C library that its safe wrapper does not offer: for a topic's id, for leader epochs, and for tokens.
+//! Calls of the C library that its safe wrapper does not offer: for a topic's id, leader epochs, tokens and brokers.
 //!
 //! # Safety argument
 //!
@@ -14,6 +14,7 @@
 //! - Names passed in are a [`CString`](std::ffi::CString) that outlives the call; the library copies them.
 #![allow(unsafe_code)]
 
+pub mod bootstrap;
 pub mod leader_epoch;
 pub mod oauth;
 pub mod topic_id;

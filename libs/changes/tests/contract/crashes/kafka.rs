@@ -3,7 +3,7 @@
 use crate::backends::{Backend as _, OnKafka, PARTITIONS};
 use crate::support::{LONG, all, at_most, noise, numbered, reader, record, take, value};
 use anyhow::{Context as _, Result, bail, ensure};
-use ax_changes::kafka::KafkaLog;
+use ax_changes::kafka::{KafkaConfig, KafkaLog};
 use ax_changes::{ChangeLog, LogError, LogReader, NewRecord, ReadLimits};
 use ax_harness::{Kafka, eventually};
 use ax_model::{Code, Offset, ShardId};
@@ -377,5 +377,43 @@ async fn no_broker_is_unavailable() -> Result<()> {
     config.request_timeout = Duration::from_millis(500);
     let error = KafkaLog::connect(config).await.err().context("nobody listens")?;
     ensure!(matches!(error, LogError::Unavailable(_)) && error.is_retryable(), "{error}");
+    Ok(())
+}
+
+/// What broke: a broker that wakes after its session has ended is fenced for a moment, and lists no brokers. Clients that
+/// asked just then never connected again.
+#[tokio::test(flavor = "multi_thread")]
+async fn clients_outlive_metadata_without_brokers() -> Result<()> {
+    let mut kafka = Kafka::start().await?;
+    let mut config = KafkaConfig::new(kafka.bootstrap(), "stalled", 1);
+    config.extra.insert("topic.metadata.refresh.interval.ms".into(), "20".into());
+    config.extra.insert("metadata.max.age.ms".into(), "60000".into());
+    config.extra.insert("fetch.wait.max.ms".into(), "20".into());
+    let log =
+        eventually(LONG, "it connects", async || Ok(KafkaLog::connect(config.clone()).await?))
+            .await?;
+    log.append(numbered(0..1)).await?;
+    let mut live = reader(&log, 0).await?;
+    take(&mut *live, 1).await?;
+    kafka.pause()?;
+    eventually(LONG, "a question times out", async || {
+        log.bounds(ShardId(0)).await.err().context("answered")
+    })
+    .await?;
+    kafka.resume()?;
+    // A heartbeat may come first. Then nobody is fenced, and the rest passes at once.
+    let _ = kafka.process().wait_for_log("Fencing broker", Duration::from_secs(2)).await;
+    for n in 1..3 {
+        eventually(LONG, "questions go on", async || Ok(log.log_id().await?)).await?;
+        let appended =
+            eventually(LONG, "appends go on", async || Ok(log.append(numbered(n..n + 1)).await?))
+                .await?;
+        eventually(LONG, "reading goes on", async || {
+            let limits = ReadLimits { max_wait: Duration::from_millis(500), ..at_most(100) };
+            ensure!(live.next(limits).await?.next > appended[0].offset);
+            Ok(())
+        })
+        .await?;
+    }
     Ok(())
 }

@@ -194,6 +194,20 @@ async fn a_removal_killed_between_its_writes_stays_one() {
 }
 
 #[tokio::test]
+async fn a_removal_from_a_backup_spares_a_later_registration() {
+    let fixture = Fixture::new();
+    fixture.register("a", "/a").await;
+    fixture.remove("a").await;
+    let backup = fixture.memory.backup();
+    fixture.register("a", "/again").await;
+    fixture.compare(false).await;
+    fixture.memory.restore(backup);
+    fixture.replicator.forget_registration("a").await.unwrap();
+    fixture.compare(true).await;
+    assert_eq!(fixture.registered().await, pairs(&[("a", "/again")]));
+}
+
+#[tokio::test]
 async fn one_writer_has_the_next_checkpoint() {
     let fixture = Fixture::new();
     let replicator = &fixture.replicator;

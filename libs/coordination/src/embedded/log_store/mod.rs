@@ -2,8 +2,9 @@
 //!
 //! ```text
 //! coordination.redb
-//!   table log:   index (u64)  -> StoredEntry      entries after the snapshot, without a gap
-//!   table meta:  "format"     -> one byte, 1
+//!   table log:   index (u64)  -> StoredEntry      without a gap; in a quorum also some before the snapshot
+//!   table meta:  "format"     -> one byte: 1, or 2 with "member"
+//!                "member"     -> identity, 8 bytes big-endian; without it, 1
 //!                "hard_state" -> StoredHardState
 //!                "snapshot"   -> StoredSnapshot
 //! ```
@@ -38,9 +39,12 @@ const META: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("meta");
 const FORMAT: &str = "format";
 const HARD_STATE: &str = "hard_state";
 const SNAPSHOT: &str = "snapshot";
+const MEMBER: &str = "member";
 
-/// The only version of the layout so far.
+/// The layout of a log that began with one voter.
 const FORMAT_VERSION: u8 = 1;
+/// That of a log that began empty. A release that would take it for that of voter 1 refuses it.
+const MEMBER_FORMAT_VERSION: u8 = 2;
 
 /// A durable log.
 #[derive(Debug)]
@@ -50,6 +54,9 @@ pub(super) struct LogStore {
     snapshot: StoredSnapshot,
     /// Index of the last entry, or of the snapshot when there is none.
     last_index: u64,
+    /// First index whose term is known. The entries after it can be sent to others.
+    floor: u64,
+    member: Option<u64>,
 }
 
 impl LogStore {
@@ -59,6 +66,22 @@ impl LogStore {
         voter: u64,
         first_state: Vec<u8>,
     ) -> Result<Self, LogError> {
+        Self::open_or(file, |db| initialise(db, voter, first_state))
+    }
+
+    /// Opens the log in `file`, or makes an empty one with the identity `member`. It commits once: the last
+    /// transaction may be in the kernel's cache only, and a member acknowledges what it finds without writing it again.
+    pub(super) fn open_member(file: &mut LogFile, member: u64) -> Result<Self, LogError> {
+        let mut store = Self::open_or(file, |db| initialise_empty(db, member))?;
+        let hard_state = store.hard_state.clone();
+        store.append(&[], Some(&hard_state))?;
+        Ok(store)
+    }
+
+    fn open_or(
+        file: &mut LogFile,
+        initialise: impl FnOnce(&Database) -> Result<(), LogError>,
+    ) -> Result<Self, LogError> {
         let may_be_new = !file.was_open();
         let db = file.open()?;
         let is_new = !db.begin_read()?.list_tables()?.any(|table| table.name() == META.name());
@@ -66,7 +89,7 @@ impl LogStore {
             return Err(LogError::Replaced);
         }
         if is_new {
-            initialise(&db, voter, first_state)?;
+            initialise(&db)?;
         }
         Self::load(db)
     }
@@ -75,7 +98,10 @@ impl LogStore {
         let transaction = db.begin_read()?;
         let meta = transaction.open_table(META)?;
         let version = meta.get(FORMAT)?.map(|bytes| bytes.value().to_vec());
-        if version.as_deref() != Some(&[FORMAT_VERSION]) {
+        let member = meta.get(MEMBER)?.and_then(|bytes| bytes.value().try_into().ok());
+        let member = member.map(u64::from_be_bytes);
+        let expected = if member.is_some() { MEMBER_FORMAT_VERSION } else { FORMAT_VERSION };
+        if version.as_deref() != Some(&[expected]) {
             return Err(LogError::Unsupported("the log was written by another version"));
         }
         let hard_state = meta.get(HARD_STATE)?.ok_or(LogError::Missing(HARD_STATE))?;
@@ -85,9 +111,21 @@ impl LogStore {
         let log = transaction.open_table(LOG)?;
         let last = log.last()?.map(|(index, _)| index.value());
         let last_index = last.unwrap_or(snapshot.index);
+        let floor =
+            log.first()?.map_or(snapshot.index, |(index, _)| index.value().min(snapshot.index));
         drop((log, meta));
         drop(transaction);
-        Ok(Self { db, hard_state, snapshot, last_index })
+        Ok(Self { db, hard_state, snapshot, last_index, floor, member })
+    }
+
+    /// The identity of a log that began empty.
+    pub(super) fn member(&self) -> Option<u64> {
+        self.member
+    }
+
+    /// The last term that is on the disk.
+    pub(super) fn durable_term(&self) -> u64 {
+        self.hard_state.term
     }
 
     /// Index and data of the snapshot.
@@ -118,16 +156,24 @@ impl LogStore {
         Ok(())
     }
 
-    /// Replaces the entries up to `index`, which are applied, by the state that they result in.
+    /// Replaces the entries up to `index`, which are applied, by the state and the members that they result in. The
+    /// last `num_kept` of them stay, so that a member that is a little behind needs no snapshot.
     pub(super) fn compact(
         &mut self,
         index: u64,
         data: Vec<u8>,
-        hard_state: HardState,
+        state: RaftState,
+        num_kept: u64,
     ) -> Result<(), LogError> {
         let term = self.term(index)?;
-        let snapshot = StoredSnapshot { index, term, data, ..self.snapshot.clone() };
-        self.replace(snapshot, hard_state, ..=index)
+        let ConfState { voters, learners, .. } = state.conf_state;
+        let last_gone = index.saturating_sub(num_kept).max(self.floor);
+        self.floor = index.min(last_gone + 1);
+        self.replace(
+            StoredSnapshot { index, term, voters, learners, data },
+            state.hard_state,
+            ..=last_gone,
+        )
     }
 
     /// Replaces the whole log by a snapshot from the leader.
@@ -137,7 +183,7 @@ impl LogStore {
         hard_state: HardState,
     ) -> Result<(), LogError> {
         let snapshot = StoredSnapshot::from_snapshot(snapshot)?;
-        self.last_index = snapshot.index;
+        (self.floor, self.last_index) = (snapshot.index, snapshot.index);
         self.replace(snapshot, hard_state, ..)
     }
 
@@ -197,6 +243,17 @@ fn initialise(db: &Database, voter: u64, data: Vec<u8>) -> Result<(), LogError> 
     Ok(())
 }
 
+fn initialise_empty(db: &Database, member: u64) -> Result<(), LogError> {
+    let transaction = begin(db)?;
+    transaction.open_table(LOG)?;
+    set_meta(&transaction, FORMAT, &[MEMBER_FORMAT_VERSION])?;
+    set_meta(&transaction, MEMBER, &member.to_be_bytes())?;
+    set_meta(&transaction, SNAPSHOT, &StoredSnapshot::default().encode_to_vec())?;
+    set_meta(&transaction, HARD_STATE, &StoredHardState::default().encode_to_vec())?;
+    transaction.commit()?;
+    Ok(())
+}
+
 fn set_meta(transaction: &WriteTransaction, key: &str, value: &[u8]) -> Result<(), LogError> {
     transaction.open_table(META)?.insert(key, value)?;
     Ok(())
@@ -221,7 +278,7 @@ impl Storage for LogStore {
         max_size: impl Into<Option<u64>>,
         _: GetEntriesContext,
     ) -> raft::Result<Vec<Entry>> {
-        if low <= self.snapshot.index {
+        if low <= self.floor {
             return Err(StorageError::Compacted.into());
         }
         if high > self.last_index + 1 {
@@ -235,14 +292,19 @@ impl Storage for LogStore {
         if index == self.snapshot.index {
             return Ok(self.snapshot.term);
         }
-        let context = GetEntriesContext::empty(false);
-        let entries = self.entries(index, index.saturating_add(1), None, context)?;
+        if index < self.floor {
+            return Err(StorageError::Compacted.into());
+        }
+        if index > self.last_index {
+            return Err(StorageError::Unavailable.into());
+        }
+        let entries = self.read(index, index + 1, u64::MAX).map_err(into_raft)?;
         let missing = || StorageError::Other(Box::new(LogError::Missing("an entry")));
         Ok(entries.first().ok_or_else(missing)?.term)
     }
 
     fn first_index(&self) -> raft::Result<u64> {
-        Ok(self.snapshot.index + 1)
+        Ok(self.floor + 1)
     }
 
     fn last_index(&self) -> raft::Result<u64> {

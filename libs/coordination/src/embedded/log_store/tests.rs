@@ -39,6 +39,17 @@ fn is<T>(outcome: raft::Result<T>, expected: StorageError) -> bool {
 }
 
 #[test]
+fn entries_that_are_kept_before_a_snapshot_can_be_sent_after_a_restart() {
+    let (dir, mut store) = filled();
+    store.compact(6, vec![], RaftState::new(hard_state(2, 6), store.conf_state()), 3).unwrap();
+    assert_eq!(store.first_index().unwrap(), 5);
+    let store = reopened(&dir, store);
+    assert_eq!((store.first_index().unwrap(), store.term(4).unwrap()), (5, 2));
+    assert_eq!(indexes(&store, 5, 7, None), [5, 6]);
+    assert!(is(store.term(3), StorageError::Compacted));
+}
+
+#[test]
 fn a_new_log_begins_with_a_snapshot_of_nothing() {
     let dir = tempfile::tempdir().unwrap();
     let store = open(&dir, 7, vec![5]).unwrap();
@@ -75,7 +86,7 @@ fn a_new_leader_overwrites_what_was_never_committed() {
 #[test]
 fn a_snapshot_replaces_the_entries_before_it() {
     let (dir, mut store) = filled();
-    store.compact(4, vec![9], hard_state(2, 5)).unwrap();
+    store.compact(4, vec![9], RaftState::new(hard_state(2, 5), store.conf_state()), 0).unwrap();
     let store = reopened(&dir, store);
     assert_eq!(store.snapshot_data(), (4, &[9][..]));
     assert_eq!((store.first_index().unwrap(), store.last_index().unwrap()), (5, 6));

@@ -1,5 +1,14 @@
 //! One voter: Raft, its log, and the state that the log results in. One task owns and drives it.
 
+mod members;
+mod pace;
+mod peers;
+mod standing;
+
+pub(super) use members::Step;
+pub(super) use peers::{Network, Outgoing};
+pub(super) use standing::Standing;
+
 use super::{
     EmbeddedConfig, LogError,
     history::History,
@@ -11,10 +20,12 @@ use super::{
     wire::{Command, Op, RevokeCommand},
 };
 use crate::Revision;
+use pace::Pace;
+use peers::Peers;
 use prost::Message;
 use raft::{
-    Config, RawNode, ReadState, Ready, StateRole,
-    eraftpb::{Entry, EntryType, Message as RaftMessage},
+    Config, RaftState, RawNode, ReadState, Ready, StateRole,
+    eraftpb::{Entry, EntryType},
 };
 use std::{
     collections::{BTreeMap, HashMap, VecDeque},
@@ -22,11 +33,14 @@ use std::{
 };
 use tokio::sync::oneshot;
 
-/// The id of the only voter.
+/// The identity of a log that began as the only voter.
 const VOTER: u64 = 1;
 
-/// Election timeout in ticks; a heartbeat is one tick.
-const ELECTION_TICKS: usize = 10;
+/// Election timeout in ticks.
+pub(super) const ELECTION_TICKS: usize = 10;
+
+/// Most entries before a snapshot that stay in the log of a quorum.
+const MAX_KEPT_ENTRIES: u64 = 256;
 
 /// Proposals over this many bytes that are not committed yet are refused.
 const MAX_UNCOMMITTED_BYTES: u64 = 64 << 20;
@@ -54,6 +68,8 @@ pub(super) struct Node {
     lessor: Lessor,
     /// Index of the last entry in `state`.
     applied: u64,
+    /// Term of the last entry that this node has applied.
+    applied_term: u64,
     /// Bytes of the commands applied since the last snapshot.
     num_log_bytes: u64,
     /// Proposals by their index in the log.
@@ -63,6 +79,10 @@ pub(super) struct Node {
     /// Reads that wait until an index is applied, in order.
     confirmed: VecDeque<(u64, Vec<Query>)>,
     num_reads: u64,
+    peers: Peers,
+    pace: Pace,
+    /// Whether the members are others than in the last snapshot.
+    members_changed: bool,
     config: EmbeddedConfig,
 }
 
@@ -79,34 +99,42 @@ struct Proposal {
 }
 
 impl Node {
-    /// Opens the log, becomes leader, and applies all committed entries.
+    /// Opens the log and applies all committed entries. An only voter becomes leader; any other needs a `network`.
     pub(super) fn open(
         config: EmbeddedConfig,
         file: &mut LogFile,
+        network: Option<Network>,
         now: Duration,
     ) -> Result<Self, LogError> {
-        let first_state = State::new(config.history()).encode();
-        let store = LogStore::open(file, VOTER, first_state)?;
+        let store = match &network {
+            Some(network) => LogStore::open_member(file, network.new_id)?,
+            None => LogStore::open(file, VOTER, State::new(config.history()).encode())?,
+        };
+        let id = store.member().unwrap_or(VOTER);
         let (applied, data) = store.snapshot_data();
         let state = State::decode(data, config.history())?;
         let mut node = Self {
-            raw: RawNode::new(&raft_config(applied), store, &raft_log::logger())?,
+            raw: RawNode::new(&raft_config(id, applied), store, &raft_log::logger())?,
             state,
             lessor: Lessor::default(),
             applied,
+            applied_term: 0,
             num_log_bytes: 0,
             proposals: BTreeMap::new(),
             unconfirmed: HashMap::new(),
             confirmed: VecDeque::new(),
             num_reads: 0,
+            peers: Peers::new(network),
+            pace: Pace::default(),
+            members_changed: false,
             config,
         };
-        node.pin_election_timeout();
-        node.raw.campaign()?; // the only voter has nobody to wait for
         node.advance(now)?;
-        if !node.leads() || !node.raw.raft.apply_to_current_term() {
-            return Err(LogError::Unsupported("a log of several voters"));
+        if node.is_only_voter() {
+            node.raw.campaign()?; // it has nobody to wait for
+            node.advance(now)?;
         }
+        node.check_network()?;
         Ok(node)
     }
 
@@ -128,6 +156,11 @@ impl Node {
         self.state.revision()
     }
 
+    /// The last changes that are applied here.
+    pub(super) fn history(&self) -> &History {
+        self.state.history()
+    }
+
     /// Proposes a command for the log. Its reply is dropped at once when Raft refuses it.
     pub(super) fn propose(&mut self, command: Vec<u8>, reply: Reply) {
         if self.append(command) {
@@ -145,7 +178,7 @@ impl Node {
 
     /// Starts reads. One confirmation of the leadership serves all of them.
     pub(super) fn read(&mut self, queries: Vec<Query>) {
-        if self.leads() && !queries.is_empty() {
+        if self.serves() && !queries.is_empty() {
             self.num_reads += 1;
             self.unconfirmed.insert(self.num_reads, queries);
             self.raw.read_index(self.num_reads.to_be_bytes().to_vec());
@@ -154,11 +187,11 @@ impl Node {
 
     /// Advances Raft's clock by a tick, and proposes the end of expired leases.
     pub(super) fn tick(&mut self, now: Duration) {
-        self.raw.tick();
-        self.pin_election_timeout();
-        if !self.leads() {
+        self.tick_raft();
+        if !self.serves() {
             return;
         }
+        self.continue_changes();
         for id in self.lessor.take_due(now) {
             let command = Command { op: Some(Op::Revoke(RevokeCommand { id })) };
             if !self.append(command.encode_to_vec()) {
@@ -170,6 +203,9 @@ impl Node {
     /// Handles all that Raft has ready: makes it durable, applies it, answers. After an error the node can only be
     /// dropped.
     pub(super) fn drive(&mut self, now: Duration) -> Result<(), LogError> {
+        if self.peers.is_set_back {
+            return Err(LogError::SetBack);
+        }
         self.advance(now)?;
         self.compact_if_due()
     }
@@ -180,13 +216,19 @@ impl Node {
         while self.raw.has_ready() {
             let mut ready = self.raw.ready();
             self.note_role(&ready, now);
+            if self.raw.store().durable_term() == self.raw.raft.term {
+                // A leader's entries are written here and by the others at the same time.
+                self.send(ready.take_messages());
+            }
             self.persist(&ready, now)?;
             self.send(ready.take_messages());
             self.send(ready.take_persisted_messages());
-            self.apply(ready.take_committed_entries(), now)?;
             self.confirm(ready.take_read_states());
-            let mut light = self.raw.advance(ready);
+            // Applied after `advance_append`, which panics in a leader that has applied its own removal.
+            let committed = ready.take_committed_entries();
+            let mut light = self.raw.advance_append(ready);
             self.send(light.take_messages());
+            self.apply(committed, now)?;
             self.apply(light.take_committed_entries(), now)?;
             self.raw.advance_apply();
             self.answer(now);
@@ -199,6 +241,11 @@ impl Node {
         self.raw.raft.state == StateRole::Leader
     }
 
+    /// Whether it leads and has all that earlier leaders committed. Until then Raft drops reads without a word.
+    fn serves(&self) -> bool {
+        self.leads() && self.applied_term == self.raw.raft.term
+    }
+
     fn note_role(&mut self, ready: &Ready, now: Duration) {
         let Some(soft_state) = ready.ss() else { return };
         if soft_state.raft_state == StateRole::Leader {
@@ -207,6 +254,7 @@ impl Node {
             // Dropped without an answer: the next leader decides whether they are committed.
             self.proposals.clear();
             self.unconfirmed.clear();
+            self.confirmed.clear();
         }
     }
 
@@ -225,8 +273,11 @@ impl Node {
         }
         if ready.must_sync() {
             let began = Instant::now();
-            self.raw.mut_store().append(ready.entries(), ready.hs())?;
+            // Always with the commit index: a log with a change of members must know that the one before is in force.
+            let hard_state = self.raw.raft.hard_state();
+            self.raw.mut_store().append(ready.entries(), Some(&hard_state))?;
             metrics::histogram!("ax_coordination_commit_seconds").record(began.elapsed());
+            self.pace.note_commit(began.elapsed(), self.config.tick);
         }
         Ok(())
     }
@@ -241,17 +292,10 @@ impl Node {
         Ok(())
     }
 
-    /// A single voter has nobody to send to. With several voters, a transport takes these messages.
-    fn send(&self, messages: Vec<RaftMessage>) {
-        for message in messages {
-            tracing::debug!(to = message.to, "no transport for a raft message");
-        }
-    }
-
     fn apply(&mut self, entries: Vec<Entry>, now: Duration) -> Result<(), LogError> {
         for entry in entries {
             let outcome = self.apply_entry(&entry, now)?;
-            self.applied = entry.index;
+            (self.applied, self.applied_term) = (entry.index, entry.term);
             self.num_log_bytes += entry.data.len() as u64;
             let proposal = self.proposals.remove(&entry.index);
             let ours = proposal.filter(|proposal| proposal.term == entry.term);
@@ -264,7 +308,7 @@ impl Node {
 
     fn apply_entry(&mut self, entry: &Entry, now: Duration) -> Result<Option<Applied>, LogError> {
         if entry.get_entry_type() != EntryType::EntryNormal {
-            return Err(LogError::Unsupported("a change of voters"));
+            return self.apply_change(entry).map(Some);
         }
         if entry.data.is_empty() {
             return Ok(None); // a leader began its term
@@ -295,10 +339,11 @@ impl Node {
         }
     }
 
-    /// Replaces the whole log by a snapshot. With several voters, the slowest will need the end of the log.
+    /// Replaces the log by a snapshot. Also after a change of members: a new one takes only a snapshot that names it.
     fn compact_if_due(&mut self) -> Result<(), LogError> {
         let num_entries = self.applied - self.raw.store().snapshot_data().0;
-        let is_due = num_entries >= self.config.snapshot_every
+        let is_due = std::mem::take(&mut self.members_changed)
+            || num_entries >= self.config.snapshot_every
             || self.num_log_bytes >= self.config.snapshot_every_bytes;
         if !is_due {
             return Ok(());
@@ -307,28 +352,25 @@ impl Node {
         let (data, hard_state) = (self.state.encode(), self.raw.raft.hard_state());
         metrics::counter!("ax_coordination_snapshots_total").increment(1);
         tracing::debug!(index = self.applied, num_bytes = data.len(), "snapshot of the log");
-        self.raw.mut_store().compact(self.applied, data, hard_state)
-    }
-
-    /// Sets the election timeout again after each step that may have changed it. Raft draws it from a thread-local
-    /// random generator whenever it changes role or term, which no simulation could repeat.
-    fn pin_election_timeout(&mut self) {
-        let spread = self.config.seed % ELECTION_TICKS as u64;
-        self.raw.raft.set_randomized_election_timeout(ELECTION_TICKS + spread as usize);
+        let state = RaftState::new(hard_state, self.raw.raft.prs().conf().to_conf_state());
+        let is_alone = self.state.members().len() < 2;
+        let num_kept = if is_alone { 0 } else { MAX_KEPT_ENTRIES.min(self.config.snapshot_every) };
+        self.raw.mut_store().compact(self.applied, data, state, num_kept)
     }
 }
 
-fn raft_config(applied: u64) -> Config {
+fn raft_config(id: u64, applied: u64) -> Config {
     Config {
         election_tick: ELECTION_TICKS,
         heartbeat_tick: 1,
         applied,
         max_size_per_msg: 1 << 20,
+        max_inflight_msgs: 64,
         max_uncommitted_size: MAX_UNCOMMITTED_BYTES,
         max_committed_size_per_ready: MAX_APPLY_BYTES,
         pre_vote: true,
         check_quorum: true,
-        ..Config::new(VOTER)
+        ..Config::new(id)
     }
 }
 

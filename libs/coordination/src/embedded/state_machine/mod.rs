@@ -1,17 +1,21 @@
 //! The replicated state: keys, leases, revisions. Pure: the same commands in the same order give the
 //! same state on every replica and in every run.
 
+mod members;
+mod requests;
+
 use super::{
     LogError,
     history::{History, HistoryLimits},
     wire::{
-        Command, GrantCommand, GuardCommand, KeyImage, LeaseImage, Op, PutCommand, RevokeCommand,
-        StateImage, WriteCommand,
+        Command, GrantCommand, GuardCommand, KeyImage, LeaseImage, MemberImage, Op, PutCommand,
+        RevokeCommand, StateImage, WriteCommand,
     },
 };
 use crate::{CasOutcome, Entry, Event, LeaseId, Listing, Revision};
 use bytes::Bytes;
 use prost::Message;
+use requests::Requests;
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::Bound,
@@ -31,6 +35,12 @@ pub(super) enum Applied {
     Granted(LeaseId, Duration),
     /// A lease ended, now or before.
     Revoked(LeaseId),
+    /// An earlier attempt made this lease, which may have ended since.
+    GrantedBefore(LeaseId),
+    /// The attempt comes too late: nothing done.
+    Forgotten,
+    /// The members are as the command says.
+    Members,
 }
 
 /// Keys and leases.
@@ -41,6 +51,9 @@ pub(super) struct State {
     keys: BTreeMap<String, Record>,
     leases: BTreeMap<i64, Lease>,
     history: History,
+    quorum: u64,
+    members: Vec<MemberImage>,
+    requests: Requests,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -67,6 +80,9 @@ impl State {
             keys: BTreeMap::new(),
             leases: BTreeMap::new(),
             history: History::after(0, limits),
+            quorum: 0,
+            members: Vec::new(),
+            requests: Requests::default(),
         }
     }
 
@@ -76,6 +92,10 @@ impl State {
             Some(Op::Write(write)) => Ok(self.write(write)),
             Some(Op::Grant(grant)) => Ok(self.grant(&grant)),
             Some(Op::Revoke(revoke)) => Ok(self.revoke(&revoke)),
+            Some(Op::Once(once)) => self.once(once),
+            Some(Op::Found(found)) => Ok(self.found(found)),
+            Some(Op::SetMember(member)) => Ok(self.set_member(member)),
+            Some(Op::RemoveMember(id)) => Ok(self.remove_member(id)),
             None => Err(LogError::Unsupported("a command that this version does not know")),
         }
     }
@@ -211,6 +231,10 @@ impl State {
             last_lease: self.last_lease,
             keys: self.keys.iter().map(key).collect(),
             leases: self.leases.iter().map(lease).collect(),
+            quorum: self.quorum,
+            members: self.members.clone(),
+            requests: self.requests.images(),
+            num_forgotten: self.requests.num_forgotten,
         }
         .encode_to_vec()
     }
@@ -226,6 +250,9 @@ impl State {
             keys: BTreeMap::new(),
             leases: image.leases.into_iter().map(lease).collect(),
             history: History::after(image.revision, limits),
+            quorum: image.quorum,
+            members: image.members,
+            requests: Requests::restore(image.requests, image.num_forgotten),
         };
         image.keys.into_iter().for_each(|key| state.restore(key));
         Ok(state)

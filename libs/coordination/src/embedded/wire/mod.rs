@@ -1,12 +1,16 @@
 //! What the embedded store keeps on disk, as protobuf messages: commands, log entries, snapshots.
 //!
-//! Written by derive, not from `proto/`, since no other process ever reads them. `wire/tests.rs` holds
+//! Written by derive, not from `proto/`, since only this module reads them. `wire/tests.rs` holds
 //! the bytes of each; a field's number and meaning never change.
 //!
 //! ```text
-//! log entry  := StoredEntry { data: Command | nothing }
+//! log entry  := StoredEntry { data: Command | StoredChange { command: Command } | nothing }
 //! snapshot   := StoredSnapshot { data: StateImage }
 //! ```
+
+mod quorum;
+
+pub(super) use quorum::{FoundCommand, MemberImage, OnceCommand, RequestImage, StoredChange};
 
 use super::LogError;
 use bytes::Bytes;
@@ -18,7 +22,7 @@ use raft::eraftpb::{ConfState, Entry, HardState, Snapshot};
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct Command {
     /// What to do; a command without it is refused.
-    #[prost(oneof = "Op", tags = "1, 2, 3")]
+    #[prost(oneof = "Op", tags = "1, 2, 3, 4, 5, 6, 7")]
     pub(super) op: Option<Op>,
 }
 
@@ -34,6 +38,18 @@ pub(super) enum Op {
     /// Ends a lease: asked for by its holder, or by the leader whose clock says so.
     #[prost(message, tag = "3")]
     Revoke(RevokeCommand),
+    /// A write or grant that may be in the log several times.
+    #[prost(message, tag = "4")]
+    Once(OnceCommand),
+    /// Makes the store a quorum.
+    #[prost(message, tag = "5")]
+    Found(FoundCommand),
+    /// Adds a learner, or makes it a voter.
+    #[prost(message, tag = "6")]
+    SetMember(MemberImage),
+    /// Removes the member with this identity.
+    #[prost(fixed64, tag = "7")]
+    RemoveMember(u64),
 }
 
 /// One write.
@@ -109,6 +125,18 @@ pub(super) struct StateImage {
     /// Leases in order.
     #[prost(message, repeated, tag = "4")]
     pub(super) leases: Vec<LeaseImage>,
+    /// Identity of the quorum; zero for a store that is none.
+    #[prost(fixed64, tag = "5")]
+    pub(super) quorum: u64,
+    /// Its members, in the order of their identities.
+    #[prost(message, repeated, tag = "6")]
+    pub(super) members: Vec<MemberImage>,
+    /// The latest requests, oldest first.
+    #[prost(message, repeated, tag = "7")]
+    pub(super) requests: Vec<RequestImage>,
+    /// Number of requests before these.
+    #[prost(uint64, tag = "8")]
+    pub(super) num_forgotten: u64,
 }
 
 /// A key.

@@ -28,6 +28,30 @@ fn commands() {
 }
 
 #[test]
+fn what_a_quorum_adds() {
+    let member = MemberImage { id: 1, address: "a".into(), is_voter: true, replaces: 2 };
+    check(
+        &Command { op: Some(Op::SetMember(member)) },
+        "32170901000000000000001201611801210200000000000000",
+    );
+    check(&Command { op: Some(Op::RemoveMember(2)) }, "390200000000000000");
+    let members = vec![MemberImage::default()];
+    let found = FoundCommand { quorum: 3, members: members.clone() };
+    check(&Command { op: Some(Op::Found(found)) }, "2a0b0903000000000000001200");
+    let request = RequestImage { client: 1, sequence: 2, attempt: 3, effect: Some(4) };
+    let (write, grant) = (Some(WriteCommand::default()), Some(GrantCommand::default()));
+    let once = OnceCommand { request, after: 5, write, grant };
+    check(
+        &Command { op: Some(Op::Once(once)) },
+        "22170a0f09010000000000000010021803200410051a002200",
+    );
+    let requests = vec![RequestImage::default()];
+    let image =
+        StateImage { quorum: 3, members, requests, num_forgotten: 4, ..StateImage::default() };
+    check(&image, "29030000000000000032003a004004");
+}
+
+#[test]
 fn snapshots() {
     let key = KeyImage {
         key: "k".into(),
@@ -37,7 +61,13 @@ fn snapshots() {
         lease: 3,
     };
     let lease = LeaseImage { id: 3, ttl_ms: 500 };
-    let image = StateImage { revision: 2, last_lease: 3, keys: vec![key], leases: vec![lease] };
+    let image = StateImage {
+        revision: 2,
+        last_lease: 3,
+        keys: vec![key],
+        leases: vec![lease],
+        ..StateImage::default()
+    };
     check(&image, "080210031a0c0a016b1201761801200228032205080310f403");
     let snapshot =
         StoredSnapshot { index: 9, term: 4, voters: vec![1, 2], learners: vec![3], data: vec![7] };

@@ -10,7 +10,12 @@ use std::time::Duration;
 const LATER: i64 = i64::MAX;
 
 fn keep(keep_last: usize) -> CollectPolicy {
-    CollectPolicy { keep_last, keep_for: Duration::ZERO, orphan_grace: Duration::ZERO }
+    CollectPolicy {
+        keep_last,
+        keep_for: Duration::ZERO,
+        orphan_grace: Duration::ZERO,
+        retention: Duration::ZERO,
+    }
 }
 
 pub async fn keeps_what_the_policy_keeps(place: Place) {

@@ -29,7 +29,7 @@ async fn session(store: &Store, epoch: u64, acked: &Acknowledged) -> Result<(), 
     let link = writer.shard.publish(&writer.head, next).await?;
     acked.lock().push(link);
     let (keep_for, orphan_grace) = (Duration::ZERO, Duration::ZERO);
-    let policy = CollectPolicy { keep_last: 2, keep_for, orphan_grace };
+    let policy = CollectPolicy { keep_last: 2, keep_for, orphan_grace, ..Default::default() };
     writer.shard.collect(&policy, &Pins::default(), i64::MAX).await.map(drop)
 }
 

@@ -186,7 +186,12 @@ async fn nothing_is_deleted_before_the_boundary_is_seen() {
 }
 
 fn keep_one() -> CollectPolicy {
-    CollectPolicy { keep_last: 1, keep_for: Duration::ZERO, orphan_grace: Duration::ZERO }
+    CollectPolicy {
+        keep_last: 1,
+        keep_for: Duration::ZERO,
+        orphan_grace: Duration::ZERO,
+        retention: Duration::ZERO,
+    }
 }
 
 #[tokio::test]

@@ -49,6 +49,7 @@ on_every_back_end! {
     segments::goes_up_and_comes_down,
     segments::raw_and_packed_stand_side_by_side,
     segments::a_bad_object_is_refused,
+    segments::only_a_sound_one_is_copied_and_only_once,
     segments::is_never_overwritten,
     segments::a_wrong_local_file_never_appears,
     objects::sets_changes_aside,

@@ -161,3 +161,18 @@ fn every_call_may_be_spawned() {
     check(place.store.put_blob(Default::default()));
     check(place.store.sweep(Default::default()));
 }
+
+pub async fn only_a_sound_one_is_copied_and_only_once(place: Place) {
+    let dir = tempfile::tempdir().unwrap();
+    let from = shard(&place.store);
+    let to = place.store.shard(ax_model::Generation(2), from.shard());
+    for num_bytes in [1000, 9 << 20] {
+        let (path, entry) = file(dir.path(), 1, num_bytes);
+        let entry = from.put_segment(&path, &entry).await.unwrap();
+        let other = SegmentEntry { checksum: ContentHash::of(b"other"), ..entry.clone() };
+        assert_eq!(to.copy_segment(&from, &other).await.unwrap_err().code(), Code::SegmentCorrupt);
+        assert!(to.copy_segment(&from, &entry).await.unwrap());
+        assert!(!to.copy_segment(&from, &entry).await.unwrap());
+        to.fetch_segment(&entry, &dir.path().join("back")).await.unwrap();
+    }
+}

@@ -12,8 +12,8 @@ use toml::{Table, Value};
 /// What variables that set a key start with: `AX_STORE__URL` sets `store.url`.
 const PREFIX: &str = "AX_";
 
-/// Tables whose keys are free: settings of a library by its own names.
-const FREE_TABLES: &[&str] = &["changes.kafka"];
+/// Tables whose keys are free: settings of a library by its own names, and what operators name.
+const FREE_TABLES: &[&str] = &["changes.kafka", "keys"];
 
 /// Loads and validates a configuration. `variables` are the process's; the file comes first.
 pub fn load(
@@ -81,6 +81,12 @@ fn read(path: &Path) -> Result<Table, Fault> {
 
 /// Refuses the value of the key at `path`, and shows one of the right type: the default.
 fn wrong_type(path: &str, message: &str) -> Fault {
+    let message = match message.contains(ax_access::KEY_PREFIX) {
+        true => {
+            "a key itself stands here; declare it by `hashes = [\"…\"]`, as `ax keys generate` prints"
+        }
+        false => message,
+    };
     let known = known();
     let (section, key) = path.split_once('.').unwrap_or((path, ""));
     let default = known.get(section).and_then(|section| section.get(key));
@@ -179,6 +185,9 @@ fn refuse_unknown(given: &Table, known: &Table, at: &str) -> Result<(), Fault> {
         match (value, known.get(key)) {
             (Value::Table(given), Some(Value::Table(known))) => {
                 refuse_unknown(given, known, &path)?;
+            }
+            (Value::Table(given), None) if at == "connections" => {
+                refuse_unknown(given, &super::connections::known(), &path)?;
             }
             (_, Some(_)) => {}
             (_, None) => return Err(unknown_key(key, known, &path)),

@@ -17,6 +17,15 @@ fn defaults_are_valid() {
 }
 
 #[test]
+fn connections_are_checked_without_their_files() {
+    let text = "[connections.a]\nkind = 'github'\ntoken_file = '/nowhere'\n";
+    assert_eq!(load_text(text, &[]).unwrap_err().field, "connections.a.orgs");
+    let misspelt = load_text(format!("{text}exclude.fork = true"), &[]).unwrap_err();
+    assert_eq!(misspelt.hint, "did you mean `connections.a.exclude.forks`?");
+    assert!(load_text(format!("{text}orgs = ['o']"), &[]).is_ok());
+}
+
+#[test]
 fn variables_override_the_file() {
     let variables = [("AX_CLUSTER__SHARDS", "9"), ("AX_COORDINATION__ENDPOINTS", "a, b")];
     let config = load_text("[cluster]\nshards = 3\n", &variables).unwrap();
@@ -174,6 +183,14 @@ fn a_file_that_is_no_toml_says_where() {
 fn settings_of_the_kafka_library_are_free() {
     let config = load_text("[changes.kafka]\n\"security.protocol\" = \"ssl\"\n", &[]).unwrap();
     assert_eq!(config.changes.kafka["security.protocol"], "ssl");
+}
+
+#[test]
+fn a_key_in_the_place_of_its_declaration_is_not_repeated() {
+    for text in ["keys.ci = 'axk_s3cret'", "keys.ci.hashes = 'axk_s3cret'"] {
+        let message = load_text(text, &[]).unwrap_err().message;
+        assert!(message.contains("a key itself") && !message.contains("s3cret"), "{message}");
+    }
 }
 
 /// `section.key` and its default as TOML.

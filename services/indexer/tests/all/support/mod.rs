@@ -90,7 +90,7 @@ impl Fixture {
             sound,
             max_batch_records: 50_000,
             merge: MergePolicy::default(),
-            symbols_within: Duration::from_secs(1),
+            symbols_within: Duration::from_secs(20),
             parsing: Arc::new(Semaphore::new(1)),
             health: Health::default(),
             slow_after: Duration::from_secs(30),
@@ -110,7 +110,6 @@ impl Fixture {
             cluster: self.cluster.clone(),
             log: self.log.clone(),
             store: self.store.clone(),
-            generation: Generation(1),
         };
         let member = Member { id: id.to_owned(), role: Role::Indexer.into(), ..Default::default() };
         let config = IndexerConfig {

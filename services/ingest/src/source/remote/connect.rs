@@ -110,7 +110,14 @@ fn receive_from(
     stop: &Arc<AtomicBool>,
 ) -> Result<Received, Failure> {
     let mut url = url.clone();
-    let account = credentials::take_from(&mut url);
+    let account = match (credentials::take_from(&mut url), &access.connection) {
+        (None, Some(connection)) => connection.get(&url).map_err(|reason| Failure {
+            reason,
+            is_refusal: true,
+            moved_to: None,
+        })?,
+        (own, _) => own,
+    };
     let remote = repo
         .remote_at(url.clone())?
         .with_fetch_tags(Tags::None)

@@ -111,7 +111,8 @@ fn proxy(options: &http::Options) -> io::Result<Option<Proxy>> {
     Ok(Some(proxy.no_proxy(direct)))
 }
 
-fn read_authorities(file: &Path) -> io::Result<Vec<Certificate>> {
+/// The certificates of a PEM file.
+pub fn read_authorities(file: &Path) -> io::Result<Vec<Certificate>> {
     let wrong = |reason: String| {
         let reason = format!("certificates of {} cannot be used: {reason}", file.display());
         io::Error::other(reason)

@@ -15,8 +15,10 @@ mod ssh;
 mod unpack;
 
 pub(super) use credentials::is_same_server;
+pub(crate) use https::read_authorities;
 pub use mirror::Mirror;
 
+use crate::connections::ConnectionAccount;
 use std::{path::PathBuf, time::Duration};
 
 /// Settings for fetches, besides git's own configuration on this machine.
@@ -32,11 +34,19 @@ pub struct Access {
     pub credentials_file: Option<PathBuf>,
     /// Longest time without a byte from the server before a fetch fails.
     pub idle_timeout: Duration,
+    /// The token of the connection that registered the repository.
+    pub connection: Option<Box<ConnectionAccount>>,
 }
 
 impl Default for Access {
     fn default() -> Self {
         let idle_timeout = Duration::from_secs(60);
-        Self { ssh_command: String::new(), ca_file: None, credentials_file: None, idle_timeout }
+        Self {
+            ssh_command: String::new(),
+            ca_file: None,
+            credentials_file: None,
+            idle_timeout,
+            connection: None,
+        }
     }
 }

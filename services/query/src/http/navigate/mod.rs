@@ -31,7 +31,7 @@ pub(super) const OF_REFERENCES: &[&str] = &[
 /// Default number of occurrences per file.
 const DEFAULT_LINES: u32 = 30;
 /// Most occurrences per file.
-const MAX_LINES: u32 = 1_000;
+pub(super) const MAX_LINES: u32 = 1_000;
 
 /// Definitions whose names match `q`.
 pub(super) async fn symbols(

@@ -90,7 +90,6 @@ impl Corpus {
     /// The configuration of a node of its own cache folder.
     pub fn config(&self, id: &str) -> QueryConfig {
         let mut config = QueryConfig::new(id, SHARDS, self.dir.path().join("cache").join(id));
-        config.generation = GENERATION;
         config.poll = Duration::from_millis(50);
         config.drain = Duration::ZERO;
         config

@@ -3,7 +3,6 @@
 //!
 //! Each push adds one file, so that the number of files found may only grow. An answer is short that finds fewer than an
 //! earlier one, or lacks a file that was pushed half a minute before, whether it says so or not.
-#![allow(clippy::print_stdout, clippy::print_stderr)] // a table is what it is for
 
 use anyhow::{Context as _, ensure};
 use ax_changes::{
@@ -87,10 +86,7 @@ impl Seen {
     }
 }
 
-#[tokio::main]
-async fn main() -> anyhow::Result<()> {
-    let minutes = std::env::args().nth(1).map_or(Ok(30.0), |text| text.parse::<f64>());
-    let minutes = minutes.context("the first argument is the number of minutes")?;
+pub async fn run(minutes: f64) -> anyhow::Result<()> {
     ensure!((1.0..=600.0).contains(&minutes), "it takes 1 to 600 minutes");
     let phase = Duration::from_secs_f64(minutes * 60.0 / LOSSES.len() as f64);
     let cluster = Cluster::from_environment()?;

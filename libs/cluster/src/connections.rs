@@ -1,0 +1,128 @@
+//! The records of connections to code hosts. Query nodes write what operators ask for; ingest does it, and keeps the
+//! copies in the object store.
+
+use crate::{Cluster, Member, PutOutcome, Record, Role, level, replication::Replicated};
+use ax_coordination::Expect;
+use ax_model::{Code, Fault, now_ms};
+use ax_proto::connections::{
+    Connection, ConnectionEvents, ConnectionRequest, ConnectionState, ConnectionTask,
+};
+
+/// How long a task may wait, and its result can be read.
+pub const CONNECTION_TASK_MS: i64 = 600_000;
+/// Most tasks in coordination.
+const MAX_TASKS: usize = 32;
+
+impl Record for Connection {
+    const PREFIX: &'static str = "connections/";
+    fn id(&self) -> String {
+        self.name.clone()
+    }
+}
+
+impl Replicated for Connection {
+    const KIND: &'static str = "connections";
+    fn number(&self) -> u64 {
+        self.number
+    }
+}
+
+impl Record for ConnectionState {
+    const PREFIX: &'static str = "connection-states/";
+    fn id(&self) -> String {
+        self.name.clone()
+    }
+}
+
+impl Record for ConnectionEvents {
+    const PREFIX: &'static str = "connection-events/";
+    fn id(&self) -> String {
+        self.name.clone()
+    }
+}
+
+impl Record for ConnectionTask {
+    const PREFIX: &'static str = "connection-tasks/";
+    fn id(&self) -> String {
+        self.id.clone()
+    }
+}
+
+impl Cluster {
+    /// Fails while a member runs that would drop the connection from a registration. Returns the members.
+    pub async fn require_connections(&self) -> Result<Vec<Member>, Fault> {
+        let members: Vec<_> = self.list::<Member>().await?.into_iter().map(|it| it.value).collect();
+        members.iter().try_for_each(|it| level::require(it, level::CONNECTIONS))?;
+        Ok(members)
+    }
+
+    /// A connection that was not removed.
+    pub async fn connection(&self, name: &str) -> Result<Connection, Fault> {
+        let found = self.get::<Connection>(name).await?.map(|it| it.value).filter(|it| !it.removed);
+        found.ok_or_else(|| {
+            Fault::new(Code::UnknownConnection, format!("there is no connection `{name}`"))
+                .hint("`ax connections` lists them")
+        })
+    }
+
+    /// Writes a connection, unless `may_replace` refuses the one that is there.
+    pub async fn put_connection(
+        &self,
+        wanted: Connection,
+        may_replace: impl Fn(&Connection) -> Result<bool, Fault>,
+    ) -> Result<(), Fault> {
+        loop {
+            let (expect, number) = match self.get::<Connection>(&wanted.name).await? {
+                Some(there) if !may_replace(&there.value)? => return Ok(()),
+                Some(there) => (Expect::At(there.revision), there.value.number),
+                None => (Expect::Absent, 0),
+            };
+            let number = now_ms().cast_unsigned().max(number + 1);
+            if let PutOutcome::Done(_) =
+                self.put(&Connection { number, ..wanted.clone() }, expect, None).await?
+            {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Writes a task for the ingest process that follows a connection.
+    pub async fn submit_connection_task(
+        &self,
+        connection: String,
+        request: ConnectionRequest,
+    ) -> Result<ConnectionTask, Fault> {
+        if !self.require_connections().await?.iter().any(|it| it.role() == Role::Ingest) {
+            return Err(Fault::new(Code::NotReady, "no ingest is running").hint("start one"));
+        }
+        self.make_room_for_task().await?;
+        let (id, asked_at_ms) = (format!("{:032x}", rand::random::<u128>()), now_ms());
+        let task = ConnectionTask {
+            id,
+            connection,
+            asked_at_ms,
+            request: Some(request),
+            ..Default::default()
+        };
+        self.put(&task, Expect::Absent, None).await?;
+        Ok(task)
+    }
+
+    /// Deletes old tasks, and the oldest results when there are too many.
+    async fn make_room_for_task(&self) -> Result<(), Fault> {
+        let mut tasks = self.list::<ConnectionTask>().await?;
+        tasks.sort_by_key(|it| it.revision.0);
+        let mut left = tasks.len();
+        for task in tasks.iter().map(|it| &it.value) {
+            let is_old = now_ms() - task.asked_at_ms.max(task.ended_at_ms) > CONNECTION_TASK_MS;
+            if is_old || (left >= MAX_TASKS && task.ended_at_ms > 0) {
+                self.delete::<ConnectionTask>(&task.id, Expect::Any).await?;
+                left -= 1;
+            }
+        }
+        match left < MAX_TASKS {
+            true => Ok(()),
+            false => Err(Fault::new(Code::Overloaded, format!("{MAX_TASKS} tasks wait already"))),
+        }
+    }
+}

@@ -1,0 +1,66 @@
+//! Requests that a process hand its work over and end.
+
+use crate::{
+    Cluster, ClusterError, DrainRequest, Member, Role, level::require_level_of, role_name,
+};
+use ax_coordination::Expect;
+use ax_model::{Code, Fault};
+use std::time::Duration;
+
+/// How long a request stays. A process that is cut off for longer must not end when nobody expects it any more.
+const LASTS: Duration = Duration::from_secs(60);
+
+impl Cluster {
+    /// Asks the members of this id or node to drain, and returns them. Only by `force` drains the last of a role, or a
+    /// coordinator that the quorum's majority needs.
+    pub async fn request_drain(&self, name: &str, force: bool) -> Result<Vec<Member>, Fault> {
+        let members = self.list::<Member>().await?.into_iter().map(|stored| stored.value);
+        let is_named = |it: &Member| {
+            it.id == name || it.id.rsplit_once('-').is_some_and(|(node, _)| node == name)
+        };
+        let (named, mut others): (Vec<_>, Vec<_>) = members.partition(is_named);
+        if named.is_empty() {
+            let fault = Fault::new(Code::NotFound, format!("no member or node is called `{name}`"));
+            return Err(fault.hint("`ax status` lists them"));
+        }
+        named.iter().try_for_each(require_level_of)?;
+        let asked = self.ids::<DrainRequest>().await?;
+        let num_all = num_coordinators(&named) + num_coordinators(&others);
+        others.retain(|other| !other.draining && !asked.contains(&other.id));
+        if !force
+            && let Some(last) =
+                named.iter().find(|it| others.iter().all(|other| other.role != it.role))
+        {
+            let message = format!("{} is the last of the role {}", last.id, role_name(last.role()));
+            return Err(
+                Fault::new(Code::LastOfRole, message).hint("start another first, or add --force")
+            );
+        }
+        let num_leaving = num_all - num_coordinators(&others);
+        if !force
+            && num_coordinators(&named) > 0
+            && self.store().spare_voters().await.is_some_and(|spare| spare < num_leaving)
+        {
+            let message = format!("without {name} the quorum may have no majority");
+            let hint = "bring back the voters that `ax quorum status` misses, or add --force";
+            return Err(Fault::new(Code::LastOfRole, message).hint(hint));
+        }
+        let lease = self.store().grant(LASTS).await.map_err(ClusterError::from)?;
+        for member in &named {
+            self.put(&DrainRequest { member: member.id.clone() }, Expect::Any, Some(lease)).await?;
+        }
+        Ok(named)
+    }
+
+    /// Returns once the member of this id is asked to drain.
+    pub async fn drain_requested(&self, id: &str) {
+        let mut requests = self.table::<DrainRequest>();
+        while !requests.rows().contains_key(id) {
+            requests.changed().await;
+        }
+    }
+}
+
+fn num_coordinators(members: &[Member]) -> usize {
+    members.iter().filter(|it| it.role() == Role::Coordinator).count()
+}

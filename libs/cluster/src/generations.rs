@@ -1,0 +1,227 @@
+//! The generations of the index, and the changes that may be made to them. Pure.
+//!
+//! ```text
+//!   start ─────────────────────▶ following ──┐
+//!                             ┌──▶    ▲      ├─ drop, unless served ─▶ dropped
+//!   restore ──▶ restoring ────┴─▶ frozen ────┘
+//! ```
+//!
+//! One of those that are following or frozen is served. Each change may be repeated, since a leader may die before it
+//! has said that it is done.
+
+use crate::{GenerationEntry, GenerationState as State};
+use ax_model::{Code, Fault, Generation, Sharding};
+use ax_proto::cluster::{self as wire, Switch};
+
+/// Most generations that are not dropped: each takes its room on all nodes.
+const MAX_ALIVE: usize = 3;
+/// Most shards of one.
+const MAX_SHARDS: u32 = 4096;
+/// Most switches that are remembered.
+const MAX_SWITCHES: usize = 1000;
+
+/// All generations of a cluster.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Generations(pub(crate) wire::Generations);
+
+impl Generations {
+    /// Those of a new cluster.
+    pub fn first(partitions: u32) -> Self {
+        let first = GenerationEntry {
+            generation: Generation::FIRST.0,
+            shards: partitions,
+            state: State::Following.into(),
+            ..Default::default()
+        };
+        Self::only(partitions, first)
+    }
+
+    /// Those of a cluster that begins with `entry`.
+    pub fn only(partitions: u32, entry: GenerationEntry) -> Self {
+        let switches = vec![Switch { generation: entry.generation, at_ms: 0 }];
+        Self(wire::Generations { number: 0, partitions, entries: vec![entry], switches })
+    }
+
+    /// All that there ever were, oldest first.
+    pub fn entries(&self) -> &[GenerationEntry] {
+        &self.0.entries
+    }
+
+    /// One of them.
+    pub fn entry(&self, generation: Generation) -> Option<&GenerationEntry> {
+        self.entries().iter().find(|entry| entry.generation == generation.0)
+    }
+
+    /// The shards of one of them.
+    pub fn sharding(&self, entry: &GenerationEntry) -> Sharding {
+        Sharding {
+            generation: Generation(entry.generation),
+            shards: entry.shards,
+            partitions: self.0.partitions,
+        }
+    }
+
+    /// Those that indexers work on.
+    pub fn following(&self) -> Vec<Sharding> {
+        self.in_states(&[State::Following])
+    }
+
+    /// Those that query nodes keep open.
+    pub fn searchable(&self) -> Vec<Sharding> {
+        self.in_states(&[State::Following, State::Frozen])
+    }
+
+    /// The one that answers.
+    pub fn served(&self) -> Sharding {
+        self.served_at(i64::MAX).unwrap_or(Sharding::first(self.0.partitions))
+    }
+
+    /// The store of the one that answers; empty for the cluster's own.
+    pub fn served_store(&self) -> String {
+        self.entry(self.served().generation).map(|entry| entry.store.clone()).unwrap_or_default()
+    }
+
+    /// The one that answered at a time, in milliseconds since 1970.
+    pub fn served_at(&self, at_ms: i64) -> Option<Sharding> {
+        let switch = self.0.switches.iter().rfind(|switch| switch.at_ms <= at_ms)?;
+        Some(self.sharding(self.entry(Generation(switch.generation))?))
+    }
+
+    /// The one that answered before the last switch.
+    pub fn previous(&self) -> Option<Generation> {
+        self.0.switches.iter().nth_back(1).map(|switch| Generation(switch.generation))
+    }
+
+    /// The time that a frozen generation shows, in milliseconds since 1970; `None` for any other.
+    pub fn frozen_as_of_ms(&self, generation: Generation) -> Option<i64> {
+        self.entry(generation)
+            .filter(|it| it.state() == State::Frozen)
+            .map(|it| it.restored_as_of_ms)
+    }
+
+    /// Adds a generation with the next number, unless its job has done so before.
+    pub fn add(&mut self, new: GenerationEntry) -> Result<Sharding, Fault> {
+        if let Some(made) = self.entries().iter().find(|entry| entry.job == new.job) {
+            return Ok(self.sharding(made));
+        }
+        let partitions = self.0.partitions;
+        if !(1..=MAX_SHARDS).contains(&new.shards) || !new.shards.is_multiple_of(partitions) {
+            let message = format!("a generation cannot have {} shards", new.shards);
+            let hint = format!(
+                "take a multiple of the stream's {partitions} partitions, up to {MAX_SHARDS}"
+            );
+            return Err(refused(message).in_field("shards").hint(hint));
+        }
+        if self.entries().iter().filter(|it| it.state() != State::Dropped).count() >= MAX_ALIVE {
+            return Err(refused(format!("there are {MAX_ALIVE} generations already"))
+                .hint("give one up with `ax generation drop`"));
+        }
+        let generation = self.entries().last().map_or(0, |last| last.generation) + 1;
+        let entry = GenerationEntry { generation, ..new };
+        let sharding = self.sharding(&entry);
+        self.0.entries.push(entry);
+        Ok(sharding)
+    }
+
+    /// A generation that may be served.
+    pub fn servable(&self, generation: Generation) -> Result<&GenerationEntry, Fault> {
+        let entry = self.entry(generation).ok_or_else(|| unknown(generation))?;
+        match entry.state() {
+            State::Following | State::Frozen => Ok(entry),
+            _ => Err(in_other_state(entry)),
+        }
+    }
+
+    /// Serves a generation from now on.
+    pub fn switch(&mut self, to: Generation, now_ms: i64) -> Result<(), Fault> {
+        self.servable(to)?;
+        if self.served().generation != to {
+            let switches = &mut self.0.switches;
+            switches.push(Switch { generation: to.0, at_ms: now_ms });
+            switches.drain(..switches.len().saturating_sub(MAX_SWITCHES));
+        }
+        Ok(())
+    }
+
+    /// Moves a generation from one of the states `from` to another.
+    pub fn set_state(
+        &mut self,
+        generation: Generation,
+        from: &[State],
+        to: State,
+        now_ms: i64,
+    ) -> Result<(), Fault> {
+        if to == State::Dropped && self.served().generation == generation {
+            return Err(refused(format!("generation {generation} is served"))
+                .hint("switch to another first"));
+        }
+        let entry = self.0.entries.iter_mut().find(|entry| entry.generation == generation.0);
+        let entry = entry.ok_or_else(|| unknown(generation))?;
+        if from.contains(&entry.state()) {
+            (entry.state, entry.since_ms) = (to.into(), now_ms);
+        }
+        if entry.state() == to { Ok(()) } else { Err(in_other_state(entry)) }
+    }
+
+    fn in_states(&self, states: &[State]) -> Vec<Sharding> {
+        let entries = self.entries().iter().filter(|entry| states.contains(&entry.state()));
+        entries.map(|entry| self.sharding(entry)).collect()
+    }
+}
+
+/// The state of a generation as people name it.
+pub fn state_name(entry: &GenerationEntry) -> String {
+    entry.state().as_str_name().trim_start_matches("GENERATION_STATE_").to_lowercase()
+}
+
+fn refused(message: String) -> Fault {
+    Fault::new(Code::GenerationRefused, message).hint("`ax generation status` lists them")
+}
+
+fn unknown(generation: Generation) -> Fault {
+    refused(format!("there is no generation {generation}"))
+}
+
+fn in_other_state(entry: &GenerationEntry) -> Fault {
+    refused(format!("generation {} is {}", entry.generation, state_name(entry)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn add(all: &mut Generations, job: &str, shards: u32, state: State) -> Result<u32, Fault> {
+        let new =
+            GenerationEntry { shards, state: state.into(), job: job.into(), ..Default::default() };
+        all.add(new).map(|sharding| sharding.generation.0)
+    }
+
+    #[test]
+    fn a_repeated_job_adds_one_generation_and_no_number_comes_twice() {
+        let all = &mut Generations::first(4);
+        for shards in [0, 2, 6, 4100] {
+            assert_eq!(add(all, "a", shards, State::Following).unwrap_err().field, "shards");
+        }
+        assert_eq!(add(all, "a", 8, State::Following), Ok(2));
+        assert_eq!(add(all, "a", 8, State::Following), Ok(2));
+        assert_eq!(add(all, "b", 4, State::Restoring), Ok(3));
+        assert!(add(all, "c", 4, State::Following).is_err());
+        all.set_state(Generation(3), &[State::Restoring], State::Dropped, 1).unwrap();
+        assert_eq!(add(all, "c", 4, State::Following), Ok(4));
+    }
+
+    #[test]
+    fn what_is_served_is_whole_and_stays() {
+        let all = &mut Generations::first(4);
+        let second = Generation(add(all, "a", 8, State::Restoring).unwrap());
+        assert!(all.switch(second, 10).is_err());
+        all.set_state(second, &[State::Restoring], State::Frozen, 10).unwrap();
+        all.switch(second, 20).unwrap();
+        all.switch(second, 30).unwrap();
+        assert_eq!(all.previous(), Some(Generation::FIRST));
+        assert_eq!([19, 20].map(|at| all.served_at(at).unwrap().shards), [4, 8]);
+        assert!(all.set_state(second, &[State::Frozen], State::Dropped, 40).is_err());
+        all.set_state(Generation::FIRST, &[State::Following], State::Dropped, 40).unwrap();
+        assert!(all.switch(Generation::FIRST, 50).is_err());
+    }
+}

@@ -1,0 +1,76 @@
+//! The record of the generations. A change is one conditional write to the object store; coordination gets a copy.
+
+use super::{Replicated, ReplicationError, Replicator, newest_in};
+use crate::Generations;
+use ax_model::{ContentHash, Fault, Generation};
+use ax_proto::cluster as wire;
+use ax_store::Store;
+use prost::Message;
+
+impl Replicated for wire::Generations {
+    const KIND: &'static str = "generations";
+    fn number(&self) -> u64 {
+        self.number
+    }
+}
+
+impl Generations {
+    /// Those in the object store of a cluster that was formed with `partitions`. Mounts them.
+    pub async fn read(store: &Store, partitions: u32) -> Result<Self, ReplicationError> {
+        let id = wire::Generations::default().object_id();
+        let newest = newest_in(store, wire::Generations::KIND, id).await?;
+        let all =
+            newest.and_then(|(_, record)| record).map_or_else(|| Self::first(partitions), Self);
+        all.mount_in(store);
+        Ok(all)
+    }
+
+    /// Tells the cluster's store which of them are in another. Whoever learns of a generation does this first.
+    pub(crate) fn mount_in(&self, store: &Store) {
+        for entry in self.entries() {
+            store.mount(Generation(entry.generation), &entry.store);
+        }
+    }
+
+    /// Changes those in the object store. When somebody else was first, `change` is applied to what that one wrote.
+    pub async fn update<T>(
+        store: &Store,
+        partitions: u32,
+        change: impl Fn(&mut Self) -> Result<T, Fault>,
+    ) -> Result<T, Fault> {
+        loop {
+            let before = Self::read(store, partitions).await?;
+            let mut after = before.clone();
+            let result = change(&mut after)?;
+            if after == before {
+                return Ok(result);
+            }
+            let record = wire::Generations { number: before.0.number + 1, ..after.0 };
+            if super::write_to(store, wire::Generations::KIND, &record).await? {
+                Self(record).mount_in(store);
+                return Ok(result);
+            }
+        }
+    }
+
+    /// The bytes of a copy on a node's disk: a checksum, then the record.
+    pub fn to_bytes(&self) -> Vec<u8> {
+        let record = self.0.encode_to_vec();
+        [&ContentHash::of(&record).0[..], &record].concat()
+    }
+
+    /// Reads such a copy; `None` when it is damaged.
+    pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
+        let (_, record) = bytes
+            .split_first_chunk()
+            .filter(|(checksum, record)| ContentHash::of(record).0 == **checksum)?;
+        wire::Generations::decode(record).ok().map(Self)
+    }
+}
+
+impl Replicator {
+    /// Makes the generations the same in both places. No version is ever deleted, so that none can be created twice.
+    pub async fn reconcile_generations(&self) -> Result<(), ReplicationError> {
+        self.reconcile(self.differences::<wire::Generations>(false, i64::MIN).await?).await
+    }
+}

@@ -1,0 +1,34 @@
+//! Gives a job to the leading coordinator.
+
+use crate::{
+    Cluster, Role,
+    jobs::{Job, job::Task},
+};
+use ax_coordination::Expect;
+use ax_model::{Code, Fault, now_ms};
+
+/// Most jobs that have not ended.
+const MAX_OPEN: usize = 32;
+
+impl Cluster {
+    /// Writes a job, unless nobody could do it.
+    pub async fn submit(&self, task: Task) -> Result<Job, Fault> {
+        if !self
+            .require_level(Some(&task))
+            .await?
+            .iter()
+            .any(|member| member.role() == Role::Coordinator)
+        {
+            return Err(Fault::new(Code::NotReady, "no coordinator is running").hint("start one"));
+        }
+        if self.list::<Job>().await?.iter().filter(|job| job.value.ended_at_ms == 0).count()
+            >= MAX_OPEN
+        {
+            return Err(Fault::new(Code::Overloaded, format!("{MAX_OPEN} jobs wait already")));
+        }
+        let id = format!("{:016x}", rand::random::<u64>());
+        let job = Job { id, asked_at_ms: now_ms(), task: Some(task), ..Job::default() };
+        self.put(&job, Expect::Absent, None).await?;
+        Ok(job)
+    }
+}

@@ -1,0 +1,51 @@
+//! Finds the patterns of a query in a text that no segment has, such as an earlier version of a file.
+
+use super::{
+    collect::{CollectLimits, Collected, collect_lines, collect_text},
+    finder::{Finder, FinderCache},
+    snippets::show_all,
+    stop_poller::StopPoller,
+};
+use crate::{LineHit, Result, SearchOptions, Stop, languages};
+use ax_query::{Atom, Query};
+use ax_syntax::Definition;
+
+/// The first `max_lines` lines of `text` that have a pattern of the query which is not negated, whether or not the
+/// whole query holds. `definitions` are those of the text, in its order. If time is up, some lines are missing.
+///
+/// # Errors
+///
+/// When a pattern is too large to be compiled.
+pub fn matching_lines(
+    query: &Query,
+    text: &[u8],
+    definitions: &[Definition],
+    max_lines: usize,
+    stop: &Stop,
+) -> Result<Vec<LineHit>> {
+    let is_due = || stop.is_due();
+    let (atoms, poller) = (query.atoms(), StopPoller::new(&is_due));
+    let (limits, mut all) = (CollectLimits { max_lines, first_only: false }, Collected::default());
+    for (atom, _) in atoms.iter().filter(|(_, is_negated)| !is_negated && !is_due()) {
+        let (Atom::Text { pattern, .. } | Atom::Sym { pattern, .. }) = atom else { continue };
+        let finder = Finder::new(pattern, atoms.len())?;
+        let (cache, found) = (&mut FinderCache::default(), &mut Collected::default());
+        match atom {
+            Atom::Sym { kinds, .. } => {
+                let kinds = languages::kinds(kinds);
+                for one in definitions.iter().filter(|it| kinds.contains(&it.kind)) {
+                    if let Some(name) = text.get(one.start..one.end)
+                        && let Some((start, end)) = finder.find(cache, name, 0, name.len(), &poller)
+                    {
+                        found.push(text, one.start + start, one.start + end);
+                    }
+                }
+            }
+            _ if pattern.multi_line() => collect_text(&finder, cache, text, limits, &poller, found),
+            _ => collect_lines(&finder, cache, text, 0..text.len(), limits, &poller, found),
+        }
+        all.merge(found);
+    }
+    all.lines.truncate(max_lines);
+    Ok(show_all(text, &all, SearchOptions::default().max_line_bytes))
+}

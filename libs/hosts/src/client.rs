@@ -1,0 +1,296 @@
+//! Asks the host of one connection.
+
+use crate::{
+    HostError, Settings,
+    hosts::{self, FirstPage, Hook, Host, Page, Repository, Scope},
+    http::{Answer, Http, Request},
+    rules::Source,
+    token::{self, InstallationToken},
+};
+use ax_model::{Code, ContentHash, Fault, PartialFacts, RepoName};
+use reqwest::{Certificate, Method, StatusCode, Url};
+use std::collections::{HashMap, HashSet};
+use tokio::sync::Mutex;
+
+/// Most pages of one listing.
+const MAX_PAGES: usize = 20_000;
+/// The smallest size of a page that is asked for.
+const MIN_PAGE: usize = 50;
+/// Most pages of an owner's webhooks that are looked through.
+const MAX_HOOK_PAGES: usize = 20;
+
+/// The client of a connection's host.
+pub struct Client {
+    settings: Settings,
+    /// `None` for a plain list.
+    remote: Option<Remote>,
+    installation: InstallationToken,
+    /// The pages of the last listing with their tags, for conditional requests.
+    pages: Mutex<Pages>,
+}
+
+struct Remote {
+    host: &'static dyn Host,
+    http: Http,
+}
+
+type Pages = HashMap<Url, (String, Page)>;
+
+/// What a host listed.
+#[derive(Debug, Clone, Default)]
+pub struct Listing {
+    /// Each repository once.
+    pub repositories: Vec<Listed>,
+    /// Why there may be more; `None` when the listing is complete.
+    pub failure: Option<HostError>,
+}
+
+/// A repository in a listing.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Listed {
+    /// What it is called whatever its name, as in `github.com/42`.
+    pub host_id: String,
+    /// As in `github.com/acme/api`.
+    pub name: String,
+    /// Where git fetches it.
+    pub source: String,
+    /// What the host says of it.
+    pub facts: PartialFacts,
+    /// The rule that leaves it out.
+    pub excluded_by: Option<String>,
+}
+
+/// A listing under way.
+struct Walk<'a> {
+    client: &'a Client,
+    remote: &'a Remote,
+    pages: &'a mut Pages,
+    asked: HashSet<Url>,
+    listing: Listing,
+}
+
+impl Client {
+    /// A client that trusts `authorities` besides the system's. Asks nothing yet.
+    pub fn new(settings: Settings, authorities: Vec<Certificate>) -> Result<Self, Fault> {
+        let remote = settings.host.map(|host| {
+            Http::new(&host.api(&settings), authorities).map(|http| Remote { host, http })
+        });
+        let remote = remote.transpose().map_err(|error| error.fault)?;
+        Ok(Self {
+            settings,
+            remote,
+            installation: InstallationToken::default(),
+            pages: Mutex::default(),
+        })
+    }
+
+    /// Its settings.
+    pub fn settings(&self) -> &Settings {
+        &self.settings
+    }
+
+    /// Lists all that the settings name, as far as the host answers.
+    pub async fn list(&self) -> Listing {
+        let mut listing = match &self.remote {
+            None => Listing { repositories: hosts::list::listed(&self.settings), failure: None },
+            Some(remote) => {
+                let pages = &mut *self.pages.lock().await;
+                Walk {
+                    client: self,
+                    remote,
+                    pages,
+                    asked: HashSet::new(),
+                    listing: Listing::default(),
+                }
+                .run()
+                .await
+            }
+        };
+        let (mut ids, mut names) = (HashSet::new(), HashSet::new());
+        listing
+            .repositories
+            .retain(|it| ids.insert(it.host_id.clone()) && names.insert(it.name.clone()));
+        listing
+    }
+
+    /// User and password for git; `None` when there is no token, or `url` is of another origin than the host.
+    pub async fn git_account(&self, url: &str) -> Result<Option<(String, String)>, HostError> {
+        let Settings { given, host, url: own, .. } = &self.settings;
+        if own
+            .as_ref()
+            .zip(Url::parse(url).ok())
+            .is_none_or(|(own, url)| own.origin() != url.origin())
+        {
+            return Ok(None);
+        }
+        let users = [host.map_or("", |host| host.git_user(&self.settings)), &given.user];
+        let user = users.into_iter().find(|it| !it.is_empty()).unwrap_or("oauth2");
+        Ok(self.token().await?.map(|token| (user.to_owned(), token)))
+    }
+
+    /// Changes when the secret is replaced.
+    pub async fn secret_hash(&self) -> Option<ContentHash> {
+        token::secret(&self.settings.given).await.ok()?.map(|it| ContentHash::of(it.as_bytes()))
+    }
+
+    /// Gives an organisation or group a webhook to `url`, or updates the one that it has. True when it is new.
+    pub async fn set_up_webhook(
+        &self,
+        org: &str,
+        url: &str,
+        secret: &str,
+    ) -> Result<bool, HostError> {
+        let hook = self.remote.as_ref().and_then(|it| Some((it, it.host.hook(org, url, secret)?)));
+        let by_hand =
+            || HostError::new(Code::BadRequest, "webhooks of this kind of host are set up by hand");
+        let (remote, Hook { path, body, update }) = hook.ok_or_else(by_hand)?;
+        let known = self.find_webhook(remote, &path, url).await?;
+        let (method, path) = match &known {
+            Some(id) => (update, format!("{path}/{}", hosts::escape(id))),
+            None => (Method::POST, path),
+        };
+        let request = Request { method, body: Some(&body), ..Request::default() };
+        self.send(remote, &remote.http.url(&path)?, request).await?;
+        Ok(known.is_none())
+    }
+
+    async fn find_webhook(
+        &self,
+        remote: &Remote,
+        path: &str,
+        url: &str,
+    ) -> Result<Option<String>, HostError> {
+        let mut page = remote.http.url(path)?;
+        for _ in 0..MAX_HOOK_PAGES {
+            let answer = self.send(remote, &page, Request::default()).await?;
+            let body = answer.json();
+            let mut hooks = body.get("values").unwrap_or(&body).as_array().into_iter().flatten();
+            if let Some(hook) = hooks.find(|it| it["url"] == url || it["config"]["url"] == url) {
+                return Ok(hosts::id_of(hook.get("uuid").unwrap_or(&hook["id"])));
+            }
+            let Some(next) = body["next"].as_str().map(str::to_owned).or(answer.next_link()) else {
+                break;
+            };
+            page = remote.http.follow(&page, &next)?;
+        }
+        Ok(None)
+    }
+
+    async fn token(&self) -> Result<Option<String>, HostError> {
+        let given = &self.settings.given;
+        match (token::secret(given).await?, &self.remote) {
+            (Some(key), Some(remote)) if given.app_id > 0 => {
+                self.installation.get(&remote.http, given, key).await.map(Some)
+            }
+            (token, _) => Ok(token),
+        }
+    }
+
+    async fn send(
+        &self,
+        remote: &Remote,
+        url: &Url,
+        request: Request<'_>,
+    ) -> Result<Answer, HostError> {
+        let authorization =
+            self.token().await?.map(|it| remote.host.authorization(&self.settings.given.user, &it));
+        let answer = remote.http.send(url, Request { authorization, ..request }).await;
+        if answer.as_ref().is_err_and(|error| error.fault.code == Code::HostRefused) {
+            self.installation.forget().await;
+        }
+        answer
+    }
+}
+
+impl Walk<'_> {
+    /// An owner that fails does not keep the others from being listed, unless the rate limit is reached.
+    async fn run(mut self) -> Listing {
+        for source in &self.client.settings.rules.sources {
+            let Err(error) = self.source(source).await else { continue };
+            if self.listing.failure.insert(error).wait.is_some() {
+                break;
+            }
+        }
+        if self.listing.failure.is_none() {
+            self.pages.retain(|url, _| self.asked.contains(url));
+        }
+        self.listing
+    }
+
+    async fn source(&mut self, Source { scope, is_whole }: &Source) -> Result<(), HostError> {
+        match (self.scope(scope, *is_whole).await, scope) {
+            // A glob does not say what its owner is.
+            (Err(error), Scope::Org(name))
+                if !is_whole && error.fault.code == Code::UnknownOwner =>
+            {
+                self.scope(&Scope::User(name.clone()), false).await
+            }
+            (result, _) => result,
+        }
+    }
+
+    async fn scope(&mut self, scope: &Scope, is_whole: bool) -> Result<(), HostError> {
+        let Remote { host, http } = self.remote;
+        for first in host.listings(&self.client.settings, scope) {
+            let (FirstPage::Exact(path) | FirstPage::Wider(path)) = &first;
+            let (mut next, mut seen, mut full) = (Some(http.url(path)?), HashSet::new(), MIN_PAGE);
+            while let Some(url) = next {
+                if !seen.insert(url.clone()) || seen.len() > MAX_PAGES {
+                    return Err(HostError::failed(format!(
+                        "the pages of {} have no end",
+                        url.path()
+                    )));
+                }
+                let page = self.page(scope, &url, full).await?;
+                full = page.repositories.len();
+                for repo in &page.repositories {
+                    if matches!(first, FirstPage::Exact(_)) || scope.contains(&repo.path) {
+                        self.note(repo, is_whole);
+                    }
+                }
+                next = page.next.map(|link| http.follow(&url, &link)).transpose()?;
+            }
+        }
+        Ok(())
+    }
+
+    /// One page. A last one with `full` entries is asked for without condition: its tag stays the same when it gains
+    /// a successor.
+    async fn page(&mut self, scope: &Scope, url: &Url, full: usize) -> Result<Page, HostError> {
+        self.asked.insert(url.clone());
+        let known = self
+            .pages
+            .get(url)
+            .filter(|(_, page)| page.next.is_some() || page.repositories.len() < full);
+        let request = Request { etag: known.map(|(tag, _)| tag.as_str()), ..Request::default() };
+        let answer = self.client.send(self.remote, url, request).await?;
+        if let Some((_, page)) = known.filter(|_| answer.status == StatusCode::NOT_MODIFIED) {
+            return Ok(page.clone());
+        }
+        let mut page = self.remote.host.page(scope, url, &answer.json()).ok_or_else(|| {
+            HostError::failed(format!("the answer to {} is no list of repositories", url.path()))
+        })?;
+        page.next = page.next.or(answer.next_link());
+        if let Some(tag) = answer.header("etag") {
+            self.pages.insert(url.clone(), (tag.to_owned(), page.clone()));
+        }
+        Ok(page)
+    }
+
+    fn note(&mut self, repo: &Repository, is_whole: bool) {
+        let settings = &self.client.settings;
+        let name = format!("{}/{}", settings.server(), repo.path);
+        let unusable = RepoName::new(name.as_str()).err().map(|error| error.to_string());
+        self.listing.repositories.push(Listed {
+            host_id: format!("{}/{}", settings.server(), repo.id),
+            source: format!(
+                "{}/{}",
+                settings.base(),
+                self.remote.host.clone_path(settings, &repo.path)
+            ),
+            facts: repo.facts,
+            excluded_by: settings.rules.against(repo, is_whole).or(unusable),
+            name,
+        });
+    }
+}

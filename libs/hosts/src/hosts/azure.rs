@@ -1,0 +1,58 @@
+//! Azure DevOps. An owner is an organisation (a collection, on a server of one's own), or `organisation/project`. All
+//! its repositories come in one answer.
+
+use super::{FirstPage, Host, Page, Repository, Scope, basic, escape, escape_path, text};
+use crate::Settings;
+use ax_model::PartialFacts;
+use reqwest::Url;
+use serde_json::Value;
+
+pub(super) struct Azure;
+
+impl Host for Azure {
+    fn public_url(&self) -> Option<&'static str> {
+        Some("https://dev.azure.com")
+    }
+
+    fn unknown_facts(&self) -> &'static [&'static str] {
+        &["topics", "archived"]
+    }
+
+    fn api(&self, settings: &Settings) -> String {
+        settings.base().to_owned()
+    }
+
+    fn authorization(&self, _: &str, token: &str) -> String {
+        basic("", token)
+    }
+
+    fn git_user(&self, _: &Settings) -> &'static str {
+        "pat"
+    }
+
+    fn listings(&self, _: &Settings, scope: &Scope) -> Vec<FirstPage> {
+        let of = |owner| format!("{}/_apis/git/repositories?api-version=6.0", escape_path(owner));
+        Vec::from_iter(scope.owner().map(of).map(FirstPage::Exact))
+    }
+
+    fn page(&self, scope: &Scope, _: &Url, body: &Value) -> Option<Page> {
+        let org = scope.owner()?.split('/').next()?;
+        Page::of(&body["value"], |repo| {
+            let (fork, public) =
+                (Some(repo["isFork"] == true), Some(repo["project"]["visibility"] == "public"));
+            Some(Repository {
+                id: text(&repo["id"])?,
+                path: format!("{org}/{}/{}", text(&repo["project"]["name"])?, text(&repo["name"])?),
+                facts: PartialFacts { fork, public, ..PartialFacts::default() },
+                num_bytes: repo["size"].as_u64().unwrap_or(0),
+                topics: Vec::new(),
+                is_disabled: repo["isDisabled"] == true,
+            })
+        })
+    }
+
+    fn clone_path(&self, _: &Settings, path: &str) -> String {
+        let (project, name) = path.rsplit_once('/').unwrap_or_default();
+        format!("{}/_git/{}", escape_path(project), escape(name))
+    }
+}

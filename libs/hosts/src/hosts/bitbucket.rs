@@ -1,0 +1,70 @@
+//! Bitbucket Cloud. With `user`, an email address, the token is an API token; without, an access token of a workspace.
+
+use super::{FirstPage, Hook, Host, Page, Repository, Scope, WebhookGuide, basic, escape, text};
+use crate::Settings;
+use ax_model::PartialFacts;
+use reqwest::{Method, Url};
+use serde_json::{Value, json};
+
+pub(super) struct Bitbucket;
+
+impl Host for Bitbucket {
+    fn public_url(&self) -> Option<&'static str> {
+        Some("https://bitbucket.org")
+    }
+
+    fn unknown_facts(&self) -> &'static [&'static str] {
+        &["topics", "archived"]
+    }
+
+    fn api(&self, settings: &Settings) -> String {
+        match settings.server() {
+            "bitbucket.org" => "https://api.bitbucket.org/2.0".to_owned(),
+            _ => format!("{}/2.0", settings.base()),
+        }
+    }
+
+    fn authorization(&self, user: &str, token: &str) -> String {
+        if user.is_empty() { format!("Bearer {token}") } else { basic(user, token) }
+    }
+
+    fn git_user(&self, settings: &Settings) -> &'static str {
+        if settings.given.user.is_empty() { "x-token-auth" } else { "x-bitbucket-api-token-auth" }
+    }
+
+    fn listings(&self, _: &Settings, scope: &Scope) -> Vec<FirstPage> {
+        let of =
+            |workspace| FirstPage::Exact(format!("repositories/{}?pagelen=100", escape(workspace)));
+        Vec::from_iter(scope.owner().map(of))
+    }
+
+    fn page(&self, _: &Scope, _: &Url, body: &Value) -> Option<Page> {
+        let page = Page::of(&body["values"], |repo| {
+            let (fork, public) =
+                (Some(repo["parent"].is_object()), Some(!repo["is_private"].as_bool()?));
+            Some(Repository {
+                id: text(&repo["uuid"])?,
+                path: text(&repo["full_name"])?,
+                facts: PartialFacts { fork, public, ..PartialFacts::default() },
+                num_bytes: repo["size"].as_u64().unwrap_or(0),
+                ..Repository::default()
+            })
+        })?;
+        Some(Page { next: text(&body["next"]), ..page })
+    }
+
+    fn guide(&self) -> Option<WebhookGuide> {
+        let place = "Repository settings > Webhooks; that of a whole workspace needs --create";
+        Some(WebhookGuide { route: "bitbucket", place, events: "Push, Updated" })
+    }
+
+    fn hook(&self, workspace: &str, url: &str, secret: &str) -> Option<Hook> {
+        let events = ["repo:push", "repo:created", "repo:updated", "repo:deleted"];
+        let body = json!({"description": "AutomatosX", "url": url, "active": true, "secret": secret, "events": events});
+        Some(Hook {
+            path: format!("workspaces/{}/hooks", escape(workspace)),
+            body,
+            update: Method::PUT,
+        })
+    }
+}

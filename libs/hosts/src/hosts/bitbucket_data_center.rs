@@ -1,0 +1,67 @@
+//! Bitbucket Data Center. An organisation is the key of a project.
+
+use super::{
+    FirstPage, Host, Page, Repository, Scope, WebhookGuide, escape, escape_path, id_of, text,
+    with_parameter,
+};
+use crate::Settings;
+use ax_model::PartialFacts;
+use reqwest::Url;
+use serde_json::Value;
+
+pub(super) struct DataCenter;
+
+impl Host for DataCenter {
+    fn unknown_facts(&self) -> &'static [&'static str] {
+        &["topics", "size"]
+    }
+
+    fn api(&self, settings: &Settings) -> String {
+        format!("{}/rest/api/1.0", settings.base())
+    }
+
+    fn git_user(&self, _: &Settings) -> &'static str {
+        ""
+    }
+
+    fn listings(&self, _: &Settings, scope: &Scope) -> Vec<FirstPage> {
+        vec![FirstPage::Exact(match scope {
+            Scope::Org(key) => format!("projects/{}/repos?limit=100", escape(key)),
+            Scope::User(user) => format!("projects/~{}/repos?limit=100", escape(user)),
+            Scope::All => "repos?archived=ALL&limit=100".to_owned(),
+        })]
+    }
+
+    fn page(&self, _: &Scope, url: &Url, body: &Value) -> Option<Page> {
+        let mut page = Page::of(&body["values"], |repo| {
+            Some(Repository {
+                id: id_of(&repo["id"])?,
+                path: format!(
+                    "{}/{}",
+                    text(&repo["project"]["key"])?.to_lowercase(),
+                    text(&repo["slug"])?
+                ),
+                facts: PartialFacts {
+                    archived: repo["archived"].as_bool(),
+                    fork: Some(repo["origin"].is_object()),
+                    public: Some(repo["public"] == true || repo["project"]["public"] == true),
+                    rank: None,
+                },
+                ..Repository::default()
+            })
+        })?;
+        if !body["isLastPage"].as_bool()? {
+            page.next = Some(with_parameter(url, "start", body["nextPageStart"].as_u64()?));
+        }
+        Some(page)
+    }
+
+    fn clone_path(&self, _: &Settings, path: &str) -> String {
+        format!("scm/{}.git", escape_path(path))
+    }
+
+    fn guide(&self) -> Option<WebhookGuide> {
+        let place = "Project settings > Webhooks of each project";
+        Some(WebhookGuide { route: "bitbucket", place, events: "Repository: Push, Modified" })
+    }
+}

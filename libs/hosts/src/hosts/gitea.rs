@@ -1,0 +1,55 @@
+//! Gitea and Forgejo. Their pages may be shorter than asked for, so that only `Link` tells the end.
+
+use super::{FirstPage, Hook, Host, Page, Scope, WebhookGuide, escape, github, stars};
+use crate::Settings;
+use reqwest::{Method, Url};
+use serde_json::{Value, json};
+
+pub(super) struct Gitea;
+
+impl Host for Gitea {
+    fn api(&self, settings: &Settings) -> String {
+        format!("{}/api/v1", settings.base())
+    }
+
+    fn authorization(&self, _: &str, token: &str) -> String {
+        format!("token {token}")
+    }
+
+    fn git_user(&self, _: &Settings) -> &'static str {
+        "oauth2"
+    }
+
+    fn listings(&self, _: &Settings, scope: &Scope) -> Vec<FirstPage> {
+        let owner = match scope {
+            Scope::Org(org) => format!("orgs/{}", escape(org)),
+            Scope::User(user) => format!("users/{}", escape(user)),
+            Scope::All => "user".to_owned(),
+        };
+        vec![FirstPage::Exact(format!("{owner}/repos?limit=50"))]
+    }
+
+    fn page(&self, _: &Scope, _: &Url, body: &Value) -> Option<Page> {
+        Page::of(body, |repo| {
+            let mut read = github::repository(repo)?;
+            let is_owner_closed =
+                repo["owner"]["visibility"].as_str().is_some_and(|it| it != "public");
+            if repo["internal"] == true || is_owner_closed {
+                read.facts.public = Some(false);
+            }
+            read.facts.rank = stars(&repo["stars_count"]);
+            Some(read)
+        })
+    }
+
+    fn guide(&self) -> Option<WebhookGuide> {
+        let place = "Settings > Webhooks of each organisation, of the type Gitea";
+        Some(WebhookGuide { route: "gitea", place, events: "Push, Repository" })
+    }
+
+    fn hook(&self, org: &str, url: &str, secret: &str) -> Option<Hook> {
+        let config = json!({"url": url, "content_type": "json", "secret": secret});
+        let body = json!({"type": "gitea", "active": true, "events": ["push", "repository"], "config": config});
+        Some(Hook { path: format!("orgs/{}/hooks", escape(org)), body, update: Method::PATCH })
+    }
+}

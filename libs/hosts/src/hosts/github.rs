@@ -1,0 +1,80 @@
+//! GitHub, with Enterprise Server and Apps. Its search is never used: that ends at 1,000 results without saying so.
+
+use super::{
+    FirstPage::{self, Exact, Wider},
+    Hook, Host, Page, Repository, Scope, WebhookGuide, escape, id_of, stars, text, texts,
+};
+use crate::Settings;
+use ax_model::PartialFacts;
+use reqwest::{Method, Url};
+use serde_json::{Value, json};
+
+/// Oldest first, so that a new repository changes only the last page.
+const ORDER: &str = "per_page=100&sort=created&direction=asc";
+
+pub(super) struct GitHub;
+
+impl Host for GitHub {
+    fn public_url(&self) -> Option<&'static str> {
+        Some("https://github.com")
+    }
+
+    fn api(&self, settings: &Settings) -> String {
+        match settings.server() {
+            server if server == "github.com" || server.ends_with(".ghe.com") => {
+                format!("https://api.{server}")
+            }
+            _ => format!("{}/api/v3", settings.base()),
+        }
+    }
+
+    fn git_user(&self, _: &Settings) -> &'static str {
+        "x-access-token"
+    }
+
+    fn listings(&self, settings: &Settings, scope: &Scope) -> Vec<FirstPage> {
+        let of_token = Wider(format!("user/repos?{ORDER}"));
+        match scope {
+            _ if settings.given.app_id > 0 => {
+                vec![Wider("installation/repositories?per_page=100".into())]
+            }
+            Scope::Org(org) => vec![Exact(format!("orgs/{}/repos?type=all&{ORDER}", escape(org)))],
+            Scope::User(user) => {
+                let public = Exact(format!("users/{}/repos?{ORDER}", escape(user)));
+                [public].into_iter().chain(settings.has_token().then_some(of_token)).collect()
+            }
+            Scope::All => vec![of_token],
+        }
+    }
+
+    fn page(&self, _: &Scope, _: &Url, body: &Value) -> Option<Page> {
+        Page::of(body.get("repositories").unwrap_or(body), repository)
+    }
+
+    fn guide(&self) -> Option<WebhookGuide> {
+        let place = "Settings > Webhooks of each organisation, or the settings of the App";
+        Some(WebhookGuide { route: "github", place, events: "Pushes, Repositories" })
+    }
+
+    fn hook(&self, org: &str, url: &str, secret: &str) -> Option<Hook> {
+        let config = json!({"url": url, "content_type": "json", "secret": secret});
+        let body = json!({"name": "web", "active": true, "events": ["push", "repository"], "config": config});
+        Some(Hook { path: format!("orgs/{}/hooks", escape(org)), body, update: Method::PATCH })
+    }
+}
+
+pub(super) fn repository(repo: &Value) -> Option<Repository> {
+    Some(Repository {
+        id: id_of(&repo["id"])?,
+        path: text(&repo["full_name"])?,
+        facts: PartialFacts {
+            archived: repo["archived"].as_bool(),
+            fork: repo["fork"].as_bool(),
+            public: Some(!repo["private"].as_bool()? && repo["visibility"] != "internal"),
+            rank: stars(&repo["stargazers_count"]),
+        },
+        num_bytes: repo["size"].as_u64().unwrap_or(0).saturating_mul(1024),
+        topics: texts(&repo["topics"]),
+        is_disabled: repo["disabled"] == true,
+    })
+}

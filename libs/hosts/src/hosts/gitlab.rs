@@ -1,0 +1,79 @@
+//! GitLab. It leaves out the totals above 10,000 rows, so that only `Link` tells the end.
+
+use super::{
+    FirstPage, Hook, Host, Page, Repository, Scope, WebhookGuide, escape, id_of, stars, text, texts,
+};
+use crate::Settings;
+use ax_model::PartialFacts;
+use reqwest::{Method, Url};
+use serde_json::{Value, json};
+
+pub(super) struct GitLab;
+
+impl Host for GitLab {
+    fn public_url(&self) -> Option<&'static str> {
+        Some("https://gitlab.com")
+    }
+
+    fn api(&self, settings: &Settings) -> String {
+        format!("{}/api/v4", settings.base())
+    }
+
+    fn git_user(&self, _: &Settings) -> &'static str {
+        "oauth2"
+    }
+
+    fn listings(&self, settings: &Settings, scope: &Scope) -> Vec<FirstPage> {
+        let start = match scope {
+            Scope::Org(group) => format!(
+                "groups/{}/projects?include_subgroups=true&with_shared=false&",
+                escape(group)
+            ),
+            Scope::User(user) => format!("users/{}/projects?", escape(user)),
+            Scope::All => "projects?membership=true&pagination=keyset&".to_owned(),
+        };
+        let sizes = settings.rules.exclude.larger_than_bytes > 0;
+        vec![FirstPage::Exact(format!(
+            "{start}order_by=id&sort=asc&per_page=100&statistics={sizes}"
+        ))]
+    }
+
+    fn page(&self, _: &Scope, _: &Url, body: &Value) -> Option<Page> {
+        Page::of(body, |project| {
+            Some(Repository {
+                id: id_of(&project["id"])?,
+                path: text(&project["path_with_namespace"])?,
+                facts: PartialFacts {
+                    archived: project["archived"].as_bool(),
+                    fork: Some(project["forked_from_project"].is_object()),
+                    // Only the short form lacks it, which those get who are not signed in.
+                    public: Some(
+                        project["visibility"].as_str().is_none_or(|it| it == "public")
+                            && project["repository_access_level"] != "private",
+                    ),
+                    rank: stars(&project["star_count"]),
+                },
+                num_bytes: project["statistics"]["repository_size"].as_u64().unwrap_or(0),
+                topics: texts(&project["topics"]),
+                is_disabled: project["repository_access_level"] == "disabled"
+                    || project["marked_for_deletion_on"].is_string(),
+            })
+        })
+    }
+
+    fn guide(&self) -> Option<WebhookGuide> {
+        let place = "Admin > System hooks, or Settings > Webhooks of each group (Premium)";
+        Some(WebhookGuide {
+            route: "gitlab",
+            place,
+            events: "Push; for a group also Project, Subgroup",
+        })
+    }
+
+    fn hook(&self, group: &str, url: &str, secret: &str) -> Option<Hook> {
+        let body = json!({
+            "url": url, "token": secret, "push_events": true, "project_events": true, "subgroup_events": true,
+        });
+        Some(Hook { path: format!("groups/{}/hooks", escape(group)), body, update: Method::PUT })
+    }
+}

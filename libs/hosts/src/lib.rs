@@ -1,0 +1,19 @@
+//! Code hosts: which repositories they have, and which of these come and go. A [`Client`] lists a host for the checked
+//! [`Settings`] of a connection, [`plan`] compares the listing with the registrations, and [`Event`] reads webhooks.
+//! Ingest carries the plan out: nothing here touches git, the stream or coordination.
+
+mod client;
+mod error;
+mod event;
+mod hosts;
+mod http;
+pub mod plan;
+mod rules;
+mod settings;
+mod token;
+
+pub use client::{Client, Listed, Listing};
+pub use error::HostError;
+pub use event::Event;
+pub use hosts::{KINDS, WebhookGuide, webhook_guide};
+pub use settings::{Settings, check_name};

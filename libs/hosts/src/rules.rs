@@ -1,0 +1,103 @@
+//! What a connection includes and excludes. Pure. Hosts ignore the case of names, and so do the rules.
+
+use crate::{
+    hosts::{Repository, Scope},
+    settings::bad,
+};
+use ax_model::{Fault, RepoName};
+use ax_proto::connections::{ConnectionSettings, Exclusions};
+use globset::{GlobBuilder, GlobSet, GlobSetBuilder};
+
+/// The rule whose removals never wait.
+pub(crate) const PRIVATE: &str = "exclude.private";
+
+pub(crate) struct Rules {
+    /// What has to be listed; whole owners first.
+    pub sources: Vec<Source>,
+    pub exclude: Exclusions,
+    included: GlobSet,
+    excluded: GlobSet,
+    topics: Vec<String>,
+}
+
+pub(crate) struct Source {
+    pub scope: Scope,
+    /// All of it is included, and not just what the globs match.
+    pub is_whole: bool,
+}
+
+impl Rules {
+    pub fn new(given: &ConnectionSettings) -> Result<Self, Fault> {
+        for (key, names) in [
+            ("orgs", &given.orgs),
+            ("groups", &given.groups),
+            ("users", &given.users),
+            ("repos", &given.repos),
+        ] {
+            if let Some(name) = names.iter().find(|it| RepoName::new(it.as_str()).is_err()) {
+                return Err(bad(key, format!("{name:?} is no name at a host")));
+            }
+        }
+        let orgs = given.orgs.iter().chain(&given.groups).cloned().map(Scope::Org);
+        let owners = orgs.chain(given.users.iter().cloned().map(Scope::User));
+        let mut sources: Vec<_> = owners.map(|scope| Source { scope, is_whole: true }).collect();
+        for scope in given.repos.iter().map(|glob| scope_of(glob)) {
+            if sources.iter().all(|known| known.scope.owner() != scope.owner()) {
+                sources.push(Source { scope, is_whole: false });
+            }
+        }
+        let exclude = given.exclude.clone().unwrap_or_default();
+        Ok(Self {
+            sources,
+            included: compile("repos", &given.repos)?,
+            excluded: compile("exclude.repos", &exclude.repos)?,
+            topics: given.topics.clone(),
+            exclude,
+        })
+    }
+
+    /// Whether an owner or a glob covers a path.
+    pub fn covers(&self, path: &str) -> bool {
+        self.included.is_match(path)
+            || self.sources.iter().any(|it| it.is_whole && it.scope.contains(path))
+    }
+
+    /// The rule that leaves a repository out. `is_whole`: it was listed for an owner that is included as a whole.
+    pub fn against(&self, repo: &Repository, is_whole: bool) -> Option<String> {
+        let (exclude, facts) = (&self.exclude, repo.facts.with_defaults());
+        let has = |topic: &&String| repo.topics.iter().any(|it| it.eq_ignore_ascii_case(topic));
+        let rules = [
+            (exclude.private && !facts.public, PRIVATE),
+            (exclude.forks && facts.fork, "exclude.forks"),
+            (exclude.archived && facts.archived, "exclude.archived"),
+            ((1..repo.num_bytes).contains(&exclude.larger_than_bytes), "exclude.larger_than_bytes"),
+            (repo.is_disabled, "disabled at the host"),
+            (!is_whole && !self.included.is_match(&repo.path), "repos: no glob matches"),
+            (
+                !self.topics.is_empty() && !self.topics.iter().any(|it| has(&it)),
+                "topics: it has none of them",
+            ),
+        ];
+        let by_glob = || {
+            let first = *self.excluded.matches(&repo.path).first()?;
+            Some(format!("exclude.repos: {}", exclude.repos[first]))
+        };
+        let by_topic = || exclude.topics.iter().find(has).map(|it| format!("exclude.topics: {it}"));
+        rules.iter().find(|it| it.0).map(|it| it.1.to_owned()).or_else(by_glob).or_else(by_topic)
+    }
+}
+
+/// The owner whose listing has all that a glob can match.
+fn scope_of(glob: &str) -> Scope {
+    let literal = glob.split(['*', '?', '[', '{']).next().unwrap_or_default();
+    literal.rsplit_once('/').map_or(Scope::All, |(owner, _)| Scope::Org(owner.to_owned()))
+}
+
+pub(crate) fn compile(key: &str, globs: &[String]) -> Result<GlobSet, Fault> {
+    let mut set = GlobSetBuilder::new();
+    for glob in globs {
+        let glob = GlobBuilder::new(glob).literal_separator(true).case_insensitive(true).build();
+        set.add(glob.map_err(|error| bad(key, error))?);
+    }
+    set.build().map_err(|error| bad(key, error))
+}

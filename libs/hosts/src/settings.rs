@@ -1,0 +1,182 @@
+//! Checks the settings of a connection.
+
+use crate::{
+    hosts::{self, Host, KINDS},
+    rules::{Rules, compile},
+};
+use ax_model::{Code, Fault, without_secrets};
+use ax_proto::connections::ConnectionSettings;
+use reqwest::Url;
+use std::time::Duration;
+
+/// Seconds between two listings, unless the settings have others.
+const SYNC_SECONDS: u32 = 300;
+
+/// Settings that can work.
+pub struct Settings {
+    /// As they were given.
+    pub given: ConnectionSettings,
+    /// `None` for a plain list.
+    pub(crate) host: Option<&'static dyn Host>,
+    /// `None` for a plain list without a token.
+    pub(crate) url: Option<Url>,
+    pub(crate) rules: Rules,
+}
+
+/// Refuses a name that could not be part of a path, or of a name in Kubernetes.
+pub fn check_name(name: &str) -> Result<(), Fault> {
+    let is_plain = name.bytes().all(|it| matches!(it, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_'));
+    match is_plain && (1..=40).contains(&name.len()) {
+        true => Ok(()),
+        false => Err(bad("name", "expected 1 to 40 small letters, digits, `-` or `_`")),
+    }
+}
+
+impl Settings {
+    /// Checks settings. The fault names the key.
+    pub fn new(given: ConnectionSettings) -> Result<Self, Fault> {
+        if !KINDS.contains(&given.kind.as_str()) {
+            return Err(bad("kind", format!("expected one of {}", KINDS.join(", "))));
+        }
+        let host = hosts::of_kind(&given.kind);
+        let url = match given.url.as_str() {
+            "" => host.and_then(Host::public_url),
+            url => Some(url),
+        };
+        let url = url.map(|url| web_address("url", url)).transpose()?;
+        compile("branches", &given.branches)?;
+        let settings = Self { rules: Rules::new(&given)?, host, url, given };
+        settings.check_token()?;
+        host.map_or_else(|| settings.check_list(), |host| settings.check_host(host))?;
+        Ok(settings)
+    }
+
+    /// Time between two listings.
+    pub fn interval(&self) -> Duration {
+        let given = Some(self.given.sync_seconds).filter(|it| *it > 0);
+        Duration::from_secs(given.unwrap_or(SYNC_SECONDS).into())
+    }
+
+    /// The host's name, with its port if that is not the usual one. Names and ids of repositories begin with it.
+    pub fn server(&self) -> &str {
+        self.url.as_ref().map_or("", Url::authority)
+    }
+
+    /// The address of the host, without a slash at its end.
+    pub fn base(&self) -> &str {
+        self.url.as_ref().map_or("", |url| url.as_str().trim_end_matches('/'))
+    }
+
+    pub(crate) fn has_token(&self) -> bool {
+        !self.given.token.is_empty() || !self.given.token_file.is_empty()
+    }
+
+    fn check_token(&self) -> Result<(), Fault> {
+        let ConnectionSettings { kind, token, token_file, app_id, installation_id, .. } =
+            &self.given;
+        if !token.is_empty() && !token_file.is_empty() {
+            return Err(bad("token", "`token_file` is set, too; leave one out"));
+        }
+        if self.has_token() && self.url.as_ref().is_none_or(|url| url.scheme() != "https") {
+            return Err(bad(
+                "url",
+                "a token needs the https:// address of the host that may get it",
+            ));
+        }
+        let is_app = *app_id > 0 && *installation_id > 0 && kind == "github" && self.has_token();
+        if (*app_id > 0 || *installation_id > 0) && !is_app {
+            return Err(bad(
+                "app_id",
+                "a GitHub App needs `app_id`, `installation_id`, and its private key as the token",
+            ));
+        }
+        Ok(())
+    }
+
+    fn check_host(&self, host: &dyn Host) -> Result<(), Fault> {
+        let kind = &self.given.kind;
+        if self.url.is_none() {
+            return Err(bad("url", format!("{kind} needs the address of the host")));
+        }
+        if !self.given.urls.is_empty() {
+            return Err(bad("urls", "only the kind `list` has them"));
+        }
+        if self.has_token() && self.given.user.is_empty() && host.git_user(self).is_empty() {
+            return Err(bad("user", format!("{kind} needs the account that the token belongs to")));
+        }
+        if self.rules.sources.is_empty() {
+            return Err(bad(
+                "orgs",
+                "nothing is included; name `orgs`, `groups`, `users` or `repos`",
+            ));
+        }
+        if self.rules.sources.iter().any(|it| host.listings(self, &it.scope).is_empty()) {
+            return Err(bad(
+                "repos",
+                format!("at {kind} a glob begins with an owner, as in acme/**"),
+            ));
+        }
+        self.refuse_rules(host.unknown_facts())
+    }
+
+    fn check_list(&self) -> Result<(), Fault> {
+        if self.given.urls.is_empty() || !self.rules.sources.is_empty() {
+            return Err(bad(
+                "urls",
+                "a list has `urls`, and no `orgs`, `groups`, `users` or `repos`",
+            ));
+        }
+        for url in &self.given.urls {
+            if without_secrets(url) != *url {
+                return Err(bad(
+                    "urls",
+                    "an address has a user or a password; use `user` and a token",
+                ));
+            }
+            if hosts::list::name_of(url).is_none() {
+                return Err(bad(
+                    "urls",
+                    format!("`{url}` is not the address of a remote repository"),
+                ));
+            }
+        }
+        self.refuse_rules(&["topics", "size", "forks", "archived", "private"])
+    }
+
+    /// Refuses rules about facts that the host does not tell: they would silently do nothing.
+    fn refuse_rules(&self, unknown: &[&str]) -> Result<(), Fault> {
+        let exclude = &self.rules.exclude;
+        let rules = [
+            ("topics", "topics", !self.given.topics.is_empty()),
+            ("topics", "exclude.topics", !exclude.topics.is_empty()),
+            ("size", "exclude.larger_than_bytes", exclude.larger_than_bytes > 0),
+            ("forks", "exclude.forks", exclude.forks),
+            ("archived", "exclude.archived", exclude.archived),
+            ("private", "exclude.private", exclude.private),
+        ];
+        match rules.iter().find(|(fact, _, is_used)| *is_used && unknown.contains(fact)) {
+            Some((_, key, _)) => {
+                Err(bad(key, format!("the kind `{}` does not tell that", self.given.kind)))
+            }
+            None => Ok(()),
+        }
+    }
+}
+
+/// An HTTP address without anything in which a secret could stand.
+pub(crate) fn web_address(key: &str, text: &str) -> Result<Url, Fault> {
+    let is_plain = |url: &Url| {
+        matches!(url.scheme(), "http" | "https")
+            && !url.authority().contains('@')
+            && url.query().is_none()
+            && url.fragment().is_none()
+    };
+    let url = Url::parse(text).ok().filter(is_plain);
+    url.ok_or_else(|| bad(key, "expected https://host[/path], without user, password or query"))
+}
+
+pub(crate) fn bad(key: &str, message: impl std::fmt::Display) -> Fault {
+    Fault::new(Code::BadRequest, format!("{key}: {message}"))
+        .in_field(key)
+        .hint("see docs/connections.md")
+}

@@ -1,0 +1,192 @@
+//! Plans, settings and webhooks. The clients are tested against doubles in `tests/e2e/tests/connections`.
+
+#![cfg(test)]
+
+use ax_hosts::{
+    Event, HostError, Listed, Listing, Settings,
+    plan::{Action, Situation},
+};
+use ax_model::{Code, Fault, PartialFacts};
+use ax_proto::{cluster::Registration, connections::HiddenRepository};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+fn settings(more: Value) -> Result<Settings, Fault> {
+    let mut given = json!({"kind": "github", "url": "https://h", "orgs": ["o"]});
+    given.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
+    Settings::new(serde_json::from_value(given).unwrap())
+}
+
+/// Twenty public repositories, listed and registered.
+#[derive(Default)]
+struct Case {
+    listed: Vec<Listed>,
+    known: BTreeMap<String, Registration>,
+    hidden: Vec<HiddenRepository>,
+    is_partial: bool,
+    is_second: bool,
+    is_allowed: bool,
+    new_org: Option<&'static str>,
+}
+
+impl Case {
+    fn plan(&self) -> Vec<ax_hosts::plan::Step> {
+        let failure = self
+            .is_partial
+            .then(|| HostError { fault: Fault::new(Code::HostFailed, ""), wait: None });
+        Situation {
+            connection: "c",
+            settings: &settings(json!({"orgs": [self.new_org.unwrap_or("o")]})).unwrap(),
+            listing: &Listing { repositories: self.listed.clone(), failure },
+            registrations: &self.known,
+            hidden: &self.hidden,
+            missed: &self.known.keys().filter(|_| self.is_second).cloned().collect(),
+            abandoned: &Default::default(),
+            has_new_settings: self.new_org.is_some(),
+            allow_removals: self.is_allowed,
+        }
+        .plan()
+    }
+
+    fn without(&mut self, count: usize) -> &mut Self {
+        self.listed.drain(..count);
+        self.is_second = true;
+        self
+    }
+
+    fn hide(&mut self, deleted: bool) -> &mut Self {
+        self.hidden.push(HiddenRepository { host_id: "h/0".into(), deleted, until_ms: 0 });
+        self
+    }
+}
+
+#[track_caller]
+fn check(expected: &str, change: impl FnOnce(&mut Case)) {
+    let facts = PartialFacts { public: Some(true), rank: Some(100), ..Default::default() };
+    let one = |id| Listed {
+        host_id: format!("h/{id}"),
+        name: format!("h/o/{id}"),
+        facts,
+        ..Default::default()
+    };
+    let mut case = Case { listed: (0..20).map(one).collect(), ..Case::default() };
+    case.known = case.plan().into_iter().map(|it| (it.name, it.wanted.unwrap())).collect();
+    change(&mut case);
+    let changes = case.plan().into_iter().filter(|it| it.action != Action::Keep);
+    let changes: Vec<_> =
+        changes.map(|it| format!("{} {}", it.action.name(), &it.name[4..])).collect();
+    assert_eq!(changes.join(", "), expected);
+}
+
+#[test]
+fn a_removal_needs_two_complete_listings() {
+    check("wait 0", |it| it.without(1).is_second = false);
+    check("remove 0", |it| it.without(1).is_second = true);
+    check("", |it| it.without(1).is_partial = true);
+    check("", |it| (it.without(20).is_partial, it.is_allowed) = (true, true));
+    check("wait 0", |it| it.listed[0].excluded_by = Some("exclude.archived".into()));
+}
+
+#[test]
+fn more_than_a_tenth_needs_an_operator() {
+    check("remove 0, remove 1", |it| it.without(2).is_allowed = false);
+    check("hold 0, hold 1, hold 2", |it| it.without(3).is_allowed = false);
+    check("remove 0, remove 1, remove 2", |it| it.without(3).is_allowed = true);
+    check("remove 0, remove 1, remove 2", |it| it.without(3).new_org = Some("other"));
+    check("hold 0, hold 1, hold 2", |it| it.without(3).new_org = Some("o"));
+}
+
+#[test]
+fn the_id_tells_a_rename() {
+    check("rename 0", |it| it.listed[0].name = "h/o/new".into());
+    check("update 0", |it| it.listed[0].host_id = "h/recreated".into());
+    check("update 0, update 1", |it| {
+        (it.listed[0].name, it.listed[1].name) = ("h/o/1".into(), "h/o/0".into())
+    });
+    check("", |it| it.listed[0].facts.rank = Some(110));
+}
+
+#[test]
+fn what_is_deleted_or_private_is_hidden_at_once() {
+    check("hide 0", |it| it.listed[0].excluded_by = Some("exclude.private".into()));
+    check("hide 0", |it| it.hide(true).is_partial = true);
+    check("skip 0", |it| drop(it.hide(false).known.pop_first()));
+    check("add 0", |it| {
+        it.hide(false).known.pop_first();
+        it.listed[0].facts.public = Some(false);
+    });
+}
+
+#[test]
+fn what_others_registered_is_left_alone() {
+    check("skip 0", |it| it.known.get_mut("h/o/0").unwrap().connection.clear());
+    check("", |it| it.without(1).known.get_mut("h/o/0").unwrap().connection = "other".into());
+}
+
+#[test]
+fn settings_that_cannot_work_are_refused_by_key() {
+    for (given, key) in [
+        (json!({"kind": "svn"}), "kind"),
+        (json!({"url": "https://sekret@h"}), "url"),
+        (json!({"url": "http://h", "token": "sekret"}), "url"),
+        (json!({"kind": "gitea", "url": ""}), "url"),
+        (json!({"kind": "gerrit", "token": "sekret"}), "user"),
+        (json!({"orgs": []}), "orgs"),
+        (json!({"orgs": [".."]}), "orgs"),
+        (json!({"app_id": 1}), "app_id"),
+        (json!({"exclude": {"repos": ["["]}}), "exclude.repos"),
+        (json!({"kind": "bitbucket", "repos": ["**"]}), "repos"),
+        (json!({"kind": "list", "orgs": [], "urls": ["https://u:sekret@h/a"]}), "urls"),
+        (json!({"kind": "list", "orgs": [], "urls": ["/srv/a"]}), "urls"),
+    ] {
+        let fault = settings(given).err().expect(key);
+        assert!(fault.field == key && !fault.message.contains("sekret"), "{key}: {fault}");
+    }
+    assert!(settings(json!({"kind": "list", "orgs": [], "urls": ["git@h:a/b.git"]})).is_ok());
+}
+
+#[test]
+fn webhooks_tell_what_is_deleted_or_private() {
+    let github = json!({"action": "deleted", "repository": {"id": 7, "html_url": "https://h/o/r"}});
+    let gitlab =
+        |event| json!({"event_name": event, "project_id": 7, "project_visibility": "internal"});
+    let cloud = json!({"repository": {"uuid": "7", "is_private": true, "links": {"html": {"href": "https://h/o/r"}}}});
+    let center = json!({"new": {"id": 7, "public": false, "project": {"public": false}, "links": {"self": [{"href": "https://h/p"}]}}});
+    for (route, header, body, expected) in [
+        ("github", "x-github-event repository", &github, (true, None, true)),
+        ("github", "x-github-event label", &github, (false, None, false)),
+        ("gitea", "x-gitea-event repository", &github, (true, None, true)),
+        (
+            "gitlab",
+            "x-gitlab-instance https://h",
+            &gitlab("project_destroy"),
+            (true, Some(false), true),
+        ),
+        (
+            "gitlab",
+            "x-gitlab-instance https://h",
+            &gitlab("project_update"),
+            (false, Some(false), true),
+        ),
+        ("bitbucket", "x-event-key repo:deleted", &cloud, (true, Some(false), true)),
+        ("bitbucket", "x-event-key repo:push", &cloud, (false, Some(false), false)),
+        ("bitbucket", "x-event-key repo:modified", &center, (false, Some(false), true)),
+    ] {
+        let (name, value) = header.split_once(' ').unwrap();
+        let event = Event::read(
+            route,
+            &[(name.parse().unwrap(), value.parse().unwrap())].into_iter().collect(),
+            body,
+        );
+        assert_eq!(
+            (event.is_deleted, event.is_public, event.changes_listing),
+            expected,
+            "{header}"
+        );
+        assert_eq!(
+            (event.server.as_deref(), event.id.as_deref()),
+            (Some("h"), Some("7")),
+            "{header}"
+        );
+    }
+}

@@ -1,0 +1,92 @@
+//! How the shards of a generation divide the partitions of the change stream.
+
+use crate::{DocKey, Generation, ShardId, VersionToken};
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
+/// Makes the hash independent of the one that chose the partition. Part of the stored format.
+const SEED: u64 = 1;
+
+/// Shard `s` reads partition `s mod partitions`, and keeps the keys whose hash falls to it.
+///
+/// So all generations share one stream, and a position means the same in each. Rejected: a stream for each generation.
+/// Ingest would have to write both, and no version token could outlive a switch.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Sharding {
+    /// The generation.
+    pub generation: Generation,
+    /// Its number of shards: a multiple of `partitions`.
+    pub shards: u32,
+    /// Partitions of the stream, at least one.
+    pub partitions: u32,
+}
+
+impl Sharding {
+    /// The first generation: a shard for each partition.
+    pub fn first(partitions: u32) -> Self {
+        Self { generation: Generation::FIRST, shards: partitions, partitions }
+    }
+
+    /// All shards.
+    pub fn all(&self) -> impl Iterator<Item = ShardId> + use<> {
+        (0..self.shards).map(ShardId)
+    }
+
+    /// The partition that a shard reads. The first shard of a partition has its number.
+    pub fn partition_of(&self, shard: ShardId) -> ShardId {
+        ShardId(shard.0 % self.partitions)
+    }
+
+    /// Whether `shard` keeps a key of its partition.
+    pub fn keeps(&self, shard: ShardId, key: &DocKey) -> bool {
+        let parts = u64::from(self.shards / self.partitions);
+        parts <= 1
+            || xxh3_64_with_seed(&key.encode(), SEED) % parts
+                == u64::from(shard.0 / self.partitions)
+    }
+
+    /// A token of this generation that asks for at least what `token`, of any generation, does.
+    pub fn translate(&self, token: VersionToken) -> VersionToken {
+        if token.generation == self.generation {
+            return token;
+        }
+        let mut of_stream = VersionToken::new(Generation::FIRST);
+        for (shard, position) in token.positions {
+            of_stream.raise(self.partition_of(shard), position);
+        }
+        let position = |shard| Some((shard, *of_stream.positions.get(&self.partition_of(shard))?));
+        VersionToken {
+            generation: self.generation,
+            positions: self.all().filter_map(position).collect(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{RepoName, Router};
+
+    const SPLIT: Sharding = Sharding { generation: Generation(2), shards: 6, partitions: 2 };
+
+    #[test]
+    fn each_key_is_in_one_shard_and_the_hash_is_part_of_the_format() {
+        let mut kept = [0; 6];
+        for n in 0..600 {
+            let key = DocKey::new(RepoName::new("r").unwrap(), format!("f{n}")).unwrap();
+            let partition = Router::new(2).shard_of(&key, 2);
+            let readers = SPLIT.all().filter(|shard| SPLIT.partition_of(*shard) == partition);
+            let keepers: Vec<_> = readers.filter(|shard| SPLIT.keeps(*shard, &key)).collect();
+            assert_eq!(keepers.len(), 1);
+            kept[keepers[0].0 as usize] += 1;
+        }
+        assert_eq!(kept, [105, 95, 92, 104, 99, 105]);
+    }
+
+    #[test]
+    fn tokens_outlive_a_switch_in_both_directions() {
+        let translate = |to: Sharding, text: &str| to.translate(text.parse().unwrap()).to_string();
+        assert_eq!(translate(SPLIT, "g1.1:7"), "g2.1:7,3:7,5:7");
+        assert_eq!(translate(SPLIT, "g2.1:7"), "g2.1:7");
+        assert_eq!(translate(Sharding::first(2), "g2.1:7,3:9,4:2"), "g1.0:2,1:9");
+    }
+}

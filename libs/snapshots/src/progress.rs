@@ -1,0 +1,48 @@
+//! Works through the segments of a snapshot, and counts how far that is.
+
+use ax_model::{Fault, SegmentEntry, ShardId};
+use ax_store::Snapshot;
+use futures::{StreamExt, TryStreamExt, stream};
+use std::{
+    cmp::Reverse,
+    sync::atomic::{AtomicU64, Ordering::Relaxed},
+};
+
+/// How many stored bytes are done, and how many there are.
+#[derive(Debug, Default)]
+pub struct Progress {
+    done: AtomicU64,
+    total: AtomicU64,
+}
+
+impl Progress {
+    /// Bytes done, and bytes in all.
+    pub fn bytes(&self) -> (u64, u64) {
+        (self.done.load(Relaxed), self.total.load(Relaxed))
+    }
+
+    /// Calls `work` for each segment, `at_once` of them at a time. The largest come first, so that none is left to run alone.
+    pub(crate) async fn each_segment<T, F>(
+        &self,
+        snapshot: &Snapshot,
+        at_once: usize,
+        work: impl Fn(ShardId, SegmentEntry) -> F,
+    ) -> Result<Vec<T>, Fault>
+    where
+        F: Future<Output = Result<T, Fault>>,
+    {
+        self.total.fetch_add(snapshot.stored_bytes(), Relaxed);
+        let mut all: Vec<_> =
+            snapshot.segments().map(|(of, entry)| (of.shard, entry.clone())).collect();
+        all.sort_by_key(|(_, entry)| Reverse(entry.stored_bytes()));
+        let counted = |(shard, entry): (ShardId, SegmentEntry)| {
+            let (num_bytes, work) = (entry.stored_bytes(), work(shard, entry));
+            async move {
+                let result = work.await;
+                self.done.fetch_add(num_bytes, Relaxed);
+                result
+            }
+        };
+        stream::iter(all).map(counted).buffer_unordered(at_once).try_collect().await
+    }
+}

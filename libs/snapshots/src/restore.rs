@@ -1,0 +1,239 @@
+//! Restores a snapshot: as a new generation of a cluster that runs, or into a store on which a cluster then starts.
+//!
+//! Neither changes or deletes anything that is served. The manifests keep their positions, so that indexers read on from
+//! there, and rebuild a shard whose stream is gone or has forgotten deletions.
+
+use crate::{
+    Backups, Progress, at_time, copy, named,
+    take::{not_kept, shape_of},
+    time,
+};
+use ax_cluster::{
+    GenerationEntry, GenerationState as State, Generations, IngestCheckpoint, Registration, Shape,
+    jobs::{Outcome, Restore},
+    replication::{Replicated, Replicator, read_all, write_to},
+};
+use ax_model::{Code, Fault, Generation, ShardId, Sharding, now_ms};
+use ax_store::{Snapshot, Store};
+use futures::{TryStreamExt, stream};
+use std::collections::BTreeMap;
+
+/// Most repositories that are named in a summary.
+const NAMED: usize = 20;
+/// Records written at the same time.
+const AT_ONCE: usize = 32;
+
+impl Backups {
+    /// Makes a new generation of the cluster, which is not served yet. Unless it is frozen, repositories that were
+    /// removed since are registered again: catching up would remove them once more.
+    pub async fn restore_in_place(
+        &self,
+        wanted: &Restore,
+        job: &str,
+        records: &Replicator,
+        progress: &Progress,
+    ) -> Result<Outcome, Fault> {
+        let (from, snapshot) = self.find(wanted).await?;
+        let partitions = snapshot.sharding.partitions;
+        if shape_of(&self.store).await?.is_none_or(|shape| shape.id != snapshot.cluster) {
+            let message = "the snapshot is of another cluster";
+            return Err(Fault::new(Code::RestoreRefused, message).hint("restore it with --into"));
+        }
+        let store = self.store_for_restore(partitions).await?;
+        let add = |all: &mut Generations| {
+            all.add(GenerationEntry {
+                job: job.to_owned(),
+                store: store.clone(),
+                ..entry_of(&snapshot, State::Restoring)
+            })
+        };
+        let generation = Generations::update(&self.store, partitions, add).await?.generation;
+        records.reconcile_generations().await?;
+        let all = Generations::read(&self.store, partitions).await?;
+        if all.servable(generation).is_err() {
+            let seeded = seed(&from, &snapshot, (&self.store, generation), progress).await;
+            let state = if seeded.is_ok() { state_of(wanted) } else { State::Dropped };
+            let ended = Generations::update(&self.store, partitions, |all| {
+                all.set_state(generation, &[State::Restoring], state, now_ms())
+            })
+            .await;
+            let told = records.reconcile_generations().await;
+            seeded.and(ended).and(told.map_err(Fault::from))?;
+        }
+        let mut summary =
+            format!("generation {generation} has the index of {}", time::show(snapshot.at_ms));
+        let again = register_again(
+            records,
+            if wanted.frozen { Vec::new() } else { snapshot.registrations },
+        )
+        .await?;
+        if !again.is_empty() {
+            let names = again[..again.len().min(NAMED)].join(", ");
+            summary += &format!("; removed since, and registered again ({}): {names}", again.len());
+        }
+        Ok(Outcome { summary, snapshot: snapshot.name, generation: generation.0 })
+    }
+
+    /// Makes the store at `url` that of a new cluster. The shape is written last: until then this can be repeated.
+    pub async fn restore_into(
+        &self,
+        wanted: &Restore,
+        url: &str,
+        progress: &Progress,
+    ) -> Result<Outcome, Fault> {
+        let (from, snapshot) = self.find(wanted).await?;
+        let to = self.store.other(url)?;
+        if shape_of(&to).await?.is_some() {
+            return Err(taken());
+        }
+        let Sharding { generation, partitions, .. } = snapshot.sharding;
+        seed(&from, &snapshot, (&to, generation), progress).await?;
+        if generation != Generation::FIRST {
+            for shard in Sharding::first(partitions).all() {
+                to.shard(Generation::FIRST, shard).close().await?;
+            }
+        }
+        restore_repositories(&from, &snapshot, wanted, &to).await?;
+        let restored = Generations::only(partitions, entry_of(&snapshot, state_of(wanted)));
+        Generations::update(&to, partitions, |all| {
+            all.clone_from(&restored);
+            Ok(())
+        })
+        .await?;
+        let id = uuid::Uuid::new_v4().to_string();
+        write_all(&to, vec![Shape { id, generation: Generation::FIRST.0, shards: partitions }])
+            .await?;
+        let summary = format!(
+            "{url} has the index of {}: start a cluster with this `store.url`, `cluster.shards = {partitions}` and empty coordination",
+            time::show(snapshot.at_ms)
+        );
+        Ok(Outcome { summary, snapshot: snapshot.name, generation: generation.0 })
+    }
+
+    /// Where the served generation is; but the cluster's own store if that has nothing, which may be why somebody restores.
+    async fn store_for_restore(&self, partitions: u32) -> Result<String, Fault> {
+        let all = Generations::read(&self.store, partitions).await?;
+        let (url, shard) =
+            (all.served_store(), self.store.shard(all.served().generation, ShardId(0)));
+        let is_usable = url.is_empty() || matches!(shard.head().await, Ok(Some(_)));
+        Ok(if is_usable { url } else { String::new() })
+    }
+
+    async fn find(&self, wanted: &Restore) -> Result<(Store, Snapshot), Fault> {
+        let from = if wanted.from.is_empty() {
+            self.store.clone()
+        } else {
+            self.store.other(&wanted.from)?
+        };
+        if !wanted.name.is_empty() {
+            let snapshot = named(&from, &wanted.name).await?;
+            return Ok((from, snapshot));
+        }
+        let snapshot = at_time(&from, wanted.at_ms).await?;
+        // An archive may outlive its segments, for the sake of a snapshot.
+        if copy::is_whole(&from, &snapshot).await? {
+            Ok((from, snapshot))
+        } else {
+            Err(not_kept(wanted.at_ms))
+        }
+    }
+}
+
+/// Copies all segments, and then begins the chains.
+async fn seed(
+    from: &Store,
+    snapshot: &Snapshot,
+    (to, generation): (&Store, Generation),
+    progress: &Progress,
+) -> Result<(), Fault> {
+    copy::copy_segments(from, snapshot, (to, generation), progress).await?;
+    for manifest in &snapshot.manifests {
+        if !to.shard(generation, manifest.shard).seed(manifest, now_ms()).await? {
+            return Err(taken());
+        }
+    }
+    Ok(())
+}
+
+/// Writes registrations and checkpoints. A cluster that catches up also gets those that `from` has gained since.
+///
+/// Nobody knows what the stream got after the snapshot, and the large texts that it names stay behind. So each
+/// checkpoint says that its repository has to be emitted again.
+async fn restore_repositories(
+    from: &Store,
+    snapshot: &Snapshot,
+    wanted: &Restore,
+    to: &Store,
+) -> Result<(), Fault> {
+    let mut registrations = snapshot.registrations.clone();
+    if !wanted.frozen && shape_of(from).await?.is_some_and(|shape| shape.id == snapshot.cluster) {
+        registrations.extend(
+            read_all::<Registration>(from, u64::MAX).await?.into_iter().filter(|it| !it.removed),
+        );
+        if registrations.iter().any(|it| !it.connection.is_empty()) {
+            let mut connections = read_all::<ax_cluster::Connection>(from, u64::MAX).await?;
+            connections.retain(|it| !it.removed && !it.declared);
+            write_all(to, connections).await?;
+        }
+    }
+    let by_name: BTreeMap<_, _> =
+        registrations.into_iter().map(|it| (it.name.clone(), it)).collect();
+    let checkpoints: Vec<_> = snapshot
+        .checkpoints
+        .iter()
+        .map(|it| IngestCheckpoint { lost: true, ..it.clone() })
+        .collect();
+    write_all(to, checkpoints).await?;
+    write_all(to, by_name.into_values().collect()).await
+}
+
+async fn write_all<R: Replicated>(store: &Store, records: Vec<R>) -> Result<(), Fault> {
+    let write = |record| async move {
+        if write_to(store, R::KIND, &record).await? { Ok(()) } else { Err(taken()) }
+    };
+    stream::iter(records.into_iter().map(Ok)).try_for_each_concurrent(AT_ONCE, write).await
+}
+
+async fn register_again(
+    records: &Replicator,
+    registrations: Vec<Registration>,
+) -> Result<Vec<String>, Fault> {
+    let mut names = Vec::new();
+    for mut registration in registrations {
+        let found = records.find_registration(&registration.name).await?;
+        if !registration.removed && found.value.as_ref().is_none_or(|now| now.removed) {
+            // A connection that was removed would take it away again.
+            if !registration.connection.is_empty()
+                && let Some(owner) = records
+                    .cluster()
+                    .get::<ax_cluster::Connection>(&registration.connection)
+                    .await?
+                && owner.value.removed
+            {
+                registration.connection.clear();
+            }
+            names.extend(records.put_registration(&found, registration).await?.map(|it| it.name));
+        }
+    }
+    Ok(names)
+}
+
+fn entry_of(snapshot: &Snapshot, state: State) -> GenerationEntry {
+    GenerationEntry {
+        generation: snapshot.sharding.generation.0,
+        shards: snapshot.sharding.shards,
+        state: state.into(),
+        since_ms: now_ms(),
+        restored_as_of_ms: snapshot.at_ms,
+        ..GenerationEntry::default()
+    }
+}
+
+fn state_of(wanted: &Restore) -> State {
+    if wanted.frozen { State::Frozen } else { State::Following }
+}
+
+fn taken() -> Fault {
+    Fault::new(Code::RestoreRefused, "that store has a cluster, or a part of another snapshot")
+        .hint("restore into an empty prefix, or leave --into out to restore within the cluster that runs")
+}

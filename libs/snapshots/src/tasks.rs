@@ -1,0 +1,134 @@
+//! Carries out what operators ask about snapshots.
+
+use crate::{
+    Progress,
+    copy::copy,
+    expire::{delete, expire},
+    named, schedule,
+    take::{check_name, take},
+    time,
+    verify::verify,
+};
+use ax_cluster::Generations;
+use ax_cluster::jobs::{
+    CopySnapshot, CreateSnapshot, Job, NamedSnapshot, Outcome, Schedule, job::Task,
+};
+use ax_model::{Code, Fault};
+use ax_store::{Snapshot, Store};
+use std::path::PathBuf;
+
+/// With each new snapshot, one in so many of the segments that its copy shares with earlier ones is read back.
+const READ_ONE_IN: u8 = 16;
+
+/// The snapshots of one store.
+#[derive(Clone)]
+pub struct Backups {
+    /// The store.
+    pub store: Store,
+    /// A folder for the segments that are being verified.
+    pub scratch: PathBuf,
+}
+
+/// Refuses a task that could never be done.
+pub fn check_task(task: &Task) -> Result<(), Fault> {
+    match task {
+        Task::CreateSnapshot(CreateSnapshot { name, .. }) if !name.is_empty() => check_name(name),
+        Task::CopySnapshot(CopySnapshot { name, .. })
+        | Task::VerifySnapshot(NamedSnapshot { name })
+        | Task::DeleteSnapshot(NamedSnapshot { name }) => check_name(name),
+        Task::Restore(restore) if restore.name.is_empty() == (restore.at_ms == 0) => {
+            Err(Fault::new(Code::BadRequest, "a restore needs either `name` or `at_ms`"))
+        }
+        _ => Ok(()),
+    }
+}
+
+impl Backups {
+    /// Does a job that needs the store alone: any about snapshots but a restore.
+    pub async fn run(&self, job: &Job, progress: &Progress) -> Result<Outcome, Fault> {
+        job.task.iter().try_for_each(check_task)?;
+        let store = &self.store;
+        let (snapshot, summary) = match &job.task {
+            Some(Task::CreateSnapshot(wanted)) => self.create(wanted, job, progress).await?,
+            Some(Task::CopySnapshot(CopySnapshot { name, to })) => {
+                let snapshot = named(store, name).await?;
+                let num_new = copy(store, &snapshot, &self.store.other(to)?, 1, progress).await?;
+                (name.clone(), format!("snapshot {name} is {}", copied(&snapshot, to, num_new)))
+            }
+            Some(Task::VerifySnapshot(NamedSnapshot { name })) => {
+                let snapshot = named(store, name).await?;
+                verify(store, &snapshot, &self.scratch, progress).await?;
+                let num = snapshot.segments().count();
+                (name.clone(), format!("snapshot {name} is sound; segments read and opened: {num}"))
+            }
+            Some(Task::DeleteSnapshot(NamedSnapshot { name })) => {
+                delete(store, name).await?;
+                (name.clone(), format!("snapshot {name} is deleted"))
+            }
+            Some(Task::ScheduleSnapshots(wanted)) => {
+                (String::new(), self.schedule(wanted).await?.to_owned())
+            }
+            _ => return Err(Fault::new(Code::OlderRelease, "this release does not know the task")),
+        };
+        Ok(Outcome { summary, snapshot, generation: 0 })
+    }
+
+    /// Returns the snapshot's name, and what was done.
+    async fn create(
+        &self,
+        wanted: &CreateSnapshot,
+        job: &Job,
+        progress: &Progress,
+    ) -> Result<(String, String), Fault> {
+        let other = self.open_if_named(&wanted.to)?;
+        let is_automatic = wanted.name.is_empty();
+        let name = if is_automatic {
+            time::show(job.asked_at_ms).replace(':', "-")
+        } else {
+            wanted.name.clone()
+        };
+        let snapshot = take(&self.store, &name, is_automatic, &job.id).await?;
+        let mut summary = format!("snapshot {name} is taken");
+        // A snapshot of a frozen past must not push out those of later times.
+        let all = Generations::read(&self.store, snapshot.sharding.partitions).await?;
+        let is_frozen = all.frozen_as_of_ms(snapshot.sharding.generation).is_some();
+        let rules = if is_frozen { &CreateSnapshot::default() } else { wanted };
+        // Before the copy, so that this store does not fill up while the other is away.
+        let mut num_expired = expire(&self.store, &snapshot, rules).await?;
+        if let Some(other) = other {
+            let num_new = copy(&self.store, &snapshot, &other, READ_ONE_IN, progress)
+                .await
+                .map_err(|fault| Fault {
+                    message: format!("{summary}, but not copied: {}", fault.message),
+                    hint: format!("`ax snapshot copy {name} --to {}` goes on", wanted.to),
+                    ..fault
+                })?;
+            summary += &format!(" and {}", copied(&snapshot, &wanted.to, num_new));
+            num_expired += expire(&other, &snapshot, rules).await?;
+        }
+        if num_expired > 0 {
+            summary += &format!("; older ones deleted: {num_expired}");
+        }
+        Ok((name, summary))
+    }
+
+    async fn schedule(&self, wanted: &Schedule) -> Result<&'static str, Fault> {
+        self.open_if_named(&wanted.to)?;
+        schedule::write(&self.store, wanted).await?;
+        Ok(match wanted.every_seconds {
+            0 => "no more snapshots are scheduled",
+            _ => "snapshots are scheduled; `ax status` says when one fails",
+        })
+    }
+
+    fn open_if_named(&self, url: &str) -> Result<Option<Store>, Fault> {
+        (!url.is_empty()).then(|| self.store.other(url)).transpose()
+    }
+}
+
+fn copied(snapshot: &Snapshot, url: &str, num_new: usize) -> String {
+    format!(
+        "copied to {url} ({num_new} of {} segments were new there)",
+        snapshot.segments().count()
+    )
+}

@@ -1,0 +1,56 @@
+//! Reads a snapshot back: every segment is fetched, checked against its checksum and opened, as a query node would.
+
+use crate::Progress;
+use ax_engine::Segment;
+use ax_model::{Code, Fault, SegmentEntry};
+use ax_store::{ShardStore, Snapshot, Store};
+use ax_telemetry::blocking;
+use std::path::Path;
+
+/// Segments that are on the disk at the same time.
+const AT_ONCE: usize = 2;
+/// Most damaged segments that are named; the others are counted.
+const NAMED: usize = 10;
+
+/// Fails, after it has read everything, if a segment is damaged or missing.
+pub(crate) async fn verify(
+    store: &Store,
+    snapshot: &Snapshot,
+    scratch: &Path,
+    progress: &Progress,
+) -> Result<(), Fault> {
+    let folder = std::fs::create_dir_all(scratch).and_then(|()| tempfile::tempdir_in(scratch));
+    let folder = folder.map_err(|error| {
+        Fault::new(Code::DataFolderUnusable, format!("{}: {error}", scratch.display()))
+    })?;
+    let folder = folder.path();
+    let damage = |shard, entry| async move {
+        match open(store.shard(snapshot.sharding.generation, shard), entry, folder).await {
+            Err(fault) if fault.code == Code::SegmentCorrupt => Ok(Some(fault.message)),
+            opened => opened.map(|()| None),
+        }
+    };
+    let damaged: Vec<_> =
+        progress.each_segment(snapshot, AT_ONCE, damage).await?.into_iter().flatten().collect();
+    if damaged.is_empty() {
+        return Ok(());
+    }
+    let (num, all) = (damaged.len(), snapshot.segments().count());
+    let message = format!(
+        "{num} of {all} segments are damaged or missing: {}",
+        damaged[..num.min(NAMED)].join("; ")
+    );
+    Err(Fault::new(Code::SegmentCorrupt, message)
+        .hint("if another store has this snapshot, delete these objects and copy it from there"))
+}
+
+async fn open(shard: ShardStore, entry: SegmentEntry, folder: &Path) -> Result<(), Fault> {
+    let file = folder.join(format!("{}-{}", shard.shard(), entry.id));
+    shard.fetch_segment(&entry, &file).await?;
+    let opened = blocking(move || {
+        let opened = Segment::open(&file).map(drop);
+        let _ = std::fs::remove_file(&file); // or it goes with its folder
+        opened.map_err(|error| Fault::new(error.code(), format!("{}: {error}", entry.id)))
+    });
+    opened.await.map_err(|panic| Fault::new(Code::Internal, panic.to_string()))?
+}

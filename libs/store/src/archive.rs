@@ -1,0 +1,161 @@
+//! The past of a shard: which manifest it had at a point in time.
+//!
+//! Before the collector takes links out of the chain, it packs them into an archive, which stays for the retention with
+//! the segments that it names. Rejected: to keep the chain itself for so long. Each node that opens a shard lists it,
+//! and a week has hundreds of thousands of links.
+
+use crate::{
+    Link, ShardStore, StoreError, layout,
+    manifest::{self, Kind, packed},
+};
+use ax_model::{Manifest, ManifestVersion};
+use ax_proto::manifest::{Archive, ArchivedManifest};
+use futures::{StreamExt, TryStreamExt, stream};
+
+/// Most links in one archive.
+const MAX_LINKS: usize = 1000;
+/// Links read at the same time.
+const AT_ONCE: usize = 8;
+
+/// The name of an archive. Times are in milliseconds since 1970.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ArchiveId {
+    /// Its first link.
+    pub first: ManifestVersion,
+    /// When that was written.
+    pub from_ms: i64,
+    /// When its last link was replaced.
+    pub until_ms: i64,
+}
+
+impl ShardStore {
+    /// The manifest that was the newest at `at_ms`, by its writer's clock; `None` when the shard had none yet. Fails
+    /// with [`StoreError::Collected`] when it is not kept.
+    pub async fn manifest_at(&self, at_ms: i64) -> Result<Option<Manifest>, StoreError> {
+        let boundary = loop {
+            let boundary = self.boundary().await?;
+            let found = self.in_chain_at(boundary, at_ms).await;
+            if self.boundary().await? != boundary {
+                continue; // the collector took links meanwhile
+            }
+            match found? {
+                None if boundary.0 > 1 => break boundary,
+                found => return Ok(found),
+            }
+        };
+        for id in self.archives().await?.into_iter().rev() {
+            if (id.from_ms..id.until_ms).contains(&at_ms) {
+                let mut kept = self.read_archive(id).await?.into_iter().rev();
+                if let Some((found, _)) =
+                    kept.find(|(it, until_ms)| (it.created_at_ms..*until_ms).contains(&at_ms))
+                {
+                    return Ok(Some(found));
+                }
+            } else if id.first.0 == 1 && at_ms < id.from_ms {
+                return Ok(None);
+            }
+        }
+        let version = ManifestVersion(boundary.0 - 1);
+        Err(StoreError::Collected { shard: self.shard(), version, boundary })
+    }
+
+    /// Searches the chain by halving. A damaged link is in the way only if it may be the one that is wanted: later
+    /// damage is a usual reason for a restore.
+    async fn in_chain_at(
+        &self,
+        boundary: ManifestVersion,
+        at_ms: i64,
+    ) -> Result<Option<Manifest>, StoreError> {
+        let versions = self.versions().await?.split_off(&boundary);
+        let versions: Vec<_> = versions.into_iter().collect();
+        let (mut rest, mut found) = (&versions[..], None);
+        while let Some((version, stored_at_ms)) = rest.get(rest.len() / 2) {
+            let link = match self.read_link(*version).await {
+                Err(StoreError::ManifestCorrupt { .. }) if *stored_at_ms > at_ms => None,
+                link => link?,
+            };
+            match link.filter(|link| {
+                link.manifest.created_at_ms <= at_ms || ax_planted::bug("restore-newest")
+            }) {
+                Some(link) => (rest, found) = (&rest[rest.len() / 2 + 1..], Some(link.manifest)),
+                None => rest = &rest[..rest.len() / 2],
+            }
+        }
+        Ok(found)
+    }
+
+    /// All archives, oldest first.
+    pub(crate) async fn archives(&self) -> Result<Vec<ArchiveId>, StoreError> {
+        let found = self.objects.list(&self.layout.archives(), None).await?;
+        let mut ids: Vec<_> =
+            found.iter().filter_map(|meta| layout::archive_of(&meta.location)).collect();
+        ids.sort_unstable();
+        Ok(ids)
+    }
+
+    /// The manifests of an archive, each with the time when it was replaced; none when it is gone.
+    pub(crate) async fn read_archive(
+        &self,
+        id: ArchiveId,
+    ) -> Result<Vec<(Manifest, i64)>, StoreError> {
+        let path = self.layout.archive(id);
+        let archive: Option<Archive> = packed::read(&self.objects, Kind::Archive, &path).await?;
+        let decode = |kept: ArchivedManifest| match manifest::decode(&kept.manifest) {
+            Ok(manifest) => Ok((manifest, kept.until_ms)),
+            Err(error) => Err(packed::corrupt(&path, error)),
+        };
+        archive.unwrap_or_default().manifests.into_iter().map(decode).collect()
+    }
+
+    /// Archives each of `versions` that the next one follows. So a name that a stalled writer has created again is left
+    /// out. The last one is archived only if the chain `ends_at_ms`.
+    pub(crate) async fn archive(
+        &self,
+        versions: &[ManifestVersion],
+        ends_at_ms: Option<i64>,
+    ) -> Result<(), StoreError> {
+        for start in (0..versions.len()).step_by(MAX_LINKS) {
+            let some = versions[start..versions.len().min(start + MAX_LINKS + 1)].to_vec();
+            let ends_at_ms = ends_at_ms.filter(|_| some.len() <= MAX_LINKS);
+            let read =
+                stream::iter(some).map(|version| self.read_sound_link(version)).buffered(AT_ONCE);
+            let links: Vec<Link> =
+                read.try_collect::<Vec<_>>().await?.into_iter().flatten().collect();
+            let mut kept = replaced(&links);
+            kept.extend(links.last().map(|last| &last.manifest).zip(ends_at_ms));
+            self.write_archive(&kept).await?;
+        }
+        Ok(())
+    }
+
+    /// A link, unless it is damaged: that moment is lost already, and must not keep later ones from being archived.
+    async fn read_sound_link(&self, version: ManifestVersion) -> Result<Option<Link>, StoreError> {
+        match self.read_link(version).await {
+            Err(StoreError::ManifestCorrupt { .. }) => Ok(None),
+            link => link,
+        }
+    }
+
+    async fn write_archive(&self, kept: &[(&Manifest, i64)]) -> Result<(), StoreError> {
+        let (Some((first, _)), Some((_, until_ms))) = (kept.first(), kept.last()) else {
+            return Ok(());
+        };
+        let id =
+            ArchiveId { first: first.version, from_ms: first.created_at_ms, until_ms: *until_ms };
+        let manifests = kept
+            .iter()
+            .map(|(it, until_ms)| ArchivedManifest {
+                manifest: manifest::encode(it),
+                until_ms: *until_ms,
+            })
+            .collect();
+        let bytes = packed::encode(Kind::Archive, Archive { manifests }).await?;
+        self.objects.ensure(&self.layout.archive(id), bytes).await.map(drop)
+    }
+}
+
+/// The links that the next one follows, and when it did.
+fn replaced(links: &[Link]) -> Vec<(&Manifest, i64)> {
+    let pairs = links.windows(2).filter(|pair| pair[1].manifest.previous == pair[0].hash);
+    pairs.map(|pair| (&pair[0].manifest, pair[1].manifest.created_at_ms)).collect()
+}

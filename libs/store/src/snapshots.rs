@@ -1,0 +1,175 @@
+//! Snapshots as they are stored: one object each, which pins the segments that it names.
+//!
+//! A snapshot's writer creates the object, and then reads the boundaries. The collector moves a boundary, and then
+//! lists the snapshots. So one of the two sees the other, and no snapshot names a segment that is being deleted.
+
+use crate::{
+    ShardStore, Store, StoreError, layout,
+    manifest::{self, Kind, packed},
+    objects::Objects,
+};
+use ax_model::{Generation, Manifest, SegmentEntry, SegmentId, Sharding};
+use ax_proto::cluster::{self as wire, IngestCheckpoint, Registration};
+use object_store::ObjectMeta;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+use tokio::sync::Mutex;
+
+/// A cluster at one moment.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Snapshot {
+    /// Its name; empty for a point in time.
+    pub name: String,
+    /// The moment, in milliseconds since 1970.
+    pub at_ms: i64,
+    /// Id of the cluster.
+    pub cluster: String,
+    /// The job that took it.
+    pub job: String,
+    /// Nobody named it, so that it expires.
+    pub is_automatic: bool,
+    /// The generation that was served.
+    pub sharding: Sharding,
+    /// The manifest of each shard that had one.
+    pub manifests: Vec<Manifest>,
+    /// The repositories, with their settings.
+    pub registrations: Vec<Registration>,
+    /// How far each was emitted.
+    pub checkpoints: Vec<IngestCheckpoint>,
+}
+
+impl Snapshot {
+    /// Its segments, each with its manifest.
+    pub fn segments(&self) -> impl Iterator<Item = (&Manifest, &SegmentEntry)> {
+        self.manifests.iter().flat_map(|it| it.segments.iter().map(move |entry| (it, entry)))
+    }
+
+    /// What its segments take in a store.
+    pub fn stored_bytes(&self) -> u64 {
+        self.segments().map(|(_, entry)| entry.stored_bytes()).sum()
+    }
+}
+
+/// True for names that are the same in every store, and in a URL.
+pub fn is_snapshot_name(name: &str) -> bool {
+    name.starts_with(|c: char| c.is_ascii_alphanumeric())
+        && name.len() <= 128
+        && name.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c))
+}
+
+/// The snapshots of a store. Cheap to clone; clones share what was read, so that a listing reads only new ones.
+#[derive(Debug, Clone)]
+pub struct Snapshots {
+    objects: Objects,
+    listed: Arc<Mutex<BTreeMap<String, Listed>>>,
+}
+
+type Listed = (ObjectMeta, Arc<Snapshot>);
+
+impl Store {
+    /// Its snapshots.
+    pub fn snapshots(&self) -> Snapshots {
+        Snapshots { objects: self.objects.clone(), listed: Arc::default() }
+    }
+}
+
+impl Snapshots {
+    /// Stores a snapshot. False when another one has its name.
+    pub async fn create(&self, snapshot: &Snapshot) -> Result<bool, StoreError> {
+        let Snapshot {
+            name,
+            at_ms,
+            cluster,
+            job,
+            is_automatic,
+            sharding,
+            manifests,
+            registrations,
+            checkpoints,
+        } = snapshot.clone();
+        let message = wire::Snapshot {
+            at_ms,
+            cluster,
+            job,
+            automatic: is_automatic,
+            generation: sharding.generation.0,
+            shards: sharding.shards,
+            partitions: sharding.partitions,
+            manifests: manifests.iter().map(manifest::encode).collect(),
+            registrations,
+            checkpoints,
+        };
+        let bytes = packed::encode(Kind::Snapshot, message).await?;
+        Ok(self.objects.ensure(&layout::snapshot(&name), bytes).await?
+            || self.get(&name).await?.as_ref() == Some(snapshot))
+    }
+
+    /// One snapshot; `None` when there is none of that name.
+    pub async fn get(&self, name: &str) -> Result<Option<Snapshot>, StoreError> {
+        let path = layout::snapshot(name);
+        let read = packed::read::<wire::Snapshot>(&self.objects, Kind::Snapshot, &path).await?;
+        let Some(read) = read else { return Ok(None) };
+        let manifests: Result<_, _> = read.manifests.iter().map(manifest::decode).collect();
+        Ok(Some(Snapshot {
+            name: name.to_owned(),
+            at_ms: read.at_ms,
+            cluster: read.cluster,
+            job: read.job,
+            is_automatic: read.automatic,
+            sharding: Sharding {
+                generation: Generation(read.generation),
+                shards: read.shards,
+                partitions: read.partitions,
+            },
+            manifests: manifests.map_err(|error| packed::corrupt(&path, error))?,
+            registrations: read.registrations,
+            checkpoints: read.checkpoints,
+        }))
+    }
+
+    /// All snapshots, oldest first, without their registrations and checkpoints; and the errors of damaged ones.
+    pub async fn list(&self) -> Result<(Vec<Arc<Snapshot>>, Vec<StoreError>), StoreError> {
+        let found = self.objects.list(&layout::snapshots(), None).await?;
+        let mut listed = self.listed.lock().await;
+        let (mut now, mut damaged) = (BTreeMap::new(), Vec::new());
+        for meta in found {
+            let name = meta.location.filename().and_then(|name| name.strip_suffix(".pb"));
+            let Some(name) = name.map(str::to_owned) else { continue };
+            let snapshot = match listed.get(&name).filter(|(known, _)| *known == meta) {
+                Some((_, known)) => Ok(Some(known.clone())),
+                None => self.get(&name).await.map(|read| read.map(without_records)),
+            };
+            match snapshot {
+                Err(error @ StoreError::ManifestCorrupt { .. }) => damaged.push(error),
+                snapshot => now.extend(snapshot?.map(|snapshot| (name, (meta, snapshot)))),
+            }
+        }
+        *listed = now;
+        let mut all: Vec<_> = listed.values().map(|(_, snapshot)| snapshot.clone()).collect();
+        all.sort_by_key(|snapshot| snapshot.at_ms);
+        Ok((all, damaged))
+    }
+
+    /// Deletes a snapshot, and none of its segments.
+    pub async fn delete(&self, name: &str) -> Result<(), StoreError> {
+        self.objects.delete(&layout::snapshot(name)).await
+    }
+
+    /// The segments of a shard that snapshots name. Fails while one is damaged: nobody knows what that names.
+    pub async fn pinned(&self, shard: &ShardStore) -> Result<BTreeSet<SegmentId>, StoreError> {
+        let (all, mut damaged) = self.list().await?;
+        if let Some(error) = damaged.pop() {
+            return Err(error);
+        }
+        let manifests = all.iter().flat_map(|snapshot| &snapshot.manifests);
+        let of_shard =
+            manifests.filter(|it| (it.generation, it.shard) == (shard.generation(), shard.shard()));
+        Ok(of_shard.flat_map(|it| &it.segments).map(|entry| entry.id.clone()).collect())
+    }
+}
+
+fn without_records(snapshot: Snapshot) -> Arc<Snapshot> {
+    Arc::new(Snapshot { registrations: Vec::new(), checkpoints: Vec::new(), ..snapshot })
+}

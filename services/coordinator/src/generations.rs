@@ -1,0 +1,194 @@
+//! Jobs about generations. Each ends in one conditional write of their record.
+
+use crate::jobs::Jobs;
+use ax_cluster::{
+    GenerationEntry, GenerationState as State, Generations, Member, Published, Role, Rows,
+    jobs::{Outcome, StartGeneration, SwitchGeneration},
+    shard_key,
+};
+use ax_model::{Code, Fault, Generation, ShardId, Sharding, now_ms};
+use std::time::Duration;
+
+/// How long a switch waits for changes that are on their way.
+const CATCH_UP_WITHIN: Duration = Duration::from_secs(3);
+
+impl Jobs {
+    pub(crate) async fn start_generation(
+        &self,
+        start: &StartGeneration,
+        job: &str,
+    ) -> Result<Outcome, Fault> {
+        let store = match start.store.as_str() {
+            "" => None,
+            "own" => Some(String::new()),
+            url => Some(self.own_folder_in(url).await?),
+        };
+        let add = |all: &mut Generations| {
+            all.add(GenerationEntry {
+                shards: if start.shards == 0 { all.served().shards } else { start.shards },
+                store: store.clone().unwrap_or_else(|| all.served_store()),
+                state: State::Following.into(),
+                since_ms: now_ms(),
+                job: job.to_owned(),
+                ..GenerationEntry::default()
+            })
+        };
+        let Sharding { generation, shards, .. } = self.update(add).await?;
+        Ok(outcome(generation.0, &format!("is being built, with {shards} shards")))
+    }
+
+    pub(crate) async fn switch_generation(
+        &self,
+        switch: &SwitchGeneration,
+    ) -> Result<Outcome, Fault> {
+        let to = Generation(switch.generation);
+        let all = Generations::read(&self.backups.store, self.partitions).await?;
+        if !switch.force && all.served().generation != to {
+            self.check_ready(&all, all.servable(to)?).await?;
+        }
+        self.update(|all| all.switch(to, now_ms())).await?;
+        Ok(outcome(to.0, "is served"))
+    }
+
+    pub(crate) async fn resume_generation(&self, generation: u32) -> Result<Outcome, Fault> {
+        self.update(|all| {
+            all.set_state(Generation(generation), &[State::Frozen], State::Following, now_ms())
+        })
+        .await?;
+        Ok(outcome(generation, "follows the change stream"))
+    }
+
+    pub(crate) async fn drop_generation(&self, generation: u32) -> Result<Outcome, Fault> {
+        let alive = [State::Following, State::Restoring, State::Frozen];
+        self.update(|all| all.set_state(Generation(generation), &alive, State::Dropped, now_ms()))
+            .await?;
+        Ok(outcome(
+            generation,
+            "is dropped; its segments go when the retention and its snapshots have ended",
+        ))
+    }
+
+    /// This cluster's folder in another store, which is probed. Copies of snapshots and other clusters may be beside it.
+    async fn own_folder_in(&self, url: &str) -> Result<String, Fault> {
+        self.backups.store.other(url)?;
+        let shape = self
+            .cluster()
+            .shape()
+            .await?
+            .ok_or_else(|| Fault::new(Code::NotReady, "the cluster is not formed yet"))?;
+        let without_settings = url.split('?').next().unwrap_or(url).trim_end_matches('/');
+        let folder = format!("{without_settings}/cluster-{}", shape.id);
+        self.backups.store.other(&folder)?.prepare_for_mount().await?;
+        Ok(folder)
+    }
+
+    async fn update<T>(
+        &self,
+        change: impl Fn(&mut Generations) -> Result<T, Fault>,
+    ) -> Result<T, Fault> {
+        let result = Generations::update(&self.backups.store, self.partitions, change).await?;
+        if let Err(error) = self.records.reconcile_generations().await {
+            tracing::warn!(%error, "nodes learn of the change from the object store, within seconds");
+        }
+        Ok(result)
+    }
+
+    /// Fails unless no query would wait, and nothing would be missing, after a switch to `to`.
+    async fn check_ready(&self, all: &Generations, to: &GenerationEntry) -> Result<(), Fault> {
+        let members = self.cluster().list::<Member>().await?;
+        if let Some(cold) = members.iter().map(|it| &it.value).find(|it| {
+            it.role() == Role::Query
+                && it.level > 0
+                && !it.draining
+                && !it.generations.contains(&to.generation)
+        }) {
+            return Err(not_ready(format!("{} has not loaded it yet", cold.id)));
+        }
+        if to.state() == State::Frozen {
+            return Ok(());
+        }
+        let sharding = all.sharding(to);
+        let is_new = to.restored_as_of_ms == 0 && all.previous() != Some(sharding.generation);
+        if is_new {
+            self.check_stream_is_whole(sharding).await?;
+        }
+        self.check_caught_up(all, sharding, is_new).await
+    }
+
+    /// What was built from a stream that lost changes lacks them, however far it has read.
+    async fn check_stream_is_whole(&self, to: Sharding) -> Result<(), Fault> {
+        let mut log_id = None;
+        for shard in to.all() {
+            let head = self.backups.store.shard(to.generation, shard).head().await?;
+            log_id = head.map(|head| head.manifest.log_id.clone()).filter(|id| !id.is_empty());
+            if log_id.is_some() {
+                break;
+            }
+        }
+        let mut emitted = self.records.all_checkpoints().await?;
+        emitted.retain(|it| it.removed_at_ms == 0 && it.at_ms != 0);
+        match emitted.iter().find(|it| it.lost || Some(&it.log_id) != log_id.as_ref()) {
+            Some(lacking) => Err(not_ready(format!("it lacks changes of {}", lacking.name))),
+            None => Ok(()),
+        }
+    }
+
+    /// Waits a moment until each shard has what its stream, and what is served, have now; if it `is_new`, with definitions.
+    async fn check_caught_up(
+        &self,
+        all: &Generations,
+        to: Sharding,
+        is_new: bool,
+    ) -> Result<(), Fault> {
+        let served = all.served().generation;
+        let mut ahead = self.cluster().of_generation(served).list::<Published>().await?;
+        ahead.retain(|hint| hint.value.failure.is_empty() && hint.value.rebuild.is_none());
+        let cluster = self.cluster().of_generation(to.generation);
+        ahead.extend(cluster.list::<Published>().await?);
+        let mut goals = vec![0; to.partitions as usize];
+        for hint in ahead {
+            let goal = &mut goals[to.partition_of(ShardId(hint.value.shard)).0 as usize];
+            *goal = (hint.value.position + hint.value.lag).max(*goal);
+        }
+        let mut hints = cluster.table::<Published>();
+        let deadline = tokio::time::Instant::now() + CATCH_UP_WITHIN;
+        while let Some(why) = why_behind(to, &hints.rows(), &goals, is_new) {
+            tokio::time::timeout_at(deadline, hints.changed()).await.map_err(|_| not_ready(why))?;
+        }
+        Ok(())
+    }
+}
+
+/// `goals` are positions by partition.
+fn why_behind(
+    sharding: Sharding,
+    hints: &Rows<Published>,
+    goals: &[u64],
+    needs_symbols: bool,
+) -> Option<String> {
+    sharding.all().find_map(|shard| {
+        let goal = goals[sharding.partition_of(shard).0 as usize];
+        let why = match hints.get(&shard_key(shard.0)) {
+            None => "has no indexer yet".to_owned(),
+            Some(hint) if !hint.failure.is_empty() => format!("stands still: {}", hint.failure),
+            Some(hint) if hint.rebuild.is_some() => "is being rebuilt".to_owned(),
+            Some(hint) if hint.position < goal => {
+                format!("is {} changes behind", goal - hint.position)
+            }
+            Some(hint) if needs_symbols && hint.unparsed_bytes > 0 => {
+                "still lacks definitions".to_owned()
+            }
+            Some(_) => return None,
+        };
+        Some(format!("its shard {shard} {why}"))
+    })
+}
+
+fn not_ready(why: String) -> Fault {
+    Fault::new(Code::GenerationNotReady, format!("the generation cannot be served yet: {why}"))
+        .hint("ask again later, or switch anyway with --force")
+}
+
+fn outcome(generation: u32, what: &str) -> Outcome {
+    Outcome { summary: format!("generation {generation} {what}"), generation, ..Outcome::default() }
+}

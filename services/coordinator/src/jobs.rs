@@ -1,0 +1,164 @@
+//! Carries out what operators ask for: the leader's work, since query nodes may only read the object store.
+//!
+//! A job is a record in coordination. Each can be repeated, so that the next leader begins an unfinished one again. Jobs
+//! wait in three queues, so that neither a switch nor a restore waits for a copy.
+
+use ax_cluster::{
+    Cluster, ClusterError, Registration, SCHEDULED_JOB, Shape,
+    jobs::{Failure, Job, Outcome, job::Task},
+    replication::Replicator,
+};
+use ax_coordination::{Expect, Guard};
+use ax_model::{Code, Fault, now_ms};
+use ax_snapshots::{Backups, Progress};
+use futures::future::join_all;
+use std::{convert::Infallible, time::Duration};
+use tokio::time::sleep;
+
+/// Time between two reports of progress, and before another try when coordination fails.
+const PAUSE: Duration = Duration::from_secs(1);
+/// How long a job that has ended can be looked at.
+const KEEP_ENDED_MS: i64 = 3_600_000;
+/// A job about generations that has waited for so long is refused: nobody expects a switch any more.
+const TOO_LATE_MS: i64 = 120_000;
+
+/// Runs jobs in one term of a leader.
+pub(crate) struct Jobs {
+    pub records: Replicator,
+    pub backups: Backups,
+    pub partitions: u32,
+    /// Prevents every write to a job once another one leads.
+    pub guard: Guard,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Queue {
+    Generations,
+    Restores,
+    Snapshots,
+}
+
+impl Jobs {
+    /// Works until dropped.
+    pub async fn run(&self) {
+        join_all(
+            [Queue::Generations, Queue::Restores, Queue::Snapshots].map(|it| self.run_queue(it)),
+        )
+        .await;
+    }
+
+    pub fn cluster(&self) -> &Cluster {
+        self.records.cluster()
+    }
+
+    pub async fn save(&self, job: &Job) -> Result<(), ClusterError> {
+        self.cluster().put_guarded(job, Expect::Any, self.guard.clone()).await.map(drop)
+    }
+
+    async fn run_queue(&self, queue: Queue) {
+        let mut jobs = self.cluster().table::<Job>();
+        loop {
+            jobs.changed().await;
+            while let Err(error) = self.run_waiting(queue).await {
+                tracing::warn!(%error, "jobs wait for coordination");
+                sleep(PAUSE).await;
+            }
+        }
+    }
+
+    async fn run_waiting(&self, queue: Queue) -> Result<(), ClusterError> {
+        let mut jobs = self.cluster().list::<Job>().await?;
+        jobs.retain(|job| queue_of(&job.value) == queue);
+        jobs.sort_by_key(|job| job.value.asked_at_ms);
+        for job in jobs {
+            if job.value.ended_at_ms == 0 {
+                self.run_one(job.value).await?;
+            } else if now_ms() - job.value.ended_at_ms > KEEP_ENDED_MS
+                && job.value.id != SCHEDULED_JOB
+            {
+                self.cluster().delete::<Job>(&job.value.id, Expect::At(job.revision)).await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn run_one(&self, job: Job) -> Result<(), ClusterError> {
+        let (mut job, progress) = (Job { began_at_ms: now_ms(), ..job }, Progress::default());
+        self.save(&job).await?;
+        let result = tokio::select! {
+            result = Box::pin(self.carry_out(&job, &progress)) => result,
+            never = self.report(&job, &progress) => match never {},
+        };
+        match &result {
+            Ok(outcome) => tracing::info!(job = job.id, "{}", outcome.summary),
+            Err(fault) => tracing::warn!(job = job.id, %fault, "a job failed"),
+        }
+        (job.bytes_done, job.bytes_total) = progress.bytes();
+        (job.ended_at_ms, job.outcome) = (now_ms(), result.clone().ok());
+        job.failure = result.err().map(|it| Failure {
+            code: it.code.to_string(),
+            message: it.message,
+            hint: it.hint,
+        });
+        self.save(&job).await
+    }
+
+    /// Writes the progress now and then; by compare-and-set, since the last write may arrive after the job's end.
+    async fn report(&self, job: &Job, progress: &Progress) -> Infallible {
+        loop {
+            sleep(PAUSE).await;
+            if let Ok(Some(stored)) = self.cluster().get::<Job>(&job.id).await {
+                let (bytes_done, bytes_total) = progress.bytes();
+                let job = Job { bytes_done, bytes_total, ..stored.value };
+                // It only informs.
+                let _ = self
+                    .cluster()
+                    .put_guarded(&job, Expect::At(stored.revision), self.guard.clone())
+                    .await;
+            }
+        }
+    }
+
+    async fn carry_out(&self, job: &Job, progress: &Progress) -> Result<Outcome, Fault> {
+        if queue_of(job) == Queue::Generations && job.began_at_ms - job.asked_at_ms > TOO_LATE_MS {
+            return Err(
+                Fault::new(Code::NotReady, "no coordinator took the job in time").hint("ask again")
+            );
+        }
+        self.cluster().require_level(job.task.as_ref()).await?;
+        match &job.task {
+            Some(Task::StartGeneration(start)) => self.start_generation(start, &job.id).await,
+            Some(Task::SwitchGeneration(switch)) => self.switch_generation(switch).await,
+            Some(Task::ResumeGeneration(named)) => self.resume_generation(named.generation).await,
+            Some(Task::DropGeneration(named)) => self.drop_generation(named.generation).await,
+            Some(Task::Restore(restore)) => {
+                self.back_up_records().await?;
+                self.backups.restore_in_place(restore, &job.id, &self.records, progress).await
+            }
+            _ => {
+                self.back_up_records().await?;
+                self.backups.run(job, progress).await
+            }
+        }
+    }
+
+    /// A snapshot is made of what the object store has, which may be a second behind.
+    async fn back_up_records(&self) -> Result<(), Fault> {
+        let records = &self.records;
+        records.reconcile(records.differences::<Shape>(false, i64::MIN).await?).await?;
+        Ok(records.reconcile(records.differences::<Registration>(false, i64::MIN).await?).await?)
+    }
+}
+
+fn queue_of(job: &Job) -> Queue {
+    match job.task {
+        Some(
+            Task::StartGeneration(_)
+            | Task::SwitchGeneration(_)
+            | Task::ResumeGeneration(_)
+            | Task::DropGeneration(_),
+        ) => Queue::Generations,
+        Some(Task::Restore(_)) => Queue::Restores,
+        _ => Queue::Snapshots,
+    }
+}

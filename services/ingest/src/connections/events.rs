@@ -1,0 +1,96 @@
+//! What a webhook does to connections, in whichever process gets it.
+
+use super::Connections;
+use crate::IngestHandle;
+use ax_cluster::PutOutcome;
+use ax_coordination::Expect;
+use ax_hosts::{Event, Settings};
+use ax_model::{Fault, now_ms};
+use ax_proto::{
+    cluster::Registration,
+    connections::{ConnectionEvents, HiddenRepository},
+};
+
+/// How long a webhook counts more than listings, which may be stale or have begun before it.
+const HIDDEN_MS: i64 = 600_000;
+/// Most notes of a connection; they have to fit one value of coordination.
+const MAX_HIDDEN: usize = 5000;
+
+impl Connections {
+    /// Hides what a webhook says is deleted or private, and has the host listed. A plain push writes nothing.
+    pub(crate) async fn receive(
+        &self,
+        route: &str,
+        event: &Event,
+        ingest: &IngestHandle,
+    ) -> Result<(), Fault> {
+        let clients = self.clients.lock().clone();
+        for (name, client) in
+            clients.iter().filter(|(_, it)| may_be_of(it.settings(), route, event))
+        {
+            let server = client.settings().server();
+            let host_id = event.id.as_ref().map(|id| format!("{server}/{id}"));
+            // Ids repeat among hosts. If the webhook does not name its host, the path has to fit, too.
+            let is_sure = |it: &Registration| {
+                event.server.is_some()
+                    || event.path.as_ref().is_some_and(|path| it.name == format!("{server}/{path}"))
+            };
+            let goes = |it: &Registration| {
+                event.is_deleted
+                    || (event.is_public == Some(false)
+                        && it.heard.is_some_and(|it| it.public == Some(true)))
+            };
+            let going = ingest.registered(|it| {
+                it.connection == *name
+                    && Some(&it.host_id) == host_id.as_ref()
+                    && is_sure(it)
+                    && goes(it)
+            });
+            if event.changes_listing || !going.is_empty() {
+                // First, so that the follower does the rest if this process dies.
+                self.note(
+                    name,
+                    event,
+                    host_id.filter(|_| event.server.is_some() || !going.is_empty()),
+                )
+                .await?;
+            }
+            for registration in &going {
+                self.remove(registration, "a webhook says it is deleted or private").await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn note(&self, name: &str, event: &Event, host_id: Option<String>) -> Result<(), Fault> {
+        loop {
+            let stored = self.cluster().get::<ConnectionEvents>(name).await?;
+            let expect = stored.as_ref().map_or(Expect::Absent, |it| Expect::At(it.revision));
+            let ConnectionEvents { count, mut hidden, .. } =
+                stored.map(|it| it.value).unwrap_or_default();
+            hidden.retain(|it| it.until_ms > now_ms());
+            if let Some(host_id) =
+                host_id.clone().filter(|_| event.is_deleted || event.is_public.is_some())
+            {
+                hidden.retain(|it| it.host_id != host_id || it.deleted);
+                if event.is_deleted || event.is_public == Some(false) {
+                    hidden.push(HiddenRepository {
+                        host_id,
+                        until_ms: now_ms() + HIDDEN_MS,
+                        deleted: event.is_deleted,
+                    });
+                }
+            }
+            hidden.drain(..hidden.len().saturating_sub(MAX_HIDDEN));
+            let events = ConnectionEvents { name: name.to_owned(), count: count + 1, hidden };
+            if let PutOutcome::Done(_) = self.cluster().put(&events, expect, None).await? {
+                return Ok(());
+            }
+        }
+    }
+}
+
+fn may_be_of(settings: &Settings, route: &str, event: &Event) -> bool {
+    ax_hosts::webhook_guide(&settings.given.kind).is_ok_and(|guide| guide.route == route)
+        && event.server.as_ref().is_none_or(|server| server == settings.server())
+}

@@ -1,0 +1,377 @@
+//! Follows one connection: lists its host when that is due, after a webhook, with a new token, and on request.
+
+use super::{Connections, LastFailure, TICK, lock_name, registrations::Rename, tasks};
+use crate::IngestHandle;
+use ax_cluster::{CONNECTION_TASK_MS, ClusterError, Lock};
+use ax_coordination::{Expect, LeaseKeeper};
+use ax_hosts::{
+    Client, Listing,
+    plan::{Action, Situation, Step},
+};
+use ax_model::{Code, ContentHash, Fault, now_ms};
+use ax_proto::{
+    cluster::Registration,
+    connections::{
+        Connection, ConnectionEvents, ConnectionSettings, ConnectionState, ConnectionTask,
+    },
+};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Duration,
+};
+use tokio::time::{Instant, sleep};
+
+/// Longest wait after a listing that failed for a reason that may pass by itself.
+const RETRY_AFTER: Duration = Duration::from_secs(60);
+
+pub(super) struct Follower {
+    pub connections: Arc<Connections>,
+    pub client: Arc<Client>,
+    name: String,
+    state: ConnectionState,
+    /// What the last complete listing missed.
+    missed: BTreeSet<String>,
+    /// The connections whose repositories it adopts, if it lists them, too.
+    abandoned: BTreeSet<String>,
+    renames: Vec<Rename>,
+    secret: Option<ContentHash>,
+    /// The count of webhooks before the last listing.
+    num_events: u64,
+    due: Instant,
+    /// Webhooks cause no listing before this: they often come in groups.
+    rested: Instant,
+}
+
+/// A plan, and why its listing was not complete.
+pub(super) type Planned = (Vec<Step>, Option<Fault>);
+
+/// Works until dropped.
+pub(super) async fn run(
+    connections: Arc<Connections>,
+    name: String,
+    client: Arc<Client>,
+    ingest: IngestHandle,
+) {
+    let mut follower = Follower {
+        connections,
+        client: client.clone(),
+        name: name.clone(),
+        state: ConnectionState::default(),
+        missed: BTreeSet::new(),
+        abandoned: BTreeSet::new(),
+        renames: Vec::new(),
+        secret: client.secret_hash().await,
+        num_events: 0,
+        due: Instant::now() + TICK, // who has just added it asks for the first listing, and wants to see it
+        rested: Instant::now(),
+    };
+    let following = async {
+        let mut failure = LastFailure::default();
+        loop {
+            failure.note(&name, follower.lead().await);
+            sleep(TICK).await;
+        }
+    };
+    tokio::join!(following, retry_with_new_tokens(&name, &client, &ingest));
+}
+
+/// Fetches that failed wait up to minutes. A new token ends that wait, in every process.
+async fn retry_with_new_tokens(name: &str, client: &Client, ingest: &IngestHandle) {
+    let mut known = None;
+    loop {
+        let now = client.secret_hash().await;
+        if std::mem::replace(&mut known, now) != now {
+            ingest.retry_failed(name).await;
+        }
+        sleep(TICK).await;
+    }
+}
+
+impl Follower {
+    /// Waits for the lock, and works until it is lost.
+    async fn lead(&mut self) -> Result<(), Fault> {
+        let connections = self.connections.clone();
+        let (cluster, config) = (connections.cluster(), &connections.config);
+        let lease = LeaseKeeper::start(cluster.store().clone(), config.lease_ttl)
+            .await
+            .map_err(ClusterError::from)?;
+        while Lock::try_take(cluster, &lock_name(&self.name), &config.holder, &lease)
+            .await?
+            .is_none()
+        {
+            self.declare(false).await?;
+            sleep(TICK).await;
+        }
+        // Another process may have listed meanwhile.
+        self.missed.clear();
+        self.renames.clear();
+        match cluster.get::<ConnectionState>(&self.name).await? {
+            Some(stored) => self.state = stored.value,
+            None => self.save().await?,
+        }
+        let changed_at_ms = cluster.get::<Connection>(&self.name).await?.map(|it| it.value.number);
+        if changed_at_ms > Some(self.state.tried_at_ms.cast_unsigned()) {
+            self.state.limited_until_ms = 0; // it may have been another token's
+        }
+        let _held = HeldGauge(self.name.clone());
+        tokio::select! {
+            () = lease.lost() => Ok(()),
+            () = self.work() => Ok(()),
+        }
+    }
+
+    async fn work(&mut self) {
+        let (mut tasks, mut failure) =
+            (self.connections.cluster().table::<ConnectionTask>(), LastFailure::default());
+        loop {
+            let is_open = |it: &&ConnectionTask| {
+                it.connection == self.name
+                    && it.ended_at_ms == 0
+                    && now_ms() - it.asked_at_ms < CONNECTION_TASK_MS
+            };
+            let task = tasks
+                .loaded()
+                .await
+                .values()
+                .filter(is_open)
+                .min_by_key(|it| it.asked_at_ms)
+                .map(|it| it.id.clone());
+            let result = self.turn(task).await;
+            if result.is_err() {
+                sleep(TICK * 5).await;
+            }
+            failure.note(&self.name, result);
+            tokio::select! {
+                () = tasks.changed() => {}
+                () = sleep(TICK) => {}
+            }
+        }
+    }
+
+    async fn turn(&mut self, task: Option<String>) -> Result<(), Fault> {
+        self.declare(true).await?;
+        let secret = self.client.secret_hash().await;
+        if std::mem::replace(&mut self.secret, secret) != secret {
+            (self.due, self.state.limited_until_ms) = (Instant::now(), 0);
+        }
+        let abandoned = self.connections.abandoned.lock().clone();
+        if !abandoned.is_subset(&self.abandoned) {
+            self.due = Instant::now();
+        }
+        self.abandoned = abandoned;
+        if let Some(id) = task {
+            self.answer(&id).await?;
+        }
+        if self.events().await?.count != self.num_events {
+            self.due = self.due.min(self.rested);
+        }
+        if self.due <= Instant::now()
+            && !self.client.settings().given.paused
+            && self.check_limit().is_ok()
+        {
+            self.sync(false).await?;
+        }
+        self.finish_renames().await
+    }
+
+    /// After a failure, the next listing finds the rest again.
+    async fn finish_renames(&mut self) -> Result<(), Fault> {
+        if self.renames.is_empty() {
+            return Ok(());
+        }
+        let published = self.connections.published().await?;
+        for rename in std::mem::take(&mut self.renames) {
+            if !self.connections.finish(&rename, &published).await? {
+                self.renames.push(rename);
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes the record of a declared connection. While configurations differ, it shows that of the lock's holder.
+    async fn declare(&self, holds_lock: bool) -> Result<(), Fault> {
+        if !self.connections.config.declared.contains_key(&self.name) {
+            return Ok(());
+        }
+        let settings = Some(self.without_token());
+        let record = Connection {
+            name: self.name.clone(),
+            settings: settings.clone(),
+            declared: true,
+            ..Default::default()
+        };
+        let is_stale =
+            |there: &Connection| Ok(!there.declared || (holds_lock && there.settings != settings));
+        self.connections.cluster().put_connection(record, is_stale).await
+    }
+
+    /// Lists, and changes the registrations.
+    pub async fn sync(&mut self, allow_removals: bool) -> Result<Planned, Fault> {
+        if let Err(fault) = self.connections.cluster().require_connections().await {
+            self.state.failure = fault.to_string();
+            return self.save().await.and(Err(fault));
+        }
+        self.num_events = self.events().await?.count;
+        let (began, interval) = (Instant::now(), self.client.settings().interval());
+        let listing = self.list().await?;
+        self.rested = Instant::now() + TICK + began.elapsed();
+        self.due = Instant::now() + interval.min(RETRY_AFTER);
+        let (steps, known) = self.compare(&listing, allow_removals).await?;
+        self.note(&steps, &listing);
+        self.renames.clear();
+        self.renames = self.connections.apply(&steps, &known).await?;
+        let failure = listing.failure.map(|it| it.fault);
+        if failure
+            .as_ref()
+            .is_none_or(|it| matches!(it.code, Code::HostRefused | Code::UnknownOwner))
+        {
+            self.due = Instant::now() + interval;
+        }
+        self.save().await?;
+        Ok((steps, failure))
+    }
+
+    /// Lists, and changes nothing.
+    pub async fn plan(&mut self, allow_removals: bool) -> Result<Planned, Fault> {
+        let listing = self.list().await?;
+        Ok((self.compare(&listing, allow_removals).await?.0, listing.failure.map(|it| it.fault)))
+    }
+
+    pub fn check_limit(&self) -> Result<(), Fault> {
+        match self.state.limited_until_ms - now_ms() {
+            ..=0 => Ok(()),
+            left => Err(Fault::new(
+                Code::HostLimited,
+                format!("the host's rate limit allows no request for {} s", left / 1000 + 1),
+            )),
+        }
+    }
+
+    async fn list(&mut self) -> Result<Listing, Fault> {
+        self.check_limit()?;
+        let listing = self.client.list().await;
+        if let Some(wait) = listing.failure.as_ref().and_then(|it| it.wait) {
+            self.state.limited_until_ms = now_ms() + wait.as_secs().cast_signed() * 1000;
+        }
+        let result = listing.failure.as_ref().map_or("complete", |it| it.fault.code.as_str());
+        metrics::counter!("ax_ingest_listings_total", "connection" => self.name.clone(), "result" => result).increment(1);
+        Ok(listing)
+    }
+
+    async fn compare(
+        &self,
+        listing: &Listing,
+        allow_removals: bool,
+    ) -> Result<(Vec<Step>, BTreeMap<String, Registration>), Fault> {
+        // A webhook writes its note first, and so that is read last: no removal is seen without its note.
+        let known = self.connections.cluster().list::<Registration>().await?;
+        let known = known.into_iter().map(|it| (it.value.name.clone(), it.value)).collect();
+        let mut hidden = self.events().await?.hidden;
+        hidden.retain(|it| it.until_ms > now_ms());
+        let applied = &self.state.applied_settings;
+        let situation = Situation {
+            connection: &self.name,
+            settings: self.client.settings(),
+            listing,
+            registrations: &known,
+            hidden: &hidden,
+            missed: &self.missed,
+            abandoned: &self.abandoned,
+            has_new_settings: !applied.is_empty()
+                && *applied != selection_hash(&self.client.settings().given),
+            allow_removals,
+        };
+        Ok((situation.plan(), known))
+    }
+
+    /// Keeps what the next listing and operators have to know of this one.
+    fn note(&mut self, steps: &[Step], listing: &Listing) {
+        self.state.tried_at_ms = now_ms();
+        if let Some(error) = &listing.failure {
+            tracing::warn!(connection = self.name, fault = %error.fault, "the listing is not complete");
+            self.state.failure = error.fault.to_string();
+            for seen in listing.repositories.iter().filter(|it| it.excluded_by.is_none()) {
+                self.missed.remove(&seen.name);
+            }
+            return;
+        }
+        let named =
+            |action| steps.iter().filter(move |it| it.action == action).map(|it| it.name.clone());
+        self.missed = named(Action::Wait).chain(named(Action::Hold)).collect();
+        if named(Action::Wait).next().is_none() {
+            self.state.applied_settings = selection_hash(&self.client.settings().given);
+        }
+        let held = named(Action::Hold).count();
+        if held > 0 {
+            tracing::warn!(
+                connection = self.name,
+                held,
+                "more than a tenth would go; see `ax connections plan`"
+            );
+        }
+        set_held(&self.name, held);
+        self.state.failure.clear();
+        (self.state.complete_at_ms, self.state.counts) = (now_ms(), tasks::counts(steps));
+    }
+
+    async fn save(&mut self) -> Result<(), Fault> {
+        self.state.name.clone_from(&self.name);
+        self.connections.cluster().put(&self.state, Expect::Any, None).await?;
+        Ok(())
+    }
+
+    async fn events(&self) -> Result<ConnectionEvents, Fault> {
+        Ok(self.connections.cluster().get(&self.name).await?.map(|it| it.value).unwrap_or_default())
+    }
+
+    fn without_token(&self) -> ConnectionSettings {
+        ConnectionSettings { token: String::new(), ..self.client.settings().given.clone() }
+    }
+}
+
+/// A hash of the settings that choose repositories. A change of others explains no removal.
+fn selection_hash(settings: &ConnectionSettings) -> String {
+    let ConnectionSettings { url, orgs, groups, users, repos, topics, urls, exclude, .. } =
+        settings.clone();
+    let chosen = ConnectionSettings {
+        url,
+        orgs,
+        groups,
+        users,
+        repos,
+        topics,
+        urls,
+        exclude,
+        ..Default::default()
+    };
+    ContentHash::of(&prost::Message::encode_to_vec(&chosen)).to_string()
+}
+
+/// Clears the gauge of a connection when this process follows it no more.
+struct HeldGauge(String);
+
+impl Drop for HeldGauge {
+    fn drop(&mut self) {
+        set_held(&self.0, 0);
+    }
+}
+
+fn set_held(connection: &str, held: usize) {
+    metrics::gauge!("ax_ingest_held_removals", "connection" => connection.to_owned())
+        .set(held as f64);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_another_choice_of_repositories_releases_held_removals() {
+        let usual = ConnectionSettings::default;
+        let slower = ConnectionSettings { sync_seconds: 9, token_file: "b".into(), ..usual() };
+        let narrower = ConnectionSettings { topics: vec!["rust".into()], ..usual() };
+        assert_eq!(selection_hash(&slower), selection_hash(&usual()));
+        assert_ne!(selection_hash(&narrower), selection_hash(&usual()));
+    }
+}

@@ -1,0 +1,49 @@
+//! What connections to code hosts need of the service.
+
+use super::{CheckRequest, IngestHandle, Shared};
+use crate::connections::{ConnectionAccount, Connections};
+use ax_proto::cluster::Registration;
+use std::sync::Arc;
+
+impl IngestHandle {
+    pub(crate) fn attach(&self, connections: Arc<Connections>) {
+        self.shared.connections.get_or_init(|| connections);
+    }
+
+    pub(crate) fn connections(&self) -> Option<&Arc<Connections>> {
+        self.shared.connections.get()
+    }
+
+    /// Some of the registrations that are not being removed.
+    pub(crate) fn registered(
+        &self,
+        is_wanted: impl Fn(&Registration) -> bool,
+    ) -> Vec<Registration> {
+        self.shared
+            .registrations
+            .lock()
+            .values()
+            .filter(|it| !it.removed && is_wanted(it))
+            .cloned()
+            .collect()
+    }
+
+    /// Has the repositories of a connection checked now whose last step failed.
+    pub(crate) async fn retry_failed(&self, connection: &str) {
+        for Registration { name, .. } in self.registered(|it| it.connection == connection) {
+            let has_failed =
+                self.shared.progress.borrow().get(&name).is_some_and(|it| !it.failure.is_empty());
+            if has_failed && self.kicks.send(CheckRequest { name, cause: None }).await.is_err() {
+                return; // the service has ended
+            }
+        }
+    }
+}
+
+impl Shared {
+    /// Only the repositories that a connection registered get its token.
+    pub(super) fn account_of(&self, registration: &Registration) -> Option<ConnectionAccount> {
+        let connections = self.connections.get().filter(|_| !registration.connection.is_empty())?;
+        Some(ConnectionAccount::new(connections.clone(), registration.connection.clone()))
+    }
+}

@@ -1,0 +1,170 @@
+//! Keeps every generation open that may be served, and gives each request to one of them. So a switch is one pointer.
+
+use crate::{
+    Deps, QueryConfig,
+    http::HttpFault,
+    quarantine,
+    serving::{Serving, Shared},
+};
+use arc_swap::ArcSwap;
+use ax_cluster::{GenerationWatch, Generations};
+use ax_model::{Code, Fault, Generation};
+use axum::{
+    Router,
+    extract::Request,
+    response::{IntoResponse, Response},
+};
+use std::{path::PathBuf, sync::Arc, time::Duration};
+use tokio::task::JoinSet;
+use tower::ServiceExt as _;
+
+/// The header of a request, over HTTP or to a leaf, that names a generation.
+pub const GENERATION_HEADER: &str = "ax-generation";
+
+/// How long a start waits to hear of the generations. Any that is not dropped gives right answers meanwhile.
+const HEAR_WITHIN: Duration = Duration::from_millis(500);
+
+/// The generations that are open here. Cheap to clone.
+#[derive(Clone)]
+pub(crate) struct Servings(Arc<ArcSwap<Open>>);
+
+struct Open {
+    served: Arc<Serving>,
+    all: Vec<Arc<Serving>>,
+}
+
+/// Opens and closes generations.
+struct Keeper {
+    shared: Shared,
+    open: Vec<(Arc<Serving>, JoinSet<()>)>,
+}
+
+impl Servings {
+    /// Opens the generations. The future follows their changes, and keeps them fresh until it is dropped.
+    pub fn open(shared: Shared) -> (Self, impl Future<Output = ()>) {
+        let mut keeper = Keeper { shared, open: Vec::new() };
+        let servings = Self(Arc::new(ArcSwap::from_pointee(keeper.update())));
+        (servings.clone(), keeper.follow(servings))
+    }
+
+    /// The one that answers.
+    pub fn served(&self) -> Arc<Serving> {
+        self.0.load().served.clone()
+    }
+
+    /// The one that the value of a header names.
+    pub fn named(&self, number: &[u8]) -> Result<Arc<Serving>, Fault> {
+        let number = String::from_utf8_lossy(number);
+        let wanted = number.parse().ok().map(Generation);
+        let found = self
+            .0
+            .load()
+            .all
+            .iter()
+            .find(|it| {
+                Some(it.root.sharding().generation) == wanted || ax_planted::bug("any-generation")
+            })
+            .cloned();
+        found.ok_or_else(|| {
+            Fault::new(
+                Code::GenerationRefused,
+                format!("generation `{number}` is not open on this node"),
+            )
+            .in_field(GENERATION_HEADER)
+        })
+    }
+
+    /// Those of which the shards that are placed here have been loaded.
+    pub fn loaded(&self) -> Vec<u32> {
+        let open = self.0.load();
+        let warm = open.all.iter().filter(|it| it.readiness.why_cold().is_none());
+        warm.map(|it| it.root.sharding().generation.0).collect()
+    }
+
+    /// The routes of the generation that a request names, or of the one that is served.
+    pub fn router(&self) -> Router {
+        let servings = self.clone();
+        Router::new().fallback(move |request| servings.answer(request))
+    }
+
+    async fn answer(self, request: Request) -> Response {
+        let named = request.headers().get(GENERATION_HEADER).map(|it| self.named(it.as_bytes()));
+        match named.unwrap_or_else(|| Ok(self.served())) {
+            Ok(serving) => serving.router.clone().oneshot(request).await.into_response(),
+            Err(fault) => HttpFault(fault).into_response(),
+        }
+    }
+}
+
+impl Keeper {
+    async fn follow(mut self, servings: Servings) {
+        loop {
+            save(&self.shared.config, &self.shared.generations.now()).await;
+            tokio::select! {
+                () = self.shared.generations.changed() => {}
+                () = quarantine::watch(servings.served().shards.clone()) => {}
+            }
+            servings.0.store(Arc::new(self.update()));
+        }
+    }
+
+    fn update(&mut self) -> Open {
+        let all = self.shared.generations.now();
+        let wanted = all.searchable();
+        for (closed, tasks) in
+            self.open.extract_if(.., |(it, _)| !wanted.contains(&it.root.sharding()))
+        {
+            drop(tasks);
+            closed
+                .root
+                .sharding()
+                .all()
+                .for_each(|shard| closed.shards.close_if_idle(shard, Duration::ZERO));
+        }
+        let mut open = |sharding| {
+            let found = self.open.iter().position(|(it, _)| it.root.sharding() == sharding);
+            let at = found.unwrap_or_else(|| {
+                let (serving, tasks) = self.shared.serve(sharding);
+                self.open.push((Arc::new(serving), tasks));
+                self.open.len() - 1
+            });
+            self.open[at].0.clone()
+        };
+        Open { served: open(all.served()), all: wanted.into_iter().map(open).collect() }
+    }
+}
+
+/// Follows the generations. While coordination and the store are away, they are what this disk says.
+pub(crate) async fn watch(config: &QueryConfig, deps: &Deps) -> GenerationWatch {
+    let saved = match file(config) {
+        Some(file) => tokio::fs::read(file).await.unwrap_or_default(),
+        None => Vec::new(),
+    };
+    let saved =
+        Generations::from_bytes(&saved).filter(|it| it.served().partitions == config.shards);
+    let assumed = saved.unwrap_or_else(|| Generations::first(config.shards));
+    let mut watch = GenerationWatch::follow(deps.cluster.as_ref(), deps.store.clone(), assumed);
+    let _ = tokio::time::timeout(HEAR_WITHIN, watch.confirmed()).await;
+    watch
+}
+
+/// A failure is only logged: it matters only to a start without coordination and store.
+async fn save(config: &QueryConfig, generations: &Generations) {
+    let Some((folder, file)) = config.manifest_dir.as_ref().zip(file(config)) else { return };
+    if *generations == Generations::first(config.shards) && !file.exists() {
+        return;
+    }
+    let written = async {
+        let part = file.with_extension("part");
+        tokio::fs::create_dir_all(folder).await?;
+        tokio::fs::write(&part, generations.to_bytes()).await?;
+        tokio::fs::rename(part, file).await
+    };
+    if let Err(error) = written.await {
+        tracing::warn!(%error, "the generations cannot be kept on this disk");
+    }
+}
+
+fn file(config: &QueryConfig) -> Option<PathBuf> {
+    Some(config.manifest_dir.as_ref()?.join("generations.pb"))
+}

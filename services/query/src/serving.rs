@@ -1,0 +1,156 @@
+//! All that a query node has of one generation: its shards, their placement, a leaf, a root and the routes.
+
+use crate::{
+    Deps, QueryConfig,
+    cluster_view::ClusterView,
+    http::{HttpState, router},
+    leaf::{Admission, Leaf},
+    mcp, membership, page,
+    peers::{GrpcLeaves, Peers, RemoteLeaves},
+    quarantine::QuarantineCache,
+    query_log::QueryLog,
+    ranking::Ranking,
+    readiness::Readiness,
+    result_cache::{self, ResultCache},
+    root::{Root, RootParts},
+    scrub,
+    segment_cache::SegmentCache,
+    shards::{RefreshRules, ShardRefresher, Shards},
+    status::Status,
+};
+use ax_cluster::GenerationWatch;
+use ax_model::Sharding;
+use axum::Router;
+use std::sync::Arc;
+use tokio::task::JoinSet;
+use tokio_util::sync::CancellationToken;
+
+/// What the generations of a node share.
+pub(crate) struct Shared {
+    pub config: QueryConfig,
+    pub deps: Deps,
+    /// In the place of gRPC.
+    pub remote: Option<RemoteLeaves>,
+    pub generations: GenerationWatch,
+    pub cluster: Option<ClusterView>,
+    pub cache: Arc<SegmentCache>,
+    pub admission: Admission,
+    pub ranking: Ranking,
+    pub query_log: QueryLog,
+    pub leaving: CancellationToken,
+}
+
+/// One generation on this node. A request gets one at its start, and so never sees another (invariant I13).
+pub(crate) struct Serving {
+    pub root: Root,
+    pub leaf: Leaf,
+    pub shards: Arc<Shards>,
+    pub peers: Arc<Peers>,
+    pub readiness: Arc<Readiness>,
+    pub router: Router,
+}
+
+impl Shared {
+    /// Begins to load a generation. It is kept fresh until the tasks are dropped.
+    pub fn serve(&self, sharding: Sharding) -> (Serving, JoinSet<()>) {
+        let (Self { config, deps, .. }, generation) = (self, sharding.generation);
+        let shards = Arc::new(Shards::new(
+            &deps.store,
+            generation,
+            sharding.shards,
+            self.cache.clone(),
+            config.manifest_dir.clone(),
+        ));
+        let peers = Arc::new(Peers::new(
+            &config.node_id,
+            config.weight,
+            sharding.shards,
+            config.placement,
+            config.penalty,
+        ));
+        let results = ResultCache::new(config.results);
+        let admission =
+            self.admission.with_queue_times((sharding.shards / sharding.partitions) as usize);
+        let leaf = Leaf::new(shards.clone(), admission, &config.node_id)
+            .with_result_cache(results.clone())
+            .with_ranking(self.ranking.clone());
+        let remote = Arc::new(GrpcLeaves::new(
+            generation,
+            config.connect_timeout,
+            deps.certificates.peers.clone(),
+        ));
+        let cluster = self.cluster.as_ref().map(|view| Arc::new(view.of_generation(generation)));
+        let root = Root::new(RootParts {
+            sharding,
+            generations: self.generations.clone(),
+            limits: config.limits,
+            hedge: config.hedge,
+            peers: peers.clone(),
+            local: Arc::new(leaf.clone()),
+            remote: self.remote.as_ref().map_or(remote.clone(), |other| other(generation)),
+            query_log: self.query_log.clone(),
+            cluster: cluster.clone(),
+        });
+        let readiness =
+            Arc::new(Readiness::new(shards.clone(), peers.clone(), self.leaving.clone()));
+        let router = self.routes(Status {
+            node_id: config.node_id.clone(),
+            root: root.clone(),
+            shards: shards.clone(),
+            peers: peers.clone(),
+            cluster: cluster.clone(),
+            readiness: readiness.clone(),
+            quarantine: QuarantineCache::default(),
+        });
+        let serving = Serving { root, leaf, shards, peers, readiness, router };
+        let mut tasks = self.follow(&serving, cluster, remote);
+        if let Some(results) = results {
+            tasks.spawn(result_cache::run(results, serving.shards.clone()));
+        }
+        (serving, tasks)
+    }
+
+    fn routes(&self, status: Status) -> Router {
+        let deps = &self.deps;
+        let state = HttpState {
+            root: status.root.clone(),
+            readiness: status.readiness.clone(),
+            cluster: status.cluster.clone(),
+            status: Arc::new(status),
+            store: Arc::new((deps.store.clone(), deps.store.snapshots())),
+            admin: deps.admin.clone(),
+            history: deps.history.clone(),
+            admin_token: deps.admin_token.clone(),
+            render_metrics: deps.render_metrics.clone(),
+        };
+        let fronts = page::routes().merge(mcp::routes(state.clone(), &self.config.mcp_origins));
+        router(state, fronts, deps.operations.clone())
+    }
+
+    /// Follows members and manifests.
+    fn follow(
+        &self,
+        serving: &Serving,
+        cluster: Option<Arc<ClusterView>>,
+        remote: Arc<GrpcLeaves>,
+    ) -> JoinSet<()> {
+        let Serving { root, shards, peers, .. } = serving;
+        let QueryConfig { poll, stale_after, idle, local_only, .. } = self.config;
+        let generation = root.sharding().generation;
+        let members = cluster.as_ref().map(|view| view.members.clone()).filter(|_| !local_only);
+        let rules = RefreshRules { generation, poll, stale_after, idle };
+        let refresher = ShardRefresher::new(shards.clone(), peers.clone(), cluster, rules);
+        let mut tasks = JoinSet::new();
+        tasks.spawn(scrub::run(shards.clone(), self.config.scrub));
+        let placed = members.map(|members| {
+            let placed = peers.changes();
+            tasks.spawn(membership::follow(members, generation, peers.clone(), remote));
+            placed
+        });
+        tasks.spawn(async move {
+            membership::wait_until_known(placed).await;
+            refresher.run().await;
+        });
+        tasks
+    }
+}

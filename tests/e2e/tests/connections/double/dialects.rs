@@ -1,0 +1,160 @@
+//! How each kind of host spells addresses, credentials, repositories and pages. `acme` is an organisation, `ann` a user.
+
+use super::{Repo, State, basic, reply};
+use axum::response::Response;
+use reqwest::Url;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+type Query = BTreeMap<String, String>;
+
+impl State {
+    pub(super) fn authorization(&self) -> String {
+        match self.kind {
+            "gitea" | "forgejo" => format!("token {}", self.token),
+            "bitbucket" | "gerrit" => basic("ann", &self.token),
+            "azure-devops" => basic("", &self.token),
+            _ => format!("Bearer {}", self.token),
+        }
+    }
+
+    pub(super) fn git_user(&self) -> &str {
+        match self.kind {
+            "github" => "x-access-token",
+            "gitlab" | "gitea" | "forgejo" => "oauth2",
+            "bitbucket" => "x-bitbucket-api-token-auth",
+            "azure-devops" => "pat",
+            _ => "ann",
+        }
+    }
+
+    pub(super) fn clone_path(&self, path: &str) -> String {
+        match self.kind {
+            "bitbucket-data-center" => format!("/scm/{path}.git"),
+            "azure-devops" => format!("/{}", path.replace('/', "/Big%20Shop/_git/")),
+            "gerrit" => format!("/a/{path}"),
+            _ => format!("/{path}.git"),
+        }
+    }
+
+    pub(super) fn refusal(&self) -> Response {
+        match self.kind {
+            "azure-devops" => reply(203, &[], "<html>Sign in</html>"),
+            _ => reply(
+                401,
+                &[],
+                &json!({"message": "Bad credentials", "got": self.credentials.last()}).to_string(),
+            ),
+        }
+    }
+
+    /// Whether the listing at `path` has a repository; `None` when there is no such listing.
+    fn has(&self, path: &str, query: &Query, repo: &Repo) -> Option<bool> {
+        let of = |owner| repo.path.starts_with(owner);
+        let is_deep = query.get("include_subgroups").is_some_and(|it| it == "true");
+        Some(match (self.kind, path) {
+            ("github", "/api/v3/orgs/acme/repos")
+            | ("gitea" | "forgejo", "/api/v1/orgs/acme/repos")
+            | ("bitbucket", "/2.0/repositories/acme")
+            | ("bitbucket-data-center", "/rest/api/1.0/projects/acme/repos")
+            | ("azure-devops", "/acme/_apis/git/repositories") => of("acme/"),
+            ("github", "/api/v3/users/ann/repos") => of("ann/") && !repo.private,
+            ("github", "/api/v3/user/repos" | "/api/v3/installation/repositories") => true,
+            ("gitlab", "/api/v4/groups/acme/projects") => {
+                of("acme/") && (is_deep || !of("acme/sub/"))
+            }
+            ("gitlab", "/api/v4/groups/acme%2Fsub/projects") => of("acme/sub/"),
+            ("gerrit", "/a/projects/") => of(query.get("p")?),
+            _ => return None,
+        })
+    }
+
+    pub(super) fn list(&self, url: &Url, known_tag: &str) -> Response {
+        let query: Query = url.query_pairs().into_owned().collect();
+        if self.has(url.path(), &query, &Repo::default()).is_none() {
+            return reply(404, &[], r#"{"message": "Not Found"}"#);
+        }
+        let all: Vec<_> = self
+            .repos
+            .iter()
+            .filter(|it| self.has(url.path(), &query, it.1) == Some(true))
+            .collect();
+        // Where the host gives a link, its cursor is one that no client can make up.
+        let (cursor, size) = match self.kind {
+            "bitbucket-data-center" => ("start", self.page_size),
+            "gerrit" => ("S", self.page_size),
+            "azure-devops" => ("", all.len()),
+            _ => ("opaque", self.page_size),
+        };
+        let start = query.get(cursor).map_or(0, |it| it.parse().unwrap());
+        let items: Vec<_> =
+            all.iter().skip(start).take(size).map(|it| self.item(*it.0, it.1)).collect();
+        let (end, mut next) = (Some(start + size).filter(|end| *end < all.len()), url.clone());
+        let kept = query.iter().filter(|it| it.0 != cursor);
+        next.query_pairs_mut()
+            .clear()
+            .extend_pairs(kept)
+            .append_pair(cursor, &(start + size).to_string());
+        let body = match self.kind {
+            "bitbucket" => json!({"values": items, "next": end.map(|_| next.as_str())}),
+            "bitbucket-data-center" => {
+                json!({"values": items, "isLastPage": end.is_none(), "nextPageStart": end})
+            }
+            "azure-devops" => json!({"count": items.len(), "value": items}),
+            "gerrit" => return gerrit_page(items, end.is_some()),
+            _ if url.path().contains("installation") => {
+                json!({"total_count": all.len(), "repositories": items})
+            }
+            _ => json!(items),
+        };
+        let tag = format!("W/\"{}\"", ax_model::ContentHash::of(body.to_string().as_bytes()));
+        let link = format!("<{url}>; rel=\"prev\", <{next}>; rel=\"next\"");
+        match end {
+            _ if !["github", "gitlab", "gitea", "forgejo"].contains(&self.kind) => {
+                reply(200, &[], &body.to_string())
+            }
+            _ if tag == known_tag => reply(304, &[], ""),
+            Some(_) => reply(200, &[("etag", &tag), ("link", &link)], &body.to_string()),
+            None => reply(200, &[("etag", &tag)], &body.to_string()),
+        }
+    }
+
+    fn item(&self, id: usize, Repo { path, private, archived, fork, kib, topics }: &Repo) -> Value {
+        let ((owner, name), parent) = (path.split_once('/').unwrap(), fork.then(|| json!({})));
+        let visibility = if *private { "private" } else { "public" };
+        match self.kind {
+            "gitlab" => {
+                json!({"id": id, "path_with_namespace": path, "visibility": visibility, "archived": archived,
+                "forked_from_project": parent, "topics": topics, "statistics": {"repository_size": kib * 1024}})
+            }
+            "bitbucket" => {
+                json!({"uuid": format!("{{{id}}}"), "full_name": path, "is_private": private,
+                "parent": parent, "size": kib * 1024})
+            }
+            "bitbucket-data-center" => {
+                json!({"id": id, "slug": name, "project": {"key": owner.to_uppercase()},
+                "public": !private, "archived": archived, "origin": parent})
+            }
+            "azure-devops" => {
+                json!({"id": format!("0-{id}"), "name": name, "isFork": fork, "size": kib * 1024,
+                "project": {"name": "Big Shop", "visibility": visibility}})
+            }
+            "gerrit" => {
+                json!({"id": path.replace('/', "%2F"), "state": if *archived { "READ_ONLY" } else { "ACTIVE" }})
+            }
+            _ => {
+                json!({"id": id, "full_name": path, "private": private, "archived": archived, "fork": fork,
+                "size": kib, "topics": topics, "clone_url": "elsewhere"})
+            }
+        }
+    }
+}
+
+fn gerrit_page(mut items: Vec<Value>, has_more: bool) -> Response {
+    if let Some(last) = items.last_mut().filter(|_| has_more) {
+        last["_more_projects"] = true.into();
+    }
+    let by_name: BTreeMap<_, _> =
+        items.iter().map(|it| (it["id"].as_str().unwrap().replace("%2F", "/"), it)).collect();
+    reply(200, &[], &format!(")]}}'\n{}", json!(by_name)))
+}

@@ -1,0 +1,123 @@
+//! Checks the invariants from outside, on each write to the object store and to coordination and on each answer. The
+//! checks that need no view of the whole world are those of `ax-invariants`.
+
+/// Ends the run unless a condition holds. The invariant and the message follow it.
+macro_rules! require {
+    ($condition:expr, $($message:tt)+) => {
+        let holds: bool = $condition;
+        if !holds {
+            $crate::trace::end(Some(ax_invariants::violation!($($message)+).to_string()));
+        }
+    };
+}
+
+mod answers;
+mod backups;
+mod chain;
+mod model;
+mod settled;
+
+pub use answers::{Question, check_open_files};
+pub use ax_invariants::Files;
+pub use settled::check_settled;
+
+use crate::backends::{Bucket, Delivered, Etcd};
+use ax_cluster::{Assignment, Published, Record};
+use ax_invariants::Violation;
+use ax_model::{Generation, Manifest, SegmentEntry, VersionToken};
+use bytes::Bytes;
+use chain::Chain;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Duration,
+};
+
+/// The process that writes an object, and what it had read of the stream when it sent it.
+pub struct Writer {
+    pub id: Arc<str>,
+    pub delivered: Delivered,
+}
+
+/// What was seen so far.
+#[derive(Default)]
+pub struct Checker {
+    pub retention: Duration,
+    /// The first line of each blob that was ever pushed.
+    pub lines: BTreeMap<String, String>,
+    /// Of the last answer of any node.
+    pub last_token: Option<VersionToken>,
+    /// By the shard's folder.
+    chains: BTreeMap<String, Chain>,
+    /// The last answer of each root, if it was complete.
+    answers: BTreeMap<String, (Generation, Files)>,
+    /// The segments of snapshots.
+    pinned: BTreeSet<String>,
+}
+
+impl Checker {
+    /// Checks an object before it is stored.
+    pub fn check_put(&mut self, bucket: &Bucket, path: &str, bytes: &Bytes, writer: &Writer) {
+        if let Some((shard, _)) = path.split_once("/manifests/") {
+            require!(!bucket.has(path), I4, "{path} is overwritten");
+            let manifest = ax_store::manifest::decode(bytes).expect("writes are not damaged");
+            let restored = self.restored_model(&manifest);
+            self.chains
+                .entry(shard.to_owned())
+                .or_default()
+                .append(manifest, restored, bucket, writer);
+        } else if let Some((shard, version)) = path.split_once("/boundary/") {
+            let version = version.parse().expect("a boundary is a number");
+            self.chains.entry(shard.to_owned()).or_default().move_boundary(version);
+        }
+    }
+
+    pub fn check_delete(&self, path: &str) {
+        for (_, chain) in self.chains.iter().filter(|(shard, _)| path.starts_with(*shard)) {
+            require!(!chain.needs(path), I10, "{path} is deleted, and not before the boundary");
+            self.check_not_backed_up(chain, path);
+            crate::trace::count("deletions checked");
+        }
+    }
+
+    /// Checks a key of coordination after it was written.
+    pub fn check_record(&self, etcd: &Etcd, key: &str) {
+        if let Some(Assignment { term, .. }) = record(etcd, key) {
+            let leading = etcd.get("election/coordinator").map(|leader| leader.created.0);
+            require!(leading == Some(term), I12, "term {term} writes {key} in term {leading:?}");
+        }
+        if let Some(Published { generation, shard, version, epoch, .. }) = record(etcd, key)
+            && version > 0
+        {
+            let link = self.chain(generation, shard).and_then(|chain| chain.link(version));
+            require!(
+                link.is_some_and(|link| link.manifest.epoch.0 == epoch),
+                I4,
+                "epoch {epoch} announces version {version} of shard {shard}, which it has not published"
+            );
+        }
+    }
+
+    fn chain(&self, generation: u32, shard: u32) -> Option<&Chain> {
+        self.chains.get(&folder(generation, shard))
+    }
+}
+
+/// Ends the run at a violation.
+fn or_end<T>(checked: Result<T, Violation>) -> T {
+    checked.unwrap_or_else(|violation| crate::trace::end(Some(violation.to_string())))
+}
+
+/// `None` when the key is missing or of another kind.
+fn record<R: Record>(etcd: &Etcd, key: &str) -> Option<R> {
+    let entry = etcd.get(key).filter(|_| key.contains(R::PREFIX))?;
+    R::decode(entry.value.clone()).ok()
+}
+
+fn folder(generation: u32, shard: u32) -> String {
+    format!("g{generation}/s{shard:05}")
+}
+
+fn segment_path(manifest: &Manifest, entry: &SegmentEntry) -> String {
+    format!("{}/segments/{}.seg", folder(manifest.generation.0, manifest.shard.0), entry.id)
+}

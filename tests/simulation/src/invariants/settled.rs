@@ -1,0 +1,58 @@
+//! What has to hold some time after the faults: I5, I10, I14, and I1 from git to the answer.
+
+use super::{Chain, Files, chain::Link, record};
+use crate::world::World;
+use ax_cluster::{Assignment, Generations, Record, Role};
+use ax_invariants::{Violation, check_pushed, violation};
+use ax_model::{Generation, ShardId, Sharding};
+
+/// Fails until every shard is owned and has no lag, and every query node answers with exactly `files`.
+pub fn check_settled(
+    world: &World,
+    generations: &Generations,
+    files: &Files,
+) -> Result<(), Violation> {
+    if let Some(machine) = world.machines.iter().find(|machine| !machine.is_up()) {
+        return Err(violation!(I14, "{} does not run", machine.id()));
+    }
+    for sharding in generations.following() {
+        sharding.all().try_for_each(|shard| check_shard(world, sharding, shard))?;
+    }
+    for node in world.machines.iter().filter(|it| it.role == Role::Query).map(|it| it.id()) {
+        let (generation, found) =
+            world.checker.answers.get(&node).ok_or(violation!(I14, "{node} answers in part"))?;
+        if *generation != generations.served().generation {
+            return Err(violation!(I14, "{node} still serves generation {generation}"));
+        }
+        check_pushed(&node, found, files)?;
+    }
+    Ok(())
+}
+
+fn check_shard(world: &World, sharding: Sharding, shard: ShardId) -> Result<(), Violation> {
+    let World { machines, etcd, stream, checker, .. } = world;
+    let generation = sharding.generation;
+    let name = format!("shard {shard} in generation {generation}");
+    let head = checker.chain(generation.0, shard.0).and_then(Chain::head);
+    let Link { manifest: head, served, .. } =
+        head.ok_or(violation!(I14, "{name} has no manifest"))?;
+    let key = Assignment { shard: shard.0, ..Default::default() }.key();
+    let key = if generation == Generation::FIRST { key } else { format!("g{generation}/{key}") };
+    let is_assigned = record(etcd, &key).is_some_and(|it: Assignment| it.indexer == head.writer);
+    if !is_assigned || !machines.iter().any(|machine| machine.runs(&head.writer)) {
+        return Err(violation!(I14, "nobody has taken {name} over from {}", head.writer));
+    }
+    let (position, end) = (head.position(), stream.end(sharding.partition_of(shard)));
+    if position != end || head.rebuild.is_some() || (end.0 > 0 && head.log_id != stream.id()) {
+        return Err(violation!(I14, "{name} stays at {position}; the stream ends at {end}"));
+    }
+    if let Some(skipped) =
+        stream.records(sharding.partition_of(shard)).find(|it| !served.has_applied(it))
+    {
+        return Err(violation!(I5, "{name} has skipped the record at {}", skipped.offset));
+    }
+    if let Some(hash) = served.documents.stored_texts().find(|hash| !world.bucket.has_text(*hash)) {
+        return Err(violation!(I10, "the large text {hash} of {name} is swept"));
+    }
+    Ok(())
+}
