@@ -1,16 +1,25 @@
 //! A lease kept alive in the background.
 
 use crate::{Coordination, CoordinationError, LeaseId};
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{Arc, LazyLock},
+    time::Duration,
+};
 use tokio::{
     sync::watch,
     time::{Instant, MissedTickBehavior, interval_at, sleep_until, timeout},
 };
-use tokio_util::sync::{CancellationToken, DropGuard};
+use tokio_util::{
+    sync::{CancellationToken, DropGuard},
+    task::TaskTracker,
+};
 
 /// Renewals per ttl. An attempt may last as long as the pause between two of them. So at least two whole
 /// attempts fit into a ttl before the lease counts as lost.
 const RENEWALS_PER_TTL: u32 = 3;
+
+/// The tasks of all keepers of this process.
+static KEEPERS: LazyLock<TaskTracker> = LazyLock::new(TaskTracker::new);
 
 /// Renews a lease until dropped, and reports its loss.
 ///
@@ -46,7 +55,7 @@ impl LeaseKeeper {
         let state = Arc::new(watch::Sender::new(first));
         let stop = CancellationToken::new();
         let keeper = Self { id, state: state.clone(), _stop: stop.clone().drop_guard() };
-        tokio::spawn(async move {
+        KEEPERS.spawn(async move {
             let gone = tokio::select! {
                 () = stop.cancelled() => false,
                 gone = renew_until_lost(&*store, id, ttl, &state) => gone,
@@ -57,6 +66,13 @@ impl LeaseKeeper {
             }
         });
         Ok(keeper)
+    }
+
+    /// Returns when every keeper of this process is dropped and has tried to revoke its lease. A process that ends
+    /// without waiting for this may stay a member, and hold its locks, for a whole ttl.
+    pub async fn all_ended() {
+        KEEPERS.close();
+        KEEPERS.wait().await;
     }
 
     /// The lease, to tie keys to.

@@ -5,10 +5,14 @@ use crate::{
     client::out::{fail, refuse},
     config::{self, Config},
 };
+use ax_coordination::LeaseKeeper;
 use ax_model::{Code, Fault};
 use ax_telemetry::{Telemetry, TelemetryError};
 use std::{process::ExitCode, time::Duration};
 use tokio_util::sync::CancellationToken;
+
+/// Longest wait for coordination at the end: the leases end by themselves otherwise.
+const REVOKE_WITHIN: Duration = Duration::from_secs(2);
 
 /// What every server starts with.
 pub struct Started {
@@ -48,7 +52,9 @@ where
         tokio::spawn(protection::watch_ends(config.clone()));
         let shutdown =
             shutdown::on_signal().map_err(|error| Fault::new(Code::Internal, error.to_string()))?;
-        work(Started { config, telemetry, shutdown }).await
+        let done = work(Started { config, telemetry, shutdown }).await;
+        let _ = tokio::time::timeout(REVOKE_WITHIN, LeaseKeeper::all_ended()).await;
+        done
     });
     // Work that ignores the shutdown must not keep the process.
     runtime.shutdown_timeout(Duration::from_secs(5));
