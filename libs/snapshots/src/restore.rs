@@ -199,9 +199,13 @@ async fn register_again(
     registrations: Vec<Registration>,
 ) -> Result<Vec<String>, Fault> {
     let mut names = Vec::new();
-    for mut registration in registrations {
-        let found = records.find_registration(&registration.name).await?;
-        if !registration.removed && found.value.as_ref().is_none_or(|now| now.removed) {
+    for mut registration in registrations.into_iter().filter(|it| !it.removed) {
+        // Again after a conflict, as with a removal that has just ended.
+        loop {
+            let found = records.find_registration(&registration.name).await?;
+            if found.value.as_ref().is_some_and(|now| !now.removed) {
+                break;
+            }
             // A connection that was removed would take it away again.
             if !registration.connection.is_empty()
                 && let Some(owner) = records
@@ -212,7 +216,10 @@ async fn register_again(
             {
                 registration.connection.clear();
             }
-            names.extend(records.put_registration(&found, registration).await?.map(|it| it.name));
+            if let Some(written) = records.put_registration(&found, registration.clone()).await? {
+                names.push(written.name);
+                break;
+            }
         }
     }
     Ok(names)
