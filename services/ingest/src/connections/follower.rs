@@ -181,8 +181,8 @@ impl Follower {
             return Ok(());
         }
         let published = self.connections.published().await?;
-        for rename in std::mem::take(&mut self.renames) {
-            if !self.connections.finish(&rename, &published).await? {
+        for mut rename in std::mem::take(&mut self.renames) {
+            if !self.connections.finish(&mut rename, &published).await? {
                 self.renames.push(rename);
             }
         }
@@ -219,8 +219,9 @@ impl Follower {
         self.due = Instant::now() + interval.min(RETRY_AFTER);
         let (steps, known) = self.compare(&listing, allow_removals).await?;
         self.note(&steps, &listing);
-        self.renames.clear();
+        let earlier = std::mem::take(&mut self.renames);
         self.renames = self.connections.apply(&steps, &known).await?;
+        self.renames.iter_mut().for_each(|rename| rename.continue_from(&earlier));
         let failure = listing.failure.map(|it| it.fault);
         if failure
             .as_ref()

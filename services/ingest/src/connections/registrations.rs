@@ -3,20 +3,31 @@
 use super::Connections;
 use crate::PublishedOffsets;
 use ax_hosts::plan::{Action, Step};
-use ax_model::{Fault, Generation, ShardId, now_ms};
+use ax_model::{Fault, Generation, ShardId};
 use ax_proto::cluster::{Generations, IngestCheckpoint, Published, Registration, StreamMark};
 use futures::{StreamExt, stream};
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Duration};
+use tokio::time::Instant;
 
 /// Registrations written at the same time.
 const AT_ONCE: usize = 16;
-/// Least time between the emission under a new name and the removal of the old one: query nodes have to load it.
-const LOADING_MS: i64 = 2000;
+/// Least time between the publication under a new name and the removal of the old one: query nodes have to load it.
+const LOADING: Duration = Duration::from_secs(2);
 
 /// A registration that goes once its repository is imported under another name.
 pub(super) struct Rename {
     old: Registration,
     new: String,
+    /// Since when the new name is known to be published.
+    published_at: Option<Instant>,
+}
+
+impl Rename {
+    /// Goes on with the wait of the same rename among those of an `earlier` plan.
+    pub(super) fn continue_from(&mut self, earlier: &[Self]) {
+        self.published_at =
+            earlier.iter().find(|it| it.new == self.new).and_then(|it| it.published_at);
+    }
 }
 
 impl Connections {
@@ -45,7 +56,7 @@ impl Connections {
                 self.remove(old, &step.reason).await.map(|()| None)
             }
             (Action::Rename, Some(old), Some(new)) => {
-                Ok(Some(Rename { old: old.clone(), new: new.name.clone() }))
+                Ok(Some(Rename { old: old.clone(), new: new.name.clone(), published_at: None }))
             }
             _ => Ok(None),
         }
@@ -91,7 +102,7 @@ impl Connections {
     /// Removes the old name once the new one is searchable. True when that is done.
     pub(super) async fn finish(
         &self,
-        rename: &Rename,
+        rename: &mut Rename,
         published: &PublishedOffsets,
     ) -> Result<bool, Fault> {
         let is_published = |mark: &StreamMark| {
@@ -99,11 +110,12 @@ impl Connections {
         };
         let checkpoint =
             self.cluster().get::<IngestCheckpoint>(&rename.new).await?.map(|it| it.value);
-        let is_searchable = checkpoint.is_some_and(|it| {
-            it.removed_at_ms == 0
-                && (1..now_ms() - LOADING_MS).contains(&it.at_ms)
-                && it.marks.iter().all(is_published)
-        });
+        if checkpoint.is_some_and(|it| {
+            it.removed_at_ms == 0 && it.at_ms > 0 && it.marks.iter().all(is_published)
+        }) {
+            rename.published_at.get_or_insert_with(Instant::now);
+        }
+        let is_searchable = rename.published_at.is_some_and(|at| at.elapsed() >= LOADING);
         if is_searchable {
             self.remove(&rename.old, "renamed").await?;
         }
