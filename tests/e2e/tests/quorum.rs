@@ -39,8 +39,13 @@ async fn a_cluster_without_etcd_outlives_its_leader_and_the_leaders_disk() -> Re
     process.wait_for_log("ax quorum replace", WITHIN).await?;
     index(&server, folder, "meanwhile").await?;
     assert_eq!(quorum(&config, &["status"]).await?.status.code(), Some(1));
-    let refused = quorum(&config, &["add", &lost]).await?;
-    assert!(String::from_utf8_lossy(&refused.stderr).contains("AX-K006"), "{refused:?}");
+    eventually(WITHIN, "it cannot be added beside its former self", async || {
+        let refused = quorum(&config, &["add", &lost]).await?;
+        assert!(!refused.status.success(), "{refused:?}");
+        ensure!(String::from_utf8_lossy(&refused.stderr).contains("AX-K006"), "{refused:?}");
+        Ok(())
+    })
+    .await?;
     let replaced = quorum(&config, &["replace", &lost]).await?;
     assert!(replaced.status.success(), "{replaced:?}");
 

@@ -86,7 +86,13 @@ impl QuorumClient {
         let add = Add { address: address.to_owned(), replaces };
         let id = accepted(self.call(Op::Add(add)).await?)?.members.first().map(|new| new.id);
         loop {
-            let members = self.members().await?;
+            let members = match self.members().await {
+                Err(error) if error.is_retryable() => {
+                    sleep(PAUSE).await;
+                    continue;
+                }
+                members => members?,
+            };
             let Some(new) = members.iter().find(|member| Some(member.id) == id) else {
                 return Err(ChangeError::Refused(format!("{address} was removed meanwhile")));
             };

@@ -29,8 +29,9 @@ use tokio::{
 /// Messages that wait to be sorted to their links, which never blocks.
 const OUTBOX: usize = 4_096;
 
-/// Longest wait for another leader at an orderly end.
+/// Longest wait for another leader at an orderly end: this time, or so many ticks if they take longer.
 const HAND_OVER_WITHIN: Duration = Duration::from_secs(2);
+const HAND_OVER_TICKS: u32 = 50;
 
 /// The settings of a member.
 #[derive(Clone)]
@@ -143,7 +144,8 @@ impl Member {
                 sleep(self.shared.config.store.tick).await;
             }
         };
-        if self.leads() && timeout(HAND_OVER_WITHIN, hand_over).await.is_err() {
+        let within = HAND_OVER_WITHIN.max(HAND_OVER_TICKS * self.shared.config.store.tick);
+        if self.leads() && timeout(within, hand_over).await.is_err() {
             tracing::warn!("no other member took the lead of the quorum");
         }
         self.driver.close().await;
