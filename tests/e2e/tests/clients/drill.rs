@@ -76,7 +76,8 @@ async fn restart_the_drained(cluster: &mut Cluster) {
 async fn drill(server: &str, token: &str, args: &[&str], status: i32, says: &str) -> String {
     let mut command = Command::new(ax::binary().await.unwrap());
     command.args(["drill", "run", "--server", server]).args(args).env("AX_TOKEN", token);
-    let ran = eventually(WITHIN, "the drill runs", async || {
+    // Longer than the two waits of a drill that fails, so that its report tells why.
+    let ran = eventually(2 * WITHIN, "the drill runs", async || {
         let done = command.kill_on_drop(true).output().await?;
         let report = String::from_utf8(done.stdout)?;
         let all = String::from_utf8(done.stderr)? + &report;

@@ -1,7 +1,9 @@
 //! Each operation of the description is asked of a server, with each of its parameters, and must answer as it says.
 
 use ax_e2e::{GitRepo, standalone::Standalone};
+use ax_harness::eventually;
 use serde_json::{Value, json};
+use std::time::Duration;
 
 /// A value for each text, and for the numbers that need one.
 const VALUES: &str = "q=lock repo=shop id=shop path=a.rs branch=main blob= lang=rust connection=few \
@@ -14,7 +16,11 @@ async fn the_server_answers_as_its_description_says() {
     repo.write("a.rs", "fn lock() { lock() }\n").unwrap();
     repo.write("a.bin", "\0").unwrap();
     repo.commit("first").await.unwrap();
-    let mut server = Standalone::start(&folder.path().join("data"), &[repo.path()]).await.unwrap();
+    // No lease may end just because the machine is busy.
+    let variables = [("AX_CLUSTER__LEASE_TTL_MS", "60000")];
+    let data = folder.path().join("data");
+    let mut server = Standalone::spawn(&data, &[repo.path()], &variables).await.unwrap();
+    server.ready().await.unwrap();
     server.imported("shop").await.unwrap();
     let mut description = server.api().get_ok("/api/v1/openapi.json", &[]).await.unwrap();
     for schema in description["components"]["schemas"].as_object_mut().unwrap().values_mut() {
@@ -24,7 +30,12 @@ async fn the_server_answers_as_its_description_says() {
     }
     let paths = description["paths"].as_object().unwrap();
     assert!(paths.len() >= 13);
-    assert!(server.client(&["snapshot", "create", "first"]).await.unwrap().status.success());
+    let snapshot = eventually(Duration::from_secs(60), "empty shards have manifests", async || {
+        let ran = server.client(&["snapshot", "create", "first"]).await?;
+        anyhow::ensure!(ran.status.success(), "{ran:?}");
+        Ok(())
+    });
+    snapshot.await.unwrap();
     let http = reqwest::Client::new();
     let settings =
         json!({"kind": "list", "urls": [format!("{}/a", server.api().base())], "paused": true});
@@ -78,6 +89,27 @@ async fn the_server_answers_as_its_description_says() {
             }
         }
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn every_operation_that_changes_something_needs_the_token() {
+    let (folder, variables) =
+        (tempfile::tempdir().unwrap(), [("AX_CLUSTER__ADMIN_TOKEN", "s3cret")]);
+    let mut server = Standalone::spawn(folder.path(), &[], &variables).await.unwrap();
+    server.ready().await.unwrap();
+    let description = server.api().get_ok("/api/v1/openapi.json", &[]).await.unwrap();
+    let (http, mut num_refused) = (reqwest::Client::new(), 0);
+    for (path, operations) in description["paths"].as_object().unwrap() {
+        for (method, operation) in operations.as_object().unwrap().iter().filter(|it| it.0 != "get")
+        {
+            let url = format!("{}{}", server.api().base(), addresses(path, operation)[0]);
+            let request = http.request(method.to_uppercase().parse().unwrap(), url);
+            let answer = request.json(&json!({})).send().await.unwrap();
+            assert_eq!(answer.status(), 401, "{method} {path}");
+            num_refused += 1;
+        }
+    }
+    assert!(num_refused >= 8, "{num_refused}");
 }
 
 /// With the parameters that are needed, then with each other one beside them.

@@ -109,7 +109,8 @@ async fn what_is_declared_is_applied_and_what_is_taken_out_goes() {
     let (server, _) = serve(&[host], &renamed("sync_seconds = 3600")).await;
     let is_adopted = async || {
         let shown = server.api().get_ok("/api/v1/connections/renamed", &[]).await?;
-        ensure!(shown["num_repositories"] == 4, "{shown}");
+        let is_saved = shown["state"]["complete_at_ms"].as_i64() > Some(0);
+        ensure!(shown["num_repositories"] == 4 && is_saved, "{shown}");
         Ok(())
     };
     eventually(WITHIN, "the new name has the repositories", is_adopted).await.unwrap();

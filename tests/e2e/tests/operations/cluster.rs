@@ -8,6 +8,7 @@ use ax_e2e::{
     churn::Churn,
     cluster::{QUERY_NODES, ROLES, Settings},
 };
+use ax_harness::eventually;
 use std::time::Instant;
 
 const OTHER: &str = "s3://automatosx/other";
@@ -38,7 +39,8 @@ async fn switch_while_processes_die(rehearsal: &mut Rehearsal) {
     rehearsal.churn_for(20).await.unwrap();
     all_show(rehearsal, 2).await;
 
-    let of_ingest = front.version_of("alpha").await.unwrap();
+    let of_ingest = eventually(WITHIN, "alpha is read", async || front.version_of("alpha").await);
+    let of_ingest = of_ingest.await.unwrap();
     let answer = front.search(EVERGREEN, &[("wait_for", &of_ingest)]).await.unwrap();
     let of_second = answer["summary"]["version"].as_str().unwrap();
     assert!(of_second.starts_with("g2.") && of_second.split(',').count() == 6, "{of_second}");
@@ -46,7 +48,7 @@ async fn switch_while_processes_die(rehearsal: &mut Rehearsal) {
         front.get_ok("/api/v1/repos", &[]).await.unwrap()["repositories"].as_array().unwrap().len(),
         5
     );
-    ax(front, "generation back").await;
+    says(front, "generation back", "generation 1 is served").await; // refused while it lags
     refused(front, "generation back", "no switch to undo").await;
     all_show(rehearsal, 1).await;
     front.search(EVERGREEN, &[("wait_for", of_second)]).await.unwrap();
