@@ -135,7 +135,7 @@ visit("count:all is bounded, and says so", "/?q=needle+count:all", {}, async ({ 
   await see(".more:has-text('ax search --all')");
 });
 
-for (const width of [1280, 320]) {
+for (const width of [1280, 640, 320]) {
   visit(`filters count all matches, at ${width} px`, "/?q=needle", { viewport: { width, height: 700 } }, async ({ page, see, follow }) => {
     await see("#totals:has-text('3,200 lines in 400 files')");
     await follow(() => page.click("#facets li:has(span:text-is('130')) a"));
@@ -211,6 +211,9 @@ visit("outline, tree, breadcrumbs and branches", FILE, {}, async ({ page, see, f
 visit("a permanent link outlives a push; blame and history", "/file?repo=shop&path=docs/notes.txt#L2", {}, async ({ page, see, press, follow, open, texts }) => {
   await press("y");
   const link = await addressOf(page);
+  await open("/file?repo=shop&path=docs/notes.txt#L2");
+  await page.click("#permanent");
+  assert.equal(await addressOf(page), link);
   commit("shop", "Put a line on top", { "docs/notes.txt": "zeroth\nfirst\nsecond\n" });
   const head = git("shop", "rev-parse", "HEAD").toString().trim();
   await eventually("the push", async () => (await server.api("search?q=zeroth")).files.length && JSON.stringify(await server.api("repos/shop")).includes(head));
@@ -268,7 +271,8 @@ visit("without scripts", "/", { javaScriptEnabled: false }, async ({ page, see, 
 
 const EVERY_PAGE = [
   "/", "/?q=parse_config+lang:rust", "/?q=needle+select:repo", "/?q=lnag:c", "/?q=NEEDLE", "/symbols?q=parse", "/files?q=conf",
-  "/name?symbol=parse_config", "/tree?repo=shop", "/log?repo=shop&path=src/main.rs", "/file?repo=shop&path=src/main.rs&q=parse&blame=true",
+  "/name?symbol=parse_config", "/tree?repo=shop", "/log?repo=shop&path=src/main.rs", `${FILE}&blob=${"1".repeat(40)}`,
+  "/file?repo=shop&path=src/main.rs&q=parse&blame=true",
 ];
 
 // A window of 1280 px has 640 at a zoom of 200 %.

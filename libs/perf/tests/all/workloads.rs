@@ -20,6 +20,9 @@ fn every_workload_that_ships_is_whole() {
         let workload =
             read(&name, &text, &settings).unwrap_or_else(|fault| panic!("{name}: {fault}"));
         assert_eq!(workload.target, Target::Serve, "{name}");
+        let running = ["corpus.path=/some/text", "target.serve=false", "target.url=http://a"];
+        let running = read(&name, &text, &running.map(|it| it.parse().unwrap())).unwrap();
+        assert_eq!(running.target, Target::Running { url: "http://a".into() }, "{name}");
         assert!(page.contains(&format!("`{name}`")), "docs/perf.md does not name {name}");
         for class in &workload.classes {
             if let Source::File(file) = &class.source {

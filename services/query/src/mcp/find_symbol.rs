@@ -69,7 +69,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fa
     let wanted =
         (cursor.before + limit).next_multiple_of(COUNTED).min(root.limits().max_limit as usize);
     let options = NavigateOptions { limit: wanted as u32, ..Default::default() };
-    let mut answer = match args.references {
+    let (mut answer, version) = match args.references {
         true => uses(root, &scope, name, &args.language, &options).await?,
         false => definitions(root, &scope, search, container, &options).await?,
     };
@@ -77,6 +77,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fa
         answer.notes.push(format!("These are uses of any `{name}`: types are not resolved."));
     }
     if answer.entries.is_empty() {
+        answer.notes.extend(root.about_imports(&query, &version).await.map(|advice| advice.text));
         answer.notes.extend(why_nothing(root, &filters).await);
         answer.notes.push(match args.references {
             true => "No code has this whole word in this case. \
@@ -92,13 +93,14 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fa
     Ok(answer.ranked(&cursor, limit, args.max_tokens))
 }
 
+/// With the version that was read.
 async fn definitions(
     root: &Root,
     scope: &Scope,
     search: NameSearch,
     container: Option<&str>,
     options: &NavigateOptions,
-) -> Result<Answer, Fault> {
+) -> Result<(Answer, String), Fault> {
     let answer = root.symbols(search.question, &Origin::default(), options).await?;
     let (mut found, mut more, mut notes) = (answer.found, answer.summary.more, Vec::new());
     match found.iter().position(|it| it.class != NameClass::Exact) {
@@ -122,7 +124,7 @@ async fn definitions(
         let forms = vec![format!("{place}\n  {}", cut(&it.signature, LINE_BYTES)), place];
         Entry { heading: scope.heading(&it.repo, &it.branches), forms }
     };
-    Ok(Answer {
+    let told = Answer {
         totals: counted(found.len() as u64, "definition", !more && !answer.summary.partial),
         unit: "definitions",
         entries: found.iter().map(entry).collect(),
@@ -130,16 +132,18 @@ async fn definitions(
         missing: answer.summary.missing,
         notes,
         ..Answer::default()
-    })
+    };
+    Ok((told, answer.summary.version))
 }
 
+/// With the version that was read.
 async fn uses(
     root: &Root,
     scope: &Scope,
     name: &str,
     language: &str,
     options: &NavigateOptions,
-) -> Result<Answer, Fault> {
+) -> Result<(Answer, String), Fault> {
     let question = ReferenceQuestion {
         name: name.to_owned(),
         language: language.to_owned(),
@@ -170,7 +174,7 @@ async fn uses(
         "use",
         !summary.more && !summary.partial,
     );
-    Ok(Answer {
+    let told = Answer {
         totals: format!("{total} in {}", counted(files.len() as u64, "file", true)),
         unit: "files",
         entries: files.iter().map(entry).collect(),
@@ -178,5 +182,6 @@ async fn uses(
         is_excerpt: files.iter().any(|it| it.num_occurrences > u64::from(USES)),
         missing: summary.missing,
         ..Answer::default()
-    })
+    };
+    Ok((told, summary.version))
 }

@@ -183,9 +183,13 @@ async fn totals(root: &Root, query: &str, found: &Summary, mode: Mode) -> String
         all = root.search_aside(query, options).await.ok().and_then(|it| it.summary);
     }
     let all = all.as_ref().filter(|all| all.num_files >= found.num_files).unwrap_or(found);
+    let is_all = !all.more && !all.partial;
+    if all.num_lines == 0 && all.num_files > 0 {
+        return counted(all.num_files, "file", is_all); // by their paths or by filters
+    }
     format!(
         "{} in {}",
-        counted(all.num_lines, "line", !all.more && !all.partial),
+        counted(all.num_lines, "line", is_all),
         counted(all.num_files, "file", true)
     )
 }

@@ -43,6 +43,8 @@ struct Shown {
     version: Version,
     /// Lines that match, by number.
     found: HashMap<u64, Line>,
+    /// Why there are none of them, if the search failed.
+    unsearched: Option<Fault>,
     tree: Tree,
     /// Empty unless it is asked for.
     blame: Result<Vec<Commit>, Fault>,
@@ -56,8 +58,9 @@ pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
         Tree::around(&visit.state.root, &version),
         blame(&visit, &version)
     );
+    let unsearched = found.as_ref().err().cloned();
     let found = found.into_iter().flatten().map(|line| (line.number, line)).collect();
-    let shown = Shown { visit, version, found, tree, blame };
+    let shown = Shown { visit, version, found, unsearched, tree, blame };
     let write = move || {
         layout::page(
             Head { title: &shown.version.path, query: shown.visit.query(), ..Head::default() },
@@ -67,20 +70,23 @@ pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
     Ok(blocking(write).await?)
 }
 
-/// The lines that match `q`. `None` without a valid one.
-async fn matches(visit: &Visit, version: &Version) -> Option<Vec<Line>> {
+/// The lines that match `q`; none without a valid one.
+async fn matches(visit: &Visit, version: &Version) -> Result<Vec<Line>, Fault> {
     if version.is_indexed() {
         let options = SearchOptions { max_lines_per_file: MAX_LINES as u32, ..Default::default() };
-        return Some(matches_in(visit, &version.file.blob, options).await?.lines);
+        let found = matches_in(visit, &version.file.blob, options).await?;
+        return Ok(found.map(|file| file.lines).unwrap_or_default());
     }
-    let (parsed, file) = (visit.parsed().await.ok()?, version.file.clone());
+    let Ok(parsed) = visit.parsed().await else { return Ok(Vec::new()) };
+    let file = version.file.clone();
     let find = move || {
         let has_names = parsed.query.atoms().iter().any(|it| matches!(it.0, Atom::Sym { .. }));
         let definitions = if has_names { definitions_of(&file) } else { Vec::new() };
         let stop = Stop::at(Instant::now() + MATCHING_TIME);
-        matching_lines(&parsed.query, &file.text, &definitions, MAX_LINES, &stop).ok()
+        matching_lines(&parsed.query, &file.text, &definitions, MAX_LINES, &stop)
+            .map_err(|error| Fault::new(error.code(), error.to_string()))
     };
-    Some(blocking(find).await.ok()??.into_iter().map(convert::line).collect())
+    Ok(blocking(find).await??.into_iter().map(convert::line).collect())
 }
 
 async fn blame(visit: &Visit, version: &Version) -> Result<Vec<Commit>, Fault> {
@@ -131,6 +137,9 @@ impl Shown {
         if let Age::Instead(why) = &version.age {
             html.raw("<p class=\"box warn\"><b>This is the present version</b>, ");
             html.fill("whose lines may differ from those of the link: {}.</p>", &[why]);
+        }
+        if let Some(why) = &self.unsearched {
+            html.fill("<p class=\"box warn\">Matches are not marked: {}.</p>", &[&why.message]);
         }
         if let Err(why) = &self.blame {
             html.fill("<p class=\"box warn\">There is no blame: {}.</p>", &[&why.message]);
@@ -216,7 +225,7 @@ impl Shown {
         }
         html.raw("</div></div>");
         if file.text.len() > MAX_BYTES || at < text.len() {
-            html.raw("<p class=\"note\">The file is longer than what is shown here; the raw text has all of it.</p>");
+            html.raw("<p class=\"note\">The file is longer than what is shown here. Raw, or the repository, has all of it.</p>");
         }
     }
 
@@ -256,7 +265,7 @@ fn definitions_of(file: &FoundFile) -> Vec<Definition> {
 /// The part of a long line around its matches, or its beginning, after a note, since the part may fill a window.
 fn long_line(html: &mut Html, line: &str, found: Option<&Line>) {
     html.raw(
-        "<div><p class=\"note\">This is a part of a long line; the raw text has all of it.</p>",
+        "<div><p class=\"note\">This is a part of a long line. Raw, or the repository, has all of it.</p>",
     );
     match found {
         Some(found) => code::line(html, &found.text, &found.ranges, &[], 0),

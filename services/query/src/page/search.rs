@@ -94,7 +94,7 @@ fn bounds(visit: &Visit, shape: &OutputOptions) -> Result<(usize, usize), Fault>
 pub(super) async fn lines(visit: Visit) -> Result<Response, Fault> {
     let options =
         SearchOptions { context_lines: 1, max_lines_per_file: MAX_EXPANDED, ..Default::default() };
-    let file = matches_in(&visit, visit.params.text("blob"), options).await;
+    let file = matches_in(&visit, visit.params.text("blob"), options).await?;
     let file =
         file.ok_or_else(|| Fault::new(Code::UnknownFile, "the file has changed; search again"))?;
     let write = move || {
@@ -111,21 +111,22 @@ pub(super) async fn lines(visit: Visit) -> Result<Response, Fault> {
     Ok(blocking(write).await?)
 }
 
-/// The matches of `q` in a version of the file at `repo` and `path`.
+/// The matches of `q` in a version of the file at `repo` and `path`. `None` if it has none, or `q` is not valid.
 pub(super) async fn matches_in(
     visit: &Visit,
     blob: &str,
     options: SearchOptions,
-) -> Option<FileMatch> {
+) -> Result<Option<FileMatch>, Fault> {
     let whole = |name| Matcher::whole(visit.params.text(name));
-    let query = Query {
-        shape: OutputOptions::default(),
-        ..Query::clone(&visit.parsed().await.ok()?.query)
+    let (Ok(parsed), Some(repo), Some(path)) = (visit.parsed().await, whole("repo"), whole("path"))
+    else {
+        return Ok(None);
     };
-    let query = query.and([Atom::Repo(whole("repo")?), Atom::File(whole("path")?)]);
+    let query = Query { shape: OutputOptions::default(), ..Query::clone(&parsed.query) };
+    let query = query.and([Atom::Repo(repo), Atom::File(path)]);
     let found =
-        visit.state.root.search_aside(query, SearchOptions { all: true, ..options }).await.ok()?;
-    found.files.into_iter().find(|file| file.blob == blob)
+        visit.state.root.search_aside(query, SearchOptions { all: true, ..options }).await?;
+    Ok(found.files.into_iter().find(|file| file.blob == blob))
 }
 
 /// The file that a pasted place names, if one fits better than all others. Of the versions of a file, the first fits

@@ -90,3 +90,17 @@ async fn filters_alone_count_no_lines() {
     let (_corpus, node) = shop().await;
     assert!(get(&node, "/?q=file:main").await.text.contains("\"totals\"><b>4</b> files"));
 }
+
+#[tokio::test]
+async fn a_file_of_a_remote_links_to_its_lines_at_the_code_host() {
+    let corpus = Corpus::new();
+    let home = ax_model::Router::new(SHARDS).home_of_repo(&key("r", "a.rs").repo).0;
+    let source = "https://gitlab.example.org/acme/shop.git".into();
+    let info = ax_model::RepositoryInfo { source, ..repository("r") };
+    corpus.write_with(home, 1, |builder| builder.repository(&info)).await;
+    corpus.write(0, &[("r", "a.rs", "x\n")]).await;
+    let page = get(&corpus.node().await, "/file?repo=r&path=a.rs").await.text;
+    let link =
+        r##"data-lines="#LFROM-TO" href="https://gitlab.example.org/acme/shop/-/blob/c0ffee"##;
+    assert!(page.contains(link), "{page}");
+}

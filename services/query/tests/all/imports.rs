@@ -1,12 +1,13 @@
 //! What an answer says of repositories that the index lacks.
 
-use crate::support::*;
+use crate::{mcp::call, support::*};
 use ax_cluster::{Cluster, IngestProgress, Registration};
 use ax_coordination::{
     Expect,
     embedded::{EmbeddedConfig, EmbeddedStore},
 };
 use ax_query_node::{Deps, QueryNode};
+use serde_json::json;
 use std::sync::Arc;
 
 async fn advice(node: &QueryNode, query: &str) -> String {
@@ -34,6 +35,13 @@ async fn an_empty_answer_names_what_is_not_indexed_yet() {
         cluster.put(&progress, Expect::Any, None).await.unwrap();
         eventually(told, || async { advice(&node, "needle").await.contains(told) }).await;
         assert!(get(&node, "/api/v1/symbols?q=needle").await.text.contains(told));
+        for (tool, arguments) in [
+            ("search_code", json!({"query": "needle"})),
+            ("find_symbol", json!({"name": "needle"})),
+            ("find_symbol", json!({"name": "needle", "references": true})),
+        ] {
+            eventually(tool, || async { call(&node, tool, &arguments).await.contains(told) }).await;
+        }
         assert!(!advice(&node, "needle+repo:web").await.contains("shop"));
     }
     corpus.write(0, &[("shop", "b.txt", "hay\n")]).await;

@@ -53,7 +53,7 @@ async fn post(node: &QueryNode, origin: Option<&str>, method: &str, params: Valu
     send(node, request.body(Body::from(message.to_string())).unwrap()).await
 }
 
-async fn call(node: &QueryNode, name: &str, arguments: &Value) -> String {
+pub async fn call(node: &QueryNode, name: &str, arguments: &Value) -> String {
     let got = post(node, None, "tools/call", json!({"name": name, "arguments": arguments})).await;
     got.json()["result"]["content"][0]["text"].as_str().expect(&got.text).to_owned()
 }
@@ -88,6 +88,7 @@ search_code {"query": "or", "path": "a b/[id].*"} → 1 line in 1 file
 search_code {"query": "total", "path": "/cart.rs"} → No file matches `path`
 search_code {"query": "total", "path": "./*.rs"} → 1 line in 1 file; complete=yes|# many
 search_code {"query": "src/cart.rs:3:1", "mode": "query", "repo": "shop"} → src/cart.rs|3: }
+search_code {"query": "file:cart", "mode": "query"} → |1 file; complete=yes|# git.x/acme/shop
 search_code {"query": "wideword"} → éwidewordé
 search_code {"query": "hay", "context_lines": 9, "max_tokens": 400} → files 1-20 shown; shortened to fit
 search_code {"query": "total", "path": "x or total"} → note: No file matches `path`
@@ -125,7 +126,7 @@ async fn answers_say_what_there_is_or_why_there_is_nothing() {
         let (name, rest) = row.split_once(' ').unwrap();
         let (arguments, part) = rest.split_once(" → ").unwrap();
         let answer = call(&node, name, &serde_json::from_str(arguments).unwrap()).await;
-        if !answer.replace('\n', "|").contains(part) || answer.len() > 12_000 {
+        if !format!("\n{answer}").replace('\n', "|").contains(part) || answer.len() > 12_000 {
             wrong += &format!("{row}\n{answer:.600}\n\n");
         }
     }

@@ -89,6 +89,36 @@ async fn an_earlier_version_has_the_marks_of_its_patterns() {
     }
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn blame_follows_a_rename_and_a_link_outlives_it() {
+    let folder = tempfile::tempdir().unwrap();
+    let repo = GitRepo::init(folder.path().join("shop"), "shop").await.unwrap();
+    repo.write("old.txt", "one\ntwo\nthree\nfour\n").unwrap();
+    repo.commit("first").await.unwrap();
+    let first = repo.git(&["rev-parse", "HEAD"]).await.unwrap();
+    repo.git(&["mv", "old.txt", "new.txt"]).await.unwrap();
+    repo.commit("move").await.unwrap();
+    repo.write("new.txt", "one\n2\nthree\nfour\n").unwrap();
+    repo.commit("change").await.unwrap();
+    let mut server = Standalone::start(&folder.path().join("data"), &[repo.path()]).await.unwrap();
+    server.imported("shop").await.unwrap();
+
+    let link = [("repo", "shop"), ("path", "old.txt"), ("commit", first.trim())];
+    let (_, page) = server.api().get_text("/file", &link).await.unwrap();
+    assert!(page.contains("moved or deleted since") && page.contains(">two<"), "{page}");
+
+    let of_git = repo.git(&["blame", "-l", "-s", "--root", "new.txt"]).await.unwrap();
+    let mut of_git: Vec<_> = of_git.lines().map(|line| &line[..8]).collect();
+    of_git.dedup();
+    let asked = [("repo", "shop"), ("path", "new.txt"), ("blame", "true")];
+    let (_, page) = server.api().get_text("/file", &asked).await.unwrap();
+    let shown: Vec<_> = page.split("<p class=\"commit\">").skip(1).collect();
+    assert_eq!((shown.len(), of_git.len()), (3, 3), "{page}");
+    for (shown, commit) in shown.iter().zip(of_git) {
+        assert!(shown.split("</p>").next().unwrap().contains(commit), "{commit}: {page}");
+    }
+}
+
 /// The commits that all pages of the history of `f` list.
 async fn history(server: &Standalone) -> Vec<String> {
     let (mut listed, mut from) = (Vec::new(), Some(String::new()));
