@@ -38,7 +38,7 @@ query:
   grpc_listen: {{ printf "%s:7081" $any | quote }}
   {{- /* Ingest speaks plain HTTP: who wants TLS between nodes decides about that. */}}
   {{- if and .Values.adminToken.enabled (not .Values.certificates.cluster.existingSecret) }}
-  history_urls: ["http://{{ include "automatosx.workload" (list . "ingest") }}:7083"]
+  history_urls: ["http://{{ include "automatosx.workload" (list . "history") }}:7083"]
   {{- end }}
   {{- end }}
   cache_bytes: {{ max 67108864 (int64 (mulf $share (float64 $size))) }}

@@ -42,4 +42,17 @@ spec:
     - {name: quorum, port: 7086, targetPort: quorum}
     {{- end }}
 {{- end }}
+---
+{{- /* Each ingest process has mirrors of its own, so query nodes ask all of them. */}}
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "automatosx.workload" (list . "history") }}
+  namespace: {{ .Release.Namespace }}
+  labels: {{- include "automatosx.labels" (list . "history") | nindent 4 }}
+spec:
+  clusterIP: None
+  selector: {{- include "automatosx.selector" (list . "ingest") | nindent 4 }}
+  ports:
+    - {name: http, port: 7083, targetPort: http}
 {{- end }}

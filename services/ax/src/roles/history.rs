@@ -10,16 +10,23 @@ use ax_query_node::{
     http::{AdminToken, needing_token},
 };
 use ax_telemetry::blocking;
-use axum::{Router, http::StatusCode, routing::post};
+use axum::{
+    Router,
+    http::{StatusCode, header::HOST},
+    routing::post,
+};
 use bytes::Bytes;
+use futures::{StreamExt as _, stream::FuturesUnordered};
 use prost::Message as _;
-use std::{path::PathBuf, sync::Arc, time::Duration};
+use reqwest::Url;
+use std::{net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 use tokio::sync::Semaphore;
 
 /// Questions that are worked on at once, so that imports keep their cores.
 const AT_ONCE: usize = 2;
 /// Longest wait for an answer: more than a blame may take.
 const TIMEOUT: Duration = Duration::from_secs(10);
+const AWAY: &str = "ingest does not answer at `query.history_urls`";
 
 /// The repositories that ingest reads in this process, unless `ingest.history` is off.
 pub fn local(config: &Config, cluster: &Cluster) -> Option<Arc<dyn History>> {
@@ -97,15 +104,59 @@ struct Remote {
 impl History for Remote {
     /// Any of them may have the mirror.
     async fn ask(&self, request: HistoryRequest) -> Result<HistoryResponse, Fault> {
-        let calls = self.urls.iter().map(|url| Box::pin(self.ask_one(url, &request)));
-        Ok(futures::future::select_ok(calls).await?.0)
+        let of_url = async |url: &str| {
+            let url =
+                Url::parse(&format!("{}/history", url.trim_end_matches('/'))).map_err(lacks)?;
+            let addresses = addresses_of(&url).await;
+            first_answer(addresses.into_iter().map(|at| self.ask_one(at, &url, &request))).await
+        };
+        let calls: Vec<_> = self.urls.iter().map(|url| of_url(url)).collect();
+        first_answer(calls).await
     }
 }
 
+/// `url` with each address of its host, which may name many processes, as a headless service does. A certificate is
+/// for a name, so that HTTPS keeps it.
+async fn addresses_of(url: &Url) -> Vec<Url> {
+    let Some(name) = url.domain().filter(|_| url.scheme() == "http") else {
+        return vec![url.clone()];
+    };
+    let found = tokio::time::timeout(TIMEOUT, tokio::net::lookup_host((name, 0))).await;
+    let at = |address: SocketAddr| {
+        let mut url = url.clone();
+        url.set_ip_host(address.ip()).ok().map(|()| url)
+    };
+    found.into_iter().flatten().flatten().filter_map(at).collect()
+}
+
+/// The first that succeeds. Of faults, that of a process which answered says most.
+async fn first_answer<F>(calls: impl IntoIterator<Item = F>) -> Result<HistoryResponse, Fault>
+where
+    F: Future<Output = Result<HistoryResponse, Fault>>,
+{
+    let (mut calls, mut why) = (FuturesUnordered::from_iter(calls), lacks(AWAY));
+    while let Some(answer) = calls.next().await {
+        match answer {
+            Ok(answer) => return Ok(answer),
+            Err(fault) if fault.message != AWAY => why = fault,
+            Err(_) => {}
+        }
+    }
+    Err(why)
+}
+
 impl Remote {
-    async fn ask_one(&self, url: &str, request: &HistoryRequest) -> Result<HistoryResponse, Fault> {
-        let away = |_| lacks("ingest does not answer at `query.history_urls`");
-        let call = self.http.post(format!("{}/history", url.trim_end_matches('/')));
+    /// Asks for `url` at the address `at`.
+    async fn ask_one(
+        &self,
+        at: Url,
+        url: &Url,
+        request: &HistoryRequest,
+    ) -> Result<HistoryResponse, Fault> {
+        let away = |_| lacks(AWAY);
+        let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();
+        let host = format!("{}{port}", url.host_str().unwrap_or_default());
+        let call = self.http.post(at).header(HOST, host);
         let answer = call
             .bearer_auth(&self.token)
             .body(request.encode_to_vec())
@@ -126,4 +177,30 @@ impl Remote {
 
 fn lacks(why: impl ToString) -> Fault {
     Fault::new(Code::NoHistory, why.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::{future::ready, net::IpAddr};
+
+    #[tokio::test]
+    async fn a_name_stands_for_its_addresses_unless_a_certificate_is_for_it() {
+        let found = addresses_of(&"http://localhost:7083/history".parse().unwrap()).await;
+        assert!(!found.is_empty());
+        for url in found {
+            let host: IpAddr = url.host_str().unwrap().trim_matches(['[', ']']).parse().unwrap();
+            assert!(host.is_loopback() && url.as_str().ends_with(":7083/history"), "{url}");
+        }
+        let secure: Url = "https://localhost/history".parse().unwrap();
+        assert_eq!(addresses_of(&secure).await, [secure]);
+    }
+
+    #[tokio::test]
+    async fn one_process_with_the_mirror_is_enough_and_a_reason_beats_silence() {
+        let (away, lacking) = (|| ready(Err(lacks(AWAY))), || ready(Err(lacks("no mirror"))));
+        assert!(first_answer([away(), lacking(), ready(Ok(Default::default()))]).await.is_ok());
+        let fault = first_answer([away(), lacking(), away()]).await.unwrap_err();
+        assert_eq!(fault.message, "no mirror");
+    }
 }
