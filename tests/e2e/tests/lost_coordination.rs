@@ -32,7 +32,7 @@ async fn an_emptied_etcd_is_filled_again() {
     register(&front, &gone).await.unwrap();
     done(&front, &["gone"]).await.unwrap();
     let last_seen = gone.documents().await.unwrap();
-    fs::remove_dir_all(gone.path()).unwrap();
+    fs::rename(gone.path(), folder.join("elsewhere")).unwrap(); // in one step: never without branches
     is_missed(&front, "gone").await.unwrap();
     let probe = Probe::start(&front, "number", 2 * FILES);
 

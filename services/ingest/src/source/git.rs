@@ -101,8 +101,10 @@ impl GitRepo {
     /// The branches now.
     pub fn refs(&self) -> Result<Refs, IngestError> {
         let repo = self.repo.to_thread_local();
-        if !repo.git_dir().join("HEAD").exists() {
-            let reason = "its HEAD is gone".to_owned();
+        // While a repository is being deleted, it must not pass for one without branches.
+        let needed = [(repo.git_dir(), "HEAD"), (repo.common_dir(), "refs")];
+        if let Some((_, name)) = needed.iter().find(|(folder, name)| !folder.join(name).exists()) {
+            let reason = format!("its {name} is gone");
             return Err(IngestError::Vanished { place: self.place.clone(), reason });
         }
         let corrupt = |error: gix::Error| IngestError::Corrupt(explain(&error));

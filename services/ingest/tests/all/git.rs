@@ -260,3 +260,14 @@ async fn a_path_that_is_no_repository() {
     std::fs::create_dir_all(dir.path().join("broken/.git")).unwrap();
     assert_eq!(code(dir.path().join("broken")).await, Code::RepositoryCorrupt);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_repository_that_is_half_deleted_keeps_its_last_state() {
+    let repo = some_files();
+    let fixture = Fixture::new(repo.path());
+    fixture.check(&repo).await;
+    let before = fixture.log.records().len();
+    std::fs::remove_dir_all(repo.path().join(".git/refs")).unwrap();
+    assert!(fixture.try_sync().await.is_err());
+    assert_eq!(fixture.log.records().len(), before);
+}

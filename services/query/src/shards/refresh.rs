@@ -3,7 +3,7 @@
 use super::{Shards, open_spans::OpenSpans, view::since};
 use crate::{cluster_view::ClusterView, peers::Peers};
 use ax_cluster::{Cause, Published, Table, shard_key};
-use ax_model::{Generation, ManifestVersion, ShardId};
+use ax_model::{Code, Generation, ManifestVersion, ShardId};
 use std::{sync::Arc, time::Duration};
 use tokio::{
     sync::{Semaphore, watch},
@@ -47,6 +47,27 @@ struct Hint {
 /// One per shard.
 type Hints = Vec<watch::Sender<Hint>>;
 
+/// Counts a shard whose last refresh did not reach the store, until dropped.
+struct WithoutStore(metrics::Gauge);
+
+impl WithoutStore {
+    fn gauge() -> metrics::Gauge {
+        metrics::gauge!("ax_query_shards_without_store")
+    }
+
+    fn new() -> Self {
+        let gauge = Self::gauge();
+        gauge.increment(1);
+        Self(gauge)
+    }
+}
+
+impl Drop for WithoutStore {
+    fn drop(&mut self) {
+        self.0.decrement(1);
+    }
+}
+
 impl ShardRefresher {
     /// Refreshes `shards`.
     pub fn new(
@@ -62,6 +83,7 @@ impl ShardRefresher {
     pub async fn run(self) {
         let mut published = self.cluster.as_ref().map(|cluster| cluster.published.clone());
         self.shards.expect_refreshes(&self.rules);
+        WithoutStore::gauge().increment(0);
         let refresher = Arc::new(self);
         let mut tasks = JoinSet::new(); // dropped with this future, and the tasks with it
         let mut hints = Hints::new();
@@ -97,6 +119,7 @@ impl ShardRefresher {
     async fn follow(self: Arc<Self>, shard: ShardId, mut hint: watch::Receiver<Hint>) {
         let mut open_spans = OpenSpans::new(shard);
         let mut placement = self.peers.changes();
+        let mut _without_store = None;
         loop {
             self.shards.update_owner(shard, self.has_lost_its_indexer(shard));
             let is_placed = self.peers.placed_here().contains(&shard);
@@ -105,8 +128,10 @@ impl ShardRefresher {
             }
             if is_placed || self.shards.is_open(shard) {
                 open_spans.begin(&hint.borrow().causes);
-                self.refresh(shard, &mut open_spans).await;
+                let failure = self.refresh(shard, &mut open_spans).await.err();
+                _without_store = (failure == Some(Code::StoreUnavailable)).then(WithoutStore::new);
             } else {
+                _without_store = None;
                 open_spans.skip(&hint.borrow().causes);
             }
             tokio::select! {
@@ -130,7 +155,7 @@ impl ShardRefresher {
         indexer.is_some_and(|id| !id.is_empty() && !is_member(id))
     }
 
-    async fn refresh(&self, shard: ShardId, open_spans: &mut OpenSpans) {
+    async fn refresh(&self, shard: ShardId, open_spans: &mut OpenSpans) -> Result<(), Code> {
         let _room = self.room.acquire().await;
         match self.shards.refresh(shard).await {
             Ok(view) => {
@@ -139,12 +164,14 @@ impl ShardRefresher {
                     metrics::gauge!("ax_query_shard_age_seconds", "shard" => self.rules.generation.label(shard))
                         .set(since(head.manifest.created_at_ms).as_secs_f64());
                 }
+                Ok(())
             }
             Err(error) => {
                 // The open view stays: it is still correct, only not the newest.
                 let code = error.code().as_str();
                 metrics::counter!("ax_query_refresh_failures_total", "code" => code).increment(1);
                 tracing::warn!(%shard, %error, "cannot refresh a shard; trying again later");
+                Err(error.code())
             }
         }
     }

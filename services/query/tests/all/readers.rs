@@ -73,10 +73,16 @@ async fn answers_that_nobody_takes_make_room_for_those_that_are_taken() {
     for _ in 0..8 {
         idle.push(asked(address, ALL).await);
     }
-    eventually("their answers are held", || async {
-        node.root().response_budget().used() > 32 << 20
-    })
-    .await;
+    for stream in &idle {
+        let _ = stream.peek(&mut [0; 12]).await; // it is answered, refused or cut off
+    }
+    // Those that are made at the same time may take the room from one another, until all are refused.
+    while node.root().response_budget().used() <= 32 << 20 {
+        assert!(idle.len() < 16, "their answers are not held");
+        let stream = asked(address, ALL).await;
+        stream.peek(&mut [0; 12]).await.unwrap();
+        idle.push(stream);
+    }
     eventually("another gets its answer", || async {
         assert!(node.root().response_budget().used() <= 80 << 20);
         let got = read(address, ALL).await;
