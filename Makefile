@@ -15,6 +15,8 @@ SERVER ?= http://127.0.0.1:7080
 SCENARIO ?= smoke
 # The linter compiles this project's own crates, for the tests, too. So dependencies are compiled once for both.
 LINTED := RUSTC_WORKSPACE_WRAPPER=clippy-driver CLIPPY_ARGS=-Dwarnings__CLIPPY_HACKERY__
+# The most that the image may have, packed.
+MAX_MB ?= 60
 # What the fuzz targets are built from.
 FUZZED := Cargo.toml proto libs/engine libs/model libs/proto libs/query libs/syntax tests/fuzz
 # How long `make fuzz` takes for each target.
@@ -29,7 +31,7 @@ SIMULATE := cargo build --release -p ax -p ax-simulation --bin simulate \
 endif
 
 .DEFAULT_GOAL := help
-.PHONY: help install build run test check fuzz simulate planted faults lint deny installable deployable image package test-kubernetes watch watch-down pictures lighthouse bench bench-server bench-quorum loadtest cluster cluster-down cluster-status clean
+.PHONY: help install build run test check fuzz simulate planted faults lint deny installable deployable image package reproducible test-kubernetes test-alerts test-rights watch watch-down pictures lighthouse bench bench-server bench-quorum loadtest cluster cluster-down cluster-status clean
 
 help: ## Say what each word does
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -93,15 +95,24 @@ deployable: ## Check chart, Terraform modules, alerts, dashboards, image and pac
 	@tests/unless_passed.sh chart helm .github tests/kubernetes docs/configuration.md -- tests/kubernetes/chart.sh
 	@tests/unless_passed.sh terraform terraform tests/terraform libs/store/src/layout.rs helm/automatosx -- \
 	  tests/terraform/terraform.sh
-	@tests/unless_passed.sh watch helm/automatosx/alerts helm/automatosx/dashboards docs/runbooks tests/watch -- tests/watch/check.sh
+	@tests/unless_passed.sh watch helm/automatosx/alerts helm/automatosx/dashboards docs/runbooks docs/metrics.md tests/watch -- tests/watch/check.sh
 	@tests/unless_passed.sh package services/ax/package tests/image -- tests/image/package.sh
 	@tests/unless_passed.sh image services/ax/package tests/image -- tests/image/image.sh $(TARGET)/debug/ax
 
 image: build ## Make the container image, with a list of what is in it: target/package
-	MAX_MB=60 services/ax/package/image.sh $(AX) $(TARGET)/package
+	MAX_MB=$(MAX_MB) services/ax/package/image.sh $(AX) $(TARGET)/package
 
 package: build ## Make a Debian package and a tarball, in the same folder
 	services/ax/package/package.sh $(AX) $(TARGET)/package
+
+reproducible: ## Compile the last commit twice from nothing, and compare the images and packages
+	tests/image/reproducible.sh
+
+test-alerts: build ## Cause the fault of each alert, and follow its runbook; every panel must have data; as root
+	AX_BIN=$(abspath $(AX)) tests/watch/drill.sh
+
+test-rights: build ## Run a cluster in which each role has only the rights that the module for AWS gives it
+	AX_BIN=$(abspath $(AX)) tests/terraform/rights.sh
 
 test-kubernetes: build ## Install the chart in a real Kubernetes, upgrade it under load, kill pods; as root, some minutes
 	AX_BIN=$(abspath $(AX)) tests/kubernetes/cluster.sh

@@ -17,6 +17,8 @@ route:
   routes:
     - matchers: [severity="page"]
       receiver: pages
+      # An outage fires after 30 s. What is over two minutes later, as a pod that moves, wakes nobody.
+      group_wait: 2m
       repeat_interval: 4h
 
 inhibit_rules:

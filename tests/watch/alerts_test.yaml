@@ -185,13 +185,41 @@ tests:
   - name: the store is away, and shards stand still for it; before, it was away for a moment
     interval: 1m
     input_series:
-      - {series: 'ax_query_refresh_failures_total{code="AX-S004"}', values: '0x10 5x20 5+12x20'}
+      - {series: 'ax_query_shards_without_store', values: '0x10 2 0x19 2x20'}
       - {series: 'ax_indexer_blocked{shard="0"}', values: '0x32 1x20'}
     promql_expr_test:
-      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 16m, exp_samples: []}
-      - expr: 'count by (alertname, severity) (ALERTS{alertstate="firing"})'
+      - {expr: 'max_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 30m, exp_samples: []}
+      - expr: 'count by (alertname, severity) (max_over_time(ALERTS{alertstate="firing"}[1h]))'
         eval_time: 45m
         exp_samples: [{labels: '{alertname="AxStoreAway",severity="page"}', value: 1}]
+
+  - name: answers are partial, few of them, most of them, and all while the store is away
+    interval: 1m
+    input_series:
+      - {series: 'ax_query_searches_total{namespace="few"}', values: '0+100x40'}
+      - {series: 'ax_query_partial_total{namespace="few"}', values: '0+5x40'}
+      - {series: 'ax_query_searches_total{namespace="most"}', values: '0+100x40'}
+      - {series: 'ax_query_partial_total{namespace="most"}', values: '0+60x40'}
+      - {series: 'ax_query_searches_total{namespace="away"}', values: '0+100x40'}
+      - {series: 'ax_query_partial_total{namespace="away"}', values: '0+100x40'}
+      - {series: 'ax_query_shards_without_store{namespace="away"}', values: '1x40'}
+    promql_expr_test:
+      - expr: 'count by (alertname, namespace) (ALERTS{alertstate="firing"})'
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{alertname="AxSearchPartial",namespace="most"}', value: 1}
+          - {labels: '{alertname="AxStoreAway",namespace="away"}', value: 1}
+
+  - name: a voter is restarted, and later stays away
+    interval: 1m
+    input_series:
+      - {series: 'ax_quorum_silent_voters{instance="leader"}', values: '1x4 0x14 1x20'}
+      - {series: 'ax_quorum_silent_voters{instance="other"}', values: '0x40'}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 30m, exp_samples: []}
+      - expr: 'count by (alertname, severity) (ALERTS{alertstate="firing"})'
+        eval_time: 40m
+        exp_samples: [{labels: '{alertname="AxVoterMissing",severity="ticket"}', value: 1}]
 
   - name: changes are set aside
     interval: 1m

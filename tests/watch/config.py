@@ -38,10 +38,11 @@ scrape_configs:
 
 
 def rules(faster: str, file: str) -> str:
-    """The rules, with each window and waiting time divided."""
+    """The rules, with each window and waiting time of five minutes or more divided."""
 
     def divided(match: re.Match[str]) -> str:
-        return f"{match[1]}{int(match[2]) * MILLISECONDS[match[3]] // int(faster)}ms"
+        time = int(match[2]) * MILLISECONDS[match[3]]
+        return f"{match[1]}{time // int(faster) if time >= 5 * MILLISECONDS['m'] else time}ms"
 
     return re.sub(r"(\[|for: )(\d+)([smhd])\b", divided, Path(file).read_text())
 

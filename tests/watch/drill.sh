@@ -5,17 +5,21 @@
 #
 #   drill.sh [ALERT...]     all when none is named
 #
-# Every window and waiting time of the alerts is divided by 60, so that an hour passes in a minute. Thresholds stay.
+# Windows and waiting times of five minutes or more are divided by 60, so that an hour passes in a minute. Thresholds
+# and the waiting times of outages stay.
 # Query nodes look for new versions every 0.5 s instead of 5.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../.." && pwd)
-export AX_WATCH_FASTER=60 AX_QUERY__POLL_MS=500 AX_SHARDS=2 AX_CLUSTER_PORT=${AX_CLUSTER_PORT:-7280}
+export AX_WATCH_FASTER=60 AX_QUERY__POLL_MS=500 AX_COORDINATOR__COLLECT_SECONDS=5 AX_SHARDS=2
+export AX_CLUSTER_PORT=${AX_CLUSTER_PORT:-7280}
 export AX_BIN=${AX_BIN:-$root/target/release/ax} AX_SERVER=http://127.0.0.1:$AX_CLUSTER_PORT
 AX_CLUSTER=$(mktemp -d -t ax-watch.XXXXXX)
 export AX_CLUSTER
 prometheus=http://127.0.0.1:$((AX_CLUSTER_PORT + 10021)) alertmanager=http://127.0.0.1:$((AX_CLUSTER_PORT + 10022))
 repository=$AX_CLUSTER/repository disk=$AX_CLUSTER/disk keys=$AX_CLUSTER/keys etcd=$((AX_CLUSTER_PORT + 10001))
+backup=$AX_CLUSTER/backup host_port=$((AX_CLUSTER_PORT + 10030))
+export AX_STORE__OTHERS=$backup
 
 say() { printf '%s\n' "$*" >&2; }
 die() { say "drill: $*"; exit 1; }
@@ -77,6 +81,9 @@ declare -A faults=(
   [AxRoleMissing]="all indexers are killed"
   [AxNoLeader]="the only coordinator is killed"
   [AxChangesSetAside]="the object store loses a large text, and the shards are built anew"
+  [AxSearchPartial]="query nodes start with a deadline of 2 ms"
+  [AxConnectionStuck]="a code host is away"
+  [AxSnapshotFailing]="the store for backups refuses writes"
   [AxDiskFilling]="somebody fills a disk"
   [AxCertificateEnds]="query nodes get a certificate for a day"
   [AxEtcdFull]="somebody else's keys reach etcd's quota"
@@ -106,6 +113,31 @@ fault_AxChangesSetAside() {
   ax shards rebuild --all >/dev/null
 }
 mend_AxChangesSetAside() { cp -r "$AX_CLUSTER/lost/." "$AX_CLUSTER/data/s3/buckets/automatosx/blobs"; }
+
+fault_AxSearchPartial() {
+  export AX_QUERY__TIMEOUT_MS=2
+  systemctl restart ax@query
+}
+mend_AxSearchPartial() { unset AX_QUERY__TIMEOUT_MS; }
+
+# The host is a folder with a listing of nothing, once that is served.
+fault_AxConnectionStuck() {
+  ! ax connections add acme --kind gitea --url "http://127.0.0.1:$host_port" --org acme --sync-seconds 2 >&2 ||
+    die "somebody listens on port $host_port"
+}
+mend_AxConnectionStuck() {
+  mkdir -p "$AX_CLUSTER/host/api/v1/orgs/acme"
+  echo '[]' >"$AX_CLUSTER/host/api/v1/orgs/acme/repos"
+  python3 -m http.server --bind 127.0.0.1 --directory "$AX_CLUSTER/host" "$host_port" &>/dev/null &
+  host=$!
+  wait_until 10 curl -fs -o /dev/null "http://127.0.0.1:$host_port/"
+}
+
+fault_AxSnapshotFailing() {
+  mount -o remount,ro "$backup"
+  ax snapshot schedule --every 1h --to "$backup" >&2
+}
+mend_AxSnapshotFailing() { mount -o remount,rw "$backup"; }
 
 fault_AxDiskFilling() { head -c 60M /dev/zero >"$disk/core"; }
 mend_AxDiskFilling() { rm "$disk/core"; }
@@ -140,19 +172,30 @@ look() {
   pages=$(grep '^page ' <<<"$pages"$'\n'"$now" | sort -u || true)
 }
 # Most alerts have a ticket beside their page, which does not pass for it.
-expected() { case $1 in AxChangesSetAside | AxDiskFilling) echo "ticket $1" ;; *) echo "page $1" ;; esac; }
+expected() { if grep -q "^| \[$1\].* | ticket |" "$root/docs/runbooks/README.md"; then echo "ticket $1"; else echo "page $1"; fi; }
 fires() { look && grep -qx "$(expected "$1")" <<<"$now"; }
 # Tickets about an objective stay for long, since they are about days.
 is_over() { look && ! grep -qE "^page |^$(expected "$1")$" <<<"$now"; }
 
+# What a fault has left behind may raise its alert once more, which is not the next fault's doing.
+is_calm() {
+  local calm_until=$((SECONDS + 10))
+  while [ $SECONDS -lt $calm_until ]; do
+    is_over '' || return 1
+    sleep 0.5
+  done
+}
+
 # The commands below a runbook's heading "Mitigation".
 mitigation() {
-  awk '/^## / {here = /Mitigation/} /^```/ {code = here && !code; next} code' "$root/docs/runbooks/$1.md"
+  awk '/^## / {here = /Mitigation/} /^```/ {code = here && !code; next} code' "$root/docs/runbooks/$1.md" |
+    sed 's/\bNAME\b/acme/g'
 }
 
 drill() { # ALERT
-  local alert=$1 began=$SECONDS fired=never ended=never others
-  pages=''
+  local alert=$1 began fired=never ended=never others
+  wait_until 120 is_calm || die "somebody is paged before there is a fault: $now"
+  pages='' began=$SECONDS
   say "$alert: the fault begins"
   "fault_$alert"
   ! wait_until 60 fires "$alert" || fired="$((SECONDS - began)) s"
@@ -172,16 +215,18 @@ drill() { # ALERT
 end() {
   local status=$?
   [ -z "$load" ] || kill "$load"
+  [ -z "$host" ] || kill "$host"
   [ -z "$throttling" ] || unthrottle
   "$here/watch.sh" down
-  ! mountpoint -q "$disk" || umount "$disk"
+  for folder in "$disk" "$backup"; do ! mountpoint -q "$folder" || umount "$folder"; done
   if [ $status = 0 ]; then rm -r "$AX_CLUSTER"; else say "logs are in $AX_CLUSTER"; fi
 }
 
-load='' throttling='' pages='' failed=0 rows=()
-mkdir -p "$repository" "$disk" "$keys"
+load='' host='' throttling='' pages='' failed=0 rows=()
+mkdir -p "$repository" "$disk" "$keys" "$backup"
 trap end EXIT
 mount -t tmpfs -o size=64M tmpfs "$disk" || die "only root can mount the small disk that AxDiskFilling fills"
+mount -t tmpfs -o size=1G tmpfs "$backup"
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 90 -subj '/CN=drill' \
   -addext keyUsage=critical,keyCertSign -keyout "$keys/ca.key" -out "$keys/ca.pem" 2>/dev/null
 certificate 90
@@ -202,7 +247,6 @@ if [ -e "$AX_CLUSTER/watch/jaeger.pid" ]; then
   wait_until 30 is_traced || die "Jaeger has no trace of a search"
   say "Jaeger has traces"
 fi
-wait_until 120 is_over '' || die "somebody is paged before there is a fault: $now"
 
 if [ $# = 0 ]; then
   # In their order here, since AxPushesLate does not count what another fault has left behind.

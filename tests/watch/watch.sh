@@ -6,7 +6,7 @@
 #   watch.sh up | down | status | install
 #
 # Everything listens on loopback only, and nothing is sent to anybody. Files are in ${AX_CLUSTER:-.cluster}/watch.
-# AX_WATCH_FASTER=N divides every window and waiting time of the alerts by N, as drill.sh does.
+# AX_WATCH_FASTER=N divides the alerts' windows and waiting times of five minutes or more by N, as drill.sh does.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../.." && pwd)

@@ -1,4 +1,5 @@
 # What does not mend itself. A page is for what people notice, or will as soon as one more thing fails.
+# Outages fire after 30 s, the longest that a push may wait. Alertmanager's `group_wait` keeps a restart from waking anybody.
 groups:
   - name: automatosx-causes
     rules:
@@ -26,7 +27,7 @@ groups:
               or label_replace(ax:expected, "role", "indexer", "", "")
               or label_replace(ax:expected, "role", "ingest", "", "")
           ) unless ax:processes:count
-        for: 2m
+        for: 30s
         labels: {severity: page}
         annotations:
           summary: No process of the role {{ $labels.role }} runs and is ready, or Prometheus reaches none
@@ -35,30 +36,49 @@ groups:
       # Without etcd nobody leads, and pushes wait. With etcd, the shards of an indexer that ends go to nobody.
       - alert: AxNoLeader
         expr: ax:expected unless max by (namespace) (ax_coordinator_leading) == 1
-        for: 5m
+        for: 30s
         labels: {severity: page}
         annotations:
           summary: No coordinator leads. If etcd is away, pushes wait
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxNoLeader.md
 
       # Query nodes look for new versions all the time, whether there are pushes or not.
-      - record: ax:store_failures:rate3m
-        expr: sum by (namespace) (rate(ax_query_refresh_failures_total{code="AX-S004"}[3m])) > 0
+      - record: ax:shards_without_store:sum
+        expr: sum by (namespace) (ax_query_shards_without_store) > 0
       - alert: AxStoreAway
-        expr: ax:store_failures:rate3m
-        for: 5m
+        expr: ax:shards_without_store:sum
+        for: 30s
         labels: {severity: page}
         annotations:
           summary: The object store does not answer, so that pushes wait
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxStoreAway.md
 
       - alert: AxShardBlocked
-        expr: max by (namespace, shard) (ax_indexer_blocked) == 1 unless on (namespace) ax:store_failures:rate3m
-        for: 5m
+        expr: max by (namespace, shard) (ax_indexer_blocked) == 1 unless on (namespace) ax:shards_without_store:sum
+        for: 30s
         labels: {severity: page}
         annotations:
           summary: Shard {{ $labels.shard }} stands still, so that new changes in it are not found
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxShardBlocked.md
+
+      # They count as answered, and may be quick. An outage that pages is cause enough for them.
+      - alert: AxSearchPartial
+        expr: |
+          sum by (namespace) (rate(ax_query_partial_total[5m])) / sum by (namespace) (rate(ax_query_searches_total[5m])) > 0.25
+            unless on (namespace) ALERTS{alertname=~"Ax.+",severity="page"}
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: '{{ $value | humanizePercentage }} of the answers say that something is missing'
+          runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxSearchPartial.md
+
+      - alert: AxVoterMissing
+        expr: max by (namespace) (ax_quorum_silent_voters) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: The quorum lacks {{ $value }} of its voters, and may not survive the loss of another
+          runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxVoterMissing.md
 
       # Query nodes count them once a minute; indexers know at once.
       - alert: AxChangesSetAside
@@ -107,7 +127,7 @@ groups:
 
       - alert: AxEtcdFull
         expr: max by (namespace) (ax_coordination_etcd_full) == 1
-        for: 1m
+        for: 30s
         labels: {severity: page}
         annotations:
           summary: etcd is full and refuses writes, so that new repositories and processes wait

@@ -7,7 +7,7 @@
 mode: cluster
 
 config:
-  cluster: {shards: 16}   # fixed from the first start on; four times the indexers that you will ever want
+  cluster: {shards: 16}   # four times the indexers; keep it, `ax generation start` multiplies it
   changes:
     bootstrap: kafka-1.example.org:9093,kafka-2.example.org:9093,kafka-3.example.org:9093
     tls: true

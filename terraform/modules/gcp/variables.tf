@@ -41,7 +41,7 @@ variable "namespace" {
 }
 
 variable "shards" {
-  description = "Number of shards: four times the indexers that you will ever want. Fixed from the first start on."
+  description = "Number of shards: four times the indexers that you begin with. Keep it: `ax generation start` multiplies it."
   type        = number
   default     = 16
 
