@@ -101,7 +101,8 @@ upgrade_solo_under_load() { searching solo-automatosx upgrade_solo || echo '(one
 standalone() {
   step 'standalone: the chart with nothing set, in its previous version'
   helm install solo "$(previous_chart)" "${previous[@]}" --namespace test --wait --timeout 3m >/dev/null
-  curl -fsS "http://$(address solo-automatosx)/" | grep -o '<title>.*</title>'
+  # The rules of the service come a moment after the pod is ready.
+  curl -fsS --retry 10 --retry-all-errors "http://$(address solo-automatosx)/" | grep -o '<title>.*</title>'
   k exec solo-automatosx-0 -- /usr/bin/ax repos add git://git/demo --wait
   finds solo-automatosx anchorword
 
