@@ -76,7 +76,8 @@ planted: ## Plant each bug, or BUG=NAME, and print the first seed of the simulat
 faults: $(if $(AX_BIN),,build) ## Cause faults among real processes and check each answer, as root: FAULTS=100 SEED=1
 	@AX_BIN=$(or $(AX_BIN),$(AX)) tests/cluster/faults.sh "$(FAULTS)" "$(SEED)"
 
-lint: deny installable deployable ## Check format, lints, documentation, dependencies and house rules
+# `cargo install` takes ax out of the target folder, so that `deployable`, which needs it there, comes first.
+lint: deny deployable installable ## Check format, lints, documentation, dependencies and house rules
 	@tests/servers/install.sh build
 	cargo fmt --all --check
 	$(LINTED) cargo build --workspace --all-targets
