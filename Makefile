@@ -45,7 +45,7 @@ install: ## Install what building and testing need and this machine lacks
 # backtraces find by the link in the binary. A binary that has the link was not built anew.
 build: ## Build ax, optimised; its debug information is in ax.debug beside it
 	@tests/servers/install.sh build
-	cargo rustc --release -p ax --bin ax -- -C strip=none
+	cargo --config 'build.rustc-wrapper="services/ax/package/rustc.sh"' rustc --release -p ax --bin ax -- -C strip=none
 	@if ! readelf --sections --wide $(AX) | grep -q '\.gnu_debuglink'; then \
 	  objcopy --only-keep-debug $(AX) $(AX).debug && \
 	  objcopy --strip-debug --add-gnu-debuglink=$(AX).debug $(AX); fi
