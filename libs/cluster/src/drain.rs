@@ -1,19 +1,35 @@
 //! Requests that a process hand its work over and end.
 
 use crate::{
-    Cluster, ClusterError, DrainRequest, Member, Role, level::require_level_of, role_name,
+    Cluster, ClusterError, DrainRequest, Lock, Member, Role, level::require_level_of, role_name,
 };
-use ax_coordination::Expect;
+use ax_coordination::{Expect, LeaseKeeper};
 use ax_model::{Code, Fault};
 use std::time::Duration;
 
 /// How long a request stays. A process that is cut off for longer must not end when nobody expects it any more.
 const LASTS: Duration = Duration::from_secs(60);
+/// How long the lock of a node that died in the middle of a request holds the next one up.
+const LOCK_TTL: Duration = Duration::from_secs(5);
+/// Time between two attempts to take that lock.
+const LOCK_POLL: Duration = Duration::from_millis(50);
 
 impl Cluster {
     /// Asks the members of this id or node to drain, and returns them. Only by `force` drains the last of a role, or a
     /// coordinator that the quorum's majority needs.
     pub async fn request_drain(&self, name: &str, force: bool) -> Result<Vec<Member>, Fault> {
+        // One at a time, or each of two would count on the other to stay. The lock goes with its lease.
+        let lease = LeaseKeeper::start(self.store().clone(), LOCK_TTL).await;
+        let lease = lease.map_err(ClusterError::from)?;
+        while Lock::try_take(self, "drains", name, &lease).await?.is_none() {
+            tokio::time::sleep(LOCK_POLL).await;
+        }
+        self.request_drain_alone(name, force).await
+    }
+
+    async fn request_drain_alone(&self, name: &str, force: bool) -> Result<Vec<Member>, Fault> {
+        // In this order: a member that was asked is draining or gone by the time that its request expires.
+        let asked = self.ids::<DrainRequest>().await?;
         let members = self.list::<Member>().await?.into_iter().map(|stored| stored.value);
         let is_named = |it: &Member| {
             it.id == name || it.id.rsplit_once('-').is_some_and(|(node, _)| node == name)
@@ -24,17 +40,15 @@ impl Cluster {
             return Err(fault.hint("`ax status` lists them"));
         }
         named.iter().try_for_each(require_level_of)?;
-        let asked = self.ids::<DrainRequest>().await?;
         let num_all = num_coordinators(&named) + num_coordinators(&others);
-        others.retain(|other| !other.draining && !asked.contains(&other.id));
+        others.retain(|other| !other.draining && !asked.contains(&other.id) && !is_cold(other));
         if !force
             && let Some(last) =
                 named.iter().find(|it| others.iter().all(|other| other.role != it.role))
         {
             let message = format!("{} is the last of the role {}", last.id, role_name(last.role()));
-            return Err(
-                Fault::new(Code::LastOfRole, message).hint("start another first, or add --force")
-            );
+            return Err(Fault::new(Code::LastOfRole, message)
+                .hint("start another and wait until it is ready, or add --force"));
         }
         let num_leaving = num_all - num_coordinators(&others);
         if !force
@@ -59,6 +73,11 @@ impl Cluster {
             requests.changed().await;
         }
     }
+}
+
+/// A query node is a member before it has loaded its shards, and gets no requests until then.
+fn is_cold(member: &Member) -> bool {
+    member.role() == Role::Query && member.level > 0 && member.generations.is_empty()
 }
 
 fn num_coordinators(members: &[Member]) -> usize {

@@ -1,0 +1,45 @@
+//! A drain leaves somebody to do the work.
+
+#![allow(clippy::unwrap_used)] // the lint spares test functions, and not the helpers they share
+
+use ax_cluster::{Cluster, LEVEL, Member, Role};
+use ax_coordination::{
+    Expect,
+    embedded::{EmbeddedConfig, EmbeddedStore},
+};
+use ax_model::Code;
+use std::{path::Path, sync::Arc};
+
+async fn cluster(folder: &Path) -> Cluster {
+    Cluster::new(Arc::new(
+        EmbeddedStore::open(EmbeddedConfig::new(folder.to_owned())).await.unwrap(),
+    ))
+}
+
+async fn put_query_node(cluster: &Cluster, id: &str, generations: Vec<u32>) {
+    let role = Role::Query.into();
+    let member = Member { id: id.into(), role, level: LEVEL, generations, ..Default::default() };
+    cluster.put(&member, Expect::Any, None).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_query_node_counts_once_it_has_loaded_its_shards() {
+    let folder = tempfile::tempdir().unwrap();
+    let cluster = cluster(folder.path()).await;
+    put_query_node(&cluster, "old", vec![1]).await;
+    put_query_node(&cluster, "new", Vec::new()).await;
+    assert_eq!(cluster.request_drain("old", false).await.unwrap_err().code, Code::LastOfRole);
+    put_query_node(&cluster, "new", vec![1]).await;
+    assert_eq!(cluster.request_drain("old", false).await.unwrap()[0].id, "old");
+}
+
+#[tokio::test]
+async fn of_two_drains_at_once_one_is_refused() {
+    let folder = tempfile::tempdir().unwrap();
+    let cluster = cluster(folder.path()).await;
+    put_query_node(&cluster, "a", vec![1]).await;
+    put_query_node(&cluster, "b", vec![1]).await;
+    let (a, b) = tokio::join!(cluster.request_drain("a", false), cluster.request_drain("b", false));
+    let refusals: Vec<_> = [a, b].into_iter().filter_map(Result::err).map(|it| it.code).collect();
+    assert_eq!(refusals, [Code::LastOfRole]);
+}
