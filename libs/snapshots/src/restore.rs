@@ -48,7 +48,7 @@ impl Backups {
             })
         };
         let generation = Generations::update(&self.store, partitions, add).await?.generation;
-        records.reconcile_generations().await?;
+        tell_nodes(records).await;
         let all = Generations::read(&self.store, partitions).await?;
         if all.servable(generation).is_err() {
             let seeded = seed(&from, &snapshot, (&self.store, generation), progress).await;
@@ -57,8 +57,8 @@ impl Backups {
                 all.set_state(generation, &[State::Restoring], state, now_ms())
             })
             .await;
-            let told = records.reconcile_generations().await;
-            seeded.and(ended).and(told.map_err(Fault::from))?;
+            tell_nodes(records).await;
+            seeded.and(ended)?;
         }
         let mut summary =
             format!("generation {generation} has the index of {}", time::show(snapshot.at_ms));
@@ -137,6 +137,12 @@ impl Backups {
             Err(not_kept(wanted.at_ms))
         }
     }
+}
+
+/// Only saves time, so that its failure must not leave a restore half done: nodes also read the generations in the object
+/// store, and the leader reconciles them by itself.
+async fn tell_nodes(records: &Replicator) {
+    _ = records.reconcile_generations().await;
 }
 
 /// Copies all segments, and then begins the chains.
