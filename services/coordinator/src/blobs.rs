@@ -2,11 +2,12 @@
 //! decides when to do it, and reads the stream.
 //!
 //! A sweep reads the whole stream. So it is rare, and skipped while no text is old enough. It deletes nothing while the
-//! stream is not the one that the shards were built from, since a person may be about to repair that.
+//! stream is not the one that the shards were built from, since a person may be about to repair that. Nor
+//! does it begin beside an older release, whose indexers would not find the texts of the new era.
 
 use crate::CoordinatorConfig;
 use ax_changes::{ChangeLog, LogError, ReadLimits};
-use ax_cluster::{Generations, replication::ReplicationError};
+use ax_cluster::{Cluster, Generations, replication::ReplicationError};
 use ax_model::{Offset, ShardId};
 use ax_store::{BlobSweep, ShardStore, Store, StoreError};
 use futures::future::BoxFuture;
@@ -48,9 +49,14 @@ enum SweepError {
 }
 
 /// Sweeps whenever it is due, until dropped.
-pub(crate) async fn run(store: &Store, config: &CoordinatorConfig, sweeps: &BlobSweeps) {
+pub(crate) async fn run(
+    cluster: &Cluster,
+    store: &Store,
+    config: &CoordinatorConfig,
+    sweeps: &BlobSweeps,
+) {
     loop {
-        let wait = match sweep_if_due(store, config, sweeps).await {
+        let wait = match sweep_if_due(cluster, store, config, sweeps).await {
             Ok(()) => sweeps.every.min(CHECK_EVERY),
             Err(error) => {
                 metrics::counter!("ax_coordinator_collect_errors_total").increment(1);
@@ -63,6 +69,7 @@ pub(crate) async fn run(store: &Store, config: &CoordinatorConfig, sweeps: &Blob
 }
 
 async fn sweep_if_due(
+    cluster: &Cluster,
     store: &Store,
     config: &CoordinatorConfig,
     sweeps: &BlobSweeps,
@@ -70,6 +77,10 @@ async fn sweep_if_due(
     let began_ms = store.newest_era().await?.map_or(0, |(_, began_ms)| began_ms);
     let age_ms = u64::try_from(ax_model::now_ms().saturating_sub(began_ms)).unwrap_or(0);
     if Duration::from_millis(age_ms) < sweeps.every {
+        return Ok(());
+    }
+    if let Err(why) = cluster.require_level(None).await {
+        tracing::info!(%why, "large texts are collected later");
         return Ok(());
     }
     let mut sweep = store.sweep_blobs().await?;

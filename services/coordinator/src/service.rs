@@ -152,7 +152,7 @@ impl Coordinator {
 
     async fn sweep_blobs(&self) {
         match &self.sweeps {
-            Some(sweeps) => blobs::run(&self.store, &self.config, sweeps).await,
+            Some(sweeps) => blobs::run(&self.cluster, &self.store, &self.config, sweeps).await,
             None => std::future::pending().await,
         }
     }

@@ -5,7 +5,7 @@ use ax_changes::{
     ChangeLog, codec,
     embedded::{EmbeddedConfig, EmbeddedLog},
 };
-use ax_cluster::{Cluster, Member, Role};
+use ax_cluster::{Cluster, LEVEL, Member, Membership, Role};
 use ax_coordination::embedded::{EmbeddedConfig as RaftConfig, EmbeddedStore};
 use ax_coordinator::{Coordinator, CoordinatorConfig, OpenLog};
 use ax_harness::eventually;
@@ -24,6 +24,7 @@ const PATIENCE: Duration = Duration::from_secs(50);
 struct Fixture {
     store: Store,
     log: Arc<dyn ChangeLog>,
+    cluster: Cluster,
     folder: tempfile::TempDir,
 }
 
@@ -32,13 +33,13 @@ impl Fixture {
         let folder = tempfile::tempdir()?;
         let store = Store::open(&StoreConfig::directory(folder.path().join("store")))?;
         let log = EmbeddedLog::open(EmbeddedConfig::new(folder.path().join("log"), 1)).await?;
-        Ok(Self { store, log: Arc::new(log), folder })
+        let raft = RaftConfig::new(folder.path().join("raft"));
+        let cluster = Cluster::new(Arc::new(EmbeddedStore::open(raft).await?));
+        Ok(Self { store, log: Arc::new(log), cluster, folder })
     }
 
     /// A coordinator that sweeps without a pause.
     async fn lead(&self) -> Result<DropGuard> {
-        let raft = RaftConfig::new(self.folder.path().join("raft"));
-        let cluster = Cluster::new(Arc::new(EmbeddedStore::open(raft).await?));
         let config = CoordinatorConfig {
             partitions: 1,
             retention: Duration::ZERO,
@@ -49,12 +50,13 @@ impl Fixture {
             history: Duration::ZERO,
         };
         let role = Role::Coordinator.into();
-        let member = Member { id: "c".into(), role, weight: 1, ..Default::default() };
+        let member = Member { id: "c".into(), role, weight: 1, level: LEVEL, ..Default::default() };
         let log = self.log.clone();
         let open: OpenLog = Arc::new(move || Box::pin(std::future::ready(Ok(log.clone()))));
         let every = Duration::from_millis(20);
-        let coordinator = Coordinator::new(cluster, self.store.clone(), config, member)
-            .sweeping_blobs(every, open);
+        let coordinator =
+            Coordinator::new(self.cluster.clone(), self.store.clone(), config, member)
+                .sweeping_blobs(every, open);
         let stop = CancellationToken::new();
         tokio::spawn(coordinator.run(stop.clone()));
         Ok(stop.drop_guard())
@@ -163,4 +165,23 @@ async fn nothing_goes_while_the_stream_is_another_one() -> Result<()> {
     fixture.until_gone(&dead).await?;
     drop(leader);
     Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn no_era_begins_beside_an_older_release() -> Result<()> {
+    let fixture = Fixture::new().await?;
+    let dead = fixture.blob("dead").await?;
+    let era = fixture.store.newest_era().await?;
+    let old = Member { id: "old".into(), role: Role::Indexer.into(), ..Default::default() };
+    let old = Membership::join(&fixture.cluster, old, Duration::from_secs(600)).await?;
+    let _leader = fixture.lead().await?;
+    eventually(PATIENCE, "it leads", async || {
+        anyhow::ensure!(fixture.cluster.store().get("election/coordinator").await?.is_some());
+        Ok(())
+    })
+    .await?;
+    tokio::time::sleep(Duration::from_millis(500)).await; // the time of 25 sweeps
+    assert_eq!(fixture.store.newest_era().await?, era);
+    old.leave().await?;
+    fixture.until_gone(&dead).await
 }
