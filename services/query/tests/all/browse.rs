@@ -104,3 +104,17 @@ async fn a_file_of_a_remote_links_to_its_lines_at_the_code_host() {
         r##"data-lines="#LFROM-TO" href="https://gitlab.example.org/acme/shop/-/blob/c0ffee"##;
     assert!(page.contains(link), "{page}");
 }
+
+#[tokio::test]
+async fn a_file_says_why_its_matches_are_not_marked() {
+    let (_corpus, node) = shop().await;
+    let page = async |q: &str| get(&node, &format!("/file?repo=r&path=src/main.rs&q={q}")).await;
+    let marked = page("lock").await.text;
+    assert!(marked.contains("<mark") && !marked.contains("not marked"), "{marked}");
+    // As many words as a query may have: the search fails, since it adds the repository and the path.
+    let words: Vec<_> = (0..1_000).map(|number| format!("w{number}")).collect();
+    let unmarked = page(&words.join("+")).await;
+    assert_eq!(unmarked.status, StatusCode::OK);
+    assert!(unmarked.text.contains("Matches are not marked: "), "{}", unmarked.text);
+    assert!(unmarked.text.contains("parse_config"), "{}", unmarked.text);
+}

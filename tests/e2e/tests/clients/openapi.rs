@@ -2,6 +2,8 @@
 
 use ax_e2e::{GitRepo, standalone::Standalone};
 use ax_harness::eventually;
+use ax_model::{Generation, Offset, ShardId};
+use ax_store::{Quarantined, Store, StoreConfig};
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -22,12 +24,7 @@ async fn the_server_answers_as_its_description_says() {
     let mut server = Standalone::spawn(&data, &[repo.path()], &variables).await.unwrap();
     server.ready().await.unwrap();
     server.imported("shop").await.unwrap();
-    let mut description = server.api().get_ok("/api/v1/openapi.json", &[]).await.unwrap();
-    for schema in description["components"]["schemas"].as_object_mut().unwrap().values_mut() {
-        if schema.get("properties").is_some() {
-            schema["additionalProperties"] = false.into(); // a field that is not described fails, too
-        }
-    }
+    let description = strict_description(&server).await;
     let paths = description["paths"].as_object().unwrap();
     assert!(paths.len() >= 13);
     let snapshot = eventually(Duration::from_secs(60), "empty shards have manifests", async || {
@@ -67,7 +64,8 @@ async fn the_server_answers_as_its_description_says() {
                     request = request.json(&body);
                 }
                 let answer = request.send().await.unwrap();
-                // There is no such change, job or member, so that these show the form of errors.
+                // There is no such change, job or member, so that these show the form of errors. The next
+                // test has their answers.
                 let status = if ["/replay", "/{job}", "/{task}", "/drain"]
                     .iter()
                     .any(|end| path.ends_with(end))
@@ -92,6 +90,73 @@ async fn the_server_answers_as_its_description_says() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn jobs_tasks_replays_and_drains_answer_as_described() {
+    let folder = tempfile::tempdir().unwrap();
+    let variables = [("AX_CLUSTER__LEASE_TTL_MS", "60000")];
+    let mut server = Standalone::spawn(folder.path(), &[], &variables).await.unwrap();
+    server.ready().await.unwrap();
+    let (description, http) = (strict_description(&server).await, reqwest::Client::new());
+    // `route` is as in the description, and `values` are for its braces. With a body it is a POST.
+    let ask = async |route: &str, values: &[&str], body: Option<Value>| {
+        let (route, mut values) = (format!("/api/v1/{route}"), values.iter().copied());
+        let parts: Vec<_> = route
+            .split('/')
+            .map(|part| if part.starts_with('{') { values.next().unwrap() } else { part })
+            .collect();
+        let url = format!("{}{}", server.api().base(), parts.join("/"));
+        let (method, request) = match &body {
+            Some(body) => ("post", http.post(url).json(body)),
+            None => ("get", http.get(url)),
+        };
+        let answer = request.send().await.unwrap();
+        let responses = &description["paths"][&route][method]["responses"];
+        let described = &responses[answer.status().as_str()]["content"]["application/json"];
+        let answer: Value = answer.json().await.unwrap();
+        assert!(described.is_object(), "{route}: {answer}");
+        validate(&description, described, &answer);
+        answer
+    };
+    let until_ended = async |route: &str, values: &[&str]| {
+        let has_ended = async || {
+            let now = ask(route, values, None).await;
+            anyhow::ensure!(now["ended_at_ms"].as_i64() > Some(0), "{now}");
+            Ok(())
+        };
+        eventually(Duration::from_secs(60), route, has_ended).await.unwrap();
+    };
+
+    let job = ask("jobs", &[], Some(json!({"create_snapshot": {"name": "first"}}))).await;
+    until_ended("jobs/{job}", &[job["id"].as_str().unwrap()]).await;
+
+    let settings =
+        json!({"kind": "list", "urls": [format!("{}/a", server.api().base())], "paused": true});
+    ask("connections", &[], Some(json!({"name": "few", "settings": settings}))).await;
+    let task =
+        ask("connections/{connection}/tasks", &["few"], Some(json!({"action": "plan"}))).await;
+    let task = ["few", task["id"].as_str().unwrap()];
+    until_ended("connections/{connection}/tasks/{task}", &task).await;
+
+    let store = Store::open(&StoreConfig::directory(folder.path().join("store"))).unwrap();
+    let set_aside = Quarantined {
+        shard: ShardId(0),
+        offset: Offset(7),
+        log_id: "log".into(),
+        code: "AX-C007".into(),
+        reason: "unreadable".into(),
+        key: "key".into(),
+        value: "value".into(),
+        at_ms: 1,
+    };
+    store.shard(Generation::FIRST, ShardId(0)).quarantine(&set_aside).await.unwrap();
+    ask("quarantine/{shard}/{offset}/replay", &["0", "7"], Some(json!({}))).await;
+
+    let status = ask("status", &[], None).await;
+    let mut members = status["members"].as_array().unwrap().iter();
+    let coordinator = members.find(|it| it["role"] == "coordinator").unwrap()["id"].as_str();
+    ask("members/{member}/drain", &[coordinator.unwrap()], Some(json!({"force": true}))).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_operation_that_changes_something_needs_the_token() {
     let (folder, variables) =
         (tempfile::tempdir().unwrap(), [("AX_CLUSTER__ADMIN_TOKEN", "s3cret")]);
@@ -110,6 +175,17 @@ async fn every_operation_that_changes_something_needs_the_token() {
         }
     }
     assert!(num_refused >= 8, "{num_refused}");
+}
+
+/// The description, changed so that a field that is not described fails, too.
+async fn strict_description(server: &Standalone) -> Value {
+    let mut description = server.api().get_ok("/api/v1/openapi.json", &[]).await.unwrap();
+    for schema in description["components"]["schemas"].as_object_mut().unwrap().values_mut() {
+        if schema.get("properties").is_some() {
+            schema["additionalProperties"] = false.into();
+        }
+    }
+    description
 }
 
 /// With the parameters that are needed, then with each other one beside them.
