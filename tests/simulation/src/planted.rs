@@ -31,10 +31,11 @@ pub fn find_all(
     seeds: std::ops::RangeInclusive<u64>,
     jobs: Option<usize>,
 ) -> Result<()> {
-    let left = Mutex::new(bugs(only)?);
+    let (left, mut failing) = (Mutex::new(bugs(only)?), Vec::new());
     for seed in seeds.take_while(|_| !left.lock().is_empty()) {
         let sound = runner::run(seed, None)?;
         if runner::report_failure(seed, &sound) {
+            failing.push(seed);
             continue;
         }
         let reached = sound.switches.iter().filter(|name| left.lock().contains_key(*name));
@@ -52,6 +53,7 @@ pub fn find_all(
     }
     let left = left.into_inner();
     ensure!(left.is_empty(), "not found: {:?}", left.keys());
+    ensure!(failing.is_empty(), "these seeds fail without a bug: {failing:?}");
     Ok(())
 }
 
