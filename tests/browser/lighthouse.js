@@ -1,15 +1,17 @@
 // Prints Lighthouse's scores of the main pages, and the time from an answer to its first paint. Fails below 100.
 // An empty page comes first: it shows what browser and machine take by themselves.
-// For a phone, Lighthouse counts all work four times. SLOWDOWN=1 suits a machine that is as slow as a phone already.
+// For a phone, Lighthouse counts all work several times: as its manual advises for this machine, or SLOWDOWN times.
 import { createServer } from "node:http";
 import lighthouse, { desktopConfig } from "lighthouse";
 import { PAGES, freePort, launch, serveOwn } from "./support.js";
 
-const cpuSlowdownMultiplier = Number(process.env.SLOWDOWN ?? 4);
-const phoneConfig = { extends: "lighthouse:default", settings: { throttling: { cpuSlowdownMultiplier } } };
 const port = await freePort();
 const [server, browser] = [await serveOwn(), await launch([`--remote-debugging-port=${port}`])];
-for (const [name, path] of Object.entries({ empty: await serveEmpty(), ...PAGES })) {
+const empty = await serveEmpty();
+const cpuSlowdownMultiplier = Number(process.env.SLOWDOWN ?? (await advisedSlowdown()));
+const phoneConfig = { extends: "lighthouse:default", settings: { throttling: { cpuSlowdownMultiplier } } };
+console.log(`a phone counts as ${cpuSlowdownMultiplier} times as slow as this machine`);
+for (const [name, path] of Object.entries({ empty, ...PAGES })) {
   const [url, isOurs] = [new URL(path, server.base).href, name in PAGES];
   console.log(`${name}: first paint ${await firstPaint(url)} ms after the answer (median of 9)`);
   for (const [device, config] of [["phone", phoneConfig], ["desktop", desktopConfig]]) {
@@ -24,6 +26,13 @@ for (const [name, path] of Object.entries({ empty: await serveEmpty(), ...PAGES 
   }
 }
 await Promise.all([browser.close(), server.stop()]);
+
+/** By the classes of devices in Lighthouse's docs/throttling.md. */
+async function advisedSlowdown() {
+  const { lhr } = await lighthouse(empty, { port, onlyCategories: ["performance"] });
+  const index = lhr.environment.benchmarkIndex;
+  return index >= 1500 ? 4 : index >= 800 ? 2 : 1;
+}
 
 async function serveEmpty() {
   const [port, html] = [await freePort(), '<!doctype html><link rel="icon" href="data:,"><p>Empty'];

@@ -15,6 +15,10 @@ case ${1:-test} in
   test) node --test --test-reporter=spec "${@:2}" tests/browser/page.test.js ;;
   lint) tsc -p tests/browser && oxlint --deny-warnings services/query/assets tests/browser/*.js ;;
   pictures) node tests/browser/pictures.js ;;
-  lighthouse) "${npm[@]}" install --no-save lighthouse@13.8.0 && node tests/browser/lighthouse.js ;;
+  lighthouse)
+    [ -n "${CHROMIUM:-}" ] || tests/servers/install.sh headless
+    "${npm[@]}" install --no-save lighthouse@13.8.0
+    CHROMIUM=${CHROMIUM:-$(command -v chromium-headless-shell)} node tests/browser/lighthouse.js
+    ;;
   *) echo "run.sh: unknown: $1; known: test lint pictures lighthouse" >&2; exit 2 ;;
 esac

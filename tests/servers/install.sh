@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs what building and testing need and this machine lacks, and says what and how long.
 #
-#   install.sh [build|browser|linters|deny|etcd|kafka|s3|clouds|sshd|https|haproxy|network|tools|perf|all]... (all when nothing is named)
+#   install.sh [build|browser|headless|linters|deny|etcd|kafka|s3|clouds|sshd|https|haproxy|network|tools|perf|all]... (all when nothing is named)
 #
 # Idempotent, and quick when nothing is missing. Debian packages need root or sudo; the rest goes to
 # ${AX_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/automatosx} and needs neither.
@@ -47,6 +47,11 @@ install_browser() {
   has "${CHROMIUM:-chromium}" || packages '40 s' chromium fonts-dejavu-core
   has npm || packages '40 s' nodejs npm
   [ "$(node -p 'parseInt(process.versions.node)')" -ge 20 ] || die "needs Node.js 20 or newer (https://nodejs.org); here is $(node -v)"
+}
+
+# Chromium without its toolbars, for measuring: without a graphics card, drawing them takes as long as a page.
+install_headless() {
+  has chromium-headless-shell || packages '30 s' chromium-headless-shell
 }
 
 install_linters() {
@@ -170,8 +175,8 @@ flock 9
 [ $# -gt 0 ] || set -- all
 for what in "$@"; do
   case $what in
-    build | browser | linters | deny | etcd | kafka | s3 | clouds | sshd | https | haproxy | network | tools | perf) "install_$what" 9>&- ;;
+    build | browser | headless | linters | deny | etcd | kafka | s3 | clouds | sshd | https | haproxy | network | tools | perf) "install_$what" 9>&- ;;
     all) for each in build tools perf etcd haproxy git_servers clouds kafka s3; do "install_$each" 9>&-; done ;;
-    *) die "unknown: $what; known: build browser linters deny etcd kafka s3 clouds sshd https haproxy network tools perf all" ;;
+    *) die "unknown: $what; known: build browser headless linters deny etcd kafka s3 clouds sshd https haproxy network tools perf all" ;;
   esac
 done
