@@ -20,7 +20,10 @@ use parking_lot::Mutex;
 use std::{
     io,
     path::{Path, PathBuf},
-    sync::Arc,
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
     time::Duration,
 };
 
@@ -36,15 +39,17 @@ pub(crate) struct Scratch {
 }
 
 impl Scratch {
-    /// An empty folder below `root`: what an earlier worker left may be half written.
+    /// A new folder below `root`. The epoch does not name it alone: after a loss of coordination, a worker may begin
+    /// under the epoch of one that is still ending, and that will remove its folder.
     pub async fn fresh(
         root: &Path,
         (generation, shard, epoch): (Generation, ShardId, Epoch),
         policy: &MergePolicy,
         local_sources: LocalSegmentSources,
     ) -> Result<Self, IndexerError> {
-        let folder = ax_store::local_folder(root, generation, shard).join(format!("e{epoch}"));
-        remove(&folder).await?;
+        static NUMBER: AtomicU64 = AtomicU64::new(0);
+        let name = format!("e{epoch}-{}", NUMBER.fetch_add(1, Ordering::Relaxed));
+        let folder = ax_store::local_folder(root, generation, shard).join(name);
         tokio::fs::create_dir_all(&folder).await?;
         // A larger segment takes part in one more merge at most.
         let small_bytes = policy.max_bytes / policy.fan_in.max(2) as u64;
@@ -133,6 +138,17 @@ mod tests {
     fn names(folder: &Path) -> BTreeSet<String> {
         let names = fs::read_dir(folder).unwrap().map(|file| file.unwrap().file_name());
         names.map(|name| name.into_string().unwrap()).collect()
+    }
+
+    #[tokio::test]
+    async fn a_worker_that_ends_leaves_the_files_of_the_next_under_its_epoch() {
+        let (root, policy) = (tempfile::tempdir().unwrap(), MergePolicy::default());
+        let place = (Generation(1), ShardId(0), Epoch(1));
+        let fresh = || Scratch::fresh(root.path(), place, &policy, LocalSegmentSources::default());
+        let (ending, next) = (fresh().await.unwrap(), fresh().await.unwrap());
+        fs::write(next.folder().join("a.seg"), "").unwrap();
+        ending.remove().await;
+        assert!(next.folder().join("a.seg").exists());
     }
 
     #[tokio::test]
