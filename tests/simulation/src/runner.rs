@@ -26,6 +26,7 @@ const MALLOC: &str = "glibc.malloc.arena_max=1:glibc.malloc.mmap_threshold=10485
 
 /// Runs seeds, prints each failure with its command, and then the totals.
 pub fn run_seeds(seeds: Range<u64>, twice: bool, jobs: Option<usize>) -> Result<()> {
+    let before = cpu_seconds_of_children()?; // a shell hands its own on, such as the compiler's
     let outcomes = in_parallel(seeds, jobs, |seed| {
         let mut outcome = run(seed, None)?;
         if twice && run(seed, None)? != outcome {
@@ -34,7 +35,7 @@ pub fn run_seeds(seeds: Range<u64>, twice: bool, jobs: Option<usize>) -> Result<
         report_failure(seed, &outcome);
         Ok(outcome)
     })?;
-    print_totals(&outcomes)?;
+    print_totals(&outcomes, cpu_seconds_of_children()? - before);
     let num_failed = outcomes.iter().filter(|outcome| outcome.violation.is_some()).count();
     ensure!(num_failed == 0, "{num_failed} of {} seeds failed", outcomes.len());
     Ok(())
@@ -101,18 +102,20 @@ fn child(seed: u64, bug: Option<&str>) -> Result<(Command, TempDir)> {
     Ok((command, folder))
 }
 
-fn print_totals(outcomes: &[Outcome]) -> Result<()> {
+fn cpu_seconds_of_children() -> Result<f64> {
+    let usage = getrusage(UsageWho::RUSAGE_CHILDREN)?;
+    Ok((usage.user_time() + usage.system_time()).num_milliseconds() as f64 / 1e3)
+}
+
+fn print_totals(outcomes: &[Outcome], cpu: f64) {
     let mut counts = BTreeMap::<&str, u64>::new();
     for (what, count) in outcomes.iter().flat_map(|outcome| &outcome.counts) {
         *counts.entry(what).or_default() += count;
     }
     counts.iter().for_each(|(what, count)| println!("{count:9} {what}"));
-    let usage = getrusage(UsageWho::RUSAGE_CHILDREN)?;
-    let cpu = (usage.user_time() + usage.system_time()).num_milliseconds() as f64 / 1e3;
     let simulated: f64 = outcomes.iter().map(|outcome| outcome.simulated_seconds).sum();
     let (seeds, hours, speed) = (outcomes.len(), simulated / 3600.0, simulated / cpu);
     println!(
         "{seeds} seeds, {hours:.2} simulated hours in {cpu:.0} s of CPU: {speed:.0} times real time"
     );
-    Ok(())
 }

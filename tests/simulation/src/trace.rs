@@ -11,6 +11,9 @@ use std::{
 use tracing::{Event, Level, Metadata, field::Field, level_filters::LevelFilter, span};
 
 static TRACE: LazyLock<Mutex<Trace>> = LazyLock::new(Mutex::default);
+/// The folder of this run, whose name no seed decides.
+static FOLDER: LazyLock<String> =
+    LazyLock::new(|| std::env::current_dir().expect("it runs in a folder").display().to_string());
 
 #[derive(Default)]
 struct Trace {
@@ -46,6 +49,7 @@ pub fn note(what: impl Display) {
     let (now, thread) = (kernel::now(), std::thread::current());
     let (seconds, ms, who) = (now.as_secs(), now.subsec_millis(), thread.name().unwrap_or("pool"));
     let line = format!("{seconds:3}.{ms:03} {who:16} {what}");
+    let line = line.replace(&*FOLDER, "."); // errors may name it
     let mut trace = TRACE.lock();
     trace.hasher.update(line.as_bytes());
     if trace.is_printed {
