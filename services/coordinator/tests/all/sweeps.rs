@@ -180,7 +180,7 @@ async fn no_era_begins_beside_an_older_release() -> Result<()> {
         Ok(())
     })
     .await?;
-    tokio::time::sleep(Duration::from_millis(500)).await; // the time of 25 sweeps
+    tokio::time::sleep(Duration::from_millis(500)).await; // tidy: sleep: nothing may happen
     assert_eq!(fixture.store.newest_era().await?, era);
     old.leave().await?;
     fixture.until_gone(&dead).await

@@ -1,5 +1,6 @@
 //! Each operation of the description is asked of a server, with each of its parameters, and must answer as it says.
 
+use anyhow::Context;
 use ax_e2e::{GitRepo, standalone::Standalone};
 use ax_harness::eventually;
 use ax_model::{Generation, Offset, ShardId};
@@ -125,6 +126,16 @@ async fn jobs_tasks_replays_and_drains_answer_as_described() {
         eventually(Duration::from_secs(60), route, has_ended).await.unwrap();
     };
 
+    let member_of = async |role: &str| {
+        let has_joined = async || {
+            let status = ask("status", &[], None).await;
+            let found = status["members"].as_array().unwrap().iter().find(|it| it["role"] == role);
+            Ok(found.context("it is no member")?["id"].as_str().unwrap().to_owned())
+        };
+        eventually(Duration::from_secs(60), role, has_joined).await.unwrap()
+    };
+    let (coordinator, _) = (member_of("coordinator").await, member_of("ingest").await);
+
     let job = ask("jobs", &[], Some(json!({"create_snapshot": {"name": "first"}}))).await;
     until_ended("jobs/{job}", &[job["id"].as_str().unwrap()]).await;
 
@@ -150,10 +161,7 @@ async fn jobs_tasks_replays_and_drains_answer_as_described() {
     store.shard(Generation::FIRST, ShardId(0)).quarantine(&set_aside).await.unwrap();
     ask("quarantine/{shard}/{offset}/replay", &["0", "7"], Some(json!({}))).await;
 
-    let status = ask("status", &[], None).await;
-    let mut members = status["members"].as_array().unwrap().iter();
-    let coordinator = members.find(|it| it["role"] == "coordinator").unwrap()["id"].as_str();
-    ask("members/{member}/drain", &[coordinator.unwrap()], Some(json!({"force": true}))).await;
+    ask("members/{member}/drain", &[&coordinator], Some(json!({"force": true}))).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
