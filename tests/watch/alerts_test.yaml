@@ -231,6 +231,16 @@ tests:
         eval_time: 15m
         exp_samples: [{labels: '{alertname="AxChangesSetAside",severity="ticket"}', value: 1}]
 
+  - name: a remote refuses ingest every five minutes, and another is away for ten
+    interval: 1m
+    input_series:
+      - {series: 'ax_ingest_errors_total{code="AX-R006"}', values: '0x4 1x4 2x4 3x4 4x4 5x4 6x4 7x4 8x4 9x4'}
+      - {series: 'ax_ingest_errors_total{code="AX-R003"}', values: '0+1x10 10x40'}
+    promql_expr_test:
+      - expr: 'count by (alertname, severity, code) (ALERTS{alertstate="firing"})'
+        eval_time: 40m
+        exp_samples: [{labels: '{alertname="AxIngestFailing",severity="ticket",code="AX-R006"}', value: 1}]
+
   - name: one connection loses its token, one fails now and then, and one holds removals
     interval: 1m
     input_series:

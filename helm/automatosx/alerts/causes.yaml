@@ -90,6 +90,15 @@ groups:
           summary: Changes could not be indexed and are set aside
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxChangesSetAside.md
 
+      # Such pushes are never emitted, so that AxPushesLate does not see them. Ingest tries again within five minutes.
+      - alert: AxIngestFailing
+        expr: sum by (namespace, code) (increase(ax_ingest_errors_total[15m])) > 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: Ingest keeps failing with {{ $labels.code }}, so that pushes to a repository are not found
+          runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxIngestFailing.md
+
       # A rate limit may last an hour, and mends itself.
       - alert: AxConnectionStuck
         expr: |

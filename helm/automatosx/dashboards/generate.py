@@ -73,7 +73,7 @@ DASHBOARDS: dict[str, dict[str, list[Panel]]] = {
             stat("Searches answered", SHARE, f"1 - {FAILED}", limit=0.999, at_least=True, about="Promised: 99.9 %"),
             stat("Searches within 100 ms", SHARE, within("ax_query_search_seconds", "0.1"),
                  limit=0.95, at_least=True, about="Promised: 95 %"),
-            stat("Pushes found within 2 s", SHARE, within("ax_indexer_emitted_to_published_seconds", "2"),
+            stat("Indexed within 2 s", SHARE, within("ax_indexer_emitted_to_published_seconds", "2"),
                  limit=0.99, at_least=True, about="Promised: 99 %"),
             stat("Longest wait now", SECONDS, gauge("ax_indexer_lag_seconds"), limit=30, about="Promised: 30 s"),
             stat("Shards that stand still", NUMBER, gauge("ax_indexer_blocked", how="sum"), limit=1),
