@@ -1,16 +1,20 @@
 //! Requests that a process hand its work over and end.
 
 use crate::{
-    Cluster, ClusterError, DrainRequest, Lock, Member, Role, level::require_level_of, role_name,
+    Cluster, ClusterError, DrainRequest, Generations, Lock, Member, Role, level::require_level_of,
+    role_name,
 };
 use ax_coordination::{Expect, LeaseKeeper};
-use ax_model::{Code, Fault};
+use ax_model::{Code, Fault, Generation};
 use std::time::Duration;
+use tokio::time::Instant;
 
 /// How long a request stays. A process that is cut off for longer must not end when nobody expects it any more.
 const LASTS: Duration = Duration::from_secs(60);
 /// How long the lock of a node that died in the middle of a request holds the next one up.
 const LOCK_TTL: Duration = Duration::from_secs(5);
+/// Longest wait for that lock: more than it outlives a node that died.
+const LOCK_WAIT: Duration = Duration::from_secs(8);
 /// Time between two attempts to take that lock.
 const LOCK_POLL: Duration = Duration::from_millis(50);
 
@@ -21,7 +25,12 @@ impl Cluster {
         // One at a time, or each of two would count on the other to stay. The lock goes with its lease.
         let lease = LeaseKeeper::start(self.store().clone(), LOCK_TTL).await;
         let lease = lease.map_err(ClusterError::from)?;
-        while Lock::try_take(self, "drains", name, &lease).await?.is_none() {
+        let deadline = Instant::now() + LOCK_WAIT;
+        while Lock::try_take(self, "drains", "a request", &lease).await?.is_none() {
+            if Instant::now() >= deadline {
+                let fault = Fault::new(Code::NotReady, "another request to drain has not ended");
+                return Err(fault.hint("try again, or send the process SIGTERM"));
+            }
             tokio::time::sleep(LOCK_POLL).await;
         }
         self.request_drain_alone(name, force).await
@@ -40,8 +49,13 @@ impl Cluster {
             return Err(fault.hint("`ax status` lists them"));
         }
         named.iter().try_for_each(require_level_of)?;
+        let generations = self.list::<ax_proto::cluster::Generations>().await?.pop();
+        let served =
+            generations.map_or(Generation::FIRST, |all| Generations(all.value).served().generation);
         let num_all = num_coordinators(&named) + num_coordinators(&others);
-        others.retain(|other| !other.draining && !asked.contains(&other.id) && !is_cold(other));
+        others.retain(|other| {
+            !other.draining && !asked.contains(&other.id) && !is_cold(other, served)
+        });
         if !force
             && let Some(last) =
                 named.iter().find(|it| others.iter().all(|other| other.role != it.role))
@@ -76,8 +90,8 @@ impl Cluster {
 }
 
 /// A query node is a member before it has loaded its shards, and gets no requests until then.
-fn is_cold(member: &Member) -> bool {
-    member.role() == Role::Query && member.level > 0 && member.generations.is_empty()
+fn is_cold(member: &Member, served: Generation) -> bool {
+    member.role() == Role::Query && member.level > 0 && !member.generations.contains(&served.0)
 }
 
 fn num_coordinators(members: &[Member]) -> usize {

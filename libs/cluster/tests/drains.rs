@@ -2,13 +2,13 @@
 
 #![allow(clippy::unwrap_used)] // the lint spares test functions, and not the helpers they share
 
-use ax_cluster::{Cluster, LEVEL, Member, Role};
+use ax_cluster::{Cluster, LEVEL, Lock, Member, Role};
 use ax_coordination::{
-    Expect,
+    Expect, LeaseKeeper,
     embedded::{EmbeddedConfig, EmbeddedStore},
 };
 use ax_model::Code;
-use std::{path::Path, sync::Arc};
+use std::{path::Path, sync::Arc, time::Duration};
 
 async fn cluster(folder: &Path) -> Cluster {
     Cluster::new(Arc::new(
@@ -27,8 +27,10 @@ async fn a_query_node_counts_once_it_has_loaded_its_shards() {
     let folder = tempfile::tempdir().unwrap();
     let cluster = cluster(folder.path()).await;
     put_query_node(&cluster, "old", vec![1]).await;
-    put_query_node(&cluster, "new", Vec::new()).await;
-    assert_eq!(cluster.request_drain("old", false).await.unwrap_err().code, Code::LastOfRole);
+    for loaded in [Vec::new(), vec![2]] {
+        put_query_node(&cluster, "new", loaded).await;
+        assert_eq!(cluster.request_drain("old", false).await.unwrap_err().code, Code::LastOfRole);
+    }
     put_query_node(&cluster, "new", vec![1]).await;
     assert_eq!(cluster.request_drain("old", false).await.unwrap()[0].id, "old");
 }
@@ -42,4 +44,17 @@ async fn of_two_drains_at_once_one_is_refused() {
     let (a, b) = tokio::join!(cluster.request_drain("a", false), cluster.request_drain("b", false));
     let refusals: Vec<_> = [a, b].into_iter().filter_map(Result::err).map(|it| it.code).collect();
     assert_eq!(refusals, [Code::LastOfRole]);
+}
+
+#[tokio::test]
+async fn a_request_that_hangs_holds_the_next_up_for_a_while_only() {
+    let folder = tempfile::tempdir().unwrap();
+    let cluster = cluster(folder.path()).await;
+    put_query_node(&cluster, "a", vec![1]).await;
+    let lease =
+        LeaseKeeper::start(cluster.store().clone(), Duration::from_secs(600)).await.unwrap();
+    let lock = Lock::try_take(&cluster, "drains", "hanging", &lease).await.unwrap().unwrap();
+    assert_eq!(cluster.request_drain("a", true).await.unwrap_err().code, Code::NotReady);
+    lock.release().await.unwrap();
+    assert_eq!(cluster.request_drain("a", true).await.unwrap()[0].id, "a");
 }
