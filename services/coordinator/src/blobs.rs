@@ -8,7 +8,7 @@
 use crate::CoordinatorConfig;
 use ax_changes::{ChangeLog, LogError, ReadLimits};
 use ax_cluster::{Cluster, Generations, replication::ReplicationError};
-use ax_model::{Offset, ShardId};
+use ax_model::{Code, Fault, Offset, ShardId};
 use ax_store::{BlobSweep, ShardStore, Store, StoreError};
 use futures::future::BoxFuture;
 use std::{sync::Arc, time::Duration};
@@ -40,6 +40,8 @@ enum SweepError {
     Records(#[from] ReplicationError),
     #[error(transparent)]
     Log(#[from] LogError),
+    #[error(transparent)]
+    Members(Fault),
     #[error("the change stream cannot be opened: {0}")]
     Closed(String),
     #[error("shard {0} was built from another change stream, or from more of it than there is")]
@@ -80,6 +82,9 @@ async fn sweep_if_due(
         return Ok(());
     }
     if let Err(why) = cluster.require_level(None).await {
+        if why.code != Code::OlderRelease {
+            return Err(SweepError::Members(why));
+        }
         tracing::info!(%why, "large texts are collected later");
         return Ok(());
     }
