@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{excerpt, http::request_of, root::is_same_file};
 use ax_model::{Code, Fault};
-use ax_proto::search::{FileMatch, SearchOptions};
+use ax_proto::search::{FileMatch, Missing, SearchOptions, Summary};
 use ax_query::{Atom, Count, Location, Matcher, OutputOptions, Query, Select};
 use ax_telemetry::blocking;
 use axum::response::{IntoResponse as _, Redirect, Response};
@@ -126,7 +126,24 @@ pub(super) async fn matches_in(
     let query = query.and([Atom::Repo(repo), Atom::File(path)]);
     let found =
         visit.state.root.search_aside(query, SearchOptions { all: true, ..options }).await?;
-    Ok(found.files.into_iter().find(|file| file.blob == blob))
+    let file = found.files.into_iter().find(|file| file.blob == blob);
+    match found.summary.as_ref().and_then(unsearched) {
+        Some(fault) if file.is_none() => Err(fault),
+        _ => Ok(file),
+    }
+}
+
+/// Why a file that is absent from an answer may match all the same. A shard that only lacks recent changes is no reason.
+fn unsearched(summary: &Summary) -> Option<Fault> {
+    summary.missing.iter().find_map(|Missing { shard, code, reason }| {
+        let has_answered = summary.shards.iter().any(|it| it.shard == *shard);
+        let code = match code == Code::QueryDeadline.as_str() {
+            true => Code::QueryDeadline,
+            false if has_answered => return None,
+            false => Code::ShardUnavailable,
+        };
+        Some(Fault::new(code, format!("shard {shard} was not searched to its end: {reason}")))
+    })
 }
 
 /// The file that a pasted place names, if one fits better than all others. Of the versions of a file, the first fits
