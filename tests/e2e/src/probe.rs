@@ -33,7 +33,8 @@ struct Seen {
 }
 
 impl Probe {
-    /// Asks `q`, which exactly `num_files` files match, at `api`.
+    /// Asks `q`, which exactly `num_files` files match, at `api`. Every node behind `api` must show them already: without
+    /// a version token, one may be a moment behind another.
     pub fn start(api: &Api, q: &str, num_files: u64) -> Self {
         let seen = Arc::new(Seen::default());
         let mut clients = JoinSet::new();
@@ -75,6 +76,7 @@ impl Probe {
 }
 
 async fn ask(api: Api, q: String, num_files: u64, seen: Arc<Seen>) {
+    let began = tokio::time::Instant::now();
     let mut pace = tokio::time::interval(PAUSE);
     pace.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {
@@ -90,7 +92,7 @@ async fn ask(api: Api, q: String, num_files: u64, seen: Arc<Seen>) {
             }
             Err(error) => {
                 if let Ok(mut failures) = seen.failures.lock() {
-                    failures.push(format!("after {took:?}: {error:#}"));
+                    failures.push(format!("at {:?}, after {took:?}: {error:#}", asked - began));
                 }
             }
         }
@@ -105,7 +107,7 @@ async fn ask_once(api: &Api, q: &str, num_files: u64) -> anyhow::Result<()> {
     let found = summary["num_files"].as_u64();
     ensure!(
         found == Some(num_files) && returned == num_files,
-        "{found:?} files, {returned} returned"
+        "{found:?} files of {num_files}, {returned} returned: {summary}"
     );
     Ok(())
 }

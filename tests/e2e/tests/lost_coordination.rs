@@ -24,7 +24,9 @@ async fn an_emptied_etcd_is_filled_again() {
     for repo in [&repo, &idle] {
         register(&front, repo).await.unwrap();
     }
-    front.wait_for_count("number", 2 * FILES, WITHIN).await.unwrap();
+    for node in QUERY_NODES {
+        cluster.api(node).unwrap().wait_for_count("number", 2 * FILES, WITHIN).await.unwrap();
+    }
     done(&front, &["idle", "steady"]).await.unwrap();
     let gone = GitRepo::init(folder.join("gone"), "gone").await.unwrap();
     gone.write("last.txt", "last seen\n").unwrap();

@@ -71,11 +71,10 @@ impl Rehearsal {
             front.register(source, repo.name()).await?;
         }
         let state = Some(churn::State::new(moving, 20).await?);
-        front.wait_for_count(EVERGREEN, EVERGREEN_FILES, CONSISTENT_WITHIN).await?;
+        let wanted = documents([&steady, &markers], state.as_ref()).await?;
+        cluster.wait_until_consistent(&wanted, &QUERY_NODES, CONSISTENT_WITHIN).await?;
         let probe = Probe::start(&front, EVERGREEN, EVERGREEN_FILES);
-        let rehearsal = Self { probe, front, cluster, state, steady, markers, num_markers: 0 };
-        rehearsal.wait_until_consistent().await?;
-        Ok(rehearsal)
+        Ok(Self { probe, front, cluster, state, steady, markers, num_markers: 0 })
     }
 
     /// Commits files with a new word, enough for every shard.
@@ -115,12 +114,7 @@ impl Rehearsal {
 
     /// What an index of all repositories must hold.
     pub async fn wanted(&self) -> anyhow::Result<Documents> {
-        let mut wanted = self.steady.documents().await?;
-        wanted.merge(self.markers.documents().await?)?;
-        if let Some(state) = &self.state {
-            wanted.merge(state.documents().await?)?;
-        }
-        Ok(wanted)
+        documents([&self.steady, &self.markers], self.state.as_ref()).await
     }
 
     /// Waits until everything is quiet and equal.
@@ -139,6 +133,20 @@ impl Rehearsal {
         }
         Ok(())
     }
+}
+
+async fn documents(
+    repos: [&GitRepo; 2],
+    changing: Option<&churn::State>,
+) -> anyhow::Result<Documents> {
+    let mut all = Documents::default();
+    for repo in repos {
+        all.merge(repo.documents().await?)?;
+    }
+    if let Some(state) = changing {
+        all.merge(state.documents().await?)?;
+    }
+    Ok(all)
 }
 
 /// What a kill cost.
