@@ -40,11 +40,12 @@ async function serveEmpty() {
   return `http://127.0.0.1:${port}/`;
 }
 
-/** From the last byte of the answer, in a browser that has seen the page before. */
+/** From the last byte of the answer, in a browser that has seen the page before and comes from the start page. */
 async function firstPaint(url) {
   const [page, times] = [await browser.newPage(), []];
   await page.goto(url, { waitUntil: "networkidle" });
   for (let run = 0; run < 9; run++) {
+    await page.goto(new URL("/", url).href, { waitUntil: "networkidle" });
     await page.goto(url, { waitUntil: "networkidle" });
     const time = await page.waitForFunction(
       () => performance.getEntriesByName("first-contentful-paint")[0]?.startTime - performance.getEntriesByType("navigation")[0].responseEnd,

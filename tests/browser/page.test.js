@@ -208,6 +208,11 @@ visit("outline, tree, breadcrumbs and branches", FILE, {}, async ({ page, see, f
   assert.deepEqual(await texts(".branches summary, #folder a"), ["Branch: dev", "docs/", "src/", "tests/"]);
 });
 
+visit("a long tree shows the file that is open", "/file?repo=many&path=f399.c", {}, async ({ page }) => {
+  await page.waitForFunction(() => document.querySelector("#tree").scrollTop > 0);
+  await inView(page, "#tree [aria-current]");
+});
+
 visit("a permanent link outlives a push; blame and history", "/file?repo=shop&path=docs/notes.txt#L2", {}, async ({ page, see, press, follow, open, texts }) => {
   await press("y");
   const link = await addressOf(page);

@@ -28,10 +28,17 @@ export function startFile() {
   onClick("[data-step]", (button) => stepMatch(Number(button.dataset.step)));
   onClick("#permanent", copyLink);
   onClick("#panel > button", closePanel);
-  const [tree, here] = [one("#tree"), one("#tree [aria-current]")];
-  if (tree && here && getComputedStyle(tree).position === "sticky") tree.scrollTop = here.offsetTop - tree.clientHeight / 2;
   if (location.hash) followHash();
   else stepMatch(1);
+  showInTree();
+}
+
+/** @returns {Promise<void>} Brings the file into the middle of the tree, once that is drawn. */
+async function showInTree() {
+  const [tree, here] = [one("#tree"), one("#tree [aria-current]")];
+  if (!tree || !here) return;
+  await Promise.allSettled(tree.getAnimations({ subtree: true }).map((it) => it.finished));
+  if (getComputedStyle(tree).position === "sticky") tree.scrollTop = here.offsetTop - tree.clientHeight / 2;
 }
 
 /** @returns {void} */
