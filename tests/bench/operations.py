@@ -160,6 +160,7 @@ class Bench:
 
         built = until("it is built", push_until_built)
         print(f"while 8 shards are built from 4, in {built:.0f} s:", spread(times))
+        print("while both follow the stream:", spread([self.push() for _ in range(20)]))
         for action, served in [("switch", 2), ("back", 1)]:
             began = time.monotonic()
             self.ax("generation", action)

@@ -69,6 +69,11 @@ impl BatchCollector {
         }
     }
 
+    /// When the first record came, of a batch that has room for more.
+    pub fn open_since(&self) -> Option<Instant> {
+        self.opened_at.filter(|_| self.has_room())
+    }
+
     /// Takes what was gathered.
     pub fn take(&mut self) -> Vec<Batch> {
         (self.num_bytes, self.num_records, self.opened_at) = (0, 0, None);
@@ -88,10 +93,12 @@ impl BatchCollector {
         self.pending.push(batch);
     }
 
+    fn has_room(&self) -> bool {
+        self.num_bytes < self.limits.max_bytes && self.num_records < self.limits.max_records
+    }
+
     fn is_full(&self) -> bool {
-        self.num_bytes >= self.limits.max_bytes
-            || self.num_records >= self.limits.max_records
-            || self.opened_at.is_some_and(|at| at.elapsed() >= self.limits.max_age)
+        !self.has_room() || self.opened_at.is_some_and(|at| at.elapsed() >= self.limits.max_age)
     }
 
     fn read_limits(&self) -> ReadLimits {

@@ -31,6 +31,9 @@ pub struct IndexerConfig {
     pub quiet: Duration,
     /// A batch is closed this long after its first record.
     pub max_batch_age: Duration,
+    /// A generation that is not served closes a batch no sooner than this after its first record, unless it is full. By then
+    /// the one that is served has published the same push, without sharing cores and store with it.
+    pub head_start: Duration,
     /// A step at the object store that takes longer is reported as a failure of its shard.
     pub slow_after: Duration,
     /// A shard that has changes to apply and has applied none for this long is reported as one that stands still.
@@ -57,6 +60,7 @@ impl IndexerConfig {
             max_segment_text_bytes: 64 << 20,
             quiet: Duration::from_millis(20),
             max_batch_age: Duration::from_secs(1),
+            head_start: Duration::from_millis(500),
             slow_after: Duration::from_secs(30),
             stalled_after: Duration::from_secs(60),
             merge: MergePolicy::default(),

@@ -22,7 +22,7 @@ use crate::{
     stream_completeness::StreamCompleteness,
     trace::{BatchTrace, RecentCauses},
 };
-use ax_changes::Batch;
+use ax_changes::{Batch, LogError};
 use ax_cluster::{GenerationWatch, Published, RebuildRequest, Table, shard_key};
 use ax_model::{Epoch, Offset, RebuildNumber, ShardId, Sharding, now_ms};
 use ax_store::{Link, Quarantined, ShardStore};
@@ -164,7 +164,7 @@ impl Worker {
                     intake = BatchCollector::new(reading.reader, self.config.intake());
                     self.announce_healthy(&link).await;
                 }
-                ready = intake.ready() => {
+                ready = self.gather(&mut intake) => {
                     ready?;
                     let batches = intake.take();
                     opened.leader_epoch = intake.leader_epoch();
@@ -179,6 +179,20 @@ impl Worker {
             }
             scratch.sweep(&link.manifest, compaction.is_running()).await?;
         }
+    }
+
+    /// Returns once a batch is complete, and the generation that is served has had its head start. Cancel-safe.
+    async fn gather(&self, intake: &mut BatchCollector) -> Result<(), LogError> {
+        intake.ready().await?;
+        let Some(since) = intake.open_since().filter(|_| !self.is_served()) else { return Ok(()) };
+        let mut generations = self.generations.clone();
+        let switched = async {
+            while !self.is_served() {
+                generations.changed().await;
+            }
+        };
+        let _ = tokio::time::timeout_at(since + self.config.head_start, switched).await;
+        intake.ready().await
     }
 
     /// Applies batches: quarantines what cannot be applied, builds segments of the rest, uploads and publishes them.

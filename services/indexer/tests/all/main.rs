@@ -1,6 +1,7 @@
 //! Tests of the indexer's public interface.
 
 mod gauges;
+mod generations;
 mod kafka;
 mod overtaken;
 mod pipeline;

@@ -79,6 +79,29 @@ async fn a_point_in_time_comes_back_in_place_and_in_another_folder() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_generation_that_answers_otherwise_is_served_only_by_force() {
+    let folder = tempfile::tempdir().unwrap();
+    let data = folder.path().join("data");
+    let repo = GitRepo::init(folder.path().join("shop"), "shop").await.unwrap();
+    let documents = push(&repo, "early").await;
+    let mut server = serve(&data, &[repo.path()], &folder.path().join("backup")).await;
+    server.imported("shop").await.unwrap();
+    server.api().wait_for_count("sym:get_early", 12, WITHIN).await.unwrap();
+    drop(server);
+
+    let mut server =
+        Standalone::spawn(&data, &[], &[("AX_INDEXER__SYMBOLS", "false")]).await.unwrap();
+    server.ready().await.unwrap();
+    let api = server.api();
+    ax(api, "generation start").await;
+    let (status, said) = try_ax(api, "generation switch").await;
+    assert!(status == 1 && said.contains("in shop, generation 1 has 12 files"), "{said}");
+    shows(api, 1, &documents).await;
+    ax(api, "generation switch --force").await;
+    shows(api, 2, &documents).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn scheduled_snapshots_are_copied_and_a_failure_is_said() {
     let folder = tempfile::tempdir().unwrap();
     let [data, backup] = ["data", "backup"].map(|name| folder.path().join(name));

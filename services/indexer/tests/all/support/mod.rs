@@ -40,6 +40,8 @@ pub struct Fixture {
     pub symbols_within: Duration,
     /// Permits to parse what was left.
     pub parsing: Arc<Semaphore>,
+    /// How long a generation that is not served waits for more records.
+    pub head_start: Duration,
     /// Steps at the store that take longer are reported.
     pub slow_after: Duration,
     /// Shards that have changes to apply, and apply none for longer, are reported.
@@ -93,6 +95,7 @@ impl Fixture {
             symbols_within: Duration::from_secs(20),
             parsing: Arc::new(Semaphore::new(1)),
             health: Health::default(),
+            head_start: Duration::ZERO,
             slow_after: Duration::from_secs(30),
             stalled_after: Duration::from_secs(60),
             folder,
@@ -118,6 +121,7 @@ impl Fixture {
             symbols_within: self.symbols_within,
             parsing: Arc::clone(&self.parsing),
             health: self.health.clone(),
+            head_start: self.head_start,
             slow_after: self.slow_after,
             stalled_after: self.stalled_after,
             ..IndexerConfig::new(self.folder.path().join(id))
