@@ -3,13 +3,13 @@
 //! | asked, in this order                                    | then     |
 //! |---------------------------------------------------------|----------|
 //! | an operator wants a rebuild that was not begun yet      | begin it once the stream has all that it ever lost |
-//! | the rebuild under way has reached its target            | activate it |
 //! | deletions after the position to read from are forgotten | begin, with the same condition |
 //! | a rebuild is under way, and the stream lost records     | begin once it holds everything again |
 //! | the stream lost its end before that position            | resume there |
 //! | the stream lost its beginning up to beyond it           | resume at its first record |
 //! | the position is beyond the end, and nobody knows why    | begin once it holds everything again |
 //! | the stream was created again                            | begin once it holds everything again |
+//! | the rebuild under way has reached its target            | activate it |
 //! | anything else                                           | read on  |
 //!
 //! - Forgotten deletions: the rebuild begins by itself, since the stream still holds everything that counts, unless it
@@ -97,10 +97,13 @@ pub const REQUESTED: &str = "an operator asked for it";
 
 fn without_request(manifest: &Manifest, resumed: Result<(), &LogError>) -> Decision {
     let rebuild = manifest.rebuild.as_ref();
-    if rebuild.is_some_and(|rebuild| rebuild.is_complete()) {
-        return Decision::Activate;
+    // Beyond its target a rebuild reads what came meanwhile, so that a loss ends it there, too.
+    let is_complete = rebuild.is_some_and(|rebuild| rebuild.is_complete());
+    let go_on = if is_complete { Decision::Activate } else { Decision::Read };
+    let Err(error) = resumed else { return go_on };
+    if is_complete && ax_planted::bug("loss-past-target") {
+        return go_on;
     }
-    let Err(error) = resumed else { return Decision::Read };
     let needed = match error {
         LogError::Truncated { end, .. } if rebuild.is_none() => {
             return Decision::Resume { at: *end };
@@ -111,7 +114,7 @@ fn without_request(manifest: &Manifest, resumed: Result<(), &LogError>) -> Decis
         LogError::Forgotten { .. } => Needed::WhatWasLost,
         LogError::Recreated { .. } => Needed::Everything,
         error if error.is_loss() => Needed::Everything,
-        _ => return Decision::Read,
+        _ => return go_on,
     };
     let number = RebuildNumber(manifest.last_rebuild().0.saturating_add(1));
     if manifest.segments.is_empty() {

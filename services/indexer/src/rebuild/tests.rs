@@ -129,8 +129,18 @@ fn nothing_that_only_the_index_has_is_dropped_unasked() {
 #[test]
 fn what_reached_its_target_is_served() {
     check(&manifest(0, under_way(1, 20, 20)), 0, Ok(()), "activate");
-    check(&manifest(0, under_way(1, 21, 20)), 1, Err(forgotten()), "activate");
     check(&manifest(0, under_way(1, 0, 0)), 1, Ok(()), "activate");
+    let away = LogError::Unavailable("away".into());
+    check(&manifest(0, under_way(1, 21, 20)), 1, Err(away), "activate");
+}
+
+/// What broke: it could neither read what had come meanwhile nor be activated without that, and stood still for good.
+#[test]
+fn a_rebuild_that_cannot_read_on_past_its_target_begins_again() {
+    let past = serving(manifest(0, under_way(1, 21, 20)));
+    let cut = LogError::Truncated { partition: ShardId(0), position: Offset(21), end: Offset(20) };
+    check(&past, 1, Err(cut), "begin 2 once log is filled");
+    check(&manifest(0, under_way(1, 21, 20)), 1, Err(forgotten()), "begin 2");
 }
 
 #[test]
