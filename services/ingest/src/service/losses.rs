@@ -26,6 +26,8 @@ const CONCURRENCY: usize = 32;
 /// State between two checks.
 #[derive(Default)]
 struct Checks {
+    /// The stream that was checked. One that is created again counts its epochs anew.
+    log_id: String,
     /// The leader epochs for which all checkpoints were checked, and the starts of the shards.
     epochs: LeaderEpochs,
     starts: Vec<Offset>,
@@ -71,9 +73,10 @@ async fn find_lost(deps: &Deps, checks: &mut Checks) -> Result<Vec<String>, Inge
     let epochs = watermarks::epochs(&*deps.log, shards).await?;
     let starts = watermarks::starts(&*deps.log, &epochs).await?;
     let log_id = deps.log.log_id().await?;
-    if (&epochs, &starts) != (&checks.epochs, &checks.starts) {
+    let is_another = log_id != checks.log_id && !ax_planted::bug("same-epochs");
+    if is_another || (&epochs, &starts) != (&checks.epochs, &checks.starts) {
         checks.unchecked.extend(deps.records.emitted().await?.into_keys());
-        (checks.epochs, checks.starts) = (epochs, starts);
+        (checks.log_id, checks.epochs, checks.starts) = (log_id.clone(), epochs, starts);
         checks.returned.clear();
     }
     let names: Vec<String> = checks.unchecked.iter().cloned().collect();
