@@ -10,6 +10,7 @@ The cluster is that of `make cluster`, in a network namespace of its own. So it 
 import argparse
 import json
 import os
+import random
 import shutil
 import statistics
 import subprocess
@@ -70,6 +71,7 @@ def spread(seconds: list[float]) -> str:
 class Bench:
     def __init__(self, args: argparse.Namespace, home: Path) -> None:
         self.args, self.home, self.num_pushes = args, home, 0
+        self.random = random.Random(1)
 
     def ax(self, *words: object) -> str:
         return run(self.args.ax, *words)
@@ -110,7 +112,7 @@ class Bench:
 
     def push(self) -> float:
         """The seconds from a commit until its ten files are found."""
-        time.sleep(0.5)
+        time.sleep(self.random.uniform(0, 1))
         word = self.commit()
         return until("a push is found", lambda: count(word) == 10)
 
@@ -150,7 +152,7 @@ class Bench:
         print(f"p99 over that of the quiet run: {self.under_load('rolling', self.args.rolls, restart) / quiet:.2f}")
 
     def generation(self) -> None:
-        print("a push is found, as usual:", spread([self.push() for _ in range(20)]))
+        print("a push is found, as usual:", spread([self.push() for _ in range(40)]))
         self.ax("generation", "start", "--shards", 8)
         times: list[float] = []
 
@@ -160,8 +162,9 @@ class Bench:
 
         built = until("it is built", push_until_built)
         print(f"while 8 shards are built from 4, in {built:.0f} s:", spread(times))
-        print("while both follow the stream:", spread([self.push() for _ in range(20)]))
+        print("while both follow the stream:", spread([self.push() for _ in range(40)]))
         for action, served in [("switch", 2), ("back", 1)]:
+            self.push()  # the generation that is not served still has it to build
             began = time.monotonic()
             self.ax("generation", action)
             self.wait_until_served(served)

@@ -42,17 +42,17 @@ impl BatchCollector {
     }
 
     /// Returns once a batch is complete. When the stream fails, it first returns what was gathered before, and fails at
-    /// the next call. Cancel-safe.
-    pub async fn ready(&mut self) -> Result<(), LogError> {
+    /// the next call. Until it has `min_age`, only its size completes a batch. Cancel-safe.
+    pub async fn ready(&mut self, min_age: Duration) -> Result<(), LogError> {
         loop {
-            if self.is_full() || (self.failure.is_some() && !self.pending.is_empty()) {
+            if self.is_full(min_age) || (self.failure.is_some() && !self.pending.is_empty()) {
                 return Ok(());
             }
             if let Some(failure) = self.failure.take() {
                 return Err(failure);
             }
             let before = self.reader.position();
-            let batch = match self.reader.next(self.read_limits()).await {
+            let batch = match self.reader.next(self.read_limits(min_age)).await {
                 Ok(batch) => batch,
                 Err(failure) => {
                     self.failure = Some(failure);
@@ -63,15 +63,10 @@ impl BatchCollector {
             if !empty || moved {
                 self.add(batch);
             }
-            if empty && !self.pending.is_empty() {
+            if empty && !self.pending.is_empty() && self.until_age(min_age).is_zero() {
                 return Ok(());
             }
         }
-    }
-
-    /// When the first record came, of a batch that has room for more.
-    pub fn open_since(&self) -> Option<Instant> {
-        self.opened_at.filter(|_| self.has_room())
     }
 
     /// Takes what was gathered.
@@ -93,16 +88,19 @@ impl BatchCollector {
         self.pending.push(batch);
     }
 
-    fn has_room(&self) -> bool {
-        self.num_bytes < self.limits.max_bytes && self.num_records < self.limits.max_records
+    fn is_full(&self, min_age: Duration) -> bool {
+        self.num_bytes >= self.limits.max_bytes
+            || self.num_records >= self.limits.max_records
+            || self.opened_at.is_some_and(|at| at.elapsed() >= self.limits.max_age.max(min_age))
     }
 
-    fn is_full(&self) -> bool {
-        !self.has_room() || self.opened_at.is_some_and(|at| at.elapsed() >= self.limits.max_age)
+    fn until_age(&self, age: Duration) -> Duration {
+        age.saturating_sub(self.opened_at.map_or(Duration::ZERO, |at| at.elapsed()))
     }
 
-    fn read_limits(&self) -> ReadLimits {
-        let max_wait = if self.pending.is_empty() { IDLE_WAIT } else { self.limits.quiet };
+    fn read_limits(&self, min_age: Duration) -> ReadLimits {
+        let quiet = self.limits.quiet.max(self.until_age(min_age));
+        let max_wait = if self.pending.is_empty() { IDLE_WAIT } else { quiet };
         ReadLimits {
             max_records: self.limits.max_records.saturating_sub(self.num_records).max(1),
             max_bytes: self.limits.max_bytes.saturating_sub(self.num_bytes).max(1),

@@ -183,16 +183,14 @@ impl Worker {
 
     /// Returns once a batch is complete, and the generation that is served has had its head start. Cancel-safe.
     async fn gather(&self, intake: &mut BatchCollector) -> Result<(), LogError> {
-        intake.ready().await?;
-        let Some(since) = intake.open_since().filter(|_| !self.is_served()) else { return Ok(()) };
         let mut generations = self.generations.clone();
-        let switched = async {
-            while !self.is_served() {
-                generations.changed().await;
+        while !self.is_served() {
+            tokio::select! {
+                ready = intake.ready(self.config.head_start) => return ready,
+                () = generations.changed() => {}
             }
-        };
-        let _ = tokio::time::timeout_at(since + self.config.head_start, switched).await;
-        intake.ready().await
+        }
+        intake.ready(Duration::ZERO).await
     }
 
     /// Applies batches: quarantines what cannot be applied, builds segments of the rest, uploads and publishes them.

@@ -48,12 +48,16 @@ async fn only_a_full_batch_or_a_switch_ends_the_head_start() -> Result<()> {
     let indexer = fixture.start("a");
     reaches(&fixture, full).await?;
 
-    let mut end = full;
     for path in ["one", "two", "three"] {
-        end = fixture.append(vec![put(path, "text")]).await?;
+        let end = fixture.append(vec![put(path, "text")]).await?;
         fixture.paths_at(end).await?;
         assert_eq!(position(&fixture).await?, full);
     }
+    let full = fixture.append((0..5).map(|n| put(&format!("new{n}"), "text")).collect()).await?;
+    reaches(&fixture, full).await?;
+
+    let end = fixture.append(vec![put("last", "text")]).await?;
+    fixture.paths_at(end).await?;
     change(&fixture, |all| all.switch(SECOND, 1)).await?;
     reaches(&fixture, end).await?;
     indexer.stop().await
