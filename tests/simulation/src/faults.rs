@@ -35,11 +35,13 @@ pub enum Fault {
     StreamCompacted,
     StreamLeaderMoved,
     StreamEndLost,
+    /// More is lost than ingest emits again, so that the stream stays shorter than it was.
+    StreamMostLost,
     StreamRecreated,
 }
 
 /// Each fault, and how often it comes in a scenario that has it.
-const WEIGHTS: [(Fault, usize); 18] = [
+const WEIGHTS: [(Fault, usize); 19] = [
     (Fault::Kill, 2),
     (Fault::KillAtCall, 4),
     (Fault::PowerCut, 1),
@@ -57,6 +59,7 @@ const WEIGHTS: [(Fault, usize); 18] = [
     (Fault::StreamCompacted, 2),
     (Fault::StreamLeaderMoved, 1),
     (Fault::StreamEndLost, 2),
+    (Fault::StreamMostLost, 1),
     (Fault::StreamRecreated, 1),
 ];
 
@@ -122,10 +125,24 @@ impl Fault {
             Self::StreamCompacted => world.stream.compact(),
             Self::StreamLeaderMoved => world.stream.elect(0),
             Self::StreamEndLost => world.stream.elect(random::number(1..=8)),
+            Self::StreamMostLost => world.stream.elect(random::number(20..=100)),
             Self::StreamRecreated => world.stream.create(world.stream.partitions()),
         }
         Ok(())
     }
+}
+
+/// The stream loses records right after the next manifest is written. Aimed at the target of a rebuild.
+pub fn lose_records_after_manifest(world: &mut World) {
+    let (meanwhile, harm) = (Some(Fault::StreamMostLost), Harm::Delay(random::millis(1..=500)));
+    let trap = Trap { meanwhile, call: "put /manifests/", is_after_effect: true, harm };
+    world.network.traps.push(trap);
+}
+
+/// Coordination goes back to its backup while no coordinator runs, so that other roles act on what it says.
+pub fn restore_unattended(world: &mut World) -> io::Result<()> {
+    world.machines.iter_mut().filter(|it| it.role == Role::Coordinator).for_each(Machine::kill);
+    Fault::EtcdRestored.inject(world, Duration::ZERO)
 }
 
 fn set_trap(world: &mut World, harm: Harm) {

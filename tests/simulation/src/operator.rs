@@ -1,7 +1,7 @@
 //! What an operator does while the faults go on.
 
 use crate::{
-    kernel,
+    faults, kernel,
     process::Process,
     random,
     repository::Repository,
@@ -35,13 +35,23 @@ pub async fn run(settings: Settings) -> Result<BTreeSet<&'static str>> {
         run_jobs(settings).await?;
     }
     while next_turn(15_000, settings.calm_at).await {
+        let name = REPOSITORIES[1];
         if random::chance(50) {
             request_rebuild(ShardId(random::index(settings.shards as usize) as u32)).await?;
+        } else if registered.contains(name) && random::chance(25) {
+            renew_after_backup(name).await?;
         } else {
-            let name = REPOSITORIES[1];
             let removed = !registered.insert(name) && registered.remove(name);
             register(name, removed).await?;
         }
+    }
+    // Last of all, so that no push fills the stream up to the rebuild's target again.
+    if !settings.has_jobs && random::chance(15) {
+        pause(Duration::from_millis(500)).await;
+        faults::lose_records_after_manifest(&mut world());
+        request_rebuild(ShardId(0)).await?;
+        pause(Duration::from_secs(1)).await;
+        world().network.traps.clear();
     }
     Ok(registered)
 }
@@ -136,6 +146,15 @@ async fn register(name: &str, removed: bool) -> Result<()> {
             return Ok(());
         }
     }
+}
+
+/// Removes a repository and adds it again. Then coordination is restored from a backup that has only the removal.
+async fn renew_after_backup(name: &str) -> Result<()> {
+    register(name, true).await?;
+    world().etcd.back_up();
+    register(name, false).await?;
+    pause(random::millis(1..=2_000)).await;
+    Ok(faults::restore_unattended(&mut world())?)
 }
 
 async fn request_rebuild(shard: ShardId) -> Result<()> {

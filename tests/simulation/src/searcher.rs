@@ -21,7 +21,8 @@ pub async fn run(host: &Host, node: &QueryNode) {
         }
         let (root, token) = (node.root(), token());
         let request = SearchRequest {
-            query: WORD.to_owned(),
+            // A bare word could be a pasted place, and to compile the patterns for that takes a twentieth of a run.
+            query: format!("content:{WORD}"),
             options: Some(SearchOptions { all: true, timeout_ms: 3_000, ..Default::default() }),
             wait_for: token.as_ref().map(VersionToken::to_string).unwrap_or_default(),
             request_id: "search".to_owned(),
