@@ -5,6 +5,7 @@ use crate::{
     support::{EVERGREEN, EVERGREEN_FILES, Rehearsal},
 };
 use ax_e2e::{
+    Cluster,
     churn::Churn,
     cluster::{QUERY_NODES, ROLES, Settings},
 };
@@ -12,14 +13,16 @@ use ax_harness::eventually;
 use std::time::Instant;
 
 const OTHER: &str = "s3://automatosx/other";
+const EARLIER: &str = "s3://automatosx/earlier";
 const BACKUP: &str = "s3://automatosx/backup";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn more_shards_and_back_then_everything_from_a_backup() {
-    let variables = vec![("AX_STORE__OTHERS", format!("{BACKUP},{OTHER}"))];
+    let variables = vec![("AX_STORE__OTHERS", format!("{BACKUP},{EARLIER},{OTHER}"))];
     let settings = Settings { shards: 2, variables, ..Settings::default() };
     let mut rehearsal = Rehearsal::start("generations", settings).await.unwrap();
     switch_while_processes_die(&mut rehearsal).await;
+    lose_all_but_the_stream(&mut rehearsal).await;
     lose_everything(&mut rehearsal).await;
     rehearsal.no_alarms().unwrap();
 }
@@ -65,26 +68,53 @@ async fn switch_while_processes_die(rehearsal: &mut Rehearsal) {
     all_show(rehearsal, 2).await;
 }
 
-/// No process, disk, record of etcd, topic or object of the cluster is used again.
-async fn lose_everything(rehearsal: &mut Rehearsal) {
+/// What was pushed after the snapshot comes back from the stream, without ingest.
+async fn lose_all_but_the_stream(rehearsal: &mut Rehearsal) {
     let front = &rehearsal.front.clone();
-    ax(front, &format!("snapshot create last --to {BACKUP}")).await;
-    let cluster = &mut rehearsal.cluster;
+    ax(front, &format!("snapshot create earlier --to {EARLIER}")).await;
+    rehearsal.push_marker().await.unwrap();
+    all_show(rehearsal, 2).await;
+    let (cluster, program) = (&mut rehearsal.cluster, ax_e2e::ax::binary().await.unwrap());
+    lose_nodes(cluster).await;
+    cluster.set_variable("AX_STORE__OTHERS", BACKUP);
+    restore(cluster, "earlier", EARLIER).await;
+    for name in ["coordinator", "indexer-1", "query-1", "query-2"] {
+        cluster.start_anew(name, program).await.unwrap();
+    }
+    all_show(rehearsal, 2).await;
+    for name in ["ingest", "indexer-2"] {
+        rehearsal.cluster.start_anew(name, program).await.unwrap();
+    }
+    rehearsal.push_marker().await.unwrap();
+    all_show(rehearsal, 2).await;
+}
+
+async fn lose_nodes(cluster: &mut Cluster) {
     for name in ROLES {
         cluster.kill9(name).unwrap();
         let _ = std::fs::remove_dir_all(cluster.data_of(name)); // a coordinator has none
     }
     cluster.empty_etcd().await.unwrap();
+}
+
+/// Makes a backup the cluster's own store.
+async fn restore(cluster: &mut Cluster, name: &str, store: &str) {
+    cluster.set_variable("AX_STORE__URL", store);
+    let config = cluster.config_path();
+    let command =
+        format!("restore {name} --from {store} --into {store} --config {}", config.display());
+    ax(&cluster.front().unwrap(), &command).await;
+}
+
+/// No process, disk, record of etcd, topic or object of the cluster is used again.
+async fn lose_everything(rehearsal: &mut Rehearsal) {
+    ax(&rehearsal.front, &format!("snapshot create last --to {BACKUP}")).await;
+    let cluster = &mut rehearsal.cluster;
+    lose_nodes(cluster).await;
     cluster.set_variable("AX_CHANGES__TOPIC", "another");
     cluster.set_variable("AX_STORE__OTHERS", "");
-    cluster.set_variable("AX_STORE__URL", BACKUP);
     let (began, program) = (Instant::now(), ax_e2e::ax::binary().await.unwrap());
-    let config = cluster.config_path();
-    ax(
-        front,
-        &format!("restore last --from {BACKUP} --into {BACKUP} --config {}", config.display()),
-    )
-    .await;
+    restore(cluster, "last", BACKUP).await;
     cluster.start_anew("query-1", program).await.unwrap();
     cluster
         .api("query-1")

@@ -97,6 +97,8 @@ async fn a_generation_that_answers_otherwise_is_served_only_by_force() {
     let (status, said) = try_ax(api, "generation switch").await;
     assert!(status == 1 && said.contains("in shop, generation 1 has 12 files"), "{said}");
     shows(api, 1, &documents).await;
+    let status = ax(api, "generation status").await;
+    assert!(status.contains("served") && status.contains("following"), "{status}");
     ax(api, "generation switch --force").await;
     shows(api, 2, &documents).await;
 }
@@ -137,6 +139,10 @@ async fn scheduled_snapshots_are_copied_and_a_failure_is_said() {
     ax(api, &format!("snapshot copy {name} --to {there}")).await;
     ax(api, &verify).await;
     api.wait_for_count("get_early", 12, WITHIN).await.unwrap();
+
+    assert!(ax(api, "snapshot list").await.contains("every"));
+    ax(api, "snapshot schedule --off").await;
+    assert!(!ax(api, "snapshot list").await.contains("every"));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
