@@ -36,7 +36,10 @@ fn replacement_for(head: &[u8]) -> Option<Vec<u8>> {
     }
     let fault = match &rest[..2.min(rest.len())] {
         b"14" => Fault::new(Code::TooLarge, "the request line is longer than 64 KiB"),
-        b"31" => Fault::new(Code::TooLarge, "the request's headers are larger than 512 KiB"),
+        b"31" => Fault::new(
+            Code::TooLarge,
+            "the request's headers are larger than 512 KiB, or more than 100",
+        ),
         b"00" => Fault::new(Code::BadRequest, "this is no HTTP/1.1 request"),
         _ => return None,
     };
