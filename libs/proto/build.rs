@@ -28,6 +28,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         )
         .message_attribute(".ax.jobs", "#[serde(default, deny_unknown_fields)]")
         .enum_attribute(".ax.jobs", r#"#[serde(rename_all = "snake_case")]"#)
+        // A server of the release before refuses fields that it does not know.
+        .field_attribute("StartGeneration.tokenizer", unless("String::is_empty"))
+        .field_attribute("StartGeneration.from_segments", unless("std::ops::Not::not"))
         .btree_map(".ax.connections")
         .message_attribute(
             ".ax.connections",
@@ -36,4 +39,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         )
         .compile_protos(&files, &[root.to_path_buf()])?;
     Ok(())
+}
+
+/// The attribute that leaves a field out of JSON when a function says so.
+fn unless(is_unset: &str) -> String {
+    format!(r#"#[serde(skip_serializing_if = "{is_unset}")]"#)
 }

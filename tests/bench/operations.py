@@ -170,6 +170,12 @@ class Bench:
             self.wait_until_served(served)
             print(f"`ax generation {action}`, until both query nodes serve it: {time.monotonic() - began:.2f} s")
         self.ax("generation", "drop")
+        self.ax("generation", "start", "--shards", 8, "--from-segments")
+        times.clear()
+        built = until("it is built", push_until_built)
+        print(f"while they are built from the old segments, in {built:.0f} s:", spread(times))
+        print(self.ax("generation", "compare"), end="")
+        self.ax("generation", "drop")
 
     def wait_until_served(self, generation: int) -> None:
         nodes = [PORTS["query-1"], PORTS["query-2"]]

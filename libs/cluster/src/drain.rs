@@ -1,7 +1,8 @@
 //! Requests that a process hand its work over and end.
 
 use crate::{
-    Cluster, ClusterError, DrainRequest, Generations, Lock, Member, Role, level::require_level_of,
+    Cluster, ClusterError, DrainRequest, Generations, Lock, Member, Role,
+    level::{CONFIRMED_DRAINS, require_level_of},
     role_name,
 };
 use ax_coordination::{Expect, LeaseKeeper};
@@ -75,7 +76,8 @@ impl Cluster {
         }
         let lease = self.store().grant(LASTS).await.map_err(ClusterError::from)?;
         for member in &named {
-            self.put(&DrainRequest { member: member.id.clone() }, Expect::Any, Some(lease)).await?;
+            let request = DrainRequest { member: member.id.clone(), done: false };
+            self.put(&request, Expect::Any, Some(lease)).await?;
         }
         Ok(named)
     }
@@ -87,6 +89,18 @@ impl Cluster {
             requests.changed().await;
         }
     }
+
+    /// Says, for a minute, that the member of this id has handed its work over. A member that goes without has crashed.
+    pub async fn confirm_drain(&self, id: &str) -> Result<(), ClusterError> {
+        let lease = self.store().grant(LASTS).await?;
+        let done = DrainRequest { member: id.to_owned(), done: true };
+        self.put(&done, Expect::Any, Some(lease)).await.map(drop)
+    }
+}
+
+/// Whether a member's release confirms a drain.
+pub fn confirms_drains(member: &Member) -> bool {
+    member.level >= CONFIRMED_DRAINS
 }
 
 /// A query node is a member before it has loaded its shards, and gets no requests until then.

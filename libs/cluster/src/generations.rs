@@ -9,8 +9,8 @@
 //! One of those that are following or frozen is served. Each change may be repeated, since a leader may die before it
 //! has said that it is done.
 
-use crate::{GenerationEntry, GenerationState as State};
-use ax_model::{Code, Fault, Generation, Sharding};
+use crate::{GenerationEntry, GenerationState as State, Schema};
+use ax_model::{Code, Fault, Generation, ShardId, Sharding, Tokenizer};
 use ax_proto::cluster::{self as wire, Switch};
 
 /// Most generations that are not dropped: each takes its room on all nodes.
@@ -81,6 +81,20 @@ impl Generations {
         self.entry(self.served().generation).map(|entry| entry.store.clone()).unwrap_or_default()
     }
 
+    /// How the segments of one of them are written.
+    pub fn schema(&self, generation: Generation) -> Schema {
+        let named = self.entry(generation).and_then(|entry| entry.schema.clone());
+        named.unwrap_or_else(|| Schema { format: 1, tokenizer: Tokenizer::Code.to_string() })
+    }
+
+    /// The shard of another generation with whose segments `shard` begins. `None` if it begins empty, as also when that
+    /// generation was dropped meanwhile.
+    pub fn source_of(&self, of: Sharding, shard: ShardId) -> Option<(Generation, ShardId)> {
+        let source = self.servable(Generation(self.entry(of.generation)?.source)).ok()?;
+        let source = self.sharding(source);
+        Some((source.generation, of.parent_in(source, shard)?))
+    }
+
     /// The one that answered at a time, in milliseconds since 1970.
     pub fn served_at(&self, at_ms: i64) -> Option<Sharding> {
         let switch = self.0.switches.iter().rfind(|switch| switch.at_ms <= at_ms)?;
@@ -110,6 +124,14 @@ impl Generations {
             let hint = format!(
                 "take a multiple of the stream's {partitions} partitions, up to {MAX_SHARDS}"
             );
+            return Err(refused(message).in_field("shards").hint(hint));
+        }
+        if let Some(source) = self.entry(Generation(new.source))
+            && !new.shards.is_multiple_of(source.shards)
+        {
+            let (shards, old) = (new.shards, source.shards);
+            let message = format!("{shards} shards cannot be made of the segments of {old}");
+            let hint = format!("take a multiple of {old}, or build them from the stream");
             return Err(refused(message).in_field("shards").hint(hint));
         }
         if self.entries().iter().filter(|it| it.state() != State::Dropped).count() >= MAX_ALIVE {
@@ -208,6 +230,26 @@ mod tests {
         assert!(add(all, "c", 4, State::Following).is_err());
         all.set_state(Generation(3), &[State::Restoring], State::Dropped, 1).unwrap();
         assert_eq!(add(all, "c", 4, State::Following), Ok(4));
+    }
+
+    #[test]
+    fn shards_begin_with_segments_only_while_one_shard_has_all_their_keys() {
+        let all = &mut Generations::first(2);
+        add(all, "a", 4, State::Following).unwrap();
+        let state = State::Following.into();
+        let of = |shards| GenerationEntry {
+            shards,
+            state,
+            source: 2,
+            job: "b".into(),
+            ..Default::default()
+        };
+        assert_eq!(all.add(of(6)).unwrap_err().field, "shards");
+        let third = all.add(of(8)).unwrap();
+        assert_eq!(all.source_of(third, ShardId(7)), Some((Generation(2), ShardId(3))));
+        assert_eq!(all.source_of(all.served(), ShardId(0)), None);
+        all.set_state(Generation(2), &[State::Following], State::Dropped, 1).unwrap();
+        assert_eq!(all.source_of(third, ShardId(7)), None);
     }
 
     #[test]

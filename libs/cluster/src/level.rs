@@ -7,21 +7,31 @@ use crate::{Cluster, Member, Role, jobs::job::Task};
 use ax_model::{Code, Fault, Generation};
 
 /// The level of this release. `ax.cluster.v1.Member` says what each means.
-pub const LEVEL: u32 = 2;
+pub const LEVEL: u32 = 3;
 /// The level that jobs and drains need.
 const JOBS: u32 = 1;
 /// The level that connections to code hosts need.
 pub(crate) const CONNECTIONS: u32 = 2;
+/// The level that a generation needs for a tokenizer of its own, or to begin with the segments of another.
+const SCHEMAS: u32 = 3;
+/// The level from which a process confirms that it has drained.
+pub(crate) const CONFIRMED_DRAINS: u32 = 3;
 
 impl Cluster {
     /// Fails while a member is too old for a task. Returns the members.
     pub async fn require_level(&self, task: Option<&Task>) -> Result<Vec<Member>, Fault> {
         let members: Vec<_> = self.list::<Member>().await?.into_iter().map(|it| it.value).collect();
         let needs_all = !task.is_some_and(is_on_the_way_back);
+        let level = match task {
+            Some(Task::StartGeneration(it)) if it.from_segments || !it.tokenizer.is_empty() => {
+                SCHEMAS
+            }
+            _ => JOBS,
+        };
         members
             .iter()
             .filter(|it| needs_all || it.role() == Role::Coordinator)
-            .try_for_each(require_level_of)?;
+            .try_for_each(|member| require(member, level))?;
         Ok(members)
     }
 }

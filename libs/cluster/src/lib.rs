@@ -19,6 +19,7 @@ mod table;
 
 pub use cluster::{Cluster, ClusterError, PutOutcome, Stored};
 pub use connections::CONNECTION_TASK_MS;
+pub use drain::confirms_drains;
 pub use facts_proto::{facts_from_proto, facts_to_proto, registered_facts};
 pub use generation_watch::GenerationWatch;
 pub use generations::{Generations, state_name};
@@ -32,7 +33,8 @@ pub use ax_coordination::UsageWatch;
 pub use ax_proto::cluster::{
     Assignment, BranchPosition, Cause, DrainRequest, GenerationEntry, GenerationState,
     IngestCheckpoint, IngestProgress, KeptState, Member, Overtaken, PendingEmission, Published,
-    RebuildProgress, RebuildRequest, Registration, RepositoryFacts, Role, Shape, StreamMark,
+    RebuildProgress, RebuildRequest, Registration, RepositoryFacts, Role, Schema, Shape,
+    StreamMark,
 };
 pub use ax_proto::connections::Connection;
 pub use ax_proto::jobs;

@@ -37,7 +37,7 @@ use ax_proto::manifest::SegmentFooter;
 use prost::Message;
 
 /// The version that this code writes and reads.
-pub(crate) const FORMAT: u32 = 1;
+pub(crate) const FORMAT: u32 = ax_model::SEGMENT_FORMAT;
 /// The last eight bytes of every segment.
 pub(crate) const MAGIC: [u8; 8] = *b"ax-segm\n";
 /// Bytes of the trailer.

@@ -45,7 +45,7 @@ pub use each_definition::DefinedName;
 pub use error::EngineError;
 pub use explain::{ExplainedSegment, Explanation, PlannedPattern, Signal, Step};
 pub use languages::check_names;
-pub use merge::{MergePolicy, merge, merge_knowing, plan_expunging, plan_merges};
+pub use merge::{MergePolicy, convert, merge, merge_knowing, plan_expunging, plan_merges};
 pub use navigate::{
     Distance, FileReferences, FoundSymbols, NameAtPosition, NameClass, Nearby, Occurrence, Origin,
     PlaceQuery, ReferenceQuery, References, Symbol, SymbolName, SymbolQuery,

@@ -16,6 +16,7 @@ use crate::{
 };
 use ax_model::{
     ContentHash, Generation, OffsetRange, RepositoryInfo, SegmentEntry, SegmentId, ShardId,
+    Tokenizer,
 };
 use std::{
     path::{Path, PathBuf},
@@ -111,6 +112,14 @@ impl Segment {
     /// The version of the rules that extracted its definitions; zero if there were several.
     pub(crate) fn rules(&self) -> u32 {
         self.sections.footer().rules
+    }
+
+    /// The tokenizer that made its words. One of a later release counts as the default: only ranks suffer.
+    pub fn tokenizer(&self) -> Tokenizer {
+        match self.sections.footer().tokenizer.as_str() {
+            "" => Tokenizer::default(),
+            name => name.parse().unwrap_or_default(),
+        }
     }
 
     /// The range of offsets whose changes it has.

@@ -1,7 +1,7 @@
 use crate::{Invariant::*, *};
 use ax_model::{
     ContentHash, Epoch, Generation, Manifest, ManifestVersion, Offset, OffsetRange, RebuildNumber,
-    ShardId, Sharding,
+    SegmentEntry, SegmentId, ShardId, Sharding,
 };
 
 fn broken<T>(checked: Result<T, Violation>) -> Option<Invariant> {
@@ -62,6 +62,42 @@ fn files_are_those_that_were_pushed_and_each_is_there_once() {
     assert_eq!(broken(check_pushed("node", &one, &one)), None);
     assert_eq!(broken(check_pushed("node", &none, &one)), Some(I1));
     assert_eq!(broken(Model::default().check("node", &one, |_| true)), Some(I2));
+}
+
+#[test]
+fn the_store_holds_what_is_published_read_or_retained() {
+    let segments = vec![SegmentEntry::new(SegmentId("a".into()), OffsetRange::default())];
+    let (old, new) =
+        (Manifest { segments, ..manifest(1) }, Manifest { created_at_ms: 50, ..manifest(2) });
+    for (is_stored, expected) in [(true, [None; 3]), (false, [I5, I10, I11].map(Some))] {
+        let has = |_: &SegmentEntry| is_stored;
+        let found = [
+            check_published(&old, has),
+            check_kept(&old, has),
+            check_retained((&old, &new), 49, has),
+        ];
+        assert_eq!(found.map(broken), expected);
+    }
+    assert_eq!(broken(check_retained((&old, &new), 50, |_| false)), None);
+    let [first, second] =
+        [(&old, 5), (&new, 55)].map(|(manifest, at_ms)| Arrival { manifest, at_ms });
+    assert_eq!([64, 65].map(|now| broken(check_boundary(second, now, 10))), [Some(I10), None]);
+    let at = |ms| broken(check_restored(&old, [(first, Some(second))].into_iter(), &(ms..=ms)));
+    assert_eq!([-1, 0, 55, 56].map(at), [Some(I11), None, None, Some(I11)]);
+}
+
+#[test]
+fn only_the_leader_assigns_and_shards_end_up_owned_and_caught_up() {
+    assert_eq!(
+        [Some(3), Some(4), None].map(|it| broken(check_term("k", 3, it))),
+        [None, Some(I12), Some(I12)]
+    );
+    assert_eq!(
+        [Some("a"), Some("b"), None].map(|it| broken(check_owned(0, "a", it))),
+        [None, Some(I14), Some(I14)]
+    );
+    let at = |position: Option<u64>| broken(check_caught_up(0, position.map(Offset), Offset(9)));
+    assert_eq!([Some(9), Some(8), None].map(at), [None, Some(I14), Some(I14)]);
 }
 
 fn manifest(version: u64) -> Manifest {

@@ -16,6 +16,7 @@ mod repository;
 mod repository_message;
 mod route;
 mod saved_text;
+mod schema;
 mod sharding;
 mod source;
 
@@ -36,5 +37,6 @@ pub use position::{
 pub use repository::{BranchHead, RepositoryInfo};
 pub use route::Router;
 pub use saved_text::{NotText, decode_saved_text};
+pub use schema::{SEGMENT_FORMAT, Tokenizer};
 pub use sharding::Sharding;
 pub use source::without_secrets;

@@ -44,6 +44,11 @@ impl Sharding {
                 == u64::from(shard.0 / self.partitions)
     }
 
+    /// The shard of another generation that has every key of `shard`. `None` unless this one has a multiple of its shards.
+    pub fn parent_in(&self, other: Self, shard: ShardId) -> Option<ShardId> {
+        self.shards.is_multiple_of(other.shards).then(|| ShardId(shard.0 % other.shards))
+    }
+
     /// A token of this generation that asks for at least what `token`, of any generation, does.
     pub fn translate(&self, token: VersionToken) -> VersionToken {
         if token.generation == self.generation {
@@ -80,6 +85,20 @@ mod tests {
             kept[keepers[0].0 as usize] += 1;
         }
         assert_eq!(kept, [105, 95, 92, 104, 99, 105]);
+    }
+
+    #[test]
+    fn a_parent_has_every_key_of_its_children() {
+        let finer = Sharding { shards: 12, ..SPLIT };
+        for n in 0..100 {
+            let key = DocKey::new(RepoName::new("r").unwrap(), format!("f{n}")).unwrap();
+            for shard in finer.all().filter(|shard| finer.keeps(*shard, &key)) {
+                let parent = finer.parent_in(SPLIT, shard).unwrap();
+                assert!(SPLIT.keeps(parent, &key));
+                assert_eq!(SPLIT.partition_of(parent), finer.partition_of(shard));
+            }
+        }
+        assert_eq!(Sharding { shards: 8, ..SPLIT }.parent_in(SPLIT, ShardId(0)), None);
     }
 
     #[test]

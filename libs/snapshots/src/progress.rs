@@ -38,9 +38,9 @@ impl Progress {
         let counted = |(shard, entry): (ShardId, SegmentEntry)| {
             let (num_bytes, work) = (entry.stored_bytes(), work(shard, entry));
             async move {
-                let result = work.await;
+                let done = work.await?;
                 self.done.fetch_add(num_bytes, Relaxed);
-                result
+                Ok::<T, Fault>(done)
             }
         };
         stream::iter(all).map(counted).buffer_unordered(at_once).try_collect().await

@@ -238,6 +238,7 @@ fn entry_of(snapshot: &Snapshot, state: State) -> GenerationEntry {
         state: state.into(),
         since_ms: now_ms(),
         restored_as_of_ms: snapshot.at_ms,
+        schema: snapshot.schema.clone(),
         ..GenerationEntry::default()
     }
 }

@@ -112,6 +112,7 @@ async fn gather(store: &Store, at_ms: Option<i64>) -> Result<Snapshot, Fault> {
         job: String::new(),
         is_automatic: false,
         sharding,
+        schema: generations.entry(sharding.generation).and_then(|entry| entry.schema.clone()),
         manifests,
         // The number of a registration is its time.
         registrations: read_all::<Registration>(store, latest_ms.cast_unsigned()).await?,

@@ -9,7 +9,7 @@ use crate::{
     objects::Objects,
 };
 use ax_model::{Generation, Manifest, SegmentEntry, SegmentId, Sharding};
-use ax_proto::cluster::{self as wire, IngestCheckpoint, Registration};
+use ax_proto::cluster::{self as wire, IngestCheckpoint, Registration, Schema};
 use object_store::ObjectMeta;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -32,6 +32,8 @@ pub struct Snapshot {
     pub is_automatic: bool,
     /// The generation that was served.
     pub sharding: Sharding,
+    /// How its segments are written, if its record says so.
+    pub schema: Option<Schema>,
     /// The manifest of each shard that had one.
     pub manifests: Vec<Manifest>,
     /// The repositories, with their settings.
@@ -85,6 +87,7 @@ impl Snapshots {
             job,
             is_automatic,
             sharding,
+            schema,
             manifests,
             registrations,
             checkpoints,
@@ -97,6 +100,7 @@ impl Snapshots {
             generation: sharding.generation.0,
             shards: sharding.shards,
             partitions: sharding.partitions,
+            schema,
             manifests: manifests.iter().map(manifest::encode).collect(),
             registrations,
             checkpoints,
@@ -123,6 +127,7 @@ impl Snapshots {
                 shards: read.shards,
                 partitions: read.partitions,
             },
+            schema: read.schema,
             manifests: manifests.map_err(|error| packed::corrupt(&path, error))?,
             registrations: read.registrations,
             checkpoints: read.checkpoints,

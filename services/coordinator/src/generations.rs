@@ -2,11 +2,11 @@
 
 use crate::jobs::Jobs;
 use ax_cluster::{
-    GenerationEntry, GenerationState as State, Generations, Member, Published, Role, Rows,
+    GenerationEntry, GenerationState as State, Generations, Member, Published, Role, Rows, Schema,
     jobs::{Outcome, StartGeneration, SwitchGeneration},
     shard_key,
 };
-use ax_model::{Code, Fault, Generation, ShardId, Sharding, now_ms};
+use ax_model::{Code, Fault, Generation, SEGMENT_FORMAT, ShardId, Sharding, Tokenizer, now_ms};
 use std::time::Duration;
 
 /// How long a switch waits for changes that are on their way.
@@ -18,13 +18,21 @@ impl Jobs {
         start: &StartGeneration,
         job: &str,
     ) -> Result<Outcome, Fault> {
+        let tokenizer = match start.tokenizer.as_str() {
+            "" => None,
+            name => Some(name.parse::<Tokenizer>()?.to_string()),
+        };
         let store = match start.store.as_str() {
             "" => None,
             "own" => Some(String::new()),
             url => Some(self.own_folder_in(url).await?),
         };
         let add = |all: &mut Generations| {
+            let served = all.served().generation;
+            let tokenizer = tokenizer.clone().unwrap_or_else(|| all.schema(served).tokenizer);
             all.add(GenerationEntry {
+                schema: Some(Schema { format: SEGMENT_FORMAT, tokenizer }),
+                source: if start.from_segments { served.0 } else { 0 },
                 shards: if start.shards == 0 { all.served().shards } else { start.shards },
                 store: store.clone().unwrap_or_else(|| all.served_store()),
                 state: State::Following.into(),

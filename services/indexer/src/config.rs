@@ -19,6 +19,8 @@ pub struct IndexerConfig {
     /// Permits to extract such definitions: as many shards do so at the same time. Shared by all shards of a process,
     /// since each takes as much memory as a merge.
     pub parsing: Arc<Semaphore>,
+    /// Permits to begin a shard with the segments of another generation, shared likewise. Each takes disk for the old shard.
+    pub seeding: Arc<Semaphore>,
     /// Lease of the member: a dead indexer is noticed after this.
     pub lease_ttl: Duration,
     /// Most bytes of records in one batch.
@@ -54,6 +56,7 @@ impl IndexerConfig {
             symbols: true,
             symbols_within: Duration::from_millis(50),
             parsing: Arc::new(Semaphore::new(1)),
+            seeding: Arc::new(Semaphore::new(1)),
             lease_ttl: Duration::from_secs(3),
             max_batch_bytes: 32 << 20,
             max_batch_records: 50_000,

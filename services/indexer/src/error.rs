@@ -1,7 +1,7 @@
 //! Why a shard's worker stopped.
 
 use ax_changes::LogError;
-use ax_cluster::{ClusterError, replication::ReplicationError};
+use ax_cluster::{ClusterError, Schema, replication::ReplicationError};
 use ax_engine::EngineError;
 use ax_store::StoreError;
 use ax_telemetry::Panicked;
@@ -32,6 +32,9 @@ pub enum IndexerError {
     /// A record that coordination and the object store both hold cannot be read or written.
     #[error(transparent)]
     Replication(#[from] ReplicationError),
+    /// A later release has begun the generation.
+    #[error("this release cannot write segments of format {} with the tokenizer `{}`: upgrade the indexer, or drop the generation", .0.format, .0.tokenizer)]
+    UnknownSchema(Schema),
     /// A build or a merge panicked.
     #[error("building a segment panicked: {0}")]
     Panicked(String),
@@ -56,6 +59,7 @@ impl IndexerError {
             Self::Engine(error) => error.code(),
             Self::Cluster(error) => error.code(),
             Self::Replication(error) => error.code(),
+            Self::UnknownSchema(_) => Code::OlderRelease,
             Self::Panicked(_) => Code::Internal,
             Self::Scratch(_) => Code::StoreFull,
         }

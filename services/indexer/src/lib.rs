@@ -20,6 +20,7 @@ pub mod fold;
 mod grace_period;
 mod prepare_reader;
 pub mod rebuild;
+mod seed;
 mod service;
 mod slow_store_calls;
 mod stale_writes;

@@ -6,6 +6,7 @@ use ax_cluster::Published;
 use ax_model::{Code, Offset};
 use std::{
     convert::Infallible,
+    sync::atomic::Ordering::Relaxed,
     time::{Duration, Instant},
 };
 
@@ -45,6 +46,9 @@ impl Worker {
             let Some(last) = self.last_hint.lock().clone() else { continue };
             let position = position(&last);
             let lag = self.lag_at(position, bounds.end);
+            if self.is_seeding.load(Relaxed) {
+                timer = StallTimer::default();
+            }
             let waited = timer.observe(position, bounds.end, Instant::now());
             let mut hint = Published { lag: lag.records, ..last };
             if waited >= stalled_after && has_no_other_failure(&hint) {

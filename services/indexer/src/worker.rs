@@ -24,10 +24,18 @@ use crate::{
 };
 use ax_changes::{Batch, LogError};
 use ax_cluster::{GenerationWatch, Published, RebuildRequest, Table, shard_key};
-use ax_model::{Epoch, Offset, RebuildNumber, ShardId, Sharding, now_ms};
+use ax_model::{
+    Epoch, Offset, RebuildNumber, SEGMENT_FORMAT, ShardId, Sharding, Tokenizer, now_ms,
+};
 use ax_store::{Link, Quarantined, ShardStore};
 use parking_lot::Mutex;
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering::Relaxed},
+    },
+    time::Duration,
+};
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument;
 
@@ -67,6 +75,8 @@ pub(crate) struct Worker {
     pub request_before_loss: Mutex<Option<RebuildNumber>>,
     /// The rebuild that has reached its target, and where the stream ended then.
     pub caught_up_at: Mutex<Option<(RebuildNumber, Offset)>>,
+    /// It converts the segments of another generation, or waits for its turn: no position moves, and that is no stall.
+    pub is_seeding: AtomicBool,
 }
 
 impl Worker {
@@ -112,6 +122,13 @@ impl Worker {
         if self.is_served() { lag } else { Lag { ms: 0, ..lag } }
     }
 
+    /// The tokenizer of its generation. Fails unless this release can write the generation's segments.
+    pub(crate) fn tokenizer(&self) -> Result<Tokenizer, IndexerError> {
+        let schema = self.generations.now().schema(self.sharding.generation);
+        let known = schema.tokenizer.parse().ok().filter(|_| schema.format == SEGMENT_FORMAT);
+        known.ok_or(IndexerError::UnknownSchema(schema))
+    }
+
     fn is_served(&self) -> bool {
         self.generations.now().served() == self.sharding
     }
@@ -145,9 +162,17 @@ impl Worker {
         scratch: &Scratch,
         stop: &CancellationToken,
     ) -> Result<(), IndexerError> {
+        self.tokenizer()?; // before anything is written
         let mut link = store.take_over(self.epoch, &self.indexer, now_ms()).await?;
         let (shard, epoch, version) = (self.shard, self.epoch, link.manifest.version);
         tracing::info!(%shard, %epoch, %version, position = %link.manifest.position(), "took over");
+        if let Some(source) = self.source(&link.manifest) {
+            let seeded = stop.run_until_cancelled(self.seed((source, store), link, scratch)).await;
+            self.is_seeding.store(false, Relaxed);
+            let Some(seeded) = seeded else { return Ok(()) };
+            link = seeded?;
+            scratch.sweep(&link.manifest, false).await?;
+        }
         let (prepared, reading) = self.prepare_reader(store, link).await?;
         link = prepared;
         let mut opened = reading.opened;
@@ -231,6 +256,7 @@ impl Worker {
             generation: self.sharding.generation,
             epoch: self.epoch,
             range: folded.range,
+            tokenizer: self.tokenizer()?,
             symbols: self.config.symbols,
             symbols_within: self.config.symbols_within,
             folder: scratch.folder().to_owned(),

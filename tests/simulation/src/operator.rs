@@ -61,7 +61,7 @@ pub async fn generations(settings: Settings) -> Result<Generations> {
     Ok(Generations::read(&operator().store(), settings.shards).await?)
 }
 
-/// Makes a second generation, from the stream or from a backup; switches to and fro; drops one; and begins again.
+/// Makes a second generation, from the stream, the served segments or a backup; switches to and fro; drops one; and begins again.
 async fn run_jobs(settings: Settings) -> Result<()> {
     let mut snapshots = Vec::new();
     while next_turn(4_000, settings.calm_at).await {
@@ -76,7 +76,8 @@ async fn run_jobs(settings: Settings) -> Result<()> {
                 restore(&snapshots).await?;
                 continue;
             }
-            (None, _) => Task::StartGeneration(StartGeneration {
+            (None, way) => Task::StartGeneration(StartGeneration {
+                from_segments: way == 5,
                 shards: settings.shards * 2,
                 ..Default::default()
             }),

@@ -34,6 +34,7 @@ use producer::Producer;
 use rdkafka::error::KafkaResult;
 use reader::{KafkaReader, Opening};
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
 pub use config::{KafkaConfig, reserved_key};
@@ -58,6 +59,8 @@ struct Shared {
     asking: Arc<Client>,
     identity: Identity,
     producer: Producer,
+    /// What a reader heard last was a record or a partition's end, and no error.
+    is_readable: AtomicBool,
 }
 
 impl KafkaLog {
@@ -78,7 +81,8 @@ impl KafkaLog {
         }
         let identity = Identity::new(config.clone(), asking.clone());
         let producer = Producer::new(config.clone())?;
-        Ok(Self { shared: Arc::new(Shared { config, asking, identity, producer }) })
+        let is_readable = AtomicBool::new(false);
+        Ok(Self { shared: Arc::new(Shared { config, asking, identity, producer, is_readable }) })
     }
 }
 

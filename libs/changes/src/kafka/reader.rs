@@ -16,6 +16,7 @@ use rdkafka::message::{BorrowedMessage, Headers};
 use std::collections::VecDeque;
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::{Duration, Instant};
 use tokio::time::timeout_at;
 
@@ -25,7 +26,7 @@ const IDLE_CHECK: Duration = Duration::from_secs(1);
 const LEADER_CHECK: Duration = Duration::from_secs(5);
 
 /// How long a reader that is opened at the partition's end waits for a failure. A failure comes at once; a success
-/// shows only with the next record.
+/// shows only with the next record. There is no wait while other readers succeed, so that a shard moves quickly.
 const BAD_NEWS_WITHIN: Duration = Duration::from_millis(100);
 
 /// A position in one partition, with a connection of its own.
@@ -96,6 +97,9 @@ impl KafkaReader {
             trouble: ConnectionErrors::default(),
             consumer: None,
         };
+        if is_at_end && reader.shared.is_readable.load(Relaxed) {
+            return reader.connect().map(|()| reader);
+        }
         let deadline = tokio::time::Instant::now() + max_wait;
         let is_due = || tokio::time::Instant::now() >= deadline;
         while reader.failure.is_none()
@@ -157,6 +161,10 @@ impl KafkaReader {
             Some(deadline) => timeout_at(deadline, consumer.recv()).await.ok(),
             None => consumer.recv().now_or_never(),
         };
+        if let Some(received) = &received {
+            let is_sound = matches!(received, Ok(_) | Err(KafkaError::PartitionEOF(_)));
+            self.shared.is_readable.store(is_sound, Relaxed);
+        }
         match received {
             None => Ok(None),
             Some(Ok(message)) => {

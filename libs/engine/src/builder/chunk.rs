@@ -15,8 +15,9 @@ use crate::{
     grams::GramSorter,
     languages,
     sections::SectionWriter,
-    words::{Digest, Digester, MAX_WHOLE},
+    words::{Digest, Digester, MAX_WHOLE, spaced},
 };
+use ax_model::Tokenizer;
 use rayon::prelude::*;
 use std::{ops::Range, panic::catch_unwind, sync::OnceLock};
 
@@ -37,7 +38,7 @@ impl SegmentBuilder {
         if chunk.is_empty() {
             return Ok(());
         }
-        let pool = self.pool;
+        let (pool, tokenizer) = (self.pool, self.tokenizer);
         let sources = pool.run(|| self.plan_parsing(&mut chunk));
         let units = self.split_blocks(&chunk);
         let before = std::mem::take(&mut self.digests);
@@ -47,7 +48,7 @@ impl SegmentBuilder {
                 || (words.add_all(before), write_content(out, &chunk)),
                 || {
                     rayon::join(
-                        || extract(&chunk, sources, || pool.give_way()),
+                        || extract(&chunk, sources, tokenizer, || pool.give_way()),
                         || sort_grams(sorters, &units),
                     )
                 },
@@ -153,6 +154,7 @@ fn shares(units: &[Unit<'_>], num: usize) -> Vec<Range<usize>> {
 fn extract(
     chunk: &[PendingDoc],
     sources: Vec<DefinitionSource>,
+    tokenizer: Tokenizer,
     give_way: impl Fn() + Sync,
 ) -> Vec<(Definitions, Digest)> {
     let shared: Vec<OnceLock<Definitions>> = chunk.iter().map(|_| OnceLock::new()).collect();
@@ -168,22 +170,28 @@ fn extract(
             DefinitionSource::Parse => parse(pending),
             DefinitionSource::Shared(first) => shared[first].get_or_init(|| parse(pending)).clone(),
         };
-        let digest = digest(digester, pending, &definitions);
+        let digest = digest(digester, tokenizer, pending, &definitions);
         (definitions, digest)
     };
     chunk.par_iter().zip(sources).map_init(Digester::default, extract).collect()
 }
 
-fn digest(digester: &mut Digester, pending: &PendingDoc, definitions: &Definitions) -> Digest {
+fn digest(
+    digester: &mut Digester,
+    tokenizer: Tokenizer,
+    pending: &PendingDoc,
+    definitions: &Definitions,
+) -> Digest {
     let names: Vec<_> = definitions
         .symbols
         .iter()
         .map(|(symbol, _)| String::from_utf8_lossy(&symbol.name))
         .collect();
+    let mut digest = |text: &str, max_whole| digester.digest(&spaced(tokenizer, text), max_whole);
     Digest {
-        text: digester.digest(&String::from_utf8_lossy(&pending.text), MAX_WHOLE),
-        path: digester.digest(&pending.path, usize::MAX),
-        symbol: digester.digest(&names.join(" "), MAX_WHOLE),
+        text: digest(&String::from_utf8_lossy(&pending.text), MAX_WHOLE),
+        path: digest(&pending.path, usize::MAX),
+        symbol: digest(&names.join(" "), MAX_WHOLE),
     }
 }
 
@@ -231,7 +239,7 @@ mod tests {
             let chunk: Vec<_> = (0..).take(sources.len()).map(pending).collect();
             let waits = AtomicUsize::new(0);
             let give_way = || _ = waits.fetch_add(1, Ordering::Relaxed);
-            let found = extract(&chunk, sources, give_way);
+            let found = extract(&chunk, sources, Tokenizer::Code, give_way);
             let num_symbols: usize = found.iter().map(|(found, _)| found.symbols.len()).sum();
             (waits.into_inner(), num_symbols)
         };

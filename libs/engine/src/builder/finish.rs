@@ -9,7 +9,7 @@ use crate::{
     keys::KeyKind,
     repositories,
 };
-use ax_model::{OffsetRange, SegmentEntry};
+use ax_model::{OffsetRange, SegmentEntry, Tokenizer};
 use ax_proto::manifest::SegmentFooter;
 use std::{io, path::Path};
 use tempfile::TempPath;
@@ -73,6 +73,10 @@ impl SegmentBuilder {
             rules: self.rules.get(),
             num_unparsed: unparsed.clone().count() as u64,
             unparsed_bytes: unparsed.map(|doc| doc.text.end - doc.text.start).sum(),
+            tokenizer: match self.tokenizer {
+                Tokenizer::Code => String::new(),
+                other => other.to_string(),
+            },
         }
     }
 

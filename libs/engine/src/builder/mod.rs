@@ -23,7 +23,7 @@ use crate::{
     syntax_ranges::SyntaxRangesBuilder,
     words::{Digest, WordIndexWriter},
 };
-use ax_model::{DocKey, RepoName, RepositoryInfo};
+use ax_model::{DocKey, RepoName, RepositoryInfo, Tokenizer};
 use parse_plan::{CommonRules, ParseBudget};
 use pending::PendingDoc;
 pub(crate) use pool::BuildPool;
@@ -48,6 +48,7 @@ pub struct SegmentBuilder {
     blocks: BlocksBuilder,
     grams: GramBuilder,
     sorters: Vec<GramSorter>,
+    tokenizer: Tokenizer,
     words: WordIndexWriter,
     /// Digests of the last chunk, not added to `words` yet.
     digests: Vec<Digest>,
@@ -95,6 +96,7 @@ impl SegmentBuilder {
             blocks: BlocksBuilder::default(),
             grams: GramBuilder::new(&scratch),
             sorters: (0..num_sorters).map(|_| GramSorter::new()).collect(),
+            tokenizer: Tokenizer::default(),
             words: WordIndexWriter::new()?,
             digests: Vec::new(),
             symbols: SymbolsBuilder::default(),
@@ -123,6 +125,11 @@ impl SegmentBuilder {
     /// no more than an idle one.
     pub fn parse_within(&mut self, limit: Duration) {
         self.budget.limit = Some(limit);
+    }
+
+    /// Chooses the tokenizer. To be called before the first document is put.
+    pub fn tokenize_by(&mut self, tokenizer: Tokenizer) {
+        self.tokenizer = tokenizer;
     }
 
     /// Works on the threads of merges, so that builds of new changes do not wait for it.

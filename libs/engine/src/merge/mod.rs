@@ -1,4 +1,4 @@
-//! Compaction: merges adjacent segments into one, without their dead documents.
+//! Writes segments from others, without their dead documents: merges adjacent ones, and converts one for a new generation.
 
 mod expunging;
 mod policy;
@@ -15,15 +15,18 @@ use crate::{
     snapshot::LiveSegment,
     symbols::{DefinitionPlace, SymbolWithKind},
 };
-use ax_model::{Content, FileVersion, Offset, OffsetRange};
+use ax_model::{
+    Content, FileVersion, Offset, OffsetRange, RepositoryInfo, ShardId, Sharding, Tokenizer,
+};
 use bytes::Bytes;
-use std::{ops::Range, path::Path, sync::Arc};
+use std::{ops::Range, path::Path, sync::Arc, time::Duration};
 
 /// Merges the segments at `range` of `snapshot` (their places in it, oldest first) into one. It can replace them in
 /// any manifest that has all segments of the snapshot, also if it has newer ones too.
 ///
 /// Deletions are kept if there are older segments that they could apply to. Definitions are copied, not parsed
-/// again. Postings are built anew from the text, in the bounded memory of a [`SegmentBuilder`].
+/// again. Postings are built anew from the text, by the tokenizer of the newest, in the bounded memory of a
+/// [`SegmentBuilder`].
 ///
 /// With [`BuildOptions::symbols`], texts that were left unparsed are parsed in the background, so that a merge of one
 /// segment completes it. Without, their documents stay flagged.
@@ -51,16 +54,63 @@ pub fn merge_knowing(
     let parts = snapshot.parts.get(range.clone()).filter(|parts| !parts.is_empty());
     let parts = parts.ok_or_else(outside)?;
     let parse = options.symbols;
+    let how =
+        Copying { reparse: if parse { Reparse::Unparsed } else { Reparse::Nothing }, share: None };
     let mut builder = SegmentBuilder::new(options)?;
     builder.reuse(known);
     builder.runs_on(if parse { BuildPool::Background } else { BuildPool::Merges });
+    builder.tokenize_by(parts[parts.len() - 1].segment.tokenizer());
     for part in parts {
-        copy(part, parse, &mut builder)?;
+        copy(part, how, &mut builder)?;
     }
     if range.start == 0 {
         builder.forget_tombstones();
     }
     builder.finish(hull(parts), dest)
+}
+
+/// Writes the segment at `place` of `snapshot` anew for a shard of another generation: with that shard's keys alone, and
+/// by its tokenizer. All segments of a snapshot, converted so, are the shard at the same position.
+///
+/// Nothing is parsed. With [`BuildOptions::symbols`], documents whose definitions were extracted by other rules than
+/// today's, or not at all, are flagged as unparsed.
+///
+/// # Errors
+/// [`EngineError::Unindexable`] when the snapshot has no such place.
+pub fn convert(
+    snapshot: &Snapshot,
+    place: usize,
+    (sharding, tokenizer): (Sharding, Tokenizer),
+    options: BuildOptions,
+    dest: &Path,
+) -> Result<BuiltSegment> {
+    let outside = || EngineError::Unindexable(format!("conversion of segment {place}"));
+    let part = snapshot.parts.get(place).ok_or_else(outside)?;
+    let is_outdated = options.symbols && part.segment.rules() != ax_syntax::RULES_VERSION;
+    let reparse = if is_outdated { Reparse::All } else { Reparse::Nothing };
+    let how = Copying { reparse, share: Some((sharding, options.shard)) };
+    let mut builder = SegmentBuilder::new(options)?;
+    builder.tokenize_by(tokenizer);
+    builder.parse_within(Duration::ZERO);
+    builder.give_way();
+    copy(part, how, &mut builder)?;
+    builder.finish(part.segment.offsets(), dest)
+}
+
+/// What is copied of a segment.
+#[derive(Clone, Copy)]
+struct Copying {
+    reparse: Reparse,
+    /// Only what this shard keeps; `None` for all.
+    share: Option<(Sharding, ShardId)>,
+}
+
+/// The documents whose definitions are not copied, so that the builder looks for them.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Reparse {
+    Nothing,
+    Unparsed,
+    All,
 }
 
 fn hull(parts: &[LiveSegment]) -> OffsetRange {
@@ -72,31 +122,34 @@ fn hull(parts: &[LiveSegment]) -> OffsetRange {
 
 /// Adds the live content of a segment to the new one. Its deletions of repositories come first, as they apply to
 /// older segments only. The order of the other keys does not matter, since each comes once.
-fn copy(part: &LiveSegment, parse: bool, builder: &mut SegmentBuilder) -> Result<()> {
+fn copy(part: &LiveSegment, how: Copying, builder: &mut SegmentBuilder) -> Result<()> {
     let keys = &part.segment.keys;
     for key in &part.segment.deletions {
         builder.delete_repository(&keys.decode(*key)?.repo);
     }
+    let is_copy = how.share.is_some_and(|(sharding, shard)| shard != sharding.partition_of(shard));
     for info in &part.segment.repositories {
-        builder.repository(info);
+        builder.repository(&RepositoryInfo { is_copy: info.is_copy || is_copy, ..info.clone() });
     }
     let symbols = part.segment.symbols.by_doc()?;
-    if !part.live.is_empty() {
+    if !part.live.is_empty() && how.reparse != Reparse::All {
         builder.copies_by(part.segment.rules());
     }
-    for key in 0..keys.num() {
-        match keys.kind(key) {
-            KeyKind::RepositoryDeleted => {}
-            KeyKind::Deleted => builder.delete(&keys.decode(key)?)?,
-            KeyKind::Put => {
-                let live = keys.docs(key).filter(|doc| part.live.has(*doc));
-                let versions = live.map(|doc| read(part, doc, parse, &symbols));
-                let versions = versions.collect::<Result<Vec<_>>>()?;
-                // a key without live documents is also in the newer segment that replaced them
-                if !versions.is_empty() {
-                    builder.put_known(&keys.decode(key)?, versions)?;
-                }
-            }
+    for place in (0..keys.num()).filter(|place| keys.kind(*place) != KeyKind::RepositoryDeleted) {
+        let key = keys.decode(place)?;
+        if how.share.is_some_and(|(sharding, shard)| !sharding.keeps(shard, &key)) {
+            continue;
+        }
+        if keys.kind(place) == KeyKind::Deleted {
+            builder.delete(&key)?;
+            continue;
+        }
+        let live = keys.docs(place).filter(|doc| part.live.has(*doc));
+        let versions = live.map(|doc| read(part, doc, how.reparse, &symbols));
+        let versions = versions.collect::<Result<Vec<_>>>()?;
+        // a key without live documents is also in the newer segment that replaced them
+        if !versions.is_empty() {
+            builder.put_known(&key, versions)?;
         }
     }
     Ok(())
@@ -105,7 +158,7 @@ fn copy(part: &LiveSegment, parse: bool, builder: &mut SegmentBuilder) -> Result
 fn read(
     part: &LiveSegment,
     doc: u32,
-    parse: bool,
+    reparse: Reparse,
     symbols: &[(u32, DefinitionPlace)],
 ) -> Result<(Doc, Option<Definitions>)> {
     let segment = &part.segment;
@@ -133,7 +186,8 @@ fn read(
         given_up: record.flags & flag::NO_SYMBOLS != 0,
         unparsed,
     };
-    let known = (!unparsed || !parse).then_some(known);
+    let is_copied = reparse == Reparse::Nothing || reparse == Reparse::Unparsed && !unparsed;
+    let known = is_copied.then_some(known);
     Ok((Doc { version, text, committed_at_ms: record.committed_at_ms }, known))
 }
 

@@ -12,7 +12,11 @@
 //! on how rare the query's words are. A count is the one in the digest: the logarithm of the frequency.
 
 use super::Terms;
-use crate::{RankingParameters, Result, Segment, Snapshot, Stop, words::MAX_WHOLE};
+use crate::{
+    RankingParameters, Result, Segment, Snapshot, Stop,
+    words::{Identifier, MAX_WHOLE, identifiers_of, spaced},
+};
+use std::borrow::Cow;
 use tantivy::{
     DocSet, TERMINATED, Term,
     postings::Postings,
@@ -56,10 +60,12 @@ impl Bm25Scorer {
         let (k1, b) = (parameters.k1, parameters.b);
         let mut this = Self { words: Vec::new(), shares: Vec::new(), k1, b };
         for term in &terms.identifiers {
-            let (identifier, num_before) = (&term.identifier, this.words.len());
-            this.add(snapshot, &identifier.whole, 1.0, term.is_symbol, parameters)?;
-            for part in identifier.strict_parts() {
-                this.add(snapshot, part, parameters.part, term.is_symbol, parameters)?;
+            let num_before = this.words.len();
+            for identifier in as_indexed(snapshot, &term.identifier).iter() {
+                this.add(snapshot, &identifier.whole, 1.0, term.is_symbol, parameters)?;
+                for part in identifier.strict_parts() {
+                    this.add(snapshot, part, parameters.part, term.is_symbol, parameters)?;
+                }
             }
             let share = this.words[num_before..].iter().map(|word| word.share).sum();
             this.shares.push(share);
@@ -149,6 +155,15 @@ impl Bm25Scorer {
             }
         }
         Ok(())
+    }
+}
+
+/// What the snapshot's tokenizer makes of an identifier of the query.
+fn as_indexed<'a>(snapshot: &Snapshot, identifier: &'a Identifier) -> Cow<'a, [Identifier]> {
+    let tokenizer = snapshot.parts.last().map(|part| part.segment.tokenizer());
+    match spaced(tokenizer.unwrap_or_default(), &identifier.typed) {
+        Cow::Borrowed(_) => Cow::Borrowed(std::slice::from_ref(identifier)),
+        Cow::Owned(text) => Cow::Owned(identifiers_of(&text)),
     }
 }
 

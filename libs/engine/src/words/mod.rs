@@ -1,10 +1,12 @@
 //! The inverted index of words, for ranking. It is a tantivy index with the segment's documents in the same order, and
 //! never decides whether a document matches.
 
+mod bigrams;
 mod identifiers;
 mod line_tokenizer;
 mod section_directory;
 
+pub(crate) use bigrams::spaced;
 pub(crate) use identifiers::{Digester, Identifier, MAX_WHOLE, identifiers_of, parts_of};
 
 use crate::{

@@ -4,6 +4,7 @@
 mod atoms;
 mod common;
 mod compaction;
+mod conversion;
 mod damage;
 mod each_definition;
 mod fold;

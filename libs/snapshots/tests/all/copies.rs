@@ -3,7 +3,7 @@
 use crate::support::{Bucket, create, run};
 use ax_cluster::{
     Shape,
-    jobs::{CreateSnapshot, NamedSnapshot, Restore, job::Task},
+    jobs::{CreateSnapshot, Job, NamedSnapshot, Restore, job::Task},
     replication::read_all,
 };
 use ax_model::Code;
@@ -13,6 +13,7 @@ use ax_store::{
     faults::{Fault, Op, Rule},
 };
 use object_store::ObjectStoreExt;
+use std::collections::BTreeSet;
 
 #[tokio::test]
 async fn a_copy_or_restore_that_dies_at_any_call_shows_nothing_and_goes_on() {
@@ -43,6 +44,29 @@ async fn a_copy_or_restore_that_dies_at_any_call_shows_nothing_and_goes_on() {
             return assert!(call > 10);
         }
     }
+}
+
+#[tokio::test]
+async fn progress_counts_the_bytes_that_are_copied() {
+    let (mut stopped_at, mut total) = (BTreeSet::new(), 0);
+    for call in 0.. {
+        let (home, backup) = (Bucket::formed().await, Bucket::empty());
+        home.publish(1000).await;
+        let segments = home.publish(2_000_000).await.segments;
+        total = total.max(segments.iter().map(|it| it.stored_bytes()).sum());
+        backup.faults.inject(Rule::nth(call, Fault::DieAfter));
+        let job = Job { id: "1".into(), task: Some(create("a", "there")), ..Job::default() };
+        let progress = Progress::default();
+        if home.backups(&backup).run(&job, &progress).await.is_ok() {
+            assert_eq!(progress.bytes(), (total, total));
+            break;
+        }
+        stopped_at.insert(progress.bytes());
+    }
+    assert!(
+        stopped_at.iter().any(|(done, all)| 0 < *done && done < all && *all == total),
+        "{stopped_at:?}"
+    );
 }
 
 #[tokio::test]

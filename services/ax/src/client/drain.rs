@@ -11,10 +11,14 @@ use ax_model::Code;
 use clap::Args;
 use serde_json::{Value, json};
 use std::{process::ExitCode, time::Duration};
+use tokio::time::{Instant, timeout_at};
 
 /// After these errors of a [`request`], it is certain that nobody drains.
 pub const REFUSALS: [Code; 4] =
     [Code::TokenNeeded, Code::NotFound, Code::LastOfRole, Code::OlderRelease];
+
+/// Longest time from leaving the members to the confirmation. Ingest and query nodes end their work after they have left.
+const CONFIRMED_WITHIN: Duration = Duration::from_secs(30);
 
 /// Arguments of `ax drain`.
 #[derive(Debug, Args)]
@@ -44,11 +48,21 @@ pub async fn run(args: DrainArgs) -> Result<ExitCode, ApiError> {
     let names = visible(&ids.join(", ")).into_owned();
     eprintln!("draining {names}");
     let late = |_| ApiError::GivenUp(format!("{names} has not ended in time; its log may say why"));
-    tokio::time::timeout(args.timeout, ended(&api, &server, &ids)).await.map_err(late)?;
+    let deadline = Instant::now() + args.timeout;
+    let can_ask = timeout_at(deadline, ended(&api, &server, &ids)).await.map_err(late)?;
+    let confirming: Vec<_> = rows(&asked, "confirming").filter_map(Value::as_str).collect();
+    let deadline = deadline.min(Instant::now() + CONFIRMED_WITHIN);
+    let mut is_confirmed = can_ask && confirming == ids;
+    for id in confirming.into_iter().filter(|_| can_ask) {
+        let is_told = timeout_at(deadline, confirmed(&api, id)).await;
+        is_confirmed &= is_told.map_err(|_| crashed(id))?;
+    }
     if args.json {
-        line(asked)
-    } else {
+        line(json!({"members": ids, "confirmed": is_confirmed}))
+    } else if is_confirmed {
         line(format!("{names} has handed its work over and ended"))
+    } else {
+        line(format!("{names} has ended; its log says whether it handed its work over"))
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -58,15 +72,34 @@ pub async fn request(api: &Api, name: &str, force: bool) -> Result<Value, ApiErr
     api.post(&format!("/api/v1/members/{}/drain", segment(name)), &json!({"force": force})).await
 }
 
-async fn ended(api: &Api, server: &Value, ids: &[&str]) {
+fn crashed(id: &str) -> ApiError {
+    ApiError::GivenUp(format!(
+        "{} has left the cluster without confirming the hand-over, and may have crashed; see its log and `ax status`",
+        visible(id)
+    ))
+}
+
+/// Waits until a member has confirmed its drain. False if the server is gone, which may be the same process.
+async fn confirmed(api: &Api, id: &str) -> bool {
+    loop {
+        match api.get(&format!("/api/v1/members/{}/drain", segment(id)), &[]).await {
+            Ok(drain) if drain["done"] == true => return true,
+            Err(ApiError::Unreachable { .. }) => return false,
+            _ => tokio::time::sleep(POLL).await,
+        }
+    }
+}
+
+/// Waits until the members have left. False if the server has gone with them.
+async fn ended(api: &Api, server: &Value, ids: &[&str]) -> bool {
     let is_one = |member: &Value| ids.iter().any(|id| member["id"] == *id);
     // The server may be the very process.
     let mut is_other_server = !is_one(server);
     loop {
         match api.get("/api/v1/status", &[]).await {
-            Ok(status) if !rows(&status, "members").any(is_one) => return,
+            Ok(status) if !rows(&status, "members").any(is_one) => return true,
             Ok(status) => is_other_server |= !is_one(&status["node"]),
-            Err(ApiError::Unreachable { .. }) if !is_other_server => return,
+            Err(ApiError::Unreachable { .. }) if !is_other_server => return false,
             Err(_) => {}
         }
         tokio::time::sleep(POLL).await;

@@ -57,7 +57,7 @@ async fn coordinate(started: Started, own: OwnMember) -> Result<(), Fault> {
     let Some(Backends { cluster, shape, store }) = connected else { return Ok(()) };
     let http = format!("http://{}", config.coordinator.listen);
     let member = member(&config, Role::Coordinator, "coordinator", http);
-    on_drain(&cluster, &member.id, &shutdown);
+    let drain = on_drain(&cluster, &member.id, &shutdown);
     let (opened, shards) = (config.clone(), shape.shards);
     let open: OpenLog = Arc::new(move || {
         let config = opened.clone();
@@ -68,5 +68,7 @@ async fn coordinate(started: Started, own: OwnMember) -> Result<(), Fault> {
     coordinator(&config, (cluster, store), shards, member, open)
         .run(shutdown)
         .await
-        .map_err(|error| Fault::new(Code::CoordinationUnavailable, error.to_string()))
+        .map_err(|error| Fault::new(Code::CoordinationUnavailable, error.to_string()))?;
+    drain.confirm().await;
+    Ok(())
 }

@@ -40,9 +40,11 @@ pub async fn run(started: Started) -> Result<(), Fault> {
     let Backends { cluster, store, .. } = connected;
     let http = format!("http://{}", config.indexer.listen);
     let member = member(&config, Role::Indexer, "indexer", http);
-    on_drain(&cluster, &member.id, &shutdown);
+    let drain = on_drain(&cluster, &member.id, &shutdown);
     Indexer::new(IndexerDeps { cluster, log, store }, settings, member)
         .run(shutdown)
         .await
-        .map_err(|error| Fault::new(error.code(), error.to_string()))
+        .map_err(|error| Fault::new(error.code(), error.to_string()))?;
+    drain.confirm().await;
+    Ok(())
 }

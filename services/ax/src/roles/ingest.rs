@@ -3,7 +3,7 @@
 use super::{
     member_id, ops,
     process::Started,
-    shutdown::on_drain,
+    shutdown::{Drain, on_drain},
     startup::{Backends, Startup},
 };
 use crate::config::Config;
@@ -80,7 +80,7 @@ pub async fn start(
     log: &Arc<dyn ChangeLog>,
     work: &mut JoinSet<()>,
     shutdown: &CancellationToken,
-) -> Result<IngestHandle, Fault> {
+) -> Result<(IngestHandle, Drain), Fault> {
     let settings = settings(config);
     let ttl = Duration::from_millis(config.cluster.lease_ttl_ms);
     let holder = member_id(config, "ingest");
@@ -106,9 +106,9 @@ pub async fn start(
     work.spawn(service.run(stop));
     let member =
         Member { id: holder, ..super::member(config, Role::Ingest, "ingest", http(config)) };
-    on_drain(cluster, &member.id, shutdown);
+    let drain = on_drain(cluster, &member.id, shutdown);
     work.spawn(stay_member(cluster.clone(), member, ttl, shutdown.clone()));
-    Ok(handle)
+    Ok((handle, drain))
 }
 
 fn http(config: &Config) -> String {
@@ -145,10 +145,11 @@ pub async fn run(started: Started) -> Result<(), Fault> {
     let opened = starting.finish(starting.connect_with_changes(&config)).await?;
     let Some((connected, log)) = opened else { return Ok(()) };
     let Backends { cluster, store, .. } = connected;
-    let handle = start(&config, &cluster, &store, &log, &mut work, &shutdown).await?;
+    let (handle, drain) = start(&config, &cluster, &store, &log, &mut work, &shutdown).await?;
     let routes = webhook::router(handle, settings(&config).webhooks);
     let _ = pushes.set(routes.merge(super::history::routes(&config, &cluster))); // set only here
     while work.join_next().await.is_some() {}
+    drain.confirm().await;
     Ok(())
 }
 

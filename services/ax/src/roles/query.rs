@@ -134,6 +134,7 @@ pub async fn start_local(
     settings.grpc = None;
     settings.drain = Duration::ZERO; // there is no other node to go to
     settings.manifest_dir = None; // the store is in the same folder
+    on_drain(cluster, &settings.node_id, shutdown);
     let log = log.clone();
     let open: ChangeLogOpener = Box::new(move || {
         let log = log.clone();
@@ -161,7 +162,6 @@ async fn start(
     shutdown: &CancellationToken,
 ) -> Result<QueryNode, Fault> {
     let admin = ClusterAdmin::new(cluster.clone(), store.clone(), open);
-    on_drain(cluster, &settings.node_id, shutdown);
     let metrics = telemetry.metrics();
     let deps = Deps {
         store: store.clone(),
@@ -213,6 +213,7 @@ pub async fn run(started: Started) -> Result<(), Fault> {
         )
     });
     let settings = settings(&config, &shape)?;
+    let drain = on_drain(&cluster, &settings.node_id, &shutdown);
     let node = self::start(
         &config,
         settings,
@@ -230,6 +231,7 @@ pub async fn run(started: Started) -> Result<(), Fault> {
         fault = refused_by_store(&shape, &keeper), if shape.id.is_empty() => return Err(fault),
     }
     node.shutdown().await;
+    drain.confirm().await;
     Ok(())
 }
 

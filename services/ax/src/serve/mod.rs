@@ -102,7 +102,8 @@ async fn serve(started: Started, args: ServeArgs) -> Result<(), Fault> {
             shutdown.clone(),
         ));
     }
-    let pushes = roles::ingest::start(&config, cluster, store, log, &mut work, &shutdown).await?;
+    let (pushes, _) =
+        roles::ingest::start(&config, cluster, store, log, &mut work, &shutdown).await?;
     register(cluster, store, &args.repos).await?;
     let query =
         roles::query::start_local(&config, &telemetry, cluster, store, log, shape, &shutdown)

@@ -110,6 +110,7 @@ mod tests {
         let store = Store::open(&StoreConfig::directory(folder.join("store"))).unwrap();
         let of = manifest(Vec::new());
         let plan = BuildPlan {
+            tokenizer: ax_model::Tokenizer::Code,
             is_urgent: true,
             shard: of.shard,
             generation: of.generation,

@@ -13,6 +13,7 @@ use crate::{
 use ax_engine::{BuildOptions, BuiltSegment, Doc, KnownSegment, SegmentBuilder};
 use ax_model::{
     Code, Content, Epoch, FileVersion, Generation, OffsetRange, ShardId, SkipReason, StoredBlob,
+    Tokenizer,
 };
 use ax_store::{Store, StoreError};
 use ax_telemetry::blocking;
@@ -32,6 +33,7 @@ pub(crate) struct BuildPlan {
     pub generation: Generation,
     pub epoch: Epoch,
     pub range: OffsetRange,
+    pub tokenizer: Tokenizer,
     pub symbols: bool,
     /// If parsing would take longer, the segment is built without definitions.
     pub symbols_within: Duration,
@@ -156,6 +158,7 @@ fn write(
         symbols: plan.symbols,
         scratch_dir: plan.folder.clone(),
     })?;
+    builder.tokenize_by(plan.tokenizer);
     builder.reuse(plan.known.clone());
     builder.parse_within(plan.symbols_within);
     if !plan.is_urgent {

@@ -23,6 +23,6 @@ mod scratch;
 
 #[cfg(test)]
 pub(crate) use fixtures::{entry, manifest};
-pub(crate) use merge::{Merged, put_in_place};
+pub(crate) use merge::{Merged, Rewriter, put_in_place};
 pub(crate) use scheduler::Scheduler;
 pub(crate) use scratch::Scratch;

@@ -2,7 +2,8 @@
 
 use super::{HttpFault, HttpState, repos::cluster_of};
 use ax_cluster::{
-    Cluster, GenerationEntry, GenerationState, Generations, Member, Published, Role, state_name,
+    Cluster, GenerationEntry, GenerationState, Generations, Member, Published, Role, Schema,
+    state_name,
 };
 use ax_model::{Fault, Generation};
 use axum::{Json, extract::State};
@@ -30,6 +31,12 @@ struct GenerationBody {
     state: String,
     /// The time of the snapshot that it began as; null when it began empty.
     restored_as_of_ms: Option<i64>,
+    /// The generation whose segments it began with; null for none.
+    source: Option<u32>,
+    /// Version of the format of its segments.
+    format: u32,
+    /// How its texts are split into words for ranking: `code` or `cjk`.
+    tokenizer: String,
     /// Shards that an indexer has begun.
     shards_begun: usize,
     /// The sum of their positions.
@@ -52,14 +59,18 @@ pub(super) async fn list(
     let mut generations = Vec::new();
     for entry in all.entries() {
         if entry.state() != GenerationState::Dropped {
-            generations.push(describe(cluster_of(&state)?, entry).await?);
+            generations.push(describe(cluster_of(&state)?, &all, entry).await?);
         }
     }
     let (served, previous) = (all.served().generation.0, all.previous().map(|it| it.0));
     Ok(Json(GenerationsBody { served, previous, partitions, generations }))
 }
 
-async fn describe(cluster: &Cluster, entry: &GenerationEntry) -> Result<GenerationBody, Fault> {
+async fn describe(
+    cluster: &Cluster,
+    all: &Generations,
+    entry: &GenerationEntry,
+) -> Result<GenerationBody, Fault> {
     let members = cluster.list::<Member>().await?;
     let hints = cluster.of_generation(Generation(entry.generation)).list::<Published>().await?;
     let hints = hints.iter().map(|hint| &hint.value);
@@ -69,7 +80,11 @@ async fn describe(cluster: &Cluster, entry: &GenerationEntry) -> Result<Generati
             && !it.draining
             && !it.generations.contains(&entry.generation)
     };
+    let Schema { format, tokenizer } = all.schema(Generation(entry.generation));
     Ok(GenerationBody {
+        source: Some(entry.source).filter(|source| *source != 0),
+        format,
+        tokenizer,
         generation: entry.generation,
         shards: entry.shards,
         store: Some(entry.store.clone()).filter(|url| !url.is_empty()),

@@ -5,6 +5,8 @@ use super::{
     repos::{cluster_of, json_of},
     shards::text_of,
 };
+use ax_cluster::{DrainRequest, confirms_drains};
+use ax_model::{Code, Fault};
 use axum::{
     Json,
     extract::{RawPathParams, Request, State, rejection::RawPathParamsRejection},
@@ -24,6 +26,14 @@ pub(super) struct DrainBody {
 pub(super) struct DrainingBody {
     /// Ids of those that drain. They have ended when `/api/v1/status` lists them no more.
     members: Vec<String>,
+    /// Those of them whose release confirms a drain.
+    confirming: Vec<String>,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+pub(super) struct DrainedBody {
+    /// The process has confirmed that its work is handed over.
+    done: bool,
 }
 
 pub(super) async fn drain(
@@ -33,8 +43,23 @@ pub(super) async fn drain(
 ) -> Result<(StatusCode, Json<DrainingBody>), HttpFault> {
     let DrainBody { force } = json_of(request, "{}").await?;
     let asked = cluster_of(&state)?.request_drain(text_of(&path, "member"), force).await?;
-    Ok((
-        StatusCode::ACCEPTED,
-        Json(DrainingBody { members: asked.into_iter().map(|it| it.id).collect() }),
-    ))
+    let confirming =
+        asked.iter().filter(|it| confirms_drains(it)).map(|it| it.id.clone()).collect();
+    let members = asked.into_iter().map(|it| it.id).collect();
+    Ok((StatusCode::ACCEPTED, Json(DrainingBody { members, confirming })))
+}
+
+pub(super) async fn drained(
+    State(state): State<HttpState>,
+    path: Result<RawPathParams, RawPathParamsRejection>,
+) -> Result<Json<DrainedBody>, HttpFault> {
+    let id = text_of(&path, "member");
+    let request = cluster_of(&state)?.get::<DrainRequest>(id).await.map_err(Fault::from)?;
+    let unknown = || {
+        Fault::new(
+            Code::NotFound,
+            format!("no drain of `{id}` has begun or ended in the last minute"),
+        )
+    };
+    Ok(Json(DrainedBody { done: request.ok_or_else(unknown)?.value.done }))
 }

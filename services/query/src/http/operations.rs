@@ -142,6 +142,11 @@ pub(super) fn all() -> Vec<Operation> {
         .named("drainMember", "Have a process hand its work over and end")
         .reads::<members::DrainBody>()
         .accepted(),
+        answers::<members::DrainedBody>(
+            "get /api/v1/members/{member}/drain",
+            get(members::drained),
+        )
+        .named("getDrain", "Whether a process has handed its work over"),
     ]
 }
 

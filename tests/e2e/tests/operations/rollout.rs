@@ -69,8 +69,9 @@ async fn no_query_fails_while_every_role_is_replaced() {
         )),
     }
     refused(front, "drain ingest", "AX-A016").await;
+    a_crash_is_no_hand_over(&mut rollout.rehearsal).await;
     for name in ["query-1", "indexer-2", "coordinator-2"] {
-        ax(front, &format!("drain {name}")).await;
+        assert!(ax(front, &format!("drain {name}")).await.contains("has handed its work over"));
         assert!(
             rollout
                 .rehearsal
@@ -90,6 +91,13 @@ async fn no_query_fails_while_every_role_is_replaced() {
     rehearsal.wait_until_consistent().await.unwrap();
     rehearsal.probe.check().unwrap();
     rehearsal.no_alarms().unwrap();
+}
+
+/// The process is stopped, so that it hears of no drain and its lease ends, as after a crash.
+async fn a_crash_is_no_hand_over(rehearsal: &mut Rehearsal) {
+    rehearsal.cluster.process("indexer-2").unwrap().signal(Signal::SIGSTOP).unwrap();
+    refused(&rehearsal.front, "drain indexer-2 --timeout 20s", "may have crashed").await;
+    rehearsal.cluster.restart("indexer-2").await.unwrap();
 }
 
 /// While `query-2` is the only query node.

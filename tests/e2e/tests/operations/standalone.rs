@@ -104,6 +104,42 @@ async fn a_generation_that_answers_otherwise_is_served_only_by_force() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn another_tokenizer_comes_from_the_old_segments_and_outlasts_a_restore() {
+    let folder = tempfile::tempdir().unwrap();
+    let repo = GitRepo::init(folder.path().join("shop"), "shop").await.unwrap();
+    repo.write("a.txt", "导出报表\n只有登录以后才能下载\n文件按照日期排列\n").unwrap();
+    repo.write("b.txt", "用户登录\n登录失败三次就会锁定\n每次登录都写日志\n").unwrap();
+    let documents = push(&repo, "early").await;
+    let mut server =
+        serve(&folder.path().join("data"), &[repo.path()], &folder.path().join("b")).await;
+    server.imported("shop").await.unwrap();
+    let api = server.api();
+    let first = async || api.search("登录", &[]).await.unwrap()["files"][0]["path"].take();
+    assert_eq!(first().await, "a.txt");
+
+    refused(api, "generation start --tokenizer jieba", "code, cjk").await;
+    ax(api, "generation start --from-segments --shards 4 --tokenizer CJK").await;
+    ax(api, "generation switch").await;
+    shows(api, 2, &documents).await;
+    assert_eq!(first().await, "b.txt");
+    let status = ax(api, "generation status").await;
+    assert!(status.lines().any(|it| it.contains("cjk") && it.contains("generation 1")), "{status}");
+    refused(api, "generation start --from-segments --shards 6", "multiple of 4").await;
+
+    for command in [
+        "generation drop",
+        "snapshot create then",
+        "restore then",
+        "generation drop",
+        "generation start",
+    ] {
+        ax(api, command).await;
+    }
+    let all = api.get_ok("/api/v1/generations", &[]).await.unwrap()["generations"].take();
+    assert_eq!([&all[0]["tokenizer"], &all[1]["tokenizer"]], ["cjk", "cjk"], "{all}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn scheduled_snapshots_are_copied_and_a_failure_is_said() {
     let folder = tempfile::tempdir().unwrap();
     let [data, backup] = ["data", "backup"].map(|name| folder.path().join(name));

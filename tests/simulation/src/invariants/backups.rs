@@ -4,9 +4,10 @@ use super::{
     Checker,
     chain::{Chain, Link},
     model::Model,
-    segment_path,
+    or_end, segment_path,
 };
 use crate::{backends::Bucket, faults::MAX_SKEW_MS, kernel};
+use ax_invariants::{check_restored, check_retained};
 use ax_model::{Generation, Manifest};
 use std::ops::RangeInclusive;
 
@@ -22,20 +23,10 @@ impl Checker {
     /// Checks that each shard of a generation began with what was the newest at one of `times`.
     pub fn check_restored(&self, generation: Generation, times: &RangeInclusive<i64>) {
         let firsts = self.chains.values().filter_map(|chain| Some(&chain.link(1)?.manifest));
-        // A manifest counts from the moment when its writer made it, or at the latest when the store got it.
-        let was_newest = |(link, next): (&Link, Option<&Link>)| {
-            link.stored_at_ms.min(link.manifest.created_at_ms) <= *times.end()
-                && next.is_none_or(|it| {
-                    it.stored_at_ms.max(it.manifest.created_at_ms) >= *times.start()
-                })
-        };
         for first in firsts.filter(|it| it.generation == generation && !it.segments.is_empty()) {
-            require!(
-                self.sources(first).any(was_newest),
-                I11,
-                "shard {} is not restored as of {times:?}",
-                first.shard
-            );
+            let sources =
+                self.sources(first).map(|(it, next)| (it.arrival(), next.map(Link::arrival)));
+            or_end(check_restored(first, sources, times));
         }
     }
 
@@ -53,10 +44,9 @@ impl Checker {
     pub(super) fn check_not_backed_up(&self, chain: &Chain, path: &str) {
         require!(!self.pinned.contains(path), I11, "{path} is deleted, and in a snapshot");
         let oldest_ms = kernel::true_ms() - self.retention.as_millis() as i64 + 3 * MAX_SKEW_MS;
-        for pair in chain.links.windows(2).filter(|pair| pair[1].manifest.created_at_ms > oldest_ms)
-        {
-            let is_named = pair[0].manifest.segments.iter().any(|it| path.contains(&it.id.0));
-            require!(!is_named, I11, "{path} is deleted within the retention");
+        for pair in chain.links.windows(2) {
+            let pair = (&pair[0].manifest, &pair[1].manifest);
+            or_end(check_retained(pair, oldest_ms, |entry| !path.contains(&entry.id.0)));
         }
     }
 

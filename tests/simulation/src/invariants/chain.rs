@@ -8,6 +8,7 @@ use crate::{
     roles::KEEP,
     trace,
 };
+use ax_invariants::{Arrival, check_boundary, check_kept, check_order, check_published};
 use ax_model::{Manifest, OffsetRange, ShardId};
 
 /// The boundary of a generation that was dropped.
@@ -36,11 +37,11 @@ impl Chain {
         self.links.last()
     }
 
-    /// `restored` is what the chain begins with.
+    /// `inherited` is what the manifest serves, if it has that from another generation.
     pub fn append(
         &mut self,
         manifest: Manifest,
-        restored: Model,
+        inherited: Option<Model>,
         bucket: &Bucket,
         writer: &Writer,
     ) {
@@ -54,44 +55,59 @@ impl Chain {
         trace::note(format_args!("MANIFEST {name}: epoch {epoch}, {applied}, rebuild {rebuild:?}"));
         trace::count("manifests checked");
         require!(version.0 == self.links.len() as u64 + 1, I3, "{name} is not the next one");
-        for segment in manifest.all_segments().map(|entry| segment_path(&manifest, entry)) {
-            require!(bucket.has(&segment), I5, "{name} names {segment}, which is not stored");
-        }
-        let (served, rebuilt) = self.head().map_or((restored, Model::default()), |head| {
+        or_end(check_published(&manifest, |entry| bucket.has(&segment_path(&manifest, entry))));
+        if let Some(head) = self.head() {
             require!(
                 *writer.id == manifest.writer,
                 I4,
                 "{} writes {name} in the epoch of another",
                 writer.id
             );
-            or_end(ax_invariants::check_order(&head.manifest, &manifest));
-            head.models_of(&manifest, &writer.delivered)
-        });
+            or_end(check_order(&head.manifest, &manifest));
+        }
+        let (served, rebuilt) = match (inherited, self.head()) {
+            (None, Some(head)) => head.models_of(&manifest, &writer.delivered),
+            (inherited, _) => (inherited.unwrap_or_default(), Model::default()),
+        };
         self.links.push(Link { manifest, served, rebuilt, stored_at_ms: kernel::true_ms() });
     }
 
     pub fn move_boundary(&mut self, version: u64) {
-        let age_ms = self.link(version).map_or(0, |link| kernel::true_ms() - link.stored_at_ms);
-        require!(
-            version <= 1 || version == DROPPED || age_ms + MAX_SKEW_MS >= KEEP.as_millis() as i64,
-            I10,
-            "the manifest before version {version} is collected {age_ms} ms after it was replaced"
-        );
+        match self.link(version) {
+            Some(link) => {
+                let keep_ms = KEEP.as_millis() as i64 - MAX_SKEW_MS;
+                or_end(check_boundary(link.arrival(), kernel::true_ms(), keep_ms));
+            }
+            None => {
+                require!(
+                    version <= 1 || version == DROPPED,
+                    I10,
+                    "boundary {version} is beyond the chain"
+                );
+            }
+        }
         self.boundary = self.boundary.max(version);
     }
 
-    /// Whether an object is the boundary, a manifest from there on, or a segment of one.
-    pub fn needs(&self, path: &str) -> bool {
-        let mut kept = self.links.iter().skip(self.boundary.saturating_sub(1) as usize);
-        path.ends_with(&format!("/boundary/{:020}", self.boundary))
-            || kept.any(|Link { manifest, .. }| {
-                path.ends_with(&format!("/manifests/{:020}.pb", manifest.version.0))
-                    || manifest.all_segments().any(|entry| path.contains(&entry.id.0))
-            })
+    /// The boundary, the manifests from there on, and their segments must stay.
+    pub fn check_delete(&self, path: &str) {
+        let boundary = format!("/boundary/{:020}", self.boundary);
+        require!(!path.ends_with(&boundary), I10, "{path} is deleted, and is the boundary");
+        for Link { manifest, .. } in
+            self.links.iter().skip(self.boundary.saturating_sub(1) as usize)
+        {
+            let own = format!("/manifests/{:020}.pb", manifest.version.0);
+            require!(!path.ends_with(&own), I10, "{path} is deleted, and not before the boundary");
+            or_end(check_kept(manifest, |entry| !path.contains(&entry.id.0)));
+        }
     }
 }
 
 impl Link {
+    pub fn arrival(&self) -> Arrival<'_> {
+        Arrival { manifest: &self.manifest, at_ms: self.stored_at_ms }
+    }
+
     /// What the next manifest serves, and what it has rebuilt so far.
     fn models_of(&self, next: &Manifest, delivered: &Delivered) -> (Model, Model) {
         let before = &self.manifest;

@@ -1,5 +1,5 @@
-//! Checks the invariants from outside, on each write to the object store and to coordination and on each answer. The
-//! checks that need no view of the whole world are those of `ax-invariants`.
+//! Checks the invariants from outside, on each write to the object store and to coordination and on each answer. This
+//! keeps the history, and `ax-invariants` judges it.
 
 /// Ends the run unless a condition holds. The invariant and the message follow it.
 macro_rules! require {
@@ -27,6 +27,7 @@ use ax_invariants::Violation;
 use ax_model::{Generation, Manifest, SegmentEntry, VersionToken};
 use bytes::Bytes;
 use chain::Chain;
+use model::Model;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -61,11 +62,11 @@ impl Checker {
         if let Some((shard, _)) = path.split_once("/manifests/") {
             require!(!bucket.has(path), I4, "{path} is overwritten");
             let manifest = ax_store::manifest::decode(bytes).expect("writes are not damaged");
-            let restored = self.restored_model(&manifest);
+            let inherited = self.inherited_model(&manifest);
             self.chains
                 .entry(shard.to_owned())
                 .or_default()
-                .append(manifest, restored, bucket, writer);
+                .append(manifest, inherited, bucket, writer);
         } else if let Some((shard, version)) = path.split_once("/boundary/") {
             let version = version.parse().expect("a boundary is a number");
             self.chains.entry(shard.to_owned()).or_default().move_boundary(version);
@@ -74,7 +75,7 @@ impl Checker {
 
     pub fn check_delete(&self, path: &str) {
         for (_, chain) in self.chains.iter().filter(|(shard, _)| path.starts_with(*shard)) {
-            require!(!chain.needs(path), I10, "{path} is deleted, and not before the boundary");
+            chain.check_delete(path);
             self.check_not_backed_up(chain, path);
             crate::trace::count("deletions checked");
         }
@@ -84,7 +85,7 @@ impl Checker {
     pub fn check_record(&self, etcd: &Etcd, key: &str) {
         if let Some(Assignment { term, .. }) = record(etcd, key) {
             let leading = etcd.get("election/coordinator").map(|leader| leader.created.0);
-            require!(leading == Some(term), I12, "term {term} writes {key} in term {leading:?}");
+            or_end(ax_invariants::check_term(key, term, leading));
         }
         if let Some(Published { generation, shard, version, epoch, .. }) = record(etcd, key)
             && version > 0
@@ -96,6 +97,29 @@ impl Checker {
                 "epoch {epoch} announces version {version} of shard {shard}, which it has not published"
             );
         }
+    }
+
+    /// The documents that a manifest has from another generation, and not from the stream.
+    fn inherited_model(&self, manifest: &Manifest) -> Option<Model> {
+        let Some(head) = self.chain(manifest.generation.0, manifest.shard.0).and_then(Chain::head)
+        else {
+            return Some(self.restored_model(manifest));
+        };
+        if !head.manifest.log_id.is_empty() || manifest.log_id.is_empty() {
+            return None;
+        }
+        let state = |it: &Manifest| {
+            let ranges: Vec<_> = it.segments.iter().map(|entry| entry.range).collect();
+            (it.log_id.clone(), it.position(), it.leader_epoch, it.complete_at_ms, ranges)
+        };
+        let parents = (1..manifest.generation.0).rev().filter_map(|generation| {
+            let shards = (0..).take_while(|shard| self.chain(generation, *shard).is_some()).count();
+            self.chain(generation, manifest.shard.0.checked_rem(shards as u32)?)
+        });
+        let mut links = parents.flat_map(|chain| chain.links.iter().rev());
+        let source = links.find(|it| state(&it.manifest) == state(manifest))?;
+        crate::trace::count("shards begun with segments");
+        Some(source.served.clone())
     }
 
     fn chain(&self, generation: u32, shard: u32) -> Option<&Chain> {

@@ -3,7 +3,7 @@
 use super::{Chain, Files, chain::Link, record};
 use crate::world::World;
 use ax_cluster::{Assignment, Generations, Record, Role};
-use ax_invariants::{Violation, check_pushed, violation};
+use ax_invariants::{Violation, check_caught_up, check_owned, check_pushed, violation};
 use ax_model::{Generation, ShardId, Sharding};
 
 /// Fails until every shard is owned and has no lag, and every query node answers with exactly `files`.
@@ -38,14 +38,12 @@ fn check_shard(world: &World, sharding: Sharding, shard: ShardId) -> Result<(), 
         head.ok_or(violation!(I14, "{name} has no manifest"))?;
     let key = Assignment { shard: shard.0, ..Default::default() }.key();
     let key = if generation == Generation::FIRST { key } else { format!("g{generation}/{key}") };
-    let is_assigned = record(etcd, &key).is_some_and(|it: Assignment| it.indexer == head.writer);
-    if !is_assigned || !machines.iter().any(|machine| machine.runs(&head.writer)) {
-        return Err(violation!(I14, "nobody has taken {name} over from {}", head.writer));
-    }
-    let (position, end) = (head.position(), stream.end(sharding.partition_of(shard)));
-    if position != end || head.rebuild.is_some() || (end.0 > 0 && head.log_id != stream.id()) {
-        return Err(violation!(I14, "{name} stays at {position}; the stream ends at {end}"));
-    }
+    let owner = record(etcd, &key).map(|it: Assignment| it.indexer);
+    let owner = owner.filter(|owner| machines.iter().any(|machine| machine.runs(owner)));
+    check_owned(&name, &head.writer, owner.as_deref())?;
+    let end = stream.end(sharding.partition_of(shard));
+    let is_current = head.rebuild.is_none() && (end.0 == 0 || head.log_id == stream.id());
+    check_caught_up(&name, is_current.then(|| head.position()), end)?;
     if let Some(skipped) =
         stream.records(sharding.partition_of(shard)).find(|it| !served.has_applied(it))
     {

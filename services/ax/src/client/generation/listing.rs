@@ -8,6 +8,7 @@ use crate::client::{
         lines, size,
     },
 };
+use ax_model::Tokenizer;
 use ax_snapshots::time;
 use serde::Deserialize;
 use serde_json::Value;
@@ -28,6 +29,10 @@ pub(super) struct Entry {
     store: Option<String>,
     state: String,
     restored_as_of_ms: Option<i64>,
+    source: Option<u32>,
+    /// Like the tokenizer, unknown to servers of the release before.
+    format: Option<u32>,
+    tokenizer: Option<String>,
     shards_begun: u32,
     pub position: u64,
     pub lag: u64,
@@ -106,6 +111,8 @@ impl Listing {
             ("generation", Right),
             ("served", Left),
             ("shards", Right),
+            ("format", Right),
+            ("tokenizer", Left),
             ("state", Left),
             ("built from", Left),
             ("store", Left),
@@ -116,8 +123,14 @@ impl Listing {
                 it.generation.to_string(),
                 if it.generation == self.served { "yes" } else { "no" }.to_owned(),
                 it.shards.to_string(),
+                it.format.unwrap_or(1).to_string(),
+                it.tokenizer.clone().unwrap_or_else(|| Tokenizer::Code.to_string()),
                 it.state.clone(),
-                it.restored_as_of_ms.map_or_else(|| "the stream".to_owned(), time::show),
+                match (it.restored_as_of_ms, it.source) {
+                    (Some(at_ms), _) => time::show(at_ms),
+                    (None, Some(source)) => format!("generation {source}"),
+                    (None, None) => "the stream".to_owned(),
+                },
                 it.store.clone().unwrap_or_else(|| "own".to_owned()),
                 it.waits_for(0).unwrap_or_else(|| "ready".to_owned()),
             ]

@@ -36,7 +36,7 @@ pub struct GenerationArgs {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// Begin to build one from the change stream.
+    /// Begin to build one, from the change stream or from the segments that are served.
     Start {
         /// Its number of shards: a multiple of `cluster.shards`. By default as many as are served.
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
@@ -44,6 +44,14 @@ enum Action {
         /// Where they go: one of `store.others`, or `own`. By default where those that are served are.
         #[arg(long, value_name = "URL")]
         store: Option<String>,
+        /// How texts are split into words for ranking: `code`, or `cjk` for Chinese, Japanese and Korean, too. By default
+        /// as those that are served are.
+        #[arg(long, value_name = "NAME")]
+        tokenizer: Option<String>,
+        /// Begin with the texts and definitions that are served, which is quicker. The number of shards must be a
+        /// multiple of theirs.
+        #[arg(long)]
+        from_segments: bool,
     },
     /// List them, with how far each is.
     Status,
@@ -98,12 +106,14 @@ pub async fn run(args: GenerationArgs) -> Result<ExitCode, ApiError> {
             }
             return Ok(ExitCode::SUCCESS);
         }
-        Action::Start { shards, store } => {
+        Action::Start { shards, store, tokenizer, from_segments } => {
             let mut begun = jobs::ask(
                 api,
                 Task::StartGeneration(StartGeneration {
                     shards: shards.unwrap_or(0),
                     store: store.unwrap_or_default(),
+                    tokenizer: tokenizer.unwrap_or_default(),
+                    from_segments,
                 }),
             )
             .await?;

@@ -5,10 +5,12 @@ use anyhow::{Context as _, Result, ensure};
 use ax_changes::{ChangeLog, ReadLimits, codec};
 use ax_harness::eventually;
 use ax_invariants::{
-    Coverage, Files, Model, Part, Violation, check, check_order, distinct_files, violation,
+    Coverage, Files, Model, Part, Violation, check, check_kept, check_order, check_published,
+    distinct_files, violation,
 };
 use ax_model::{
-    Change, DocKey, Manifest, Offset, RepoName, Router, ShardId, Sharding, VersionToken,
+    Change, DocKey, Manifest, Offset, RepoName, Router, SegmentEntry, ShardId, Sharding,
+    VersionToken,
 };
 use futures::future::try_join_all;
 use serde::Deserialize;
@@ -176,21 +178,15 @@ impl Shard {
                 bytes => ax_store::manifest::decode(&bytes::Bytes::from(bytes?))?,
             };
             self.manifests.last().map_or(Ok(()), |before| check_order(before, &manifest))?;
-            if let Some(segment) = self.missing_segment(&manifest) {
-                return Err(violation!(I5, "{segment:?} is published, and not stored").into());
-            }
+            check_published(&manifest, |entry| self.is_stored(entry))?;
             self.manifests.push(manifest);
         }
-        match self.manifests.last().and_then(|head| self.missing_segment(head)) {
-            Some(segment) => Err(violation!(I10, "{segment:?} is deleted, and in use").into()),
-            None => Ok(()),
-        }
+        let head = self.manifests.last();
+        Ok(head.map_or(Ok(()), |head| check_kept(head, |entry| self.is_stored(entry)))?)
     }
 
-    fn missing_segment(&self, manifest: &Manifest) -> Option<PathBuf> {
-        let mut paths =
-            manifest.all_segments().map(|it| self.folder.join(format!("segments/{}.seg", it.id)));
-        paths.find(|path| !path.exists())
+    fn is_stored(&self, entry: &SegmentEntry) -> bool {
+        self.folder.join(format!("segments/{}.seg", entry.id)).exists()
     }
 
     fn fold(&mut self, position: u64) -> &Model {

@@ -64,7 +64,7 @@ pub async fn check_settled(run: &Run, pushed: &Files) -> Result<()> {
         check_pushed(name, &files(&answer.files)?, pushed)?;
         for part in &answer.summary.shards {
             let end = run.testbed.stream.bounds(ShardId(part.shard)).await?.end;
-            check!(part.position == end.0, I14, "{part} stays at {} of {end}", part.position);
+            ax_invariants::check_caught_up(part, Some(ax_model::Offset(part.position)), end)?;
         }
         let (_, metrics) = node.api.get_text("/metrics", &[]).await?;
         for counter in metrics.lines().filter(|it| it.starts_with("ax_invariant_violations_total"))

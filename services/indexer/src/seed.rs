@@ -1,0 +1,117 @@
+//! Begins a shard of a new generation with the segments of the old one. That saves reading the stream from its start,
+//! and parsing.
+//!
+//! One manifest of the source is converted, segment by segment, and one link publishes all of them with that manifest's
+//! position. After a crash before it the uploads are orphans, and the next owner begins again with a later manifest.
+
+use crate::{
+    IndexerError,
+    compaction::{Rewriter, Scratch},
+    worker::Worker,
+};
+use ax_engine::{BuildOptions, Snapshot};
+use ax_model::{Manifest, Offset, OffsetRange, RebuildNumber, SegmentEntry, Sharding, now_ms};
+use ax_store::{Link, ShardStore};
+use ax_telemetry::blocking;
+use std::sync::{Arc, atomic::Ordering::Relaxed};
+
+impl Worker {
+    /// The shard to begin with, if the generation has a source and this shard has read nothing yet.
+    pub(crate) fn source(&self, own: &Manifest) -> Option<ShardStore> {
+        if !own.log_id.is_empty() || own.last_rebuild() != RebuildNumber(0) {
+            return None;
+        }
+        let (generation, shard) = self.generations.now().source_of(self.sharding, self.shard)?;
+        Some(self.deps.store.shard(generation, shard))
+    }
+
+    /// Returns the link from which the stream is read: `link` itself if the source has read nothing, or is being rebuilt
+    /// and so may have missed deletions.
+    pub(crate) async fn seed(
+        &self,
+        (source, store): (ShardStore, &ShardStore),
+        link: Arc<Link>,
+        scratch: &Scratch,
+    ) -> Result<Arc<Link>, IndexerError> {
+        self.is_seeding.store(true, Relaxed);
+        self.announce(&link, String::new()).await;
+        let _turn = self.config.seeding.acquire().await;
+        let head = source.head().await?.map(|head| head.next(now_ms()));
+        let Some(old) = head.filter(|it| !it.log_id.is_empty() && it.rebuild.is_none()) else {
+            return Ok(link);
+        };
+        let segments = self.convert_all((&source, store), &old, &link, scratch).await?;
+        self.copy_quarantine(&source, store).await?;
+        let next = Manifest {
+            applied: OffsetRange { from: Offset(0), to: old.position() },
+            log_id: old.log_id,
+            leader_epoch: old.leader_epoch,
+            complete_at_ms: old.complete_at_ms,
+            committed_at_ms: old.committed_at_ms,
+            segments,
+            ..link.next(now_ms())
+        };
+        let link = self.wait_for_store(&link, store.publish(&link, next)).await?;
+        let (shard, position) = (self.shard, link.manifest.position());
+        tracing::info!(%shard, %position, source = %old.generation, "begun with the segments of another generation");
+        Ok(link)
+    }
+
+    /// Converts and uploads the segments of `old`. All are fetched first, since newer ones say what is dead in older ones.
+    async fn convert_all(
+        &self,
+        (source, store): (&ShardStore, &ShardStore),
+        old: &Manifest,
+        link: &Link,
+        scratch: &Scratch,
+    ) -> Result<Vec<SegmentEntry>, IndexerError> {
+        let reader = Rewriter::new(source.clone(), scratch, self.config.local_sources.clone());
+        let mut opened = Vec::with_capacity(old.segments.len());
+        for entry in &old.segments {
+            opened.push(reader.open(entry).await?);
+        }
+        let snapshot = blocking(move || Snapshot::new(opened)).await??;
+        let sharding = match ax_planted::bug("seed-keeps-all") {
+            true => Sharding { shards: self.sharding.partitions, ..self.sharding },
+            false => self.sharding,
+        };
+        let to = (sharding, self.tokenizer()?);
+        let mut entries = Vec::with_capacity(old.segments.len());
+        for (place, was) in old.segments.iter().enumerate() {
+            let id = ax_store::segment_id(self.epoch, uuid::Uuid::now_v7());
+            let dest = scratch.folder().join(format!("{id}.seg"));
+            let options = BuildOptions {
+                shard: self.shard,
+                generation: self.sharding.generation,
+                id,
+                symbols: self.config.symbols,
+                scratch_dir: scratch.folder().to_owned(),
+            };
+            let snapshot = snapshot.clone();
+            let convert = move || ax_engine::convert(&snapshot, place, to, options, &dest);
+            let built = blocking(convert).await??;
+            // The file's own range may be of before a resumption.
+            let entry =
+                SegmentEntry { range: was.range, expunged_to: old.position(), ..built.entry };
+            entries.push(self.wait_for_store(link, store.put_segment(&built.path, &entry)).await?);
+        }
+        Ok(entries)
+    }
+
+    /// What the source set aside is missing here, too. Of its children, the one with its number lists that.
+    async fn copy_quarantine(
+        &self,
+        source: &ShardStore,
+        store: &ShardStore,
+    ) -> Result<(), IndexerError> {
+        if source.shard() != self.shard {
+            return Ok(());
+        }
+        for offset in source.quarantined_offsets(usize::MAX).await?.0 {
+            if let Some(change) = source.quarantined(offset).await? {
+                store.quarantine(&change).await?;
+            }
+        }
+        Ok(())
+    }
+}
