@@ -3,8 +3,8 @@
 //! Each member says its level, and the cluster's is the least of them. So what the release before would misread is
 //! switched on by the end of a rollout, and until somebody uses it the way back stays open.
 
-use crate::{Cluster, Member, Role, jobs::job::Task};
-use ax_model::{Code, Fault, Generation};
+use crate::{Cluster, Generations, Member, Role, jobs::job::Task};
+use ax_model::{Code, Fault, Generation, Tokenizer};
 
 /// The level of this release. `ax.cluster.v1.Member` says what each means.
 pub const LEVEL: u32 = 3;
@@ -33,6 +33,17 @@ impl Cluster {
             .filter(|it| needs_all || it.role() == Role::Coordinator)
             .try_for_each(|member| require(member, level))?;
         Ok(members)
+    }
+}
+
+impl Generations {
+    /// The least level of an indexer that works on a generation. Below it, one would write it otherwise in silence.
+    pub fn level_of(&self, generation: Generation) -> u32 {
+        match generation {
+            _ if self.schema(generation).tokenizer != Tokenizer::Code.name() => SCHEMAS,
+            Generation::FIRST => 0,
+            _ => JOBS,
+        }
     }
 }
 

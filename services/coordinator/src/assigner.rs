@@ -3,7 +3,7 @@
 use crate::assign;
 use ax_cluster::{Assignment, Cluster, ClusterError, Member, Published, PutOutcome, Role, Stored};
 use ax_coordination::{Expect, Guard, Revision};
-use ax_model::{Code, Generation, Sharding};
+use ax_model::{Code, Sharding};
 use std::collections::BTreeMap;
 
 /// Writes the assignments of one generation in one term of a leader.
@@ -13,6 +13,8 @@ pub(crate) struct Assigner {
     pub sharding: Sharding,
     /// A restore has taken the first epoch of each shard.
     pub is_restored: bool,
+    /// Indexers below it get none of the shards.
+    pub level: u32,
     pub term: u64,
     /// Prevents every write once another one leads (invariant I12).
     pub guard: Guard,
@@ -58,9 +60,7 @@ impl Assigner {
 
     async fn indexers(&self) -> Result<BTreeMap<String, Member>, ClusterError> {
         let members = self.cluster.list::<Member>().await?.into_iter().map(|stored| stored.value);
-        let is_first = self.sharding.generation == Generation::FIRST;
-        let indexers =
-            members.filter(|it| it.role() == Role::Indexer && (is_first || it.level > 0));
+        let indexers = members.filter(|it| it.role() == Role::Indexer && it.level >= self.level);
         Ok(indexers.map(|member| (member.id.clone(), member)).collect())
     }
 

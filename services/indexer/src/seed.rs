@@ -3,6 +3,7 @@
 //!
 //! One manifest of the source is converted, segment by segment, and one link publishes all of them with that manifest's
 //! position. After a crash before it the uploads are orphans, and the next owner begins again with a later manifest.
+//! The same owner reuses what it has uploaded, since the collector leaves the uploads of a running epoch alone.
 
 use crate::{
     IndexerError,
@@ -10,10 +11,34 @@ use crate::{
     worker::Worker,
 };
 use ax_engine::{BuildOptions, Snapshot};
-use ax_model::{Manifest, Offset, OffsetRange, RebuildNumber, SegmentEntry, Sharding, now_ms};
-use ax_store::{Link, ShardStore};
+use ax_model::{
+    Manifest, Offset, OffsetRange, RebuildNumber, SegmentEntry, SegmentId, Sharding, now_ms,
+};
+use ax_store::{Link, ShardStore, StoreError};
 use ax_telemetry::blocking;
-use std::sync::{Arc, atomic::Ordering::Relaxed};
+use parking_lot::Mutex;
+use std::{
+    collections::BTreeMap,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering::Relaxed},
+    },
+};
+
+/// How far a worker is with this.
+#[derive(Debug, Default)]
+pub(crate) struct Seeding {
+    is_running: AtomicBool,
+    /// By the segment that each was made of. What was dead in that then is dead in every later manifest, too.
+    uploaded: Mutex<BTreeMap<SegmentId, SegmentEntry>>,
+}
+
+impl Seeding {
+    /// The worker converts segments, or waits for its turn: no position moves, and that is no stall.
+    pub fn is_running(&self) -> bool {
+        self.is_running.load(Relaxed)
+    }
+}
 
 impl Worker {
     /// The shard to begin with, if the generation has a source and this shard has read nothing yet.
@@ -33,15 +58,27 @@ impl Worker {
         link: Arc<Link>,
         scratch: &Scratch,
     ) -> Result<Arc<Link>, IndexerError> {
-        self.is_seeding.store(true, Relaxed);
-        self.announce(&link, String::new()).await;
+        self.seeding.is_running.store(true, Relaxed);
+        let seeded = self.try_seed((source, store), link, scratch).await;
+        self.seeding.is_running.store(false, Relaxed);
+        seeded
+    }
+
+    async fn try_seed(
+        &self,
+        (source, store): (ShardStore, &ShardStore),
+        link: Arc<Link>,
+        scratch: &Scratch,
+    ) -> Result<Arc<Link>, IndexerError> {
+        self.announce_healthy(&link).await;
         let _turn = self.config.seeding.acquire().await;
         let head = source.head().await?.map(|head| head.next(now_ms()));
         let Some(old) = head.filter(|it| !it.log_id.is_empty() && it.rebuild.is_none()) else {
+            tracing::info!(shard = %self.shard, "the source is empty or being rebuilt; reading the stream instead");
             return Ok(link);
         };
-        let segments = self.convert_all((&source, store), &old, &link, scratch).await?;
         self.copy_quarantine(&source, store).await?;
+        let segments = self.convert_all((&source, store), &old, &link, scratch).await?;
         let next = Manifest {
             applied: OffsetRange { from: Offset(0), to: old.position() },
             log_id: old.log_id,
@@ -78,6 +115,14 @@ impl Worker {
         let to = (sharding, self.tokenizer()?);
         let mut entries = Vec::with_capacity(old.segments.len());
         for (place, was) in old.segments.iter().enumerate() {
+            // The file's own range may be of before a resumption.
+            let placed =
+                |entry| SegmentEntry { range: was.range, expunged_to: was.expunged_to, ..entry };
+            let uploaded = self.seeding.uploaded.lock().get(&was.id).cloned();
+            if let Some(entry) = uploaded {
+                entries.push(placed(entry));
+                continue;
+            }
             let id = ax_store::segment_id(self.epoch, uuid::Uuid::now_v7());
             let dest = scratch.folder().join(format!("{id}.seg"));
             let options = BuildOptions {
@@ -90,10 +135,11 @@ impl Worker {
             let snapshot = snapshot.clone();
             let convert = move || ax_engine::convert(&snapshot, place, to, options, &dest);
             let built = blocking(convert).await??;
-            // The file's own range may be of before a resumption.
-            let entry =
-                SegmentEntry { range: was.range, expunged_to: old.position(), ..built.entry };
-            entries.push(self.wait_for_store(link, store.put_segment(&built.path, &entry)).await?);
+            let entry = placed(built.entry);
+            let entry = self.wait_for_store(link, store.put_segment(&built.path, &entry)).await?;
+            self.seeding.uploaded.lock().insert(was.id.clone(), entry.clone());
+            entries.push(entry);
+            self.announce(link, String::new()).await; // progress ends an earlier failure
         }
         Ok(entries)
     }
@@ -108,8 +154,13 @@ impl Worker {
             return Ok(());
         }
         for offset in source.quarantined_offsets(usize::MAX).await?.0 {
-            if let Some(change) = source.quarantined(offset).await? {
-                store.quarantine(&change).await?;
+            match source.quarantined(offset).await {
+                Ok(Some(change)) => store.quarantine(&change).await?,
+                Ok(None) => {}
+                Err(error @ StoreError::ManifestCorrupt { .. }) => {
+                    tracing::warn!(%error, "a change that was set aside is damaged, and is not copied");
+                }
+                Err(error) => return Err(error.into()),
             }
         }
         Ok(())

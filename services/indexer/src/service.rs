@@ -134,7 +134,7 @@ impl Indexer {
             put_off: Default::default(),
             request_before_loss: Default::default(),
             caught_up_at: Default::default(),
-            is_seeding: Default::default(),
+            seeding: Default::default(),
         };
         let work = worker.run(stop.clone());
         self.ended.spawn(async move { (shard, epoch, work.await) });

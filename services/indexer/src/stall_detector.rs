@@ -6,7 +6,6 @@ use ax_cluster::Published;
 use ax_model::{Code, Offset};
 use std::{
     convert::Infallible,
-    sync::atomic::Ordering::Relaxed,
     time::{Duration, Instant},
 };
 
@@ -46,7 +45,7 @@ impl Worker {
             let Some(last) = self.last_hint.lock().clone() else { continue };
             let position = position(&last);
             let lag = self.lag_at(position, bounds.end);
-            if self.is_seeding.load(Relaxed) {
+            if self.seeding.is_running() {
                 timer = StallTimer::default();
             }
             let waited = timer.observe(position, bounds.end, Instant::now());

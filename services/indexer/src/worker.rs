@@ -17,6 +17,7 @@ use crate::{
     grace_period::grace_ends,
     prepare_reader::PutOff,
     rebuild::{self, Opened},
+    seed::Seeding,
     stale_writes::StaleWriteDetector,
     status::{HintWriter, Lag, LagClock, report},
     stream_completeness::StreamCompleteness,
@@ -29,13 +30,7 @@ use ax_model::{
 };
 use ax_store::{Link, Quarantined, ShardStore};
 use parking_lot::Mutex;
-use std::{
-    sync::{
-        Arc,
-        atomic::{AtomicBool, Ordering::Relaxed},
-    },
-    time::Duration,
-};
+use std::{sync::Arc, time::Duration};
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument;
 
@@ -75,8 +70,7 @@ pub(crate) struct Worker {
     pub request_before_loss: Mutex<Option<RebuildNumber>>,
     /// The rebuild that has reached its target, and where the stream ended then.
     pub caught_up_at: Mutex<Option<(RebuildNumber, Offset)>>,
-    /// It converts the segments of another generation, or waits for its turn: no position moves, and that is no stall.
-    pub is_seeding: AtomicBool,
+    pub seeding: Seeding,
 }
 
 impl Worker {
@@ -168,7 +162,6 @@ impl Worker {
         tracing::info!(%shard, %epoch, %version, position = %link.manifest.position(), "took over");
         if let Some(source) = self.source(&link.manifest) {
             let seeded = stop.run_until_cancelled(self.seed((source, store), link, scratch)).await;
-            self.is_seeding.store(false, Relaxed);
             let Some(seeded) = seeded else { return Ok(()) };
             link = seeded?;
             scratch.sweep(&link.manifest, false).await?;
@@ -343,7 +336,7 @@ impl Worker {
 
     /// Announces a link without a failure. If the shard failed at this very position and has more to read, the failure
     /// stays: it may come again with the next record.
-    async fn announce_healthy(&self, link: &Link) {
+    pub(crate) async fn announce_healthy(&self, link: &Link) {
         let last = self.last_hint.lock().clone();
         let position = link.manifest.reading_from();
         let failed_here =

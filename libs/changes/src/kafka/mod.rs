@@ -30,11 +30,12 @@ use ax_model::{Offset, ShardId};
 use client::Client;
 use identity::Identity;
 use native::leader_epoch::{self, Truncation};
+use parking_lot::Mutex;
 use producer::Producer;
 use rdkafka::error::KafkaResult;
 use reader::{KafkaReader, Opening};
+use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
 pub use config::{KafkaConfig, reserved_key};
@@ -59,8 +60,8 @@ struct Shared {
     asking: Arc<Client>,
     identity: Identity,
     producer: Producer,
-    /// What a reader heard last was a record or a partition's end, and no error.
-    is_readable: AtomicBool,
+    /// By partition: whether what a reader heard last was a record or the end, and no error.
+    readable: Mutex<BTreeMap<ShardId, bool>>,
 }
 
 impl KafkaLog {
@@ -81,8 +82,8 @@ impl KafkaLog {
         }
         let identity = Identity::new(config.clone(), asking.clone());
         let producer = Producer::new(config.clone())?;
-        let is_readable = AtomicBool::new(false);
-        Ok(Self { shared: Arc::new(Shared { config, asking, identity, producer, is_readable }) })
+        let readable = Mutex::default();
+        Ok(Self { shared: Arc::new(Shared { config, asking, identity, producer, readable }) })
     }
 }
 
@@ -173,6 +174,11 @@ impl ChangeLog for KafkaLog {
 }
 
 impl Shared {
+    /// Whether some partition was read, and none has failed since.
+    fn is_readable(&self) -> bool {
+        self.readable.lock().values().min() == Some(&true)
+    }
+
     fn check_partition(&self, partition: ShardId) -> Result<(), LogError> {
         let partitions = self.config.partitions;
         if partition.0 < partitions {

@@ -16,7 +16,6 @@ use rdkafka::message::{BorrowedMessage, Headers};
 use std::collections::VecDeque;
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
-use std::sync::atomic::Ordering::Relaxed;
 use std::time::{Duration, Instant};
 use tokio::time::timeout_at;
 
@@ -97,7 +96,7 @@ impl KafkaReader {
             trouble: ConnectionErrors::default(),
             consumer: None,
         };
-        if is_at_end && reader.shared.is_readable.load(Relaxed) {
+        if is_at_end && reader.shared.is_readable() {
             return reader.connect().map(|()| reader);
         }
         let deadline = tokio::time::Instant::now() + max_wait;
@@ -163,7 +162,7 @@ impl KafkaReader {
         };
         if let Some(received) = &received {
             let is_sound = matches!(received, Ok(_) | Err(KafkaError::PartitionEOF(_)));
-            self.shared.is_readable.store(is_sound, Relaxed);
+            self.shared.readable.lock().insert(self.partition, is_sound);
         }
         match received {
             None => Ok(None),

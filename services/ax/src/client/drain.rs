@@ -54,8 +54,7 @@ pub async fn run(args: DrainArgs) -> Result<ExitCode, ApiError> {
     let deadline = deadline.min(Instant::now() + CONFIRMED_WITHIN);
     let mut is_confirmed = can_ask && confirming == ids;
     for id in confirming.into_iter().filter(|_| can_ask) {
-        let is_told = timeout_at(deadline, confirmed(&api, id)).await;
-        is_confirmed &= is_told.map_err(|_| crashed(id))?;
+        is_confirmed &= confirmed(&api, id, server["id"] == id, deadline).await?;
     }
     if args.json {
         line(json!({"members": ids, "confirmed": is_confirmed}))
@@ -72,22 +71,28 @@ pub async fn request(api: &Api, name: &str, force: bool) -> Result<Value, ApiErr
     api.post(&format!("/api/v1/members/{}/drain", segment(name)), &json!({"force": force})).await
 }
 
-fn crashed(id: &str) -> ApiError {
-    ApiError::GivenUp(format!(
-        "{} has left the cluster without confirming the hand-over, and may have crashed; see its log and `ax status`",
-        visible(id)
-    ))
-}
-
-/// Waits until a member has confirmed its drain. False if the server is gone, which may be the same process.
-async fn confirmed(api: &Api, id: &str) -> bool {
+/// Waits until a member has confirmed its drain. False if there is no server to ask any more.
+async fn confirmed(
+    api: &Api,
+    id: &str,
+    is_server: bool,
+    deadline: Instant,
+) -> Result<bool, ApiError> {
+    let began = Instant::now();
     loop {
+        let is_late = Instant::now() >= deadline;
         match api.get(&format!("/api/v1/members/{}/drain", segment(id)), &[]).await {
-            Ok(drain) if drain["done"] == true => return true,
-            Err(ApiError::Unreachable { .. }) => return false,
+            Ok(drain) if drain["done"] == true => return Ok(true),
+            Err(ApiError::Unreachable { .. }) if is_server || is_late => return Ok(false),
+            _ if is_late => break,
             _ => tokio::time::sleep(POLL).await,
         }
     }
+    Err(ApiError::GivenUp(format!(
+        "{} left the cluster {} s ago and has not confirmed the hand-over, so it may have crashed; see its log",
+        visible(id),
+        began.elapsed().as_secs()
+    )))
 }
 
 /// Waits until the members have left. False if the server has gone with them.

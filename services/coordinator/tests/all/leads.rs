@@ -1,8 +1,13 @@
 //! A real coordinator over an embedded coordination store: who gets which shard, when and after whom.
 
-use ax_cluster::{Assignment, Cluster, Member, Membership, Published, Role};
+use ax_cluster::{
+    Assignment, Cluster, GenerationEntry, GenerationState, Generations, Member, Membership,
+    Published, Role, Schema,
+    jobs::{StartGeneration, job::Task},
+};
 use ax_coordination::{Expect, embedded::EmbeddedConfig, embedded::EmbeddedStore};
 use ax_coordinator::{Coordinator, CoordinatorConfig};
+use ax_model::{Code, Generation};
 use ax_store::{Store, StoreConfig};
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio_util::sync::CancellationToken;
@@ -123,5 +128,36 @@ async fn a_chain_ahead_of_its_assignment_gets_a_larger_epoch() -> anyhow::Result
     let fenced = Published { shard: 2, epoch: 1, ..fenced };
     fixture.cluster.put(&fenced, Expect::Any, None).await?;
     fixture.until("a larger one", |rows| rows["00002"].epoch > 1 && rows["00000"].epoch == 1).await;
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn another_tokenizer_is_not_for_the_release_before() -> anyhow::Result<()> {
+    let mut fixture = Fixture::new().await?;
+    let of_level = |id, level| Member { level, ..member(id, Role::Indexer) };
+    let _old = Membership::join(&fixture.cluster, of_level("old", 2), TTL).await?;
+    let _new = Membership::join(&fixture.cluster, of_level("new", 3), TTL).await?;
+    for (tokenizer, refusal) in [("", None), ("cjk", Some(Code::OlderRelease))] {
+        let start = StartGeneration { tokenizer: tokenizer.into(), ..Default::default() };
+        let allowed = fixture.cluster.require_level(Some(&Task::StartGeneration(start))).await;
+        assert_eq!(allowed.err().map(|fault| fault.code), refusal);
+    }
+
+    // As if the older one had come back later.
+    let entry = GenerationEntry {
+        shards: 4,
+        state: GenerationState::Following.into(),
+        schema: Some(Schema { format: 1, tokenizer: "cjk".into() }),
+        job: "start".into(),
+        ..Default::default()
+    };
+    Generations::update(&fixture.store, 4, |all| all.add(entry.clone())).await?;
+    let _coordinator = fixture.coordinator("c");
+    fixture
+        .until("half each", |rows| shares(rows) == BTreeMap::from([("new", 2), ("old", 2)]))
+        .await;
+    fixture.cluster = fixture.cluster.of_generation(Generation(2));
+    let rows = fixture.until("all shards", |rows| rows.len() == 4).await;
+    assert_eq!(shares(&rows), BTreeMap::from([("new", 4)]));
     Ok(())
 }

@@ -1,6 +1,6 @@
 //! A second generation: how it begins, and that it lets the one that is served go first.
 
-use crate::support::{DEADLINE, Fixture, SHARD, delete, put, set};
+use crate::support::{DEADLINE, Fixture, SHARD, delete, faulty_world, put, set};
 use anyhow::{Context, Result, ensure};
 use ax_cluster::{
     Assignment, GenerationEntry, GenerationState, Generations, Published, Schema,
@@ -10,7 +10,7 @@ use ax_coordination::Expect;
 use ax_engine::{Segment, Snapshot};
 use ax_harness::eventually;
 use ax_model::{Code, Fault, Generation, Offset, ShardId, Tokenizer};
-use ax_store::{Link, Quarantined};
+use ax_store::{Link, Quarantined, faults};
 use std::{collections::BTreeSet, sync::Arc};
 
 const SECOND: Generation = Generation(2);
@@ -153,4 +153,19 @@ async fn a_generation_of_a_later_release_is_left_alone_and_that_is_said() -> Res
         indexer.stop().await?;
     }
     Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_beginning_that_fails_is_repeated_without_uploading_again() -> Result<()> {
+    use faults::{Fault::Full, Op::Create, Rule};
+    let (fixture, faults) = faulty_world().await?;
+    fixture.assign("a", 1).await?;
+    let end = fixture.append(vec![put("one", "text")]).await?;
+    let indexer = fixture.start("a");
+    fixture.paths_at(end).await?;
+    faults.inject(Rule { skip: 1, times: 2, ..Rule::next(Create, "g2/s00000/manifests", Full) });
+    faults.inject(Rule { skip: 1, ..Rule::always(Create, "g2/s00000/segments", Full) });
+    start_second(&fixture, GenerationEntry { shards: 1, source: 1, ..Default::default() }).await?;
+    assert_eq!(second_at(&fixture, 0, end).await?.1.stats().live_docs, 1);
+    indexer.stop().await
 }
