@@ -15,6 +15,7 @@ pub const MAX_SKEW_MS: i64 = 2_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fault {
+    /// Unless it is a query node, the writes to its disk are torn, too.
     Kill,
     KillAtCall,
     /// A query node is killed, and files on its disk are lost, cut off or have a flipped bit.
@@ -98,7 +99,12 @@ impl Fault {
         let machine = &mut world.machines[number];
         let time = random::millis(500..=random::pick(&[6_000, 20_000, 70_000])).min(longest);
         match self {
-            Self::Kill => machine.kill(),
+            Self::Kill => {
+                machine.kill();
+                if machine.role != Role::Query {
+                    each_file(&machine.disk(), &tear)?;
+                }
+            }
             Self::KillAtCall => set_trap(world, Harm::Kill),
             Self::PowerCut => cut_power(world)?,
             Self::Terminate => machine.terminate(),
@@ -173,21 +179,32 @@ fn begin_outage(
     world.network.outages.push(outage);
 }
 
-/// Only query nodes use what they find on their disks.
+/// Query nodes use what they find on their disks, so that it is damaged in more ways.
 fn cut_power(world: &mut World) -> io::Result<()> {
     let node = pick_machine(world, Role::Query);
     node.kill();
-    damage_files(&node.disk())
+    each_file(&node.disk(), &damage)
 }
 
-fn damage_files(path: &Path) -> io::Result<()> {
+fn each_file(path: &Path, harm: &impl Fn(&Path) -> io::Result<()>) -> io::Result<()> {
     if path.is_dir() {
         let children = fs::read_dir(path)?.map(|child| Ok(child?.path()));
         let mut children = children.collect::<io::Result<Vec<_>>>()?;
         children.sort();
-        return children.iter().try_for_each(|child| damage_files(child));
+        return children.iter().try_for_each(|child| each_file(child, harm));
     }
-    if !path.exists() || random::chance(40) {
+    if path.exists() { harm(path) } else { Ok(()) }
+}
+
+fn tear(path: &Path) -> io::Result<()> {
+    let bytes = fs::read(path)?;
+    fs::remove_file(path)?; // the killed process may still have it mapped
+    trace::count("files torn");
+    fs::write(path, &bytes[..bytes.len() / 2])
+}
+
+fn damage(path: &Path) -> io::Result<()> {
+    if random::chance(40) {
         return Ok(());
     }
     let mut bytes = fs::read(path)?;

@@ -5,7 +5,7 @@ use crate::{
     BuiltSegment, EngineError, Result,
     docs::{Interner, Strings, flag, write_docs},
     format::{FORMAT, manifest_entry},
-    grams::{GramBuilder, GramSorter},
+    grams::GramBuilder,
     keys::KeyKind,
     repositories,
 };
@@ -84,9 +84,7 @@ impl SegmentBuilder {
     /// trigrams.
     fn write_path_grams(&mut self) -> Result<()> {
         let mut grams = GramBuilder::new(&self.options.scratch_dir);
-        let sorter = self.sorters.first_mut();
-        let mut fresh = GramSorter::new();
-        let sorter = sorter.unwrap_or(&mut fresh);
+        let sorter = &mut self.sorters[0];
         let mut num_keys = 0u32;
         for (key, state) in self.keys.iter() {
             let path = memchr::memchr(0, key).map_or(&[][..], |at| &key[at + 1..]);

@@ -30,7 +30,7 @@ pub(crate) enum BuildPool {
     Foreground,
     /// For merges, which keep searches quick.
     Merges,
-    /// For parsing that can wait.
+    /// For parsing that can wait, and for segments of a generation that nobody searches yet.
     Background,
 }
 

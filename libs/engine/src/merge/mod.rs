@@ -92,7 +92,7 @@ pub fn convert(
     let mut builder = SegmentBuilder::new(options)?;
     builder.tokenize_by(tokenizer);
     builder.parse_within(Duration::ZERO);
-    builder.give_way();
+    builder.runs_on(BuildPool::Background);
     copy(part, how, &mut builder)?;
     builder.finish(part.segment.offsets(), dest)
 }
