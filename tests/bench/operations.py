@@ -170,6 +170,7 @@ class Bench:
             self.wait_until_served(served)
             print(f"`ax generation {action}`, until both query nodes serve it: {time.monotonic() - began:.2f} s")
         self.ax("generation", "drop")
+        print("as usual again:", spread([self.push() for _ in range(30)]))
         self.ax("generation", "start", "--shards", 8, "--from-segments")
         times.clear()
         built = until("it is built", push_until_built)

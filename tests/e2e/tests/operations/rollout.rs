@@ -147,7 +147,7 @@ impl Rollout {
         let front = &self.rehearsal.front.clone();
         self.replace(&ORDER, previous).await;
         self.replace(&ORDER[..4], this).await;
-        refused(front, "generation start", "AX-G003").await;
+        refused(front, "generation start --tokenizer cjk", "AX-G003").await;
         self.replace(&ORDER[4..], this).await;
         crate::says(front, "snapshot create", "is taken").await;
     }
