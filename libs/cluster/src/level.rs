@@ -22,8 +22,9 @@ impl Cluster {
     pub async fn require_level(&self, task: Option<&Task>) -> Result<Vec<Member>, Fault> {
         let members: Vec<_> = self.list::<Member>().await?.into_iter().map(|it| it.value).collect();
         let needs_all = !task.is_some_and(is_on_the_way_back);
+        let is_old = |name: &str| name.is_empty() || name.parse() == Ok(Tokenizer::Code);
         let level = match task {
-            Some(Task::StartGeneration(it)) if it.from_segments || !it.tokenizer.is_empty() => {
+            Some(Task::StartGeneration(it)) if it.from_segments || !is_old(&it.tokenizer) => {
                 SCHEMAS
             }
             _ => JOBS,

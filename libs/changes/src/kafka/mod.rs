@@ -174,9 +174,10 @@ impl ChangeLog for KafkaLog {
 }
 
 impl Shared {
-    /// Whether some partition was read, and none has failed since.
-    fn is_readable(&self) -> bool {
-        self.readable.lock().values().min() == Some(&true)
+    /// Whether a partition was read without an error lately; if it never was, whether another was.
+    fn is_readable(&self, partition: ShardId) -> bool {
+        let readable = self.readable.lock();
+        readable.get(&partition).or(readable.values().max()) == Some(&true)
     }
 
     fn check_partition(&self, partition: ShardId) -> Result<(), LogError> {

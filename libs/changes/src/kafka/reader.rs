@@ -96,7 +96,7 @@ impl KafkaReader {
             trouble: ConnectionErrors::default(),
             consumer: None,
         };
-        if is_at_end && reader.shared.is_readable() {
+        if is_at_end && reader.shared.is_readable(partition) {
             return reader.connect().map(|()| reader);
         }
         let deadline = tokio::time::Instant::now() + max_wait;

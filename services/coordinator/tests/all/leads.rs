@@ -137,7 +137,7 @@ async fn another_tokenizer_is_not_for_the_release_before() -> anyhow::Result<()>
     let of_level = |id, level| Member { level, ..member(id, Role::Indexer) };
     let _old = Membership::join(&fixture.cluster, of_level("old", 2), TTL).await?;
     let _new = Membership::join(&fixture.cluster, of_level("new", 3), TTL).await?;
-    for (tokenizer, refusal) in [("", None), ("cjk", Some(Code::OlderRelease))] {
+    for (tokenizer, refusal) in [("", None), ("code", None), ("cjk", Some(Code::OlderRelease))] {
         let start = StartGeneration { tokenizer: tokenizer.into(), ..Default::default() };
         let allowed = fixture.cluster.require_level(Some(&Task::StartGeneration(start))).await;
         assert_eq!(allowed.err().map(|fault| fault.code), refusal);
