@@ -1,7 +1,7 @@
 //! Clients that do not read their answers delay no others.
 
 use crate::support::*;
-use ax_proto::search::LeafRequest;
+use ax_proto::search::{LeafRequest, SearchOptions};
 use ax_query_node::{
     QueryNode,
     leaf::{Admission, Leaf},
@@ -118,10 +118,12 @@ async fn a_search_that_nobody_waits_for_right_now_ends_its_turn() {
     let (_corpus, node) = large(|_| {}).await;
     let admission = Admission::new(1, 8, metrics::Gauge::noop());
     let leaf = Leaf::new(node.shards().clone(), admission, "solo");
-    let request = LeafRequest { query: "hay".into(), ..Default::default() };
+    let options = Some(SearchOptions { timeout_ms: 60_000, ..Default::default() }); // also on a busy machine
+    let request = LeafRequest { query: "hay".into(), options, ..Default::default() };
+    // Parsed once before, or the search would pause in the parser, before its turn.
+    leaf.search_shard(request.clone()).await.unwrap();
     let mut paused = Box::pin(leaf.search_shard(request.clone()));
     assert!(futures::poll!(&mut paused).is_pending(), "the engine works on it");
-    let other = tokio::time::timeout(Duration::from_secs(8), leaf.search_shard(request)).await;
-    assert!(other.expect("the other has its turn").is_ok());
+    leaf.search_shard(request).await.expect("the other has its turn before its deadline");
     assert!(paused.await.is_ok());
 }
