@@ -2,6 +2,11 @@
 # Kafka, etcd and object store.
 mode: standalone
 
+# -- Who gets in. `oidc`: people sign in at a provider. `proxy`: an authenticating proxy says who they are. `keys`: only API
+# keys and the admin token. `none`: whoever reaches the service reads all code. A new cluster needs one; otherwise empty
+# is `none`
+signIn: ""
+
 image:
   # -- Where you pushed what `make image` built. The chart of a release names the image of that release
   repository: ghcr.io/automatosx/automatosx
@@ -29,8 +34,11 @@ secrets:
   coordination: {}
   # -- `webhook_secret`. With it, pushes may be announced at `/webhooks/`
   ingest: {}
+  # -- `client_secret`. Only pods that answer searches get it
+  oidc: {}
 
-# -- What changes something, such as adding repositories, needs this token. Searches do not.
+# -- What changes something, such as adding repositories, needs this token. With `signIn` it also reads everything,
+# and has at least 20 characters.
 adminToken:
   enabled: true
   # -- Name of a secret of yours. If empty the chart makes one, and keeps it over upgrades and `helm uninstall`. Name one
@@ -53,11 +61,21 @@ certificates:
   coordination: {existingSecret: "", ca: ca.crt, certificate: "", key: ""}
   # -- Servers of remote repositories
   ingest: {existingSecret: "", ca: ca.crt}
+  # -- The provider of `signIn: oidc`, and `codeHosts`
+  access: {existingSecret: "", ca: ca.crt}
   # -- The collector of traces
   telemetry: {existingSecret: "", ca: ca.crt}
 
 # -- API keys for programs, by name, as `ax keys generate NAME` prints them. They have only hashes. What is taken out is refused.
 keys: {}
+
+# -- Roles, and who reads what, by name, with the keys of docs/configuration.md, as in `{staff: {groups: [engineering],
+# repositories: ["**"]}}`. With `signIn`, people read only what a grant or a code host gives them.
+grants: {}
+
+# -- Code hosts whose own permissions count, by name, as in `{github: {kind: github, client_id: Iv1.0123, client_secret:
+# {existingSecret: github-app, key: secret}}}`. Only pods that answer searches get the secrets.
+codeHosts: {}
 
 # -- Repositories to keep, as in `[{source: "https://github.com/BurntSushi/ripgrep", branches: [master]}]`. `name` and
 # `branches` may be left out. What is taken out of the list goes from the index; repositories that people added stay.
@@ -105,9 +123,11 @@ gateway:
 # -- All that is not named here is denied, where the cluster's network enforces policies.
 networkPolicy:
   enabled: true
-  # -- Who may search and send webhooks, as in `[{namespaceSelector: {}}]`; everybody if empty
+  # -- Who may search and send webhooks, as in `[{namespaceSelector: {}}]`; everybody if empty. With
+  # `signIn: proxy`, the proxy alone
   clients: []
-  # -- Who may read metrics, and so search, which has the same port. If empty: every pod without `clients`, nobody with them
+  # -- Who may read metrics; without `signIn` also search, which then has the same port. If empty: nobody with `clients` or
+  # `signIn`, otherwise every pod
   monitoring: []
   # -- Further rules for what pods may reach, in the form of a NetworkPolicy's `egress`
   egress: []

@@ -12,7 +12,7 @@ builds=${CARGO_TARGET_DIR:-$root/target}
 ax=${AX_BIN:-$({ find "$builds" -maxdepth 2 -name ax -type f -printf '%T@ %p\n' 2>/dev/null || true; } | sort -rn | sed -n '1s/^[^ ]* //p')}
 # What to render: the defaults, every example, and everything switched on in both modes.
 cases=("" "$chart/examples/trial.yaml" "$chart/examples/cluster.yaml" "$here/values/standalone.yaml" "$here/values/cluster.yaml"
-  "$chart/examples/quorum.yaml")
+  "$chart/examples/quorum.yaml" "$chart/examples/proxy.yaml")
 # Kinds that Kubernetes itself does not have, and so no schema of.
 foreign=ServiceMonitor,PrometheusRule,ScaledObject,HTTPRoute
 work=$(mktemp -d)
@@ -58,7 +58,7 @@ settings() {
   for values in "${cases[@]}"; do
     helm template test "$chart" --show-only templates/config.yaml ${values:+--values "$values"} |
       sed -n '/^  ax\.toml: |$/,/^---$/{s/^    //p}' >"$work/ax.toml"
-    AX_CLUSTER__ADMIN_TOKEN=given "$ax" config check --config "$work/ax.toml" >/dev/null
+    AX_CLUSTER__ADMIN_TOKEN=long-enough-for-sign-in "$ax" config check --config "$work/ax.toml" >/dev/null
   done
 }
 

@@ -2,7 +2,7 @@
 # Installs the Helm chart in a real Kubernetes, in both modes, and does to it what operators do, while people search.
 # It needs root, and takes some minutes. A failure leaves the logs of Kubernetes and of all pods, and says where.
 #
-#   cluster.sh [standalone|declared|cluster]...      AX_BIN names the `ax` to test
+#   cluster.sh [standalone|declared|keys|cluster]...      AX_BIN names the `ax` to test
 set -euo pipefail
 source "$(dirname "$0")/tools.sh"
 
@@ -153,6 +153,32 @@ removal_says() {
   grep -o "$2" <<<"$answer" || { echo "not $2: $answer"; return 1; }
 }
 
+keys() {
+  local key pod
+  step 'keys: the job, the test and the client in the pod get in, and nobody else'
+  helm install locked "$chart" --namespace test --values "$here/values/declared.yaml" --set signIn=keys \
+    --set 'networkPolicy.monitoring[0].ipBlock.cidr=0.0.0.0/0' --wait --timeout 3m >/dev/null
+  helm test locked --namespace test | grep Phase
+  key=$(k exec locked-automatosx-0 -- /usr/bin/ax keys create test --json | jq -r .key)
+  pod=$(k get pod locked-automatosx-0 -o 'jsonpath={.status.podIP}')
+  answers 200 -H "Authorization: Bearer $key" "http://$pod:7080/api/v1/search?q=anchorword"
+  answers 401 "http://$pod:7080/api/v1/search?q=anchorword"
+  answers 401 "http://$pod:7080/metrics"
+  answers 200 "http://$pod:7087/metrics"
+
+  step 'keys: an upgrade that forgets them is refused'
+  { helm upgrade locked "$chart" --namespace test --reset-values 2>&1 || true; } | grep 'this release has sign-in'
+  helm uninstall locked --namespace test --wait >/dev/null
+}
+
+# `answers STATUS ARGUMENT...` fails unless curl gets that status.
+answers() {
+  local status
+  status=$(curl -sS -m 10 -o /dev/null -w '%{http_code}' "${@:2}")
+  echo "$status ${*: -1}"
+  [ "$status" = "$1" ]
+}
+
 # `certificate NAME` makes the secret `page`, as cert-manager would.
 certificate() (
   cd "$AX_IN_NODE/pki"
@@ -183,7 +209,7 @@ scale_out() {
 release() {
   local command=$1 from=$2
   shift 2
-  helm "$command" automatosx "$from" --namespace test --values "$chart/examples/trial.yaml" --values "$here/values/declared.yaml" \
+  helm "$command" automatosx "$from" --namespace test --values "$from/examples/trial.yaml" --values "$here/values/declared.yaml" \
     --wait --timeout 5m "$@"
 }
 
@@ -195,8 +221,8 @@ cluster() {
   release install "$(previous_chart)" "${previous[@]}" >/dev/null
   finds $service anchorword
 
-  step 'cluster: upgrade'
-  searching $service replacing release upgrade "$chart"
+  step 'cluster: upgrade, with values from before there was signIn'
+  searching $service replacing release upgrade "$chart" --set signIn=null
   helm test automatosx --namespace test | grep Phase
   curl -fsS "http://$(address $service)/log?repo=$(curl -fsS "http://$(address $service)/api/v1/repos" | cut -d '"' -f 6)&path=anchorword.rs" |
     grep -o 'Add anchorword'    # history comes from ingest
@@ -250,5 +276,5 @@ kubectl config set-context --current --namespace=test >/dev/null
 kubectl label namespace test pod-security.kubernetes.io/enforce=restricted >/dev/null
 trap '[ $? = 0 ] || keep_logs' EXIT
 repositories
-[ $# -gt 0 ] || set -- standalone declared cluster
+[ $# -gt 0 ] || set -- standalone declared keys cluster
 for mode in "$@"; do "$mode"; done

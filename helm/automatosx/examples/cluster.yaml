@@ -5,8 +5,11 @@
 # The secret `code-search-kafka` has the certificate authority and the password of Kafka's user. Access to the bucket comes
 # with the service accounts; with keys instead, see `secrets.store` in values.yaml.
 mode: cluster
+signIn: oidc
 
 config:
+  access: {url: "https://search.example.org"}
+  oidc: {issuer: "https://id.example.org", client_id: code-search}   # it sends people back to /auth/callback
   cluster: {shards: 16}   # four times the indexers; keep it, `ax generation start` multiplies it
   changes:
     bootstrap: kafka-1.example.org:9093,kafka-2.example.org:9093,kafka-3.example.org:9093
@@ -18,6 +21,8 @@ config:
   store: {url: "s3://example-code-search", region: eu-central-1}
 
 secrets:
+  oidc:
+    client_secret: {existingSecret: code-search-oidc, key: client-secret}
   changes:
     password: {existingSecret: code-search-kafka, key: password}
   ingest:
@@ -26,6 +31,10 @@ secrets:
 certificates:
   changes: {existingSecret: code-search-kafka}
   coordination: {existingSecret: code-search-etcd, certificate: tls.crt, key: tls.key}
+
+grants:
+  admins: {groups: [search-admins], role: admin}
+  engineers: {groups: [engineering], repositories: ["**"]}
 
 gitCredentials: {existingSecret: code-search-git}
 
@@ -47,6 +56,9 @@ coordinator:
   serviceAccount: {annotations: {eks.amazonaws.com/role-arn: "arn:aws:iam::123456789012:role/code-search-coordinator"}}
 
 ingress: {enabled: true, className: nginx, host: search.example.org, tlsSecret: search-example-org}
+
+networkPolicy:
+  monitoring: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
 
 metrics:
   serviceMonitor: {enabled: true}

@@ -1,5 +1,6 @@
 # `mode: cluster` in small, on the servers of trial-backends.yaml, which says how to install both.
 mode: cluster
+signIn: none   # whoever reaches the service reads all code
 
 config:
   changes: {bootstrap: "trial-kafka:9092"}

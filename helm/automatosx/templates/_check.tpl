@@ -27,9 +27,14 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- include "automatosx.checkSignIn" . }}
 {{- $policy := .Values.networkPolicy }}
-{{- if and $policy.enabled $policy.clients (not $policy.monitoring) (or .Values.metrics.serviceMonitor.enabled .Values.metrics.annotations) }}
+{{- if and $policy.enabled (not $policy.monitoring) (or .Values.metrics.serviceMonitor.enabled .Values.metrics.annotations) }}
+{{- if $policy.clients }}
 {{- fail "\n\nnetworkPolicy.clients keeps Prometheus out, too: name it in networkPolicy.monitoring\n" }}
+{{- else if include "automatosx.signIn" . }}
+{{- fail "\n\nwith signIn, not every pod may read metrics: name Prometheus in networkPolicy.monitoring\n" }}
+{{- end }}
 {{- end }}
 {{- range $section, $keys := .Values.secrets }}
 {{- range $key, $given := $keys }}

@@ -32,8 +32,15 @@ Bytes of a quantity such as 20Gi, as an integer; from a dict with `quantity` and
       "name" (printf "%s.persistence.size" (include "automatosx.front" .))) }}
 cluster:
   data: /data
+{{- if include "automatosx.signIn" . }}
+access:
+  required: true
+{{- end }}
 query:
   listen: {{ printf "%s:7080" $any | quote }}
+  {{- if include "automatosx.signIn" . }}
+  metrics_listen: {{ printf "%s:7087" $any | quote }}
+  {{- end }}
   {{- if eq .Values.mode "cluster" }}
   grpc_listen: {{ printf "%s:7081" $any | quote }}
   {{- /* Ingest speaks plain HTTP: who wants TLS between nodes decides about that. */}}
@@ -85,6 +92,10 @@ coordination:
 {{- define "automatosx.config" -}}
 {{- $all := mergeOverwrite (include "automatosx.ownConfig" . | fromYaml)
       (include "automatosx.certificateConfig" . | fromYaml) (deepCopy .Values.config) }}
+{{- with $all.access }}{{ if or .url .hosts }}
+{{- /* Either makes nodes refuse all other names, and the chart's jobs ask by that of the service. */}}
+{{- $_ := set . "hosts" (append (.hosts | default list) (include "automatosx.host" $) | uniq) }}
+{{- end }}{{ end }}
 {{- range $name, $key := .Values.keys }}
 {{- if not $.Values.adminToken.enabled }}{{ fail "keys: without adminToken.enabled everybody may change everything" }}{{ end }}
 {{- $_ := set $all (print "keys." $name) $key }}

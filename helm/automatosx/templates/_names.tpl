@@ -68,11 +68,16 @@ helm.sh/chart: {{ printf "%s-%s" $root.Chart.Name $root.Chart.Version | replace 
 {{ if .Values.certificates.query.existingSecret }}https{{ else }}http{{ end }}
 {{- end }}
 
-{{- define "automatosx.server" -}}
-{{ include "automatosx.scheme" . }}://{{ include "automatosx.fullname" . }}.{{ .Release.Namespace }}.svc:{{ .Values.service.port }}
+{{/* The name of the search service within the cluster. */}}
+{{- define "automatosx.host" -}}
+{{ include "automatosx.fullname" . }}.{{ .Release.Namespace }}.svc
 {{- end }}
 
-{{/* The port on which a role has `/healthz`, `/readyz` and `/metrics`. */}}
+{{- define "automatosx.server" -}}
+{{ include "automatosx.scheme" . }}://{{ include "automatosx.host" . }}:{{ .Values.service.port }}
+{{- end }}
+
+{{/* The port on which a role has `/healthz`, `/readyz` and `/metrics`. With sign-in, the open metrics of searches are on 7087. */}}
 {{- define "automatosx.port" -}}
 {{ get (dict "standalone" 7080 "query" 7080 "ingest" 7083 "indexer" 7084 "coordinator" 7085) . }}
 {{- end }}

@@ -13,7 +13,7 @@ role, as YAML.
 {{- toYaml $all }}
 {{- end }}
 
-{{/* Variables from secrets. Only who takes webhooks needs their secret. */}}
+{{/* Variables from secrets. Only who takes webhooks needs their secret, and only who signs people in that of the provider. */}}
 {{- define "automatosx.secretEnv" -}}
 {{- $root := index . 0 }}{{ $role := index . 1 }}
 {{- if $root.Values.adminToken.enabled }}
@@ -22,9 +22,10 @@ role, as YAML.
   valueFrom: {secretKeyRef: { {{- include "automatosx.adminToken" $root -}} }}
 {{- end }}
 {{- end }}
+{{- $only := dict "ingest" "ingest" "oidc" "query" }}
 {{- range $section, $keys := $root.Values.secrets }}
 {{- range $key, $given := $keys }}
-{{- if and $given (or (ne $section "ingest") (has $role (list "ingest" "standalone"))) }}
+{{- if and $given (has $role (list (get $only $section | default $role) "standalone")) }}
 - name: AX_{{ upper $section }}__{{ upper $key }}
   valueFrom:
     secretKeyRef:
@@ -57,9 +58,12 @@ role, as YAML.
 {{- $answers := has $role (list "query" "standalone") }}
 {{- $reads := has $role (list "ingest" "standalone") }}
 {{- $tokens := and $reads (include "automatosx.connectionTokens" $root | trim) }}
+{{- $permissions := and $answers (include "automatosx.permissions" $root) }}
+{{- $codeHosts := and $answers (include "automatosx.codeHostSecrets" $root | trim) }}
+{{- $metricsApart := and $answers (include "automatosx.signIn" $root) }}
 {{- $votes := and (eq $role "coordinator") (include "automatosx.quorum" $root) }}
 {{- $scheme := ternary (include "automatosx.scheme" $root) "http" $answers }}
-{{- $host := printf "%s.%s.svc" (include "automatosx.fullname" $root) $root.Release.Namespace -}}
+{{- $host := include "automatosx.host" $root -}}
 metadata:
   labels:
     {{- /* Not the chart's version: it says nothing about the pods, and would roll them. */}}
@@ -73,11 +77,14 @@ metadata:
     {{- if and $reads $values.connections }}
     checksum/connections: {{ include "automatosx.connections" $root | sha256sum }}
     {{- end }}
+    {{- with $permissions }}
+    checksum/permissions: {{ sha256sum . }}
+    {{- end }}
     {{- if $values.metrics.annotations }}
     prometheus.io/scrape: "true"
-    prometheus.io/port: {{ include "automatosx.port" $role | quote }}
+    prometheus.io/port: {{ if $metricsApart }}"7087"{{ else }}{{ include "automatosx.port" $role | quote }}{{ end }}
     prometheus.io/path: /metrics
-    prometheus.io/scheme: {{ $scheme }}
+    prometheus.io/scheme: {{ if $metricsApart }}http{{ else }}{{ $scheme }}{{ end }}
     {{- end }}
     {{- with $own.annotations }}{{ toYaml . | nindent 4 }}{{ end }}
 spec:
@@ -167,6 +174,10 @@ spec:
         - name: quorum
           containerPort: 7086
         {{- end }}
+        {{- if $metricsApart }}
+        - name: metrics
+          containerPort: 7087
+        {{- end }}
         {{- if and (eq $role "standalone") $values.secrets.ingest.webhook_secret }}
         - name: webhooks
           containerPort: 7083
@@ -197,6 +208,9 @@ spec:
         - {name: certificates-{{ $section }}, mountPath: /etc/automatosx/certificates/{{ $section }}, readOnly: true}
         {{- end }}
         {{- end }}
+        {{- if $codeHosts }}
+        - {name: code-hosts, mountPath: /etc/automatosx/code-hosts, readOnly: true}
+        {{- end }}
         {{- if $tokens }}
         - {name: connections, mountPath: /etc/automatosx/connections, readOnly: true}
         {{- end }}
@@ -215,6 +229,11 @@ spec:
     - name: certificates-{{ $section }}
       secret: {secretName: {{ $given.existingSecret }}}
     {{- end }}
+    {{- end }}
+    {{- with $codeHosts }}
+    - name: code-hosts
+      projected:
+        sources: {{- . | nindent 10 }}
     {{- end }}
     {{- with $tokens }}
     - name: connections

@@ -8,6 +8,7 @@ data:
   ax.toml: |
     {{- regexReplaceAll "(?m) +$" (include "automatosx.config" . | trim | nindent 4) "" }}
     {{- with include "automatosx.connections" . | trim }}{{ . | nindent 4 }}{{ end }}
+    {{- with include "automatosx.permissions" . | trim }}{{ . | nindent 4 }}{{ end }}
 {{- $given := dict }}
 {{- range $section, $keys := .Values.secrets }}
 {{- range $key, $secret := $keys }}

@@ -21,7 +21,15 @@ spec:
       interval: {{ $metrics.serviceMonitor.interval }}
       relabelings:
         - {sourceLabels: [__meta_kubernetes_service_label_app_kubernetes_io_component], targetLabel: role}
-        {{- if eq (include "automatosx.scheme" .) "https" }}
+        {{- if include "automatosx.signIn" . }}
+        {{- /* Those that answer searches want credentials there, and have a further port. */}}
+        - {sourceLabels: [role], regex: {{ include "automatosx.front" . }}, action: drop}
+    - port: metrics
+      path: /metrics
+      interval: {{ $metrics.serviceMonitor.interval }}
+      relabelings:
+        - {sourceLabels: [__meta_kubernetes_service_label_app_kubernetes_io_component], targetLabel: role}
+        {{- else if eq (include "automatosx.scheme" .) "https" }}
         {{- /* Only those that answer searches speak TLS there, under a name that is not the pod's. */}}
         - {sourceLabels: [role], regex: {{ include "automatosx.front" . }}, targetLabel: __scheme__, replacement: https}
       tlsConfig: {insecureSkipVerify: true}

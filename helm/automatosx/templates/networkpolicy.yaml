@@ -12,8 +12,10 @@ open instead. Nobody needs a rule for the probes of the host.
 {{- $front := include "automatosx.front" . }}
 {{- $own := dict "podSelector" (dict "matchLabels" (include "automatosx.selector" (list . "") | fromYaml)) }}
 {{- $everywhere := dict "namespaceSelector" dict }}
-{{- /* Metrics share their ports with searches and webhooks: to let every pod read them would undo `clients`. */}}
-{{- $monitoring := $policy.monitoring | default (list (ternary $everywhere $own (empty $policy.clients))) }}
+{{- $signIn := include "automatosx.signIn" . }}
+{{- /* Metrics share their ports with searches and webhooks: to let every pod read them would undo `clients`. And they
+       tell of repositories that not everybody who signs in may see. */}}
+{{- $monitoring := $policy.monitoring | default (list (ternary $everywhere $own (empty (or $policy.clients $signIn)))) }}
 {{- $ports := list }}
 {{- range splitList "," (dig "changes" "bootstrap" "" $config) }}
 {{- if . }}{{ $ports = append $ports (include "automatosx.portOf" (trim . | trimPrefix "/") | int) }}{{ end }}
@@ -51,8 +53,12 @@ spec:
     {{- if eq $role $front }}
     - ports: [{port: {{ $http }}}]
       {{- with $policy.clients }}
-      from: {{- concat . $monitoring (list $own) | uniq | toYaml | nindent 8 }}
+      from: {{- concat . (ternary $monitoring list (empty $signIn)) (list $own) | uniq | toYaml | nindent 8 }}
       {{- end }}
+    {{- if $signIn }}
+    - ports: [{port: 7087}]
+      from: {{- toYaml $monitoring | nindent 8 }}
+    {{- end }}
     {{- else }}
     - ports: [{port: {{ $http }}}]
       from: {{- toYaml $monitoring | nindent 8 }}
@@ -99,6 +105,14 @@ spec:
       to:
         - ipBlock: {cidr: 0.0.0.0/0, except: [169.254.0.0/16]}
         - ipBlock: {cidr: "::/0", except: ["fe80::/10", "fd00:ec2::/32"]}
+    {{- end }}
+    {{- with and (eq $role $front) (include "automatosx.signInPorts" $) }}
+    {{- /* The provider and the code hosts. Some networks do not count pods among addresses. */}}
+    - ports: {{ . }}
+      to:
+        - ipBlock: {cidr: 0.0.0.0/0, except: [169.254.0.0/16]}
+        - ipBlock: {cidr: "::/0", except: ["fe80::/10", "fd00:ec2::/32"]}
+        - namespaceSelector: {}
     {{- end }}
     {{- if and $remote (not $.Values.secrets.store.access_key) }}
     {{- /* The services from which pods get the credentials of their service account. */}}

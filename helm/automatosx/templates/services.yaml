@@ -18,6 +18,22 @@ spec:
     {{- if and $webhooks (eq $front "standalone") }}
     - {name: webhooks, port: 7083, targetPort: webhooks}
     {{- end }}
+{{- if and (eq $front "standalone") (include "automatosx.signIn" .) }}
+---
+{{- /* Not a port of the service above, which may be a load balancer: it asks for no credentials. */}}
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "automatosx.workload" (list . "metrics") }}
+  namespace: {{ .Release.Namespace }}
+  labels: {{- include "automatosx.labels" (list . $front) | nindent 4 }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {{- include "automatosx.selector" (list . $front) | nindent 4 }}
+  ports:
+    - {name: metrics, port: 7087, targetPort: metrics}
+{{- end }}
 {{- if eq .Values.mode "cluster" }}
 {{- range $role := splitList " " (include "automatosx.roles" .) }}
 ---
@@ -38,6 +54,9 @@ spec:
     - {name: http, port: {{ include "automatosx.port" $role }}, targetPort: http}
     {{- if eq $role "query" }}
     - {name: grpc, port: 7081, targetPort: grpc}
+    {{- if include "automatosx.signIn" $ }}
+    - {name: metrics, port: 7087, targetPort: metrics}
+    {{- end }}
     {{- else if and (eq $role "coordinator") (include "automatosx.quorum" $) }}
     - {name: quorum, port: 7086, targetPort: quorum}
     {{- end }}

@@ -19,6 +19,11 @@ tests:
     asserts:
       - matchRegex: {path: 'data["ax.toml"]', pattern: '(?m)^\[keys\.ci\]\nhashes = \["01010101:(ab)+"\]\nscope = "ingest"$'}
 
+  - it: has nothing of sign-in without it
+    documentSelector: {path: kind, value: ConfigMap}
+    asserts:
+      - notMatchRegex: {path: 'data["ax.toml"]', pattern: '\[access\]|metrics_listen'}
+
   - it: keeps the cache smaller than its volume
     set: {standalone.persistence.size: 1.5Ti}
     documentSelector: {path: kind, value: ConfigMap}

@@ -1,7 +1,8 @@
 # From an EKS cluster to a search page.
 #
 #   terraform init
-#   terraform apply -var region=eu-central-1 -var eks_cluster=prod -var 'subnet_ids=["subnet-a","subnet-b","subnet-c"]'
+#   terraform apply -var region=eu-central-1 -var eks_cluster=prod -var 'subnet_ids=["subnet-a","subnet-b","subnet-c"]' \
+#     -var sign_in=none
 
 terraform {
   required_version = ">= 1.9, < 2.0"
@@ -77,6 +78,8 @@ module "release" {
   image          = var.image
   repositories   = var.repositories
   storage_class  = var.storage_class
+  sign_in        = var.sign_in
+  extra_values   = var.extra_values
 }
 
 output "search_page" {

@@ -39,3 +39,15 @@ variable "storage_class" {
   type        = string
   default     = ""
 }
+
+variable "sign_in" {
+  description = "Who gets in: oidc, proxy, keys, or none for whoever reaches the service. A new release needs it."
+  type        = string
+  default     = null
+}
+
+variable "extra_values" {
+  description = "Further values for the chart as YAML, such as the settings of sign-in."
+  type        = list(string)
+  default     = []
+}

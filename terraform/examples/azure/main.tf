@@ -2,7 +2,8 @@
 #
 #   export ARM_SUBSCRIPTION_ID=… CONFLUENT_CLOUD_API_KEY=… CONFLUENT_CLOUD_API_SECRET=…
 #   terraform init
-#   terraform apply -var aks_cluster=prod -var resource_group=shop -var confluent_environment=env-abc123
+#   terraform apply -var aks_cluster=prod -var resource_group=shop -var confluent_environment=env-abc123 \
+#     -var sign_in=none
 
 terraform {
   required_version = ">= 1.9, < 2.0"
@@ -91,6 +92,8 @@ module "release" {
   image          = var.image
   repositories   = var.repositories
   storage_class  = var.storage_class
+  sign_in        = var.sign_in
+  extra_values   = var.extra_values
 }
 
 output "search_page" {

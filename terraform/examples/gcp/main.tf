@@ -2,7 +2,8 @@
 #
 #   gcloud services enable managedkafka.googleapis.com
 #   terraform init
-#   terraform apply -var project=shop-prod -var region=europe-west3 -var gke_cluster=prod -var subnet=default
+#   terraform apply -var project=shop-prod -var region=europe-west3 -var gke_cluster=prod -var subnet=default \
+#     -var sign_in=none
 
 terraform {
   required_version = ">= 1.9, < 2.0"
@@ -74,6 +75,8 @@ module "release" {
   image          = var.image
   repositories   = var.repositories
   storage_class  = var.storage_class
+  sign_in        = var.sign_in
+  extra_values   = var.extra_values
 }
 
 output "search_page" {

@@ -19,6 +19,7 @@ locals {
         annotations = { "checksum/kafka" = nonsensitive(substr(sha256(coalesce(var.kafka_password, "-")), 0, 8)) }
       }
     },
+    var.sign_in == null ? {} : { signIn = var.sign_in },
     var.image == null ? {} : { image = var.image },
     var.storage_class == "" ? {} : {
       for role in ["indexer", "ingest", "query"] : role => { persistence = { storageClass = var.storage_class } }
@@ -33,6 +34,17 @@ locals {
       }
     },
   )
+}
+
+# A warning and no error, so that releases from before sign-in go on. The chart itself refuses a new one, but only after
+# Kafka is made.
+check "sign_in" {
+  assert {
+    condition = anytrue(concat(
+      [var.sign_in != null, can(var.values.signIn)], [for text in var.extra_values : can(yamldecode(text).signIn)]
+    ))
+    error_message = "Set sign_in to oidc, proxy, keys or none. Without it a new release is refused, and one that is there lets whoever reaches it read all code."
+  }
 }
 
 resource "kubernetes_namespace_v1" "this" {

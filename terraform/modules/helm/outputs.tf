@@ -9,6 +9,6 @@ output "search_page" {
 }
 
 output "admin_token" {
-  description = "The command that prints the token for adding and removing repositories."
+  description = "The command that prints the admin token, which may do everything."
   value       = "kubectl -n ${var.namespace} get secret ${var.release}-admin -o 'jsonpath={.data.token}' | base64 -d"
 }

@@ -84,6 +84,20 @@ variable "repositories" {
   default = []
 }
 
+variable "sign_in" {
+  description = <<-EOT
+    Who gets in: oidc, proxy, keys, or none for whoever reaches the service. A new release needs it; one that is there
+    stays open without it. The settings of oidc and proxy, and grants, go into `extra_values`.
+  EOT
+  type        = string
+  default     = null
+
+  validation {
+    condition     = var.sign_in == null ? true : contains(["oidc", "proxy", "keys", "none"], var.sign_in)
+    error_message = "It is oidc, proxy, keys or none."
+  }
+}
+
 variable "ingress" {
   description = <<-EOT
     Where people find the search page, through the ingress controller of the cluster. `tls_secret` has the

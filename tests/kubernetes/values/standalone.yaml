@@ -1,5 +1,7 @@
 # Everything that is off by default, in `mode: standalone`.
 image: {digest: "sha256:0000000000000000000000000000000000000000000000000000000000000000", pullSecrets: [registry]}
+signIn: keys
+grants: {open: {everybody: true, public: true}}
 secrets: {ingest: {webhook_secret: {value: secret}}}
 certificates:
   query: {existingSecret: page, ca: ca.crt}

@@ -20,6 +20,7 @@ run "ends_in_a_search_page" {
     region      = "eu-central-1"
     eks_cluster = "prod"
     subnet_ids  = ["subnet-a", "subnet-b", "subnet-c"]
+    sign_in     = "none"
   }
   assert {
     condition     = strcontains(output.search_page, "port-forward service/automatosx")

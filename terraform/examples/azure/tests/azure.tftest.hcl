@@ -28,6 +28,7 @@ run "ends_in_a_search_page" {
     aks_cluster           = "prod"
     resource_group        = "shop"
     confluent_environment = "env-abc123"
+    sign_in               = "keys"
   }
   assert {
     condition     = strcontains(output.search_page, "port-forward service/automatosx")

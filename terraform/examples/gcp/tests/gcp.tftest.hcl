@@ -13,6 +13,13 @@ run "ends_in_a_search_page" {
     project     = "shop-prod"
     region      = "europe-west3"
     gke_cluster = "prod"
+    sign_in     = "oidc"
+    extra_values = [<<-END
+      config:
+        access: {url: "https://search.example.org"}
+        oidc: {issuer: "https://id.example.org", client_id: code-search}
+    END
+    ]
   }
   assert {
     condition     = strcontains(output.search_page, "port-forward service/automatosx")

@@ -8,6 +8,7 @@ variables {
     secrets = { changes = { password = { existingSecret = "automatosx-kafka", key = "password" } } }
   }
   kafka_password = "hush"
+  sign_in        = "keys"
 }
 
 run "installs_the_chart_beside_it" {
@@ -79,6 +80,31 @@ run "an_address_for_people" {
   }
 }
 
+run "says_who_gets_in" {
+  assert {
+    condition     = yamldecode(helm_release.this.values[1]).signIn == "keys"
+    error_message = "The chart is not told."
+  }
+}
+
+run "warns_of_no_choice_and_makes_none" {
+  variables {
+    sign_in = null
+  }
+  assert {
+    condition     = !strcontains(join("", helm_release.this.values), "signIn")
+    error_message = "The module has chosen for the operator."
+  }
+  expect_failures = [check.sign_in]
+}
+
+run "takes_the_choice_from_further_values" {
+  variables {
+    sign_in      = null
+    extra_values = ["signIn: keys"]
+  }
+}
+
 run "refuses_bad_input" {
   command = plan
   variables {
@@ -87,6 +113,7 @@ run "refuses_bad_input" {
     image        = { repository = "ax", digest = "latest" }
     etcd         = { replicas = 2 }
     extra_values = ["values.yaml"]
+    sign_in      = "saml"
   }
-  expect_failures = [var.release, var.chart_version, var.image, var.etcd, var.extra_values]
+  expect_failures = [var.release, var.chart_version, var.image, var.etcd, var.extra_values, var.sign_in]
 }
