@@ -159,7 +159,7 @@ keys() {
   helm install locked "$chart" --namespace test --values "$here/values/declared.yaml" --set signIn=keys \
     --set 'networkPolicy.monitoring[0].ipBlock.cidr=0.0.0.0/0' --wait --timeout 3m >/dev/null
   helm test locked --namespace test | grep Phase
-  key=$(k exec locked-automatosx-0 -- /usr/bin/ax keys create test --json | jq -r .key)
+  key=$(k exec locked-automatosx-0 -- /usr/bin/ax keys create test --repo '**' --json | jq -r .secret)
   pod=$(k get pod locked-automatosx-0 -o 'jsonpath={.status.podIP}')
   answers 200 -H "Authorization: Bearer $key" "http://$pod:7080/api/v1/search?q=anchorword"
   answers 401 "http://$pod:7080/api/v1/search?q=anchorword"
