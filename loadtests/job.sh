@@ -16,7 +16,6 @@ job=$(helm get hooks "$release" | kubectl create --dry-run=client -o json -f - |
   | .spec.containers[0] |= (
       .args = ["perf", "run", "/loadtests/people.toml", "/loadtests/\($file)", "--set=target.url=$(AX_SERVER)"]
         + ($ARGS.positional | map("--set=\(.)"))
-      | .env |= map(select(.name != "AX_TOKEN"))
       | .resources = {requests: {cpu: "500m", memory: "256Mi"}}
       | .volumeMounts += [{name: "loadtests", mountPath: "/loadtests", readOnly: true}])
   | {apiVersion: "batch/v1", kind: "Job", metadata: {name: $name},

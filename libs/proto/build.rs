@@ -3,6 +3,7 @@
 use std::path::Path;
 
 const FILES: &[&str] = &[
+    "ax/access/v1/access.proto",
     "ax/changes/v1/changes.proto",
     "ax/cluster/v1/snapshot.proto",
     "ax/connections/v1/connections.proto",
@@ -12,9 +13,13 @@ const FILES: &[&str] = &[
     "ax/search/v1/explain.proto",
     "ax/search/v1/history.proto",
     "ax/search/v1/navigate.proto",
+    "ax/search/v1/readable.proto",
     "ax/search/v1/search.proto",
     "ax/cluster/v1/cluster.proto",
 ];
+
+const AS_JSON: &str = "#[derive(serde::Serialize, serde::Deserialize, schemars::JsonSchema)] \
+    #[serde(default, deny_unknown_fields)]";
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let root = Path::new("../../proto");
@@ -32,11 +37,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         .field_attribute("StartGeneration.tokenizer", unless("String::is_empty"))
         .field_attribute("StartGeneration.from_segments", unless("std::ops::Not::not"))
         .btree_map(".ax.connections")
-        .message_attribute(
-            ".ax.connections",
-            "#[derive(serde::Serialize, serde::Deserialize, schemars::JsonSchema)] \
-             #[serde(default, deny_unknown_fields)]",
-        )
+        .message_attribute(".ax.connections", AS_JSON)
+        .message_attribute(".ax.access.v1.Grant", AS_JSON)
         .compile_protos(&files, &[root.to_path_buf()])?;
     Ok(())
 }

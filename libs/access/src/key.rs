@@ -8,6 +8,8 @@
 //! By prefix and checksum a scanner finds a key that has leaked, and a node tells a typo from a key that was revoked. The
 //! secret has 256 random bits, so that the hash needs to be neither slow nor hidden.
 
+use ax_model::{Code, Fault};
+
 /// What every key begins with.
 pub const KEY_PREFIX: &str = "axk_";
 
@@ -30,10 +32,22 @@ impl Key {
         key.reveal().eq_ignore_ascii_case(text).then_some(key)
     }
 
+    /// The fault for a key that is not let in.
+    pub fn refused(why: &str) -> Fault {
+        Fault::new(Code::TokenNeeded, why)
+            .in_field("authorization")
+            .hint("docs/access.md#api-keys says how to get one")
+    }
+
     /// The key as its holder sends it.
     pub fn reveal(&self) -> String {
         let text = format!("{KEY_PREFIX}{}_{}", hex::encode(self.id), hex::encode(self.secret));
         format!("{text}{:08x}", crc32fast::hash(text.as_bytes()))
+    }
+
+    /// Its id, which is no secret.
+    pub fn id(&self) -> String {
+        hex::encode(self.id)
     }
 
     /// What nodes keep of it.
@@ -42,10 +56,10 @@ impl Key {
     }
 }
 
-/// Whether a text has the form of [`Key::hash`].
-pub(crate) fn is_hash(text: &str) -> bool {
-    text.split_once(':')
-        .is_some_and(|(id, hash)| bytes_of::<4>(id).and(bytes_of::<32>(hash)).is_some())
+/// The id in a [`Key::hash`]; `None` if the text has another form.
+pub fn id_of_hash(text: &str) -> Option<&str> {
+    let (id, hash) = text.split_once(':')?;
+    bytes_of::<4>(id).and(bytes_of::<32>(hash)).map(|_| id)
 }
 
 fn bytes_of<const N: usize>(digits: &str) -> Option<[u8; N]> {

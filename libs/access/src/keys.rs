@@ -1,21 +1,10 @@
 //! The keys that a configuration declares.
 
-use crate::{KEY_PREFIX, Key, key::is_hash};
+use crate::{KEY_PREFIX, Key, Scope, id_of_hash};
 use ax_model::{Code, Fault};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, fmt};
-
-/// What a key allows. Each includes those before it.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Scope {
-    /// To add remote repositories, and to remove repositories.
-    Ingest,
-    /// Every change.
-    #[default]
-    Admin,
-}
+use std::collections::BTreeMap;
 
 /// `[keys.NAME]`
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,16 +17,24 @@ pub struct DeclaredKey {
     /// The first day, in UTC, on which it is refused, as in `2027-06-30`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expires: Option<String>,
+    /// Globs of the only repositories that it reaches.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub repositories: Vec<String>,
 }
 
 /// Keys by their hashes.
 #[derive(Debug, Clone, Default)]
 pub struct Keys(BTreeMap<String, Holder>);
 
+/// Whom a declared key is for.
 #[derive(Debug, Clone)]
-struct Holder {
-    name: String,
-    scope: Scope,
+pub struct Holder {
+    /// Its name.
+    pub name: String,
+    /// What it allows.
+    pub scope: Scope,
+    /// Globs of the only repositories that it reaches.
+    pub repositories: Vec<String>,
     expires_at_ms: Option<i64>,
 }
 
@@ -53,7 +50,7 @@ impl Keys {
                         name,
                         "`hashes` has the key itself, which is no secret any more",
                     ));
-                } else if !is_hash(&hash) {
+                } else if id_of_hash(&hash).is_none() {
                     return Err(bad(name, "one of its `hashes` is cut off or mistyped"));
                 } else if keys.insert(hash, holder.clone()).is_some() {
                     return Err(bad(name, "one of its `hashes` is declared twice"));
@@ -63,60 +60,51 @@ impl Keys {
         Ok(Self(keys))
     }
 
-    /// The name and the scope of the key that a caller has sent, if it allows what is `needed`.
-    pub fn check(&self, sent: &str, needed: Scope, now_ms: i64) -> Result<(&str, Scope), Fault> {
-        let refused = |code, why: &str| {
-            Fault::new(code, why)
-                .in_field("authorization")
-                .hint("docs/secure.md#api-keys says how to get one")
-        };
-        let key = Key::parse(sent)
-            .ok_or_else(|| refused(Code::TokenNeeded, "this key is cut off or mistyped"))?;
-        let Holder { name, scope, expires_at_ms } = self.0.get(&key.hash()).ok_or_else(|| {
-            refused(Code::TokenNeeded, "this key is not declared, or not any more")
-        })?;
-        if expires_at_ms.is_some_and(|end| end <= now_ms) {
-            Err(refused(Code::TokenNeeded, &format!("the key `{name}` has expired")))
-        } else if *scope < needed {
-            Err(refused(
-                Code::OutOfScope,
-                &format!("this needs the scope `{needed}`; the key `{name}` has `{scope}`"),
-            ))
-        } else {
-            Ok((name, *scope))
+    /// The holder of a key, if that is declared; an error once it has expired.
+    pub fn find(&self, key: &Key, now_ms: i64) -> Result<Option<&Holder>, Fault> {
+        match self.0.get(&key.hash()) {
+            Some(holder) if holder.expires_at_ms.is_some_and(|end| end <= now_ms) => {
+                Err(Key::refused(&format!("the key `{}` has expired", holder.name)))
+            }
+            holder => Ok(holder),
         }
     }
 }
 
 impl Holder {
     fn of(name: &str, key: &DeclaredKey) -> Result<Self, Fault> {
-        if name.is_empty() || !name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c)) {
-            return Err(bad(name, "a name is made of a-z, A-Z, 0-9, `-` and `_`"));
-        }
+        let checked = check_name(name).and_then(|()| key.scope.check_limit(&key.repositories));
+        checked.map_err(|fault| bad(name, &fault.message))?;
         if !(1..=2).contains(&key.hashes.len()) {
             return Err(bad(
                 name,
                 "`hashes` has one entry, or two while the key is being replaced",
             ));
         }
-        let start_of = |day: &str| format!("{}T00:00Z", day.trim()).parse::<Timestamp>();
-        let expires = key.expires.as_deref().map(start_of).transpose();
-        let expires = expires.map_err(|_| bad(name, "`expires` is a day, as in \"2027-06-30\""))?;
+        let no_day = || bad(name, "`expires` is a day, as in \"2027-06-30\"");
+        let expires = key.expires.as_deref().map(|day| start_of_day(day).ok_or_else(no_day));
         Ok(Self {
             name: name.to_owned(),
             scope: key.scope,
-            expires_at_ms: expires.map(|at| at.as_millisecond()),
+            repositories: key.repositories.clone(),
+            expires_at_ms: expires.transpose()?,
         })
     }
 }
 
-impl fmt::Display for Scope {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Ingest => "ingest",
-            Self::Admin => "admin",
-        })
-    }
+/// Refuses a name of a key or a grant that could not be part of a path.
+pub fn check_name(name: &str) -> Result<(), Fault> {
+    let is_plain = name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c));
+    let bad = || {
+        Fault::new(Code::BadRequest, "a name is made of a-z, A-Z, 0-9, `-` and `_`")
+            .in_field("name")
+    };
+    (is_plain && !name.is_empty()).then_some(()).ok_or_else(bad)
+}
+
+/// The start in UTC of a day such as `2027-06-30`, in milliseconds since 1970.
+pub fn start_of_day(day: &str) -> Option<i64> {
+    format!("{}T00:00Z", day.trim()).parse::<Timestamp>().ok().map(|at| at.as_millisecond())
 }
 
 fn bad(name: &str, why: &str) -> Fault {
@@ -140,26 +128,22 @@ mod tests {
             hashes: hashes.to_vec(),
             scope: Scope::Ingest,
             expires: Some(expires.into()),
+            repositories: Vec::new(),
         };
         Keys::new(&[("ci".to_owned(), key)].into())
     }
 
     #[test]
-    fn both_keys_of_a_name_pass_within_scope_and_time() {
+    fn both_keys_of_a_name_pass_until_they_expire() {
         let keys =
             declare(&[key(1).hash(), format!(" {}\n", key(2).hash().to_uppercase())], "1970-01-02")
                 .unwrap();
-        for sent in [key(1).reveal(), key(2).reveal()] {
-            assert_eq!(keys.check(&sent, Scope::Ingest, DAY_MS - 1), Ok(("ci", Scope::Ingest)));
-            assert_eq!(
-                keys.check(&sent, Scope::Ingest, DAY_MS).unwrap_err().code,
-                Code::TokenNeeded
-            );
-            assert_eq!(keys.check(&sent, Scope::Admin, 0).unwrap_err().code, Code::OutOfScope);
+        for sent in [key(1), key(2)] {
+            let holder = keys.find(&sent, DAY_MS - 1).unwrap().unwrap();
+            assert_eq!((holder.name.as_str(), holder.scope), ("ci", Scope::Ingest));
+            assert_eq!(keys.find(&sent, DAY_MS).unwrap_err().code, Code::TokenNeeded);
         }
-        for sent in [key(3).reveal(), key(1).hash()] {
-            assert_eq!(keys.check(&sent, Scope::Ingest, 0).unwrap_err().code, Code::TokenNeeded);
-        }
+        assert!(keys.find(&key(3), 0).unwrap().is_none());
     }
 
     #[test]

@@ -48,6 +48,7 @@ impl ClusterError {
         match self {
             Self::Coordination(CoordinationError::LeaseGone(_)) => ax_model::Code::LeaseLost,
             Self::Coordination(CoordinationError::Full) => ax_model::Code::CoordinationFull,
+            Self::Coordination(CoordinationError::TooLarge { .. }) => ax_model::Code::TooLarge,
             Self::Coordination(_) => ax_model::Code::CoordinationUnavailable,
             Self::Malformed { .. } => ax_model::Code::Internal,
             Self::OtherShape { .. } => ax_model::Code::ConfigBadValue,
@@ -176,6 +177,22 @@ impl Cluster {
             CasOutcome::Done(revision) => PutOutcome::Done(revision),
             CasOutcome::Conflict(_) => PutOutcome::Conflict,
         })
+    }
+
+    /// Writes what `change` makes of a record, unless that is `None`, and begins again after a conflict.
+    pub async fn update<R: Record>(
+        &self,
+        id: &str,
+        change: impl Fn(Option<R>) -> Result<Option<R>, Fault>,
+    ) -> Result<Option<Stored<R>>, Fault> {
+        loop {
+            let there = self.get::<R>(id).await?;
+            let expect = there.as_ref().map_or(Expect::Absent, |it| Expect::At(it.revision));
+            let Some(value) = change(there.map(|it| it.value))? else { return Ok(None) };
+            if let PutOutcome::Done(revision) = self.put(&value, expect, None).await? {
+                return Ok(Some(Stored { value, revision }));
+            }
+        }
     }
 
     /// Writes a record as a leader: if its key is as expected, and the guard's key is still the leader's.

@@ -1,7 +1,10 @@
 //! The records of connections to code hosts. Query nodes write what operators ask for; ingest does it, and keeps the
 //! copies in the object store.
 
-use crate::{Cluster, Member, PutOutcome, Record, Role, level, replication::Replicated};
+use crate::{
+    Cluster, Member, Record, Role, level,
+    replication::{Replicated, next_number},
+};
 use ax_coordination::Expect;
 use ax_model::{Code, Fault, now_ms};
 use ax_proto::connections::{
@@ -71,19 +74,11 @@ impl Cluster {
         wanted: Connection,
         may_replace: impl Fn(&Connection) -> Result<bool, Fault>,
     ) -> Result<(), Fault> {
-        loop {
-            let (expect, number) = match self.get::<Connection>(&wanted.name).await? {
-                Some(there) if !may_replace(&there.value)? => return Ok(()),
-                Some(there) => (Expect::At(there.revision), there.value.number),
-                None => (Expect::Absent, 0),
-            };
-            let number = now_ms().cast_unsigned().max(number + 1);
-            if let PutOutcome::Done(_) =
-                self.put(&Connection { number, ..wanted.clone() }, expect, None).await?
-            {
-                return Ok(());
-            }
-        }
+        let replace = |there: Option<Connection>| match there {
+            Some(there) if !may_replace(&there)? => Ok(None),
+            _ => Ok(Some(Connection { number: next_number(there.as_ref()), ..wanted.clone() })),
+        };
+        self.update(&wanted.name, replace).await.map(drop)
     }
 
     /// Writes a task for the ingest process that follows a connection.

@@ -3,6 +3,7 @@
 //! store, and [`Table`], a live copy of one kind of record that stays while the store is away. [`replication`]
 //! copies to the object store what only coordination would know. The services decide what follows from the records.
 
+pub mod access;
 mod cluster;
 mod connections;
 mod drain;

@@ -56,6 +56,7 @@ fn a_registration() {
     check(
         include_bytes!("../testdata/registration-v1.pb"),
         Registration {
+            in_doubt: false,
             name: "acme/api".into(),
             source: "https://github.com/acme/api.git".into(),
             branches: vec!["main".into(), "release/*".into()],

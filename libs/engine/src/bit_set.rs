@@ -24,6 +24,11 @@ impl BitSet {
         bits
     }
 
+    /// The length.
+    pub(crate) fn len(&self) -> u32 {
+        self.len
+    }
+
     /// Whether `number` is in the set. False beyond the length.
     pub(crate) fn has(&self, number: u32) -> bool {
         self.words.get(number as usize / 64).is_some_and(|word| word >> (number % 64) & 1 == 1)

@@ -21,6 +21,7 @@ mod grams;
 mod keys;
 mod languages;
 mod leb128;
+mod mask;
 mod merge;
 mod mmap;
 mod navigate;
@@ -45,6 +46,7 @@ pub use each_definition::DefinedName;
 pub use error::EngineError;
 pub use explain::{ExplainedSegment, Explanation, PlannedPattern, Signal, Step};
 pub use languages::check_names;
+pub use mask::Mask;
 pub use merge::{MergePolicy, convert, merge, merge_knowing, plan_expunging, plan_merges};
 pub use navigate::{
     Distance, FileReferences, FoundSymbols, NameAtPosition, NameClass, Nearby, Occurrence, Origin,

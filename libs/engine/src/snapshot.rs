@@ -4,7 +4,7 @@
 //! not rewritten since.
 
 use crate::{
-    FileView, LiveDoc, Result, Segment, SkippedDoc, Stats, bit_set::BitSet,
+    FileView, LiveDoc, Mask, Result, Segment, SkippedDoc, Stats, bit_set::BitSet,
     current_repositories::CurrentRepositories, docs::DocRecord, keys::KeyKind,
 };
 use ax_model::{DocKey, RepoName, RepositoryInfo};
@@ -26,6 +26,8 @@ pub(crate) struct LiveSegment {
     pub(crate) segment: Arc<Segment>,
     pub(crate) live: Arc<BitSet>,
     pub(crate) repositories: CurrentRepositories,
+    /// What the caller may see; `live` is within it.
+    pub(crate) mask: Option<Arc<Mask>>,
 }
 
 impl Snapshot {
@@ -52,6 +54,7 @@ impl Snapshot {
             segment,
             live: Arc::new(live),
             repositories: repositories.clone(),
+            mask: None,
         });
         Ok(Self { parts, repositories })
     }
@@ -66,7 +69,9 @@ impl Snapshot {
         let mut found = BTreeMap::new();
         let mut deleted = BTreeSet::new();
         for part in self.parts.iter().rev() {
-            for info in part.segment.repositories.iter().filter(|info| !info.is_copy) {
+            let is_visible = |at| part.mask.as_ref().is_none_or(|mask| mask.records.has(at));
+            let records = (0..).zip(&part.segment.repositories);
+            for (_, info) in records.filter(|(at, info)| !info.is_copy && is_visible(*at)) {
                 if !deleted.contains(info.name.as_str()) && !found.contains_key(&info.name) {
                     found.insert(info.name.clone(), info.clone());
                 }
@@ -198,7 +203,7 @@ impl LiveSegment {
             let live = Arc::make_mut(&mut live);
             killed.into_iter().for_each(|doc| live.remove(doc));
         }
-        Self { segment: Arc::clone(&self.segment), live, repositories: repositories.clone() }
+        Self { live, repositories: repositories.clone(), ..self.clone() }
     }
 
     /// The key's live documents in this part, if there are any.

@@ -13,7 +13,7 @@ use std::collections::{HashMap, HashSet};
 use tokio::sync::Mutex;
 
 /// Most pages of one listing.
-const MAX_PAGES: usize = 20_000;
+pub(crate) const MAX_PAGES: usize = 20_000;
 /// The smallest size of a page that is asked for.
 const MIN_PAGE: usize = 50;
 /// Most pages of an owner's webhooks that are looked through.

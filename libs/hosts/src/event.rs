@@ -19,6 +19,47 @@ pub struct Event {
     pub is_public: Option<bool>,
     /// A listing may differ from the last one.
     pub changes_listing: bool,
+    /// Somebody may read other repositories than before.
+    pub permissions: Option<PermissionChange>,
+}
+
+/// Whose permission for what has changed.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct PermissionChange {
+    /// Id of the account; empty if it may be any.
+    pub account: String,
+    /// Id of the repository; empty if it may be any.
+    pub repository: String,
+    /// It may have been taken away.
+    pub is_loss: bool,
+}
+
+impl PermissionChange {
+    fn new(account: &Value, repository: &Value, is_loss: bool) -> Self {
+        let [account, repository] = [account, repository].map(|it| id_of(it).unwrap_or_default());
+        Self { account, repository, is_loss }
+    }
+
+    fn of_github(event: &str, body: &Value) -> Option<Self> {
+        let action = body["action"].as_str().unwrap_or_default();
+        let account = match (event, action) {
+            ("member" | "membership", _) => &body["member"]["id"],
+            ("organization", "member_added" | "member_removed") => {
+                &body["membership"]["user"]["id"]
+            }
+            ("team", "deleted" | "edited" | "added_to_repository" | "removed_from_repository")
+            | ("repository", "transferred") => &Value::Null,
+            _ => return None,
+        };
+        Some(Self::new(account, &body["repository"]["id"], !action.contains("added")))
+    }
+
+    fn of_gitlab(event: &str, body: &Value) -> Option<Self> {
+        let of_account = ["user_add_to_", "user_remove_from_", "user_update_for_", "user_destroy"];
+        (event == "project_transfer" || of_account.iter().any(|it| event.starts_with(it))).then(
+            || Self::new(&body["user_id"], &body["project_id"], !event.starts_with("user_add_to_")),
+        )
+    }
 }
 
 impl Event {
@@ -36,7 +77,11 @@ impl Event {
     fn of_github(event: &str, body: &Value) -> Self {
         let repo = &body["repository"];
         Self {
-            server: repo["html_url"].as_str().and_then(server_of),
+            server: repo["html_url"]
+                .as_str()
+                .or(body["sender"]["html_url"].as_str())
+                .and_then(server_of),
+            permissions: PermissionChange::of_github(event, body),
             id: id_of(&repo["id"]),
             path: repo["full_name"].as_str().map(str::to_owned),
             // Labels, comments and stars are "deleted", too.
@@ -55,6 +100,7 @@ impl Event {
         let path = body["path_with_namespace"].as_str().or(project["path_with_namespace"].as_str());
         Self {
             server: server_of(project["web_url"].as_str().unwrap_or(instance)),
+            permissions: PermissionChange::of_gitlab(event, body),
             id: id_of(&project["id"]).or(id_of(&body["project_id"])),
             path: path.map(str::to_owned),
             is_deleted: event == "project_destroy",
@@ -80,6 +126,7 @@ impl Event {
             .map(|(own, all)| own || all);
         Self {
             server: link.and_then(server_of),
+            permissions: None,
             id: id_of(repo.get("uuid").unwrap_or(&repo["id"])),
             path: repo["full_name"].as_str().map(str::to_owned).or(in_project),
             is_deleted: event == "repo:deleted",
@@ -98,4 +145,55 @@ impl Event {
 
 fn server_of(url: &str) -> Option<String> {
     Url::parse(url).ok().map(|url| url.authority().to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_change_of_permissions_names_whom_and_what_it_can() {
+        let (ann, repo) = (json!({"id": 7}), json!({"id": 42}));
+        let github = |event, body| Event::of_github(event, &body);
+        let gitlab = |body| Event::of_gitlab("", &body);
+        for (event, expected) in [
+            (
+                github("member", json!({"action": "removed", "member": ann, "repository": repo})),
+                Some(("7", "42", true)),
+            ),
+            (
+                github("membership", json!({"action": "added", "member": ann})),
+                Some(("7", "", false)),
+            ),
+            (
+                github(
+                    "organization",
+                    json!({"action": "member_removed", "membership": {"user": ann}}),
+                ),
+                Some(("7", "", true)),
+            ),
+            (
+                github("team", json!({"action": "removed_from_repository", "repository": repo})),
+                Some(("", "42", true)),
+            ),
+            (github("organization", json!({"action": "member_invited"})), None),
+            (github("push", json!({"repository": repo})), None),
+            (
+                gitlab(
+                    json!({"event_name": "user_remove_from_team", "user_id": 7, "project_id": 42}),
+                ),
+                Some(("7", "42", true)),
+            ),
+            (
+                gitlab(json!({"event_name": "user_add_to_group", "user_id": 7, "group_id": 3})),
+                Some(("7", "", false)),
+            ),
+            (gitlab(json!({"event_name": "push", "user_id": 7, "project_id": 42})), None),
+        ] {
+            let change =
+                event.permissions.as_ref().map(|it| (&*it.account, &*it.repository, it.is_loss));
+            assert_eq!(change, expected);
+        }
+    }
 }

@@ -32,6 +32,8 @@ pub(crate) struct Request<'a> {
     pub authorization: Option<String>,
     pub etag: Option<&'a str>,
     pub body: Option<&'a Value>,
+    /// An answer counts also without the organisations whose single sign-on the token lacks.
+    pub may_lack_organisations: bool,
 }
 
 pub(crate) struct Answer {
@@ -50,6 +52,11 @@ impl Http {
         let api =
             Url::parse(&format!("{api}/")).map_err(|error| HostError::failed(error.to_string()))?;
         Ok(Self { client: Mutex::new(client.build().map_err(unreachable)?), api })
+    }
+
+    /// The same, whose requests do not wait for those of this one.
+    pub async fn another(&self) -> Self {
+        Self { client: Mutex::new(self.client.lock().await.clone()), api: self.api.clone() }
     }
 
     /// An address below the API.
@@ -89,7 +96,7 @@ impl Http {
                 (None, Some(location)) if answer.status.is_redirection() => {
                     url = self.follow(&url, location)?
                 }
-                (None, _) => return answer.checked(&url),
+                (None, _) => return answer.checked(&url, &request),
             }
         }
         Err(HostError::failed("the host redirects in circles"))
@@ -143,9 +150,9 @@ impl Answer {
         given.parse().ok().or_else(|| httpdate::parse_http_date(given).ok().map(until))
     }
 
-    fn checked(self, url: &Url) -> Result<Self, HostError> {
-        let is_partial =
-            self.header("x-github-sso").is_some_and(|it| it.starts_with("partial-results"));
+    fn checked(self, url: &Url, request: &Request<'_>) -> Result<Self, HostError> {
+        let is_partial = !request.may_lack_organisations
+            && self.header("x-github-sso").is_some_and(|it| it.starts_with("partial-results"));
         let (code, meaning) = match self.status.as_u16() {
             _ if is_partial => {
                 (Code::HostRefused, "the token lacks the single sign-on of an organisation")

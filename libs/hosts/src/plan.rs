@@ -220,6 +220,7 @@ impl Situation<'_> {
             heard: Some(heard).filter(|it| *it != RepositoryFacts::default()).or(known.heard),
             host_id: listed.host_id.clone(),
             connection: self.connection.to_owned(),
+            in_doubt: false,
             ..known
         }
     }

@@ -94,8 +94,12 @@ async fn issue(
     };
     let authorization = Some(format!("Bearer {}", jwt(given.app_id, key).ok_or_else(no_key)?));
     let url = http.url(&format!("app/installations/{}/access_tokens", given.installation_id))?;
-    let request =
-        Request { method: Method::POST, authorization, body: Some(&json!({})), etag: None };
+    let request = Request {
+        method: Method::POST,
+        authorization,
+        body: Some(&json!({})),
+        ..Request::default()
+    };
     let answer = http.send(&url, request).await?.json();
     let end = answer["expires_at"].as_str().and_then(|it| it.parse::<jiff::Timestamp>().ok());
     let left = end.and_then(|end| u64::try_from(end.as_millisecond() - now_ms()).ok());

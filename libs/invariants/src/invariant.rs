@@ -34,7 +34,7 @@ invariants! {
     I6 "With a version token, reads are monotone and see the caller's own writes, across failover"
     I7 "Each shard's answer comes from exactly one manifest version, named in the response"
     I8 "Every response is complete, or says what is missing"
-    I9 "*Planned, with permissions:* nothing of a repository that the caller may not see"
+    I9 "No answer has anything of a repository that the caller may not read"
     I10 "The collector deletes nothing that a manifest, a reader, a snapshot or the retention needs"
     I11 "A restore at time T equals the model at T"
     I12 "At most one coordinator leader per term; stale terms are refused"

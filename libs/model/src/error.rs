@@ -53,10 +53,16 @@ codes! {
     ForeignOrigin = "AX-A011", 403, "The request would change something, and comes from a page of another site.";
     NotJson = "AX-A012", 415, "The request would change something, and is not application/json.";
     NoName = "AX-A013", 404, "No name stands at that place of the file.";
-    TokenNeeded = "AX-A014", 401, "The request would change something, and has not the admin token.";
+    TokenNeeded = "AX-A014", 401, "The request needs a sign-in, a key or the admin token, and has none that is valid.";
     NoHistory = "AX-A015", 404, "That part of the repository's history is not at hand.";
     LastOfRole = "AX-A016", 409, "No other process could take over the work of that one.";
-    OutOfScope = "AX-A017", 403, "The scope of the key does not allow this.";
+    OutOfScope = "AX-A017", 403, "The caller's role, or the scope of the key, does not allow this.";
+    SignInRefused = "AX-A018", 403, "The sign-in was refused, or did not begin in this browser.";
+    ProviderFailed = "AX-A019", 502, "The provider of sign-ins cannot be reached, or its answer cannot be used.";
+    RateLimited = "AX-A020", 429, "The caller has sent more requests than its rate limit allows.";
+    PermissionsStale = "AX-A021", 503, "The node cannot tell who may read what: its permissions are too old.";
+    UnknownHost = "AX-A022", 421, "The request names a host that this server is not.";
+    AccessConflict = "AX-A023", 409, "Keys or grants cannot be changed in this way.";
     UnknownSnapshot = "AX-B001", 404, "No such snapshot, or nothing is kept of that time.";
     SnapshotExists = "AX-B002", 409, "Another snapshot has that name.";
     RestoreRefused = "AX-B003", 409, "The snapshot cannot be restored into that place.";
@@ -73,6 +79,7 @@ codes! {
     ShardRebuilding = "AX-S008", 503, "The shard is being rebuilt and answers as of before.";
     SymbolsLag = "AX-S009", 503, "Definitions of some files are not extracted yet.";
     ShardStalled = "AX-S010", 503, "A shard has changes to apply, and applies none.";
+    UnknownSet = "AX-S011", 409, "A leaf does not have the set of repositories that the call names.";
     LogRecreated = "AX-C001", 500, "The change stream was deleted and created again.";
     LogTruncated = "AX-C002", 500, "The change stream no longer holds the position to read from.";
     LogUnavailable = "AX-C003", 503, "The change stream cannot be reached.";

@@ -1,6 +1,12 @@
 //! Types generated from `proto/`, and nothing else: no logic, no conversion. Each package is a
 //! module; the documentation of every field stands in its `.proto` file.
 
+/// `ax.access.v1`: people, keys, sessions and grants.
+pub mod access {
+    #![allow(missing_docs)] // generated; documented in the .proto files
+    tonic::include_proto!("ax.access.v1");
+}
+
 /// `ax.changes.v1`: the change stream.
 pub mod changes {
     #![allow(missing_docs)] // generated; documented in the .proto files

@@ -33,6 +33,10 @@ pub struct Backups {
 pub fn check_task(task: &Task) -> Result<(), Fault> {
     match task {
         Task::CreateSnapshot(CreateSnapshot { name, .. }) if !name.is_empty() => check_name(name),
+        Task::CopySnapshot(CopySnapshot { to, .. }) if ax_model::without_secrets(to) != *to => {
+            let fault = Fault::new(Code::BadRequest, "the address of a store has no password");
+            Err(fault.in_field("to").hint("the coordinator's configuration has the credentials"))
+        }
         Task::CopySnapshot(CopySnapshot { name, .. })
         | Task::VerifySnapshot(NamedSnapshot { name })
         | Task::DeleteSnapshot(NamedSnapshot { name }) => check_name(name),

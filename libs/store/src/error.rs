@@ -165,9 +165,9 @@ impl StoreError {
             | E::Unauthenticated { .. }
             | E::NotImplemented { .. }
             | E::NotSupported { .. }
-            | E::InvalidPath { .. } => Self::Refused { path, source: error.into() },
+            | E::InvalidPath { .. } => Self::Refused { path, source: told(error) },
             _ if is_full(&error) => Self::Full { path, source: error.into() },
-            _ => Self::Unavailable { path, source: error.into() },
+            _ => Self::Unavailable { path, source: told(error) },
         }
     }
 
@@ -220,6 +220,19 @@ fn is_full(error: &(dyn Error + 'static)) -> bool {
     false
 }
 
+/// S3 repeats a request's session token when it refuses that or the signature. Of such an answer only the code is kept.
+fn told(error: object_store::Error) -> Box<dyn Error + Send + Sync> {
+    let text = error.to_string();
+    let lower = text.to_ascii_lowercase();
+    if !["security-token", "<token-"].iter().any(|it| lower.contains(it)) {
+        return error.into();
+    }
+    let (request, answer) = text.split_once("status code: ").unwrap_or_default();
+    let status = answer.split(':').next().unwrap_or_default();
+    let code = answer.split_once("<Code>").and_then(|it| it.1.split_once("</Code>"));
+    format!("{request}status code: {status}: {}", code.map_or("(hidden)", |it| it.0)).into()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -227,6 +240,13 @@ mod tests {
 
     fn generic(source: impl Into<Box<dyn Error + Send + Sync>>) -> object_store::Error {
         object_store::Error::Generic { store: "test", source: source.into() }
+    }
+
+    #[test]
+    fn a_refused_token_is_not_repeated() {
+        let answer = "GET a - status code: 400 Bad Request: <Code>ExpiredToken</Code><Token-0>sekret</Token-0>";
+        let told = StoreError::of(&Path::from("a"), generic(answer)).to_string();
+        assert!(told.ends_with("GET a - status code: 400 Bad Request: ExpiredToken"), "{told}");
     }
 
     #[test]

@@ -24,7 +24,7 @@ pub struct Panicked {
 
 impl Panicked {
     fn new(message: impl ToString) -> Self {
-        Self { message: message.to_string(), is_cancelled: false }
+        Self { message: crate::panics::without_secrets(&message.to_string()), is_cancelled: false }
     }
 }
 

@@ -10,6 +10,7 @@ mod export;
 mod logs;
 mod metric;
 mod misspelt;
+mod panics;
 mod process;
 pub mod propagation;
 mod traces;
@@ -18,6 +19,7 @@ pub use blocking::{Panicked, blocking, in_background, try_blocking};
 pub use causes::Causes;
 pub use logs::LogFormat;
 pub use metric::{MetricsHandle, report_violation, retire};
+pub use panics::hide_in_panics;
 
 use misspelt::Misspelt;
 use serde::{Deserialize, Serialize};

@@ -18,12 +18,14 @@ pub enum LogFormat {
     Json,
 }
 
-/// Parses filter directives.
+/// Parses filter directives. None of them turns the audit log off.
 pub(crate) fn filter(directives: &str) -> Result<EnvFilter, TelemetryError> {
-    EnvFilter::try_new(directives).map_err(|error| TelemetryError::Filter {
-        filter: directives.to_owned(),
-        reason: error.to_string(),
-    })
+    EnvFilter::try_new(directives)
+        .and_then(|it| Ok(it.add_directive("audit=info".parse()?)))
+        .map_err(|error| TelemetryError::Filter {
+            filter: directives.to_owned(),
+            reason: error.to_string(),
+        })
 }
 
 /// The layer that writes lines.

@@ -50,7 +50,7 @@ const FROM_ZERO: &[(&str, &[&str])] = &[
     ),
     ("ax_ingest_skipped_total", &["binary", "too-large", "undecodable", "unreadable"]),
     ("ax_ingest_webhook_refused_total", &["AX-A009"]),
-    ("ax_invariant_violations_total", &["I2", "I3", "I4", "I6", "I7", "I8", "I13"]),
+    ("ax_invariant_violations_total", &["I2", "I3", "I4", "I6", "I7", "I8", "I9", "I13"]),
     ("ax_store_collected_total", &["blob", "link", "segment"]),
     ("ax_store_publish_total", &["conflict", "failed", "fenced", "published"]),
     ("ax_store_refetch_total", &["blob", "manifest", "segment"]),

@@ -3,12 +3,12 @@
 use crate::{
     client::{
         ServerArgs, connections::ConnectionsArgs, drain::DrainArgs, drill::DrillArgs,
-        generation::GenerationArgs, replay::ReplayArgs, repos::ReposArgs, restore::RestoreCommand,
+        generation::GenerationArgs, grants::GrantsArgs, keys::KeysArgs, login::WhoamiArgs,
+        people::PeopleArgs, replay::ReplayArgs, repos::ReposArgs, restore::RestoreCommand,
         search::SearchArgs, shards::ShardsArgs, snapshot::SnapshotArgs, status::StatusArgs,
         symbols::SymbolsArgs,
     },
     config_command::ConfigArgs,
-    keys_command::KeysArgs,
     perf::{PerfArgs, shadow::ShadowArgs},
     quorum_command::QuorumArgs,
     roles::{RoleArgs, query::QueryArgs},
@@ -77,8 +77,18 @@ pub enum Command {
     Quorum(QuorumArgs),
     /// Check or show the configuration.
     Config(ConfigArgs),
-    /// Make API keys for programs. See docs/secure.md.
+    /// Sign in to a server, by way of a browser.
+    Login(ServerArgs),
+    /// End that sign-in.
+    Logout(ServerArgs),
+    /// Show who a server takes you for, and what you may do.
+    Whoami(WhoamiArgs),
+    /// Make, list and revoke API keys for programs. See docs/access.md.
     Keys(KeysArgs),
+    /// Give people roles, and repositories to read. See docs/permissions.md.
+    Grants(GrantsArgs),
+    /// List who has signed in, show what they may do, and sign them out.
+    People(PeopleArgs),
     /// Put a change that was set aside back into the stream.
     Replay(ReplayArgs),
     /// Print the version.

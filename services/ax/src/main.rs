@@ -5,7 +5,6 @@ mod cli;
 mod client;
 mod config;
 mod config_command;
-mod keys_command;
 mod perf;
 mod query_args;
 mod quorum_command;
@@ -47,7 +46,12 @@ fn main() -> ExitCode {
         Command::Shadow(args) => client::run(perf::shadow::run(args)),
         Command::Quorum(args) => client::run(quorum_command::run(args)),
         Command::Config(args) => config_command::run(&args),
-        Command::Keys(args) => keys_command::run(args),
+        Command::Login(args) => client::run_or_fail(client::login::login(args)),
+        Command::Logout(args) => client::run_or_fail(client::login::logout(args)),
+        Command::Whoami(args) => client::run_or_fail(client::login::whoami(args)),
+        Command::Keys(args) => client::run_or_fail(client::keys::run(args)),
+        Command::Grants(args) => client::run_or_fail(client::grants::run(args)),
+        Command::People(args) => client::run_or_fail(client::people::run(args)),
         Command::Replay(args) => client::run(client::replay::run(args)),
         Command::Version => config_command::version(),
     }

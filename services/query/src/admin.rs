@@ -19,6 +19,8 @@ pub struct NewRepository {
     pub facts: PartialFacts,
     /// A file declares it.
     pub declared: bool,
+    /// Globs of which its name has to match one; empty for no such limit.
+    pub within: Vec<String>,
 }
 
 /// A requested rebuild.

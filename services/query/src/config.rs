@@ -1,8 +1,8 @@
 //! The configuration of a query node, as resolved values: no files and no environment.
 
 use crate::{
-    hedge::HedgeRule, http::KeepAlive, placement::PlacementRules, query_log::QueryLogRules,
-    result_cache::ResultRules, root::RequestLimits, scrub::ScrubRules,
+    access::AccessSettings, hedge::HedgeRule, http::KeepAlive, placement::PlacementRules,
+    query_log::QueryLogRules, result_cache::ResultRules, root::RequestLimits, scrub::ScrubRules,
 };
 use ax_store::LocalSegmentSources;
 use std::{net::SocketAddr, path::PathBuf, time::Duration};
@@ -14,10 +14,14 @@ pub struct QueryConfig {
     pub node_id: String,
     /// Where to serve HTTP; `None` serves none.
     pub http: Option<SocketAddr>,
+    /// Where to serve `/metrics` to anybody; `None` for nowhere but `http`.
+    pub metrics: Option<SocketAddr>,
     /// Where to serve gRPC (`Search` and `Leaf`); `None` serves none.
     pub grpc: Option<SocketAddr>,
     /// How others reach the gRPC server, as in `http://10.0.0.7:7081`; empty: the bound address.
     pub advertise_grpc: String,
+    /// Who gets in, and to what.
+    pub access: AccessSettings,
     /// Origins that requests to `/mcp` may have.
     pub mcp_origins: Vec<String>,
     /// How others reach the HTTP server; empty: the bound address.
@@ -91,7 +95,9 @@ impl QueryConfig {
         Self {
             node_id: node_id.into(),
             http: None,
+            metrics: None,
             grpc: None,
+            access: AccessSettings::default(),
             mcp_origins: Vec::new(),
             advertise_grpc: String::new(),
             advertise_http: String::new(),

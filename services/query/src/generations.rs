@@ -24,6 +24,10 @@ pub const GENERATION_HEADER: &str = "ax-generation";
 /// How long a start waits to hear of the generations. Any that is not dropped gives right answers meanwhile.
 const HEAR_WITHIN: Duration = Duration::from_millis(500);
 
+/// The extension of a request that names another generation than the one that is served.
+#[derive(Clone)]
+pub(crate) struct NotServed;
+
 /// The generations that are open here. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Servings(Arc<ArcSwap<Open>>);
@@ -87,9 +91,20 @@ impl Servings {
         Router::new().fallback(move |request| servings.answer(request))
     }
 
-    async fn answer(self, request: Request) -> Response {
+    /// `/metrics` alone, for anybody.
+    pub fn metrics_router(&self) -> Router {
+        let servings = self.clone();
+        Router::new()
+            .fallback(move |request: Request| servings.served().metrics.clone().oneshot(request))
+    }
+
+    async fn answer(self, mut request: Request) -> Response {
         let named = request.headers().get(GENERATION_HEADER).map(|it| self.named(it.as_bytes()));
-        match named.unwrap_or_else(|| Ok(self.served())) {
+        let served = self.served();
+        if named.iter().flatten().any(|it| !Arc::ptr_eq(it, &served)) {
+            request.extensions_mut().insert(NotServed);
+        }
+        match named.unwrap_or(Ok(served)) {
             Ok(serving) => serving.router.clone().oneshot(request).await.into_response(),
             Err(fault) => HttpFault(fault).into_response(),
         }

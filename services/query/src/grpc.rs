@@ -1,14 +1,56 @@
 //! The `Search` service: what HTTP offers, over gRPC.
 
-use crate::{generations::Servings, grpc_error::to_status, leaf::span_of, response_budget::Reader};
+use crate::{
+    Root,
+    access::{AuditEntry, Gate},
+    generations::Servings,
+    grpc_error::to_status,
+    leaf::span_of,
+    response_budget::Reader,
+};
+use ax_model::Code;
 use ax_proto::search::{SearchEvent, SearchRequest, SearchResponse, search_server};
 use futures::{Stream, StreamExt};
-use std::pin::Pin;
+use std::{pin::Pin, sync::Arc};
 use tonic::{Request, Response, Status};
 use tracing::Instrument;
 
 /// The gRPC service over the root of the generation that is served.
-pub(crate) struct SearchService(pub Servings);
+pub(crate) struct SearchService(pub Servings, pub Arc<Gate>);
+
+impl SearchService {
+    /// The root as the caller sees it, whom the metadata names as the headers do over HTTP.
+    async fn root(&self, request: &Request<SearchRequest>) -> Result<Root, Status> {
+        let (headers, peer) =
+            (request.metadata().as_ref(), request.remote_addr().map(|it| it.ip()));
+        let caller = self.1.authenticate(headers, peer).await;
+        if let Err(fault) = &caller
+            && fault.code == Code::TokenNeeded
+            && self.1.rates.may_log_refusal(peer, "gRPC")
+        {
+            let [who, credential, action] = ["unknown", "none", "gRPC Search"].map(str::to_owned);
+            let (code, outcome) = (fault.code.as_str(), "refused");
+            self.1
+                .audit
+                .write(AuditEntry {
+                    who,
+                    credential,
+                    action,
+                    outcome,
+                    code,
+                    address: peer,
+                    ..AuditEntry::default()
+                })
+                .await;
+        }
+        let caller = caller.map_err(|fault| to_status(&fault))?;
+        self.1
+            .rates
+            .check(caller.bucket(), &mut http::HeaderMap::new())
+            .map_err(|fault| to_status(&fault))?;
+        Ok(self.0.served().root.with_sight(caller.sight))
+    }
+}
 
 #[tonic::async_trait]
 impl search_server::Search for SearchService {
@@ -19,7 +61,7 @@ impl search_server::Search for SearchService {
         request: Request<SearchRequest>,
     ) -> Result<Response<SearchResponse>, Status> {
         let span = span_of(&request, "search");
-        let answer = self.0.served().root.search(request.into_inner()).instrument(span).await;
+        let answer = self.root(&request).await?.search(request.into_inner()).instrument(span).await;
         answer.map(Response::new).map_err(|fault| to_status(&fault))
     }
 
@@ -31,8 +73,12 @@ impl search_server::Search for SearchService {
         // A connection may carry other calls, so the stream needs a timeout of its own.
         let timeout = Some(self.0.served().root.limits().reader_timeout);
         let reader = Reader { timeout, ..Default::default() };
-        let started =
-            self.0.served().root.search_stream(request.into_inner(), reader).instrument(span).await;
+        let started = self
+            .root(&request)
+            .await?
+            .search_stream(request.into_inner(), reader)
+            .instrument(span)
+            .await;
         let events = started.map_err(|fault| to_status(&fault))?;
         let events = events.map(|event| event.map_err(|fault| to_status(&fault)));
         Ok(Response::new(Box::pin(events)))

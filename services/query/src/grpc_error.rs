@@ -64,7 +64,7 @@ fn grpc_code(code: Code) -> Grpc {
         409 => Grpc::Aborted,
         502 | 503 => Grpc::Unavailable,
         504 => Grpc::DeadlineExceeded,
-        507 => Grpc::ResourceExhausted,
+        429 | 507 => Grpc::ResourceExhausted,
         _ => Grpc::Internal,
     }
 }

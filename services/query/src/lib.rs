@@ -4,6 +4,7 @@
 //! It keeps nothing that cannot be lost, and needs neither coordination nor the change stream to
 //! answer. `ax-engine` matches text, and `ax-store` reads and writes the object store.
 
+pub mod access;
 pub mod admin;
 pub mod cluster_view;
 pub mod config;
@@ -41,4 +42,4 @@ pub use config::QueryConfig;
 pub use generations::GENERATION_HEADER;
 pub use history::History;
 pub use node::{Certificates, Deps, QueryNode, StartError};
-pub use root::{RequestLimits, Root};
+pub use root::{RequestLimits, Root, Sight};

@@ -1,6 +1,7 @@
 //! Starts the parts of a query node, and ends them in the right order.
 
 use crate::{
+    access::Gate,
     admin::Admin,
     cluster_view::ClusterView,
     config::QueryConfig,
@@ -15,7 +16,7 @@ use crate::{
     query_log::QueryLog,
     ranking::{Ranking, RankingFile},
     readiness::Readiness,
-    root::Root,
+    root::{Root, Sight},
     segment_cache::{CacheError, SegmentCache},
     serving::Shared,
     shards::Shards,
@@ -37,6 +38,8 @@ use tower::util::MapResponseLayer;
 const MAX_CALLS_PER_CONNECTION: usize = 2048;
 /// Largest gRPC request: a query of 64 KiB, a version token of thousands of shards, and some reserve.
 const MAX_REQUEST_BYTES: usize = 1 << 20;
+/// The same for a leaf, with a set of a million repositories.
+const MAX_LEAF_REQUEST_BYTES: usize = MAX_REQUEST_BYTES + (16 << 20);
 
 /// What a query node is given by the process it runs in.
 pub struct Deps {
@@ -73,9 +76,9 @@ pub enum StartError {
     /// The segment cache cannot be used.
     #[error(transparent)]
     Cache(#[from] CacheError),
-    /// The file of the ranking's parameters is invalid.
+    /// The file of the ranking's parameters, or a setting of access, is invalid.
     #[error("{0}")]
-    Ranking(Fault),
+    Setting(Fault),
     /// An address cannot be listened on.
     #[error("cannot listen on {address}: {source}")]
     Listen {
@@ -99,7 +102,7 @@ impl StartError {
     pub fn code(&self) -> Code {
         match self {
             Self::Cache(error) => error.code(),
-            Self::Ranking(fault) => fault.code,
+            Self::Setting(fault) => fault.code,
             Self::Listen { .. } => Code::PortTaken,
             Self::QueryLog { .. } => Code::ConfigBadValue,
         }
@@ -148,7 +151,7 @@ impl QueryNode {
         );
         let (mut background, mut ranking) = (JoinSet::new(), Ranking::default());
         if let Some(path) = config.ranking_file.clone() {
-            let file = RankingFile::open(path).await.map_err(StartError::Ranking)?;
+            let file = RankingFile::open(path).await.map_err(StartError::Setting)?;
             ranking = file.ranking();
             background.spawn(file.follow());
         }
@@ -159,12 +162,17 @@ impl QueryNode {
         let (cluster, certificates) = (deps.cluster.clone(), deps.certificates.clone());
         let (generations, leaving) =
             (generations::watch(&config, &deps).await, CancellationToken::new());
+        let view = cluster.as_ref().map(ClusterView::follow);
+        let gate = Gate::new(&config.access, deps.admin_token.clone(), view.as_ref())
+            .map_err(StartError::Setting)?;
+        background.spawn(gate.clone().follow_accounts());
         let (servings, following) = Servings::open(Shared {
             config: config.clone(),
             deps,
             remote,
             generations,
-            cluster: cluster.as_ref().map(ClusterView::follow),
+            cluster: view,
+            gate: gate.clone(),
             cache,
             admission,
             ranking,
@@ -183,7 +191,7 @@ impl QueryNode {
             servers: JoinSet::new(),
             _background: background,
         };
-        node.listen(&config, &certificates).await?;
+        node.listen(&config, &certificates, gate).await?;
         if let Some(cluster) = cluster.filter(|_| config.is_member) {
             let member = membership::member_of(&config, &certificates, node.http, node.grpc);
             node._background.spawn(membership::stay_member(
@@ -207,9 +215,9 @@ impl QueryNode {
         self.grpc
     }
 
-    /// Searches within the process.
+    /// Searches everything, within the process.
     pub fn root(&self) -> Root {
-        self.servings.served().root.clone()
+        self.servings.served().root.with_sight(Sight::everything())
     }
 
     /// What answers the roots of other nodes for a generation.
@@ -260,25 +268,30 @@ impl QueryNode {
         &mut self,
         config: &QueryConfig,
         certificates: &Certificates,
+        gate: Arc<Gate>,
     ) -> Result<(), StartError> {
+        let timeouts = Timeouts {
+            reader: config.limits.reader_timeout,
+            keep_alive: config.keep_alive,
+            grace: config.grace,
+        };
+        let shutdown = || Shutdown { leaving: self.leaving.clone(), stop: self.stop.clone() };
         if let Some(address) = config.http {
             let (listener, bound) = bind(address).await?;
             self.http = Some(bound);
-            let timeouts = Timeouts {
-                reader: config.limits.reader_timeout,
-                keep_alive: config.keep_alive,
-                grace: config.grace,
-            };
-            let shutdown = Shutdown { leaving: self.leaving.clone(), stop: self.stop.clone() };
             let certificates = certificates.http.clone();
             let router = self.servings.router();
-            self.servers.spawn(serve(listener, router, timeouts, certificates, shutdown));
+            self.servers.spawn(serve(listener, router, timeouts, certificates, shutdown()));
+        }
+        if let Some(address) = config.metrics {
+            let (listener, router) = (bind(address).await?.0, self.servings.metrics_router());
+            self.servers.spawn(serve(listener, router, timeouts, None, shutdown()));
         }
         if let Some(address) = config.grpc {
             let (listener, bound) = bind(address).await?;
             self.grpc = Some(bound);
             let (peers, servings) = (certificates.peers.clone(), self.servings.clone());
-            self.servers.spawn(serve_grpc(listener, peers, servings, self.stop.clone()));
+            self.servers.spawn(serve_grpc(listener, peers, servings, gate, self.stop.clone()));
         }
         Ok(())
     }
@@ -308,12 +321,13 @@ async fn serve_grpc(
     listener: TcpListener,
     certificates: Option<PeerCertificates>,
     servings: Servings,
+    gate: Arc<Gate>,
     stop: CancellationToken,
 ) {
-    let leaf = LeafServer::new(LeafService(servings.clone()))
-        .max_decoding_message_size(MAX_REQUEST_BYTES)
+    let leaf = LeafServer::new(LeafService(servings.clone(), gate.clone()))
+        .max_decoding_message_size(MAX_LEAF_REQUEST_BYTES)
         .max_encoding_message_size(MAX_MESSAGE_BYTES);
-    let search = SearchServer::new(SearchService(servings))
+    let search = SearchServer::new(SearchService(servings, gate))
         .max_decoding_message_size(MAX_REQUEST_BYTES)
         .max_encoding_message_size(usize::MAX); // bounded by `RequestLimits::max_answer_bytes`
     let server = Server::builder()

@@ -2,8 +2,9 @@
 
 use crate::{
     Deps, QueryConfig,
+    access::Gate,
     cluster_view::ClusterView,
-    http::{HttpState, router},
+    http::{HttpState, metrics_router, router},
     leaf::{Admission, Leaf},
     mcp, membership, page,
     peers::{GrpcLeaves, Peers, RemoteLeaves},
@@ -33,6 +34,7 @@ pub(crate) struct Shared {
     pub remote: Option<RemoteLeaves>,
     pub generations: GenerationWatch,
     pub cluster: Option<ClusterView>,
+    pub gate: Arc<Gate>,
     pub cache: Arc<SegmentCache>,
     pub admission: Admission,
     pub ranking: Ranking,
@@ -48,6 +50,8 @@ pub(crate) struct Serving {
     pub peers: Arc<Peers>,
     pub readiness: Arc<Readiness>,
     pub router: Router,
+    /// `/metrics` alone, for anybody.
+    pub metrics: Router,
 }
 
 impl Shared {
@@ -78,6 +82,7 @@ impl Shared {
             generation,
             config.connect_timeout,
             deps.certificates.peers.clone(),
+            self.gate.peer_token(),
         ));
         let cluster = self.cluster.as_ref().map(|view| Arc::new(view.of_generation(generation)));
         let root = Root::new(RootParts {
@@ -93,7 +98,7 @@ impl Shared {
         });
         let readiness =
             Arc::new(Readiness::new(shards.clone(), peers.clone(), self.leaving.clone()));
-        let router = self.routes(Status {
+        let (router, metrics) = self.routes(Status {
             node_id: config.node_id.clone(),
             root: root.clone(),
             shards: shards.clone(),
@@ -102,7 +107,7 @@ impl Shared {
             readiness: readiness.clone(),
             quarantine: QuarantineCache::default(),
         });
-        let serving = Serving { root, leaf, shards, peers, readiness, router };
+        let serving = Serving { root, leaf, shards, peers, readiness, router, metrics };
         let mut tasks = self.follow(&serving, cluster, remote);
         if let Some(results) = results {
             tasks.spawn(result_cache::run(results, serving.shards.clone()));
@@ -110,7 +115,7 @@ impl Shared {
         (serving, tasks)
     }
 
-    fn routes(&self, status: Status) -> Router {
+    fn routes(&self, status: Status) -> (Router, Router) {
         let deps = &self.deps;
         let state = HttpState {
             root: status.root.clone(),
@@ -120,11 +125,11 @@ impl Shared {
             store: Arc::new((deps.store.clone(), deps.store.snapshots())),
             admin: deps.admin.clone(),
             history: deps.history.clone(),
-            admin_token: deps.admin_token.clone(),
+            gate: self.gate.clone(),
             render_metrics: deps.render_metrics.clone(),
         };
         let fronts = page::routes().merge(mcp::routes(state.clone(), &self.config.mcp_origins));
-        router(state, fronts, deps.operations.clone())
+        (router(state.clone(), fronts, deps.operations.clone()), metrics_router(state))
     }
 
     /// Follows members and manifests.

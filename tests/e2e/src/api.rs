@@ -15,13 +15,54 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(180);
 pub struct Api {
     base: String,
     http: reqwest::Client,
+    token: String,
 }
 
 impl Api {
     /// A client of `base`, as in `http://127.0.0.1:7080`.
     pub fn new(base: impl Into<String>) -> anyhow::Result<Self> {
-        let http = reqwest::Client::builder().no_proxy().timeout(ANSWER_WITHIN).build()?;
-        Ok(Self { base: base.into(), http })
+        Self::with_headers(base.into(), &[])
+    }
+
+    /// The same client, which shows a key or the admin token.
+    pub fn with_token(&self, token: &str) -> anyhow::Result<Self> {
+        let api = Self::with_headers(
+            self.base.clone(),
+            &[("authorization", &format!("Bearer {token}"))],
+        )?;
+        Ok(Self { token: token.to_owned(), ..api })
+    }
+
+    /// The same client, as a proxy that has signed a person in.
+    pub fn as_person(&self, name: &str, groups: &str) -> anyhow::Result<Self> {
+        Self::with_headers(
+            self.base.clone(),
+            &[("x-forwarded-user", name), ("x-forwarded-groups", groups)],
+        )
+    }
+
+    fn with_headers(base: String, headers: &[(&'static str, &str)]) -> anyhow::Result<Self> {
+        let mut all = reqwest::header::HeaderMap::new();
+        for (name, value) in headers {
+            all.insert(*name, value.parse()?);
+        }
+        let http = reqwest::Client::builder()
+            .no_proxy()
+            .timeout(ANSWER_WITHIN)
+            .redirect(reqwest::redirect::Policy::none());
+        Ok(Self { base, http: http.default_headers(all).build()?, token: String::new() })
+    }
+
+    /// Any request. Redirects are not followed.
+    pub fn request(&self, method: reqwest::Method, path: &str) -> reqwest::RequestBuilder {
+        self.http.request(method, self.url(path, &[]))
+    }
+
+    /// Runs a client command against its server, with its token.
+    pub async fn command(&self, args: &[&str]) -> anyhow::Result<std::process::Output> {
+        let mut command = tokio::process::Command::new(crate::ax::binary().await?);
+        command.args(args).args(["--server", &self.base]).env("AX_TOKEN", &self.token);
+        command.kill_on_drop(true).output().await.context("run ax")
     }
 
     /// Where it asks.

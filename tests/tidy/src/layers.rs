@@ -14,7 +14,7 @@ const LAYERS: &[(&str, u32)] = &[
     ("ax-syntax", 1),
     ("ax-telemetry", 1),
     ("ax-tls", 1),
-    ("ax-access", 1),
+    ("ax-access", 2),
     ("ax-changes", 2),
     ("ax-coordination", 2),
     ("ax-engine", 2),

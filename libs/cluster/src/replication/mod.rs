@@ -28,6 +28,7 @@
 //!   the time. The coordinator's leader copies them to the object store within a second; until then only coordination
 //!   has them.
 //! - **Connections** are written as registrations are. Ingest copies and restores them; a removed one keeps its record.
+//! - **Grants, keys and people** are written as registrations are. Every coordinator copies and restores them.
 //! - **The generations** are written by the leader, to the object store first.
 //! - **Notes of overtaken changes** are written by indexers, to the object store first.
 //!
@@ -79,6 +80,11 @@ pub trait Replicated: Record {
     ) -> impl Future<Output = Result<(), ReplicationError>> + Send {
         async { Ok(()) }
     }
+}
+
+/// The number of the state that follows a record: the time, or more if a clock is behind.
+pub fn next_number<R: Replicated>(previous: Option<&R>) -> u64 {
+    ax_model::now_ms().cast_unsigned().max(previous.map_or(0, R::number) + 1)
 }
 
 impl Replicated for Registration {

@@ -106,10 +106,10 @@ impl Bm25Scorer {
             let term = Term::from_field_text(field, word);
             let (mut with_term, mut docs, mut tokens) = (0u64, 0u64, 0u64);
             for part in &snapshot.parts {
-                let index = part.segment.words.reader.inverted_index(field)?;
-                with_term += u64::from(index.doc_freq(&term).map_err(tantivy::TantivyError::from)?);
-                docs += part.segment.num_docs();
-                tokens += index.total_num_tokens();
+                let of_part = part.statistics(&term)?;
+                with_term += of_part.with_term;
+                docs += of_part.num_docs;
+                tokens += of_part.num_tokens;
             }
             if with_term > 0 {
                 let average_len = (tokens as f32 / docs.max(1) as f32).max(1.0);

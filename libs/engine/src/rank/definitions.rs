@@ -6,8 +6,9 @@
 
 use super::Terms;
 use crate::{
-    Result,
+    Mask, Result,
     grams::Units,
+    snapshot::LiveSegment,
     symbols::Symbols,
     words::{Identifier, parts_of},
 };
@@ -18,6 +19,8 @@ use memchr::memchr2_iter;
 const MAX_RUNS: u64 = 512;
 /// The least number in one segment, however small its share of the names is.
 const MIN_RUNS: u64 = 4;
+/// Matching names that count as one run within a mask.
+const NAMES_PER_RUN: usize = 4;
 /// The most places kept. A name that is defined more often tells little.
 const MAX_PLACES: usize = 1 << 14;
 /// The most words of a query that names are searched for.
@@ -35,31 +38,38 @@ pub(crate) struct Definition {
     pub(crate) share: f32,
 }
 
-/// The most runs to search in a segment with `runs` of the `all` runs of its snapshot. The number depends on the share,
-/// so that it does not matter for the result how names are spread over segments.
-pub(super) fn most_runs(runs: u32, all: u64) -> usize {
-    (MAX_RUNS * u64::from(runs) / all.max(1)).max(MIN_RUNS) as usize
+/// The runs of a segment. With a mask its documents, since hidden names are in the runs, too.
+pub(super) fn size_of(part: &LiveSegment) -> u64 {
+    part.mask.as_ref().map_or(part.segment.symbols.num_units().into(), |mask| mask.num_docs)
+}
+
+/// The most runs to search in a segment with `size` of `all` that its snapshot has. The number depends on the share, so
+/// that it does not matter for the result how names are spread over segments.
+pub(super) fn most_runs(size: u64, all: u64) -> usize {
+    (MAX_RUNS * size / all.max(1)).max(MIN_RUNS) as usize
 }
 
 /// Finds the best definition of each document, in order. Searches at most `max_runs` runs. `shares` has the weight of
 /// each identifier in the query: a frequent one, as `struct`, tells little.
 pub(super) fn find(
-    symbols: &Symbols,
+    part: &LiveSegment,
     terms: &Terms,
     shares: &[f32],
     max_runs: usize,
 ) -> Result<Vec<Definition>> {
+    let (symbols, mask) = (&part.segment.symbols, part.mask.as_deref());
     let mut found = Vec::new();
     let all = terms.parts();
     let typed: Vec<&str> =
         terms.identifiers.iter().map(|term| term.identifier.typed.as_str()).collect();
-    DefinitionSearch { symbols, max_runs, typed: &typed, scale: 1.0 }.collect(&all, &mut found)?;
+    DefinitionSearch { symbols, mask, max_runs, typed: &typed, scale: 1.0 }
+        .collect(&all, &mut found)?;
     if terms.identifiers.len() > 1 {
         for (term, share) in terms.identifiers.iter().zip(shares) {
             let parts: Vec<&str> = Identifier::parts(&term.identifier).collect();
             if parts.len() < all.len() {
                 let typed = &[term.identifier.typed.as_str()];
-                DefinitionSearch { symbols, max_runs, typed, scale: *share }
+                DefinitionSearch { symbols, mask, max_runs, typed, scale: *share }
                     .collect(&parts, &mut found)?;
             }
         }
@@ -75,6 +85,7 @@ pub(super) fn find(
 /// A search for definitions in one segment.
 struct DefinitionSearch<'a> {
     symbols: &'a Symbols,
+    mask: Option<&'a Mask>,
     max_runs: usize,
     /// Identifiers as they are written in the query.
     typed: &'a [&'a str],
@@ -88,21 +99,65 @@ impl DefinitionSearch<'_> {
         if words.is_empty() || words.len() > MAX_WORDS {
             return Ok(());
         }
-        let runs = match self.symbols.grams.evaluate(&formula(words))? {
-            Units::Some(runs) if runs.len() <= self.max_runs => runs,
-            // the words are in very many names, so that only the exact name is looked up
-            _ => return self.exactly(found),
+        let num_before = found.len();
+        let is_done = match self.mask {
+            Some(mask) => self.within(mask, words, found)?,
+            None => match self.symbols.grams.evaluate(&formula(words))? {
+                Units::Some(runs) if runs.len() <= self.max_runs => {
+                    self.scan(runs, words, usize::MAX, found)?
+                }
+                _ => false,
+            },
         };
+        if is_done {
+            return Ok(());
+        }
+        // the words are in very many names, so that only the exact name is looked up
+        found.truncate(num_before);
+        self.exactly(found)
+    }
+
+    /// Scans for names within a mask, whatever the number of runs. False if there are too many.
+    fn within(&self, mask: &Mask, words: &[&str], found: &mut Vec<Definition>) -> Result<bool> {
+        let (max_names, key) = (self.max_runs * NAMES_PER_RUN, format!(" {}", words.join(" ")));
+        // kept is a number of names that there are more than
+        if mask.recall(key.as_bytes()).is_some_and(|fewer| fewer as usize >= max_names) {
+            return Ok(false);
+        }
+        let Units::Some(runs) = self.symbols.grams.evaluate(&formula(words))? else {
+            return Ok(false); // the words have no trigram
+        };
+        let is_done = self.scan(runs, words, max_names, found)?;
+        if !is_done {
+            mask.keep(key.into_bytes(), max_names as u32);
+        }
+        Ok(is_done)
+    }
+
+    /// False as soon as more than `max_names` names have all words.
+    fn scan(
+        &self,
+        runs: Vec<u32>,
+        words: &[&str],
+        max_names: usize,
+        found: &mut Vec<Definition>,
+    ) -> Result<bool> {
+        let mut num_names = 0;
         for run in runs {
             let mut run = self.symbols.unit(run);
             while let Some(named) = run.next_name()? {
                 let Some(share) = share(named.name, words) else { continue };
                 let is_typed = self.typed.iter().any(|typed| typed.as_bytes() == named.name);
                 let share = self.scale * share * if is_typed { 1.0 } else { OTHER_SPELLING };
-                named.each_place(|place| push(place.doc, place.start, share, found))?;
+                let num_before = found.len();
+                named.each_place(|place| self.push(place.doc, place.start, share, found))?;
+                num_names += usize::from(found.len() > num_before);
+                if num_names > max_names {
+                    return Ok(false);
+                }
             }
         }
-        Ok(())
+        Ok(true)
     }
 
     fn exactly(&self, found: &mut Vec<Definition>) -> Result<()> {
@@ -110,15 +165,15 @@ impl DefinitionSearch<'_> {
             return Ok(());
         };
         if let Some((_, places)) = self.symbols.find(name.as_bytes())? {
-            places.iter().for_each(|place| push(place.doc, place.start, self.scale, found));
+            places.iter().for_each(|place| self.push(place.doc, place.start, self.scale, found));
         }
         Ok(())
     }
-}
 
-fn push(doc: u32, start: u32, share: f32, found: &mut Vec<Definition>) {
-    if found.len() < MAX_PLACES {
-        found.push(Definition { doc, start, share });
+    fn push(&self, doc: u32, start: u32, share: f32, found: &mut Vec<Definition>) {
+        if found.len() < MAX_PLACES && self.mask.is_none_or(|mask| mask.docs.has(doc)) {
+            found.push(Definition { doc, start, share });
+        }
     }
 }
 

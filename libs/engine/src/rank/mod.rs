@@ -24,8 +24,8 @@ pub(crate) struct Ranking<'a> {
     parameters: &'a RankingParameters,
     terms: &'a Terms,
     bm25: Bm25Scorer,
-    /// Runs of names in all segments.
-    num_runs: u64,
+    /// The sum of [`definitions::size_of`] all segments.
+    size: u64,
     /// Days since 1970; zero when age does not count.
     today: u32,
 }
@@ -47,19 +47,17 @@ impl<'a> Ranking<'a> {
         parameters: &'a RankingParameters,
         today: u32,
     ) -> Result<Self> {
-        let runs_of = |part: &LiveSegment| u64::from(part.segment.symbols.num_units());
-        let num_runs = snapshot.parts.iter().map(runs_of).sum();
+        let size = snapshot.parts.iter().map(definitions::size_of).sum();
         let bm25 = Bm25Scorer::new(snapshot, terms, parameters)?;
-        Ok(Self { parameters, terms, bm25, num_runs, today })
+        Ok(Self { parameters, terms, bm25, size, today })
     }
 
     /// Looks up what the scores of a segment's documents need.
     pub(crate) fn look_up(&self, part: &LiveSegment) -> Result<RankingInputs> {
-        let symbols = &part.segment.symbols;
-        let max_runs = definitions::most_runs(symbols.num_units(), self.num_runs);
+        let max_runs = definitions::most_runs(definitions::size_of(part), self.size);
         let definitions = match self.parameters.definition {
             0.0 => Vec::new(),
-            _ => definitions::find(symbols, self.terms, self.bm25.shares(), max_runs)?,
+            _ => definitions::find(part, self.terms, self.bm25.shares(), max_runs)?,
         };
         Ok(RankingInputs { definitions, repositories: prior::repositories(part) })
     }

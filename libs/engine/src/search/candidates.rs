@@ -137,6 +137,9 @@ impl CandidateSelector<'_> {
             let docs = BitSet::none(self.part.segment.docs.num());
             return Ok(Found { docs, exact: false });
         }
+        if within.is_empty() {
+            return Ok(Found { docs: within.clone(), exact: true });
+        }
         let docs = &self.part.segment.docs;
         match node {
             PlanNode::And(members) => self.choose_all(members, within),

@@ -56,6 +56,9 @@ impl Search<'_> {
         if !holds || self.was_cut() {
             return Ok(None);
         }
+        if self.snapshot.is_masked() {
+            shown.sort_unstable(); // hidden texts have a say in which pattern is the rarest
+        }
         self.hit(candidate, &document, &shown, scratch)
     }
 }

@@ -21,6 +21,8 @@ use std::{cmp, sync::atomic::Ordering};
 #[derive(Debug)]
 pub(super) struct Hit {
     pub(super) candidate: Candidate,
+    /// The candidate's score before its text was read.
+    pub(super) first_score: f32,
     pub(super) num_lines: u64,
     /// `None` if matches are only counted.
     pub(super) file: Option<Box<FileHit>>,
@@ -84,8 +86,9 @@ impl Search<'_> {
         }
         let all = if let [one] = shown { &found[*one] } else { &*merged };
         let num_lines = all.lines.len() as u64;
+        let first_score = candidate.score;
         if self.options.count_only {
-            return Ok(Some(Hit { candidate: *candidate, num_lines, file: None }));
+            return Ok(Some(Hit { candidate: *candidate, first_score, num_lines, file: None }));
         }
         path_ranges.sort_unstable();
         path_ranges.dedup();
@@ -105,7 +108,7 @@ impl Search<'_> {
             file.signals.extend(added);
         }
         self.held.fetch_add(file.memory_bytes(), Ordering::Relaxed);
-        Ok(Some(Hit { candidate, num_lines, file: Some(Box::new(file)) }))
+        Ok(Some(Hit { candidate, first_score, num_lines, file: Some(Box::new(file)) }))
     }
 
     fn file(

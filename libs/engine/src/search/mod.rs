@@ -50,6 +50,8 @@ use std::{
 /// Documents verified in the first round. Each further round has twice as many, up to the maximum.
 const FIRST_ROUND: usize = 64;
 const MAX_ROUND: usize = 4096;
+/// The least number of hits that are ranked by their matches in a masked snapshot.
+const LEAST_MASKED_HITS: usize = 32;
 /// The most text patterns of a query that are sorted by rarity, which takes a look-up in every segment.
 const MAX_ORDERED: usize = 16;
 /// Documents that a thread takes at a time.
@@ -223,8 +225,11 @@ impl Search<'_> {
             round = rest.len(); // all are returned: they need no order yet
         }
         let mut turn = None;
-        let is_enough = |hits: &[Hit], num_lines| hits.len() > limit || num_lines > max_lines;
-        let is_over = |hits: &[Hit], num_lines| is_enough(hits, num_lines) || self.is_full();
+        let is_masked = self.snapshot.is_masked();
+        let least = if is_masked { LEAST_MASKED_HITS } else { 0 };
+        let is_enough =
+            |num_hits, num_lines| num_hits >= least && (num_hits > limit || num_lines > max_lines);
+        let is_over = |hits: &[Hit], num_lines| is_enough(hits.len(), num_lines) || self.is_full();
         while !rest.is_empty() && !is_over(&hits, num_lines) && !self.is_stopped() {
             let (best, others) = take_best(rest, round);
             for done in self.round(best, &mut turn)? {
@@ -234,6 +239,9 @@ impl Search<'_> {
             }
             rest = others;
             round = (round * 2).min(MAX_ROUND);
+        }
+        if is_masked && is_enough(hits.len(), num_lines) {
+            keep_first(&mut hits, is_enough);
         }
         if !self.options.count_only {
             hits.sort_by(Hit::order); // the order does not matter for counts
@@ -310,6 +318,8 @@ impl Search<'_> {
         let mut more = hits.len() > self.options.limit || self.is_full();
         hits.truncate(self.options.limit);
         more |= hit::cut(&mut hits, self.options.max_lines);
+        // How much was read depends on what else the posting lists have.
+        let tally = if self.snapshot.is_masked() { Tally::default() } else { tally };
         SearchOutcome {
             groups: self.options.group_by.map_or_else(Vec::new, |by| self.groups(by, &hits)),
             num_files: hits.len() as u64,
@@ -325,6 +335,7 @@ impl Search<'_> {
 
     fn explanation(&self) -> Explanation {
         let segments = self.snapshot.parts.iter().zip(&self.parts);
+        let segments = segments.filter(|(part, _)| part.mask.is_none());
         let segment = |(part, plan): (&LiveSegment, &SegmentPlan)| ExplainedSegment {
             id: part.segment.id().0,
             live_docs: part.live.count(),
@@ -400,10 +411,23 @@ fn take_best(candidates: &mut [Candidate], num: usize) -> (&mut [Candidate], &mu
         // all are verified in one round, and hits are sorted afterwards
         return candidates.split_at_mut(candidates.len());
     }
-    let better = |a: &Candidate, b: &Candidate| {
-        let by_score = b.score.total_cmp(&a.score);
-        a.rank.cmp(&b.rank).then(by_score).then((a.part, a.doc).cmp(&(b.part, b.doc)))
-    };
     candidates.select_nth_unstable_by(num, better);
     candidates.split_at_mut(num)
+}
+
+fn better(a: &Candidate, b: &Candidate) -> std::cmp::Ordering {
+    let by_score = b.score.total_cmp(&a.score);
+    a.rank.cmp(&b.rank).then(by_score).then((a.part, a.doc).cmp(&(b.part, b.doc)))
+}
+
+/// Keeps the hits that verifying one candidate at a time would have found until they are enough.
+fn keep_first(hits: &mut Vec<Hit>, is_enough: impl Fn(usize, usize) -> bool) {
+    let as_candidate = |hit: &Hit| Candidate { score: hit.first_score, ..hit.candidate };
+    hits.sort_unstable_by(|a, b| better(&as_candidate(a), &as_candidate(b)));
+    let (mut num_hits, mut num_lines) = (0, 0);
+    hits.retain(|hit| {
+        let is_kept = !is_enough(num_hits, num_lines);
+        (num_hits, num_lines) = (num_hits + 1, num_lines + hit.num_shown());
+        is_kept
+    });
 }

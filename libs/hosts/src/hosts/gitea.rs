@@ -1,6 +1,6 @@
 //! Gitea and Forgejo. Their pages may be shorter than asked for, so that only `Link` tells the end.
 
-use super::{FirstPage, Hook, Host, Page, Scope, WebhookGuide, escape, github, stars};
+use super::{AccountApi, FirstPage, Hook, Host, Page, Scope, WebhookGuide, escape, github, stars};
 use crate::Settings;
 use reqwest::{Method, Url};
 use serde_json::{Value, json};
@@ -51,5 +51,13 @@ impl Host for Gitea {
         let config = json!({"url": url, "content_type": "json", "secret": secret});
         let body = json!({"type": "gitea", "active": true, "events": ["push", "repository"], "config": config});
         Some(Hook { path: format!("orgs/{}/hooks", escape(org)), body, update: Method::PATCH })
+    }
+
+    fn accounts(&self) -> Option<AccountApi> {
+        Some(AccountApi {
+            endpoints: ["login/oauth/authorize", "login/oauth/access_token"],
+            scope: "read:user read:repository read:organization",
+            repositories: "user/repos?limit=50",
+        })
     }
 }

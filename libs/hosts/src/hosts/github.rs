@@ -1,6 +1,7 @@
 //! GitHub, with Enterprise Server and Apps. Its search is never used: that ends at 1,000 results without saying so.
 
 use super::{
+    AccountApi,
     FirstPage::{self, Exact, Wider},
     Hook, Host, Page, Repository, Scope, WebhookGuide, escape, id_of, stars, text, texts,
 };
@@ -53,13 +54,26 @@ impl Host for GitHub {
 
     fn guide(&self) -> Option<WebhookGuide> {
         let place = "Settings > Webhooks of each organisation, or the settings of the App";
-        Some(WebhookGuide { route: "github", place, events: "Pushes, Repositories" })
+        Some(WebhookGuide {
+            route: "github",
+            place,
+            events: "Pushes, Repositories, Collaborators, Memberships, Organizations, Teams",
+        })
     }
 
     fn hook(&self, org: &str, url: &str, secret: &str) -> Option<Hook> {
         let config = json!({"url": url, "content_type": "json", "secret": secret});
-        let body = json!({"name": "web", "active": true, "events": ["push", "repository"], "config": config});
+        let events = ["push", "repository", "member", "membership", "organization", "team"];
+        let body = json!({"name": "web", "active": true, "events": events, "config": config});
         Some(Hook { path: format!("orgs/{}/hooks", escape(org)), body, update: Method::PATCH })
+    }
+
+    fn accounts(&self) -> Option<AccountApi> {
+        Some(AccountApi {
+            endpoints: ["login/oauth/authorize", "login/oauth/access_token"],
+            scope: "repo", // there is none that only reads; a GitHub App ignores it
+            repositories: "user/repos?per_page=100&sort=created&direction=asc",
+        })
     }
 }
 

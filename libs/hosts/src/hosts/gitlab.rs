@@ -1,7 +1,8 @@
 //! GitLab. It leaves out the totals above 10,000 rows, so that only `Link` tells the end.
 
 use super::{
-    FirstPage, Hook, Host, Page, Repository, Scope, WebhookGuide, escape, id_of, stars, text, texts,
+    AccountApi, FirstPage, Hook, Host, Page, Repository, Scope, WebhookGuide, escape, id_of, stars,
+    text, texts,
 };
 use crate::Settings;
 use ax_model::PartialFacts;
@@ -66,14 +67,24 @@ impl Host for GitLab {
         Some(WebhookGuide {
             route: "gitlab",
             place,
-            events: "Push; for a group also Project, Subgroup",
+            events: "Push; for a group also Project, Subgroup, Member",
         })
     }
 
     fn hook(&self, group: &str, url: &str, secret: &str) -> Option<Hook> {
         let body = json!({
             "url": url, "token": secret, "push_events": true, "project_events": true, "subgroup_events": true,
+            "member_events": true,
         });
         Some(Hook { path: format!("groups/{}/hooks", escape(group)), body, update: Method::PUT })
+    }
+
+    fn accounts(&self) -> Option<AccountApi> {
+        Some(AccountApi {
+            endpoints: ["oauth/authorize", "oauth/token"],
+            scope: "read_api",
+            // From Reporter on: guests are members, too, and read no private code.
+            repositories: "projects?min_access_level=20&pagination=keyset&order_by=id&sort=asc&per_page=100",
+        })
     }
 }

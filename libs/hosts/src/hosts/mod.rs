@@ -89,6 +89,19 @@ pub(crate) trait Host: Sync {
     fn hook(&self, _org: &str, _url: &str, _secret: &str) -> Option<Hook> {
         None
     }
+
+    /// How a person's own permissions are read.
+    fn accounts(&self) -> Option<AccountApi> {
+        None
+    }
+}
+
+pub(crate) struct AccountApi {
+    /// Of OAuth, below the host's address: for authorization, and for tokens.
+    pub endpoints: [&'static str; 2],
+    pub scope: &'static str,
+    /// The first page of the repositories whose code the token's account may read, below the API.
+    pub repositories: &'static str,
 }
 
 /// What to enter at a host for a webhook.

@@ -1,6 +1,6 @@
 //! Requests to the API, with errors that a person can act on.
 
-use super::out::visible;
+use super::{logins, out::visible};
 use crate::config;
 use ax_model::{Code, Fault};
 use reqwest::header::{self, HeaderMap, HeaderValue};
@@ -90,6 +90,9 @@ impl std::fmt::Display for Refusal {
 /// life every 15 s. Other requests take 10 s at most.
 const MAX_SILENCE: Duration = Duration::from_secs(20);
 
+/// How often a request waits for the rate limit.
+const MAX_WAITS: usize = 3;
+
 /// A client of one server.
 pub struct Api {
     base: String,
@@ -105,12 +108,21 @@ impl Api {
 
     /// A client that gives up after another silence than usual.
     pub fn with_timeout(base: &str, timeout: Duration) -> Result<Self, ApiError> {
+        Self::with_headers(base, timeout, credentials(base))
+    }
+
+    /// A client that shows this key, and no other.
+    pub fn with_key(base: &str, key: &str) -> Result<Self, ApiError> {
+        Self::with_headers(base, MAX_SILENCE, bearer(key))
+    }
+
+    fn with_headers(base: &str, timeout: Duration, headers: HeaderMap) -> Result<Self, ApiError> {
         let base = base.trim_end_matches('/').to_owned();
         let client = || {
             reqwest::Client::builder()
                 .connect_timeout(Duration::from_secs(3))
                 .read_timeout(timeout)
-                .default_headers(headers())
+                .default_headers(headers.clone())
         };
         // Where a system has no authorities to trust, as in some images, plain HTTP still works.
         let http = client().build().or_else(|error| match base.starts_with("http://") {
@@ -194,7 +206,8 @@ impl Api {
     }
 
     async fn send(&self, request: reqwest::RequestBuilder) -> Result<reqwest::Response, ApiError> {
-        let response = request.send().await.map_err(|error| self.connection_error(&error))?;
+        let response =
+            self.send_within_rate(request).await.map_err(|error| self.connection_error(&error))?;
         if response.status().is_success() {
             return Ok(response);
         }
@@ -215,12 +228,39 @@ impl Api {
         })
     }
 
+    /// Waits when the server's rate limit asks for it: a request that was refused so has done nothing.
+    async fn send_within_rate(
+        &self,
+        request: reqwest::RequestBuilder,
+    ) -> reqwest::Result<reqwest::Response> {
+        for copy in (0..MAX_WAITS).map_while(|_| request.try_clone()) {
+            let response = copy.send().await?;
+            let seconds = response
+                .headers()
+                .get(header::RETRY_AFTER)
+                .and_then(|it| it.to_str().ok()?.parse().ok());
+            match seconds.map(Duration::from_secs) {
+                Some(wait) if response.status() == 429 && wait < self.timeout / 4 => {
+                    tokio::time::sleep(wait).await
+                }
+                _ => return Ok(response),
+            }
+        }
+        request.send().await
+    }
+
     /// The error of a connection that broke, or on which nothing came.
     pub fn connection_error(&self, error: &reqwest::Error) -> ApiError {
         if error.is_timeout() && !error.is_connect() {
-            return ApiError::Silent { server: self.base.clone(), timeout: self.timeout };
+            return ApiError::Silent {
+                server: ax_model::without_secrets(&self.base),
+                timeout: self.timeout,
+            };
         }
-        ApiError::Unreachable { server: self.base.clone(), reason: innermost(error) }
+        ApiError::Unreachable {
+            server: ax_model::without_secrets(&self.base),
+            reason: innermost(error),
+        }
     }
 }
 
@@ -233,11 +273,14 @@ fn innermost(error: &dyn std::error::Error) -> String {
     reason.to_string()
 }
 
-/// What each request has: the admin token, if there is one.
-fn headers() -> HeaderMap {
+/// What each request to a server has: `AX_TOKEN`, or else the key of `ax login`.
+pub fn credentials(server: &str) -> HeaderMap {
     let token = config::token().and_then(|token| token.into_string().ok());
-    let value =
-        token.and_then(|token| HeaderValue::try_from(format!("Bearer {}", token.trim())).ok());
+    token.or_else(|| logins::key_of(server)).map(|token| bearer(&token)).unwrap_or_default()
+}
+
+fn bearer(token: &str) -> HeaderMap {
+    let value = HeaderValue::try_from(format!("Bearer {}", token.trim())).ok();
     let value = value.map(|mut value| {
         value.set_sensitive(true);
         (header::AUTHORIZATION, value)

@@ -16,3 +16,8 @@ pub fn number(value: &Value, name: &str) -> u64 {
 pub fn rows<'a>(value: &'a Value, name: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
     value[name].as_array().into_iter().flatten()
 }
+
+/// A field that is a list of texts, with commas between them.
+pub fn texts(value: &Value, name: &str) -> String {
+    rows(value, name).filter_map(Value::as_str).collect::<Vec<_>>().join(", ")
+}

@@ -30,7 +30,12 @@ async fn serve(server: &str) -> Result<(), Box<dyn std::error::Error>> {
 
 #[async_trait]
 impl Tools for Api {
-    async fn call(&self, name: &str, arguments: Value) -> Result<String, String> {
+    async fn call(
+        &self,
+        name: &str,
+        arguments: Value,
+        _: &axum::http::Extensions,
+    ) -> Result<String, String> {
         let params = json!({"name": name, "arguments": arguments});
         let message = json!({"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": params});
         let answer = match self.mcp(&message).await {

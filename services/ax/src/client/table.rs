@@ -99,6 +99,15 @@ pub fn size(num_bytes: u64) -> String {
     if unit == 0 { format!("{num_bytes} B") } else { format!("{value:.1} {}", UNITS[unit]) }
 }
 
+/// The day of a time in UTC, or `never` for zero.
+pub fn day(at_ms: u64) -> String {
+    if at_ms == 0 {
+        "never".to_owned()
+    } else {
+        format!("{:.10}", ax_snapshots::time::show(at_ms.cast_signed()))
+    }
+}
+
 /// A span of time for people: `3 s`, `12 min`, `4 h`, `9 d`.
 pub fn age(milliseconds: i64) -> String {
     let seconds = milliseconds.max(0) / 1000;

@@ -67,6 +67,9 @@ pub fn validate(config: &Config) -> Result<(), Fault> {
     for (key, address) in listeners(config) {
         address::normalize(key, address)?;
     }
+    if !config.query.metrics_listen.is_empty() {
+        address::normalize("query.metrics_listen", &config.query.metrics_listen)?;
+    }
     backends(config)
 }
 
@@ -90,6 +93,7 @@ fn backends(config: &Config) -> Result<(), Fault> {
         return Err(bad("changes.bootstrap", "Kafka needs at least one broker".to_owned()));
     }
     identity(config)?;
+    access(config)?;
     if let Some(key) = ax_changes::kafka::reserved_key(config.changes.kafka.keys()) {
         return Err(bad("changes.kafka", format!("`{key}` is not for it to decide")));
     }
@@ -97,6 +101,26 @@ fn backends(config: &Config) -> Result<(), Fault> {
         return Err(bad("coordination.endpoints", "etcd needs at least one endpoint".to_owned()));
     }
     Ok(())
+}
+
+fn access(config: &Config) -> Result<(), Fault> {
+    let (access, settings) = (&config.access, config.access_settings());
+    within("access.session_seconds", access.session_seconds.into(), 60, 90 * 86_400)?;
+    within("access.owner_days", access.owner_days.into(), 1, 366)?;
+    within("access.max_age_seconds", access.max_age_seconds.into(), 2, 7 * 86_400)?;
+    within("access.host_sync_seconds", access.host_sync_seconds.into(), 1, 43_200)?;
+    // At most half of the time for which a webhook's word is kept.
+    let least = 2 * u64::from(access.host_sync_seconds);
+    within("access.host_max_age_seconds", access.host_max_age_seconds.into(), least, 86_400)?;
+    // Every reader gets texts that are encrypted with it, and could try guesses at them without end.
+    if settings.is_required() && config.cluster.admin_token.trim().len() < 20 {
+        let fault = bad(
+            "cluster.admin_token",
+            "sign-in needs one of at least 20 random characters".to_owned(),
+        );
+        return Err(fault.hint("docs/secure.md#changes says how to make one"));
+    }
+    settings.check()
 }
 
 /// What belongs together must be there together.

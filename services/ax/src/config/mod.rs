@@ -8,10 +8,14 @@ mod connections;
 mod coordination;
 mod raw;
 mod secret_files;
+pub mod secrets;
 
 pub use coordination::CoordinationConfig;
-pub use raw::{load, load_with_defaults, token, variables};
+pub use raw::{folder_of_user, load, load_with_defaults, token, variables};
 
+use ax_query_node::access::{
+    AccessSection, AccessSettings, CodeHostSection, OidcSection, ProxySection,
+};
 use ax_telemetry::TelemetryConfig;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, path::PathBuf};
@@ -25,6 +29,16 @@ pub struct Config {
     pub cluster: ClusterConfig,
     /// API keys, by name.
     pub keys: BTreeMap<String, ax_access::DeclaredKey>,
+    /// Who gets in.
+    pub access: AccessSection,
+    /// The provider at which people sign in.
+    pub oidc: OidcSection,
+    /// A proxy that says who people are.
+    pub proxy: ProxySection,
+    /// Roles, and who reads what, by name.
+    pub grants: BTreeMap<String, ax_proto::access::Grant>,
+    /// Code hosts whose own permissions count, by name.
+    pub code_hosts: BTreeMap<String, CodeHostSection>,
     /// The change stream.
     pub changes: ChangesConfig,
     /// Leases, elections and small facts.
@@ -45,6 +59,14 @@ pub struct Config {
     pub query_log: QueryLogSection,
     /// Logs, metrics and traces.
     pub telemetry: TelemetryConfig,
+}
+
+impl Config {
+    /// The sections that say who gets in, and to what.
+    pub fn access_settings(&self) -> AccessSettings {
+        let Self { access, oidc, proxy, grants, code_hosts, .. } = self.clone();
+        AccessSettings { access, oidc, proxy, grants, code_hosts }
+    }
 }
 
 /// `[cluster]`
@@ -237,6 +259,8 @@ pub struct QuerySection {
     pub certificate_file: String,
     /// PEM file with its key.
     pub key_file: String,
+    /// Another address with `/metrics`, which needs no sign-in; empty for none.
+    pub metrics_listen: String,
     /// Address of the gRPC services; port 0 picks a free one.
     pub grpc_listen: String,
     /// URL by which other nodes reach this one's gRPC services, as in `http://10.0.0.7:7081`; empty takes the
@@ -418,6 +442,7 @@ impl Default for QuerySection {
             listen: "127.0.0.1:7080".to_owned(),
             certificate_file: String::new(),
             key_file: String::new(),
+            metrics_listen: String::new(),
             grpc_listen: "127.0.0.1:7081".to_owned(),
             advertise: String::new(),
             history_urls: Vec::new(),

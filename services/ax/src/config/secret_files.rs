@@ -5,7 +5,7 @@ use ax_model::{Code, Fault, decode_saved_text};
 
 /// Reads the file of each secret that has one.
 pub fn read(config: &mut Config) -> Result<(), Fault> {
-    let Config { cluster, changes, coordination, store, ingest, .. } = config;
+    let Config { cluster, changes, coordination, store, ingest, oidc, .. } = config;
     for (key, secret, file) in [
         ("cluster.admin_token", &mut cluster.admin_token, &cluster.admin_token_file),
         ("changes.password", &mut changes.password, &changes.password_file),
@@ -14,6 +14,7 @@ pub fn read(config: &mut Config) -> Result<(), Fault> {
         ("store.secret_key", &mut store.secret_key, &store.secret_key_file),
         ("store.session_token", &mut store.session_token, &store.session_token_file),
         ("ingest.webhook_secret", &mut ingest.webhook_secret, &ingest.webhook_secret_file),
+        ("oidc.client_secret", &mut oidc.client_secret, &oidc.client_secret_file),
     ] {
         if file.is_empty() {
             continue;

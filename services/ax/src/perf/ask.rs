@@ -119,6 +119,7 @@ impl QueryClient {
         headers: HeaderMap,
     ) -> Result<Self, PerfError> {
         let http = reqwest::Client::builder()
+            .default_headers(crate::client::http::credentials(base))
             .default_headers(headers)
             .no_proxy()
             .connect_timeout(Duration::from_secs(3))

@@ -100,6 +100,13 @@ pub async fn register(keeper: &Replicator, wanted: NewRepository) -> Result<Regi
         Some(name) => name,
         None => name_from_source(&wanted.source)?,
     };
+    if !wanted.within.is_empty() && !ax_access::Globs::new(&wanted.within)?.is_match(name.as_str())
+    {
+        return Err(Fault::new(
+            Code::OutOfScope,
+            format!("the key's `repositories` do not have `{name}`"),
+        ));
+    }
     let registration = Registration {
         name: name.to_string(),
         source: wanted.source,

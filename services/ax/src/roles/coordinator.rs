@@ -15,7 +15,7 @@ use ax_store::Store;
 use axum::Router;
 use std::{sync::Arc, time::Duration};
 
-/// A coordinator as the configuration describes it.
+/// A coordinator as the configuration describes it. Beside it, the process keeps the records of access from now on.
 pub fn coordinator(
     config: &Config,
     (cluster, store): (Cluster, Store),
@@ -25,9 +25,21 @@ pub fn coordinator(
 ) -> Coordinator {
     let scratch = config.cluster.data.join("verify");
     let _ = std::fs::remove_dir_all(&scratch); // what a killed process left, if anything
+    tokio::spawn(ax_cluster::access::keep(cluster.clone(), store.clone(), note_failure()));
     Coordinator::new(cluster, store, settings(config, partitions), member)
         .sweeping_blobs(Duration::from_secs(config.coordinator.collect_blobs_seconds), open)
         .with_scratch(scratch)
+}
+
+/// Counts failures, and logs each kind once in a row.
+fn note_failure() -> impl FnMut(&Fault) {
+    let mut last = None;
+    move |fault| {
+        metrics::counter!("ax_coordinator_records_errors_total").increment(1);
+        if last.replace(fault.code) != Some(fault.code) {
+            tracing::warn!(%fault, "grants and keys are not in both coordination and the object store; trying again");
+        }
+    }
 }
 
 fn settings(config: &Config, partitions: u32) -> CoordinatorConfig {

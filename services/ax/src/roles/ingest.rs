@@ -40,7 +40,9 @@ pub fn settings(config: &Config) -> IngestConfig {
         max_file_bytes: section.max_file_bytes,
         default_spread: section.spread,
         max_branches: section.max_branches as usize,
-        submodules: section.submodules,
+        // Who may push to any repository could name a hidden one as its submodule.
+        submodules: section.submodules
+            && (config.access.submodules || !config.access_settings().is_required()),
         submodule_hosts: section.submodule_hosts.clone(),
         local_poll: Duration::from_millis(section.poll_local_ms),
         remote_poll: Duration::from_secs(section.poll_remote_seconds),

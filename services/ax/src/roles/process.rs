@@ -41,6 +41,7 @@ pub fn run<F>(config: Config, name: &str, work: impl FnOnce(Started) -> F) -> Ex
 where
     F: Future<Output = Result<(), Fault>>,
 {
+    ax_telemetry::hide_in_panics(config::secrets::all(&config));
     let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => return fail(error),

@@ -72,11 +72,15 @@ fn settings(config: &Config, shape: &Shape) -> Result<QueryConfig, Fault> {
     let id = member_id(config, "query");
     let mut settings = QueryConfig::new(id, shape.shards, backends::cache_folder(config));
     settings.http = Some(address::resolve("query.listen", &section.listen)?);
+    if !section.metrics_listen.is_empty() {
+        settings.metrics = Some(address::resolve("query.metrics_listen", &section.metrics_listen)?);
+    }
     (settings.local_only, settings.is_member) = (section.local_only, !section.local_only);
     if !section.local_only {
         settings.grpc = Some(address::resolve("query.grpc_listen", &section.grpc_listen)?);
         settings.advertise_grpc.clone_from(&section.advertise);
     }
+    settings.access = config.access_settings();
     settings.mcp_origins.clone_from(&section.mcp_origins);
     settings.member_ttl = Duration::from_millis(config.cluster.lease_ttl_ms);
     settings.manifest_dir = Some(backends::manifest_folder(config).map_err(|error| error.fault)?);
@@ -178,7 +182,7 @@ async fn start(
 
 fn fault(error: &StartError) -> Fault {
     match error {
-        StartError::Ranking(fault) => fault.clone(),
+        StartError::Setting(fault) => fault.clone(),
         other => Fault::new(other.code(), other.to_string()),
     }
 }

@@ -38,6 +38,7 @@ pub fn name_repositories(
                 branches,
                 facts,
                 declared: false,
+                within: Vec::new(),
             })
         })
         .collect()

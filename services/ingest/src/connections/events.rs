@@ -4,9 +4,10 @@ use super::Connections;
 use crate::IngestHandle;
 use ax_cluster::PutOutcome;
 use ax_coordination::Expect;
-use ax_hosts::{Event, Settings};
+use ax_hosts::{Event, PermissionChange, Settings};
 use ax_model::{Fault, now_ms};
 use ax_proto::{
+    access::HostChange,
     cluster::Registration,
     connections::{ConnectionEvents, HiddenRepository},
 };
@@ -17,7 +18,8 @@ const HIDDEN_MS: i64 = 600_000;
 const MAX_HIDDEN: usize = 5000;
 
 impl Connections {
-    /// Hides what a webhook says is deleted or private, and has the host listed. A plain push writes nothing.
+    /// Hides what a webhook says is deleted or private, notes changed permissions, and has the host listed. A plain push
+    /// writes nothing.
     pub(crate) async fn receive(
         &self,
         route: &str,
@@ -29,6 +31,18 @@ impl Connections {
             clients.iter().filter(|(_, it)| may_be_of(it.settings(), route, event))
         {
             let server = client.settings().server();
+            if let Some(PermissionChange { account, repository, is_loss }) =
+                event.permissions.clone()
+            {
+                let change = HostChange {
+                    server: server.to_owned(),
+                    account,
+                    repository,
+                    is_loss,
+                    at_ms: now_ms(),
+                };
+                self.cluster().put(&change, Expect::Any, None).await?;
+            }
             let host_id = event.id.as_ref().map(|id| format!("{server}/{id}"));
             // Ids repeat among hosts. If the webhook does not name its host, the path has to fit, too.
             let is_sure = |it: &Registration| {

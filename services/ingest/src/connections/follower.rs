@@ -1,6 +1,6 @@
 //! Follows one connection: lists its host when that is due, after a webhook, with a new token, and on request.
 
-use super::{Connections, LastFailure, TICK, lock_name, registrations::Rename, tasks};
+use super::{Connections, LastFailure, TICK, lock_name, registrations::Pending, tasks};
 use crate::IngestHandle;
 use ax_cluster::{CONNECTION_TASK_MS, ClusterError, Lock};
 use ax_coordination::{Expect, LeaseKeeper};
@@ -34,7 +34,7 @@ pub(super) struct Follower {
     missed: BTreeSet<String>,
     /// The connections whose repositories it adopts, if it lists them, too.
     abandoned: BTreeSet<String>,
-    renames: Vec<Rename>,
+    pending: Vec<Pending>,
     secret: Option<ContentHash>,
     /// The count of webhooks before the last listing.
     num_events: u64,
@@ -60,7 +60,7 @@ pub(super) async fn run(
         state: ConnectionState::default(),
         missed: BTreeSet::new(),
         abandoned: BTreeSet::new(),
-        renames: Vec::new(),
+        pending: Vec::new(),
         secret: client.secret_hash().await,
         num_events: 0,
         due: Instant::now() + TICK, // who has just added it asks for the first listing, and wants to see it
@@ -105,7 +105,7 @@ impl Follower {
         }
         // Another process may have listed meanwhile.
         self.missed.clear();
-        self.renames.clear();
+        self.pending.clear();
         match cluster.get::<ConnectionState>(&self.name).await? {
             Some(stored) => self.state = stored.value,
             None => self.save().await?,
@@ -172,18 +172,18 @@ impl Follower {
         {
             self.sync(false).await?;
         }
-        self.finish_renames().await
+        self.finish_pending().await
     }
 
     /// After a failure, the next listing finds the rest again.
-    async fn finish_renames(&mut self) -> Result<(), Fault> {
-        if self.renames.is_empty() {
+    async fn finish_pending(&mut self) -> Result<(), Fault> {
+        if self.pending.is_empty() {
             return Ok(());
         }
         let published = self.connections.published().await?;
-        for mut rename in std::mem::take(&mut self.renames) {
-            if !self.connections.finish(&mut rename, &published).await? {
-                self.renames.push(rename);
+        for mut step in std::mem::take(&mut self.pending) {
+            if !self.connections.finish(&mut step, &published).await? {
+                self.pending.push(step);
             }
         }
         Ok(())
@@ -219,9 +219,9 @@ impl Follower {
         self.due = Instant::now() + interval.min(RETRY_AFTER);
         let (steps, known) = self.compare(&listing, allow_removals).await?;
         self.note(&steps, &listing);
-        let earlier = std::mem::take(&mut self.renames);
-        self.renames = self.connections.apply(&steps, &known).await?;
-        self.renames.iter_mut().for_each(|rename| rename.continue_from(&earlier));
+        let earlier = std::mem::take(&mut self.pending);
+        self.pending = self.connections.apply(&steps, &known).await?;
+        self.pending.iter_mut().for_each(|step| step.continue_from(&earlier));
         let failure = listing.failure.map(|it| it.fault);
         if failure
             .as_ref()

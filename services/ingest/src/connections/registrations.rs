@@ -6,37 +6,51 @@ use ax_hosts::plan::{Action, Step};
 use ax_model::{Fault, Generation, ShardId};
 use ax_proto::cluster::{Generations, IngestCheckpoint, Published, Registration, StreamMark};
 use futures::{StreamExt, stream};
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, mem::discriminant, time::Duration};
 use tokio::time::Instant;
 
 /// Registrations written at the same time.
 const AT_ONCE: usize = 16;
-/// Least time between the publication under a new name and the removal of the old one: query nodes have to load it.
+/// Least time between a publication and what waits for it: query nodes have to load it.
 const LOADING: Duration = Duration::from_secs(2);
 
-/// A registration that goes once its repository is imported under another name.
-pub(super) struct Rename {
-    old: Registration,
-    new: String,
-    /// Since when the new name is known to be published.
+/// The second half of a step, which waits for a publication.
+pub(super) struct Pending {
+    /// The name whose changes have to be published.
+    name: String,
+    then: Then,
+    /// Since when they are known to be.
     published_at: Option<Instant>,
 }
 
-impl Rename {
-    /// Goes on with the wait of the same rename among those of an `earlier` plan.
+enum Then {
+    /// The old name of a renamed repository goes, once it is imported under the new one.
+    Remove(Registration),
+    /// A repository takes a name, once the files of the one that had it are gone. Permissions go by names, so that its
+    /// readers would find those.
+    Register(Registration),
+}
+
+impl Pending {
+    fn new(name: &str, then: Then) -> Self {
+        Self { name: name.to_owned(), then, published_at: None }
+    }
+
+    /// Goes on with the wait for the same among those of an `earlier` plan.
     pub(super) fn continue_from(&mut self, earlier: &[Self]) {
-        self.published_at =
-            earlier.iter().find(|it| it.new == self.new).and_then(|it| it.published_at);
+        let is_same =
+            |it: &&Self| it.name == self.name && discriminant(&it.then) == discriminant(&self.then);
+        self.published_at = earlier.iter().find(is_same).and_then(|it| it.published_at);
     }
 }
 
 impl Connections {
-    /// Carries out a plan that was made with `known`. Returns the renames that it began.
+    /// Carries out a plan that was made with `known`. Returns what has to wait.
     pub(super) async fn apply(
         &self,
         steps: &[Step],
         known: &BTreeMap<String, Registration>,
-    ) -> Result<Vec<Rename>, Fault> {
+    ) -> Result<Vec<Pending>, Fault> {
         let changes = steps.iter().filter(|it| it.action < Action::Skip);
         let writes: Vec<_> = changes.map(|step| self.apply_one(step, known)).collect();
         let done: Vec<_> = stream::iter(writes).buffer_unordered(AT_ONCE).collect().await;
@@ -47,18 +61,49 @@ impl Connections {
         &self,
         step: &Step,
         known: &BTreeMap<String, Registration>,
-    ) -> Result<Option<Rename>, Fault> {
-        if let Some(wanted) = &step.wanted {
-            self.register(wanted, known.get(&wanted.name).filter(|it| !it.removed)).await?;
+    ) -> Result<Option<Pending>, Fault> {
+        let old = known.get(&step.name);
+        let stays_public = step.wanted.as_ref().is_some_and(is_public);
+        if let (Action::Hold | Action::Wait | Action::Rename, Some(old)) = (step.action, old)
+            && is_public(old)
+            && !stays_public
+        {
+            self.register(&Registration { in_doubt: true, ..old.clone() }, Some(old)).await?;
         }
-        match (step.action, known.get(&step.name), &step.wanted) {
+        if let Some(wanted) = &step.wanted {
+            let there = known.get(&wanted.name);
+            if self.clear_name(wanted, there).await? {
+                return Ok(Some(Pending::new(&wanted.name, Then::Register(wanted.clone()))));
+            }
+            self.register(wanted, there.filter(|it| !it.removed)).await?;
+        }
+        match (step.action, old, &step.wanted) {
             (Action::Hide | Action::Remove, Some(old), _) => {
                 self.remove(old, &step.reason).await.map(|()| None)
             }
             (Action::Rename, Some(old), Some(new)) => {
-                Ok(Some(Rename { old: old.clone(), new: new.name.clone(), published_at: None }))
+                Ok(Some(Pending::new(&new.name, Then::Remove(old.clone()))))
             }
             _ => Ok(None),
+        }
+    }
+
+    /// Removes another repository that has the name of `wanted`. True if files of another one may still be found.
+    async fn clear_name(
+        &self,
+        wanted: &Registration,
+        there: Option<&Registration>,
+    ) -> Result<bool, Fault> {
+        match there {
+            Some(there) if there.host_id == wanted.host_id => Ok(false),
+            Some(there) => {
+                self.remove(there, "another repository has its name").await.map(|()| true)
+            }
+            None => Ok(self
+                .cluster()
+                .get::<IngestCheckpoint>(&wanted.name)
+                .await?
+                .is_some_and(|it| it.value.removed_at_ms > 0)),
         }
     }
 
@@ -99,27 +144,35 @@ impl Connections {
         }
     }
 
-    /// Removes the old name once the new one is searchable. True when that is done.
+    /// Does what is pending, if its time has come. True when that is done.
     pub(super) async fn finish(
         &self,
-        rename: &mut Rename,
+        pending: &mut Pending,
         published: &PublishedOffsets,
     ) -> Result<bool, Fault> {
         let is_published = |mark: &StreamMark| {
             published.get(&ShardId(mark.shard)).is_some_and(|it| *it >= mark.position)
         };
         let checkpoint =
-            self.cluster().get::<IngestCheckpoint>(&rename.new).await?.map(|it| it.value);
-        if checkpoint.is_some_and(|it| {
-            it.removed_at_ms == 0 && it.at_ms > 0 && it.marks.iter().all(is_published)
-        }) {
-            rename.published_at.get_or_insert_with(Instant::now);
+            self.cluster().get::<IngestCheckpoint>(&pending.name).await?.map(|it| it.value);
+        let is_due = match pending.then {
+            Then::Remove(_) => checkpoint.is_some_and(|it| {
+                it.removed_at_ms == 0 && it.at_ms > 0 && it.marks.iter().all(is_published)
+            }),
+            Then::Register(_) => {
+                checkpoint
+                    .is_none_or(|it| it.removed_at_ms > 0 && it.marks.iter().all(is_published))
+                    && self.records.find_registration(&pending.name).await?.value.is_none()
+            }
+        };
+        if !is_due || pending.published_at.get_or_insert_with(Instant::now).elapsed() < LOADING {
+            return Ok(false);
         }
-        let is_searchable = rename.published_at.is_some_and(|at| at.elapsed() >= LOADING);
-        if is_searchable {
-            self.remove(&rename.old, "renamed").await?;
+        match &pending.then {
+            Then::Remove(old) => self.remove(old, "renamed").await?,
+            Then::Register(wanted) => self.register(wanted, None).await?,
         }
-        Ok(is_searchable)
+        Ok(true)
     }
 
     /// How far all shards of the served generation have published each partition.
@@ -137,4 +190,8 @@ impl Connections {
         }
         Ok(offsets)
     }
+}
+
+fn is_public(registration: &Registration) -> bool {
+    ax_cluster::registered_facts(registration).public == Some(true)
 }

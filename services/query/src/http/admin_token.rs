@@ -1,23 +1,21 @@
 //! The token without which nothing is changed, and the keys that stand in for it.
 
 use super::error::HttpFault;
-use ax_access::{KEY_PREFIX, Keys, Scope};
+use ax_access::{Holder, Key, Keys, Scope};
 use ax_model::{Code, ContentHash, Fault, now_ms};
 use axum::{
     extract::{Request, State},
     middleware::Next,
     response::{IntoResponse, Response},
 };
-use http::{HeaderMap, HeaderValue, header};
+use http::{HeaderMap, header};
 use std::sync::Arc;
 
-/// What a request has to show before it may change something. The default lets everybody.
+/// The cluster's admin token, and the keys that the configuration declares. The default lets everybody.
 #[derive(Clone, Default)]
 pub struct AdminToken {
     hash: Option<ContentHash>,
     keys: Arc<Keys>,
-    /// What a key has to allow.
-    needed: Scope,
 }
 
 impl AdminToken {
@@ -29,42 +27,68 @@ impl AdminToken {
         }
     }
 
-    /// The same, or one of these keys with the scope `admin`.
+    /// The same, with these keys.
     pub fn or_keys(self, keys: Keys) -> Self {
         Self { keys: Arc::new(keys), ..self }
     }
 
-    /// The same, where keys need another scope.
-    pub(super) fn needing(&self, needed: Scope) -> Self {
-        Self { needed, ..self.clone() }
+    pub(crate) fn is_set(&self) -> bool {
+        self.hash.is_some()
     }
 
-    /// Returns the name of the key, if it is one, and the scope.
-    ///
     /// Hashes are compared, so that the time which that takes says nothing about the token.
-    fn check(&self, headers: &HeaderMap) -> Result<(Option<&str>, Scope), Fault> {
-        let Some(expected) = self.hash else { return Ok((None, Scope::Admin)) };
-        let given = headers.get(header::AUTHORIZATION).map(HeaderValue::as_bytes);
-        let given = given.and_then(|given| match given.split_at_checked(7) {
-            Some((scheme, token)) if scheme.eq_ignore_ascii_case(b"bearer ") => {
-                Some(token.trim_ascii()).filter(|token| !token.is_empty())
-            }
-            _ => None,
-        });
-        let message = match given {
-            Some(token) if ContentHash::of(token) == expected => return Ok((None, Scope::Admin)),
-            Some(key) if key.starts_with(KEY_PREFIX.as_bytes()) => {
-                let (name, scope) =
-                    self.keys.check(&String::from_utf8_lossy(key), self.needed, now_ms())?;
-                return Ok((Some(name), scope));
-            }
+    pub(crate) fn is(&self, sent: &[u8]) -> bool {
+        self.hash == Some(ContentHash::of(sent))
+    }
+
+    pub(crate) fn keys(&self) -> &Keys {
+        &self.keys
+    }
+
+    /// A secret for one purpose, which all nodes have and which does not tell the token.
+    pub(crate) fn derive(&self, purpose: &str) -> [u8; 32] {
+        blake3::keyed_hash(&self.hash.map_or([0; 32], |it| it.0), purpose.as_bytes()).into()
+    }
+
+    /// The fault for a change that has neither the token nor a key.
+    pub(crate) fn refusal(headers: &HeaderMap) -> Fault {
+        let message = match bearer_of(headers) {
             Some(_) => "this is not the admin token",
             None => "changes need the admin token",
         };
         let hint =
             "set AX_TOKEN to `cluster.admin_token`, or send it as `Authorization: Bearer TOKEN`";
-        Err(Fault::new(Code::TokenNeeded, message).in_field("authorization").hint(hint))
+        Fault::new(Code::TokenNeeded, message).in_field("authorization").hint(hint)
     }
+
+    /// Lets the token through, and a declared key with the scope `admin`.
+    fn check(&self, headers: &HeaderMap) -> Result<(), Fault> {
+        let sent = bearer_of(headers).unwrap_or_default();
+        if !self.is_set() || !sent.is_empty() && self.is(sent) {
+            return Ok(());
+        }
+        let key =
+            Key::parse(&String::from_utf8_lossy(sent)).ok_or_else(|| Self::refusal(headers))?;
+        match self.keys.find(&key, now_ms())? {
+            Some(Holder { name, scope: Scope::Admin, .. }) => {
+                tracing::info!(key = name, "a key asks for a profile");
+                Ok(())
+            }
+            Some(Holder { name, scope, .. }) => Err(Fault::new(
+                Code::OutOfScope,
+                format!("this needs the scope `admin`; the key `{name}` has `{scope}`"),
+            )),
+            None => Err(Key::refused(
+                "only the admin token and the keys of the configuration count here",
+            )),
+        }
+    }
+}
+
+/// The token in `Authorization: Bearer TOKEN`.
+pub(crate) fn bearer_of(headers: &HeaderMap) -> Option<&[u8]> {
+    let (scheme, token) = headers.get(header::AUTHORIZATION)?.as_bytes().split_at_checked(7)?;
+    Some(token.trim_ascii()).filter(|it| scheme.eq_ignore_ascii_case(b"bearer ") && !it.is_empty())
 }
 
 impl std::fmt::Debug for AdminToken {
@@ -73,27 +97,15 @@ impl std::fmt::Debug for AdminToken {
     }
 }
 
-/// Refuses a request that would change something, and has not the token. Otherwise it gets its [`Scope`] as an extension.
+/// Refuses a request that would change something, and has not the token.
 pub(super) async fn refuse_without_token(
     State(token): State<AdminToken>,
-    mut request: Request,
+    request: Request,
     next: Next,
 ) -> Response {
-    if request.method().is_safe() {
-        return next.run(request).await;
-    }
     match token.check(request.headers()) {
-        Ok((key, scope)) => {
-            if let Some(key) = key {
-                tracing::info!(key, method = %request.method(), path = request.uri().path(), "a key asks for a change");
-            }
-            request.extensions_mut().insert(scope);
-            next.run(request).await
-        }
-        Err(fault) => {
-            let ask = [(header::WWW_AUTHENTICATE, "Bearer")];
-            (ask, HttpFault(fault)).into_response()
-        }
+        Err(fault) if !request.method().is_safe() => HttpFault(fault).into_response(),
+        _ => next.run(request).await,
     }
 }
 

@@ -1,23 +1,21 @@
 //! `/api/v1/connections`: code hosts whose repositories are indexed. Only ingest asks a host.
 
 use super::{
-    HttpFault, HttpState,
+    Call, HttpFault, HttpState, PathParams,
     repos::{cluster_of, json_of},
     shards::text_of,
 };
+use crate::access::Audited;
 use ax_model::{Code, Fault};
 use ax_proto::connections::{Connection, ConnectionSettings, ConnectionState};
 pub(super) use ax_proto::connections::{ConnectionRequest, ConnectionTask};
-use axum::{
-    Json,
-    extract::{RawPathParams, Request, State, rejection::RawPathParamsRejection},
-};
+use axum::{Extension, Json, extract::Request};
 use http::StatusCode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 
-type Path = Result<RawPathParams, RawPathParamsRejection>;
-type Accepted<T> = Result<(StatusCode, Json<T>), HttpFault>;
+type Accepted<T> = Result<(StatusCode, Extension<Audited>, Json<T>), HttpFault>;
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -45,9 +43,7 @@ pub(super) struct ConnectionsBody {
     connections: Vec<ConnectionBody>,
 }
 
-pub(super) async fn list(
-    State(state): State<HttpState>,
-) -> Result<Json<ConnectionsBody>, HttpFault> {
+pub(super) async fn list(state: Call) -> Result<Json<ConnectionsBody>, HttpFault> {
     let all = cluster_of(&state)?.list::<Connection>().await.map_err(Fault::from)?;
     let mut connections = Vec::new();
     for stored in all.into_iter().filter(|it| !it.value.removed) {
@@ -56,17 +52,11 @@ pub(super) async fn list(
     Ok(Json(ConnectionsBody { connections }))
 }
 
-pub(super) async fn show(
-    State(state): State<HttpState>,
-    path: Path,
-) -> Result<Json<ConnectionBody>, HttpFault> {
+pub(super) async fn show(state: Call, path: PathParams) -> Result<Json<ConnectionBody>, HttpFault> {
     Ok(Json(shown(&state, named(&state, &path).await?).await?))
 }
 
-pub(super) async fn add(
-    State(state): State<HttpState>,
-    request: Request,
-) -> Accepted<ConnectionBody> {
+pub(super) async fn add(state: Call, request: Request) -> Accepted<ConnectionBody> {
     let example = r#"{"name": "acme", "settings": {"kind": "github", "orgs": ["acme"]}}"#;
     let NewConnection { name, settings, replace } = json_of(request, example).await?;
     ax_hosts::check_name(&name)?;
@@ -93,21 +83,21 @@ pub(super) async fn add(
             .hint("choose another name, or replace all its settings with --replace"))
     };
     cluster.put_connection(wanted.clone(), may_replace).await?;
-    Ok((StatusCode::ACCEPTED, Json(shown(&state, wanted).await?)))
+    Ok(accepted(shown(&state, wanted).await?))
 }
 
-pub(super) async fn remove(State(state): State<HttpState>, path: Path) -> Accepted<ConnectionBody> {
+pub(super) async fn remove(state: Call, path: PathParams) -> Accepted<ConnectionBody> {
     let before = shown(&state, named(&state, &path).await?).await?;
     let removed = Connection { name: before.name.clone(), removed: true, ..Connection::default() };
     cluster_of(&state)?
         .put_connection(removed, |there| refuse_declared(there).map(|()| true))
         .await?;
-    Ok((StatusCode::ACCEPTED, Json(before)))
+    Ok(accepted(before))
 }
 
 pub(super) async fn submit(
-    State(state): State<HttpState>,
-    path: Path,
+    state: Call,
+    path: PathParams,
     request: Request,
 ) -> Accepted<ConnectionTask> {
     let request: ConnectionRequest = json_of(request, r#"{"action": "plan"}"#).await?;
@@ -119,14 +109,14 @@ pub(super) async fn submit(
     let name = named(&state, &path).await?.name;
     Ok((
         StatusCode::ACCEPTED,
+        Audited::with(
+            json!({"name": name, "action": request.action, "allow_removals": request.allow_removals}),
+        ),
         Json(cluster_of(&state)?.submit_connection_task(name, request).await?),
     ))
 }
 
-pub(super) async fn task(
-    State(state): State<HttpState>,
-    path: Path,
-) -> Result<Json<ConnectionTask>, HttpFault> {
+pub(super) async fn task(state: Call, path: PathParams) -> Result<Json<ConnectionTask>, HttpFault> {
     let (name, id) = (named(&state, &path).await?.name, text_of(&path, "task"));
     let found = cluster_of(&state)?.get::<ConnectionTask>(id).await.map_err(Fault::from)?;
     let unknown =
@@ -134,7 +124,15 @@ pub(super) async fn task(
     Ok(Json(found.map(|it| it.value).filter(|it| it.connection == name).ok_or_else(unknown)?))
 }
 
-async fn named(state: &HttpState, path: &Path) -> Result<Connection, Fault> {
+fn accepted(body: ConnectionBody) -> (StatusCode, Extension<Audited>, Json<ConnectionBody>) {
+    (
+        StatusCode::ACCEPTED,
+        Audited::with(json!({"name": body.name, "settings": body.settings})),
+        Json(body),
+    )
+}
+
+async fn named(state: &HttpState, path: &PathParams) -> Result<Connection, Fault> {
     let name = text_of(path, "connection");
     ax_hosts::check_name(name)?;
     cluster_of(state)?.connection(name).await

@@ -56,6 +56,11 @@ impl IntoResponse for HttpFault {
         if let Some(pause) = retry_after(fault.code) {
             response.headers_mut().insert(header::RETRY_AFTER, pause);
         }
+        if fault.code == Code::TokenNeeded {
+            response
+                .headers_mut()
+                .insert(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
+        }
         response.extensions_mut().insert(fault.code); // for the metrics
         response
     }
@@ -63,7 +68,8 @@ impl IntoResponse for HttpFault {
 
 /// How long to wait before a retry; `None` when a retry does not help.
 pub(crate) fn retry_after(code: Code) -> Option<HeaderValue> {
-    matches!(code, Code::Overloaded | Code::NotReady).then(|| HeaderValue::from_static("1"))
+    matches!(code, Code::Overloaded | Code::NotReady | Code::PermissionsStale)
+        .then(|| HeaderValue::from_static("1"))
 }
 
 /// The status of a code.

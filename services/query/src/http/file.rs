@@ -1,13 +1,11 @@
 //! `/api/v1/file`: the text of one file.
 
-use super::{
-    HttpState, error::HttpFault, params::Params, search_body::ShardBody, trace::RequestId,
-};
+use super::{Call, error::HttpFault, params::Params, search_body::ShardBody, trace::RequestId};
 use crate::root::FoundFile;
 use ax_model::{Code, Fault, RepoName};
 use axum::{
     Extension, Json,
-    extract::{RawQuery, State},
+    extract::RawQuery,
     response::{IntoResponse, Response},
 };
 use http::header;
@@ -33,7 +31,7 @@ pub(super) struct FileTextBody {
 
 /// The text as JSON, or with `raw` alone, as it is searched: in UTF-8, with line feeds.
 pub(super) async fn file(
-    State(state): State<HttpState>,
+    state: Call,
     Extension(request_id): Extension<RequestId>,
     RawQuery(raw): RawQuery,
 ) -> Result<Response, HttpFault> {
@@ -60,7 +58,6 @@ fn raw_text(file: FoundFile) -> Result<Response, HttpFault> {
     }
     let headers = [
         (header::CONTENT_TYPE, "text/plain; charset=utf-8"),
-        (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
         (header::CONTENT_SECURITY_POLICY, "default-src 'none'; sandbox"),
     ];
     Ok((headers, file.text).into_response())

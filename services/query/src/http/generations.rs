@@ -1,12 +1,12 @@
 //! `/api/v1/generations`. Whatever changes them is a job.
 
-use super::{HttpFault, HttpState, repos::cluster_of};
+use super::{Call, HttpFault, repos::cluster_of};
 use ax_cluster::{
     Cluster, GenerationEntry, GenerationState, Generations, Member, Published, Role, Schema,
     state_name,
 };
 use ax_model::{Fault, Generation};
-use axum::{Json, extract::State};
+use axum::Json;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -51,9 +51,7 @@ struct GenerationBody {
     loading: Vec<String>,
 }
 
-pub(super) async fn list(
-    State(state): State<HttpState>,
-) -> Result<Json<GenerationsBody>, HttpFault> {
+pub(super) async fn list(state: Call) -> Result<Json<GenerationsBody>, HttpFault> {
     let partitions = state.root.sharding().partitions;
     let all = Generations::read(&state.store.0, partitions).await.map_err(Fault::from)?;
     let mut generations = Vec::new();

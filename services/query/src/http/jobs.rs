@@ -1,31 +1,26 @@
 //! `/api/v1/jobs`: what the leading coordinator is asked to do about snapshots and generations.
 
 use super::{
-    HttpFault, HttpState,
+    Call, HttpFault, PathParams,
     repos::{cluster_of, json_of},
     shards::text_of,
 };
+use crate::access::Audited;
 use ax_cluster::jobs::{Job, job::Task};
 use ax_model::{Code, Fault};
-use axum::{
-    Json,
-    extract::{RawPathParams, Request, State, rejection::RawPathParamsRejection},
-};
+use axum::{Json, extract::Request, response::IntoResponse};
 use http::StatusCode;
+use serde_json::json;
 
-pub(super) async fn submit(
-    State(state): State<HttpState>,
-    request: Request,
-) -> Result<(StatusCode, Json<Job>), HttpFault> {
+pub(super) async fn submit(state: Call, request: Request) -> Result<impl IntoResponse, HttpFault> {
     let task: Task = json_of(request, r#"{"create_snapshot": {"name": "monday"}}"#).await?;
     ax_snapshots::check_task(&task)?;
-    Ok((StatusCode::ACCEPTED, Json(cluster_of(&state)?.submit(task).await?)))
+    let details = json!(task);
+    let job = cluster_of(&state)?.submit(task).await?;
+    Ok((StatusCode::ACCEPTED, Audited::with(details), Json(job)))
 }
 
-pub(super) async fn show(
-    State(state): State<HttpState>,
-    path: Result<RawPathParams, RawPathParamsRejection>,
-) -> Result<Json<Job>, HttpFault> {
+pub(super) async fn show(state: Call, path: PathParams) -> Result<Json<Job>, HttpFault> {
     let id = text_of(&path, "job");
     let found = cluster_of(&state)?.get::<Job>(id).await.map_err(Fault::from)?;
     let unknown = || {

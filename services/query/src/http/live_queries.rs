@@ -1,18 +1,21 @@
 //! `/debug/queries`: streams the query log as it is written, for `ax perf record`.
 
-use super::{HttpState, error::HttpFault};
+use super::{Call, error::HttpFault};
+use ax_access::Scope;
 use ax_model::{Code, Fault};
-use axum::{
-    extract::State,
-    response::sse::{Event, KeepAlive, Sse},
-};
+use axum::extract::{ConnectInfo, Request};
+use axum::response::sse::{Event, KeepAlive, Sse};
 use futures::{Stream, StreamExt};
-use std::convert::Infallible;
+use std::{convert::Infallible, net::SocketAddr, time::Duration};
 use tokio_stream::wrappers::errors::BroadcastStreamRecvError;
+
+/// Time between two checks that the reader is still an admin.
+const CHECK_EVERY: Duration = Duration::from_millis(500);
 
 /// Sends queries from now on as events `query`. An event `lost` says how many a slow reader missed.
 pub(super) async fn follow(
-    State(state): State<HttpState>,
+    state: Call,
+    request: Request,
 ) -> Result<Sse<impl Stream<Item = Result<Event, Infallible>>>, HttpFault> {
     let Some(queries) = state.root.query_log().follow() else {
         let message = "this node does not let its queries be read";
@@ -30,5 +33,17 @@ pub(super) async fn follow(
             }
         })
     });
-    Ok(Sse::new(events).keep_alive(KeepAlive::default()))
+    let peer = request.extensions().get::<ConnectInfo<SocketAddr>>().map(|it| it.ip());
+    let (gate, headers) = (state.gate.clone(), request.headers().clone());
+    let revoked = async move {
+        while !gate.is_required()
+            || gate
+                .authenticate(&headers, peer)
+                .await
+                .is_ok_and(|it| it.require(Scope::Admin).is_ok())
+        {
+            tokio::time::sleep(CHECK_EVERY).await;
+        }
+    };
+    Ok(Sse::new(events.take_until(revoked)).keep_alive(KeepAlive::default()))
 }

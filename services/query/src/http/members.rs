@@ -1,19 +1,18 @@
 //! `/api/v1/members`: asks processes to drain.
 
 use super::{
-    HttpFault, HttpState,
+    Call, HttpFault, PathParams,
     repos::{cluster_of, json_of},
     shards::text_of,
 };
+use crate::access::Audited;
 use ax_cluster::{DrainRequest, confirms_drains};
 use ax_model::{Code, Fault};
-use axum::{
-    Json,
-    extract::{RawPathParams, Request, State, rejection::RawPathParamsRejection},
-};
+use axum::{Json, extract::Request, response::IntoResponse};
 use http::StatusCode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 
 #[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -37,22 +36,23 @@ pub(super) struct DrainedBody {
 }
 
 pub(super) async fn drain(
-    State(state): State<HttpState>,
-    path: Result<RawPathParams, RawPathParamsRejection>,
+    state: Call,
+    path: PathParams,
     request: Request,
-) -> Result<(StatusCode, Json<DrainingBody>), HttpFault> {
+) -> Result<impl IntoResponse, HttpFault> {
     let DrainBody { force } = json_of(request, "{}").await?;
     let asked = cluster_of(&state)?.request_drain(text_of(&path, "member"), force).await?;
     let confirming =
         asked.iter().filter(|it| confirms_drains(it)).map(|it| it.id.clone()).collect();
-    let members = asked.into_iter().map(|it| it.id).collect();
-    Ok((StatusCode::ACCEPTED, Json(DrainingBody { members, confirming })))
+    let members: Vec<_> = asked.into_iter().map(|it| it.id).collect();
+    Ok((
+        StatusCode::ACCEPTED,
+        Audited::with(json!({"members": members, "force": force})),
+        Json(DrainingBody { members, confirming }),
+    ))
 }
 
-pub(super) async fn drained(
-    State(state): State<HttpState>,
-    path: Result<RawPathParams, RawPathParamsRejection>,
-) -> Result<Json<DrainedBody>, HttpFault> {
+pub(super) async fn drained(state: Call, path: PathParams) -> Result<Json<DrainedBody>, HttpFault> {
     let id = text_of(&path, "member");
     let request = cluster_of(&state)?.get::<DrainRequest>(id).await.map_err(Fault::from)?;
     let unknown = || {

@@ -11,18 +11,23 @@ mod error_body_stream;
 mod explain;
 mod file;
 mod generations;
+mod grants;
+mod guard;
 mod health;
 mod jobs;
 mod keep_alive;
+mod keys;
 mod live_queries;
 mod members;
 mod navigate;
 mod openapi;
 mod operations;
 mod params;
+mod people;
 mod repos;
 mod search;
 mod search_body;
+mod security_headers;
 mod serve;
 mod shards;
 mod snapshots;
@@ -36,23 +41,29 @@ pub use keep_alive::KeepAlive;
 pub use search_body::{AnswerBody, FileBody, LineBody, MissingBody, ShardBody, SummaryBody};
 pub use serve::{Shutdown, Timeouts, serve};
 
+pub(crate) use admin_token::bearer_of;
 pub(crate) use error::retry_after;
 pub(crate) use file::repo_of;
+pub(crate) use guard::Call;
 pub(crate) use navigate::{options_of, place_question, symbol_question};
 pub(crate) use params::Params;
-pub(crate) use repos::{KnownRepository, ProgressBody, known_repositories};
+pub(crate) use people::{CallerBody, me};
+pub(crate) use repos::{KnownRepository, ProgressBody, body_of, known_repositories};
 pub(crate) use search::request_of;
+pub(crate) use shards::text_of;
 pub(crate) use trace::RequestId;
 
 use crate::{
-    admin::Admin, cluster_view::ClusterView, history::History, readiness::Readiness, root::Root,
-    status::Status,
+    access::Gate, admin::Admin, cluster_view::ClusterView, history::History, readiness::Readiness,
+    root::Root, status::Status,
 };
+use ax_access::Scope;
 use ax_model::{Code, Fault};
 use ax_store::{Snapshots, Store};
 use axum::{
     Router,
-    middleware::{from_fn, from_fn_with_state},
+    extract::{RawPathParams, rejection::RawPathParamsRejection},
+    middleware::{from_fn, from_fn_with_state, map_response_with_state},
     routing::{MethodRouter, get},
 };
 use std::sync::Arc;
@@ -61,10 +72,13 @@ use tower_http::{catch_panic::CatchPanicLayer, compression::CompressionLayer};
 /// Renders this process's metrics in Prometheus' text format.
 pub type RenderMetrics = Arc<dyn Fn() -> String + Send + Sync>;
 
+/// The parts of a path.
+pub(crate) type PathParams = Result<RawPathParams, RawPathParamsRejection>;
+
 /// The state that all handlers share. Cheap to clone.
 #[derive(Clone)]
-pub struct HttpState {
-    /// Searches.
+pub(crate) struct HttpState {
+    /// Searches. It finds something only in a [`Call`].
     pub root: Root,
     /// Whether this node should get requests.
     pub readiness: Arc<Readiness>,
@@ -78,38 +92,43 @@ pub struct HttpState {
     pub admin: Option<Arc<dyn Admin>>,
     /// The past of files; `None` where it is not at hand.
     pub history: Option<Arc<dyn History>>,
-    /// What a change needs.
-    pub admin_token: AdminToken,
+    /// Who may do what.
+    pub gate: Arc<Gate>,
     /// For `/metrics`.
     pub render_metrics: RenderMetrics,
 }
 
 /// Every route of a query node: the API, `pages` for people and agents, and `operations`, which the process brings.
-pub fn router(state: HttpState, pages: Router<HttpState>, operations: Router) -> Router {
+pub(crate) fn router(state: HttpState, pages: Router<HttpState>, operations: Router) -> Router {
     let operations = operations.with_state(());
     let api = self::operations::all().into_iter().fold(Router::new(), |routes, operation| {
-        routes.route(
-            operation.path,
-            guarded(operation.handler, &state.admin_token.needing(operation.scope)),
-        )
+        let handler = needing(operation.handler, &state, operation.scope);
+        routes.route(operation.path, handler.route_layer(from_fn(csrf::refuse_foreign_pages)))
     });
     api.route("/api/v1/openapi.json", get(openapi::describe))
-        .route("/debug/queries", get(live_queries::follow))
+        .route("/debug/queries", needing(get(live_queries::follow), &state, Scope::Admin))
         .route("/healthz", get(health::alive))
         .route("/readyz", get(health::ready))
-        .route("/metrics", get(health::metrics))
+        .route("/metrics", needing(get(health::metrics), &state, Scope::Operator))
         .merge(pages)
         .merge(operations)
         .fallback(not_found)
         .method_not_allowed_fallback(wrong_method)
+        .layer(from_fn_with_state(state.gate.clone(), guard::identify))
         .layer(from_fn_with_state(
             state.root.response_budget().clone(),
             budget_middleware::reserve_for_body,
         ))
         .layer(CompressionLayer::new())
         .layer(CatchPanicLayer::custom(trace::on_panic))
+        .layer(map_response_with_state(state.gate.is_secure(), security_headers::add))
         .layer(from_fn(trace::trace_request))
         .with_state(state)
+}
+
+/// `/metrics` alone, for anybody.
+pub(crate) fn metrics_router(state: HttpState) -> Router {
+    Router::new().route("/metrics", get(health::metrics)).with_state(state)
 }
 
 /// Routes for operators, closed to pages of other sites and to whom has not the token.
@@ -119,9 +138,13 @@ pub fn guarded_routes(routes: Router, token: &AdminToken) -> Router {
         .layer(from_fn(csrf::refuse_foreign_pages))
 }
 
-/// Routes whose methods that change something are closed as those for operators.
-fn guarded(routes: MethodRouter<HttpState>, token: &AdminToken) -> MethodRouter<HttpState> {
-    needing_token(routes, token).route_layer(from_fn(csrf::refuse_foreign_pages))
+/// Routes for callers with a scope.
+pub(crate) fn needing(
+    routes: MethodRouter<HttpState>,
+    state: &HttpState,
+    scope: Scope,
+) -> MethodRouter<HttpState> {
+    routes.route_layer(from_fn_with_state((state.gate.clone(), scope), guard::require))
 }
 
 /// Routes that refuse a `POST` or `DELETE` without the token.

@@ -22,8 +22,10 @@ const PARAMETERS: &[(&str, &str, &str)] = &[
     ("context", "integer", "Lines before and after each matched line"),
     ("count", "boolean", "Only count"),
     ("explain", "boolean", "Say how the answer came about"),
+    ("grant", "string", "The name of the grant"),
     ("id", "string", "The name of the repository"),
     ("job", "string", "The id of the job"),
+    ("key", "string", "The id of the key"),
     ("kind", "string", "Kinds of definitions, with commas between them"),
     ("lang", "string", "Only files of this language"),
     ("limit", "integer", "Most results"),
@@ -37,6 +39,7 @@ const PARAMETERS: &[(&str, &str, &str)] = &[
         "Results to pass over, which count towards the maximum of `limit`; in a path, the position of the change",
     ),
     ("path", "string", "The path of the file"),
+    ("person", "string", "The id, subject or name of the person"),
     ("q", "string", "The query; see docs/query.md"),
     ("raw", "boolean", "The text alone, in UTF-8 with line feeds"),
     ("repo", "string", "The whole name of a repository"),
@@ -100,9 +103,8 @@ fn described(operation: &Operation, limits: RequestLimits, schemas: &mut SchemaG
             "default": {"description": "An error; see docs/errors.md", "content": fault},
         },
     });
-    if operation.method != "get" {
-        told["security"] = json!([{"adminToken": []}, {}]);
-    }
+    told["security"] = json!([{"adminToken": []}, {}]);
+    told["x-scope"] = operation.scope.name().into();
     // Each must say that it is JSON, which generated clients do only with a body.
     if operation.method == "post" {
         let inlined = SchemaSettings::default().with(|it| it.inline_subschemas = true);

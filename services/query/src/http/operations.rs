@@ -1,11 +1,15 @@
 //! The operations of the API. Both the router and the OpenAPI description are made from this list.
 
 use super::{
-    AnswerBody, HttpState, KnownRepository, connections, file, generations, jobs, members,
+    AnswerBody, HttpState, KnownRepository, connections, file, generations, grants, jobs, keys,
+    members,
     navigate::{self, bodies},
-    repos, search, shards, snapshots, status,
+    people, repos, search, shards, snapshots, status,
 };
-use crate::status::StatusBody;
+use crate::{
+    access::{CreatedKey, KeyBody, NewKey},
+    status::StatusBody,
+};
 use ax_access::Scope;
 use ax_cluster::jobs::{Job, job::Task};
 use ax_snapshots::report::{SnapshotDetails, SnapshotList};
@@ -30,39 +34,84 @@ pub(super) struct Operation {
     /// The media types of an answer. All but JSON are text.
     pub(super) media: &'static [&'static str],
     pub(super) response: Body,
-    /// What a key needs, if it changes something.
+    /// What its caller needs. Without sign-in, only changes need it.
     pub(super) scope: Scope,
 }
 
 pub(super) const JSON: &str = "application/json";
 
 pub(super) fn all() -> Vec<Operation> {
+    of_index().into_iter().chain(of_access()).collect()
+}
+
+fn of_access() -> Vec<Operation> {
+    vec![
+        answers::<people::CallerBody>("get /api/v1/me", get(people::me))
+            .named("getCaller", "Who the caller is, and what it may do")
+            .needs(Scope::Search),
+        answers::<people::CallerBody>("delete /api/v1/me", delete(people::sign_out))
+            .named("signOut", "End the session of this request")
+            .needs(Scope::Search),
+        answers::<keys::KeysBody>("get /api/v1/keys", get(keys::list))
+            .named("listKeys", "The caller's keys; for an admin, all")
+            .needs(Scope::Search),
+        answers::<CreatedKey>("post /api/v1/keys", post(keys::create))
+            .named("createKey", "Make a key")
+            .needs(Scope::Search)
+            .reads::<NewKey>(),
+        answers::<KeyBody>("delete /api/v1/keys/{key}", delete(keys::revoke))
+            .named("revokeKey", "Revoke a key")
+            .needs(Scope::Search),
+        answers::<grants::GrantsBody>("get /api/v1/grants", get(grants::list))
+            .named("listGrants", "Who has which role, and reads what"),
+        answers::<grants::GrantBody>("post /api/v1/grants", post(grants::add))
+            .named("addGrant", "Add or replace a grant")
+            .reads::<grants::NewGrant>(),
+        answers::<grants::GrantBody>("delete /api/v1/grants/{grant}", delete(grants::remove))
+            .named("removeGrant", "Remove a grant"),
+        answers::<people::PeopleBody>("get /api/v1/people", get(people::list))
+            .named("listPeople", "Who has signed in"),
+        answers::<people::CallerBody>("get /api/v1/people/{person}", get(people::show))
+            .named("getPerson", "What a person may do"),
+        answers::<people::PersonBody>("delete /api/v1/people/{person}", delete(people::remove))
+            .named("signOutPerson", "End a person's sessions, keys and linked accounts"),
+    ]
+}
+
+fn of_index() -> Vec<Operation> {
     vec![
         answers::<AnswerBody>("get /api/v1/search", get(search::search))
             .named("search", "Search all repositories")
+            .needs(Scope::Search)
             .takes(search::PARAMETERS, &["q"]),
         answers::<String>("get /api/v1/search/stream", get(search::search_stream))
             .named(
                 "searchStream",
                 "Search, with an event for each `file`, then `summary` or `error`",
             )
+            .needs(Scope::Search)
             .takes(search::PARAMETERS, &["q"])
             .media(&["text/event-stream"]),
         answers::<bodies::SymbolsBody>("get /api/v1/symbols", get(navigate::symbols))
             .named("findSymbols", "Definitions whose names match")
+            .needs(Scope::Search)
             .takes(navigate::OF_SYMBOLS, &["q"]),
         answers::<bodies::DefinitionsBody>("get /api/v1/definitions", get(navigate::definitions))
             .named("findDefinitions", "Definitions of the name at a place")
+            .needs(Scope::Search)
             .takes(navigate::OF_DEFINITIONS, &["repo", "path", "line", "col"]),
         answers::<bodies::ReferencesBody>("get /api/v1/references", get(navigate::references))
             .named("findReferences", "Uses of `symbol`, or of the name at a place")
+            .needs(Scope::Search)
             .takes(navigate::OF_REFERENCES, &[]),
         answers::<file::FileTextBody>("get /api/v1/file", get(file::file))
             .named("getFile", "The text of a file")
+            .needs(Scope::Search)
             .takes(file::PARAMETERS, &["repo", "path"])
             .media(&[JSON, "text/plain"]),
         answers::<repos::ListBody>("get /api/v1/repos", get(repos::list))
             .named("listRepositories", "Repositories, by name")
+            .needs(Scope::Search)
             .takes(repos::PARAMETERS, &[]),
         answers::<KnownRepository>("post /api/v1/repos", post(repos::register))
             .named("addRepository", "Register a repository")
@@ -70,16 +119,19 @@ pub(super) fn all() -> Vec<Operation> {
             .reads::<repos::RegisterBody>()
             .accepted(),
         answers::<KnownRepository>("get /api/v1/repos/{id}", get(repos::show))
-            .named("getRepository", "One repository"),
+            .named("getRepository", "One repository")
+            .needs(Scope::Search),
         answers::<KnownRepository>("delete /api/v1/repos/{id}", delete(repos::remove))
             .named("removeRepository", "Remove a repository")
             .needs(Scope::Ingest)
             .accepted(),
         answers::<repos::SkippedBody>("get /api/v1/repos/{id}/skipped", get(repos::skipped))
             .named("listSkipped", "Files whose text is left out, by path")
+            .needs(Scope::Search)
             .takes(repos::PARAMETERS, &[]),
         answers::<connections::ConnectionsBody>("get /api/v1/connections", get(connections::list))
-            .named("listConnections", "Connections to code hosts"),
+            .named("listConnections", "Connections to code hosts")
+            .needs(Scope::Operator),
         answers::<connections::ConnectionBody>("post /api/v1/connections", post(connections::add))
             .named("addConnection", "Add or replace a connection")
             .reads::<connections::NewConnection>()
@@ -88,7 +140,8 @@ pub(super) fn all() -> Vec<Operation> {
             "get /api/v1/connections/{connection}",
             get(connections::show),
         )
-        .named("getConnection", "One connection"),
+        .named("getConnection", "One connection")
+        .needs(Scope::Operator),
         answers::<connections::ConnectionBody>(
             "delete /api/v1/connections/{connection}",
             delete(connections::remove),
@@ -106,47 +159,59 @@ pub(super) fn all() -> Vec<Operation> {
             "get /api/v1/connections/{connection}/tasks/{task}",
             get(connections::task),
         )
-        .named("getConnectionTask", "A task, with its result once it has ended"),
+        .named("getConnectionTask", "A task, with its result once it has ended")
+        .needs(Scope::Operator),
         answers::<StatusBody>("get /api/v1/status", get(status::status))
-            .named("getStatus", "The cluster as this node sees it"),
+            .named("getStatus", "The cluster as this node sees it")
+            .needs(Scope::Operator),
         answers::<status::ReplayedBody>(
             "post /api/v1/quarantine/{shard}/{offset}/replay",
             post(status::replay),
         )
-        .named("replayChange", "Append a change again that was set aside"),
+        .named("replayChange", "Append a change again that was set aside")
+        .needs(Scope::Operator),
         answers::<shards::RebuildsBody>("post /api/v1/shards/rebuild", post(shards::rebuild_all))
             .named("rebuildShards", "Build all shards anew")
+            .needs(Scope::Operator)
             .accepted(),
         answers::<shards::RebuildsBody>(
             "post /api/v1/shards/{shard}/rebuild",
             post(shards::rebuild_one),
         )
         .named("rebuildShard", "Build one shard anew")
+        .needs(Scope::Operator)
         .accepted(),
         answers::<SnapshotList>("get /api/v1/snapshots", get(snapshots::list))
-            .named("listSnapshots", "Snapshots, and their schedule"),
+            .named("listSnapshots", "Snapshots, and their schedule")
+            .needs(Scope::Operator),
         answers::<SnapshotDetails>("get /api/v1/snapshots/{snapshot}", get(snapshots::show))
-            .named("getSnapshot", "One snapshot"),
+            .named("getSnapshot", "One snapshot")
+            .needs(Scope::Operator),
         answers::<generations::GenerationsBody>("get /api/v1/generations", get(generations::list))
-            .named("listGenerations", "The generations of the index"),
+            .named("listGenerations", "The generations of the index")
+            .needs(Scope::Operator),
         answers::<Job>("post /api/v1/jobs", post(jobs::submit))
             .named("submitJob", "Ask for something about snapshots or generations")
+            .needs(Scope::Operator)
             .reads::<Task>()
             .accepted(),
         answers::<Job>("get /api/v1/jobs/{job}", get(jobs::show))
-            .named("getJob", "How far a job is"),
+            .named("getJob", "How far a job is")
+            .needs(Scope::Operator),
         answers::<members::DrainingBody>(
             "post /api/v1/members/{member}/drain",
             post(members::drain),
         )
         .named("drainMember", "Have a process hand its work over and end")
+        .needs(Scope::Operator)
         .reads::<members::DrainBody>()
         .accepted(),
         answers::<members::DrainedBody>(
             "get /api/v1/members/{member}/drain",
             get(members::drained),
         )
-        .named("getDrain", "Whether a process has handed its work over"),
+        .named("getDrain", "Whether a process has handed its work over")
+        .needs(Scope::Operator),
     ]
 }
 

@@ -1,25 +1,30 @@
 //! `/api/v1/repos`: registered and indexed repositories, and the files that are left out.
 
-use super::{HttpState, error::HttpFault, file::repo_of, params::Params, search_body::MissingBody};
-use crate::{
-    admin::{Admin, NewRepository},
-    root::RepositoryPage,
+use super::{
+    Call, HttpState, PathParams, error::HttpFault, file::repo_of, params::Params,
+    search_body::MissingBody,
 };
-use ax_access::Scope;
+use crate::{
+    access::Audited,
+    admin::{Admin, NewRepository},
+    root::{RepositoryPage, Root},
+};
+use ax_access::{Globs, Scope};
 use ax_model::{Code, Fault, PartialFacts, RepoName, RepositoryFacts, copy_facts};
 use ax_proto::{
     cluster::{IngestProgress, Registration},
     search::{Repository, SkippedFile},
 };
 use axum::{
-    Extension, Json,
+    Json,
     body::{Body, Bytes},
-    extract::{RawPathParams, RawQuery, Request, State, rejection::RawPathParamsRejection},
+    extract::{RawQuery, Request},
     response::{IntoResponse, Response},
 };
 use http::StatusCode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 pub(super) const PARAMETERS: &[&str] = &["after", "limit"];
@@ -131,11 +136,9 @@ pub(super) struct RegisterBody {
 }
 
 /// All repositories, by name.
-pub(super) async fn list(
-    State(state): State<HttpState>,
-    RawQuery(raw): RawQuery,
-) -> Result<Response, HttpFault> {
+pub(super) async fn list(state: Call, RawQuery(raw): RawQuery) -> Result<Response, HttpFault> {
     let params = Params::strict(raw.as_deref(), PARAMETERS)?;
+    let state = state.of_managed().await?;
     let (repositories, page) =
         known_repositories(&state, params.text("after"), page_limit(&params)?).await?;
     Ok(Json(ListBody {
@@ -163,9 +166,9 @@ pub(crate) async fn known_repositories(
     if let Some(cluster) = &state.cluster {
         for (name, registration) in cluster.registrations.rows().iter() {
             let in_page = name.as_str() > after && end.as_ref().is_none_or(|end| name <= end);
-            if in_page {
+            if in_page && state.root.may_read(name) {
                 let entry = known.entry(name.clone()).or_insert_with(|| registered(registration));
-                annotate(entry, registration, cluster.progress.rows().get(name));
+                annotate(entry, registration, cluster.progress.rows().get(name), &state.root);
             }
         }
     }
@@ -175,24 +178,26 @@ pub(crate) async fn known_repositories(
 
 /// One repository.
 pub(super) async fn show(
-    State(state): State<HttpState>,
-    path: Result<RawPathParams, RawPathParamsRejection>,
+    state: Call,
+    path: PathParams,
 ) -> Result<Json<KnownRepository>, HttpFault> {
     let repo = repo_of_path(path)?;
+    let state = state.of_managed().await?;
     let mut known = state.root.repository(&repo).await?.map(indexed);
     if let Some(cluster) = &state.cluster
+        && state.root.may_read(repo.as_str())
         && let Some(registration) = cluster.registrations.rows().get(repo.as_str())
     {
         let entry = known.get_or_insert_with(|| registered(registration));
-        annotate(entry, registration, cluster.progress.rows().get(repo.as_str()));
+        annotate(entry, registration, cluster.progress.rows().get(repo.as_str()), &state.root);
     }
     known.map(Json).ok_or_else(|| crate::root::unknown_repository(&repo).into())
 }
 
 /// Files of a repository whose text is not indexed, with the reasons.
 pub(super) async fn skipped(
-    State(state): State<HttpState>,
-    path: Result<RawPathParams, RawPathParamsRejection>,
+    state: Call,
+    path: PathParams,
     RawQuery(raw): RawQuery,
 ) -> Result<Response, HttpFault> {
     let repo = repo_of_path(path)?;
@@ -211,13 +216,19 @@ pub(super) async fn skipped(
 }
 
 /// Registers a repository, which ingest then imports.
-pub(super) async fn register(
-    State(state): State<HttpState>,
-    Extension(scope): Extension<Scope>,
-    request: Request,
-) -> Result<Response, HttpFault> {
-    let body = read_body(request.into_body(), BODY_TIMEOUT).await?;
-    let wanted = read_registration(&body)?;
+pub(super) async fn register(state: Call, request: Request) -> Result<Response, HttpFault> {
+    let wanted = read_registration(&body_of(request).await?)?;
+    let (scope, within) = (state.caller.rights.scope, state.caller.rights.within().to_vec());
+    // Grants go by these, so that who chooses them could read all that ingest can fetch.
+    if state.gate.is_required()
+        && scope < Scope::Admin
+        && (wanted.name.is_some() || wanted.facts.public == Some(true))
+    {
+        let message = "where there are permissions, only an admin names a repository or says that it is public";
+        return Err(Fault::new(Code::OutOfScope, message)
+            .hint("leave out `name` and `public`")
+            .into());
+    }
     // Who can have a node's folders indexed can read its secrets.
     let is_remote =
         matches!(wanted.source.split_once("://"), Some(("https" | "http" | "ssh" | "git", _)));
@@ -228,18 +239,42 @@ pub(super) async fn register(
             .hint("write git@host:a/b as ssh://git@host/a/b")
             .into());
     }
-    let registration = admin_of(&state)?.register(wanted).await?;
-    Ok((StatusCode::ACCEPTED, Json(registered(&registration))).into_response())
+    if scope < Scope::Admin && may_lead_elsewhere(&wanted.source) {
+        let message = "only an admin adds a source with `\\`, `?`, `#`, or an encoded dot or slash";
+        return Err(Fault::new(Code::OutOfScope, message)
+            .in_field("source")
+            .hint("take the address that the host shows for cloning")
+            .into());
+    }
+    let registration = admin_of(&state)?.register(NewRepository { within, ..wanted }).await?;
+    Ok(accepted(&registration))
+}
+
+/// Whether what is fetched may be something else than the name that is made of `source` says.
+fn may_lead_elsewhere(source: &str) -> bool {
+    let shown = ax_model::without_secrets(source).to_ascii_lowercase();
+    source.contains(|it: char| matches!(it, '\\' | '?' | '#') || it.is_control())
+        || ["%2e", "%2f", "%5c", "%25"].iter().any(|it| shown.contains(it))
 }
 
 /// Requests the removal of a repository. Its files are found until that is done.
-pub(super) async fn remove(
-    State(state): State<HttpState>,
-    path: Result<RawPathParams, RawPathParamsRejection>,
-) -> Result<Response, HttpFault> {
+pub(super) async fn remove(state: Call, path: PathParams) -> Result<Response, HttpFault> {
     let repo = repo_of_path(path)?;
-    let registration = admin_of(&state)?.remove(&repo).await?;
-    Ok((StatusCode::ACCEPTED, Json(registered(&registration))).into_response())
+    let within = state.caller.rights.within();
+    if !within.is_empty() && !Globs::new(within)?.is_match(repo.as_str()) {
+        return Err(
+            Fault::new(Code::OutOfScope, "the key's `repositories` do not have this name").into()
+        );
+    }
+    Ok(accepted(&admin_of(&state)?.remove(&repo).await?))
+}
+
+fn accepted(registration: &Registration) -> Response {
+    let body = registered(registration);
+    let audited = Audited::with(
+        json!({"name": body.name, "source": body.source, "public": body.facts.public}),
+    );
+    (StatusCode::ACCEPTED, audited, Json(body)).into_response()
 }
 
 pub(super) fn admin_of(state: &HttpState) -> Result<&Arc<dyn Admin>, Fault> {
@@ -259,13 +294,18 @@ pub(super) async fn json_of<T: serde::de::DeserializeOwned>(
     request: Request,
     example: &str,
 ) -> Result<T, Fault> {
-    let body = read_body(request.into_body(), BODY_TIMEOUT).await?;
+    let body = body_of(request).await?;
     serde_json::from_slice(body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&body)).map_err(
         |error| {
             Fault::new(Code::BadRequest, format!("the body cannot be read: {error}"))
                 .hint(format!("expected something like {example}"))
         },
     )
+}
+
+/// The body of a request that changes something.
+pub(crate) async fn body_of(request: Request) -> Result<Bytes, Fault> {
+    read_body(request.into_body(), BODY_TIMEOUT).await
 }
 
 /// Reads the whole body. Fails when it is too large, too slow or incomplete.
@@ -299,7 +339,7 @@ fn read_registration(body: &[u8]) -> Result<NewRepository, Fault> {
     let mut facts = PartialFacts::default();
     copy_facts!(body => facts);
     let (source, branches, declared) = (body.source, body.branches, body.declared);
-    Ok(NewRepository { source, name, branches, facts, declared })
+    Ok(NewRepository { source, name, branches, facts, declared, within: Vec::new() })
 }
 
 fn page_limit(params: &Params) -> Result<u32, Fault> {
@@ -313,7 +353,7 @@ fn page_limit(params: &Params) -> Result<u32, Fault> {
     }
 }
 
-fn repo_of_path(path: Result<RawPathParams, RawPathParamsRejection>) -> Result<RepoName, Fault> {
+fn repo_of_path(path: PathParams) -> Result<RepoName, Fault> {
     let not_utf8 = |_| Fault::new(Code::NotUtf8, "the repository's name is not UTF-8");
     let params = path.map_err(not_utf8)?;
     let id = params.iter().find(|(name, _)| *name == "id").map_or("", |(_, value)| value);
@@ -363,13 +403,15 @@ fn annotate(
     known: &mut KnownRepository,
     registration: &Registration,
     progress: Option<&IngestProgress>,
+    root: &Root,
 ) {
     if registration.removed {
         known.state = "removing";
     }
     known.declared = registration.declared;
     known.failing = progress.is_some_and(|progress| !progress.failure.is_empty());
-    known.progress = progress.cloned().map(ProgressBody::from);
+    known.progress = progress
+        .map(|it| IngestProgress { version: root.shown_token(&it.version), ..it.clone() }.into());
 }
 
 impl From<IngestProgress> for ProgressBody {

@@ -1,7 +1,7 @@
 //! `/api/v1/search` and its stream.
 
 use super::{
-    HttpState,
+    Call,
     error::{FaultBody, HttpFault},
     params::Params,
     search_body::{AnswerBody, FileBody, SummaryBody},
@@ -12,7 +12,7 @@ use ax_model::Fault;
 use ax_proto::search::{SearchEvent, SearchOptions, SearchRequest, search_event};
 use axum::{
     Extension, Json,
-    extract::{RawQuery, State},
+    extract::RawQuery,
     response::sse::{Event, KeepAlive, Sse},
 };
 use futures::{Stream, StreamExt, stream};
@@ -34,7 +34,7 @@ pub(super) const PARAMETERS: &[&str] = &[
 
 /// The whole answer as JSON.
 pub(super) async fn search(
-    State(state): State<HttpState>,
+    state: Call,
     Extension(request_id): Extension<RequestId>,
     RawQuery(raw): RawQuery,
 ) -> Result<Json<AnswerBody>, HttpFault> {
@@ -45,7 +45,7 @@ pub(super) async fn search(
 /// Sends files as server-sent events, then a summary. All faults are events, too, even those of the request:
 /// a browser's `EventSource` can read a body only with status 200.
 pub(super) async fn search_stream(
-    State(state): State<HttpState>,
+    state: Call,
     Extension(request_id): Extension<RequestId>,
     reader: Option<Extension<Reader>>,
     RawQuery(raw): RawQuery,

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::response_budget::Reader;
 use ax_tls::ServerCertificates;
-use axum::{Router, body::Body};
+use axum::{Router, body::Body, extract::ConnectInfo};
 use http::{HeaderValue, header};
 use hyper::{
     Request, Response,
@@ -75,7 +75,7 @@ pub async fn serve(
         let Some((stream, peer, permit)) = accepted else { continue };
         let reader = Reader::default();
         let cancel = reader.cancel.clone();
-        let service = service(router.clone(), reader, shutdown.leaving.clone());
+        let service = service(router.clone(), peer, reader, shutdown.leaving.clone());
         let request_start = RequestStart::default();
         let stream = WriteTimeout::new(stream, peer, timeouts.reader, request_start.clone());
         let timer =
@@ -129,12 +129,14 @@ where
 /// The service of one connection, whose client is `reader`.
 fn service(
     router: Router,
+    peer: SocketAddr,
     reader: Reader,
     leaving: CancellationToken,
 ) -> impl Service<Request<Incoming>, Response = Response<Body>, Error = Infallible, Future: Send> {
     let routes = TowerToHyperService::new(router);
     service_fn(move |mut request: Request<Incoming>| {
         request.extensions_mut().insert(reader.clone());
+        request.extensions_mut().insert(ConnectInfo(peer));
         let (answer, leaving) = (routes.call(request), leaving.clone());
         async move {
             let mut answer = answer.await?;

@@ -1,15 +1,16 @@
 //! `/api/v1/shards`: rebuilds that an operator requests.
 
-use super::{HttpState, error::HttpFault, repos::admin_of};
-use crate::admin::AskedRebuild;
+use super::{Call, PathParams, error::HttpFault, repos::admin_of};
+use crate::{access::Audited, admin::AskedRebuild};
 use ax_model::{Code, Fault, ShardId};
 use axum::{
     Json,
-    extract::{RawPathParams, State, rejection::RawPathParamsRejection},
+    response::{IntoResponse, Response},
 };
 use http::StatusCode;
 use schemars::JsonSchema;
 use serde::Serialize;
+use serde_json::json;
 
 #[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct RebuildsBody {
@@ -30,10 +31,7 @@ struct RebuildBody {
 }
 
 /// Requests the rebuild of one shard.
-pub(super) async fn rebuild_one(
-    State(state): State<HttpState>,
-    path: Result<RawPathParams, RawPathParamsRejection>,
-) -> Result<(StatusCode, Json<RebuildsBody>), HttpFault> {
+pub(super) async fn rebuild_one(state: Call, path: PathParams) -> Result<Response, HttpFault> {
     let (shard, shards) = (shard_of(&path)?, state.root.sharding().shards);
     if shard.0 >= shards {
         let message = format!("there is no shard {shard}; the last one is {}", shards - 1);
@@ -45,9 +43,7 @@ pub(super) async fn rebuild_one(
 
 /// Requests the rebuild of every shard. After a failure, the rebuilds requested so far remain, and another
 /// request does not change them.
-pub(super) async fn rebuild_all(
-    State(state): State<HttpState>,
-) -> Result<(StatusCode, Json<RebuildsBody>), HttpFault> {
+pub(super) async fn rebuild_all(state: Call) -> Result<Response, HttpFault> {
     let mut asked = Vec::new();
     for shard in state.root.sharding().all() {
         asked.push(admin_of(&state)?.rebuild(state.root.sharding(), shard).await?);
@@ -55,9 +51,11 @@ pub(super) async fn rebuild_all(
     Ok(accepted(asked))
 }
 
-fn accepted(asked: Vec<AskedRebuild>) -> (StatusCode, Json<RebuildsBody>) {
+fn accepted(asked: Vec<AskedRebuild>) -> Response {
+    let audited =
+        Audited::with(json!({"shards": asked.iter().map(|it| it.shard.0).collect::<Vec<_>>()}));
     let shards = asked.into_iter().map(RebuildBody::from).collect();
-    (StatusCode::ACCEPTED, Json(RebuildsBody { shards }))
+    (StatusCode::ACCEPTED, audited, Json(RebuildsBody { shards })).into_response()
 }
 
 impl From<AskedRebuild> for RebuildBody {
@@ -72,26 +70,18 @@ impl From<AskedRebuild> for RebuildBody {
 }
 
 /// The shard in the path.
-pub(super) fn shard_of(
-    path: &Result<RawPathParams, RawPathParamsRejection>,
-) -> Result<ShardId, Fault> {
+pub(super) fn shard_of(path: &PathParams) -> Result<ShardId, Fault> {
     let shard = number_of(path, "shard")?;
     u32::try_from(shard).map(ShardId).map_err(|_| not_a_number("shard"))
 }
 
 /// A number in the path.
-pub(super) fn number_of(
-    path: &Result<RawPathParams, RawPathParamsRejection>,
-    name: &str,
-) -> Result<u64, Fault> {
+pub(super) fn number_of(path: &PathParams, name: &str) -> Result<u64, Fault> {
     text_of(path, name).parse().map_err(|_| not_a_number(name))
 }
 
 /// A part of the path; empty when it is no text.
-pub(super) fn text_of<'a>(
-    path: &'a Result<RawPathParams, RawPathParamsRejection>,
-    name: &str,
-) -> &'a str {
+pub(crate) fn text_of<'a>(path: &'a PathParams, name: &str) -> &'a str {
     path.iter().flatten().find(|(key, _)| *key == name).map_or("", |(_, value)| value)
 }
 

@@ -1,22 +1,20 @@
 //! `/api/v1/status` and the replay of quarantined changes.
 
 use super::{
-    HttpState,
+    Call, PathParams,
     error::HttpFault,
     repos::admin_of,
     shards::{number_of, shard_of},
 };
-use crate::status::StatusBody;
+use crate::{access::Audited, status::StatusBody};
 use ax_model::Offset;
-use axum::{
-    Json,
-    extract::{RawPathParams, State, rejection::RawPathParamsRejection},
-};
+use axum::{Json, response::IntoResponse};
 use schemars::JsonSchema;
 use serde::Serialize;
+use serde_json::json;
 
 /// The cluster as this node sees it.
-pub(super) async fn status(State(state): State<HttpState>) -> Json<StatusBody> {
+pub(super) async fn status(state: Call) -> Json<StatusBody> {
     Json(state.status.report().await)
 }
 
@@ -27,12 +25,10 @@ pub(super) struct ReplayedBody {
 }
 
 /// Appends a quarantined change again.
-pub(super) async fn replay(
-    State(state): State<HttpState>,
-    path: Result<RawPathParams, RawPathParamsRejection>,
-) -> Result<Json<ReplayedBody>, HttpFault> {
+pub(super) async fn replay(state: Call, path: PathParams) -> Result<impl IntoResponse, HttpFault> {
     let shard = shard_of(&path)?;
     let offset = Offset(number_of(&path, "offset")?);
     let version = admin_of(&state)?.replay(state.root.sharding(), shard, offset).await?;
-    Ok(Json(ReplayedBody { version: version.to_string() }))
+    let audited = Audited::with(json!({"shard": shard.0, "offset": offset.0}));
+    Ok((audited, Json(ReplayedBody { version: version.to_string() })))
 }

@@ -13,7 +13,7 @@ use std::{any::Any, time::Instant};
 use tracing::Instrument;
 
 /// The correlation id of a request.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub struct RequestId(pub String);
 
 /// Gives the request an id and a span, and counts it.

@@ -3,6 +3,7 @@
 mod admission;
 pub(crate) mod convert;
 mod explain;
+mod masks;
 mod navigate;
 mod paths;
 mod service;
@@ -16,10 +17,11 @@ use crate::{
     peers::{Leaves, Peer, ReplyBuilder, ShardQuestion, ShardReply, ShardSearch},
     query_parsing,
     ranking::{ActiveRanking, Ranking},
-    result_cache::{RankingInputs, ResultCache, ResultKey, Rights, is_cacheable},
+    result_cache::{RankingInputs, ResultCache, ResultKey, is_cacheable},
     shards::{ShardView, Shards},
 };
 use async_trait::async_trait;
+use ax_access::Readable;
 use ax_engine::{
     EngineError, GroupBy, LongSearchCallback, SearchOptions, SkippedDoc, Snapshot, Stop,
 };
@@ -30,6 +32,7 @@ use ax_proto::search::{
 };
 use ax_query::{OutputOptions, Query, Select};
 use ax_telemetry::blocking;
+use masks::Masks;
 use parking_lot::Mutex;
 use std::{
     sync::{
@@ -54,6 +57,7 @@ pub struct Leaf {
     admission: Arc<Admission>,
     results: Option<Arc<ResultCache>>,
     ranking: Ranking,
+    masks: Arc<Masks>,
     node_id: Arc<str>,
 }
 
@@ -61,7 +65,14 @@ impl Leaf {
     /// A leaf of node `node_id` without a result cache.
     pub fn new(shards: Arc<Shards>, admission: Admission, node_id: &str) -> Self {
         let (admission, ranking) = (Arc::new(admission), Ranking::default());
-        Self { shards, admission, results: None, ranking, node_id: node_id.into() }
+        Self {
+            shards,
+            admission,
+            results: None,
+            ranking,
+            masks: Arc::new(Masks::new()),
+            node_id: node_id.into(),
+        }
     }
 
     /// The same, with answers cached in `results`.
@@ -86,10 +97,11 @@ impl Leaf {
         parsed: Option<Arc<Query>>,
         request: LeafRequest,
     ) -> Result<ShardReply, Fault> {
-        let started = Instant::now();
+        let (started, readable) = (Instant::now(), self.masks.readable(request.readable.as_ref())?);
         let shard = ShardId(request.shard);
         let span = tracing::info_span!("search_shard", %shard, request_id = request.request_id);
-        let answer = self.search_in_span(parsed, request, started).instrument(span.clone()).await;
+        let answer =
+            self.search_in_span(parsed, request, &readable, started).instrument(span.clone()).await;
         span.in_scope(|| tracing::debug!(elapsed = ?started.elapsed(), "searched a shard"));
         metrics::histogram!("ax_query_leaf_seconds").record(started.elapsed());
         if let Err(fault) = &answer {
@@ -103,6 +115,7 @@ impl Leaf {
         &self,
         parsed: Option<Arc<Query>>,
         request: LeafRequest,
+        readable: &Readable,
         started: Instant,
     ) -> Result<ShardReply, Fault> {
         let (wanted, today) = (request.options.unwrap_or_default(), request.today);
@@ -116,8 +129,9 @@ impl Leaf {
             let view = self.shards.view_at(shard, position, deadline).await?;
             let ranking = self.ranking.active();
             let cache_entry = self.results.as_deref().filter(|_| !wanted.no_cache);
-            let cache_entry = cache_entry
-                .map(|results| (results, key_of(&view, (&ranking, today), &query, &wanted)));
+            let cache_entry = cache_entry.map(|results| {
+                (results, key_of(&view, readable, (&ranking, today), &query, &wanted))
+            });
             // A cached answer needs no core, so it does not wait for a permit.
             if let Some(reply) = cache_entry.as_ref().and_then(|(results, key)| results.get(key)) {
                 return Ok(self.with_origin(reply, &view, true));
@@ -135,9 +149,10 @@ impl Leaf {
                 let _permit = permit;
                 snapshot.search(&query, &options, stop)
             };
-            match run_engine(&view, Some(deadline), Some(on_long), work).await? {
-                Ok(outcome) => {
-                    let reply = convert::reply(outcome, shard);
+            match self.run_engine(&view, readable, Some(deadline), Some(on_long), work).await? {
+                Ok((outcome, of_set)) => {
+                    let mut reply = convert::reply(outcome, shard);
+                    reply.summary.answer = of_set;
                     if let Some((results, key)) = cache_entry
                         && is_cacheable(&reply.summary, &view.answer(&self.node_id))
                     {
@@ -157,11 +172,36 @@ impl Leaf {
 
     /// Adds the origin to the reply.
     fn with_origin(&self, mut reply: ShardReply, view: &ShardView, cached: bool) -> ShardReply {
-        reply.summary.answer = Some(ShardAnswer { cached, ..view.answer(&self.node_id) });
+        reply.summary.answer =
+            Some(ShardAnswer { cached, ..self.origin(view, reply.summary.answer.take()) });
         reply
     }
 
+    /// Where an answer came from, with what [`Masks::within`] has said of its set.
+    fn origin(&self, view: &ShardView, of_set: Option<ShardAnswer>) -> ShardAnswer {
+        let whole = view.answer(&self.node_id);
+        let ShardAnswer { readable, num_unparsed, unparsed_bytes, .. } =
+            of_set.unwrap_or_else(|| whole.clone());
+        ShardAnswer { readable, num_unparsed, unparsed_bytes, ..whole }
+    }
+
+    /// Runs engine work on a thread that may block. It is the only way to a view's documents.
+    async fn run_engine<T: Send + 'static>(
+        &self,
+        view: &Arc<ShardView>,
+        readable: &Readable,
+        deadline: Option<Instant>,
+        on_long: Option<LongSearchCallback>,
+        work: impl FnOnce(&Snapshot, &Stop) -> Result<T, EngineError> + Send + 'static,
+    ) -> Result<Result<(T, Option<ShardAnswer>), EngineError>, Fault> {
+        let cancel = CancelOnDrop(Arc::default());
+        let stop = Stop { deadline, cancel: Some(cancel.0.clone()), on_long };
+        let (view, masks, readable) = (view.clone(), self.masks.clone(), readable.clone());
+        Ok(blocking(move || masks.within(view.snapshot(), &readable, |it| work(it, &stop))).await?)
+    }
+
     async fn list_shard(&self, request: ListRequest) -> Result<ListResponse, Fault> {
+        let readable = self.masks.readable(request.readable.as_ref())?;
         let view = self.shards.view(ShardId(request.shard)).await?;
         let limit = match request.limit as usize {
             0 => DEFAULT_LIST,
@@ -171,12 +211,13 @@ impl Leaf {
             true => list_skipped(snapshot, &request, limit),
             false => list_repositories(snapshot, &request, limit),
         };
-        let answer = view.answer(&self.node_id);
-        let list = run_engine(&view, None, None, work).await?.map_err(|error| fault_of(&error))?;
-        Ok(ListResponse { answer: Some(answer), ..list })
+        let done = self.run_engine(&view, &readable, None, None, work).await?;
+        let (list, of_set) = done.map_err(|error| fault_of(&error))?;
+        Ok(ListResponse { answer: Some(self.origin(&view, of_set)), ..list })
     }
 
     async fn get_file(&self, request: FileRequest) -> Result<FileResponse, Fault> {
+        let readable = self.masks.readable(request.readable.as_ref())?;
         let view = self.shards.view(ShardId(request.shard)).await?;
         let key = RepoName::new(request.repo).and_then(|repo| DocKey::new(repo, request.path));
         let key = key.map_err(|error| Fault::new(Code::BadRequest, error.to_string()))?;
@@ -184,8 +225,9 @@ impl Leaf {
             let branch = Some(request.branch.as_str()).filter(|branch| !branch.is_empty());
             snapshot.file(&key, branch)
         };
-        let found = run_engine(&view, None, None, work).await?.map_err(|error| fault_of(&error))?;
-        Ok(convert::file(found, view.answer(&self.node_id)))
+        let done = self.run_engine(&view, &readable, None, None, work).await?;
+        let (found, of_set) = done.map_err(|error| fault_of(&error))?;
+        Ok(convert::file(found, self.origin(&view, of_set)))
     }
 }
 
@@ -242,19 +284,6 @@ impl Drop for CancelOnDrop {
     }
 }
 
-/// Runs engine work on a thread that may block.
-async fn run_engine<T: Send + 'static>(
-    view: &Arc<ShardView>,
-    deadline: Option<Instant>,
-    on_long: Option<LongSearchCallback>,
-    work: impl FnOnce(&Snapshot, &Stop) -> Result<T, EngineError> + Send + 'static,
-) -> Result<Result<T, EngineError>, Fault> {
-    let cancel = CancelOnDrop(Arc::default());
-    let stop = Stop { deadline, cancel: Some(cancel.0.clone()), on_long };
-    let view = view.clone();
-    Ok(blocking(move || work(view.snapshot(), &stop)).await?)
-}
-
 fn list_repositories(
     snapshot: &Snapshot,
     request: &ListRequest,
@@ -300,12 +329,13 @@ fn drop_last_path(page: &mut Vec<SkippedDoc>) {
 
 fn key_of(
     view: &ShardView,
+    readable: &Readable,
     (ranking, today): (&ActiveRanking, u32),
     query: &Query,
     wanted: &Wanted,
 ) -> ResultKey {
     let ranking = RankingInputs { ranking: ranking.version, today };
-    ResultKey::new(view.id(), Rights::Everything, ranking, query, wanted)
+    ResultKey::new(view.id(), readable.digest(), ranking, query, wanted)
 }
 
 fn timeout_of(wanted: &Wanted) -> Duration {

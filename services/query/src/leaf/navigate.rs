@@ -1,6 +1,6 @@
 //! Code navigation in one shard.
 
-use super::{DEFAULT_TIMEOUT, Leaf, fault_of, is_damage, run_engine};
+use super::{DEFAULT_TIMEOUT, Leaf, fault_of, is_damage};
 use crate::{
     navigate_proto::{origin_of, place_to_wire, references_to_wire, symbols_to_wire},
     peers::ShardQuestion,
@@ -31,7 +31,7 @@ impl Leaf {
     /// Answers one navigation request. Dropping the future cancels it.
     pub async fn navigate(&self, question: ShardQuestion) -> Result<NavigateResponse, Fault> {
         let ShardQuestion { query, request } = question;
-        let started = Instant::now();
+        let (started, readable) = (Instant::now(), self.masks.readable(request.readable.as_ref())?);
         let timeout = match request.timeout_ms {
             0 => DEFAULT_TIMEOUT,
             ms => Duration::from_millis(ms.into()),
@@ -47,10 +47,10 @@ impl Leaf {
                 let _permit = permit; // until the engine's work ends
                 question.answer(snapshot, stop)
             };
-            match run_engine(&view, Some(deadline), None, work).await? {
-                Ok(response) => {
+            match self.run_engine(&view, &readable, Some(deadline), None, work).await? {
+                Ok((response, of_set)) => {
                     metrics::histogram!("ax_query_navigate_seconds").record(started.elapsed());
-                    let answer = Some(view.answer(&self.node_id));
+                    let answer = Some(self.origin(&view, of_set));
                     return Ok(NavigateResponse { answer, ..response });
                 }
                 Err(error) if is_damage(&error) && attempt == 0 => {

@@ -2,28 +2,38 @@
 
 use super::Leaf;
 use crate::{
+    access::Gate,
     generations::{GENERATION_HEADER, Servings},
     grpc_error::to_status,
-    peers::{REQUEST_ID, ShardQuestion, ShardReply},
+    peers::{PEER_TOKEN, REQUEST_ID, ShardQuestion, ShardReply},
 };
 use ax_proto::search::{
     FileRequest, FileResponse, LeafEvent, LeafRequest, ListRequest, ListResponse, NavigateRequest,
-    NavigateResponse, leaf_event::Event, leaf_server,
+    NavigateResponse, Readable, leaf_event::Event, leaf_server,
 };
 use futures::{Stream, StreamExt, stream};
-use std::pin::Pin;
+use std::{pin::Pin, sync::Arc};
 use tonic::{Request, Response, Status};
 use tracing::Instrument;
 
 /// The gRPC service over the leaves of all generations.
-pub(crate) struct LeafService(pub Servings);
+pub(crate) struct LeafService(pub Servings, pub Arc<Gate>);
 
 impl LeafService {
     /// A root that names no generation is of a release that knows only the first.
     fn leaf<T>(&self, request: &Request<T>) -> Result<Leaf, Status> {
+        let token = request.metadata().get(PEER_TOKEN).map_or(&[][..], |it| it.as_bytes());
+        self.1.check_peer(token).map_err(|fault| to_status(&fault))?;
         let number =
             request.metadata().get(GENERATION_HEADER).map_or(&b"1"[..], |it| it.as_bytes());
         self.0.named(number).map(|it| it.leaf.clone()).map_err(|fault| to_status(&fault))
+    }
+
+    /// A root that names no set is of a release without permissions. That passes only where everybody reads everything.
+    fn complete(&self, readable: &mut Option<Readable>) {
+        if !self.1.is_required() {
+            readable.get_or_insert_with(|| ax_access::Readable::everything().to_message(false));
+        }
     }
 }
 
@@ -40,9 +50,10 @@ impl leaf_server::Leaf for LeafService {
     /// When the caller disconnects, tonic drops this future, which cancels the search.
     async fn search_shard(
         &self,
-        request: Request<LeafRequest>,
+        mut request: Request<LeafRequest>,
     ) -> Result<Response<Self::SearchShardStream>, Status> {
         let leaf = self.leaf(&request)?;
+        self.complete(&mut request.get_mut().readable);
         let span = span_of(&request, "leaf_search");
         let search = leaf.search_shard(request.into_inner());
         let reply = search.instrument(span).await.map_err(|fault| to_status(&fault))?;
@@ -51,9 +62,10 @@ impl leaf_server::Leaf for LeafService {
 
     async fn list_shard(
         &self,
-        request: Request<ListRequest>,
+        mut request: Request<ListRequest>,
     ) -> Result<Response<ListResponse>, Status> {
         let leaf = self.leaf(&request)?;
+        self.complete(&mut request.get_mut().readable);
         let span = span_of(&request, "leaf_list");
         let list = leaf.list_shard(request.into_inner()).instrument(span).await;
         list.map(Response::new).map_err(|fault| to_status(&fault))
@@ -61,9 +73,10 @@ impl leaf_server::Leaf for LeafService {
 
     async fn get_file(
         &self,
-        request: Request<FileRequest>,
+        mut request: Request<FileRequest>,
     ) -> Result<Response<FileResponse>, Status> {
         let leaf = self.leaf(&request)?;
+        self.complete(&mut request.get_mut().readable);
         let span = span_of(&request, "leaf_file");
         let file = leaf.get_file(request.into_inner()).instrument(span).await;
         file.map(Response::new).map_err(|fault| to_status(&fault))
@@ -71,9 +84,10 @@ impl leaf_server::Leaf for LeafService {
 
     async fn navigate(
         &self,
-        request: Request<NavigateRequest>,
+        mut request: Request<NavigateRequest>,
     ) -> Result<Response<NavigateResponse>, Status> {
         let leaf = self.leaf(&request)?;
+        self.complete(&mut request.get_mut().readable);
         let span = span_of(&request, "leaf_navigate");
         let question = ShardQuestion { query: None, request: request.into_inner() };
         let answer = leaf.navigate(question).instrument(span).await;

@@ -31,7 +31,10 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fa
     let mut all = BTreeMap::new();
     if let Some(cluster) = state.cluster.as_ref().filter(|_| indexed.missing.is_empty()) {
         let registered = cluster.registrations.rows();
-        let names = registered.values().filter(|it| !it.removed).map(|it| it.name.clone());
+        let names = registered
+            .values()
+            .filter(|it| !it.removed && state.root.may_read(&it.name))
+            .map(|it| it.name.clone());
         all.extend(
             names.map(|name| (name.clone(), Entry::plain(format!("{name}: not indexed yet")))),
         );

@@ -10,10 +10,15 @@ mod read_file;
 mod scope;
 mod search_code;
 
-use crate::http::HttpState;
+use crate::http::{Call, HttpState, needing};
 use async_trait::async_trait;
+use ax_access::Scope;
 use ax_model::{Code, Fault};
-use axum::Router;
+use axum::{
+    Router,
+    routing::{MethodFilter, on_service},
+};
+use http::{Extensions, request::Parts};
 use rmcp::{
     ErrorData, RoleServer, ServerHandler,
     model::{
@@ -54,8 +59,13 @@ static TOOLS: LazyLock<[Tool; 5]> = LazyLock::new(|| {
 /// Runs the tools: a node itself, or a client that asks one.
 #[async_trait]
 pub trait Tools: Send + Sync + 'static {
-    /// The text for the agent: an answer, or what is wrong.
-    async fn call(&self, name: &str, arguments: Value) -> Result<String, String>;
+    /// The text for the agent: an answer, or what is wrong. Over HTTP, `of_request` says who has asked.
+    async fn call(
+        &self,
+        name: &str,
+        arguments: Value,
+        of_request: &Extensions,
+    ) -> Result<String, String>;
 }
 
 /// The protocol's server, for any transport.
@@ -72,11 +82,11 @@ pub(crate) fn routes(state: HttpState, origins: &[String]) -> Router<HttpState> 
         .with_legacy_session_mode(false)
         .with_json_response(true)
         .with_max_request_body_bytes(MAX_BODY_BYTES);
-    let (server, sessions) = (Server(Arc::new(state)), Arc::new(NeverSessionManager::default()));
-    Router::new().route_service(
-        "/mcp",
-        StreamableHttpService::new(move || Ok(server.clone()), sessions, config),
-    )
+    let (server, sessions) =
+        (Server(Arc::new(state.clone())), Arc::new(NeverSessionManager::default()));
+    let service = StreamableHttpService::new(move || Ok(server.clone()), sessions, config);
+    let methods = MethodFilter::GET.or(MethodFilter::POST).or(MethodFilter::DELETE);
+    Router::new().route("/mcp", needing(on_service(methods, service), &state, Scope::Search))
 }
 
 impl ServerHandler for Server {
@@ -106,7 +116,13 @@ impl ServerHandler for Server {
         }
         let mut arguments = request.arguments.unwrap_or_default();
         arguments.retain(|_, value| !value.is_null()); // some clients name what they leave out
-        let call = context.ct.run_until_cancelled(self.0.call(&request.name, arguments.into()));
+        let of_request =
+            context.extensions.get::<Parts>().map(|it| it.extensions.clone()).unwrap_or_default();
+        let call = context.ct.run_until_cancelled(self.0.call(
+            &request.name,
+            arguments.into(),
+            &of_request,
+        ));
         Ok(match call.await.unwrap_or_else(|| Err("cancelled".to_owned())) {
             Ok(text) => CallToolResult::success(vec![ContentBlock::text(text)]).into(),
             Err(text) => CallToolResult::error(vec![ContentBlock::text(text)]).into(),
@@ -116,13 +132,19 @@ impl ServerHandler for Server {
 
 #[async_trait]
 impl Tools for HttpState {
-    async fn call(&self, name: &str, arguments: Value) -> Result<String, String> {
+    async fn call(
+        &self,
+        name: &str,
+        arguments: Value,
+        of_request: &Extensions,
+    ) -> Result<String, String> {
+        let state = &Call::of(self, of_request).map_err(|fault| told(&fault))?;
         let answer = match name {
-            "search_code" => search_code::run(self, read(arguments)?).await,
-            "read_file" => read_file::run(self, read(arguments)?).await,
-            "find_symbol" => find_symbol::run(self, read(arguments)?).await,
-            "list_files" => list_files::run(self, read(arguments)?).await,
-            "list_repos" => list_repos::run(self, read(arguments)?).await,
+            "search_code" => search_code::run(state, read(arguments)?).await,
+            "read_file" => read_file::run(state, read(arguments)?).await,
+            "find_symbol" => find_symbol::run(state, read(arguments)?).await,
+            "list_files" => list_files::run(state, read(arguments)?).await,
+            "list_repos" => list_repos::run(state, read(arguments)?).await,
             _ => Err(Fault::new(Code::NotFound, "there is no such tool")),
         };
         answer.map_err(|fault| told(&fault))

@@ -137,7 +137,9 @@ async fn repository(state: &HttpState, name: &str) -> Result<Repository, Fault> 
     {
         return Ok(found);
     }
-    if state.cluster.as_ref().is_some_and(|it| it.registrations.rows().contains_key(name)) {
+    if state.root.may_read(name)
+        && state.cluster.as_ref().is_some_and(|it| it.registrations.rows().contains_key(name))
+    {
         return Err(Fault::new(
             Code::UnknownRepository,
             format!("`{name}` is registered, but not indexed yet"),

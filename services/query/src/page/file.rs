@@ -63,7 +63,11 @@ pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
     let shown = Shown { visit, version, found, unsearched, tree, blame };
     let write = move || {
         layout::page(
-            Head { title: &shown.version.path, query: shown.visit.query(), ..Head::default() },
+            Head {
+                title: &shown.version.path,
+                query: shown.visit.query(),
+                ..Head::of(&shown.visit.state)
+            },
             &shown.body(),
         )
     };

@@ -54,7 +54,14 @@ pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
     }
     let (kept, focus) = (&[("repo", repo), ("branch", branch)], query.is_empty());
     Ok(layout::page(
-        Head { title: "Find a file", query, focus, tab: Tab::Files, kept, ..Head::default() },
+        Head {
+            title: "Find a file",
+            query,
+            focus,
+            tab: Tab::Files,
+            kept,
+            ..Head::of(&visit.state)
+        },
         &html,
     ))
 }

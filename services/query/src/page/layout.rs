@@ -1,6 +1,7 @@
 //! The frame that all pages share: head, search box, tabs, and the list of keys.
 
 use super::{assets::VERSION, html::Html};
+use crate::http::Call;
 use axum::response::{IntoResponse, Response};
 use http::{HeaderName, StatusCode, header};
 
@@ -61,6 +62,17 @@ pub(super) struct Head<'a> {
     pub(super) tab: Tab,
     /// Parameters that a new search keeps.
     pub(super) kept: &'a [(&'static str, &'a str)],
+    /// Who has signed in; empty if nobody has.
+    pub(super) account: &'a str,
+}
+
+impl<'a> Head<'a> {
+    /// That of any page for this caller.
+    pub(super) fn of(call: &'a Call) -> Self {
+        let account =
+            if call.caller.credential.is_of_browser() { call.caller.name.as_str() } else { "" };
+        Self { account, ..Self::default() }
+    }
 }
 
 /// A page around `body`.
@@ -85,11 +97,9 @@ pub(super) fn page(head: Head<'_>, body: &Html) -> Response {
 
 /// HTML as it is: what a script puts into a page.
 pub(super) fn part(html: Html) -> Response {
-    let headers: [(HeaderName, &str); 5] = [
+    let headers: [(HeaderName, &str); 3] = [
         (header::CONTENT_TYPE, "text/html; charset=utf-8"),
         (header::CONTENT_SECURITY_POLICY, POLICY),
-        (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
-        (header::REFERRER_POLICY, "no-referrer"),
         (header::CACHE_CONTROL, "private, no-cache"), // `no-store` would make Back search again
     ];
     (headers, html.into_string()).into_response()
@@ -131,8 +141,15 @@ fn search_box(html: &mut Html, head: &Head<'_>) {
     }
     html.raw(
         "<button>Search</button><ul id=\"suggestions\" role=\"listbox\" aria-label=\"Suggestions\" hidden></ul></form>\
-         <button class=\"quiet scripted\" id=\"help\">Keys</button><p id=\"status\" role=\"status\"></p></header>",
+         <button class=\"quiet scripted\" id=\"help\">Keys</button>",
     );
+    if !head.account.is_empty() {
+        html.fill(
+            "<a id=\"account\" href=\"/account\" title=\"Your account\">{}</a>",
+            &[&head.account],
+        );
+    }
+    html.raw("<p id=\"status\" role=\"status\"></p></header>");
 }
 
 fn keys(html: &mut Html) {

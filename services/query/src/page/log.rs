@@ -31,7 +31,7 @@ pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
         );
     }
     Ok(layout::page(
-        Head { title: &format!("History of {}", version.path), ..Head::default() },
+        Head { title: &format!("History of {}", version.path), ..Head::of(&visit.state) },
         &html,
     ))
 }

@@ -1,6 +1,7 @@
 //! The search pages: HTML from the server. They work without the scripts of `assets/`, which fetch the same HTML and
 //! put it in place. `docs/page.md` describes them for users.
 
+mod account;
 mod advice;
 mod assets;
 mod code;
@@ -16,28 +17,31 @@ mod names;
 mod problem;
 mod results;
 mod search;
+mod sign_in;
 mod start;
 mod suggest;
 mod tree;
 mod version;
 
 use crate::{
-    http::{HttpState, Params, RequestId},
+    http::{Call, HttpState, Params, RequestId},
     query_parsing::{self, ParsedText},
 };
 use ax_model::Fault;
 use axum::{
-    Extension, Router,
-    extract::{RawQuery, State},
+    Router,
+    extract::{Request, State},
     response::Response,
     routing::{MethodRouter, get},
 };
-use layout::Tab;
+use layout::{Head, Tab};
 use std::sync::Arc;
 
 /// The routes of the pages, which the node mounts beside the API.
 pub(crate) fn routes() -> Router<HttpState> {
     assets::routes()
+        .merge(account::routes())
+        .merge(sign_in::routes())
         .route("/", page(Tab::Code, search::show))
         .route("/symbols", page(Tab::Symbols, names::symbols))
         .route("/files", page(Tab::Files, finder::show))
@@ -52,7 +56,7 @@ pub(crate) fn routes() -> Router<HttpState> {
 
 /// A request for a page.
 struct Visit {
-    state: HttpState,
+    state: Call,
     params: Params,
     id: RequestId,
 }
@@ -73,12 +77,20 @@ fn page<F>(tab: Tab, show: fn(Visit) -> F) -> MethodRouter<HttpState>
 where
     F: Future<Output = Result<Response, Fault>> + Send + 'static,
 {
-    get(move |State(state), Extension(id), RawQuery(raw): RawQuery| async move {
-        let visit = match Params::lenient(raw.as_deref()) {
-            Ok(params) => Visit { state, params, id },
-            Err(fault) => return problem::page(tab, "", &fault),
+    get(move |State(state): State<HttpState>, request: Request| async move {
+        let request = request.into_parts().0;
+        let call = match Call::of(&state, &request.extensions) {
+            Ok(call) => call,
+            Err(fault) => return sign_in::refused(&state, &request, &fault),
+        };
+        let (head, id) = (Head { tab, ..Head::of(&call) }, request.extensions.get().cloned());
+        let visit = match Params::lenient(request.uri.query()) {
+            Ok(params) => Visit { state: call.clone(), params, id: id.unwrap_or_default() },
+            Err(fault) => return problem::page(head, &fault),
         };
         let query = visit.query().to_owned();
-        show(visit).await.unwrap_or_else(|fault| problem::page(tab, &query, &fault))
+        show(visit)
+            .await
+            .unwrap_or_else(|fault| problem::page(Head { query: &query, ..head }, &fault))
     })
 }

@@ -46,7 +46,13 @@ pub(super) async fn symbols(visit: Visit) -> Result<Response, Fault> {
         next_page(&mut html, "/symbols", params, &found);
     }
     Ok(layout::page(
-        Head { title: query, query, focus: query.is_empty(), tab: Tab::Symbols, ..Head::default() },
+        Head {
+            title: query,
+            query,
+            focus: query.is_empty(),
+            tab: Tab::Symbols,
+            ..Head::of(&visit.state)
+        },
         &html,
     ))
 }
@@ -76,7 +82,7 @@ pub(super) async fn name(visit: Visit) -> Result<Response, Fault> {
     definitions(&mut html, &named.definitions);
     references(&mut html, &named.name, &named.references);
     next_page(&mut html, "/name", params, &named.references);
-    Ok(layout::page(Head { title: &named.name, ..Head::default() }, &html))
+    Ok(layout::page(Head { title: &named.name, ..Head::of(&visit.state) }, &html))
 }
 
 /// A name with its definitions and uses.

@@ -16,7 +16,8 @@ use http::header;
 const AROUND: usize = 60;
 
 /// The page of `fault`, with `query` in the box, and links to what may have been meant.
-pub(super) fn page(tab: Tab, query: &str, fault: &Fault) -> Response {
+pub(super) fn page(head: Head<'_>, fault: &Fault) -> Response {
+    let Head { tab, query, .. } = head;
     let place = fault.span.filter(|_| fault.field == "q");
     let meant = place.map(|(start, end)| ax_query::corrections(query, start..end, &fault.hint));
     let offer = |one: Suggestion| Advice { text: format!("{}:", one.why), query: one.query };
@@ -34,11 +35,11 @@ pub(super) fn page(tab: Tab, query: &str, fault: &Fault) -> Response {
     body.raw("</div>");
     advice::list(&mut body, &links, if tab == Tab::Symbols { "/symbols" } else { "/" });
     let status = status_of(fault.code);
-    let mut response =
-        layout::page(Head { status, title: "Error", query, focus: true, tab, kept: &[] }, &body);
+    let mut response = layout::page(Head { status, title: "Error", focus: true, ..head }, &body);
     if let Some(pause) = retry_after(fault.code) {
         response.headers_mut().insert(header::RETRY_AFTER, pause);
     }
+    response.extensions_mut().insert(fault.code);
     response
 }
 

@@ -71,7 +71,10 @@ pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
         context,
     };
     let body = blocking(move || results.body()).await?;
-    Ok(layout::page(Head { title: visit.query(), query: visit.query(), ..Head::default() }, &body))
+    Ok(layout::page(
+        Head { title: visit.query(), query: visit.query(), ..Head::of(&visit.state) },
+        &body,
+    ))
 }
 
 /// How many files or groups are shown, and how many can be.

@@ -4,7 +4,7 @@ use super::{
     html::{Html, plural},
     layout::{self, Head},
 };
-use crate::http::{HttpState, KnownRepository, ProgressBody, known_repositories};
+use crate::http::{Call, KnownRepository, ProgressBody, known_repositories};
 use axum::response::Response;
 
 /// Repositories listed on the page.
@@ -31,18 +31,23 @@ const HELP: &[(&str, &str)] = &[
 ];
 
 /// The page, with the repositories whose names come after `after`.
-pub(super) async fn page(state: &HttpState, after: &str) -> Response {
+pub(super) async fn page(state: &Call, after: &str) -> Response {
     let mut html = Html::default();
     let listed = known_repositories(state, after, SHOWN).await;
     html.raw("<div class=\"hero\"><h1>Search your code</h1>");
     if let Ok((repositories, page)) = &listed {
         let registered = state.cluster.as_ref().map(|cluster| cluster.registrations.rows().len());
+        let registered = state.root.num_readable().or(registered);
         let is_all = after.is_empty() && !page.more;
         extent(&mut html, repositories, is_all, registered.unwrap_or(0));
     }
     html.raw("</div>");
     html.raw("<div id=\"searches\" class=\"scripted\"></div><div class=\"cols\">");
     match &listed {
+        Ok(_) if state.root.num_readable() == Some(0) => {
+            html.raw("<section class=\"box\"><h2>Repositories</h2><p>You may not read any yet. ");
+            html.raw("<a href=\"/account\">Your account</a> shows your groups, and the code hosts to link.</p></section>");
+        }
         Ok((repositories, page)) => {
             repositories_box(&mut html, repositories, page.more, !page.missing.is_empty());
         }
@@ -53,7 +58,7 @@ pub(super) async fn page(state: &HttpState, after: &str) -> Response {
     }
     help_box(&mut html);
     html.raw("</div>");
-    layout::page(Head { focus: true, ..Head::default() }, &html)
+    layout::page(Head { focus: true, ..Head::of(state) }, &html)
 }
 
 /// How much there is to search. The files of repositories that are not listed are unknown here.

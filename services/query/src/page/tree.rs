@@ -53,7 +53,7 @@ pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
     html.raw("</div>");
     let query = format!("{} ", repo_filter(&repo.name));
     Ok(layout::page(
-        Head { title: &format!("{name}/{folder}"), query: &query, ..Head::default() },
+        Head { title: &format!("{name}/{folder}"), query: &query, ..Head::of(&visit.state) },
         &html,
     ))
 }

@@ -117,6 +117,9 @@ pub(super) async fn history(
 ) -> Result<HistoryResponse, Fault> {
     let off = || Fault::new(Code::NoHistory, "this server has only what is indexed");
     let (repo, path) = (visit.params.text("repo").into(), visit.params.text("path").into());
+    if !visit.state.root.may_read(visit.params.text("repo")) {
+        return Err(Fault::new(Code::NoHistory, "the repository is not registered"));
+    }
     let request =
         HistoryRequest { repo, path, commit: commit.into(), blob: blob.into(), part: part.into() };
     visit.state.history.as_ref().ok_or_else(off)?.ask(request).await

@@ -31,6 +31,9 @@ use tower::service_fn;
 /// Metadata key of the correlation id, in gRPC and HTTP alike.
 pub const REQUEST_ID: &str = "x-request-id";
 
+/// Metadata key of what shows a leaf that the caller is a query node.
+pub const PEER_TOKEN: &str = "ax-peer";
+
 /// Largest gRPC message accepted from a leaf: one file with many long lines, or one file's text.
 pub const MAX_MESSAGE_BYTES: usize = 128 << 20;
 
@@ -115,6 +118,7 @@ pub struct GrpcLeaves {
     generation: Generation,
     connect_timeout: Duration,
     certificates: Option<PeerCertificates>,
+    token: Option<String>,
     channels: Mutex<HashMap<String, Channel>>,
 }
 
@@ -125,8 +129,9 @@ impl GrpcLeaves {
         generation: Generation,
         connect_timeout: Duration,
         certificates: Option<PeerCertificates>,
+        token: Option<String>,
     ) -> Self {
-        Self { generation, connect_timeout, certificates, channels: Mutex::default() }
+        Self { generation, connect_timeout, certificates, token, channels: Mutex::default() }
     }
 
     /// Drops connections to nodes that are no longer members.
@@ -192,7 +197,7 @@ impl Leaves for GrpcLeaves {
         max_bytes: usize,
     ) -> Result<ShardReply, LeafError> {
         let request_id = search.request.request_id.clone();
-        let request = outgoing(self.generation, search.into_message(), &request_id, deadline);
+        let request = self.outgoing(search.into_message(), &request_id, deadline);
         let of_peer = |status: Status| LeafError::of_status(&status, &peer.id);
         let mut events =
             self.client(peer)?.search_shard(request).await.map_err(of_peer)?.into_inner();
@@ -215,10 +220,8 @@ impl Leaves for GrpcLeaves {
         deadline: Instant,
     ) -> Result<ListResponse, LeafError> {
         let request_id = request.request_id.clone();
-        let answer = self
-            .client(peer)?
-            .list_shard(outgoing(self.generation, request, &request_id, deadline))
-            .await;
+        let answer =
+            self.client(peer)?.list_shard(self.outgoing(request, &request_id, deadline)).await;
         answer
             .map(tonic::Response::into_inner)
             .map_err(|status| LeafError::of_status(&status, &peer.id))
@@ -231,10 +234,8 @@ impl Leaves for GrpcLeaves {
         deadline: Instant,
     ) -> Result<FileResponse, LeafError> {
         let request_id = request.request_id.clone();
-        let answer = self
-            .client(peer)?
-            .get_file(outgoing(self.generation, request, &request_id, deadline))
-            .await;
+        let answer =
+            self.client(peer)?.get_file(self.outgoing(request, &request_id, deadline)).await;
         answer
             .map(tonic::Response::into_inner)
             .map_err(|status| LeafError::of_status(&status, &peer.id))
@@ -248,10 +249,8 @@ impl Leaves for GrpcLeaves {
     ) -> Result<NavigateResponse, LeafError> {
         let request = question.request;
         let request_id = request.request_id.clone();
-        let answer = self
-            .client(peer)?
-            .navigate(outgoing(self.generation, request, &request_id, deadline))
-            .await;
+        let answer =
+            self.client(peer)?.navigate(self.outgoing(request, &request_id, deadline)).await;
         answer
             .map(tonic::Response::into_inner)
             .map_err(|status| LeafError::of_status(&status, &peer.id))
@@ -290,28 +289,26 @@ impl ReplyBuilder {
     }
 }
 
-/// A gRPC request with the generation, the deadline, the correlation id and the trace.
-fn outgoing<T>(
-    generation: Generation,
-    message: T,
-    request_id: &str,
-    deadline: Instant,
-) -> Request<T> {
-    let mut request = Request::new(message);
-    request.metadata_mut().insert(crate::GENERATION_HEADER, generation.0.into());
-    request.set_timeout(deadline.saturating_duration_since(Instant::now()));
-    let trace = ax_telemetry::propagation::current();
-    let headers = [
-        (REQUEST_ID, Some(request_id)),
-        (ax_telemetry::propagation::TRACEPARENT, trace.as_deref()),
-    ];
-    for (name, value) in headers {
-        // A value that is not ASCII is left out; the message has the id as well.
-        if let Some(Ok(value)) = value.map(str::parse::<MetadataValue<Ascii>>) {
-            request.metadata_mut().insert(name, value);
+impl GrpcLeaves {
+    /// A gRPC request with the generation, our token, the deadline, the correlation id and the trace.
+    fn outgoing<T>(&self, message: T, request_id: &str, deadline: Instant) -> Request<T> {
+        let mut request = Request::new(message);
+        request.metadata_mut().insert(crate::GENERATION_HEADER, self.generation.0.into());
+        request.set_timeout(deadline.saturating_duration_since(Instant::now()));
+        let trace = ax_telemetry::propagation::current();
+        let headers = [
+            (PEER_TOKEN, self.token.as_deref()),
+            (REQUEST_ID, Some(request_id)),
+            (ax_telemetry::propagation::TRACEPARENT, trace.as_deref()),
+        ];
+        for (name, value) in headers {
+            // A value that is not ASCII is left out; the message has the id as well.
+            if let Some(Ok(value)) = value.map(str::parse::<MetadataValue<Ascii>>) {
+                request.metadata_mut().insert(name, value);
+            }
         }
+        request
     }
-    request
 }
 
 #[cfg(test)]

@@ -1,6 +1,5 @@
 //! The log's file, with rotation: at its size limit it becomes `NAME.1`, and older files move up.
 
-use super::LoggedQuery;
 use std::{
     fs::{self, File, OpenOptions},
     io::{self, BufWriter, Write},
@@ -36,8 +35,8 @@ impl LogFile {
     }
 
     /// Appends one line. [`LogFile::flush`] hands it to the system.
-    pub fn write(&mut self, query: &LoggedQuery) -> io::Result<()> {
-        let mut line = serde_json::to_vec(query)?;
+    pub fn write(&mut self, entry: &impl serde::Serialize) -> io::Result<()> {
+        let mut line = serde_json::to_vec(entry)?;
         line.push(b'\n');
         let num_bytes = line.len() as u64;
         if self.num_bytes > 0 && self.num_bytes + num_bytes > self.rules.max_bytes {
@@ -89,7 +88,7 @@ fn move_up(from: &Path, to: &Path) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use super::{super::LoggedQuery, *};
 
     fn query(number: u64) -> LoggedQuery {
         LoggedQuery { at_ms: number, query: "needle".into(), ..LoggedQuery::default() }

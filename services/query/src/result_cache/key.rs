@@ -1,6 +1,7 @@
 //! The key of a cached answer.
 
 use crate::shards::ViewId;
+use ax_access::Digest;
 use ax_proto::search::SearchOptions;
 use ax_query::Query;
 use prost::Message;
@@ -9,17 +10,11 @@ use prost::Message;
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct ResultKey {
     view: ViewId,
-    rights: Rights,
+    /// The set of repositories; `None` for all.
+    readable: Option<Digest>,
     ranking: RankingInputs,
     query: Box<str>,
     options: Box<[u8]>,
-}
-
-/// What the caller may see.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum Rights {
-    /// There are no permissions yet.
-    Everything,
 }
 
 /// What the order of files depends on beside the query.
@@ -36,7 +31,7 @@ impl ResultKey {
     /// cache may be used.
     pub fn new(
         view: ViewId,
-        rights: Rights,
+        readable: Option<Digest>,
         ranking: RankingInputs,
         query: &Query,
         options: &SearchOptions,
@@ -49,7 +44,7 @@ impl ResultKey {
         };
         Self {
             view,
-            rights,
+            readable,
             ranking,
             query: query.to_string().into(),
             options: options.encode_to_vec().into(),

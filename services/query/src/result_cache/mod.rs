@@ -43,7 +43,7 @@
 
 mod key;
 
-pub use key::{RankingInputs, ResultKey, Rights};
+pub use key::{RankingInputs, ResultKey};
 
 use crate::{
     peers::ShardReply,

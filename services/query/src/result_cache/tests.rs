@@ -17,7 +17,7 @@ const SHARD: ViewId = ViewId {
 fn key_with(query: &str, options: &SearchOptions) -> ResultKey {
     let query = ax_query::parse(query, &ax_query::Limits::default()).unwrap();
     let ranking = RankingInputs { ranking: 0, today: 0 };
-    ResultKey::new(SHARD, Rights::Everything, ranking, &query, options)
+    ResultKey::new(SHARD, None, ranking, &query, options)
 }
 
 fn key(query: &str) -> ResultKey {

@@ -75,6 +75,10 @@ impl Root {
     /// Names the conditions that match nothing by themselves, if the query has several. `is_tried` tells whether there was
     /// time for all variants.
     async fn nothing_helps(&self, query: &Query, deadline: Instant, is_tried: bool) -> Vec<Advice> {
+        if self.num_readable() == Some(0) {
+            let text = "You may read no repository yet. An admin can grant some; /account and `ax whoami` say what counts.";
+            return vec![Advice { text: text.to_owned(), query: String::new() }];
+        }
         let deadline = deadline.min(Instant::now() + TIME);
         let counted = conditions(query).into_iter().map(async |alone| {
             let count =

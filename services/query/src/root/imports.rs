@@ -14,11 +14,12 @@ impl Root {
     /// A sentence about the repositories of `query` of which the version `read` lacks something.
     pub(crate) async fn about_imports(&self, query: &Query, read: &str) -> Option<Advice> {
         let cluster = self.inner.cluster.as_ref()?;
-        let read: VersionToken = read.parse().ok()?;
+        let read: VersionToken = read.parse().ok().or_else(|| self.opened(read))?;
         let (registrations, progress) = (cluster.registrations.rows(), cluster.progress.rows());
         let (mut behind, mut unsure) = (Vec::new(), Vec::new());
-        let searched =
-            registrations.iter().filter(|(name, it)| !it.removed && may_search(&query.expr, name));
+        let searched = registrations.iter().filter(|(name, it)| {
+            !it.removed && may_search(&query.expr, name) && self.may_read(name)
+        });
         for (name, _) in searched {
             match progress.get(name) {
                 Some(progress) if is_ahead(progress, self.sharding(), &read) => behind.push(name),

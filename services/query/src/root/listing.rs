@@ -147,6 +147,7 @@ impl Root {
                     path: path.to_owned(),
                     branch: branch.to_owned(),
                     request_id: request_id.to_owned(),
+                    readable: None,
                 };
                 self.file_of_shard(request, deadline)
             })
@@ -154,7 +155,10 @@ impl Root {
         let mut unanswered = None;
         while let Some(answer) = asked.next().await {
             match answer {
-                Ok(file) if file.found => return Ok(file),
+                Ok(mut file) if file.found => {
+                    file.answer.iter_mut().for_each(|answer| self.conceal(answer));
+                    return Ok(file);
+                }
                 Ok(_) => {}
                 Err(fault) => unanswered = Some(fault),
             }

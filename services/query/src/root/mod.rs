@@ -3,6 +3,7 @@
 mod advice;
 mod audit;
 mod branches;
+mod checked;
 mod hedged_call;
 mod imports;
 mod limits;
@@ -12,6 +13,7 @@ mod navigate;
 mod paging;
 mod place;
 mod request;
+mod sight;
 mod stream;
 
 pub use audit::coverage_of;
@@ -21,6 +23,7 @@ pub use listing::{FoundFile, RepositoryPage, SkippedPage};
 pub use navigate::{NameSearch, NavigateAnswer, NavigateOptions};
 pub(crate) use place::is_same_file;
 pub(crate) use request::{request_id, within};
+pub use sight::Sight;
 pub use stream::EventStream;
 
 use crate::{
@@ -72,6 +75,7 @@ pub struct RootParts {
 #[derive(Clone)]
 pub struct Root {
     inner: Arc<Inner>,
+    sight: Sight,
 }
 
 struct Inner {
@@ -88,7 +92,7 @@ struct Inner {
 }
 
 impl Root {
-    /// A root over these parts.
+    /// A root over these parts. It finds nothing until it is given a [`Sight`].
     pub fn new(parts: RootParts) -> Self {
         let RootParts {
             sharding,
@@ -117,7 +121,7 @@ impl Root {
             query_log,
             cluster,
         };
-        Self { inner: Arc::new(inner) }
+        Self { inner: Arc::new(inner), sight: Sight::nothing() }
     }
 
     /// The bounds of requests.
@@ -152,7 +156,7 @@ impl Root {
         let reservation = self.inner.response_budget.reserve();
         let answer = self.gather(&resolved, &reservation).instrument(span).await;
         self.note(&resolved, answer.as_ref().map(|answer| answer.summary.as_ref()));
-        answer
+        answer.map(|it| SearchResponse { summary: it.summary.map(|it| self.shown(it)), ..it })
     }
 
     /// A search on behalf of another one, as for its totals. Nobody typed it: it gets no advice, is not logged, and
@@ -168,7 +172,8 @@ impl Root {
             ..Default::default()
         };
         let (resolved, _permit) = self.admit(request).await?;
-        self.gather_files(&resolved, &self.inner.response_budget.reserve()).await
+        let answer = self.gather_files(&resolved, &self.inner.response_budget.reserve()).await?;
+        Ok(SearchResponse { summary: answer.summary.map(|it| self.shown(it)), ..answer })
     }
 
     /// The deadline of a request that begins now and names none.
@@ -191,6 +196,7 @@ impl Root {
         let parse_deadline = parse_deadline(&request, &limits.requests, began);
         let resolving = async {
             let parsed = query_parsing::interpret(&request.query, parse_deadline).await?;
+            request.wait_for = self.plain_token(&request.wait_for)?;
             let typed = std::mem::replace(&mut request.query, parsed.text.clone());
             let resolved = ResolvedSearch::of(request, parsed.query.clone(), limits, began)?;
             let (others, place) = (parsed.others.clone(), parsed.place.clone());
@@ -325,7 +331,8 @@ impl Root {
     /// This node's own leaf is called without the network.
     fn leaves_of(&self, peer: &Peer) -> Arc<dyn Leaves> {
         let inner = &self.inner;
-        if inner.peers.is_me(peer) { inner.local.clone() } else { inner.remote.clone() }
+        let leaves = if inner.peers.is_me(peer) { &inner.local } else { &inner.remote };
+        Arc::new(checked::Checked { leaves: leaves.clone(), readable: self.sight.readable.clone() })
     }
 }
 

@@ -245,7 +245,7 @@ impl Root {
             deadline: started + or(options.timeout, limits.default_timeout),
             limit,
             offset: options.offset,
-            wait_for: resolve_token(&options.wait_for, &self.inner.limits)?,
+            wait_for: resolve_token(&self.plain_token(&options.wait_for)?, &self.inner.limits)?,
             request_id: super::request_id(options.request_id.clone()),
             query: None,
         })
@@ -271,7 +271,7 @@ impl Root {
         let elapsed = resolved.started.elapsed();
         summary.elapsed_us = u64::try_from(elapsed.as_micros()).unwrap_or(u64::MAX);
         metrics::histogram!("ax_query_root_navigate_seconds").record(elapsed);
-        Ok((found, summary))
+        Ok((found, self.shown(summary)))
     }
 
     /// Asks every shard, and yields the answers as they come.
@@ -303,6 +303,7 @@ impl ResolvedOptions {
             min_position: self.wait_for.positions.get(&shard).map_or(0, |offset| offset.0),
             request_id: self.request_id.clone(),
             question: Some(question.clone()),
+            readable: None, // each call gets it on its way
         };
         ShardQuestion { query: self.query.clone(), request }
     }

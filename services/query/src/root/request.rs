@@ -87,6 +87,7 @@ impl ResolvedSearch {
             min_position: self.wait_for.positions.get(&shard).map_or(0, |offset| offset.0),
             request_id: self.request_id.clone(),
             today: self.today,
+            readable: None, // each call gets it on its way
         }
     }
 

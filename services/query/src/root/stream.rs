@@ -108,7 +108,7 @@ impl Root {
         };
         drop(permit); // the work is done; the rest depends on the reader
         self.note(resolved, answer.as_ref().map(Some));
-        queue.finish(answer).await;
+        queue.finish(answer.map(|summary| self.shown(summary))).await;
     }
 
     async fn best_first(

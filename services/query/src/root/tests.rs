@@ -135,6 +135,7 @@ fn root(members: &[&str], behaviours: &[(&'static str, Behaviour)]) -> Root {
         local: leaves.clone(),
         remote: leaves,
     })
+    .with_sight(Sight::everything())
 }
 
 /// A stream of every file.

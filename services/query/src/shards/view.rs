@@ -142,6 +142,7 @@ impl ShardView {
             position: self.position().0,
             node: node.to_owned(),
             cached: false,
+            readable: Default::default(),
             num_unparsed,
             unparsed_bytes,
             stale: self.stale().map(|(code, reason)| Missing {

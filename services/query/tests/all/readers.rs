@@ -119,7 +119,8 @@ async fn a_search_that_nobody_waits_for_right_now_ends_its_turn() {
     let admission = Admission::new(1, 8, metrics::Gauge::noop());
     let leaf = Leaf::new(node.shards().clone(), admission, "solo");
     let options = Some(SearchOptions { timeout_ms: 60_000, ..Default::default() }); // also on a busy machine
-    let request = LeafRequest { query: "hay".into(), options, ..Default::default() };
+    let readable = Some(ax_access::Readable::everything().to_message(false));
+    let request = LeafRequest { query: "hay".into(), options, readable, ..Default::default() };
     // Parsed once before, or the search would pause in the parser, before its turn.
     leaf.search_shard(request.clone()).await.unwrap();
     let mut paused = Box::pin(leaf.search_shard(request.clone()));

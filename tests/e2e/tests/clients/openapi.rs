@@ -58,6 +58,10 @@ async fn the_server_answers_as_its_description_says() {
                         Some("connections") => connection.clone(),
                         Some("tasks") => json!({"action": "plan"}),
                         Some("repos") => json!({"source": repo.path()}),
+                        Some("keys") => json!({"name": "ci"}),
+                        Some("grants") => {
+                            json!({"name": "all", "grant": {"everybody": true, "public": true}})
+                        }
                         Some("jobs") => json!({"verify_snapshot": {"name": "first"}}),
                         _ => json!({}),
                     };
@@ -66,10 +70,13 @@ async fn the_server_answers_as_its_description_says() {
                 }
                 let answer = request.send().await.unwrap();
                 // There is no such change, job or member, so that these show the form of errors. The next
-                // test has their answers.
-                let status = if ["/replay", "/{job}", "/{task}", "/drain"]
-                    .iter()
-                    .any(|end| path.ends_with(end))
+                // test has their answers. Without an admin token there are no keys, grants or people either.
+                let is_of_access =
+                    ["/me", "/keys", "/grants", "/people"].iter().any(|it| path.contains(it));
+                let status = if is_of_access && !answer.status().is_success()
+                    || ["/replay", "/{job}", "/{task}", "/drain"]
+                        .iter()
+                        .any(|end| path.ends_with(end))
                 {
                     "default".to_owned()
                 } else {
@@ -162,6 +169,60 @@ async fn jobs_tasks_replays_and_drains_answer_as_described() {
     ask("quarantine/{shard}/{offset}/replay", &["0", "7"], Some(json!({}))).await;
 
     ask("members/{member}/drain", &[&coordinator], Some(json!({"force": true}))).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn keys_grants_and_people_answer_as_described() {
+    let folder = tempfile::tempdir().unwrap();
+    let token = "the-admin-token-of-these-tests";
+    let variables = [
+        ("AX_CLUSTER__ADMIN_TOKEN", token),
+        ("AX_PROXY__PEERS", "127.0.0.1"),
+        ("AX_PROXY__GROUPS_HEADER", "X-Forwarded-Groups"),
+        ("AX_ACCESS__URL", "http://localhost"),
+    ];
+    let mut server = Standalone::spawn(folder.path(), &[], &variables).await.unwrap();
+    server.ready().await.unwrap();
+    let description = strict_description(&server).await;
+    let (admin, ann) =
+        (server.api().with_token(token).unwrap(), server.api().as_person("ann", "web").unwrap());
+    let ask = async |api: &ax_e2e::Api, method: &str, route: &str, value: &str, body: Value| {
+        let route = format!("/api/v1/{route}");
+        let path =
+            route.split_once('{').map_or(route.clone(), |(start, _)| format!("{start}{value}"));
+        let answer = api
+            .request(method.to_uppercase().parse().unwrap(), &path)
+            .json(&body)
+            .send()
+            .await
+            .unwrap();
+        let answer: Value = answer.error_for_status().unwrap().json().await.unwrap();
+        validate(
+            &description,
+            &description["paths"][&route][method]["responses"]["200"]["content"]["application/json"],
+            &answer,
+        );
+        answer
+    };
+    let key = ask(&ann, "post", "keys", "", json!({"name": "ci"})).await;
+    ask(
+        &admin,
+        "post",
+        "grants",
+        "",
+        json!({"name": "all", "grant": {"groups": ["web"], "public": true}}),
+    )
+    .await;
+    for route in ["me", "keys", "grants", "people", "people/{person}"] {
+        ask(&admin, "get", route, "ann", Value::Null).await;
+    }
+    for (route, value) in [
+        ("keys/{key}", key["key"]["id"].as_str().unwrap()),
+        ("grants/{grant}", "all"),
+        ("people/{person}", "ann"),
+    ] {
+        ask(&admin, "delete", route, value, Value::Null).await;
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

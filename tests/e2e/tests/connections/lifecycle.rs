@@ -2,14 +2,17 @@
 //! listing. `AX_REPOSITORIES=1000` makes a measurement of it.
 
 use crate::{
-    WITHIN, declared,
+    ADMIN_TOKEN, WITHIN, declared,
     double::{Double, Repo, TOKEN, WORD},
-    fails_with, found, says, serve, webhook,
+    fails_with, found, says, serve, webhook, with_sign_in,
 };
 use anyhow::ensure;
 use ax_e2e::Api;
 use ax_harness::eventually;
 use std::{collections::BTreeSet, time::Instant};
+
+/// Private from the start.
+const SECRET_REPO: &str = "acme/secret";
 
 struct Watch<'a> {
     host: &'a Double,
@@ -34,6 +37,7 @@ impl Watch<'_> {
         let check = async || {
             let now = found(&self.api).await?;
             assert_eq!(&staying - &plain(&now), BTreeSet::new(), "lost while {what}");
+            assert!(!now.contains(&self.host.name(SECRET_REPO)), "leaked while {what}");
             ensure!(now == wanted, "{:?} differ", &now ^ &wanted);
             let archived = self.api.count(&format!("{WORD} archived:only")).await?;
             ensure!(
@@ -50,15 +54,26 @@ impl Watch<'_> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_index_follows_the_host_and_loses_nothing() {
+    live("exclude.private = true").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_reader_of_what_is_public_follows_the_host_and_finds_nothing_else() {
+    live(&format!("{}[grants.open]\neverybody = true\npublic = true", with_sign_in(""))).await;
+}
+
+/// `rules` are what keeps private repositories from who searches.
+async fn live(rules: &str) {
     let count =
         std::env::var_os("AX_REPOSITORIES").map_or(12, |it| it.to_string_lossy().parse().unwrap());
     let (some, seconds) = ((count / 100usize).max(1), (count / 200).max(1));
     let group = |nth: usize| nth * some..(nth + 1) * some;
     let host = &Double::start("github", count).await;
-    let config = declared(host, &format!("exclude.private = true\nsync_seconds = {seconds}"));
+    host.change(3 * count, |it| (it.path, it.private) = (SECRET_REPO.into(), true));
+    let config = declared(host, &format!("sync_seconds = {seconds}\n{rules}"));
     let (mut server, ingest) = serve(&[host], &config).await;
-    let api = &server.api().clone();
-    let mut watch = Watch { host, api: api.clone(), before: BTreeSet::new() };
+    let api = &server.api().with_token(ADMIN_TOKEN).unwrap();
+    let mut watch = Watch { host, api: api.as_person("ann", "").unwrap(), before: BTreeSet::new() };
     let add = |ids: std::ops::Range<usize>| {
         ids.for_each(|id| host.change(count + id, |it| it.path = format!("acme/new{id}")))
     };
@@ -66,6 +81,8 @@ async fn the_index_follows_the_host_and_loses_nothing() {
     let delete = async |nth| host.state().repos.retain(|id, _| !group(nth).contains(id));
 
     watch.until_true("imported", async {}).await;
+    let num_indexed = count + usize::from(!rules.contains("exclude"));
+    api.wait_for_count(WORD, num_indexed as u64, WITHIN).await.unwrap();
     watch.until_true("added", async { add(group(0)) }).await;
     watch.until_true("renamed", change(0, |it| it.path += "-renamed")).await;
     watch.until_true("archived", change(1, |it| it.archived = true)).await;
@@ -99,4 +116,27 @@ async fn the_index_follows_the_host_and_loses_nothing() {
         let bytes = std::fs::read(file.path()).unwrap_or_default();
         assert!(!String::from_utf8_lossy(&bytes).contains(TOKEN), "{file:?}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn what_a_listing_misses_is_not_public_and_a_namesake_inherits_nothing() {
+    let host = &Double::start("github", 4).await;
+    host.change(0, |it| it.private = true);
+    let rules = format!(
+        "sync_seconds = 1\n{}[grants.open]\neverybody = true\npublic = true",
+        with_sign_in("")
+    );
+    let (server, _) = serve(&[host], &declared(host, &rules)).await;
+    let api = &server.api().with_token(ADMIN_TOKEN).unwrap();
+    let mut watch = Watch { host, api: api.as_person("ann", "").unwrap(), before: BTreeSet::new() };
+    watch.until_true("imported", async {}).await;
+    api.wait_for_count(WORD, 4, WITHIN).await.unwrap();
+
+    // The token does not see them any more. They are too many to be removed.
+    watch.until_true("missed", async { host.state().repos.retain(|id, _| *id < 2) }).await;
+    assert_eq!(api.count(WORD).await.unwrap(), 4);
+
+    let private = host.state().repos.remove(&0).unwrap();
+    watch.until_true("replaced", async { host.change(9, |it| it.path = private.path) }).await;
+    assert!(server.log().unwrap().contains("another repository has its name"));
 }

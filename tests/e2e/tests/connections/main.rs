@@ -2,6 +2,7 @@
 
 #![cfg(test)]
 
+mod accounts;
 mod cluster;
 mod commands;
 mod double;
@@ -18,6 +19,16 @@ use std::{collections::BTreeSet, time::Duration};
 
 const WITHIN: Duration = Duration::from_secs(120);
 const SECRET: &str = "secret-of-webhooks";
+
+const ADMIN_TOKEN: &str = "the-admin-token-of-these-tests";
+
+/// Sections by which a proxy on this machine says who people are, with more keys of `[access]`.
+fn with_sign_in(more: &str) -> String {
+    format!(
+        "[cluster]\nadmin_token = '{ADMIN_TOKEN}'\n[proxy]\npeers = ['127.0.0.1']\ngroups_header = 'X-Forwarded-Groups'\n\
+         [access]\nurl = 'http://localhost'\nrequests_per_minute = 0\n{more}\n"
+    )
+}
 
 /// `[connections.acme]` for a host, with more keys.
 fn declared(host: &Double, more: &str) -> String {
@@ -52,7 +63,7 @@ async fn serve(hosts: &[&Double], config: &str) -> (Standalone, String) {
 async fn says(api: &Api, arguments: &str, expected: &str) -> String {
     let words: Vec<_> = ["connections"].into_iter().chain(arguments.split(' ')).collect();
     let run = async || {
-        let output = ax_e2e::ax::client(api.base(), &words).await?;
+        let output = api.command(&words).await?;
         // On a busy machine ingest may have lost its lease for a moment.
         ensure!(!String::from_utf8_lossy(&output.stderr).contains("no ingest is running"));
         Ok(output)
@@ -89,11 +100,15 @@ async fn fails_with(api: &Api, code: &str) {
 /// Sends a webhook as GitHub does.
 async fn webhook(ingest: &str, host: &Double, action: &str, id: usize) {
     let repository = json!({"id": id, "private": action == "privatized", "html_url": format!("{}/acme/r{id}", host.url)});
-    let body = json!({"action": action, "repository": repository}).to_string();
+    deliver(ingest, "repository", &json!({"action": action, "repository": repository})).await;
+}
+
+async fn deliver(ingest: &str, event: &str, body: &serde_json::Value) {
+    let body = body.to_string();
     let mac = Hmac::<sha2::Sha256>::new_from_slice(SECRET.as_bytes()).unwrap().chain_update(&body);
     let request = reqwest::Client::new()
         .post(format!("{ingest}/webhooks/github"))
-        .header("x-github-event", "repository")
+        .header("x-github-event", event)
         .header(
             "x-hub-signature-256",
             format!("sha256={}", hex::encode(mac.finalize().into_bytes())),

@@ -36,7 +36,12 @@ pub async fn run(api: &Api, as_json: bool) -> Result<(), ApiError> {
         return Ok(());
     }
     if repositories.is_empty() {
-        line("no repositories yet; add one with `ax repos add PATH|URL`");
+        line(match api.get("/api/v1/me", &[]).await {
+            Ok(me) if me["num_repositories"] == 0 => {
+                "no repositories that you may read; `ax whoami` shows your groups and grants"
+            }
+            _ => "no repositories yet; add one with `ax repos add PATH|URL`",
+        });
         return Ok(());
     }
     print_table(&repositories);

@@ -1,11 +1,11 @@
 //! The raw stage: a file, then variables over it, every key checked against the known ones.
 
-use super::{Config, check, secret_files};
+use super::{Config, check, secret_files, secrets};
 use ax_model::{Code, Fault};
 use serde::Serialize;
 use std::{
     ffi::{OsStr, OsString},
-    path::Path,
+    path::{Path, PathBuf},
 };
 use toml::{Table, Value};
 
@@ -54,10 +54,17 @@ pub fn variables() -> impl Iterator<Item = (String, OsString)> {
     named.filter(|(name, _)| name.starts_with(PREFIX))
 }
 
-/// The admin token that commands show to servers. It stands in no argument, since every user of a machine can read those.
+/// The key or the admin token that commands show to servers. It stands in no argument, since every user of a machine can read those.
 #[allow(clippy::disallowed_methods)] // as above
 pub fn token() -> Option<OsString> {
     std::env::var_os("AX_TOKEN").filter(|token| !token.is_empty())
+}
+
+/// The folder of this user's own files for `ax`.
+pub fn folder_of_user() -> Option<PathBuf> {
+    let given =
+        std::env::var_os("XDG_CONFIG_HOME").map(PathBuf::from).filter(|it| it.is_absolute());
+    Some(given.or_else(|| Some(std::env::home_dir()?.join(".config")))?.join("automatosx"))
 }
 
 fn read(path: &Path) -> Result<Table, Fault> {
@@ -87,6 +94,10 @@ fn wrong_type(path: &str, message: &str) -> Fault {
         }
         false => message,
     };
+    // The parser repeats the value.
+    let is_secret = path.rsplit('.').next().is_some_and(secrets::is_secret) && path != "keys";
+    let message =
+        if is_secret { "expected text in quotes" } else { &ax_model::without_secrets(message) };
     let known = known();
     let (section, key) = path.split_once('.').unwrap_or((path, ""));
     let default = known.get(section).and_then(|section| section.get(key));
@@ -186,14 +197,24 @@ fn refuse_unknown(given: &Table, known: &Table, at: &str) -> Result<(), Fault> {
             (Value::Table(given), Some(Value::Table(known))) => {
                 refuse_unknown(given, known, &path)?;
             }
-            (Value::Table(given), None) if at == "connections" => {
-                refuse_unknown(given, &super::connections::known(), &path)?;
+            (Value::Table(given), None) if let Some(known) = known_of_named(at) => {
+                refuse_unknown(given, &known, &path)?;
             }
             (_, Some(_)) => {}
             (_, None) => return Err(unknown_key(key, known, &path)),
         }
     }
     Ok(())
+}
+
+/// Every key of a table such as `[grants.NAME]`.
+fn known_of_named(section: &str) -> Option<Table> {
+    match section {
+        "connections" => Some(super::connections::known()),
+        "grants" => Table::try_from(ax_proto::access::Grant::default()).ok(),
+        "code_hosts" => Table::try_from(ax_query_node::access::CodeHostSection::default()).ok(),
+        _ => None,
+    }
 }
 
 fn unknown_key(key: &str, known: &Table, path: &str) -> Fault {

@@ -5,14 +5,11 @@ mod question;
 
 pub(crate) use question::{options_of, place_question, symbol_question};
 
-use super::{HttpState, error::HttpFault, params::Params, trace::RequestId};
+use super::{Call, error::HttpFault, params::Params, trace::RequestId};
 use crate::root::{NavigateAnswer, within};
 use ax_model::{Code, Fault};
 use ax_proto::search::{ReferenceQuestion, SymbolQuestion};
-use axum::{
-    Extension, Json,
-    extract::{RawQuery, State},
-};
+use axum::{Extension, Json, extract::RawQuery};
 use bodies::{DefinitionsBody, ReferenceFileBody, ReferencesBody, SymbolsBody, parts, place_body};
 use question::language_of;
 
@@ -35,7 +32,7 @@ pub(super) const MAX_LINES: u32 = 1_000;
 
 /// Definitions whose names match `q`.
 pub(super) async fn symbols(
-    State(state): State<HttpState>,
+    state: Call,
     Extension(request_id): Extension<RequestId>,
     RawQuery(raw): RawQuery,
 ) -> Result<Json<SymbolsBody>, HttpFault> {
@@ -49,7 +46,7 @@ pub(super) async fn symbols(
 
 /// Definitions of the name at a place.
 pub(super) async fn definitions(
-    State(state): State<HttpState>,
+    state: Call,
     Extension(request_id): Extension<RequestId>,
     RawQuery(raw): RawQuery,
 ) -> Result<Json<DefinitionsBody>, HttpFault> {
@@ -68,7 +65,7 @@ pub(super) async fn definitions(
 
 /// Uses of the name at a place, or of the name `symbol`.
 pub(super) async fn references(
-    State(state): State<HttpState>,
+    state: Call,
     Extension(request_id): Extension<RequestId>,
     RawQuery(raw): RawQuery,
 ) -> Result<Json<ReferencesBody>, HttpFault> {

@@ -64,6 +64,8 @@ impl State {
                 of("acme/") && (is_deep || !of("acme/sub/"))
             }
             ("gitlab", "/api/v4/groups/acme%2Fsub/projects") => of("acme/sub/"),
+            ("gitea", "/api/v1/user/repos") => true,
+            ("gitlab", "/api/v4/projects") => query.get("min_access_level")? == "20",
             ("gerrit", "/a/projects/") => of(query.get("p")?),
             _ => return None,
         })

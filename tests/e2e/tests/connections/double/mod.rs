@@ -1,6 +1,9 @@
 //! A code host of any kind on loopback, over TLS: its API with pages, tags, limits and refusals, and git.
 
 mod dialects;
+mod oauth;
+
+pub use oauth::Account;
 
 use aws_lc_rs::signature::{RSA_PKCS1_2048_8192_SHA256, UnparsedPublicKey};
 use ax_e2e::GitRepo;
@@ -74,6 +77,7 @@ pub struct State {
     pub app_key: Vec<u8>,
     /// Git is sent to this server, once it has shown the token.
     pub moved_to: Option<String>,
+    pub account: Account,
 }
 
 impl Double {
@@ -175,6 +179,9 @@ impl State {
             path.strip_suffix("/info/refs").or(path.strip_suffix("/git-upload-pack"))
         {
             return self.refuse_git(repo, url, given);
+        }
+        if let Some(answer) = self.of_account(url, given, body) {
+            return Some(answer);
         }
         if self.revoke_after == Some(0) {
             self.token = "revoked".to_owned();

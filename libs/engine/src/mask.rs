@@ -1,0 +1,173 @@
+//! Hides repositories from a search, so that its answer is the one of an index without them.
+//!
+//! A masked snapshot has only the live documents of its masks, and so nothing else is matched, counted or listed. What
+//! else depends on a whole segment is replaced:
+//!
+//! | of the whole segment | with a mask |
+//! |---|---|
+//! | frequencies of words, and average lengths | counted in the mask |
+//! | the number of runs of names that the ranking reads | the number of matching names in the mask |
+//! | which candidates turn out not to match, and so how many hits the ranking sees | a fixed number of hits |
+//! | how much was verified, and the steps of an explanation | left out |
+
+use crate::{Result, Segment, Snapshot, bit_set::BitSet, docs::flag, snapshot::LiveSegment};
+use rustc_hash::FxHashMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use tantivy::{
+    InvertedIndexReader, TantivyError, Term,
+    schema::{Field, IndexRecordOption},
+};
+
+/// Counts that took so many steps are kept. Few words are so frequent.
+const WORTH_KEEPING: u32 = 512;
+/// The most counts that a mask keeps.
+const MAX_KEPT: usize = 1024;
+/// The longest key of one.
+const MAX_KEY_BYTES: usize = 64;
+
+/// What somebody may see of one segment. It does not depend on newer segments, and so lasts as long as its own.
+#[derive(Debug)]
+pub struct Mask {
+    /// Live or dead.
+    pub(crate) docs: BitSet,
+    /// By their places among the segment's records of repositories.
+    pub(crate) records: BitSet,
+    pub(crate) num_docs: u64,
+    /// For each field the sum of the documents' lengths, as they are stored: rounded.
+    lengths: Vec<(Field, u64)>,
+    unparsed: (u64, u64),
+    kept: Mutex<FxHashMap<Vec<u8>, u32>>,
+}
+
+impl Segment {
+    /// The mask of the repositories that `is_visible` accepts. Reads a few bytes of each document.
+    pub fn mask(&self, is_visible: impl Fn(&str) -> bool) -> Result<Mask> {
+        let repos: Vec<bool> = self.docs.strings.repos.iter().map(|it| is_visible(it)).collect();
+        let mut docs = BitSet::all(self.docs.num());
+        docs.retain(|doc| repos[self.docs.repo(doc) as usize]);
+        let mut records = BitSet::all(self.repositories.len() as u32);
+        records.retain(|at| is_visible(self.repositories[at as usize].name.as_str()));
+        let length_of = |field| {
+            let lengths = self.words.reader.get_fieldnorms_reader(field)?;
+            Ok((field, docs.iter().map(|doc| u64::from(lengths.fieldnorm(doc))).sum()))
+        };
+        let fields = self.words.fields;
+        let lengths = [fields.text, fields.path, fields.symbol].map(length_of);
+        let unparsed =
+            docs.iter().filter(|doc| self.docs.prior_facts(*doc).0 & flag::UNPARSED != 0);
+        Ok(Mask {
+            lengths: lengths.into_iter().collect::<Result<_>>()?,
+            unparsed: unparsed
+                .fold((0, 0), |(num, bytes), doc| (num + 1, bytes + self.text(doc).len() as u64)),
+            num_docs: docs.count(),
+            docs,
+            records,
+            kept: Mutex::default(),
+        })
+    }
+}
+
+impl Snapshot {
+    /// The same without all that is outside the masks. `mask_of` returns a [`Segment::mask`] of its argument.
+    pub fn masked(&self, mut mask_of: impl FnMut(&Segment) -> Result<Arc<Mask>>) -> Result<Self> {
+        let mut masked = self.clone();
+        for part in &mut masked.parts {
+            let mask = mask_of(&part.segment)?;
+            if mask.num_docs < part.segment.num_docs() {
+                Arc::make_mut(&mut part.live).intersect(&mask.docs);
+            }
+            part.mask = Some(mask);
+        }
+        Ok(masked)
+    }
+
+    /// Of the files within the masks, the number of those whose definitions are not extracted yet, and their bytes.
+    pub fn unparsed_in_masks(&self) -> (u64, u64) {
+        let masks = self.parts.iter().filter_map(|part| part.mask.as_ref());
+        masks.fold((0, 0), |(num, bytes), it| (num + it.unparsed.0, bytes + it.unparsed.1))
+    }
+
+    pub(crate) fn is_masked(&self) -> bool {
+        self.parts.first().is_some_and(|part| part.mask.is_some())
+    }
+}
+
+impl Mask {
+    /// The most memory that it takes, about.
+    pub fn num_bytes(&self) -> u64 {
+        let kept = (self.docs.len() / 8).min(MAX_KEPT as u32 * 2 * MAX_KEY_BYTES as u32);
+        u64::from(self.docs.len() / 8 + self.records.len() / 8 + kept) + size_of::<Self>() as u64
+    }
+
+    /// A number that an earlier search has kept.
+    pub(crate) fn recall(&self, key: &[u8]) -> Option<u32> {
+        self.kept().get(key).copied()
+    }
+
+    /// Keeps a number for later searches, if there is room.
+    pub(crate) fn keep(&self, key: Vec<u8>, number: u32) {
+        let mut kept = self.kept();
+        if kept.len() >= MAX_KEPT {
+            kept.clear();
+        }
+        if key.len() <= MAX_KEY_BYTES {
+            kept.insert(key, number);
+        }
+    }
+
+    fn kept(&self) -> MutexGuard<'_, FxHashMap<Vec<u8>, u32>> {
+        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn num_with(&self, index: &InvertedIndexReader, term: &Term) -> std::io::Result<u32> {
+        let key = [&[term.field().field_id() as u8], term.serialized_value_bytes()].concat();
+        if let Some(known) = self.recall(&key) {
+            return Ok(known);
+        }
+        let Some(mut blocks) = index.read_block_postings(term, IndexRecordOption::Basic)? else {
+            return Ok(0);
+        };
+        let (num_all, mut num) = (blocks.doc_freq(), 0);
+        while !blocks.docs().is_empty() {
+            num += blocks.docs().iter().filter(|doc| self.docs.has(**doc)).count() as u32;
+            blocks.advance();
+        }
+        if num_all >= WORTH_KEEPING {
+            self.keep(key, num);
+        }
+        Ok(num)
+    }
+}
+
+/// What the ranking knows of a word in one field of a segment. Dead documents count.
+pub(crate) struct WordStatistics {
+    pub(crate) with_term: u64,
+    pub(crate) num_docs: u64,
+    pub(crate) num_tokens: u64,
+}
+
+impl LiveSegment {
+    pub(crate) fn statistics(&self, term: &Term) -> Result<WordStatistics> {
+        let index = self.segment.words.reader.inverted_index(term.field())?;
+        let all = self.segment.num_docs();
+        let with_term = match self.mask.as_deref() {
+            Some(mask) if mask.num_docs == 0 => Ok(0),
+            Some(mask) if mask.num_docs < all => mask.num_with(&index, term),
+            _ => index.doc_freq(term),
+        };
+        let with_term = with_term.map_err(TantivyError::from)?.into();
+        let Some(mask) = &self.mask else {
+            return Ok(WordStatistics {
+                with_term,
+                num_docs: all,
+                num_tokens: index.total_num_tokens(),
+            });
+        };
+        let length = mask.lengths.iter().find(|(field, _)| *field == term.field());
+        Ok(WordStatistics {
+            with_term,
+            num_docs: mask.num_docs,
+            num_tokens: length.map_or(0, |it| it.1),
+        })
+    }
+}

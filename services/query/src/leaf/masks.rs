@@ -1,0 +1,71 @@
+//! The sets of repositories that roots have sent, and their masks of segments.
+
+use crate::access::ByBytes;
+use ax_access::{Digest, Readable};
+use ax_engine::{EngineError, Mask, Segment, Snapshot};
+use ax_model::{Fault, SegmentId};
+use ax_proto::search::{self as pb, ShardAnswer};
+use quick_cache::{Weighter, sync::Cache};
+use std::sync::Arc;
+
+/// A mask has a bit for each document of its segment.
+const MAX_MASK_BYTES: u64 = 256 << 20;
+
+/// Shard, segment and set.
+type Key = (u32, SegmentId, Digest);
+
+pub(super) struct Masks {
+    sets: Cache<Digest, Readable, ByBytes>,
+    masks: Cache<Key, Arc<Mask>, ByMask>,
+}
+
+#[derive(Clone)]
+struct ByMask;
+
+impl Weighter<Key, Arc<Mask>> for ByMask {
+    fn weight(&self, _: &Key, mask: &Arc<Mask>) -> u64 {
+        mask.num_bytes() + size_of::<Key>() as u64
+    }
+}
+
+impl Masks {
+    pub fn new() -> Self {
+        Self { sets: ByBytes::cache(), masks: Cache::with_weighter(4096, MAX_MASK_BYTES, ByMask) }
+    }
+
+    /// What the field of a call says.
+    pub fn readable(&self, message: Option<&pb::Readable>) -> Result<Readable, Fault> {
+        let mut is_new = true;
+        let readable = Readable::from_message(message, |digest| {
+            self.sets.get(digest).inspect(|_| is_new = false)
+        })?;
+        if let Some(digest) = readable.digest().filter(|_| is_new) {
+            self.sets.insert(digest, readable.clone());
+        }
+        Ok(readable)
+    }
+
+    /// Runs `work` on what is readable of a snapshot. Also returns what the origin of its answer has to say of the set.
+    /// Blocks.
+    pub fn within<T>(
+        &self,
+        snapshot: &Snapshot,
+        readable: &Readable,
+        work: impl FnOnce(&Snapshot) -> Result<T, EngineError>,
+    ) -> Result<(T, Option<ShardAnswer>), EngineError> {
+        let Some(digest) = readable.digest() else { return Ok((work(snapshot)?, None)) };
+        let masked = snapshot.masked(|segment: &Segment| {
+            let key = (segment.shard().0, segment.id(), digest);
+            self.masks
+                .get_or_insert_with(&key, || segment.mask(|name| readable.has(name)).map(Arc::new))
+        })?;
+        let (num_unparsed, unparsed_bytes) = masked.unparsed_in_masks();
+        let of_set = ShardAnswer {
+            readable: digest.to_vec().into(),
+            num_unparsed,
+            unparsed_bytes,
+            ..Default::default()
+        };
+        Ok((work(&masked)?, Some(of_set)))
+    }
+}

@@ -1,0 +1,162 @@
+//! Tells leaves what the caller may read, and checks what they answer (invariant I9).
+
+use crate::{
+    grpc_error::{LeafError, is_of_request},
+    peers::{Leaves, Peer, ShardQuestion, ShardReply, ShardSearch},
+};
+use async_trait::async_trait;
+use ax_access::Readable;
+use ax_model::{Code, Fault};
+use ax_proto::search::{
+    self as pb, FileRequest, FileResponse, LeafRequest, ListRequest, ListResponse, NavigateRequest,
+    NavigateResponse, ShardAnswer, navigate_request::Question,
+};
+use ax_query::Select;
+use std::{sync::Arc, time::Instant};
+
+/// Sets up to this size go with every call.
+const INLINE_BYTES: u64 = 2048;
+
+/// Leaves that keep to a set. One that does not counts as failed, so that another is asked.
+pub(super) struct Checked {
+    pub leaves: Arc<dyn Leaves>,
+    pub readable: Readable,
+}
+
+impl Checked {
+    async fn call<T, F>(&self, call: impl Fn(Option<pb::Readable>) -> F) -> Result<T, LeafError>
+    where
+        F: Future<Output = Result<T, LeafError>>,
+    {
+        let with_ids = |has_ids| Some(self.readable.to_message(has_ids));
+        let mut answer = call(with_ids(self.readable.num_bytes() <= INLINE_BYTES)).await;
+        if answer.as_ref().is_err_and(|error| error.fault.code == Code::UnknownSet) {
+            answer = call(with_ids(true)).await;
+        }
+        answer.map_err(|error| {
+            let code = error.fault.code;
+            if self.readable.digest().is_none() || is_of_request(code) && code != Code::WaitTimedOut
+            {
+                return error;
+            }
+            tracing::debug!(%error, "a leaf failed"); // its words may have positions and sizes
+            LeafError { fault: Fault::new(code, code.meaning()), ..error }
+        })
+    }
+
+    fn check<'a>(
+        &self,
+        peer: &Peer,
+        answer: &mut Option<ShardAnswer>,
+        mut repos: impl Iterator<Item = &'a String>,
+    ) -> Result<(), LeafError> {
+        let Some(digest) = self.readable.digest() else { return Ok(()) };
+        let refused =
+            |why| Fault::new(Code::ShardUnavailable, format!("node {} {why}", peer.id)).into();
+        let answer = answer.as_mut().filter(|it| it.readable == digest[..]);
+        let answer = answer.ok_or_else(|| refused("is of a release without permissions"))?;
+        if let Some(repo) = repos.find(|it| !self.readable.has(it)) {
+            let epoch = self.readable.epoch();
+            ax_telemetry::report_violation(
+                "I9",
+                &format!(
+                    "node {} answered with {repo}, which the set of epoch {epoch} lacks",
+                    peer.id
+                ),
+            );
+            return Err(refused("gave an answer that cannot be used"));
+        }
+        answer.readable.clear();
+        if let Some(stale) = &mut answer.stale {
+            let code = Code::ALL.iter().find(|it| it.as_str() == stale.code);
+            stale.reason = code.map_or("", |it| it.meaning()).to_owned();
+        }
+        Ok(())
+    }
+}
+
+#[async_trait]
+impl Leaves for Checked {
+    async fn search(
+        &self,
+        peer: &Peer,
+        search: ShardSearch,
+        deadline: Instant,
+        max_bytes: usize,
+    ) -> Result<ShardReply, LeafError> {
+        let with = |readable| ShardSearch {
+            request: LeafRequest { readable, ..search.request.clone() },
+            ..search.clone()
+        };
+        let mut reply = self
+            .call(|readable| self.leaves.search(peer, with(readable), deadline, max_bytes))
+            .await?;
+        let groups =
+            reply.summary.groups.iter().filter(|_| search.query.shape.select == Select::Repo);
+        let repos = reply.files.iter().map(|it| &it.repo).chain(groups.map(|it| &it.name));
+        self.check(peer, &mut reply.summary.answer, repos)?;
+        Ok(reply)
+    }
+
+    async fn list(
+        &self,
+        peer: &Peer,
+        request: ListRequest,
+        deadline: Instant,
+    ) -> Result<ListResponse, LeafError> {
+        let mut list = self
+            .call(|readable| {
+                self.leaves.list(peer, ListRequest { readable, ..request.clone() }, deadline)
+            })
+            .await?;
+        let repos = list
+            .repositories
+            .iter()
+            .map(|it| &it.name)
+            .chain(list.skipped.first().map(|_| &request.repo));
+        self.check(peer, &mut list.answer, repos)?;
+        Ok(list)
+    }
+
+    async fn file(
+        &self,
+        peer: &Peer,
+        request: FileRequest,
+        deadline: Instant,
+    ) -> Result<FileResponse, LeafError> {
+        let mut file = self
+            .call(|readable| {
+                self.leaves.file(peer, FileRequest { readable, ..request.clone() }, deadline)
+            })
+            .await?;
+        self.check(peer, &mut file.answer, file.found.then_some(&request.repo).into_iter())?;
+        Ok(file)
+    }
+
+    async fn navigate(
+        &self,
+        peer: &Peer,
+        question: ShardQuestion,
+        deadline: Instant,
+    ) -> Result<NavigateResponse, LeafError> {
+        let ShardQuestion { query, request } = &question;
+        let with = |readable| ShardQuestion {
+            query: query.clone(),
+            request: NavigateRequest { readable, ..request.clone() },
+        };
+        let mut found =
+            self.call(|readable| self.leaves.navigate(peer, with(readable), deadline)).await?;
+        let of_place = match &request.question {
+            Some(Question::Place(place)) if found.place.is_some() => Some(&place.repo),
+            _ => None,
+        };
+        let repos =
+            found.symbols.iter().map(|it| &it.repo).chain(found.files.iter().map(|it| &it.repo));
+        self.check(
+            peer,
+            &mut found.answer,
+            repos.chain(found.paths.iter().map(|it| &it.repo)).chain(of_place),
+        )?;
+        Ok(found)
+    }
+}

@@ -1,0 +1,332 @@
+//! Random repositories, grants and questions. All repositories draw on the same few words, so that hidden ones would
+//! change counts, statistics and suggestions if they could.
+
+use crate::{Site, support::*};
+use ax_cluster::{IngestProgress, Registration, RepositoryFacts};
+use ax_model::{BranchHead, Code, Fault, SkipReason};
+use ax_proto::{
+    access::Grant,
+    connections::ConnectionState,
+    search::{HistoryRequest, HistoryResponse},
+};
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use rand::{Rng as _, seq::IndexedRandom as _};
+use rand_chacha::ChaCha8Rng;
+use serde_json::{Value, json};
+
+const WORDS: [&str; 12] = [
+    "lock", "spin", "open", "file", "read", "parse", "config", "token", "queue", "retry", "cache",
+    "id",
+];
+const OWNERS: [&str; 3] = ["acme", "lab", "ops"];
+pub const GROUPS: [&str; 4] = ["web", "core", "sec", "data"];
+const FOLDERS: [&str; 4] = ["", "src/", "tests/", "src/deep/"];
+const ENDINGS: [&str; 3] = ["rs", "py", "txt"];
+
+pub struct Repo {
+    pub name: String,
+    connection: &'static str,
+    is_public: bool,
+    /// A word that no other has.
+    secret: String,
+    /// Shard, segment, path and text. The second segment replaces files of the first.
+    files: Vec<(u32, u32, String, Option<String>)>,
+}
+
+pub struct World {
+    pub repos: Vec<Repo>,
+    pub grants: Vec<Grant>,
+}
+
+pub struct Dice(pub ChaCha8Rng);
+
+impl Dice {
+    pub fn one<T: Clone>(&mut self, all: &[T]) -> T {
+        all.choose(&mut self.0).unwrap().clone()
+    }
+
+    pub fn is(&mut self, chance: f64) -> bool {
+        self.0.random_bool(chance)
+    }
+
+    fn name(&mut self, words: &[&str]) -> String {
+        (0..self.one(&[1, 2, 2, 3])).map(|_| self.one(words)).collect::<Vec<_>>().join("_")
+    }
+
+    fn repo(&mut self, number: usize) -> Repo {
+        let (owner, secret) = (self.one(&OWNERS), format!("zq{number}x"));
+        let words: Vec<_> = (0..6).map(|_| self.one(&WORDS)).chain([secret.as_str()]).collect();
+        let mut files = Vec::new();
+        for at in 0..self.one(&[0, 3, 8, 20, 60, 300]) {
+            let path =
+                format!("{}{}{at}.{}", self.one(&FOLDERS), self.one(&words), self.one(&ENDINGS));
+            let shard = self.one(&[0, 0, 0, 1, 2, 3]);
+            for segment in self.one(&[0..1, 0..1, 1..2, 0..2]) {
+                let line = |dice: &mut Self| match (
+                    dice.name(&words),
+                    dice.name(&words),
+                    path.ends_with("py"),
+                ) {
+                    (a, b, _) if dice.is(0.2) => format!("{a} {b}\n"),
+                    (a, b, true) => format!("def {a}():\n    {b}()\n"),
+                    (a, b, false) => format!("fn {a}() {{ {b}() }}\n"),
+                };
+                let text = (0..self.one(&[1, 2, 5, 30])).map(|_| line(self)).collect();
+                files.push((shard, segment, path.clone(), self.is(0.97).then_some(text)));
+            }
+        }
+        let name = format!("{owner}/{}{number}", self.one(&WORDS));
+        Repo {
+            name,
+            connection: self.one(&["", "one", "two"]),
+            is_public: self.is(0.3),
+            secret,
+            files,
+        }
+    }
+
+    fn grant(&mut self) -> Grant {
+        let mut grant = Grant::default();
+        match self.one(&[0, 0, 0, 1, 2]) {
+            0 => grant.groups = vec![self.one(&GROUPS).into()],
+            1 => grant.users = vec![format!("p{}", self.one(&[0, 1, 2]))],
+            _ => grant.everybody = true,
+        }
+        let conditions: u8 = self.one(&[1, 1, 1, 2, 3, 4, 5, 6]);
+        grant.repositories.extend((conditions & 1 > 0).then(|| format!("{}/*", self.one(&OWNERS))));
+        grant.connections.extend((conditions & 2 > 0).then(|| self.one(&["one", "two"]).into()));
+        grant.public = conditions & 4 > 0;
+        grant
+    }
+
+    pub fn world(&mut self) -> World {
+        World {
+            repos: (0..10).map(|number| self.repo(number)).collect(),
+            grants: (0..4).map(|_| self.grant()).collect(),
+        }
+    }
+
+    fn query(&mut self, repo: &Repo) -> String {
+        let words = [&WORDS[..], &[repo.secret.as_str()]].concat();
+        let (a, b, name) = (self.one(&words), self.one(&words), self.name(&words));
+        let (secret, of) = (&repo.secret, &repo.name);
+        let pattern = self.one(&[
+            a.to_owned(),
+            name.clone(),
+            secret.clone(),
+            format!("{a} {b}"),
+            format!("{name} {a} {b}"),
+            format!("{a} or {name}"),
+            format!("{a} -{b}"),
+            format!("/{a}_\\w+{b}/"),
+            format!("/{a}.*\\n.*{b}/"),
+            format!("\"{a} {b}\""),
+            format!("sym:{name}"),
+            format!("sym:{a} {b}"),
+            format!("file:{a}"),
+            format!("{}q", &name[1..]),
+        ]);
+        let filter = self.one(&[
+            "",
+            "",
+            "",
+            "",
+            " lang:rust",
+            " file:src/",
+            " -file:tests",
+            " sort:path",
+            " sort:size",
+            " sort:recency",
+            " select:repo",
+            " select:lang",
+            " select:file",
+            " count:3",
+            " count:all",
+            " case:yes",
+            " branch:main",
+            " branch:SECRET",
+            " repo:OF",
+            " -repo:OF",
+            " repo:SECRET",
+            " visibility:public",
+        ]);
+        pattern + &filter.replace("SECRET", secret).replace("OF", of)
+    }
+
+    /// A request to any endpoint, about any repository: its line, and its body.
+    pub fn question(&mut self, world: &World) -> (String, Value) {
+        let repo = &world.repos[self.0.random_range(0..world.repos.len())];
+        let path = repo.files.choose(&mut self.0).map_or("none.rs", |it| &it.2);
+        let (query, name, word) =
+            (self.query(repo), self.name(&WORDS), self.one(&[WORDS[0], WORDS[3], &repo.secret]));
+        let part = self.one(&[&repo.name[..], &repo.name[4..], &repo.name[..3]]);
+        if self.is(0.12) {
+            let (tool, arguments) = self.one(&[
+                ("search_code", json!({"query": query})),
+                ("search_code", json!({"query": word, "repo": part})),
+                ("read_file", json!({"repo": part, "path": path})),
+                ("find_symbol", json!({"name": name})),
+                ("find_symbol", json!({"name": word, "references": true})),
+                ("list_files", json!({"repo": part})),
+                ("list_repos", json!({"query": ""})),
+            ]);
+            let params = json!({"name": tool, "arguments": arguments});
+            return (
+                "POST /mcp".into(),
+                json!({"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": params}),
+            );
+        }
+        let address = self.one(&[
+            "/api/v1/search?q=QUERY",
+            "/api/v1/search?q=QUERY",
+            "/api/v1/search?q=QUERY&limit=2",
+            "/api/v1/search?q=QUERY&limit=40",
+            "/api/v1/search?q=QUERY&count",
+            "/api/v1/search?q=QUERY&count&limit=5",
+            "/api/v1/search?q=QUERY&max_lines=7&context=1",
+            "/api/v1/search?q=QUERY&explain&limit=5",
+            "/api/v1/search?q=REPO/PATH:2",
+            "/api/v1/search/stream?q=QUERY&limit=9",
+            "/api/v1/search/stream?q=WORD+file:deep&all",
+            "/api/v1/symbols?q=WORD&limit=7",
+            "/api/v1/symbols?q=NAME",
+            "/api/v1/definitions?repo=REPO&path=PATH&line=1&col=5",
+            "/api/v1/references?repo=REPO&path=PATH&line=1&col=5&limit=5",
+            "/api/v1/references?symbol=NAME",
+            "/api/v1/file?repo=REPO&path=PATH",
+            "/api/v1/file?repo=REPO&path=PATH&raw",
+            "/api/v1/repos",
+            "/api/v1/repos?limit=1&after=REPO",
+            "/api/v1/repos/REPO",
+            "/api/v1/repos/REPO/skipped",
+            "/api/v1/me",
+            "/api/v1/status",
+            "DELETE /api/v1/repos/REPO",
+            "/",
+            "/?q=QUERY",
+            "/symbols?q=WORD",
+            "/files?q=WORD",
+            "/name?repo=REPO&path=PATH&line=1&col=5",
+            "/file?repo=REPO&path=PATH&q=WORD",
+            "/file?repo=REPO&path=PATH&commit=abc",
+            "/file?repo=REPO&path=PATH&blame=1",
+            "/tree?repo=REPO",
+            "/log?repo=REPO&path=PATH",
+            "/part/lines?repo=REPO&path=PATH&q=WORD",
+            "/part/facets?q=QUERY",
+            "/part/suggestions?q=repo:PART",
+            "/part/suggestions?q=WORD",
+            "/part/suggestions?q=lang:",
+            "/part/suggestions?q=branch:",
+            "/account",
+        ]);
+        let values = [
+            ("QUERY", &query[..]),
+            ("REPO", &repo.name),
+            ("PATH", path),
+            ("WORD", word),
+            ("NAME", &name),
+            ("PART", part),
+        ];
+        let fill = |address: String, (name, value)| {
+            address.replace(name, &utf8_percent_encode(value, NON_ALPHANUMERIC).to_string())
+        };
+        (values.into_iter().fold(address.to_owned(), fill), Value::Null)
+    }
+}
+
+impl World {
+    /// What the manual says that a person reads, found without the product's rules.
+    pub fn readable(&self, name: &str, groups: &[&str]) -> Vec<&Repo> {
+        let is_for = |it: &&Grant| {
+            it.everybody
+                || it.users.iter().any(|it| it == name)
+                || it.groups.iter().any(|it| groups.contains(&&**it))
+        };
+        let gives = |grant: &Grant, repo: &Repo| {
+            (repo.is_public || !grant.public)
+                && grant.connections.iter().all(|it| it == repo.connection)
+                && grant
+                    .repositories
+                    .iter()
+                    .all(|it| repo.name.starts_with(it.trim_end_matches('*')))
+        };
+        self.repos
+            .iter()
+            .filter(|repo| self.grants.iter().filter(is_for).any(|grant| gives(grant, repo)))
+            .collect()
+    }
+}
+
+/// An index of these repositories alone. One without files is still being imported.
+pub async fn site_of(repos: &[&Repo]) -> Site {
+    let site = Site::new().await;
+    let home =
+        |repo: &Repo| ax_model::Router::new(SHARDS).home_of_repo(&key(&repo.name, "a").repo).0;
+    for (shard, segment) in (0..SHARDS).flat_map(|shard| [(shard, 0), (shard, 1)]) {
+        let files = repos.iter().flat_map(|repo| repo.files.iter().map(move |file| (*repo, file)));
+        let files: Vec<_> =
+            files.filter(|(_, file)| (file.0, file.1) == (shard, segment)).collect();
+        let records: Vec<_> =
+            repos.iter().filter(|it| segment == 0 && !it.files.is_empty()).collect();
+        let fill = |builder: &mut ax_engine::SegmentBuilder| {
+            for repo in &records {
+                let mut info = repository(&repo.name);
+                (info.is_copy, info.facts.public) = (home(repo) != shard, repo.is_public);
+                info.branches.push(BranchHead { name: repo.secret.clone(), commit: "ab".into() });
+                builder.repository(&info);
+            }
+            for (repo, (_, _, path, text)) in &files {
+                let doc = doc(text.as_deref().ok_or(SkipReason::Binary));
+                let doc = ax_engine::Doc { committed_at_ms: path.len() as i64 * 1000, ..doc };
+                builder.put(&key(&repo.name, path), vec![doc]).unwrap();
+            }
+        };
+        if files.len() + records.len() > 0 {
+            site.corpus.write_with(shard, (files.len() + records.len()) as u64, fill).await;
+        }
+    }
+    for repo in repos {
+        let (name, facts) = (
+            repo.name.clone(),
+            Some(RepositoryFacts { public: Some(repo.is_public), ..Default::default() }),
+        );
+        site.put(&Registration {
+            name: name.clone(),
+            connection: repo.connection.into(),
+            facts,
+            ..Default::default()
+        })
+        .await;
+        let phase = if repo.files.is_empty() { "emitting" } else { "done" }.into();
+        let version = format!("g1.{}:{}", home(repo), usize::from(!repo.files.is_empty()));
+        site.put(&IngestProgress { name, phase, version, ..Default::default() }).await;
+    }
+    for name in ["one", "two"] {
+        site.put(&ConnectionState {
+            name: name.into(),
+            complete_at_ms: ax_model::now_ms(),
+            ..Default::default()
+        })
+        .await;
+    }
+    site
+}
+
+/// Stands in for ingest, which has the past of these repositories and asks nobody who they are.
+pub struct Past(pub Vec<String>);
+
+#[async_trait::async_trait]
+impl ax_query_node::History for Past {
+    async fn ask(&self, request: HistoryRequest) -> Result<HistoryResponse, Fault> {
+        let answer = HistoryResponse {
+            text: request.repo.clone().into(),
+            blob: "01d".into(),
+            ..Default::default()
+        };
+        self.0
+            .contains(&request.repo)
+            .then_some(answer)
+            .ok_or_else(|| Fault::new(Code::NoHistory, "no mirror"))
+    }
+}

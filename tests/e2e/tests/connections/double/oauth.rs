@@ -1,0 +1,82 @@
+//! The account `ann` at a host, and the OAuth application through which she lets us read it.
+
+use super::{State, TOKEN, reply};
+use axum::response::Response;
+use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
+use reqwest::Url;
+use serde_json::json;
+use sha2::{Digest as _, Sha256};
+use std::collections::{BTreeMap, BTreeSet};
+
+#[derive(Default)]
+pub struct Account {
+    /// Ids of the repositories that she may read.
+    pub reads: BTreeSet<usize>,
+    /// Of the authorization that she has just agreed to.
+    pub challenge: String,
+    /// The number of the tokens that are valid. Each refresh token works once.
+    pub tokens: u32,
+    /// Her requests get this status instead of an answer.
+    pub fails_with: Option<u16>,
+}
+
+impl State {
+    /// `None` for a request that is neither hers nor for her tokens.
+    pub(super) fn of_account(&mut self, url: &Url, given: &str, body: &[u8]) -> Option<Response> {
+        if url.path()
+            == if self.kind == "gitlab" { "/oauth/token" } else { "/login/oauth/access_token" }
+        {
+            return Some(self.issue_to_account(body));
+        }
+        let number = given.strip_prefix(&format!("Bearer {TOKEN}-of-ann-"))?;
+        let repos = self.repos.iter().filter(|it| self.account.reads.contains(it.0));
+        let repos = repos.map(|(id, repo)| (*id, repo.clone())).collect();
+        let name = if self.kind == "gitlab" { "username" } else { "login" };
+        Some(match self.account.fails_with {
+            Some(status) => reply(status, &[], "{}"),
+            None if number != self.account.tokens.to_string() => self.refusal(),
+            None if url.path().ends_with("/user") => {
+                reply(200, &[], &json!({"id": 77, name: "ann"}).to_string())
+            }
+            None => Self { kind: self.kind, repos, page_size: 2, ..Self::default() }.list(url, ""),
+        })
+    }
+
+    fn issue_to_account(&mut self, body: &[u8]) -> Response {
+        let form = Url::parse(&format!("form:?{}", String::from_utf8_lossy(body))).unwrap();
+        let form: BTreeMap<_, _> = form.query_pairs().into_owned().collect();
+        let (field, account) =
+            (|name: &str| form.get(name).map_or("", String::as_str), &mut self.account);
+        let is_granted = match field("grant_type") {
+            "refresh_token" => {
+                field("refresh_token") == format!("{TOKEN}-refresh-{}", account.tokens)
+            }
+            _ => {
+                field("code") == "agreed"
+                    && URL_SAFE_NO_PAD.encode(Sha256::digest(field("code_verifier")))
+                        == account.challenge
+            }
+        };
+        if !is_granted || field("client_secret") != format!("{TOKEN}-of-the-app") {
+            let (status, error) = if self.kind == "github" {
+                (200, "bad_refresh_token")
+            } else {
+                (400, "invalid_grant")
+            };
+            return reply(
+                status,
+                &[],
+                &json!({"error": error, "error_description": form}).to_string(),
+            );
+        }
+        account.tokens += 1;
+        let [access, refresh] =
+            ["of-ann", "refresh"].map(|it| format!("{TOKEN}-{it}-{}", account.tokens));
+        reply(
+            200,
+            &[],
+            &json!({"access_token": access, "refresh_token": refresh, "expires_in": 60})
+                .to_string(),
+        )
+    }
+}
