@@ -31,15 +31,19 @@ export async function freePort() {
   return port;
 }
 
-/** Serves repositories, given as `{name: source}`; returns when all of their text and definitions can be searched. */
-export async function serve(repos) {
-  const base = `http://127.0.0.1:${await freePort()}`;
+/**
+ * Serves repositories, given as `{name: source}`; returns when all of their text and definitions can be searched.
+ * `variables` are settings of the server.
+ */
+export async function serve(repos, port = 0, variables = {}) {
+  const base = `http://127.0.0.1:${port || (await freePort())}`;
   const args = ["--pdeathsig", "KILL", process.env.AX_BIN, "serve", "--data", `${folder}/data`, "--listen", base.slice(7)];
   const sources = Object.entries(repos).flatMap((repo) => ["--repo", repo.join("=")]);
-  const server = spawn("setpriv", [...args, ...sources], { stdio: "ignore" });
+  const server = spawn("setpriv", [...args, ...sources], { stdio: "ignore", env: { ...process.env, ...variables } });
   const ended = once(server, "exit");
   server.unref();
-  const api = async (path) => (await fetch(`${base}/api/v1/${path}`)).json();
+  const headers = { authorization: `Bearer ${variables.AX_CLUSTER__ADMIN_TOKEN}` };
+  const api = async (path) => (await fetch(`${base}/api/v1/${path}`, { headers })).json();
   for (const name of Object.keys(repos)) {
     await eventually(`${name} is indexed`, async () => {
       const { progress } = await api(`repos/${name}`);
