@@ -51,9 +51,7 @@ impl Readable {
 
     /// Whether a repository may be read.
     pub fn has(&self, name: &str) -> bool {
-        self.set
-            .as_ref()
-            .is_none_or(|set| set.ids.as_chunks().0.binary_search(&id_of(name)).is_ok())
+        self.set.as_ref().is_none_or(|set| contains(set.ids.as_chunks().0, id_of(name)))
     }
 
     /// `None` for everything.
@@ -103,6 +101,24 @@ impl Readable {
     }
 }
 
+/// Interpolation search: ids are spread evenly, and a binary search among 100,000 mostly waits for memory.
+fn contains(ids: &[Id], id: Id) -> bool {
+    let Some(last) = ids.len().checked_sub(1) else { return false };
+    let (wanted, value) = (u128::from_be_bytes(id), |at: usize| u128::from_be_bytes(ids[at]));
+    let place = |value: u128| (((value >> 64) * ids.len() as u128) >> 64) as usize;
+    let mut at = place(wanted);
+    for _ in 0..3 {
+        at = (at + place(wanted)).saturating_sub(place(value(at))).min(last);
+    }
+    while at > 0 && value(at) > wanted {
+        at -= 1;
+    }
+    while at < last && value(at) < wanted {
+        at += 1;
+    }
+    value(at) == wanted
+}
+
 pub(crate) fn id_of(name: &str) -> Id {
     let mut id = Id::default();
     id.copy_from_slice(&blake3::hash(name.as_bytes()).as_bytes()[..size_of::<Id>()]);
@@ -112,6 +128,16 @@ pub(crate) fn id_of(name: &str) -> Id {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_set_has_its_members_and_no_others() {
+        for size in [0, 1, 2, 7, 3000] {
+            let mut ids: Vec<_> = (0..size).map(|it| id_of(&it.to_string())).collect();
+            ids.sort_unstable();
+            let set = Readable::of_sorted(ids.concat().into());
+            assert!((0..2 * size + 9).all(|it| set.has(&it.to_string()) == (it < size)), "{size}");
+        }
+    }
 
     #[test]
     fn no_message_but_one_means_everything() {

@@ -19,8 +19,6 @@ use memchr::memchr2_iter;
 const MAX_RUNS: u64 = 512;
 /// The least number in one segment, however small its share of the names is.
 const MIN_RUNS: u64 = 4;
-/// Matching names that count as one run within a mask.
-const NAMES_PER_RUN: usize = 4;
 /// The most places kept. A name that is defined more often tells little.
 const MAX_PLACES: usize = 1 << 14;
 /// The most words of a query that names are searched for.
@@ -117,9 +115,9 @@ impl DefinitionSearch<'_> {
         self.exactly(found)
     }
 
-    /// Scans for names within a mask, whatever the number of runs. False if there are too many.
+    /// Scans for names within a mask, whatever the number of runs. Each counts as a run. False if there are too many.
     fn within(&self, mask: &Mask, words: &[&str], found: &mut Vec<Definition>) -> Result<bool> {
-        let (max_names, key) = (self.max_runs * NAMES_PER_RUN, format!(" {}", words.join(" ")));
+        let (max_names, key) = (self.max_runs, format!(" {}", words.join(" ")));
         // kept is a number of names that there are more than
         if mask.recall(key.as_bytes()).is_some_and(|fewer| fewer as usize >= max_names) {
             return Ok(false);
@@ -134,7 +132,7 @@ impl DefinitionSearch<'_> {
         Ok(is_done)
     }
 
-    /// False as soon as more than `max_names` names have all words.
+    /// False as soon as more than `max_names` names contain all words, if only inside of others.
     fn scan(
         &self,
         runs: Vec<u32>,
@@ -146,12 +144,23 @@ impl DefinitionSearch<'_> {
         for run in runs {
             let mut run = self.symbols.unit(run);
             while let Some(named) = run.next_name()? {
-                let Some(share) = share(named.name, words) else { continue };
+                if !words.iter().all(|word| holds(named.name, word.as_bytes())) {
+                    continue; // most names of a run end here, without being split
+                }
                 let is_typed = self.typed.iter().any(|typed| typed.as_bytes() == named.name);
-                let share = self.scale * share * if is_typed { 1.0 } else { OTHER_SPELLING };
-                let num_before = found.len();
-                named.each_place(|place| self.push(place.doc, place.start, share, found))?;
-                num_names += usize::from(found.len() > num_before);
+                let spelling = if is_typed { 1.0 } else { OTHER_SPELLING };
+                let share = share(named.name, words).map(|share| self.scale * share * spelling);
+                if share.is_none() && self.mask.is_none() {
+                    continue;
+                }
+                let mut is_seen = false;
+                named.each_place(|place| {
+                    is_seen |= self.sees(place.doc);
+                    if let Some(share) = share {
+                        self.push(place.doc, place.start, share, found);
+                    }
+                })?;
+                num_names += usize::from(is_seen);
                 if num_names > max_names {
                     return Ok(false);
                 }
@@ -165,13 +174,19 @@ impl DefinitionSearch<'_> {
             return Ok(());
         };
         if let Some((_, places)) = self.symbols.find(name.as_bytes())? {
-            places.iter().for_each(|place| self.push(place.doc, place.start, self.scale, found));
+            for place in places.iter() {
+                self.push(place.doc, place.start, self.scale, found);
+            }
         }
         Ok(())
     }
 
+    fn sees(&self, doc: u32) -> bool {
+        self.mask.is_none_or(|mask| mask.docs.has(doc))
+    }
+
     fn push(&self, doc: u32, start: u32, share: f32, found: &mut Vec<Definition>) {
-        if found.len() < MAX_PLACES && self.mask.is_none_or(|mask| mask.docs.has(doc)) {
+        if found.len() < MAX_PLACES && self.sees(doc) {
             found.push(Definition { doc, start, share });
         }
     }
@@ -186,9 +201,6 @@ fn formula(words: &[&str]) -> GramQuery {
 
 /// The value of a name for `words`; `None` if it does not have all of them.
 fn share(name: &[u8], words: &[&str]) -> Option<f32> {
-    if !words.iter().all(|word| holds(name, word.as_bytes())) {
-        return None; // most names of a run end here, without being split
-    }
     let (mut seen, mut num) = (0u32, 0usize);
     for part in parts_of(name) {
         num += 1;
