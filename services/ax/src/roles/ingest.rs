@@ -99,6 +99,8 @@ pub async fn start(
         declared: config.connections.clone(),
         ca_file: path_of(&config.ingest.ca_file),
         webhook_secret: config.ingest.webhook_secret.clone(),
+        has_permissions: config.access_settings().is_required(),
+        log: log.clone(),
         holder: holder.clone(),
         lease_ttl: ttl,
     };

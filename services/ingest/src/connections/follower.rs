@@ -180,7 +180,11 @@ impl Follower {
         if self.pending.is_empty() {
             return Ok(());
         }
-        let published = self.connections.published().await?;
+        let (published, events) = (self.connections.published().await?, self.events().await?);
+        // What a webhook has said since is left to the next listing.
+        for hidden in events.hidden.iter().filter(|_| events.count != self.num_events) {
+            self.pending.retain(|it| !it.registers(&hidden.host_id));
+        }
         for mut step in std::mem::take(&mut self.pending) {
             if !self.connections.finish(&mut step, &published).await? {
                 self.pending.push(step);

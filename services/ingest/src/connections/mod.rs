@@ -18,6 +18,7 @@ mod tasks;
 pub use account::ConnectionAccount;
 
 use crate::IngestHandle;
+use ax_changes::ChangeLog;
 use ax_cluster::{Cluster, replication::Replicator};
 use ax_hosts::{Client, Settings};
 use ax_model::{Code, Fault};
@@ -42,6 +43,10 @@ pub struct ConnectionsConfig {
     pub ca_file: Option<PathBuf>,
     /// The secret of the webhooks that are set up.
     pub webhook_secret: String,
+    /// Whether callers read only some repositories, which their names and facts decide.
+    pub has_permissions: bool,
+    /// The change stream.
+    pub log: Arc<dyn ChangeLog>,
     /// The name of this process.
     pub holder: String,
     /// Its locks end so long after it.

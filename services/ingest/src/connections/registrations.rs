@@ -36,6 +36,11 @@ impl Pending {
         Self { name: name.to_owned(), then, published_at: None }
     }
 
+    /// Whether it would register the repository with this id.
+    pub(super) fn registers(&self, host_id: &str) -> bool {
+        matches!(&self.then, Then::Register(wanted) if wanted.host_id == host_id)
+    }
+
     /// Goes on with the wait for the same among those of an `earlier` plan.
     pub(super) fn continue_from(&mut self, earlier: &[Self]) {
         let is_same =
@@ -67,13 +72,16 @@ impl Connections {
         if let (Action::Hold | Action::Wait | Action::Rename, Some(old)) = (step.action, old)
             && is_public(old)
             && !stays_public
+            && self.config.has_permissions
         {
             self.register(&Registration { in_doubt: true, ..old.clone() }, Some(old)).await?;
         }
         if let Some(wanted) = &step.wanted {
             let there = known.get(&wanted.name);
             if self.clear_name(wanted, there).await? {
-                return Ok(Some(Pending::new(&wanted.name, Then::Register(wanted.clone()))));
+                let new =
+                    Registration { facts: None, spread: 0, poll_seconds: 0, ..wanted.clone() };
+                return Ok(Some(Pending::new(&wanted.name, Then::Register(new))));
             }
             self.register(wanted, there.filter(|it| !it.removed)).await?;
         }
@@ -95,7 +103,15 @@ impl Connections {
         there: Option<&Registration>,
     ) -> Result<bool, Fault> {
         match there {
-            Some(there) if there.host_id == wanted.host_id => Ok(false),
+            _ if !self.config.has_permissions => Ok(false),
+            // A plain list has names in the place of ids, which tell nothing.
+            Some(there)
+                if there.host_id == wanted.host_id
+                    || there.host_id == there.name
+                    || wanted.host_id == wanted.name =>
+            {
+                Ok(false)
+            }
             Some(there) => {
                 self.remove(there, "another repository has its name").await.map(|()| true)
             }
@@ -160,9 +176,17 @@ impl Connections {
                 it.removed_at_ms == 0 && it.at_ms > 0 && it.marks.iter().all(is_published)
             }),
             Then::Register(_) => {
-                checkpoint
-                    .is_none_or(|it| it.removed_at_ms > 0 && it.marks.iter().all(is_published))
-                    && self.records.find_registration(&pending.name).await?.value.is_none()
+                // Positions of a stream that was lost are never reached.
+                let log_id = self
+                    .config
+                    .log
+                    .log_id()
+                    .await
+                    .map_err(|error| Fault::new(error.code(), error.to_string()))?;
+                checkpoint.is_none_or(|it| {
+                    it.removed_at_ms > 0
+                        && (it.log_id != log_id || it.marks.iter().all(is_published))
+                }) && self.records.find_registration(&pending.name).await?.value.is_none()
             }
         };
         if !is_due || pending.published_at.get_or_insert_with(Instant::now).elapsed() < LOADING {

@@ -77,6 +77,11 @@ impl AuditLog {
         })
     }
 
+    /// Whether there is a log.
+    pub fn is_on(&self) -> bool {
+        !matches!(self, Self::Off)
+    }
+
     /// Returns when the system has the line.
     pub async fn write(&self, entry: AuditEntry) {
         let entry =

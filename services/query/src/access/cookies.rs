@@ -112,3 +112,22 @@ impl Gate {
 fn flow_name(state: &str) -> String {
     format!("flow_{state:.8}")
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::{
+        access::{AccessSettings, Gate},
+        http::AdminToken,
+    };
+
+    #[test]
+    fn over_https_a_cookie_is_for_this_host_and_no_script() {
+        let mut settings = AccessSettings::default();
+        settings.access.url = "https://search.example.org".into();
+        let gate = Gate::new(&settings, AdminToken::new(""), None).unwrap();
+        assert_eq!(
+            gate.set_session_cookie("a"),
+            "__Host-ax_session=a; HttpOnly; SameSite=Lax; Secure; Path=/; Max-Age=43200"
+        );
+    }
+}

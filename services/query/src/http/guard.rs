@@ -19,6 +19,7 @@ use std::{
     ops::Deref,
     sync::Arc,
 };
+use tracing::Instrument as _;
 
 /// The state of a request of a known caller. Its root finds what the caller may read; that of a bare [`HttpState`] finds
 /// nothing.
@@ -124,22 +125,32 @@ pub(super) async fn identify(
         gate.audit.write(AuditEntry { outcome: "begun", ..entry.clone() }).await;
     }
     request.extensions_mut().insert(Identified(caller));
-    let mut response = next.run(request).await;
-    response.headers_mut().extend(headers);
-    let (audited, status) =
-        (response.extensions_mut().remove::<Audited>(), response.status().as_u16());
-    let is_refused = matches!(status, 401 | 403);
-    if is_change || audited.is_some() || is_refused && has_tried {
-        if is_known && is_change
-            || status < 400
-            || gate.rates.may_log_refusal(peer, action_of(&entry))
-        {
-            gate.audit.write(ended(entry, audited.unwrap_or_default(), &response)).await;
-        } else {
-            metrics::counter!("ax_query_audit_missed_total", "reason" => "flood").increment(1);
+    let goes_on = is_change && is_known && gate.audit.is_on();
+    let answer = async move {
+        let mut response = next.run(request).await;
+        response.headers_mut().extend(headers);
+        let (audited, status) =
+            (response.extensions_mut().remove::<Audited>(), response.status().as_u16());
+        let is_refused = matches!(status, 401 | 403);
+        if is_change || audited.is_some() || is_refused && has_tried {
+            if is_known && is_change
+                || status < 400
+                || gate.rates.may_log_refusal(peer, action_of(&entry))
+            {
+                gate.audit.write(ended(entry, audited.unwrap_or_default(), &response)).await;
+            } else {
+                metrics::counter!("ax_query_audit_missed_total", "reason" => "flood").increment(1);
+            }
         }
+        response
+    };
+    if !goes_on {
+        return answer.await;
     }
-    response
+    // A client that hangs up stops neither a change nor its line in the log.
+    tokio::spawn(answer.in_current_span()).await.unwrap_or_else(|_| {
+        HttpFault(Fault::new(Code::Internal, "the change broke off")).into_response()
+    })
 }
 
 /// Without the method, of which a client can make up any number.

@@ -1,8 +1,9 @@
 //! `/debug/queries`: streams the query log as it is written, for `ax perf record`.
 
 use super::{Call, error::HttpFault};
+use crate::access::Credential;
 use ax_access::Scope;
-use ax_model::{Code, Fault};
+use ax_model::{Code, Fault, now_ms};
 use axum::extract::{ConnectInfo, Request};
 use axum::response::sse::{Event, KeepAlive, Sse};
 use futures::{Stream, StreamExt};
@@ -34,14 +35,27 @@ pub(super) async fn follow(
         })
     });
     let peer = request.extensions().get::<ConnectInfo<SocketAddr>>().map(|it| it.ip());
-    let (gate, headers) = (state.gate.clone(), request.headers().clone());
+    let (gate, headers, began_ms) = (state.gate.clone(), request.headers().clone(), now_ms());
+    let of_proxy =
+        state.caller.person.clone().filter(|_| state.caller.credential == Credential::Proxy);
+    let is_admin = async move || match (&of_proxy, gate.watch()) {
+        _ if !gate.is_required() => true,
+        // The groups in its headers are not the person's latest.
+        (Some(person), Some(watch)) => {
+            let records = watch.read();
+            let latest = records.people.get(&person.id).map(|it| &it.value);
+            let latest = latest
+                .filter(|it| it.seen_at_ms.max(it.signed_out_at_ms) >= began_ms)
+                .unwrap_or(person);
+            latest.signed_out_at_ms < began_ms
+                && gate.rights_of(&records, latest).scope == Scope::Admin
+        }
+        _ => {
+            gate.authenticate(&headers, peer).await.is_ok_and(|it| it.rights.scope == Scope::Admin)
+        }
+    };
     let revoked = async move {
-        while !gate.is_required()
-            || gate
-                .authenticate(&headers, peer)
-                .await
-                .is_ok_and(|it| it.require(Scope::Admin).is_ok())
-        {
+        while is_admin().await {
             tokio::time::sleep(CHECK_EVERY).await;
         }
     };

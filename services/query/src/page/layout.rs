@@ -141,7 +141,7 @@ fn search_box(html: &mut Html, head: &Head<'_>) {
     }
     html.raw(
         "<button>Search</button><ul id=\"suggestions\" role=\"listbox\" aria-label=\"Suggestions\" hidden></ul></form>\
-         <button class=\"quiet scripted\" id=\"help\">Keys</button>",
+         <button class=\"quiet scripted\" id=\"help\">Shortcuts</button>",
     );
     if !head.account.is_empty() {
         html.fill(
@@ -153,7 +153,7 @@ fn search_box(html: &mut Html, head: &Head<'_>) {
 }
 
 fn keys(html: &mut Html) {
-    html.raw("<dialog id=\"keys\" aria-label=\"Keys\"><h2>Keys</h2><dl>");
+    html.raw("<dialog id=\"keys\" aria-label=\"Shortcuts\"><h2>Shortcuts</h2><dl>");
     for (keys, meaning) in KEYS {
         html.raw("<dt>");
         for key in keys.split(' ') {

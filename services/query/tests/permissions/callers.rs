@@ -299,7 +299,7 @@ async fn the_audit_log_has_who_changed_what_from_where() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_stream_of_queries_ends_with_its_key() {
+async fn the_stream_of_queries_ends_with_its_credential() {
     let (node, _site) = node(|it| it.query_log.live = true).await;
     let key = new_key(&node, ADMIN, json!({"name": "a", "scope": "admin"})).await;
     let revoke = async {
@@ -312,4 +312,50 @@ async fn the_stream_of_queries_ends_with_its_key() {
     let both = async { tokio::join!(get_as(&node, Who::Bearer(&key), "/debug/queries"), revoke) };
     let (stream, _) = tokio::time::timeout(std::time::Duration::from_secs(60), both).await.unwrap();
     assert_eq!(stream.status, 200);
+
+    let sign_out = async {
+        eventually("the stream is open", || async {
+            get_as(&node, ADMIN, "DELETE /api/v1/people/root").await.status == 200
+        })
+        .await;
+    };
+    let both = async {
+        tokio::join!(get_as(&node, Who::Person("root", "admin"), "/debug/queries"), sign_out)
+    };
+    let (stream, ()) =
+        tokio::time::timeout(std::time::Duration::from_secs(60), both).await.unwrap();
+    assert_eq!(stream.status, 200);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_revocation_that_coordination_forgets_is_written_back() {
+    let (node, site) = node(|_| {}).await;
+    let key = new_key(&node, ANN, json!({"name": "a"})).await;
+    let stored = async || site.cluster.get::<ApiKey>(&key[4..12]).await.unwrap().unwrap().value;
+    let active = stored().await;
+    get_as(&node, ANN, &format!("DELETE /api/v1/keys/{}", active.id)).await;
+    site.put(&active).await;
+    assert_eq!(found(&node, Who::Bearer(&key)).await, "AX-A014");
+    eventually("it is revoked there again", || async { stored().await.revoked }).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_change_is_audited_to_its_end_although_its_client_has_gone() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let (node, _site) =
+        node(|it| it.access.access.audit_log = file.path().display().to_string()).await;
+    let (body, rest) = tokio::sync::mpsc::channel::<Result<String, std::io::Error>>(1);
+    let request = request(ADMIN, "POST /api/v1/grants")
+        .body(Body::from_stream(tokio_stream::wrappers::ReceiverStream::new(rest)));
+    body.send(Ok(r#"{"name": "all", "#.into())).await.unwrap();
+    tokio::select! {
+        _ = send(&node, request.unwrap()) => panic!("half a body is answered"),
+        _ = body.reserve() => {} // the handler has read that
+    }
+    body.send(Ok(format!(r#""grant": {}}}"#, json!(grant("web", "**"))))).await.unwrap();
+    drop(body);
+    eventually("it is done", || async {
+        std::fs::read_to_string(&file).unwrap().contains(r#""outcome":"done""#)
+    })
+    .await;
 }

@@ -21,6 +21,8 @@ const PANIC: &str = "AX_TEST_PANIC";
 #[derive(Default)]
 struct Canaries {
     kinds: RefCell<BTreeSet<&'static str>>,
+    /// Secrets that the server has made.
+    made: RefCell<Vec<String>>,
     /// All that came out, and where.
     outputs: RefCell<Vec<(String, String)>>,
 }
@@ -148,6 +150,16 @@ impl Canaries {
         ] {
             self.ask(admin.request(Method::POST, &format!("/api/v1/{path}")).json(&body)).await;
         }
+        let key = ann
+            .request(Method::POST, "/api/v1/keys")
+            .json(&json!({"name": "k"}))
+            .send()
+            .await
+            .unwrap();
+        let key =
+            key.json::<serde_json::Value>().await.unwrap()["secret"].as_str().unwrap().to_owned();
+        self.ask(api.with_token(&key).unwrap().request(Method::DELETE, "/api/v1/repos/a")).await;
+        self.made.borrow_mut().push(key[13..40].to_owned());
         let all_have_failed = async || {
             let (repos, connections) = (
                 admin.get_ok("/api/v1/repos", &[]).await?,
@@ -290,7 +302,8 @@ async fn no_secret_is_in_a_log_a_metric_a_trace_an_error_or_a_dump() {
     server.process().terminate(Duration::from_secs(60)).await.unwrap();
     canaries.note("the log", server.log().unwrap() + &node.log().unwrap());
     canaries.note("the traces", format!("{:?}", collector.spans()));
-    let outputs = canaries.outputs.take();
+    assert!(!collector.spans().is_empty());
+    let (outputs, made) = (canaries.outputs.take(), &canaries.made.take());
     for expected in [
         "panicked at",
         "\"audit\"",
@@ -302,7 +315,9 @@ async fn no_secret_is_in_a_log_a_metric_a_trace_an_error_or_a_dump() {
         assert!(outputs.iter().any(|it| it.1.contains(expected)), "nothing has {expected}");
     }
     let leaks = outputs.iter().flat_map(|(place, text)| {
-        text.lines().filter(|it| it.contains(MARK)).map(move |line| format!("{place}: {line:.900}"))
+        text.lines()
+            .filter(|it| it.contains(MARK) || made.iter().any(|secret| it.contains(secret)))
+            .map(move |line| format!("{place}: {line:.900}"))
     });
     assert_eq!(leaks.take(10).collect::<Vec<_>>().join("\n"), "");
     let num_kinds = canaries.kinds.take().len();

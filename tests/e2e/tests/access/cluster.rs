@@ -31,6 +31,17 @@ async fn until_all_say(nodes: &[Api], expected: &str) {
     futures::future::join_all(nodes.iter().map(until)).await;
 }
 
+/// Makes a key of a person in the group `web`, and returns its clients of all nodes once it works.
+async fn key_of(nodes: &[Api], name: &str) -> Vec<Api> {
+    let request = nodes[0].as_person(name, "web").unwrap().request(Method::POST, "/api/v1/keys");
+    let made = request.json(&json!({"name": name})).send().await.unwrap();
+    let made: serde_json::Value = made.json().await.unwrap();
+    let holders: Vec<_> =
+        nodes.iter().map(|it| it.with_token(made["secret"].as_str().unwrap()).unwrap()).collect();
+    until_all_say(&holders, "1").await;
+    holders
+}
+
 fn report(what: &str, mut times: Vec<Duration>) {
     times.sort();
     let at = |percent: usize| times[(times.len() * percent).div_ceil(100) - 1];
@@ -71,10 +82,15 @@ async fn a_revocation_counts_on_every_node_and_outlives_etcd() {
 
     let rounds =
         std::env::var_os("AX_REVOCATIONS").map_or(3, |it| it.to_string_lossy().parse().unwrap());
-    let (mut of_grants, mut of_keys) = (Vec::new(), Vec::new());
-    for _ in 0..rounds {
+    let (mut of_grants, mut of_keys, mut of_people) = (Vec::new(), Vec::new(), Vec::new());
+    for round in 0..rounds {
         run(&admin, "grants add web --group web --repo web").await;
         until_all_say(&ann, "1").await;
+        let name = format!("p{round}");
+        let holders = key_of(&nodes, &name).await;
+        let (began, path) = (Instant::now(), format!("/api/v1/people/{name}"));
+        tokio::join!(delete(&path), until_all_say(&holders, "AX-A014"));
+        of_people.push(began.elapsed());
         let began = Instant::now();
         tokio::join!(delete("/api/v1/grants/web"), until_all_say(&ann, "0"));
         of_grants.push(began.elapsed());
@@ -85,20 +101,13 @@ async fn a_revocation_counts_on_every_node_and_outlives_etcd() {
     }
     report("a grant's removal", of_grants);
     report("a key's revocation", of_keys);
+    report("a person's sign-out", of_people);
 
     let (revoked, stale) = new_key().await;
     run(&admin, "keys revoke bot").await;
     let (_, service) = new_key().await;
     run(&admin, "grants add kept --group web --repo web").await;
-    let made = ann[0]
-        .request(Method::POST, "/api/v1/keys")
-        .json(&json!({"name": "own"}))
-        .send()
-        .await
-        .unwrap();
-    let made: serde_json::Value = made.json().await.unwrap();
-    let own = nodes.each_ref().map(|it| it.with_token(made["secret"].as_str().unwrap()).unwrap());
-    until_all_say(&own, "1").await;
+    let own = key_of(&nodes, "ann").await;
     for command in ["whoami", "search needle", "repos", "keys"] {
         assert!(!run(&own[0], command).await.contains("hidden"), "{command}");
     }
@@ -109,12 +118,12 @@ async fn a_revocation_counts_on_every_node_and_outlives_etcd() {
         let keys =
             ax_cluster::replication::read_all::<ax_proto::access::ApiKey>(&store, u64::MAX).await?;
         ensure!(
-            keys.iter().any(|it| it.name == "own")
+            keys.iter().any(|it| it.name == "ann")
                 && keys.iter().any(|it| it.id == revoked[4..12] && it.revoked)
         );
         ensure!(
             store.records_up_to("grants", u64::MAX).await?.len() == 2
-                && store.records_up_to("people", u64::MAX).await?.len() == 1
+                && store.records_up_to("people", u64::MAX).await?.len() == rounds + 1
         );
         ensure!(store.records_up_to("registrations", u64::MAX).await?.len() == 2);
         Ok(())
@@ -124,7 +133,7 @@ async fn a_revocation_counts_on_every_node_and_outlives_etcd() {
     until_all_say(&own, "AX-A021").await;
     assert_eq!(nodes[0].with_token(ADMIN_TOKEN).unwrap().count("needle").await.unwrap(), 2);
     cluster.empty_etcd().await.unwrap();
-    for holders in [&own, &service, &ann] {
+    for holders in [&own[..], &service, &ann] {
         until_all_say(holders, "1").await;
     }
     until_all_say(&stale, "AX-A014").await;

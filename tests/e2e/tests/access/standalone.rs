@@ -1,4 +1,4 @@
-//! What sign-in changes around a server: submodules, metrics and `ax perf`.
+//! What sign-in changes around a server: submodules, metrics, generations and `ax perf`.
 
 use crate::{ADMIN_TOKEN, SIGN_IN, WITHIN, run};
 use ax_e2e::{GitRepo, standalone::Standalone};
@@ -39,6 +39,24 @@ async fn submodules_need_the_word_of_an_admin_and_tools_keep_working() {
         assert_eq!(status(format!("{}/metrics", admin.base())).await, 401);
         assert_eq!(status(format!("http://{metrics}/metrics")).await, 200);
         assert_eq!(status(format!("http://{metrics}/api/v1/repos")).await, 404);
+
+        if num_files == 1 {
+            run(&admin, "generation start").await;
+            let status = async |api: &ax_e2e::Api| {
+                api.request(reqwest::Method::GET, "/api/v1/search?q=a")
+                    .header("ax-generation", "2")
+                    .send()
+                    .await
+                    .unwrap()
+                    .status()
+            };
+            let is_open = async || {
+                anyhow::ensure!(status(&admin).await != 409);
+                Ok(())
+            };
+            ax_harness::eventually(WITHIN, "it is open", is_open).await.unwrap();
+            assert_eq!(status(&admin.as_person("ann", "").unwrap()).await, 403, "it is not served");
+        }
 
         let key = run(&admin, &format!("keys create perf-{submodules} --repo app")).await;
         let file = folder.path().join("workload.toml");

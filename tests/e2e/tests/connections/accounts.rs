@@ -83,6 +83,11 @@ async fn a_linked_account_is_listed_again_until_the_host_refuses_it() {
         host.state().account.reads = [1, 4].into();
         finds(host, &ann, &[1, 4]).await;
         finds(host, &bob, &[]).await;
+        host.state().account.fails_with = Some(401);
+        finds(host, &ann, &[]).await;
+        host.state().account.fails_with = None;
+        assert_eq!(link(host, &ann, &ann).await, 303);
+        finds(host, &ann, &[1, 4]).await;
         host.state().account.tokens += 100; // she has withdrawn her consent
         finds(host, &ann, &[]).await;
         failure_is(&ann, "AX-A018").await;

@@ -137,6 +137,18 @@ async fn what_a_listing_misses_is_not_public_and_a_namesake_inherits_nothing() {
     assert_eq!(api.count(WORD).await.unwrap(), 4);
 
     let private = host.state().repos.remove(&0).unwrap();
-    watch.until_true("replaced", async { host.change(9, |it| it.path = private.path) }).await;
-    assert!(server.log().unwrap().contains("another repository has its name"));
+    let name = host.name(&private.path);
+    // While git cannot fetch the new one, all that has the name is of the former.
+    host.state().refuses_git = true;
+    host.change(9, |it| it.path = private.path);
+    let is_failing = async || {
+        assert!(!found(&watch.api).await?.contains(&name), "the former is found");
+        let repo = watch.api.repo(&name).await?;
+        ensure!(repo["failing"] == true, "{repo}");
+        Ok(())
+    };
+    eventually(WITHIN, "the new one is registered", is_failing).await.unwrap();
+    assert!(!found(&watch.api).await.unwrap().contains(&name));
+    host.state().refuses_git = false;
+    watch.until_true("replaced", async {}).await;
 }

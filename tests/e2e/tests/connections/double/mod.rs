@@ -68,6 +68,8 @@ pub struct State {
     pub script: VecDeque<Option<Response>>,
     /// The token is revoked after so many further requests.
     pub revoke_after: Option<usize>,
+    /// Every fetch fails.
+    pub refuses_git: bool,
     /// The status of each answer of the API.
     pub answered: Vec<u16>,
     /// The header `Authorization` of each request, git's included.
@@ -178,7 +180,11 @@ impl State {
         if let Some(repo) =
             path.strip_suffix("/info/refs").or(path.strip_suffix("/git-upload-pack"))
         {
-            return self.refuse_git(repo, url, given);
+            return if self.refuses_git {
+                Some(reply(503, &[], ""))
+            } else {
+                self.refuse_git(repo, url, given)
+            };
         }
         if let Some(answer) = self.of_account(url, given, body) {
             return Some(answer);
