@@ -1,4 +1,4 @@
-//! Who gets in, and to what. The [`Gate`] turns the credentials of a request into a [`Caller`] with the repositories that
+//! Who gets in, and to what. The `Gate` turns the credentials of a request into a `Caller` with the repositories that
 //! it may read; `ax-access` has the rules for that. `docs/access.md` describes it for users.
 
 mod accounts;
