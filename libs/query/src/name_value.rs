@@ -120,7 +120,7 @@ fn below_root(path: &str) -> &str {
 /// The pattern for the repository at an address that people clone or open: `https://github.com/acme/web.git`,
 /// `git@github.com:acme/web`, `github.com/acme/web/`, or one of its pages. Its name here may lack the host, or the owner as
 /// well. `None` for other values.
-fn repository_of_address(value: &str) -> Option<String> {
+pub(crate) fn repository_of_address(value: &str) -> Option<String> {
     let path = match (value.split_once("://"), value.strip_prefix("git@")) {
         (Some((_, rest)), _) => rest.split_once('/')?.1,
         (_, Some(rest)) => rest.split_once(':')?.1,
