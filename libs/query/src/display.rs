@@ -67,14 +67,7 @@ impl Display for Atom {
         match self {
             Atom::Text { pattern, field: Field::Either } => write!(f, "{pattern}"),
             Atom::Text { pattern, field: Field::Content } => write!(f, "content:{pattern}"),
-            Atom::Repo(matcher) => {
-                let text = matcher.to_string();
-                let is_bare = matcher.syntax() == MatcherSyntax::Regex && matcher.literal_too();
-                match is_bare && crate::name_value::repository_of_address(&text).is_some() {
-                    true => write!(f, "repo:{}", text.replace("://", ":/\\/")), // else an address
-                    false => write!(f, "repo:{text}"),
-                }
-            }
+            Atom::Repo(matcher) => write!(f, "repo:{matcher}"),
             Atom::File(matcher) => match matcher.to_string().strip_prefix("./") {
                 Some(rest) => write!(f, "file:.\\/{rest}"), // else a path from the root
                 None => write!(f, "file:{matcher}"),

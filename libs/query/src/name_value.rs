@@ -60,8 +60,13 @@ pub(crate) fn read(scanner: &mut Scanner<'_>, filter: Filter) -> Result<RawMatch
             if filter == Filter::File && word.raw.starts_with("./") {
                 return rooted(word);
             }
-            if let Some(pattern) =
-                repository_of_address(word.raw).filter(|_| filter == Filter::Repo)
+            // An address stays one with escapes in it, since it is printed without them.
+            let is_text =
+                word.text.contains("://") || guess_syntax(word.raw) == MatcherSyntax::Literal;
+            let unescaped = || repository_of_address(&word.text).filter(|_| is_text);
+            if let Some(pattern) = repository_of_address(word.raw)
+                .or_else(unescaped)
+                .filter(|_| filter == Filter::Repo)
             {
                 let value = RegexLiteral::plain(pattern, word.span);
                 let syntax = MatcherSyntax::Regex;
@@ -120,8 +125,9 @@ fn below_root(path: &str) -> &str {
 /// The pattern for the repository at an address that people clone or open: `https://github.com/acme/web.git`,
 /// `git@github.com:acme/web`, `github.com/acme/web/`, or one of its pages. Its name here may lack the host, or the owner as
 /// well. `None` for other values.
-pub(crate) fn repository_of_address(value: &str) -> Option<String> {
+fn repository_of_address(value: &str) -> Option<String> {
     let path = match (value.split_once("://"), value.strip_prefix("git@")) {
+        _ if value.starts_with('/') => return None,
         (Some((_, rest)), _) => rest.split_once('/')?.1,
         (_, Some(rest)) => rest.split_once(':')?.1,
         // Others are parts of names, but these have ends that no name has.
