@@ -31,7 +31,7 @@ SIMULATE := cargo build --release -p ax -p ax-simulation --bin simulate \
 endif
 
 .DEFAULT_GOAL := help
-.PHONY: help install build run test check fuzz simulate planted faults lint deny installable deployable image package reproducible test-kubernetes test-alerts test-rights watch watch-down pictures lighthouse bench bench-server bench-quorum loadtest cluster cluster-down cluster-status clean
+.PHONY: help install build run test check fuzz simulate planted faults lint deny installable deployable guides test-plugins image package reproducible test-kubernetes test-alerts test-rights watch watch-down pictures lighthouse bench bench-server bench-quorum loadtest cluster cluster-down cluster-status clean
 
 help: ## Say what each word does
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -77,7 +77,7 @@ faults: $(if $(AX_BIN),,build) ## Cause faults among real processes and check ea
 	@AX_BIN=$(or $(AX_BIN),$(AX)) tests/cluster/faults.sh "$(FAULTS)" "$(SEED)"
 
 # `cargo install` takes ax out of the target folder, so that `deployable`, which needs it there, comes first.
-lint: deny deployable installable ## Check format, lints, documentation, dependencies and house rules
+lint: deny deployable guides installable ## Check format, lints, documentation, dependencies and house rules
 	@tests/servers/install.sh build
 	cargo fmt --all --check
 	$(LINTED) cargo build --workspace --all-targets
@@ -87,6 +87,13 @@ lint: deny deployable installable ## Check format, lints, documentation, depende
 
 deny: ## Check licences, bans and sources of all dependencies, if they have changed
 	@tests/unless_passed.sh deny Cargo.lock deny.toml $(wildcard Cargo.toml */*/Cargo.toml) -- tests/servers/deny.sh
+
+guides: ## Run the commands of the guides to plugins, if they or the templates have changed
+	@tests/unless_passed.sh guides docs/plugins proto/plugin services/ax/templates services/ax/src/plugin tests/plugins -- \
+	  tests/plugins/guides.sh $(or $(AX_BIN),$(TARGET)/debug/ax)
+
+test-plugins: build ## Build each template in each language, and upgrade five of them in a cluster under load
+	AX_BIN=$(abspath $(AX)) tests/plugins/languages.sh
 
 installable: ## Install ax with `cargo install --git`, as the README says, if a manifest has changed
 	@tests/unless_passed.sh installable Cargo.lock $(wildcard Cargo.toml */*/Cargo.toml */*/build.rs) tests/cargo_install.sh -- tests/cargo_install.sh

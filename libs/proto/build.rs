@@ -9,6 +9,7 @@ const FILES: &[&str] = &[
     "ax/connections/v1/connections.proto",
     "ax/jobs/v1/jobs.proto",
     "ax/manifest/v1/manifest.proto",
+    "ax/plugins/v1/plugins.proto",
     "ax/search/v1/answer.proto",
     "ax/search/v1/explain.proto",
     "ax/search/v1/history.proto",

@@ -231,6 +231,18 @@ tests:
         eval_time: 15m
         exp_samples: [{labels: '{alertname="AxChangesSetAside",severity="ticket"}', value: 1}]
 
+  - name: a plugin is throttled for two minutes, and later switched off
+    interval: 1m
+    input_series:
+      - {series: 'ax_plugins_unwell', values: '0 1 1 0x7 1x9'}
+    promql_expr_test:
+      - expr: 'count by (alertname, severity) (ALERTS{alertstate="firing"})'
+        eval_time: 7m
+        exp_samples: []
+      - expr: 'count by (alertname, severity) (ALERTS{alertstate="firing"})'
+        eval_time: 18m
+        exp_samples: [{labels: '{alertname="AxPluginUnwell",severity="ticket"}', value: 1}]
+
   - name: a remote refuses ingest every five minutes, and another is away for ten
     interval: 1m
     input_series:

@@ -83,6 +83,7 @@ declare -A faults=(
   [AxChangesSetAside]="the object store loses a large text, and the shards are built anew"
   [AxSearchPartial]="query nodes start with a deadline of 2 ms"
   [AxConnectionStuck]="a code host is away"
+  [AxPluginUnwell]="a version of a plugin is rejected while it is installed"
   [AxSnapshotFailing]="the store for backups refuses writes"
   [AxDiskFilling]="somebody fills a disk"
   [AxCertificateEnds]="query nodes get a certificate for a day"
@@ -131,6 +132,15 @@ mend_AxConnectionStuck() {
   python3 -m http.server --bind 127.0.0.1 --directory "$AX_CLUSTER/host" "$host_port" &>/dev/null &
   host=$!
   wait_until 10 curl -fs -o /dev/null "http://127.0.0.1:$host_port/"
+}
+
+fault_AxPluginUnwell() {
+  mkdir -p "$AX_CLUSTER/acme"
+  printf '%s\n' 'name = "acme"' 'version = "1.0.0"' 'world = "command"' 'interface = "1.0.0"' >"$AX_CLUSTER/acme/plugin.toml"
+  echo '(module (memory (export "memory") 1) (func (export "run") (param i32 i32) (result i32) unreachable)
+    (func (export "cabi_realloc") (param i32 i32 i32 i32) (result i32) unreachable))' >"$AX_CLUSTER/acme/plugin.wat"
+  { ax plugin publish --in "$AX_CLUSTER/acme" --key-file "$keys/author" && ax plugin install acme &&
+    ax plugin review acme@1.0.0 rejected; } >&2
 }
 
 fault_AxSnapshotFailing() {

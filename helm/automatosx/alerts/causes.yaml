@@ -90,6 +90,14 @@ groups:
           summary: Changes could not be indexed and are set aside
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxChangesSetAside.md
 
+      - alert: AxPluginUnwell
+        expr: max by (namespace) (ax_plugins_unwell) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: A plugin cannot be loaded, or is throttled or switched off
+          runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxPluginUnwell.md
+
       # Such pushes are never emitted, so that AxPushesLate does not see them. Ingest tries again within five minutes.
       - alert: AxIngestFailing
         expr: sum by (namespace, code) (increase(ax_ingest_errors_total[15m])) > 0

@@ -7,7 +7,7 @@ use crate::{Cluster, Generations, Member, Role, jobs::job::Task};
 use ax_model::{Code, Fault, Generation, Tokenizer};
 
 /// The level of this release. `ax.cluster.v1.Member` says what each means.
-pub const LEVEL: u32 = 3;
+pub const LEVEL: u32 = 4;
 /// The level that jobs and drains need.
 const JOBS: u32 = 1;
 /// The level that connections to code hosts need.
@@ -16,8 +16,15 @@ pub(crate) const CONNECTIONS: u32 = 2;
 const SCHEMAS: u32 = 3;
 /// The level from which a process confirms that it has drained.
 pub(crate) const CONFIRMED_DRAINS: u32 = 3;
+/// The level that plugins need: an older ingest would pass filters by.
+const PLUGINS: u32 = 4;
 
 impl Cluster {
+    /// Fails while a member is too old for plugins.
+    pub async fn require_plugins(&self) -> Result<(), Fault> {
+        self.list::<Member>().await?.iter().try_for_each(|it| require(&it.value, PLUGINS))
+    }
+
     /// Fails while a member is too old for a task. Returns the members.
     pub async fn require_level(&self, task: Option<&Task>) -> Result<Vec<Member>, Fault> {
         let members: Vec<_> = self.list::<Member>().await?.into_iter().map(|it| it.value).collect();

@@ -4,7 +4,7 @@ use ax_proto::cluster::{
     Assignment, DrainRequest, Generations, IngestCheckpoint, IngestProgress, KeptState, Member,
     Overtaken, Published, RebuildRequest, Registration, Role, Shape,
 };
-use ax_proto::jobs::Job;
+use ax_proto::{jobs::Job, plugins::PluginReport};
 
 /// Holds the id of the coordinator that leads.
 pub const ELECTION_KEY: &str = "election/coordinator";
@@ -128,6 +128,13 @@ impl Record for DrainRequest {
     }
 }
 
+impl Record for PluginReport {
+    const PREFIX: &'static str = "plugins/";
+    fn id(&self) -> String {
+        self.process.clone()
+    }
+}
+
 /// A role as keys and people name it.
 pub fn role_name(role: Role) -> &'static str {
     match role {
@@ -159,6 +166,7 @@ mod tests {
             Generations::PREFIX,
             Job::PREFIX,
             DrainRequest::PREFIX,
+            PluginReport::PREFIX,
         ];
         for (i, a) in prefixes.iter().enumerate() {
             for b in &prefixes[i + 1..] {

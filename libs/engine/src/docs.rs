@@ -2,12 +2,13 @@
 //!
 //! ```text
 //! doc := key:u32 repo:u32 text_start:u64 text_len:u32 first_block:u32 branches:u32 language:u32
-//!        encoding:u32 kind:u8 skip:u8 flags:u8 depth:u8 blob_len:u8 zero:[3] blob:[32] as_of:u32
+//!        encoding:u32 kind:u8 skip:u8 flags:u8 depth:u8 blob_len:u8 later:u8 zero:[2] blob:[32] as_of:u32
 //!        num_bytes:u64 committed_at_ms:i64                                       96 bytes
 //! ```
 //!
 //! `repo`, `language`, `encoding` and `branches` are numbers in the tables of `strings`. `skip` is 0 for a document
-//! with text, else 1 + the index of its reason in `SkipReason::ALL`.
+//! with text, else 1 + the index of its reason in `SkipReason::ALL`. The reasons of filters are in `later` instead, and
+//! `skip` says `unreadable`: releases without filters refuse a segment with a greater number there.
 
 use crate::{
     EngineError, Result,
@@ -21,6 +22,8 @@ use tantivy::directory::OwnedBytes;
 
 const DOC_BYTES: usize = 96;
 const MAX_BLOB_BYTES: usize = 32;
+/// The greatest `skip` of the first release.
+const LAST_SKIP: u8 = 7;
 const KINDS: [FileKind; 4] =
     [FileKind::Regular, FileKind::Executable, FileKind::Symlink, FileKind::Submodule];
 
@@ -70,8 +73,13 @@ impl DocRecord {
             out.extend_from_slice(&number.to_le_bytes());
         }
         let skip = skip.map_or(0, |place| place as u8 + 1);
-        out.extend_from_slice(&[kind as u8, skip, self.flags, self.depth]);
-        out.extend_from_slice(&[self.blob.0.len() as u8, 0, 0, 0]);
+        out.extend_from_slice(&[kind as u8, skip.min(LAST_SKIP), self.flags, self.depth]);
+        out.extend_from_slice(&[
+            self.blob.0.len() as u8,
+            if skip > LAST_SKIP { skip } else { 0 },
+            0,
+            0,
+        ]);
         out.extend_from_slice(&blob);
         out.extend_from_slice(&self.as_of.to_le_bytes());
         out.extend_from_slice(&self.num_bytes.to_le_bytes());
@@ -83,7 +91,7 @@ impl DocRecord {
         let bytes: &[u8; DOC_BYTES] = bytes.try_into().map_err(|_| bad("record is cut"))?;
         let text_start = u64_at(bytes, 8)?;
         let text_end = text_start.checked_add(u32_at(bytes, 16)?.into());
-        let skip = match bytes[37] {
+        let skip = match if bytes[37] == LAST_SKIP { bytes[41].max(LAST_SKIP) } else { bytes[37] } {
             0 => None,
             n => Some(*SkipReason::ALL.get(n as usize - 1).ok_or_else(|| bad("skip reason"))?),
         };
@@ -250,6 +258,11 @@ impl Interner {
         self.numbers.insert(text.to_owned(), number);
         self.strings.push(text.to_owned());
         number
+    }
+
+    /// The string of a number.
+    pub(crate) fn get(&self, number: u32) -> &str {
+        &self.strings[number as usize]
     }
 
     /// The strings in order of their numbers.

@@ -23,6 +23,7 @@
 //! marks/starts       := start:u32* sentinel         per document, in marks/data; see `syntax_ranges`
 //! marks/data         := extents of definitions, comments and strings; both sections are missing in
 //!                       segments of older releases
+//! findings           := ax.manifest.v1.Findings     missing unless an analyser has seen a document
 //! grams/F/keys       := (gram:u32 count:u32 start:u32)*  ascending; F: content, path, symbol
 //! grams/F/lists      := see `grams`; units are blocks, keys, and runs of 32 names
 //! index/NAME         := the file NAME of a tantivy index whose documents are those of `docs`
@@ -64,6 +65,7 @@ pub(crate) mod section {
     pub(crate) const SYMBOL_PLACES: &str = "symbols/places";
     pub(crate) const MARK_STARTS: &str = "marks/starts";
     pub(crate) const MARK_DATA: &str = "marks/data";
+    pub(crate) const FINDINGS: &str = "findings";
 }
 
 /// The footer and trailer as bytes.
@@ -122,6 +124,7 @@ pub(crate) fn manifest_entry(footer: &SegmentFooter) -> SegmentEntry {
         unparsed_bytes: footer.unparsed_bytes,
         range: OffsetRange { from: Offset(footer.range_from), to: Offset(footer.range_to) },
         expunged_to: Offset(footer.range_to),
+        analysed: 0,
     }
 }
 

@@ -6,6 +6,7 @@
 //! and publish manifests.
 
 mod activity;
+mod analysers;
 mod bit_set;
 mod blocks;
 mod browse;
@@ -16,6 +17,7 @@ mod docs;
 mod each_definition;
 mod error;
 mod explain;
+mod findings;
 mod format;
 mod grams;
 mod keys;
@@ -40,6 +42,7 @@ mod syntax_ranges;
 mod types;
 mod words;
 
+pub use analysers::{AnalysedFile, Analyser, Analysers};
 pub use browse::{FolderQuery, FoundPath, Letters};
 pub use builder::SegmentBuilder;
 pub use each_definition::DefinedName;

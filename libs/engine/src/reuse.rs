@@ -15,6 +15,7 @@ use crate::{
     bit_set::BitSet,
     definitions::{Definitions, SourceText},
     docs::{Docs, flag},
+    findings::Findings,
     format::section,
     mmap::map_file,
     sections::Sections,
@@ -29,7 +30,7 @@ use tantivy::directory::OwnedBytes;
 /// parser's speed, not measured.
 const NAMES_PER_PARSED_BYTE: u64 = 16;
 /// The sections that are verified. Texts need not be: a damaged one equals no other text.
-const SECTIONS: [&str; 7] = [
+const SECTIONS: [&str; 8] = [
     section::DOCS,
     section::STRINGS,
     section::SYMBOL_TEXT,
@@ -37,6 +38,7 @@ const SECTIONS: [&str; 7] = [
     section::SYMBOL_PLACES,
     section::MARK_STARTS,
     section::MARK_DATA,
+    section::FINDINGS,
 ];
 
 /// A segment's file, opened to copy definitions from it.
@@ -46,6 +48,7 @@ pub struct KnownSegment {
     content: OwnedBytes,
     symbols: Symbols,
     marks: SyntaxRanges,
+    findings: Findings,
     names_bytes: u64,
 }
 
@@ -66,7 +69,8 @@ impl KnownSegment {
         let names_bytes = names.iter().filter_map(|name| sections.find(name));
         let names_bytes = names_bytes.map(|bytes| bytes.len() as u64).sum();
         let symbols = Symbols::open(&sections)?;
-        Ok(Some(Arc::new(Self { docs, content, symbols, marks, names_bytes })))
+        let findings = Findings::open(&sections, docs.num())?;
+        Ok(Some(Arc::new(Self { docs, content, symbols, marks, findings, names_bytes })))
     }
 
     /// Finds the definitions of those of `texts` that are also in this segment, by their numbers. Returns none if
@@ -112,6 +116,7 @@ impl KnownSegment {
         let is_known = self.docs.prior_facts(doc).0 & (flag::NO_SYMBOLS | flag::UNPARSED) == 0;
         let language = self.docs.strings.language(self.docs.language(doc));
         is_known
+            && self.findings.defined(doc).is_empty() // an analyser's may be due to the path
             && language == text.language.name
             && self.content[self.docs.text(doc)] == *text.text
     }

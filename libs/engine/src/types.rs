@@ -119,6 +119,8 @@ pub struct SearchOptions {
     pub today: u32,
     /// Return an explanation of the search.
     pub explain: bool,
+    /// Return the parts of each score, also without an explanation.
+    pub signals: bool,
 }
 
 /// The property by which files are counted.
@@ -128,6 +130,8 @@ pub enum GroupBy {
     Repo,
     /// Their language.
     Language,
+    /// Each of their labels.
+    Label,
 }
 
 impl Default for SearchOptions {
@@ -145,6 +149,7 @@ impl Default for SearchOptions {
             ranking: Arc::default(),
             today: 0,
             explain: false,
+            signals: false,
         }
     }
 }
@@ -271,6 +276,8 @@ pub struct FileHit {
     pub path_ranges: Vec<(u32, u32)>,
     /// The parts of the score, if an explanation was asked for.
     pub signals: Vec<Signal>,
+    /// What analysers say of it; sorted.
+    pub labels: Vec<String>,
 }
 
 impl FileHit {
@@ -279,7 +286,8 @@ impl FileHit {
         let of_line = |line: &LineHit| {
             size_of::<LineHit>() + line.text.len() + size_of_val(line.ranges.as_slice())
         };
-        let names = self.key.path.len() + self.branches.iter().map(String::len).sum::<usize>();
+        let names = self.key.path.len()
+            + self.branches.iter().chain(&self.labels).map(String::len).sum::<usize>();
         size_of::<Self>() + names + self.lines.iter().map(of_line).sum::<usize>()
     }
 

@@ -41,7 +41,7 @@ invariants! {
     I13 "No query mixes two generations"
     I14 "After faults heal, every shard is owned and lag reaches zero in bounded time"
     I15 "A flipped bit in any stored object is found before use, repaired while a sound copy is left, and never served"
-    I16 "*Planned, with plugins:* a plugin's fault changes no other query"
+    I16 "A plugin's fault changes no other query"
 }
 
 /// Evidence that an invariant does not hold.

@@ -45,11 +45,15 @@ pub enum SkipReason {
     Undecodable,
     /// The object is missing or corrupt in the repository.
     Unreadable,
+    /// A filter has left it out.
+    Filtered,
+    /// A filter failed on it.
+    FilterFailed,
 }
 
 impl SkipReason {
     /// Every reason, in the order of its wire number.
-    pub const ALL: [Self; 7] = [
+    pub const ALL: [Self; 9] = [
         Self::Binary,
         Self::TooLarge,
         Self::Symlink,
@@ -57,6 +61,8 @@ impl SkipReason {
         Self::LfsPointer,
         Self::Undecodable,
         Self::Unreadable,
+        Self::Filtered,
+        Self::FilterFailed,
     ];
 
     /// The stable name used by the API, in metrics and on the command line.
@@ -69,6 +75,8 @@ impl SkipReason {
             Self::LfsPointer => "lfs-pointer",
             Self::Undecodable => "undecodable",
             Self::Unreadable => "unreadable",
+            Self::Filtered => "filtered",
+            Self::FilterFailed => "filter-failed",
         }
     }
 }

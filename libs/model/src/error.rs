@@ -107,6 +107,13 @@ codes! {
     HostFailed = "AX-H005", 502, "The code host cannot be reached, or its answer cannot be used.";
     UnknownOwner = "AX-H006", 502, "The code host knows no such organisation, group or user.";
     ConnectionExists = "AX-H007", 409, "A connection of that name has other settings.";
+    PluginInvalid = "AX-W001", 400, "The plugin's file, manifest or signature is not valid.";
+    UnknownPlugin = "AX-W002", 404, "No such plugin, or no such version of it.";
+    PluginRefused = "AX-W003", 409, "The policy or the registry does not allow this.";
+    PluginFailed = "AX-W004", 502, "The plugin trapped, or went over one of its limits.";
+    CommandRefused = "AX-W005", 422, "The plugin's command ended with an error of its own.";
+    PluginUnavailable = "AX-W006", 503, "The plugin is not loaded, is throttled, or is switched off.";
+    AnalysisLag = "AX-W007", 503, "The analysers that are installed have not seen all files yet.";
     ConfigUnknownKey = "AX-F001", 400, "The configuration names a key that does not exist.";
     ConfigBadValue = "AX-F002", 400, "A configuration value is out of its range or of the wrong type.";
     ConfigUnreadable = "AX-F003", 400, "The configuration file cannot be read.";

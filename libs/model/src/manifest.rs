@@ -75,9 +75,14 @@ pub struct SegmentEntry {
     /// The position up to which changes were considered when dead documents were expunged from it; at least the end
     /// of its range. Only compaction uses it.
     pub expunged_to: Offset,
+    /// The stamp of the analysers that have seen all of its documents: zero for none, or [`Self::PARTLY_ANALYSED`].
+    pub analysed: u64,
 }
 
 impl SegmentEntry {
+    /// Is the stamp of no set of analysers.
+    pub const PARTLY_ANALYSED: u64 = 1;
+
     /// The entry of an empty segment for the changes of `range`. The caller fills in the rest.
     pub fn new(id: SegmentId, range: OffsetRange) -> Self {
         Self {
@@ -92,6 +97,7 @@ impl SegmentEntry {
             unparsed_bytes: 0,
             range,
             expunged_to: range.to,
+            analysed: 0,
         }
     }
 

@@ -31,6 +31,12 @@ pub mod manifest {
     tonic::include_proto!("ax.manifest.v1");
 }
 
+/// `ax.plugins.v1`: how plugins fare in each process.
+pub mod plugins {
+    #![allow(missing_docs)] // generated; documented in the .proto files
+    tonic::include_proto!("ax.plugins.v1");
+}
+
 /// `ax.search.v1`: root and leaf search.
 pub mod search {
     #![allow(missing_docs, clippy::large_enum_variant)] // generated; documented in the .proto files

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use crate::{FactFilter, KindFilter, Matcher, OutputOptions, Pattern, SizeRange};
+use crate::{FactFilter, KindFilter, LabelFilter, Matcher, OutputOptions, Pattern, SizeRange};
 
 /// A parsed query. `Display` prints its canonical form, which parses to an equal query.
 #[derive(Debug, Clone, PartialEq)]
@@ -58,6 +58,8 @@ pub enum Atom {
     Size(SizeRange),
     /// The repository has this fact, or has it not (`archived:`, `fork:`, `public:`, `visibility:`).
     Fact(FactFilter),
+    /// An analyser has given the file such a tag or field (`tag:`, `field.NAME:`).
+    Label(LabelFilter),
 }
 
 /// Where a text pattern is searched.

@@ -85,6 +85,7 @@ impl Display for Atom {
             }
             Atom::Size(range) => write!(f, "size:{range}"),
             Atom::Fact(filter) => write!(f, "{filter}"),
+            Atom::Label(filter) => write!(f, "{filter}"),
         }
     }
 }
@@ -124,7 +125,7 @@ fn literal(f: &mut Formatter<'_>, text: &str) -> fmt::Result {
     if is_plain { f.write_str(text) } else { quoted(f, text) }
 }
 
-fn quoted(f: &mut Formatter<'_>, text: &str) -> fmt::Result {
+pub(crate) fn quoted(f: &mut Formatter<'_>, text: &str) -> fmt::Result {
     f.write_char('"')?;
     for c in text.chars() {
         match c {

@@ -30,6 +30,8 @@ pub(crate) enum Filter {
     Fork,
     Public,
     Visibility,
+    /// `tag:`, and `field.NAME:`.
+    Label,
     Setting(Setting),
 }
 
@@ -79,11 +81,15 @@ const NAMES: &[(&str, Filter)] = &[
     ("count", Filter::Setting(Setting::Count)),
     ("context", Filter::Setting(Setting::Context)),
     ("timeout", Filter::Setting(Setting::Timeout)),
+    ("tag", Filter::Label),
 ];
 
 impl Filter {
     /// The filter of that name, whatever its case.
     pub(crate) fn find(name: &str) -> Option<Filter> {
+        if crate::label_filter::field_name_len(name) == Some(name.len()) {
+            return Some(Filter::Label);
+        }
         NAMES.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, filter)| *filter)
     }
 
@@ -98,7 +104,7 @@ impl Filter {
         match self {
             Filter::Repo | Filter::File | Filter::Lang | Filter::Branch => false,
             Filter::Sym | Filter::Content | Filter::Setting(Setting::Case) => false,
-            Filter::SymKind | Filter::Size | Filter::Setting(_) => true,
+            Filter::SymKind | Filter::Size | Filter::Label | Filter::Setting(_) => true,
             Filter::Archived | Filter::Fork | Filter::Public | Filter::Visibility => true,
         }
     }
@@ -118,6 +124,7 @@ impl Filter {
             Filter::Fork => "fork:no",
             Filter::Public => "public:yes",
             Filter::Visibility => "visibility:public",
+            Filter::Label => "tag:generated",
             Filter::Setting(Setting::Case) => "case:yes",
             Filter::Setting(Setting::Type) => "type:symbol",
             Filter::Setting(Setting::Select) => "select:repo",
@@ -138,7 +145,8 @@ pub(crate) fn nearest_name(unknown: &str) -> Option<&'static str> {
 /// The filter whose name the unknown one is but for one letter, which is hardly chance.
 pub(crate) fn misspelt_name(unknown: &str) -> Option<&'static str> {
     let unknown = unknown.to_ascii_lowercase();
-    let names = NAMES.iter().map(|(name, _)| *name).filter(|name| name.len() > 2);
+    // Too many words of code are one letter away from `tag`.
+    let names = NAMES.iter().map(|(name, _)| *name).filter(|name| name.len() > 2 && *name != "tag");
     let mut near = names.filter(|name| strsim::damerau_levenshtein(&unknown, name) == 1);
     near.next().filter(|_| unknown.len() > 2)
 }

@@ -65,6 +65,8 @@ pub enum Select {
     Repo,
     /// Languages of the matching files.
     Language,
+    /// Tags and fields of the matching files.
+    Label,
 }
 
 impl Sort {
@@ -84,6 +86,7 @@ impl Display for OutputOptions {
             Select::File => " select:file",
             Select::Repo => " select:repo",
             Select::Language => " select:lang",
+            Select::Label => " select:tag",
         })?;
         match Sort::NAMES.iter().find(|(_, sort)| *sort == self.sort) {
             Some((name, sort)) if *sort != Sort::default() => write!(f, " sort:{name}")?,

@@ -21,7 +21,7 @@ use crate::scanner::{Keyword, RegexLiteral, Scanner, Word};
 use crate::settings::{Settings, ValueSpans, no_kind, out_of_range};
 use crate::unsupported;
 use crate::values::{KindFilter, SizeRange};
-use crate::{Field, LangFilter, Limits, Query, QueryError};
+use crate::{Field, LabelFilter, LangFilter, Limits, Query, QueryError};
 
 /// Parses a query and compiles its patterns.
 ///
@@ -266,6 +266,7 @@ impl<'a> Parser<'a> {
             Filter::Sym => RawAtom::Sym(self.name_pattern()?, Vec::new()),
             Filter::SymKind => self.kinds(start)?,
             Filter::Size => self.size()?,
+            Filter::Label => RawAtom::Label(self.label(name)?),
             Filter::Archived => self.fact(filter, fact_filter::ARCHIVED, start)?,
             Filter::Fork => self.fact(filter, fact_filter::FORK, start)?,
             Filter::Public => self.fact(filter, fact_filter::PUBLIC, start)?,
@@ -351,6 +352,23 @@ impl<'a> Parser<'a> {
         Ok(LangFilter { name, place: span.into() })
     }
 
+    /// A star at the end of a word stands for any ending.
+    fn label(&mut self, name: &str) -> Result<LabelFilter, QueryError> {
+        if !self.scanner.at_quote() {
+            let Word { raw, mut text, .. } = self.scanner.word();
+            let is_prefix = raw.strip_suffix('*').is_some_and(|before| !ends_in_escape(before));
+            text.truncate(text.len() - usize::from(is_prefix));
+            return Ok(LabelFilter::new(name, text, is_prefix));
+        }
+        match self.scanner.quoted()? {
+            (text, span) if text.is_empty() => {
+                let error = QueryError::new(BadValue, span, format!("{name}: has no value"));
+                Err(error.hint(format!("{name}:* finds the files that have any")))
+            }
+            (text, _) => Ok(LabelFilter::new(name, text, false)),
+        }
+    }
+
     fn kinds(&mut self, start: usize) -> Result<RawAtom, QueryError> {
         let (value, span) = self.plain()?;
         let kinds = KindFilter::parse(&value, span.clone().into()).ok_or_else(|| no_kind(span))?;
@@ -387,13 +405,16 @@ impl<'a> Parser<'a> {
 fn anchored<'t>(raw: &str, text: &'t str) -> Option<(&'t str, String)> {
     let from_start = raw.starts_with('^');
     let before_end = raw.strip_suffix('$');
-    let is_escaped =
-        |before: &str| before.bytes().rev().take_while(|b| *b == b'\\').count() % 2 == 1;
-    let to_end = before_end.is_some_and(|before| !is_escaped(before));
+    let to_end = before_end.is_some_and(|before| !ends_in_escape(before));
     let core = if from_start { text.strip_prefix('^')? } else { text };
     let core = if to_end { core.strip_suffix('$')? } else { core };
     let (start, end) = (if from_start { "^" } else { "" }, if to_end { "$" } else { "" });
     (from_start || to_end).then(|| (core, format!("{start}{}{end}", regex_syntax::escape(core))))
+}
+
+/// Whether what follows the text is escaped.
+fn ends_in_escape(text: &str) -> bool {
+    text.bytes().rev().take_while(|byte| *byte == b'\\').count() % 2 == 1
 }
 
 /// The error for the negation of a condition that always holds.

@@ -11,7 +11,7 @@ use crate::scanner::RegexLiteral;
 use crate::settings::Settings;
 use crate::values::{KindFilter, SizeRange};
 use crate::{Atom, CaseMode, Expr, Field, LangFilter, Limits, Matcher, MatcherSyntax, Pattern};
-use crate::{Query, QueryError, rewrite};
+use crate::{LabelFilter, Query, QueryError, rewrite};
 
 /// A query as it is written: before its settings are applied and its patterns compiled.
 #[derive(Debug)]
@@ -31,6 +31,7 @@ pub(crate) enum RawAtom {
     SymKind(KindFilter, Range<usize>),
     Size(SizeRange),
     Fact(FactFilter),
+    Label(LabelFilter),
     Repo(RawMatcher),
     File(RawMatcher),
     Branch(RawMatcher),
@@ -157,6 +158,7 @@ impl Resolver<'_> {
             RawAtom::SymKind(_, span) => return Err(lonely_kind(span)),
             RawAtom::Size(range) => Atom::Size(range),
             RawAtom::Fact(filter) => Atom::Fact(filter),
+            RawAtom::Label(filter) => Atom::Label(filter),
             RawAtom::Repo(value) => Atom::Repo(self.matcher(value)?),
             RawAtom::File(value) => Atom::File(self.matcher(value)?),
             RawAtom::Branch(value) => Atom::Branch(self.matcher(value)?),

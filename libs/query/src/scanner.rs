@@ -128,10 +128,11 @@ impl<'a> Scanner<'a> {
         self.rest().starts_with('"') || self.rest().starts_with('“') && self.rest().contains('”')
     }
 
-    /// The filter's name if one begins here: letters or `_`, then a colon.
+    /// The filter's name if one begins here: letters or `_`, or `field.NAME`, then a colon.
     pub(crate) fn filter_name(&self) -> Option<&'a str> {
         let rest = self.rest();
         let len = rest.bytes().take_while(|b| b.is_ascii_alphabetic() || *b == b'_').count();
+        let len = crate::label_filter::field_name_len(rest).unwrap_or(len);
         let is_filter = len > 0 && rest[len..].starts_with(':') && !rest[len..].starts_with("::");
         is_filter.then(|| &rest[..len])
     }

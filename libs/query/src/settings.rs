@@ -40,6 +40,7 @@ enum Selected {
     File,
     Repo,
     Language,
+    Label,
     Content,
     Symbol(Option<KindFilter>),
 }
@@ -133,6 +134,7 @@ impl Settings {
             (_, Some(Selected::File)) | (Kind::File, None) => Select::File,
             (_, Some(Selected::Repo)) | (Kind::Repo, None) => Select::Repo,
             (_, Some(Selected::Language)) => Select::Language,
+            (_, Some(Selected::Label)) => Select::Label,
             _ => Select::Match,
         };
         let pattern_scope = match (kind, selected) {
@@ -212,6 +214,7 @@ fn selected_of(value: &str, at: &ValueSpans) -> Result<Selected, QueryError> {
         ("content", Selected::Content),
         ("language", Selected::Language),
         ("file.path", Selected::File),
+        ("tag", Selected::Label),
     ];
     choose(Filter::Setting(Setting::Select), value, at, &known)
 }

@@ -41,7 +41,6 @@ const FILTERS: &[(&str, &str, &str)] = &[
     ("refs", "references are words", "write NAME alone"),
     ("full", "a word needs no filter", "write NAME alone"),
     ("in", "a word is searched for in texts and paths", "remove it"),
-    ("tag", "tags are not indexed", "write branch:NAME, if there is a branch of that name"),
     ("license", NO_TOPICS, "remove it, and search for a part of the licence"),
     ("topic", NO_TOPICS, "remove it"),
     ("is:archived", OWN_FILTERS, "write archived:only"),

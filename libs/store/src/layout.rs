@@ -11,6 +11,8 @@
 //! eras/{era:020}                                          the greatest is the era of blobs written now
 //! records/{kind}/{name's hash}/{number:020}.pb            one version of a record that coordination has, too
 //! snapshots/{name}.pb                                     one snapshot
+//! plugins/catalogue/{number:020}.json                     the greatest says what is published and installed
+//! plugins/components/{sha256 in hex}.wasm                 one version of a plugin
 //! probe/{random}                                          used and removed at start-up
 //! marker                                                  only in another store than the cluster's, that has generations
 //! ```
@@ -190,6 +192,18 @@ pub(crate) fn record_version(kind: &str, id: RecordId, number: u64) -> Path {
 pub(crate) fn record_version_of(path: &Path) -> Option<(RecordId, u64)> {
     let folder = path.parts().rev().nth(1)?;
     Some((RecordId::from_hex(folder.as_ref())?, number_of(path, ".pb")?))
+}
+
+pub(crate) fn catalogues() -> Path {
+    Path::from("plugins/catalogue")
+}
+
+pub(crate) fn catalogue(number: u64) -> Path {
+    catalogues().join(format!("{number:020}.json"))
+}
+
+pub(crate) fn component(sha256: &str) -> Path {
+    Path::from("plugins/components").join(format!("{sha256}.wasm"))
 }
 
 pub(crate) fn probe(unique: Uuid) -> Path {

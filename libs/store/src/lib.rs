@@ -17,6 +17,7 @@ pub mod manifest;
 mod objects;
 mod other_stores;
 mod packing;
+mod plugins;
 mod probe;
 mod quarantine;
 mod records;

@@ -10,6 +10,7 @@ use crate::{
     },
     config_command::ConfigArgs,
     perf::{PerfArgs, shadow::ShadowArgs},
+    plugin::{PluginArgs, command::CommandArgs},
     quorum_command::QuorumArgs,
     roles::{RoleArgs, query::QueryArgs},
     serve::ServeArgs,
@@ -89,6 +90,10 @@ pub enum Command {
     Grants(GrantsArgs),
     /// List who has signed in, show what they may do, and sign them out.
     People(PeopleArgs),
+    /// Write, try, publish and install plugins. See docs/plugins/README.md.
+    Plugin(PluginArgs),
+    /// Run the command of a plugin: `ax x count-by repo deprecated`.
+    X(CommandArgs),
     /// Put a change that was set aside back into the stream.
     Replay(ReplayArgs),
     /// Print the version.

@@ -6,6 +6,7 @@ mod client;
 mod config;
 mod config_command;
 mod perf;
+mod plugin;
 mod query_args;
 mod quorum_command;
 mod roles;
@@ -52,6 +53,8 @@ fn main() -> ExitCode {
         Command::Keys(args) => client::run_or_fail(client::keys::run(args)),
         Command::Grants(args) => client::run_or_fail(client::grants::run(args)),
         Command::People(args) => client::run_or_fail(client::people::run(args)),
+        Command::Plugin(args) => plugin::run(args),
+        Command::X(args) => client::run_or_fail(plugin::command::run(args)),
         Command::Replay(args) => client::run(client::replay::run(args)),
         Command::Version => config_command::version(),
     }

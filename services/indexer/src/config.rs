@@ -1,10 +1,10 @@
 //! The configuration of an indexer.
 
 use crate::{Health, batch_collector::BatchLimits};
-use ax_engine::MergePolicy;
+use ax_engine::{Analysers, MergePolicy};
 use ax_store::LocalSegmentSources;
 use std::{path::PathBuf, sync::Arc, time::Duration};
-use tokio::sync::Semaphore;
+use tokio::sync::{Semaphore, watch};
 
 /// How an indexer works.
 #[derive(Debug, Clone)]
@@ -16,6 +16,10 @@ pub struct IndexerConfig {
     /// A segment whose definitions would take longer to extract, on all cores, is published without them;
     /// they are added soon afterwards.
     pub symbols_within: Duration,
+    /// The analysers that are installed; `None` while that is not known.
+    pub analysers: watch::Receiver<Option<Analysers>>,
+    /// What they have not seen of a new segment in this time, they see after it is published.
+    pub analysers_within: Duration,
     /// Permits to extract such definitions: as many shards do so at the same time. Shared by all shards of a process,
     /// since each takes as much memory as a merge.
     pub parsing: Arc<Semaphore>,
@@ -55,6 +59,8 @@ impl IndexerConfig {
             scratch,
             symbols: true,
             symbols_within: Duration::from_millis(50),
+            analysers: watch::channel(Some(Analysers::default())).1,
+            analysers_within: Duration::from_millis(200),
             parsing: Arc::new(Semaphore::new(1)),
             seeding: Arc::new(Semaphore::new(1)),
             lease_ttl: Duration::from_secs(3),

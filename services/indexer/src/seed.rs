@@ -116,8 +116,12 @@ impl Worker {
         let mut entries = Vec::with_capacity(old.segments.len());
         for (place, was) in old.segments.iter().enumerate() {
             // The file's own range may be of before a resumption.
-            let placed =
-                |entry| SegmentEntry { range: was.range, expunged_to: was.expunged_to, ..entry };
+            let placed = |entry| SegmentEntry {
+                range: was.range,
+                expunged_to: was.expunged_to,
+                analysed: was.analysed,
+                ..entry
+            };
             let uploaded = self.seeding.uploaded.lock().get(&was.id).cloned();
             if let Some(entry) = uploaded {
                 entries.push(placed(entry));

@@ -244,6 +244,7 @@ impl Worker {
         let is_worth_looking = self.config.symbols && build::is_worth_looking(&ops);
         let known =
             if is_worth_looking { scratch.known_of(&link.manifest).await? } else { Vec::new() };
+        let analysers = self.config.analysers.borrow().clone();
         let plan = BuildPlan {
             shard: self.shard,
             generation: self.sharding.generation,
@@ -252,6 +253,7 @@ impl Worker {
             tokenizer: self.tokenizer()?,
             symbols: self.config.symbols,
             symbols_within: self.config.symbols_within,
+            analysers: analysers.map(|it| (it, self.config.analysers_within)),
             folder: scratch.folder().to_owned(),
             known,
             is_urgent: self.is_served(),

@@ -1,6 +1,6 @@
 //! Resolved settings of ingest. Files and variables are read elsewhere.
 
-use crate::source::Access;
+use crate::{Filter, source::Access};
 use std::{path::PathBuf, time::Duration};
 
 /// Limits and intervals of the ingest role.
@@ -51,6 +51,8 @@ pub struct IngestConfig {
     pub access: Access,
     /// Secrets of push webhooks.
     pub webhooks: WebhookSecrets,
+    /// What texts go through.
+    pub filter: Filter,
 }
 
 impl Default for IngestConfig {
@@ -78,6 +80,7 @@ impl Default for IngestConfig {
             fetch_timeout: Duration::from_secs(3600),
             access: Access::default(),
             webhooks: WebhookSecrets::default(),
+            filter: Filter::default(),
         }
     }
 }

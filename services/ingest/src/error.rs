@@ -61,6 +61,9 @@ pub enum IngestError {
         /// Error of the store.
         reason: String,
     },
+    /// A filter cannot be called, so that nothing is emitted.
+    #[error("nothing is emitted without its filters: {}", .0.message)]
+    Filter(Fault),
     /// Another ingest process wrote the checkpoint of this repository meanwhile.
     #[error("another process took this repository over")]
     Superseded,
@@ -93,6 +96,7 @@ impl IngestError {
             Self::BadRegistration(_) => Code::BadRequest,
             Self::Log(error) => error.code(),
             Self::Blobs { code, .. } | Self::Coordination { code, .. } => *code,
+            Self::Filter(fault) => fault.code,
             Self::Superseded => Code::LeaseLost,
             Self::Disk(_) => Code::StoreFull,
             Self::Stopped => Code::NotReady,

@@ -4,7 +4,7 @@
 //! name or by guessing.
 
 use crate::{
-    content,
+    Filter, content,
     source::{GitRepo, Mirror, SourceLocation, thread_handle},
 };
 use ax_model::{Code, Fault, RepoName};
@@ -31,11 +31,12 @@ const OBJECT_CACHE_BYTES: usize = 16 << 20;
 ///
 /// # Errors
 ///
-/// AX-A015 when the repository or an object is not on this machine, or over a limit.
+/// AX-A015 when the repository or an object is not on this machine, is over a limit, or is left out by a filter.
 pub fn read(
     data_dir: &Path,
     source: &str,
     request: &HistoryRequest,
+    filter: &Filter,
 ) -> Result<HistoryResponse, Fault> {
     let repo = open(data_dir, &request.repo, source)
         .ok_or_else(|| lacks("there is no git repository at hand"))?;
@@ -49,7 +50,9 @@ pub fn read(
     }
     let gone = || lacks("that version of the file is not kept");
     let blob = || {
-        let blob = id(&request.blob).or_else(|| blob_at(&repo, commit?, path)).ok_or_else(gone)?;
+        // Filters go by paths, so that a blob must not be asked for under another one's.
+        let named = id(&request.blob).filter(|_| filter.0.is_none());
+        let blob = named.or_else(|| blob_at(&repo, commit?, path)).ok_or_else(gone)?;
         let size = repo.find_header(blob).map_err(|_| gone())?.size();
         if size > MAX_BYTES { Err(lacks("the file is over 4 MiB")) } else { Ok(blob) }
     };
@@ -63,7 +66,11 @@ pub fn read(
             let mut blob = repo.find_blob(blob()?).map_err(|_| gone())?;
             let text = content::classify(blob.take_data(), None)
                 .map_err(|_| lacks("that version is no text"))?;
-            HistoryResponse { text: text.bytes, blob: blob.id.to_string(), ..Default::default() }
+            let filtered = filter
+                .apply_to(&request.repo, path, text.bytes)
+                .map_err(|it| lacks(&it.message))?;
+            let text = filtered.map_err(|_| lacks("a filter leaves that version out"))?;
+            HistoryResponse { text, blob: blob.id.to_string(), ..Default::default() }
         }
     })
 }

@@ -15,6 +15,7 @@ pub mod connections;
 pub mod content;
 mod emit;
 mod error;
+mod filter;
 pub mod history;
 pub mod memory;
 mod merge_host_facts;
@@ -34,6 +35,7 @@ pub mod webhook;
 
 pub use config::{IngestConfig, WebhookSecrets};
 pub use error::IngestError;
+pub use filter::{Filter, Filtered, TextFilter};
 pub use merge_host_facts::HostReport;
 pub use ports::PublishedOffsets;
 pub use progress::{Phase, Progress};

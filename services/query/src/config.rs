@@ -4,6 +4,7 @@ use crate::{
     access::AccessSettings, hedge::HedgeRule, http::KeepAlive, placement::PlacementRules,
     query_log::QueryLogRules, result_cache::ResultRules, root::RequestLimits, scrub::ScrubRules,
 };
+use ax_plugins::Plugins;
 use ax_store::LocalSegmentSources;
 use std::{net::SocketAddr, path::PathBuf, time::Duration};
 
@@ -51,6 +52,8 @@ pub struct QueryConfig {
     pub results: ResultRules,
     /// File with the ranking's parameters; without one, the defaults.
     pub ranking_file: Option<PathBuf>,
+    /// Its rankers and commands, and the registry; `None` for none.
+    pub plugins: Option<Plugins>,
     /// Whether and where queries are logged.
     pub query_log: QueryLogRules,
     /// How open segments are verified again, to find flipped bits.
@@ -113,6 +116,7 @@ impl QueryConfig {
             local_sources: LocalSegmentSources::default(),
             results: ResultRules::default(),
             ranking_file: None,
+            plugins: None,
             query_log: QueryLogRules::default(),
             scrub: ScrubRules::default(),
             poll: Duration::from_secs(5),

@@ -95,6 +95,7 @@ impl Shared {
             remote: self.remote.as_ref().map_or(remote.clone(), |other| other(generation)),
             query_log: self.query_log.clone(),
             cluster: cluster.clone(),
+            plugins: config.plugins.clone(),
         });
         let readiness =
             Arc::new(Readiness::new(shards.clone(), peers.clone(), self.leaving.clone()));

@@ -5,13 +5,14 @@ locals {
   # Folders by their patterns. Those of a shard are below its generation and its number.
   folders = merge(
     { for folder in ["archive", "boundary", "manifests", "quarantine", "segments"] : folder => "g*/s*/${folder}/" },
-    { for folder in ["blobs", "copies", "eras", "probe", "records", "snapshots"] : folder => "${folder}/" },
+    { for folder in ["blobs", "copies", "eras", "plugins", "probe", "records", "snapshots"] : folder => "${folder}/" },
   )
 
   # `create` is to write names that are not there, `replace` to write over others.
   rights = {
     query = {
-      create  = []
+      # Plugins are published and installed through the API.
+      create  = ["plugins"]
       replace = []
       # A change that was set aside goes from the list once it is replayed.
       delete = ["quarantine"]

@@ -22,6 +22,7 @@ const LAYERS: &[(&str, u32)] = &[
     ("ax-relevance", 2),
     ("ax-store", 2),
     ("ax-cluster", 3),
+    ("ax-plugins", 3),
     ("ax-snapshots", 4),
     ("ax-coordinator", 5),
     ("ax-indexer", 5),
@@ -57,6 +58,11 @@ const ABSENT: &[(&str, &[&str], &str)] = &[
     ("ax-changes", &["ax-engine", "tantivy"], "the stream does not know what an index is"),
     ("ax-coordination", &["ax-proto", "ax-cluster"], "coordination does not know what a shard is"),
     ("ax-hosts", &["gix", "rdkafka"], "it lists repositories; reading them is for ingest"),
+    (
+        "ax-plugins",
+        &["ax-engine", "wasmtime-wasi"],
+        "it does not know who calls it, and a plugin has no files or sockets",
+    ),
     ("ax-store", &["ax-syntax", "tree-sitter", "tantivy"], "the store parses no code"),
 ];
 

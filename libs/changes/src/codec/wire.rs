@@ -166,6 +166,8 @@ fn reason_to(reason: SkipReason) -> proto::SkipReason {
         SkipReason::LfsPointer => proto::SkipReason::LfsPointer,
         SkipReason::Undecodable => proto::SkipReason::Undecodable,
         SkipReason::Unreadable => proto::SkipReason::Unreadable,
+        SkipReason::Filtered => proto::SkipReason::Filtered,
+        SkipReason::FilterFailed => proto::SkipReason::FilterFailed,
     }
 }
 

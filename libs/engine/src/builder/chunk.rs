@@ -5,6 +5,7 @@
 
 use super::{
     SegmentBuilder,
+    analyse::add_found,
     parse_plan::{self, DefinitionSource},
     pending::PendingDoc,
 };
@@ -58,9 +59,10 @@ impl SegmentBuilder {
         for run in runs {
             self.grams.push(&run)?;
         }
-        let (definitions, digests) = extracted.into_iter().unzip();
+        let (definitions, digests): (Vec<_>, _) = extracted.into_iter().unzip();
         self.digests = digests;
-        self.add_definitions(&chunk, definitions)
+        self.analyse(&mut chunk, &definitions);
+        self.add_definitions(chunk, definitions)
     }
 
     /// Decides where each document's definitions come from.
@@ -100,10 +102,12 @@ impl SegmentBuilder {
 
     fn add_definitions(
         &mut self,
-        chunk: &[PendingDoc],
+        chunk: Vec<PendingDoc>,
         definitions: Vec<Definitions>,
     ) -> Result<()> {
-        for (pending, definitions) in chunk.iter().zip(definitions) {
+        for (mut pending, mut definitions) in chunk.into_iter().zip(definitions) {
+            add_found(&mut definitions.symbols, &mut pending.findings, &pending.text);
+            self.findings.push(pending.findings);
             let flags = &mut self.docs[pending.doc as usize].flags;
             *flags |= if definitions.given_up { flag::NO_SYMBOLS } else { 0 };
             *flags |= if definitions.unparsed { flag::UNPARSED } else { 0 };
@@ -233,6 +237,7 @@ mod tests {
             text: Bytes::from_static(b"fn one() {}"),
             language: ax_syntax::find_language("rust"),
             known: None,
+            findings: Vec::new(),
         };
         let copy = || DefinitionSource::Known(Definitions::default());
         let num_waits = |sources: Vec<DefinitionSource>| {

@@ -41,6 +41,7 @@ impl SegmentBuilder {
                     repositories::write(self.repositories.values(), &mut out)?;
                     self.symbols.write(&mut out, &options.scratch_dir)?;
                     self.marks.write(&mut out)?;
+                    self.findings.write(&mut out)?;
                     grams.finish(&mut out, "content", num_blocks)
                 },
             )
@@ -50,8 +51,9 @@ impl SegmentBuilder {
         let entry = manifest_entry(&footer);
         let (num_bytes, checksum) = out.finish(footer)?;
         persist(self.file, dest)?;
+        let analysed = self.analysis.map_or(0, |it| it.stamp());
         Ok(BuiltSegment {
-            entry: SegmentEntry { num_bytes, checksum, ..entry },
+            entry: SegmentEntry { num_bytes, checksum, analysed, ..entry },
             path: dest.to_owned(),
             extraction: self.extraction,
         })

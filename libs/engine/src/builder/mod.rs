@@ -1,8 +1,9 @@
 //! Building a segment from changes, in bounded memory.
 //!
-//! The methods of [`SegmentBuilder`] are in several files, each of which uses only those before it: `chunk` indexes
-//! the documents that wait, `put` takes documents and indexes them once there are many, `finish` writes the file.
+//! The methods of [`SegmentBuilder`] are in several files, each of which uses only those before it: `analyse` and
+//! `chunk` index the documents that wait, `put` takes documents and indexes them once there are many, `finish` writes the file.
 
+mod analyse;
 mod chunk;
 mod finish;
 mod parse_plan;
@@ -14,6 +15,7 @@ use crate::{
     BuildOptions, EngineError, Extraction, Result,
     blocks::BlocksBuilder,
     docs::{DocRecord, Interner},
+    findings::FindingsBuilder,
     format::section,
     grams::{GramBuilder, GramSorter},
     keys::KeysBuilder,
@@ -25,6 +27,7 @@ use crate::{
 };
 use ax_model::{DocKey, RepoName, RepositoryInfo, Tokenizer};
 use parse_plan::{CommonRules, ParseBudget};
+pub(crate) use pending::Known;
 use pending::PendingDoc;
 pub(crate) use pool::BuildPool;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
@@ -54,6 +57,8 @@ pub struct SegmentBuilder {
     digests: Vec<Digest>,
     symbols: SymbolsBuilder,
     marks: SyntaxRangesBuilder,
+    analysis: Option<analyse::Analysis>,
+    findings: FindingsBuilder,
     known: Vec<Arc<KnownSegment>>,
     rules: CommonRules,
     budget: ParseBudget,
@@ -101,6 +106,8 @@ impl SegmentBuilder {
             digests: Vec::new(),
             symbols: SymbolsBuilder::default(),
             marks: SyntaxRangesBuilder::default(),
+            analysis: None,
+            findings: FindingsBuilder::default(),
             known: Vec::new(),
             rules: CommonRules::default(),
             budget: ParseBudget::default(),

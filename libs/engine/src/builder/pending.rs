@@ -1,6 +1,7 @@
 //! Documents that wait to be indexed.
 
 use crate::definitions::Definitions;
+use ax_proto::manifest::Finding;
 use ax_syntax::Language;
 use bytes::Bytes;
 
@@ -13,4 +14,14 @@ pub(super) struct PendingDoc {
     pub(super) language: Option<&'static Language>,
     /// Definitions that the caller gave with the document.
     pub(super) known: Option<Definitions>,
+    /// What analysers say of it.
+    pub(super) findings: Vec<Finding>,
+}
+
+/// What a merge knows of a document already.
+#[derive(Default)]
+pub(crate) struct Known {
+    /// Without those of analysers.
+    pub(crate) definitions: Option<Definitions>,
+    pub(crate) findings: Vec<Finding>,
 }

@@ -1,9 +1,11 @@
 //! Taking documents and deletions.
 
-use super::{SegmentBuilder, pending::PendingDoc};
+use super::{
+    SegmentBuilder,
+    pending::{Known, PendingDoc},
+};
 use crate::{
     Doc, EngineError, Result,
-    definitions::Definitions,
     docs::{DocRecord, flag, is_storable},
     keys::KeyKind,
     languages, path,
@@ -27,16 +29,12 @@ impl SegmentBuilder {
     /// [`EngineError::Unindexable`] when the key is a repository's or a text is over 4 GiB; then nothing has
     /// changed. After any other error the builder cannot be used any more.
     pub fn put(&mut self, key: &DocKey, versions: Vec<Doc>) -> Result<()> {
-        let versions = versions.into_iter().map(|doc| (doc, None)).collect();
+        let versions = versions.into_iter().map(|doc| (doc, Known::default())).collect();
         self.put_known(key, versions)
     }
 
     /// As [`Self::put`], with the definitions that are known already, so that a merge parses nothing again.
-    pub(crate) fn put_known(
-        &mut self,
-        key: &DocKey,
-        versions: Vec<(Doc, Option<Definitions>)>,
-    ) -> Result<()> {
+    pub(crate) fn put_known(&mut self, key: &DocKey, versions: Vec<(Doc, Known)>) -> Result<()> {
         if versions.is_empty() {
             return self.delete(key);
         }
@@ -63,7 +61,7 @@ impl SegmentBuilder {
         Ok(())
     }
 
-    fn check(&self, key: &DocKey, versions: &[(Doc, Option<Definitions>)]) -> Result<()> {
+    fn check(&self, key: &DocKey, versions: &[(Doc, Known)]) -> Result<()> {
         check_is_file(key)?;
         let mut text_bytes = self.text_bytes;
         for (doc, _) in versions {
@@ -85,7 +83,7 @@ impl SegmentBuilder {
         Ok(())
     }
 
-    fn add_doc(&mut self, key: &DocKey, number: u32, doc: Doc, known: Option<Definitions>) {
+    fn add_doc(&mut self, key: &DocKey, number: u32, doc: Doc, known: Known) {
         let Doc { version, text, committed_at_ms } = doc;
         let (text, skip) = match text {
             Ok(text) => (text, None),
@@ -119,7 +117,8 @@ impl SegmentBuilder {
         self.text_bytes = end;
         self.pending_bytes += text.len();
         let language = language.filter(|language| language.has_definitions());
-        self.pending.push(PendingDoc { doc: id, path: key.path.clone(), text, language, known });
+        let (path, Known { definitions: known, findings }) = (key.path.clone(), known);
+        self.pending.push(PendingDoc { doc: id, path, text, language, known, findings });
     }
 }
 

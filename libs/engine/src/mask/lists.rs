@@ -12,7 +12,7 @@ use ax_query::grams::GramQuery;
 use std::{
     ops::Range,
     sync::{
-        OnceLock,
+        Mutex, OnceLock,
         atomic::{AtomicU64, Ordering},
     },
 };
@@ -24,19 +24,24 @@ const WORTH_KEEPING: u32 = 512;
 const DOCS_PER_RANGE: usize = 64;
 /// A mask is narrow if it has at most one of so many documents, blocks or keys. Wider ones skip too little.
 const NARROW: u64 = 4;
+/// Runs of names that one search looks through for visible ones: about a millisecond, so that it keeps its deadline.
+const RUNS_PER_SEARCH: u32 = 1024;
 
-/// The runs of names with a visible definition. To find them takes reading all runs, so that this is done only once
-/// searches have read as many.
+/// The runs of names with a visible definition. To find them takes reading all runs, so that this begins only once
+/// searches have read as many. Each of them then does a part.
 #[derive(Debug)]
 pub(super) struct SeenRuns {
     pub(super) num_all: u32,
     num_read: AtomicU64,
+    /// The next run to look at, and the visible ones before it.
+    so_far: Mutex<(u32, BitSet)>,
     seen: OnceLock<BitSet>,
 }
 
 impl SeenRuns {
     pub(super) fn new(num_all: u32) -> Self {
-        Self { num_all, num_read: AtomicU64::new(0), seen: OnceLock::new() }
+        let so_far = Mutex::new((0, BitSet::none(num_all)));
+        Self { num_all, num_read: AtomicU64::new(0), so_far, seen: OnceLock::new() }
     }
 }
 
@@ -128,10 +133,10 @@ impl LiveSegment {
     pub(crate) fn visible_runs(&self, mut runs: Vec<u32>) -> Result<Vec<u32>> {
         let is_narrow = |mask: &&Mask| mask.num_docs * NARROW <= self.segment.num_docs();
         let Some(mask) = self.mask.as_deref().filter(is_narrow) else { return Ok(runs) };
-        let SeenRuns { num_all, num_read, seen } = &mask.runs;
+        let SeenRuns { num_all, num_read, seen, .. } = &mask.runs;
         let before = num_read.fetch_add(runs.len() as u64, Ordering::Relaxed);
-        if (before..before + runs.len() as u64).contains(&u64::from(*num_all)) {
-            let _ = seen.set(self.runs_within(mask)?);
+        if seen.get().is_none() && before + runs.len() as u64 > u64::from(*num_all) {
+            self.find_more_runs(mask)?;
         }
         if let Some(seen) = seen.get() {
             runs.retain(|run| seen.has(*run));
@@ -139,10 +144,11 @@ impl LiveSegment {
         Ok(runs)
     }
 
-    fn runs_within(&self, mask: &Mask) -> Result<BitSet> {
-        let symbols = &self.segment.symbols;
-        let mut seen = BitSet::none(symbols.num_units());
-        for number in 0..symbols.num_units() {
+    fn find_more_runs(&self, mask: &Mask) -> Result<()> {
+        let Ok(mut so_far) = mask.runs.so_far.try_lock() else { return Ok(()) };
+        let ((next, seen), symbols) = (&mut *so_far, &self.segment.symbols);
+        let end = symbols.num_units().min(*next + RUNS_PER_SEARCH);
+        for number in *next..end {
             let (mut run, mut is_seen) = (symbols.unit(number), false);
             while !is_seen && let Some(named) = run.next_name()? {
                 named.each_place(|place| is_seen |= mask.docs.has(place.doc))?;
@@ -151,7 +157,11 @@ impl LiveSegment {
                 seen.insert(number);
             }
         }
-        Ok(seen)
+        *next = end;
+        if end == symbols.num_units() {
+            let _ = mask.runs.seen.set(seen.clone());
+        }
+        Ok(())
     }
 
     fn blocks_if_few(&self, of: u64) -> Option<Vec<u32>> {

@@ -7,8 +7,9 @@ pub use expunging::plan_expunging;
 pub use policy::{MergePolicy, plan_merges};
 
 use crate::{
-    BuildOptions, BuiltSegment, Doc, EngineError, KnownSegment, Result, SegmentBuilder, Snapshot,
-    builder::BuildPool,
+    Analysers, BuildOptions, BuiltSegment, Doc, EngineError, KnownSegment, Result, SegmentBuilder,
+    Snapshot,
+    builder::{BuildPool, Known},
     definitions::Definitions,
     docs::flag,
     keys::KeyKind,
@@ -39,15 +40,16 @@ pub fn merge(
     options: BuildOptions,
     dest: &Path,
 ) -> Result<BuiltSegment> {
-    merge_knowing(snapshot, range, options, Vec::new(), dest)
+    merge_knowing(snapshot, range, options, (Vec::new(), None), dest)
 }
 
-/// As [`merge`], with segments from which definitions are copied where that is cheaper than to parse.
+/// As [`merge`], with segments from which definitions are copied where that is cheaper than to parse; and with
+/// analysers, which see what they have not seen yet. Without those, findings are copied.
 pub fn merge_knowing(
     snapshot: &Snapshot,
     range: Range<usize>,
     options: BuildOptions,
-    known: Vec<Arc<KnownSegment>>,
+    (known, analysers): (Vec<Arc<KnownSegment>>, Option<Analysers>),
     dest: &Path,
 ) -> Result<BuiltSegment> {
     let outside = || EngineError::Unindexable(format!("merge of segments {range:?}"));
@@ -58,7 +60,14 @@ pub fn merge_knowing(
         Copying { reparse: if parse { Reparse::Unparsed } else { Reparse::Nothing }, share: None };
     let mut builder = SegmentBuilder::new(options)?;
     builder.reuse(known);
-    builder.runs_on(if parse { BuildPool::Background } else { BuildPool::Merges });
+    builder.runs_on(if parse || analysers.is_some() {
+        BuildPool::Background
+    } else {
+        BuildPool::Merges
+    });
+    if let Some(analysers) = analysers {
+        builder.analyse_by(analysers, None);
+    }
     builder.tokenize_by(parts[parts.len() - 1].segment.tokenizer());
     for part in parts {
         copy(part, how, &mut builder)?;
@@ -160,7 +169,7 @@ fn read(
     doc: u32,
     reparse: Reparse,
     symbols: &[(u32, DefinitionPlace)],
-) -> Result<(Doc, Option<Definitions>)> {
+) -> Result<(Doc, Known)> {
     let segment = &part.segment;
     let record = segment.docs.record(doc)?;
     let encoding = segment.docs.strings.encodings.get(record.encoding as usize);
@@ -187,7 +196,8 @@ fn read(
         unparsed,
     };
     let is_copied = reparse == Reparse::Nothing || reparse == Reparse::Unparsed && !unparsed;
-    let known = is_copied.then_some(known);
+    let findings = segment.findings.of(doc).to_vec();
+    let known = Known { definitions: is_copied.then_some(known), findings };
     Ok((Doc { version, text, committed_at_ms: record.committed_at_ms }, known))
 }
 
@@ -200,7 +210,9 @@ fn symbols_of(
     let of_doc = symbols[start..].iter().take_while(|(_, place)| place.doc == doc);
     let segment = &part.segment;
     let kinds = &segment.docs.strings.symbol_kinds;
+    let of_analysers = segment.findings.defined(doc);
     of_doc
+        .filter(|(_, place)| of_analysers.binary_search(&place.start).is_err())
         .map(|(name, place)| segment.symbols.restore(segment.symbols.name(*name)?, *place, kinds))
         .collect()
 }

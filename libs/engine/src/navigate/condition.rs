@@ -69,6 +69,7 @@ fn of_atom(atom: &Atom) -> Result<Condition<'_>> {
         Atom::Fact(filter) => Box::new(|it| {
             filter.holds(&it.part.repositories.facts_of(facts(it.part, it.place.doc).repo))
         }),
+        Atom::Label(filter) => Box::new(|it| it.part.segment.findings.has(it.place.doc, filter)),
         Atom::Text { .. } => Box::new(|_| false), // `SymbolQuery::of` takes no query with one
     })
 }

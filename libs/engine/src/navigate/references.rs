@@ -268,7 +268,10 @@ impl Candidate<'_> {
                     Some(known) => known,
                     unknown => unknown.insert(segment.marks.of(doc)?),
                 };
-                if is_prose(marks.as_ref(), at) && !is_defined(at) {
+                if is_prose(marks.as_ref(), at)
+                    && !is_defined(at)
+                    && !segment.findings.is_reference(doc, at as u32)
+                {
                     continue;
                 }
                 num_occurrences += 1;

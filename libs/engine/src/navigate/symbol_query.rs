@@ -100,7 +100,11 @@ impl<'q> SymbolQuery<'q> {
                 Atom::Fact(filter) => facts.push(*filter),
                 Atom::File(matcher) => files.push(matcher),
                 Atom::Lang(filter) => of_languages.push(languages::canonical(&filter.name)),
-                Atom::Sym { .. } | Atom::Text { .. } | Atom::Branch(_) | Atom::Size(_) => {
+                Atom::Sym { .. }
+                | Atom::Text { .. }
+                | Atom::Branch(_)
+                | Atom::Size(_)
+                | Atom::Label(_) => {
                     rest.push(member);
                 }
             }

@@ -174,6 +174,9 @@ impl CandidateSelector<'_> {
                 Ok(filtered(within, |doc| matching[docs.language(doc) as usize]))
             }
             PlanNode::Size(range) => Ok(filtered(within, |doc| range.holds(docs.num_bytes(doc)))),
+            PlanNode::Label(filter) => {
+                Ok(filtered(within, self.part.segment.findings.matching(filter)))
+            }
         }
     }
 

@@ -3,7 +3,7 @@
 use super::{finder::Finder, path_filter::PathFilter};
 use crate::{EngineError, PlannedPattern, Result, Stop, languages, rank::Terms};
 use ax_query::{
-    Atom, Expr, FactFilter, Field, Matcher, Pattern, Query, SizeRange,
+    Atom, Expr, FactFilter, Field, LabelFilter, Matcher, Pattern, Query, SizeRange,
     grams::{GramLimits, GramQuery, plan},
 };
 use ax_syntax::Kind;
@@ -42,6 +42,7 @@ pub(super) enum PlanNode {
     Branch(usize),
     Language(usize),
     Size(SizeRange),
+    Label(LabelFilter),
 }
 
 /// A pattern to find in text, and perhaps in the path.
@@ -116,7 +117,12 @@ impl<'q> Plan<'q> {
                 Atom::Text { .. } => texts.next().map(|a| (&a.finder, &a.grams, a.multi_line))?,
                 Atom::Sym { .. } => symbols.next().map(|a| (&a.finder, &a.grams, false))?,
                 Atom::File(_) => files.next().map(|a| (&a.finder, &a.grams, false))?,
-                Atom::Repo(_) | Atom::Branch(_) | Atom::Lang(_) | Atom::Size(_) | Atom::Fact(_) => {
+                Atom::Repo(_)
+                | Atom::Branch(_)
+                | Atom::Lang(_)
+                | Atom::Size(_)
+                | Atom::Fact(_)
+                | Atom::Label(_) => {
                     return None;
                 }
             };
@@ -179,6 +185,7 @@ impl<'q> Plan<'q> {
                 PlanNode::Language(push(&mut self.languages, name))
             }
             Atom::Size(range) => PlanNode::Size(*range),
+            Atom::Label(filter) => PlanNode::Label(filter.clone()),
             Atom::Fact(filter) => PlanNode::Repo(push(&mut self.repos, RepoAtom::Fact(*filter))),
         })
     }
@@ -224,7 +231,7 @@ impl PlanNode {
     fn cost(&self) -> u32 {
         match self {
             Self::Repo(_) | Self::Language(_) | Self::Size(_) => 0,
-            Self::Branch(_) => 1,
+            Self::Branch(_) | Self::Label(_) => 1,
             Self::Text(_) => 2,
             Self::Symbol(_) => 3,
             Self::And(_) => 4,

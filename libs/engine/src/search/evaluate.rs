@@ -85,6 +85,7 @@ impl Document<'_> {
                 self.plan.languages[*i][self.segment.docs.language(self.doc) as usize]
             }
             PlanNode::Size(range) => range.holds(self.segment.docs.num_bytes(self.doc)),
+            PlanNode::Label(filter) => self.segment.findings.has(self.doc, filter),
         }
     }
 

@@ -100,7 +100,7 @@ impl Search<'_> {
         let definition = document.line_of_definition(shown, all, text_caches);
         let lines = show(document.segment, document.doc, all, definition.as_ref(), self.options);
         let mut file = self.file(&candidate, document, lines, num_lines, path_ranges)?;
-        if self.options.explain
+        if (self.options.explain || self.options.signals)
             && let Some(ranking) = &self.ranking
         {
             let inputs = &document.plan.ranking_inputs;
@@ -136,6 +136,13 @@ impl Search<'_> {
             committed_at_ms: record.committed_at_ms,
             path_ranges: path_ranges.to_vec(),
             signals: Vec::new(),
+            labels: document
+                .segment
+                .findings
+                .labels(document.doc)
+                .into_iter()
+                .map(str::to_owned)
+                .collect(),
         })
     }
 }

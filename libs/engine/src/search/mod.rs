@@ -348,14 +348,18 @@ impl Search<'_> {
     fn groups(&self, by: GroupBy, hits: &[Hit]) -> Vec<GroupCount> {
         let mut groups: BTreeMap<&str, (u64, u64)> = BTreeMap::new();
         for hit in hits {
-            let docs = &self.snapshot.parts[hit.candidate.part as usize].segment.docs;
-            let name = match by {
-                GroupBy::Repo => &docs.strings.repos[docs.repo(hit.candidate.doc) as usize],
-                GroupBy::Language => docs.strings.language(docs.language(hit.candidate.doc)),
+            let segment = &self.snapshot.parts[hit.candidate.part as usize].segment;
+            let (docs, doc) = (&segment.docs, hit.candidate.doc);
+            let mut count = |name| {
+                let (num_files, num_lines) = groups.entry(name).or_default();
+                *num_files += 1;
+                *num_lines += hit.num_lines;
             };
-            let (num_files, num_lines) = groups.entry(name).or_default();
-            *num_files += 1;
-            *num_lines += hit.num_lines;
+            match by {
+                GroupBy::Repo => count(docs.strings.repos[docs.repo(doc) as usize].as_str()),
+                GroupBy::Language => count(docs.strings.language(docs.language(doc))),
+                GroupBy::Label => segment.findings.labels(doc).into_iter().for_each(count),
+            }
         }
         let count = |(name, (num_files, num_lines)): (&str, _)| GroupCount {
             name: name.to_owned(),

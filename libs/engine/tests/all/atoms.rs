@@ -179,6 +179,7 @@ fn atom_holds(atom: &Atom, file: &File) -> bool {
             })
         }
         Atom::Size(range) => range.holds(num_bytes(file)),
+        Atom::Label(_) => false,
         Atom::Fact(filter) => filter.holds(&facts_of(file.repo)),
     }
 }
@@ -260,6 +261,7 @@ fn counts(by: GroupBy, files: &[&File]) -> Vec<(String, u64)> {
         let text = file.text.as_deref().unwrap_or_default();
         let name = match by {
             GroupBy::Repo => file.repo,
+            GroupBy::Label => unreachable!("these files have none"),
             GroupBy::Language => ax_syntax::detect(&file.path, text).map_or("", |l| l.name),
         };
         *counts.entry(name.to_owned()).or_default() += 1;

@@ -7,6 +7,7 @@ mod compaction;
 mod conversion;
 mod damage;
 mod each_definition;
+mod findings;
 mod fold;
 mod kept_inputs;
 mod mask;

@@ -26,6 +26,8 @@ pub enum Measure {
     Time,
     /// Bytes held.
     Memory,
+    /// Fuel of a plugin.
+    Fuel,
 }
 
 impl Measure {
@@ -33,6 +35,7 @@ impl Measure {
         match self {
             Self::Time => format!("{number} samples"),
             Self::Memory => format!("{:.1} MB", number as f64 / 1e6),
+            Self::Fuel => format!("{number} fuel"),
         }
     }
 
@@ -40,6 +43,7 @@ impl Measure {
         match self {
             Self::Time => "time on a core",
             Self::Memory => "memory held",
+            Self::Fuel => "fuel used",
         }
     }
 }

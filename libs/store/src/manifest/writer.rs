@@ -70,6 +70,7 @@ fn segment_to_wire(entry: &SegmentEntry) -> wire::SegmentEntry {
         num_tombstones: entry.num_tombstones,
         num_unparsed: entry.num_unparsed,
         unparsed_bytes: entry.unparsed_bytes,
+        analysed: entry.analysed,
         range_from: entry.range.from.0,
         range_to: entry.range.to.0,
         codec: codec.into(),

@@ -15,6 +15,7 @@ use crate::{
 };
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
+use object_store::path::Path;
 use std::collections::BTreeMap;
 
 /// Most deletions at the same time.
@@ -78,17 +79,26 @@ impl Store {
     ) -> Result<bool, StoreError> {
         let path = layout::record_version(kind, id, number);
         let object = Frame(Kind::Record).wrap(1, value.unwrap_or_default());
-        let mut failure = exists_but_missing(&path);
+        self.create_version(&path, object).await
+    }
+
+    /// Creates one link of a chain. False when the name is taken by another content.
+    pub(crate) async fn create_version(
+        &self,
+        path: &Path,
+        object: Bytes,
+    ) -> Result<bool, StoreError> {
+        let mut failure = exists_but_missing(path);
         for attempt in self.objects.retry_policy.tries() {
-            match self.objects.create(&path, object.clone()).await {
+            match self.objects.create(path, object.clone()).await {
                 Created::Yes => return Ok(true),
                 Created::No(error) => return Err(error),
                 // Perhaps an earlier try of this call created it: the content tells.
                 Created::Exists => {}
                 Created::Unknown(error) => failure = error,
             }
-            if let Some(found) = self.objects.read(&path, MAX_BYTES).await? {
-                self.objects.make_durable(&path).await?;
+            if let Some(found) = self.objects.read(path, MAX_BYTES).await? {
+                self.objects.make_durable(path).await?;
                 return Ok(found == object);
             }
             self.objects.retry_policy.wait(attempt).await;

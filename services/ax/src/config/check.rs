@@ -49,6 +49,7 @@ pub fn validate(config: &Config) -> Result<(), Fault> {
     let every = config.coordinator.collect_blobs_seconds;
     within("coordinator.collect_blobs_seconds", every, 86_400, 365 * 86_400)?;
     super::connections::validate(config)?;
+    super::plugins::validate(&config.plugins)?;
     within("ingest.max_file_bytes", config.ingest.max_file_bytes, 1024, 256 << 20)?;
     within("ingest.max_branches", config.ingest.max_branches.into(), 1, 1024)?;
     within("ingest.spread", config.ingest.spread.into(), 1, 4096)?;

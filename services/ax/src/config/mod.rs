@@ -6,6 +6,7 @@ pub mod address;
 mod check;
 mod connections;
 mod coordination;
+mod plugins;
 mod raw;
 mod secret_files;
 pub mod secrets;
@@ -57,6 +58,8 @@ pub struct Config {
     pub query: QuerySection,
     /// The log of queries to a query node.
     pub query_log: QueryLogSection,
+    /// What plugins may do.
+    pub plugins: ax_plugins::Policy,
     /// Logs, metrics and traces.
     pub telemetry: TelemetryConfig,
 }

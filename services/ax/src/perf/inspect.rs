@@ -50,7 +50,7 @@ pub async fn run(args: InspectArgs) -> Result<ExitCode, PerfError> {
     for (name, share) in flame::hottest(&folded, SHOWN) {
         let name = visible(&name);
         match measure {
-            Measure::Time => line(format_args!("{:5.1} %  {name}", share * 100.0)),
+            Measure::Time | Measure::Fuel => line(format_args!("{:5.1} %  {name}", share * 100.0)),
             Measure::Memory => {
                 let bytes = size((share * total as f64) as u64);
                 line(format_args!("{bytes:>9}  {:5.1} %  {name}", share * 100.0));

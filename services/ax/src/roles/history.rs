@@ -4,6 +4,7 @@ use crate::config::Config;
 use async_trait::async_trait;
 use ax_cluster::{Cluster, Registration};
 use ax_model::{Code, ContentHash, Fault};
+use ax_plugins::Plugins;
 use ax_proto::search::{HistoryRequest, HistoryResponse};
 use ax_query_node::{
     History,
@@ -29,10 +30,14 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 const AWAY: &str = "ingest does not answer at `query.history_urls`";
 
 /// The repositories that ingest reads in this process, unless `ingest.history` is off.
-pub fn local(config: &Config, cluster: &Cluster) -> Option<Arc<dyn History>> {
+pub fn local(config: &Config, cluster: &Cluster, plugins: &Plugins) -> Option<Arc<dyn History>> {
     let data_dir = super::ingest::settings(config).data_dir;
-    let local =
-        Local { cluster: cluster.clone(), data_dir, turns: Arc::new(Semaphore::new(AT_ONCE)) };
+    let local = Local {
+        cluster: cluster.clone(),
+        plugins: plugins.clone(),
+        data_dir,
+        turns: Arc::new(Semaphore::new(AT_ONCE)),
+    };
     config.ingest.history.then(|| Arc::new(local) as _)
 }
 
@@ -50,8 +55,8 @@ pub fn remote(config: &Config) -> Option<Arc<dyn History>> {
 }
 
 /// `POST /history` of ingest. Code hosts reach its port, too: without a token there is no such route.
-pub fn routes(config: &Config, cluster: &Cluster) -> Router {
-    let Some((history, token)) = local(config, cluster).zip(token(config)) else {
+pub fn routes(config: &Config, cluster: &Cluster, plugins: &Plugins) -> Router {
+    let Some((history, token)) = local(config, cluster, plugins).zip(token(config)) else {
         return Router::new();
     };
     let answer = move |body: Bytes| async move {
@@ -73,6 +78,7 @@ fn token(config: &Config) -> Option<String> {
 
 struct Local {
     cluster: Cluster,
+    plugins: Plugins,
     data_dir: PathBuf,
     turns: Arc<Semaphore>,
 }
@@ -85,10 +91,11 @@ impl History for Local {
         let source = found.ok_or_else(|| lacks("the repository is not registered"))?.source;
         let turn = tokio::time::timeout(TIMEOUT, self.turns.clone().acquire_owned()).await;
         let turn = turn.map_err(|_| lacks("too many people ask for history now"))?;
-        let data_dir = self.data_dir.clone();
+        let state = self.plugins.now().ok_or_else(|| lacks("the filters are not loaded yet"))?;
+        let (data_dir, filter) = (self.data_dir.clone(), super::plugins::filter_of(&state));
         blocking(move || {
             let _turn = turn;
-            ax_ingest::history::read(&data_dir, &source, &request)
+            ax_ingest::history::read(&data_dir, &source, &request, &filter)
         })
         .await?
     }

@@ -1,7 +1,7 @@
 //! `ax indexer`.
 
 use super::{
-    backends, member, ops,
+    backends, member, ops, plugins,
     process::Started,
     shutdown::on_drain,
     startup::{Backends, Startup},
@@ -10,6 +10,7 @@ use crate::config::Config;
 use ax_cluster::Role;
 use ax_indexer::{Indexer, IndexerConfig, IndexerDeps};
 use ax_model::Fault;
+use ax_plugins::World;
 use ax_store::LocalSegmentSources;
 use axum::Router;
 use std::time::Duration;
@@ -38,6 +39,8 @@ pub async fn run(started: Started) -> Result<(), Fault> {
     let opened = start.finish(start.connect_with_changes(&config)).await?;
     let Some((connected, log)) = opened else { return Ok(()) };
     let Backends { cluster, store, .. } = connected;
+    let plugins = plugins::start(&config, &store, &cluster, &[World::Analyser]);
+    let settings = IndexerConfig { analysers: plugins::analysers(&plugins), ..settings };
     let http = format!("http://{}", config.indexer.listen);
     let member = member(&config, Role::Indexer, "indexer", http);
     let drain = on_drain(&cluster, &member.id, &shutdown);

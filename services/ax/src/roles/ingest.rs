@@ -1,7 +1,7 @@
 //! `ax ingest`.
 
 use super::{
-    member_id, ops,
+    member_id, ops, plugins,
     process::Started,
     shutdown::{Drain, on_drain},
     startup::{Backends, Startup},
@@ -16,6 +16,7 @@ use ax_ingest::{
     webhook,
 };
 use ax_model::{Fault, Generation, Router};
+use ax_plugins::{Plugins, World};
 use ax_store::Store;
 use axum::{extract::Request, http::StatusCode, response::IntoResponse as _};
 use std::{path::PathBuf, sync::Arc, time::Duration};
@@ -77,8 +78,7 @@ fn absolute(path: &std::path::Path) -> PathBuf {
 /// Starts ingest in this process. The handle that it returns takes pushes.
 pub async fn start(
     config: &Config,
-    cluster: &Cluster,
-    store: &Store,
+    (cluster, store, plugins): (&Cluster, &Store, &Plugins),
     log: &Arc<dyn ChangeLog>,
     work: &mut JoinSet<()>,
     shutdown: &CancellationToken,
@@ -107,7 +107,7 @@ pub async fn start(
     let replicator = Replicator::new(cluster.clone(), store.clone());
     work.spawn(Connections::start(replicator, connections, handle.clone(), shutdown.clone())?);
     let stop = shutdown.clone();
-    work.spawn(service.run(stop));
+    work.spawn(service.with_filters(plugins::filters(plugins)).run(stop));
     let member =
         Member { id: holder, ..super::member(config, Role::Ingest, "ingest", http(config)) };
     let drain = on_drain(cluster, &member.id, shutdown);
@@ -149,9 +149,11 @@ pub async fn run(started: Started) -> Result<(), Fault> {
     let opened = starting.finish(starting.connect_with_changes(&config)).await?;
     let Some((connected, log)) = opened else { return Ok(()) };
     let Backends { cluster, store, .. } = connected;
-    let (handle, drain) = start(&config, &cluster, &store, &log, &mut work, &shutdown).await?;
+    let plugins = plugins::start(&config, &store, &cluster, &[World::Filter]);
+    let (handle, drain) =
+        start(&config, (&cluster, &store, &plugins), &log, &mut work, &shutdown).await?;
     let routes = webhook::router(handle, settings(&config).webhooks);
-    let _ = pushes.set(routes.merge(super::history::routes(&config, &cluster))); // set only here
+    let _ = pushes.set(routes.merge(super::history::routes(&config, &cluster, &plugins))); // set only here
     while work.join_next().await.is_some() {}
     drain.confirm().await;
     Ok(())

@@ -13,6 +13,7 @@ pub mod ingest;
 mod kafka;
 pub mod ops;
 pub mod other_stores;
+pub mod plugins;
 pub mod process;
 pub mod profile;
 pub mod protection;
@@ -26,7 +27,12 @@ use crate::config::{Config, address};
 use ax_cluster::{Member, Role};
 use ax_model::{Fault, now_ms};
 use clap::Args;
-use std::path::PathBuf;
+use std::{
+    path::PathBuf,
+    sync::{Mutex, PoisonError},
+};
+
+static OWN_MEMBERS: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
 /// Arguments of a role.
 #[derive(Debug, Args)]
@@ -64,7 +70,14 @@ pub fn resolve_config(mut config: Config, role: &str) -> Result<Config, Fault> {
 pub fn member_id(config: &Config, role: &str) -> String {
     let run = uuid::Uuid::new_v4().simple().to_string();
     let node = if config.cluster.node.is_empty() { role } else { &config.cluster.node };
-    format!("{node}-{}", &run[..8])
+    let id = format!("{node}-{}", &run[..8]);
+    OWN_MEMBERS.lock().unwrap_or_else(PoisonError::into_inner).push(id.clone());
+    id
+}
+
+/// The names that [`member_id`] has made in this process.
+pub fn own_members() -> Vec<String> {
+    OWN_MEMBERS.lock().unwrap_or_else(PoisonError::into_inner).clone()
 }
 
 /// What the others see of this process.

@@ -5,7 +5,7 @@ use super::{
     admin::{ChangeLogOpener, ClusterAdmin},
     backends,
     deferred_coordination::DeferredCoordination,
-    history, member_id, ops,
+    history, member_id, ops, plugins,
     process::Started,
     protection, shape_cache,
     shutdown::on_drain,
@@ -19,6 +19,7 @@ use ax_changes::ChangeLog;
 use ax_cluster::{Cluster, Shape, replication::Replicator};
 use ax_coordination::Coordination;
 use ax_model::{Fault, Generation};
+use ax_plugins::{Plugins, World};
 use ax_query_node::{
     Deps, History, QueryConfig, QueryNode, StartError,
     config::waiting_for,
@@ -127,8 +128,7 @@ fn settings(config: &Config, shape: &Shape) -> Result<QueryConfig, Fault> {
 pub async fn start_local(
     config: &Config,
     telemetry: &Telemetry,
-    cluster: &Cluster,
-    store: &Store,
+    (cluster, store, plugins): (&Cluster, &Store, &Plugins),
     log: &Arc<dyn ChangeLog>,
     shape: &Shape,
     shutdown: &CancellationToken,
@@ -136,6 +136,7 @@ pub async fn start_local(
     let mut settings = settings(config, shape)?;
     (settings.local_only, settings.is_member) = (true, true);
     settings.grpc = None;
+    settings.plugins = Some(plugins.clone());
     settings.drain = Duration::ZERO; // there is no other node to go to
     settings.manifest_dir = None; // the store is in the same folder
     on_drain(cluster, &settings.node_id, shutdown);
@@ -150,7 +151,7 @@ pub async fn start_local(
         telemetry,
         cluster,
         store,
-        (open, history::local(config, cluster)),
+        (open, history::local(config, cluster, plugins)),
         shutdown,
     )
     .await
@@ -216,7 +217,8 @@ pub async fn run(started: Started) -> Result<(), Fault> {
             async move { backends::changes(&config, shards).await.map_err(|error| error.fault) },
         )
     });
-    let settings = settings(&config, &shape)?;
+    let plugins = Some(plugins::start(&config, &store, &cluster, &[World::Ranker, World::Command]));
+    let settings = QueryConfig { plugins, ..settings(&config, &shape)? };
     let drain = on_drain(&cluster, &settings.node_id, &shutdown);
     let node = self::start(
         &config,

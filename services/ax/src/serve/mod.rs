@@ -16,9 +16,10 @@ use crate::{
 use ax_changes::{ChangeLog, embedded::EmbeddedLog};
 use ax_cluster::{Cluster, Registration, Role, Shape, replication::Replicator};
 use ax_coordinator::OpenLog;
-use ax_indexer::{Indexer, IndexerDeps};
+use ax_indexer::{Indexer, IndexerConfig, IndexerDeps};
 use ax_ingest::{IngestHandle, webhook};
 use ax_model::{Code, Fault, without_secrets};
+use ax_plugins::{Plugins, World};
 use ax_store::Store;
 use clap::Args;
 use std::{io::IsTerminal, path::PathBuf, process::ExitCode, sync::Arc};
@@ -92,7 +93,8 @@ async fn serve(started: Started, args: ServeArgs) -> Result<(), Fault> {
     let shared = open_backends(&config).await?;
     let mut work = JoinSet::new();
     start_coordinator(&config, &shared, &mut work, &shutdown);
-    start_indexer(&config, &shared, &mut work, &shutdown);
+    let plugins = roles::plugins::start(&config, &shared.store, &shared.cluster, &World::ALL);
+    start_indexer(&config, &shared, &plugins, &mut work, &shutdown);
     let SharedBackends { cluster, shape, store, log, embedded } = &shared;
     if let Some(embedded) = embedded {
         work.spawn(compaction::run(
@@ -103,11 +105,18 @@ async fn serve(started: Started, args: ServeArgs) -> Result<(), Fault> {
         ));
     }
     let (pushes, _) =
-        roles::ingest::start(&config, cluster, store, log, &mut work, &shutdown).await?;
-    register(cluster, store, &args.repos).await?;
-    let query =
-        roles::query::start_local(&config, &telemetry, cluster, store, log, shape, &shutdown)
+        roles::ingest::start(&config, (cluster, store, &plugins), log, &mut work, &shutdown)
             .await?;
+    register(cluster, store, &args.repos).await?;
+    let query = roles::query::start_local(
+        &config,
+        &telemetry,
+        (cluster, store, &plugins),
+        log,
+        shape,
+        &shutdown,
+    )
+    .await?;
     take_pushes(&config, pushes, &mut work, &shutdown).await?;
     eprintln!("search page  http://{}/", config.query.listen);
     eprintln!("data         {}", config.cluster.data.display());
@@ -184,6 +193,7 @@ fn start_coordinator(
 fn start_indexer(
     config: &Config,
     shared: &SharedBackends,
+    plugins: &Plugins,
     work: &mut JoinSet<()>,
     shutdown: &CancellationToken,
 ) {
@@ -194,7 +204,9 @@ fn start_indexer(
     };
     let member = roles::member(config, Role::Indexer, "indexer", String::new());
     roles::shutdown::on_drain(&shared.cluster, &member.id, shutdown);
-    let indexer = Indexer::new(deps, roles::indexer::settings(config), member);
+    let analysers = roles::plugins::analysers(plugins);
+    let indexer =
+        Indexer::new(deps, IndexerConfig { analysers, ..roles::indexer::settings(config) }, member);
     let shutdown = shutdown.clone();
     work.spawn(async move {
         if let Err(error) = indexer.run(shutdown).await {

@@ -118,6 +118,7 @@ mod tests {
             range: OffsetRange::default(),
             symbols: true,
             symbols_within: Duration::MAX,
+            analysers: None,
             folder: folder.to_owned(),
             known,
         };

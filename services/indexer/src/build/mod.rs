@@ -10,7 +10,7 @@ use crate::{
     IndexerError,
     fold::{Op, Planned, Poison},
 };
-use ax_engine::{BuildOptions, BuiltSegment, Doc, KnownSegment, SegmentBuilder};
+use ax_engine::{Analysers, BuildOptions, BuiltSegment, Doc, KnownSegment, SegmentBuilder};
 use ax_model::{
     Code, Content, Epoch, FileVersion, Generation, OffsetRange, ShardId, SkipReason, StoredBlob,
     Tokenizer,
@@ -37,6 +37,8 @@ pub(crate) struct BuildPlan {
     pub symbols: bool,
     /// If parsing would take longer, the segment is built without definitions.
     pub symbols_within: Duration,
+    /// With the time that they may take.
+    pub analysers: Option<(Analysers, Duration)>,
     pub folder: PathBuf,
     /// Where definitions may be copied from.
     pub known: Vec<Arc<KnownSegment>>,
@@ -161,6 +163,9 @@ fn write(
     builder.tokenize_by(plan.tokenizer);
     builder.reuse(plan.known.clone());
     builder.parse_within(plan.symbols_within);
+    if let Some((analysers, within)) = plan.analysers.clone() {
+        builder.analyse_by(analysers, Some(within));
+    }
     if !plan.is_urgent {
         builder.give_way();
     }

@@ -37,10 +37,11 @@ pub(crate) async fn expunge(
         entries[place - first].expunged_to = position;
     }
     if let Some(place) = found.worst {
-        let job = Job { range: place - start..place - start + 1, parse: false };
+        let job = Job { range: place - start..place - start + 1, parse: false, analysers: None };
         let entry = rewriter.rewrite(segments, job, None, &manifest).await?;
         metrics::counter!("ax_indexer_weeded_docs_total").increment(dead[place - start]);
-        entries[place - first] = SegmentEntry { expunged_to: position, ..entry };
+        entries[place - first] =
+            SegmentEntry { expunged_to: position, analysed: all[place].analysed, ..entry };
     }
     Ok(Merged { parts: ids(&all[first..=last]), entries })
 }

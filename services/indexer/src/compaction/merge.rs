@@ -1,9 +1,9 @@
-//! Merges adjacent segments, or writes one segment anew with its definitions. The segments are opened in the local
+//! Merges adjacent segments, or writes one segment anew with its definitions and findings. The segments are opened in the local
 //! folder, written by the engine, and uploaded.
 
 use super::Scratch;
 use crate::{IndexerError, build::KnownSegments};
-use ax_engine::{BuildOptions, BuiltSegment, KnownSegment, Segment, Snapshot};
+use ax_engine::{Analysers, BuildOptions, BuiltSegment, KnownSegment, Segment, Snapshot};
 use ax_model::{Manifest, Offset, OffsetRange, SegmentEntry, SegmentId};
 use ax_store::{LocalSegmentSources, ShardStore, has_bytes_of};
 use ax_telemetry::blocking;
@@ -29,12 +29,14 @@ pub(crate) struct Rewriter {
 }
 
 /// Segments to write as one.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub(crate) struct Job {
     /// Their places in the list; it may be a single one.
     pub range: Range<usize>,
     /// Whether unparsed documents are parsed.
     pub parse: bool,
+    /// They see what they have not seen yet. Without them, findings are copied.
+    pub analysers: Option<Analysers>,
 }
 
 /// Replaces the parts of `merged` in `manifest`, whether they are served or being rebuilt: a rebuild may have been
@@ -77,7 +79,10 @@ pub(crate) async fn merge(
     job: Job,
     permit: Option<OwnedSemaphorePermit>,
 ) -> Result<Merged, IndexerError> {
-    let Job { range, parse } = job;
+    if let Some(unchanged) = unchanged(&rewriter, manifest.growing(), &job).await? {
+        return Ok(unchanged);
+    }
+    let Job { range, parse, analysers } = job;
     // The engine is given the segment before the range, too: deletions in the range are kept only while there is an
     // older segment that they may concern.
     let first = if ax_planted::bug("tombstones-merged") {
@@ -92,10 +97,36 @@ pub(crate) async fn merge(
     }
     let parts = ids(&entries[range.clone()]);
     let expunged_to = expunged_together(&entries[range.clone()]);
-    let job = Job { range: range.start - first..range.end - first, parse };
+    let copied = analysers.is_none().then(|| analysed_together(&entries[range.clone()]));
+    let job = Job { range: range.start - first..range.end - first, parse, analysers };
     let entry = rewriter.rewrite(segments, job, permit, &manifest).await?;
     let expunged_to = expunged_to.max(entry.range.to); // within its own range a merge expunges everything
-    Ok(Merged { parts, entries: vec![SegmentEntry { expunged_to, ..entry }] })
+    let analysed = copied.unwrap_or(entry.analysed);
+    Ok(Merged { parts, entries: vec![SegmentEntry { expunged_to, analysed, ..entry }] })
+}
+
+/// The same segment with a new stamp, if there is nothing to parse and the change of analysers concerns none of its files.
+async fn unchanged(
+    rewriter: &Rewriter,
+    entries: &[SegmentEntry],
+    job: &Job,
+) -> Result<Option<Merged>, IndexerError> {
+    let ([entry], Some(analysers)) = (&entries[job.range.clone()], job.analysers.clone()) else {
+        return Ok(None);
+    };
+    if job.parse && entry.num_unparsed > 0 {
+        return Ok(None);
+    }
+    let (segment, analysed) = (rewriter.open(entry).await?, analysers.stamp);
+    let is_analysed = blocking(move || segment.is_analysed_by(&analysers)).await?;
+    let entries = vec![SegmentEntry { analysed, ..entry.clone() }];
+    Ok(is_analysed.then(|| Merged { parts: ids(&entries), entries }))
+}
+
+/// The stamp of the analysers that have seen all of `parts`.
+fn analysed_together(parts: &[SegmentEntry]) -> u64 {
+    let stamps = parts.iter().filter(|part| part.num_docs > 0).map(|part| part.analysed);
+    stamps.reduce(|a, b| if a == b { a } else { SegmentEntry::PARTLY_ANALYSED }).unwrap_or(0)
 }
 
 /// How far all of `parts` are expunged.
@@ -179,7 +210,7 @@ fn write(
         scratch_dir: folder,
     };
     let snapshot = Snapshot::new(segments)?;
-    Ok(ax_engine::merge_knowing(&snapshot, job.range, options, known, &dest)?)
+    Ok(ax_engine::merge_knowing(&snapshot, job.range, options, (known, job.analysers), &dest)?)
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@
 //! |---|---|
 //! | [`scheduler`] | with each new manifest, starts what is due: a merge or an expunging, and beside it one parsing |
 //! | [`plan`] | decides for it which segments to merge or to parse, without IO |
+//! | [`analysis`] | tells it which segments other analysers than today's have seen |
 //! | [`retry_backoff`] | leaves out segments on which work failed lately |
 //! | [`merge`], [`expunge`] | do the work: open the segments, write new ones, upload them |
 //! | [`scratch`] | the local folder for all that, cleaned after each publication |
@@ -12,6 +13,7 @@
 //! Only the worker publishes the outcome ([`put_in_place`]), so that a shard has one writer. After a crash before
 //! that, the uploads are orphans, which the collector removes, and the work is done again.
 
+mod analysis;
 mod expunge;
 #[cfg(test)]
 mod fixtures;

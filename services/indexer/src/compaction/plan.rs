@@ -8,6 +8,8 @@
 //! | merge | what the policy wants; what is unparsed in it stays so | the segment that is being parsed   |
 //! | parse | one segment: the smallest, among equals the newest     | what is being merged, or is next   |
 //!
+//! A segment that other analysers than today's have seen is due for the same work.
+//!
 //! Each also leaves alone the segments on which it failed lately ([`super::retry_backoff`]). A segment that is not
 //! merged for that reason may be parsed meanwhile.
 //!
@@ -37,6 +39,7 @@ pub(crate) fn next_merge(
 pub(crate) fn next_to_parse(
     entries: &[SegmentEntry],
     policy: &MergePolicy,
+    is_due: impl Fn(&SegmentEntry) -> bool,
     merges_later: impl Fn(&SegmentId) -> bool,
     is_taken: impl Fn(&SegmentId) -> bool,
 ) -> Option<usize> {
@@ -44,7 +47,7 @@ pub(crate) fn next_to_parse(
     let is_free = |place: &usize| {
         !merges.iter().any(|range| range.contains(place)) && !is_taken(&entries[*place].id)
     };
-    let unparsed = (0..entries.len()).rev().filter(|place| entries[*place].num_unparsed > 0);
+    let unparsed = (0..entries.len()).rev().filter(|place| is_due(&entries[*place]));
     unparsed.filter(is_free).min_by_key(|place| entries[*place].unparsed_bytes)
 }
 
@@ -124,7 +127,13 @@ mod tests {
             ("5* 5 5", None),
         ] {
             let (entries, busy) = segments(text);
-            let found = next_to_parse(&entries, &POLICY, |_| false, |id| busy.contains(id));
+            let found = next_to_parse(
+                &entries,
+                &POLICY,
+                |it| it.num_unparsed > 0,
+                |_| false,
+                |id| busy.contains(id),
+            );
             assert_eq!(found, expected, "{text}");
         }
     }
@@ -132,7 +141,8 @@ mod tests {
     #[test]
     fn what_cannot_be_merged_is_parsed() {
         let (entries, _) = segments("99* 5* 5 5");
-        let found = next_to_parse(&entries, &POLICY, |id| id.0 == "2", |_| false);
+        let found =
+            next_to_parse(&entries, &POLICY, |it| it.num_unparsed > 0, |id| id.0 == "2", |_| false);
         assert_eq!(found, Some(1), "not before the merge is tried again");
     }
 
@@ -155,8 +165,13 @@ mod tests {
                     merging = entries[range].iter().map(|entry| entry.id.clone()).collect();
                 }
                 if parsing.is_none() {
-                    let place =
-                        next_to_parse(&entries, &POLICY, |_| false, |id| merging.contains(id));
+                    let place = next_to_parse(
+                        &entries,
+                        &POLICY,
+                        |it| it.num_unparsed > 0,
+                        |_| false,
+                        |id| merging.contains(id),
+                    );
                     parsing = place.map(|place| entries[place].id.clone());
                 }
                 if merging.is_empty() && parsing.is_none() {

@@ -3,6 +3,7 @@
 
 use super::{
     Scratch,
+    analysis::AnalyserWatch,
     expunge::expunge,
     merge::{Job, Merged, Rewriter, ids, merge},
     plan::{next_merge, next_to_parse},
@@ -10,7 +11,7 @@ use super::{
 };
 use crate::{IndexerConfig, IndexerError};
 use ax_engine::MergePolicy;
-use ax_model::{Manifest, SegmentId, ShardId};
+use ax_model::{Manifest, SegmentEntry, SegmentId, ShardId};
 use ax_store::ShardStore;
 use ax_telemetry::Panicked;
 use std::{future::pending, pin::Pin, sync::Arc};
@@ -25,6 +26,7 @@ pub(crate) struct Scheduler {
     rewriter: Rewriter,
     policy: MergePolicy,
     symbols: bool,
+    analysers: AnalyserWatch,
     /// Permits to parse, shared by all shards of the process.
     permits: Arc<Semaphore>,
     /// Our place in the queue for a permit. It is kept while anything is unparsed: a busy shard would else go to the
@@ -65,6 +67,7 @@ impl Scheduler {
             rewriter: Rewriter::new(store, scratch, config.local_sources.clone()),
             policy: config.merge.clone(),
             symbols: config.symbols,
+            analysers: AnalyserWatch::new(config.analysers.clone()),
             permits: Arc::clone(&config.parsing),
             queued: None,
             permit: None,
@@ -95,7 +98,7 @@ impl Scheduler {
             }
         }
         let permit = self.permit.take(); // for the next shard in the queue, unless we parse now
-        if self.symbols && self.parsing.running.is_none() {
+        if self.parsing.running.is_none() {
             self.start_parsing(manifest, permit, now);
         }
         let retries = self.works().map(|work| work.backoff.next_retry(now));
@@ -118,9 +121,11 @@ impl Scheduler {
         let is_taken = |id: &SegmentId| {
             self.merging.has(id) || self.expunging.has(id) || self.parsing.is_waiting(id, now)
         };
-        match (next_to_parse(entries, &self.policy, merges_later, is_taken), permit) {
+        let (parse, is_outdated) = (self.symbols, self.analysers.is_outdated());
+        let is_due = |entry: &SegmentEntry| parse && entry.num_unparsed > 0 || is_outdated(entry);
+        match (next_to_parse(entries, &self.policy, is_due, merges_later, is_taken), permit) {
             (Some(place), Some(permit)) => {
-                let job = Job { range: place..place + 1, parse: true };
+                let job = Job { range: place..place + 1, parse, analysers: self.analysers.now() };
                 self.parsing.running = Some(self.start(manifest, job, Some(permit)));
             }
             (Some(_), None) if self.queued.is_none() => {
@@ -128,7 +133,7 @@ impl Scheduler {
             }
             _ => {}
         }
-        if entries.iter().all(|entry| entry.num_unparsed == 0) {
+        if !entries.iter().any(is_due) {
             self.queued = None;
         }
     }
@@ -136,7 +141,7 @@ impl Scheduler {
     fn start_merge(&self, manifest: &Manifest, now: Instant) -> Option<Running> {
         let is_taken = |id: &SegmentId| self.parsing.has(id) || self.merging.is_waiting(id, now);
         let range = next_merge(manifest.growing(), &self.policy, is_taken)?;
-        Some(self.start(manifest, Job { range, parse: false }, None))
+        Some(self.start(manifest, Job { range, parse: false, analysers: None }, None))
     }
 
     fn start_expunging(&self, manifest: &Manifest, now: Instant) -> Option<Running> {
@@ -165,8 +170,8 @@ impl Scheduler {
     }
 
     /// Waits for work under way, and returns what it wrote. `None` says that [`Scheduler::start_due`] is to be called
-    /// again: work failed, a permit to parse came, or a retry is due. Never returns while nothing runs and nothing
-    /// waits. Cancel-safe.
+    /// again: work failed, a permit to parse came, a retry is due, or the analysers have changed. Never returns
+    /// while nothing runs and nothing waits. Cancel-safe.
     ///
     /// # Errors
     /// Only when another writer has the shard.
@@ -179,7 +184,7 @@ impl Scheduler {
                 self.permit = Some(permit);
                 Ok(None)
             }
-            () = sleep_until(self.retry_at) => {
+            () = until_due(self.retry_at, &mut self.analysers) => {
                 self.retry_at = None;
                 Ok(None)
             }
@@ -244,10 +249,11 @@ async fn next_permit(queued: &mut Option<Queued>) -> OwnedSemaphorePermit {
     }
 }
 
-async fn sleep_until(at: Option<Instant>) {
+/// Returns at `at`, or once other analysers are installed.
+async fn until_due(at: Option<Instant>, analysers: &mut AnalyserWatch) {
     match at {
-        Some(at) => tokio::time::sleep_until(at).await,
-        None => pending().await,
+        Some(at) => drop(tokio::time::timeout_at(at, analysers.settled()).await),
+        None => analysers.settled().await,
     }
 }
 
@@ -255,7 +261,7 @@ async fn sleep_until(at: Option<Instant>) {
 mod tests {
     use super::*;
     use crate::compaction::{entry, manifest};
-    use ax_model::{Epoch, Offset, OffsetRange, SegmentEntry};
+    use ax_model::{Epoch, Offset, OffsetRange};
     use ax_store::{LocalSegmentSources, Store, StoreConfig};
     use std::time::Duration;
     use tempfile::TempDir;

@@ -47,10 +47,10 @@ impl Budget {
 }
 
 impl Reservation {
-    /// Frees all but `num_bytes`.
-    pub fn shrink(&mut self, num_bytes: usize) {
-        let over = self.0.num_permits().saturating_sub(units(num_bytes).max(1) as usize);
-        drop(self.0.split(over));
+    /// Takes `num_bytes` out of it, or what is left.
+    pub fn take(&mut self, num_bytes: usize) -> Self {
+        let wanted = self.0.num_permits().min(units(num_bytes).max(1) as usize);
+        Self(self.0.split(wanted).expect("no more than it has"))
     }
 }
 
@@ -75,7 +75,8 @@ mod tests {
             let budget = budget.clone();
             move || budget.reserve(6 * UNIT_BYTES).is_ok()
         });
-        all.shrink(4 * UNIT_BYTES);
+        let _kept = all.take(4 * UNIT_BYTES);
+        drop(all);
         assert!(waiting.await.unwrap());
     }
 }

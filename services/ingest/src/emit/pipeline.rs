@@ -2,7 +2,7 @@
 
 use super::{
     append::{Appender, Outgoing},
-    budget::Budget,
+    budget::{Budget, Reservation},
     contents::Contents,
     records::RecordMaker,
     version::{VersionMaker, Weight, weigh},
@@ -35,6 +35,8 @@ use tokio::sync::mpsc;
 const MAX_DEPTH: usize = 4096;
 /// Paths that a reader takes at a time: a lock for each path would cost more than small files do.
 const CHUNK: usize = 32;
+/// Most memory of the paths that filters get in one call.
+const GROUP_BYTES: usize = 768 << 10;
 /// From this number of paths on, new content is walked first.
 const WORTH_TWO_WALKS: u64 = 200;
 
@@ -278,41 +280,76 @@ fn read(
         unreadable: &job.unreadable,
         inline_limit_bytes: job.config.inline_limit_bytes,
         put_blob: &put_blob,
+        repo: job.records.repo.as_str(),
+        filter: &job.config.filter,
     };
     loop {
         let Ok(chunk) = paths.lock().recv() else { return Ok(()) };
-        for change in chunk {
-            let outgoing = emit_path(job, &maker, budget, counted, change)?;
-            if out.blocking_send(outgoing).is_err() {
-                return Ok(()); // the appender has failed, and returns the error
+        for (group, num_bytes) in groups(&maker, chunk) {
+            for outgoing in emit_paths(job, &maker, budget.reserve(num_bytes)?, counted, group)? {
+                if out.blocking_send(outgoing).is_err() {
+                    return Ok(()); // the appender has failed, and returns the error
+                }
             }
         }
     }
 }
 
-fn emit_path(
+/// The paths that are read together, with the memory that they need. Without filters each is alone.
+fn groups(maker: &VersionMaker<'_>, chunk: Vec<PathChange>) -> Vec<(Vec<PathChange>, usize)> {
+    let mut groups: Vec<(Vec<PathChange>, usize)> = Vec::new();
+    for change in chunk {
+        let needed = maker.num_bytes_needed(change.path.as_ref(), &change.new);
+        match groups.last_mut().filter(|_| maker.filter.0.is_some()) {
+            Some((group, sum)) if sum.saturating_add(needed) <= GROUP_BYTES => {
+                group.push(change);
+                *sum += needed;
+            }
+            _ => groups.push((vec![change], needed)),
+        }
+    }
+    groups
+}
+
+fn emit_paths(
     job: &Job,
     maker: &VersionMaker<'_>,
-    budget: &Budget,
+    mut reservation: Reservation,
     counted: &Counted,
-    change: PathChange,
-) -> Result<Outgoing, IngestError> {
-    let path = change.path.as_ref();
-    let mut reservation = budget.reserve(maker.num_bytes_needed(path, &change.new))?;
-    let was = match maker.contents.has_history() && !job.recount {
-        true => maker.weigh_old(path, &change.old),
-        false => Weight::default(), // a directory's scan has the totals
-    };
-    let versions = maker.make(path, &change.new)?;
-    let is = weigh(&versions);
-    let was_there = !change.old.is_empty() && !job.recount;
-    counted.add((was_there, was), (!versions.is_empty(), is));
-    if maker.contents.has_history() {
-        counted.note_unreadable(&change.path, &versions);
+    changes: Vec<PathChange>,
+) -> Result<Vec<Outgoing>, IngestError> {
+    let (mut before, mut paths) = (Vec::new(), Vec::new());
+    for PathChange { path, old, new, .. } in changes {
+        let was = match maker.contents.has_history() && !job.recount {
+            true => maker.weigh_old(path.as_ref(), &old)?,
+            false => Weight::default(), // a directory's scan has the totals
+        };
+        before.push((!old.is_empty() && !job.recount, was));
+        let versions = maker.make(path.as_ref(), &new)?;
+        paths.push((path, versions));
     }
-    let records = job.records.path(path, versions);
-    reservation.shrink(records.iter().map(ax_changes::NewRecord::num_bytes).sum());
-    Ok(Outgoing { records, text_bytes: is.text_bytes, reservation })
+    maker.filter_inline(&mut paths)?;
+    let outgoing = |((path, versions), was): ((BString, Vec<FileVersion>), _)| {
+        let is = weigh(&versions);
+        counted.add(was, (!versions.is_empty(), is));
+        count_skipped(&versions);
+        if maker.contents.has_history() {
+            counted.note_unreadable(&path, &versions);
+        }
+        let records = job.records.path(path.as_ref(), versions);
+        let reservation =
+            reservation.take(records.iter().map(ax_changes::NewRecord::num_bytes).sum());
+        Outgoing { records, text_bytes: is.text_bytes, reservation }
+    };
+    Ok(paths.into_iter().zip(before).map(outgoing).collect())
+}
+
+fn count_skipped(versions: &[FileVersion]) {
+    for version in versions {
+        if let Content::Skipped(reason) = version.content {
+            metrics::counter!("ax_ingest_skipped_total", "reason" => reason.as_str()).increment(1);
+        }
+    }
 }
 
 fn first_failure<T>(

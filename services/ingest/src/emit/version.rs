@@ -1,10 +1,17 @@
 //! Makes the versions of a path: its different contents in the branches.
 
 use super::contents::{Contents, Raw};
-use crate::{IngestError, content, plan::Unreadable, snapshot::Item};
+use crate::{
+    Filter, Filtered, IngestError, content,
+    plan::Unreadable,
+    snapshot::{Item, key_path},
+};
 use ax_model::{BlobId, Content, FileKind, FileVersion, SkipReason, StoredBlob};
 use bytes::Bytes;
-use gix::{ObjectId, bstr::BStr};
+use gix::{
+    ObjectId,
+    bstr::{BStr, BString},
+};
 use std::collections::BTreeSet;
 
 /// Stores a text that is too large for the stream, and waits for it.
@@ -35,6 +42,10 @@ pub struct VersionMaker<'a> {
     pub inline_limit_bytes: usize,
     /// Stores the texts that do not fit.
     pub put_blob: PutBlob<'a>,
+    /// The repository's name.
+    pub repo: &'a str,
+    /// What texts go through.
+    pub filter: &'a Filter,
 }
 
 impl VersionMaker<'_> {
@@ -50,7 +61,8 @@ impl VersionMaker<'_> {
     }
 
     /// One version for each distinct blob, in the branches' order of preference. Empty when the file is gone meanwhile.
-    /// The first texts are in the change itself, as long as they fit.
+    /// The first texts are in the change itself, as long as they fit; these have yet to go through
+    /// [`VersionMaker::filter_inline`].
     pub fn make(
         &self,
         path: &BStr,
@@ -64,8 +76,34 @@ impl VersionMaker<'_> {
         Ok(versions)
     }
 
+    /// Filters the texts within the changes of several paths, in one call.
+    pub fn filter_inline(
+        &self,
+        paths: &mut [(BString, Vec<FileVersion>)],
+    ) -> Result<(), IngestError> {
+        let Some(filter) = &self.filter.0 else { return Ok(()) };
+        let (mut files, mut contents) = (Vec::new(), Vec::new());
+        for (path, versions) in paths {
+            for content in versions.iter_mut().map(|it| &mut it.content) {
+                let Content::Inline(text) = &*content else { continue };
+                files.push((key_path(path.as_ref()), text.clone()));
+                *content = Content::Skipped(SkipReason::FilterFailed); // unless the filter says otherwise
+                contents.push(content);
+            }
+        }
+        let outcomes = filter.apply(self.repo, files).map_err(IngestError::Filter)?;
+        for (content, outcome) in contents.into_iter().zip(outcomes) {
+            *content = outcome.map_or_else(Content::Skipped, Content::Inline);
+        }
+        Ok(())
+    }
+
+    fn filtered(&self, path: &BStr, text: Bytes) -> Result<Filtered, IngestError> {
+        self.filter.apply_to(self.repo, &key_path(path), text).map_err(IngestError::Filter)
+    }
+
     /// The weight that this path had in an old state.
-    pub fn weigh_old(&self, path: &BStr, items: &[(usize, Item)]) -> Weight {
+    pub fn weigh_old(&self, path: &BStr, items: &[(usize, Item)]) -> Result<Weight, IngestError> {
         let mut weight = Weight::default();
         for (item, _) in distinct(items) {
             if self.unreadable.contains(&Unreadable { path: path.to_owned(), blob: item.id }) {
@@ -74,14 +112,17 @@ impl VersionMaker<'_> {
             }
             match self.contents.read_up_to(path, &item, self.old_max_file_bytes) {
                 Raw::Bytes { bytes, .. } => match content::classify(bytes, item.flags.encoding) {
-                    Ok(text) => weight.text_bytes += text.bytes.len() as u64,
+                    Ok(text) => match self.filtered(path, text.bytes)? {
+                        Ok(text) => weight.text_bytes += text.len() as u64,
+                        Err(_) => weight.num_skipped += 1,
+                    },
                     Err(_) => weight.num_skipped += 1,
                 },
                 Raw::Skipped { .. } => weight.num_skipped += 1,
                 Raw::Gone | Raw::Vanished => {}
             }
         }
-        weight
+        Ok(weight)
     }
 
     fn version(
@@ -103,13 +144,10 @@ impl VersionMaker<'_> {
             Raw::Bytes { id, bytes } => {
                 let num_bytes = bytes.len() as u64;
                 let (content, encoding) =
-                    self.place(content::classify(bytes, item.flags.encoding), left)?;
+                    self.place(path, content::classify(bytes, item.flags.encoding), left)?;
                 (id, num_bytes, content, encoding)
             }
         };
-        if let Content::Skipped(reason) = content {
-            metrics::counter!("ax_ingest_skipped_total", "reason" => reason.as_str()).increment(1);
-        }
         Ok(Some(FileVersion {
             blob: blob_id(id),
             branches: self.names(branches),
@@ -127,6 +165,7 @@ impl VersionMaker<'_> {
     /// Puts a text into the change if there is room, and else into the object store.
     fn place(
         &self,
+        path: &BStr,
         classified: Result<content::Text, SkipReason>,
         left: &mut usize,
     ) -> Result<(Content, &'static str), IngestError> {
@@ -138,7 +177,10 @@ impl VersionMaker<'_> {
             *left -= text.bytes.len();
             return Ok((Content::Inline(text.bytes), text.encoding));
         }
-        Ok((Content::Stored((self.put_blob)(text.bytes)?), text.encoding))
+        Ok(match self.filtered(path, text.bytes)? {
+            Ok(bytes) => (Content::Stored((self.put_blob)(bytes)?), text.encoding),
+            Err(reason) => (Content::Skipped(reason), ""),
+        })
     }
 
     /// The sorted names of branches; none for a plain directory.

@@ -110,7 +110,7 @@ fn another_limit_concerns_the_sizes_in_between() {
 #[test]
 fn other_rules_concern_everything() {
     let here = at(&[("m", 1)], 1);
-    let old = RepositoryState { limits: Limits { rules: 0, max_file_bytes: 100 }, ..here.clone() };
+    let old = RepositoryState { limits: Limits { rules: 0, ..Limits::new(100) }, ..here.clone() };
     let step = emission(&known(Some(old), &[]), &here);
     assert!(step.everything && step.recount && !step.rewrites);
 }

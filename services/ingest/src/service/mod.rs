@@ -1,6 +1,7 @@
 //! Follows the registered repositories: the [`Scheduler`] says when, and a [`Worker`] for each makes the steps.
 
 mod connected;
+mod handle;
 mod log_outcome;
 mod losses;
 mod orphans;
@@ -8,9 +9,11 @@ mod show;
 mod step;
 mod trace;
 
+pub use handle::IngestHandle;
+
 use crate::{
-    Deps, HostReport, IngestConfig, IngestError, Outcome,
-    ports::{Claim, Records},
+    Deps, Filter, IngestConfig, IngestError, Outcome,
+    ports::Claim,
     progress::Progress,
     scheduler::{Backoff, Check, Ended, Lane, Lanes, Scheduler},
     source::{Mirror, SourceLocation},
@@ -68,15 +71,9 @@ pub struct IngestService {
     searched_at: Option<Instant>,
     /// Repositories that were imported before this process began; `None` until that is known.
     imported: Option<BTreeSet<String>>,
+    /// The filters in force; `None` until they are known.
+    filters: watch::Receiver<Option<Filter>>,
     begun: Instant,
-}
-
-/// A client of the ingest role in the same process. Cheap to clone.
-#[derive(Clone)]
-pub struct IngestHandle {
-    kicks: mpsc::Sender<CheckRequest>,
-    shared: Arc<Shared>,
-    records: Arc<dyn Records>,
 }
 
 #[derive(Default)]
@@ -106,37 +103,6 @@ struct Slot {
     last_emission: Option<String>,
 }
 
-impl IngestHandle {
-    /// Has a repository checked now. `cause` is the `traceparent` of the reason. False when the repository is not
-    /// registered.
-    pub fn kick(&self, name: &str, cause: Option<String>) -> bool {
-        let known = self.shared.registrations.lock().contains_key(name);
-        // When the queue is full, the next poll finds the change.
-        known && self.kicks.try_send(CheckRequest { name: name.to_owned(), cause }).is_ok()
-    }
-
-    /// Saves facts that a code host sent with a push. While coordination is away they are lost, and come again
-    /// with the next push.
-    pub async fn save_host_facts(&self, name: &str, report: &HostReport) {
-        let saving = self.records.save_host_facts(name, report);
-        match tokio::time::timeout(RECORDS_TIMEOUT, saving).await {
-            Ok(Ok(())) => {}
-            Ok(Err(error)) => tracing::warn!(repo = name, %error, "facts of a webhook are lost"),
-            Err(_) => tracing::warn!(repo = name, "facts of a webhook are lost: not kept in time"),
-        }
-    }
-
-    /// The registrations as ingest knows them.
-    pub fn registrations(&self) -> BTreeMap<String, Registration> {
-        self.shared.registrations.lock().clone()
-    }
-
-    /// The last progress of each repository that this process works on.
-    pub fn progress(&self) -> watch::Receiver<BTreeMap<String, IngestProgress>> {
-        self.shared.progress.subscribe()
-    }
-}
-
 impl IngestService {
     /// A service and its handle. Has to be made within a runtime.
     pub fn new(deps: Deps, config: IngestConfig) -> (Self, IngestHandle) {
@@ -147,6 +113,7 @@ impl IngestService {
         let records = deps.records.clone();
         let handle = IngestHandle { kicks: kicks_tx, shared: shared.clone(), records };
         let service = Self {
+            filters: watch::channel(Some(config.filter.clone())).1,
             deps,
             config,
             shared,
@@ -165,8 +132,17 @@ impl IngestService {
         (service, handle)
     }
 
+    /// The same with filters that change. Nothing is emitted before they are known.
+    pub fn with_filters(self, filters: watch::Receiver<Option<Filter>>) -> Self {
+        Self { filters, ..self }
+    }
+
     /// Runs until `shutdown`, and returns after all running steps have ended.
     pub async fn run(mut self, shutdown: CancellationToken) {
+        let mut filters = self.filters.clone();
+        let known = async { filters.wait_for(Option::is_some).await.ok()?.clone() };
+        let Some(Some(filter)) = shutdown.run_until_cancelled(known).await else { return };
+        self.config.filter = filter;
         let (records, watcher) = (self.deps.records.clone(), self.watcher.clone());
         let (lost_tx, mut lost) = mpsc::channel(64);
         let watching = tokio::spawn(losses::watch(self.deps.clone(), lost_tx));
@@ -178,7 +154,10 @@ impl IngestService {
             let wake = self.begun + next.unwrap_or(self.begun.elapsed() + ORPHANS_EVERY);
             tokio::select! {
                 () = shutdown.cancelled() => break,
-                () = records.changed() => self.refresh().await,
+                change = next_change(records.changed(), &mut filters) => match change {
+                    Some(filter) => self.set_filter(filter),
+                    None => self.refresh().await,
+                },
                 _ = orphans.tick() => {
                     self.find_orphans().await;
                     self.refresh().await;
@@ -198,6 +177,15 @@ impl IngestService {
         }
         watching.abort();
         self.stop().await;
+    }
+
+    /// Stops what is emitted through the filters before, and has every repository checked.
+    fn set_filter(&mut self, filter: Filter) {
+        self.config.filter = filter;
+        for (name, slot) in &self.slots {
+            slot.stop.store(true, Ordering::Relaxed);
+            self.scheduler.kick(name, self.begun.elapsed());
+        }
     }
 
     /// Replaces the worker of a repository of which the stream lost changes. The old one still counts them as emitted.
@@ -494,4 +482,16 @@ async fn changed(watcher: &Option<Arc<Watcher>>) -> BTreeSet<Arc<str>> {
 fn chance() -> f64 {
     let draw = RandomState::new().build_hasher().finish();
     draw as f64 / u64::MAX as f64
+}
+
+/// Waits for other filters, or for a change of the registrations (`None`).
+async fn next_change(
+    registrations: impl Future<Output = ()>,
+    filters: &mut watch::Receiver<Option<Filter>>,
+) -> Option<Filter> {
+    tokio::select! {
+        biased;
+        Ok(()) = filters.changed() => filters.borrow_and_update().clone(),
+        () = registrations => None,
+    }
 }

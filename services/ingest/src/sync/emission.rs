@@ -132,6 +132,8 @@ impl Emission<'_> {
         }
         let complete = self.known.complete.as_ref().map(|(state, _)| state);
         let times = &self.snapshot.committed_at_ms;
+        // Files do not become recent by going through other filters.
+        let moved_from = complete.filter(|it| it.limits.filters == target.limits.filters);
         let now_ms = now_ms();
         let mut old_spreads = self.known.spreads();
         old_spreads.remove(&target.spread);
@@ -152,7 +154,7 @@ impl Emission<'_> {
                 router: self.deps.router,
                 spread: target.spread,
                 old_spreads,
-                committed_at_ms: plan::moved_at_ms(target, times, complete, now_ms),
+                committed_at_ms: plan::moved_at_ms(target, times, moved_from, now_ms),
                 emitted_at_ms: now_ms,
                 takeover: self.takeover.number,
                 traceparents: self.control.traceparents(),

@@ -127,6 +127,8 @@ impl Worker {
             let removal = remove(deps, config, control, &self.name, &self.registration);
             return removal.instrument(span).await;
         }
+        config.filter.require_ready().map_err(IngestError::Filter)?;
+        self.last_sync.take_if(|it| it.state.limits.filters != config.filter.stamp());
         if self.is_unchanged(deps, control).await? {
             return Ok(SyncReport::new(Outcome::UpToDate, VersionToken::new(deps.generation)));
         }
@@ -208,7 +210,10 @@ impl Worker {
             // Before the snapshot, so that a change in between is found by the next check.
             let fingerprint = Fingerprint::of(source)?;
             let max_branches = config.max_branches;
-            let limits = plan::Limits::new(config.max_file_bytes);
+            let limits = plan::Limits {
+                filters: config.filter.stamp(),
+                ..plan::Limits::new(config.max_file_bytes)
+            };
             let patterns = &registration.branches;
             let facts = ax_cluster::registered_facts(&registration);
             let options = SnapshotOptions { patterns, max_branches, spread, limits, facts };

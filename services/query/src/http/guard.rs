@@ -80,12 +80,17 @@ pub(super) async fn require(
     request: Request,
     next: Next,
 ) -> Response {
-    let is_open =
-        !gate.is_required() && (request.method().is_safe() || request.uri().path() == "/mcp");
+    let is_open = !gate.is_required() && is_reading(&request);
     match caller_of(request.extensions()).and_then(|caller| caller.require(needed)) {
         Err(fault) if !is_open => HttpFault(fault).into_response(),
         _ => next.run(request).await,
     }
+}
+
+/// Agents and commands send a `POST`, and only search.
+fn is_reading(request: &Request) -> bool {
+    let path = request.uri().path();
+    request.method().is_safe() || path == "/mcp" || path.starts_with("/api/v1/x/")
 }
 
 /// Identifies the caller. To refuse one is left to the route, since a page sends it to sign in.
@@ -104,7 +109,7 @@ pub(super) async fn identify(
     if let Err(fault) = gate.check_host(request.headers()) {
         return HttpFault(fault).into_response();
     }
-    let is_change = !request.method().is_safe() && path != "/mcp";
+    let is_change = !is_reading(&request);
     let peer = request.extensions().get::<ConnectInfo<SocketAddr>>().map(|it| it.ip());
     let (caller, mut headers) =
         (gate.authenticate(request.headers(), peer).await, HeaderMap::new());

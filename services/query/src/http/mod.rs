@@ -4,6 +4,7 @@
 
 mod admin_token;
 mod budget_middleware;
+mod commands;
 mod connections;
 mod csrf;
 mod error;
@@ -24,6 +25,7 @@ mod openapi;
 mod operations;
 mod params;
 mod people;
+mod plugins;
 mod repos;
 mod search;
 mod search_body;
@@ -48,6 +50,7 @@ pub(crate) use guard::Call;
 pub(crate) use navigate::{options_of, place_question, symbol_question};
 pub(crate) use params::Params;
 pub(crate) use people::{CallerBody, me};
+pub(crate) use plugins::list::{CatalogueBody, PluginBody};
 pub(crate) use repos::{KnownRepository, ProgressBody, body_of, known_repositories};
 pub(crate) use search::request_of;
 pub(crate) use shards::text_of;

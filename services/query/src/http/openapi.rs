@@ -21,6 +21,7 @@ const PARAMETERS: &[(&str, &str, &str)] = &[
     ("connection", "string", "The name of the connection"),
     ("context", "integer", "Lines before and after each matched line"),
     ("count", "boolean", "Only count"),
+    ("csv", "boolean", "A table for spreadsheets instead of JSON"),
     ("explain", "boolean", "Say how the answer came about"),
     ("grant", "string", "The name of the grant"),
     ("id", "string", "The name of the repository"),
@@ -40,6 +41,7 @@ const PARAMETERS: &[(&str, &str, &str)] = &[
     ),
     ("path", "string", "The path of the file"),
     ("person", "string", "The id, subject or name of the person"),
+    ("plugin", "string", "The name of the plugin"),
     ("q", "string", "The query; see docs/query.md"),
     ("raw", "boolean", "The text alone, in UTF-8 with line feeds"),
     ("repo", "string", "The whole name of a repository"),
@@ -48,6 +50,7 @@ const PARAMETERS: &[(&str, &str, &str)] = &[
     ("symbol", "string", "The name itself, instead of a place"),
     ("task", "string", "The id of the task"),
     ("timeout", "string", "Deadline, as in `500ms` or `5s`"),
+    ("words", "string", "Only what has these words in its name, world or description"),
     ("wait_for", "string", "A version token: answer only from what is at least as new"),
 ];
 

@@ -1,10 +1,10 @@
 //! The operations of the API. Both the router and the OpenAPI description are made from this list.
 
 use super::{
-    AnswerBody, HttpState, KnownRepository, connections, file, generations, grants, jobs, keys,
-    members,
+    AnswerBody, HttpState, KnownRepository, commands, connections, file, generations, grants, jobs,
+    keys, members,
     navigate::{self, bodies},
-    people, repos, search, shards, snapshots, status,
+    people, plugins, repos, search, shards, snapshots, status,
 };
 use crate::{
     access::{CreatedKey, KeyBody, NewKey},
@@ -41,7 +41,42 @@ pub(super) struct Operation {
 pub(super) const JSON: &str = "application/json";
 
 pub(super) fn all() -> Vec<Operation> {
-    of_index().into_iter().chain(of_access()).collect()
+    of_index().into_iter().chain(of_access()).chain(of_plugins()).collect()
+}
+
+fn of_plugins() -> Vec<Operation> {
+    use plugins::list::{self, CatalogueBody};
+    vec![
+        answers::<CatalogueBody>("get /api/v1/plugins", get(list::list))
+            .named("listPlugins", "The registry, with what is installed and how it fares")
+            .needs(Scope::Operator)
+            .takes(list::PARAMETERS, &[])
+            .media(&[JSON, "text/csv"]),
+        answers::<ax_plugins::Release>("post /api/v1/plugins", post(plugins::publish))
+            .named("publishPlugin", "Add a signed release to the registry")
+            .needs(Scope::Operator)
+            .reads::<plugins::NewRelease>(),
+        answers::<plugins::ChangedBody>("post /api/v1/plugins/{plugin}", post(plugins::change))
+            .named("changePlugin", "Install, upgrade, disable, enable, remove, yank or review")
+            .reads::<ax_plugins::Change>(),
+        answers::<plugins::TrialBody>(
+            "post /api/v1/plugins/{plugin}/trial",
+            post(plugins::begin_trial),
+        )
+        .named("tryPlugin", "Run a plugin in a standalone server, without the registry")
+        .reads::<plugins::NewTrial>(),
+        answers::<plugins::TrialBody>("get /api/v1/plugins/{plugin}/trial", get(plugins::trial))
+            .named("getTrial", "The last calls of a plugin that is tried"),
+        answers::<plugins::TrialBody>(
+            "delete /api/v1/plugins/{plugin}/trial",
+            delete(plugins::end_trial),
+        )
+        .named("endTrial", "End the trial of a plugin"),
+        answers::<commands::OutputBody>("post /api/v1/x/{plugin}", post(commands::run))
+            .named("runCommand", "Run a plugin's command")
+            .needs(Scope::Search)
+            .reads::<commands::CommandRequest>(),
+    ]
 }
 
 fn of_access() -> Vec<Operation> {

@@ -76,6 +76,7 @@ pub(crate) fn request_of(params: &Params, id: RequestId) -> Result<SearchRequest
         no_cache: !params.switch_or("cache", true)?,
         explain: params.switch("explain")?,
         max_lines: params.number("max_lines", 1)?,
+        signals: false,
     };
     Ok(SearchRequest {
         query: params.given("q")?.to_owned(), // the parser refuses an empty one

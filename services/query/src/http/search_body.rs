@@ -4,6 +4,7 @@ use super::explain::{ShardPlanBody, SignalBody};
 use ax_proto::search as pb;
 use schemars::JsonSchema;
 use serde::Serialize;
+use std::collections::BTreeMap;
 
 /// A whole answer.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -41,6 +42,12 @@ pub struct FileBody {
     pub committed_at_ms: i64,
     /// Matches in the path.
     pub path_ranges: Vec<(u32, u32)>,
+    /// The tags that analysers have given it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub tags: Vec<String>,
+    /// The values of its fields, by their names.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub fields: BTreeMap<String, Vec<String>>,
     /// The parts of the score, with `explain`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub signals: Vec<SignalBody>,
@@ -85,7 +92,7 @@ pub struct SummaryBody {
     pub num_candidates: u64,
     /// Bytes of that text.
     pub num_bytes_verified: u64,
-    /// Repositories or languages, when the query selects them.
+    /// Repositories, languages, or tags and fields, when the query selects them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub groups: Vec<GroupBody>,
     /// How each shard ran the query, with `explain`.
@@ -155,7 +162,16 @@ impl From<pb::SearchResponse> for AnswerBody {
 
 impl From<pb::FileMatch> for FileBody {
     fn from(file: pb::FileMatch) -> Self {
+        let (mut tags, mut fields) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
+        for (name, value) in file.labels.iter().filter_map(|label| label.split_once(':')) {
+            match name.strip_prefix("field.") {
+                Some(name) => fields.entry(name.to_owned()).or_default().push(value.to_owned()),
+                None => tags.push(value.to_owned()),
+            }
+        }
         Self {
+            tags,
+            fields,
             repo: file.repo,
             branch: file.branches.first().cloned().unwrap_or_default(),
             branches: file.branches,

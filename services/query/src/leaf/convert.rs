@@ -40,6 +40,7 @@ fn file_match(hit: FileHit, shard: u32) -> pb::FileMatch {
         definition_line: hit.definition_line,
         num_bytes: hit.num_bytes,
         path_ranges: spans(hit.path_ranges),
+        labels: hit.labels,
         shard,
         committed_at_ms: hit.committed_at_ms,
         signals: hit.signals.into_iter().map(explain::signal).collect(),

@@ -172,8 +172,8 @@ impl Leaf {
 
     /// Adds the origin to the reply.
     fn with_origin(&self, mut reply: ShardReply, view: &ShardView, cached: bool) -> ShardReply {
-        reply.summary.answer =
-            Some(ShardAnswer { cached, ..self.origin(view, reply.summary.answer.take()) });
+        let origin = self.origin(view, reply.summary.answer.take());
+        reply.summary.answer = Some(ShardAnswer { cached, analysed: view.analysed(), ..origin });
         reply
     }
 
@@ -361,6 +361,7 @@ fn engine_options(
         context_lines: wanted.context_lines as usize,
         count_only: wanted.count_only,
         explain: wanted.explain,
+        signals: wanted.signals,
         max_lines_per_file: match shape.select {
             Select::File => 0,
             _ => some_or(wanted.max_lines_per_file, defaults.max_lines_per_file),
@@ -371,6 +372,7 @@ fn engine_options(
         group_by: match shape.select {
             Select::Repo => Some(GroupBy::Repo),
             Select::Language => Some(GroupBy::Language),
+            Select::Label => Some(GroupBy::Label),
             Select::Match | Select::File => None,
         },
         ranking: ranking.parameters.clone(),

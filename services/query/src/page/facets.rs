@@ -1,4 +1,4 @@
-//! Facets: the repositories and languages of the matches, as links that narrow the query; and chips that widen it again.
+//! Facets: the repositories, languages and tags of the matches, as links that narrow the query; and chips that widen it again.
 //!
 //! A search ends when it has the best files, and to count all may take a hundred times as long. So a page comes with the
 //! counts that are known, and a script or a link asks for the whole ones.
@@ -11,7 +11,7 @@ use super::{
 use crate::{query_parsing::ParsedText, root::Root};
 use ax_model::Fault;
 use ax_proto::search::{FileMatch, SearchOptions, Summary};
-use ax_query::{Atom, Expr, Matcher, OutputOptions, Query, Select};
+use ax_query::{Atom, Expr, LabelFilter, Matcher, OutputOptions, Query, Select};
 use axum::response::Response;
 use std::collections::HashMap;
 
@@ -25,6 +25,7 @@ type Counts = Vec<(String, u64)>;
 pub(super) struct Facets {
     repos: Counts,
     languages: Counts,
+    labels: Counts,
     num_files: u64,
     num_lines: u64,
     /// There are no other matches.
@@ -43,8 +44,9 @@ pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
 impl Facets {
     pub(super) fn of_files(files: &[FileMatch], summary: &Summary) -> Self {
         Self {
-            repos: counted(files, |file| &file.repo),
-            languages: counted(files, |file| &file.language),
+            repos: counted(files.iter().map(|file| &file.repo)),
+            languages: counted(files.iter().map(|file| &file.language)),
+            labels: counted(files.iter().flat_map(|file| &file.labels)),
             num_files: summary.num_files,
             num_lines: summary.num_lines,
             // Groups are counted over all files, so that only their list is cut.
@@ -55,9 +57,13 @@ impl Facets {
     pub(super) async fn of_all(root: &Root, query: &Query) -> Result<Self, Fault> {
         let options = SearchOptions { limit: SHOWN as u32 + 2, ..Default::default() };
         let count = |select| root.search_aside(listing(query, select), options);
-        let (repos, languages) = futures::try_join!(count(Select::Repo), count(Select::Language))?;
-        let (repos, languages) =
-            (repos.summary.unwrap_or_default(), languages.summary.unwrap_or_default());
+        let labels = async {
+            if root.has_analysers() { count(Select::Label).await } else { Ok(Default::default()) }
+        };
+        let (repos, languages, labels) =
+            futures::try_join!(count(Select::Repo), count(Select::Language), labels)?;
+        let [repos, languages, labels] =
+            [repos, languages, labels].map(|it| it.summary.unwrap_or_default());
         let counts = |of: &Summary| {
             of.groups
                 .iter()
@@ -69,6 +75,7 @@ impl Facets {
         Ok(Self {
             repos: counts(&repos),
             languages: counts(&languages),
+            labels: counts(&labels),
             is_all,
             ..Self::of_files(&[], &repos)
         })
@@ -102,16 +109,18 @@ impl Facets {
         for (title, values, select) in [
             ("Repositories", &self.repos, Select::Repo),
             ("Languages", &self.languages, Select::Language),
+            ("Tags", &self.labels, Select::Label),
         ] {
             if values.is_empty() {
                 continue;
             }
             html.fill("<h2>{}</h2><ul>", &[&title]);
             for (value, count) in values.iter().take(SHOWN) {
-                let filter =
-                    if select == Select::Repo { repo_filter(value) } else { lang_filter(value) };
+                let filter = filter_of(select, value).unwrap_or_default();
+                let shown =
+                    if select == Select::Label { label_words(value) } else { value.clone() };
                 let link = address("/", &[("q", &narrowed(query, &parsed.query, &filter))]);
-                html.fill("<li><a href=\"{}\" title=\"{}\">{}</a><span>", &[&link, value, value])
+                html.fill("<li><a href=\"{}\" title=\"{}\">{}</a><span>", &[&link, value, &shown])
                     .number(*count);
                 html.raw(if self.is_all { "</span></li>" } else { "+</span></li>" });
             }
@@ -191,14 +200,32 @@ pub(super) fn narrowed(query: &str, parsed: &Query, filter: &str) -> String {
     }
 }
 
-fn counted(files: &[FileMatch], of: fn(&FileMatch) -> &String) -> Counts {
+fn counted<'a>(values: impl Iterator<Item = &'a String>) -> Counts {
     let mut counts: HashMap<&str, u64> = HashMap::new();
-    for value in files.iter().map(of).filter(|value| !value.is_empty()) {
+    for value in values.filter(|value| !value.is_empty()) {
         *counts.entry(value).or_default() += 1;
     }
     let mut counts: Vec<_> = counts.into_iter().collect();
     counts.sort_by(|a, b| b.1.cmp(&a.1).then_with(|| a.0.cmp(b.0)));
     counts.into_iter().map(|(value, count)| (value.to_owned(), count)).collect()
+}
+
+/// The filter for the files of a repository, a language or a label; `None` if there is none.
+pub(super) fn filter_of(select: Select, name: &str) -> Option<String> {
+    match select {
+        Select::Repo => Some(repo_filter(name)),
+        Select::Language if !name.is_empty() => Some(lang_filter(name)),
+        Select::Label => Some(LabelFilter::of_label(name).to_string()),
+        _ => None,
+    }
+}
+
+/// A label as people read it: `generated`, `team: web`.
+pub(super) fn label_words(label: &str) -> String {
+    match label.strip_prefix("field.") {
+        Some(field) => field.replacen(':', ": ", 1),
+        None => label.strip_prefix("tag:").unwrap_or(label).to_owned(),
+    }
 }
 
 /// A filter for this repository, not for others whose names contain its name.
@@ -238,7 +265,10 @@ mod tests {
     fn counts_and_narrows() {
         let file = |repo: &str| FileMatch { repo: repo.into(), ..Default::default() };
         let files = [file("b"), file("a b"), file("b")];
-        assert_eq!(counted(&files, |file| &file.repo), [("b".into(), 2), ("a b".into(), 1)]);
+        assert_eq!(
+            counted(files.iter().map(|file| &file.repo)),
+            [("b".into(), 2), ("a b".into(), 1)]
+        );
         let aside = |text: &str, files: &[FileMatch]| {
             let parsed = ParsedText {
                 text: text.into(),

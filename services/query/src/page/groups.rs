@@ -29,11 +29,7 @@ pub(super) fn list(html: &mut Html, query: &Query, groups: &[Group]) {
 
 /// The query for the files of one repository or language; `None` if no filter can select them.
 fn files_of(query: &Query, name: &str) -> Option<String> {
-    let filter = match query.shape.select {
-        Select::Repo => facets::repo_filter(name),
-        Select::Language if !name.is_empty() => facets::lang_filter(name),
-        _ => return None,
-    };
+    let filter = facets::filter_of(query.shape.select, name)?;
     let mut files = query.clone();
     files.shape.select = Select::default();
     files.shape.count = None; // it counted names, not files

@@ -14,6 +14,7 @@ mod html;
 mod layout;
 mod log;
 mod names;
+mod plugins;
 mod problem;
 mod results;
 mod search;
@@ -49,6 +50,7 @@ pub(crate) fn routes() -> Router<HttpState> {
         .route("/file", page(Tab::Code, file::show))
         .route("/tree", page(Tab::Code, tree::show))
         .route("/log", page(Tab::Code, log::show))
+        .route("/plugins", page(Tab::Code, plugins::show))
         .route("/part/lines", page(Tab::Code, search::lines))
         .route("/part/facets", page(Tab::Code, facets::show))
         .route("/part/suggestions", page(Tab::Code, suggest::show))

@@ -111,6 +111,9 @@ impl Results {
     }
 }
 
+/// Tags and fields that stand beside a path.
+const LABELS_PER_FILE: usize = 3;
+
 /// Runs of lines, and a link to the other matches.
 pub(super) fn matches(
     html: &mut Html,
@@ -190,6 +193,12 @@ fn tags(html: &mut Html, found: &FileMatch) {
             html.raw(" +").plain_number(found.branches.len() as u64 - 1);
         }
         html.raw("</span>");
+    }
+    for label in found.labels.iter().take(LABELS_PER_FILE) {
+        html.fill(
+            "<span class=\"tag\" title=\"{}\">{}</span>",
+            &[label, &super::facets::label_words(label)],
+        );
     }
     if found.num_matched_lines > 0 {
         html.raw("<span class=\"right\">").number(found.num_matched_lines);

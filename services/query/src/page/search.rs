@@ -80,7 +80,7 @@ pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
 /// How many files or groups are shown, and how many can be.
 fn bounds(visit: &Visit, shape: &OutputOptions) -> Result<(usize, usize), Fault> {
     let (page, most) = match shape.select {
-        Select::Repo | Select::Language => {
+        Select::Repo | Select::Language | Select::Label => {
             (MAX_FILES, visit.state.root.limits().max_limit as usize)
         }
         Select::Match | Select::File => (PAGE, MAX_FILES),

@@ -35,6 +35,7 @@ impl Root {
             },
         ));
         if is_empty {
+            advice.extend(resolved.plugins.about_labels());
             variants.extend(relaxed(&resolved.typed, &resolved.query));
         }
         let deadline = resolved.deadline.min(Instant::now() + TIME);

@@ -93,6 +93,7 @@ pub(super) struct SummaryBuilder {
     faults: Vec<Fault>,
     groups: HashMap<String, Group>,
     asks_names: bool,
+    analysers: Option<u64>,
 }
 
 impl SummaryBuilder {
@@ -101,12 +102,17 @@ impl SummaryBuilder {
         let summary = Summary { request_id: request_id.to_owned(), ..Default::default() };
         let version = VersionToken::new(generation);
         let (faults, groups, asks_names) = (Vec::new(), HashMap::new(), false);
-        Self { summary, version, faults, groups, asks_names }
+        Self { summary, version, faults, groups, asks_names, analysers: None }
     }
 
     /// With `asks_names`, files whose definitions are not extracted yet are reported as missing.
     pub(super) fn asking_names(self, asks_names: bool) -> Self {
         Self { asks_names, ..self }
+    }
+
+    /// With the stamp of the analysers that are installed, a shard that they have not seen whole is reported as missing.
+    pub(super) fn asking_labels(self, analysers: Option<u64>) -> Self {
+        Self { analysers, ..self }
     }
 
     /// Adds one shard, and returns its files for the caller to merge.
@@ -170,7 +176,12 @@ impl SummaryBuilder {
         reply.files
     }
 
-    fn note(&mut self, answer: ShardAnswer) {
+    fn note(&mut self, mut answer: ShardAnswer) {
+        let analysed = std::mem::take(&mut answer.analysed);
+        if self.analysers.is_some_and(|stamp| analysed.iter().any(|it| *it != stamp)) {
+            let reason = "the analysers that are installed have not seen all of its files yet";
+            self.summary.missing.push(missing(ShardId(answer.shard), Code::AnalysisLag, reason));
+        }
         self.version.raise(ShardId(answer.shard), Offset(answer.position));
         self.summary
             .missing

@@ -12,6 +12,7 @@ mod merge;
 mod navigate;
 mod paging;
 mod place;
+mod plugins;
 mod request;
 mod sight;
 mod stream;
@@ -38,6 +39,7 @@ use crate::{
 };
 use ax_cluster::{GenerationWatch, Generations};
 use ax_model::{Code, Fault, ShardId, Sharding};
+use ax_plugins::Plugins;
 use ax_proto::search::{FileMatch, SearchOptions, SearchRequest, SearchResponse, Summary};
 use futures::{Stream, StreamExt, future::BoxFuture, stream::FuturesUnordered};
 use limits::ClusterLimits;
@@ -69,6 +71,8 @@ pub struct RootParts {
     pub query_log: QueryLog,
     /// Registrations and progress; `None` without coordination.
     pub cluster: Option<Arc<ClusterView>>,
+    /// `None` for a node without any.
+    pub plugins: Option<Plugins>,
 }
 
 /// Searches all shards, each on a node that has it open. Cheap to clone.
@@ -89,6 +93,7 @@ struct Inner {
     response_budget: Arc<ResponseBudget>,
     query_log: QueryLog,
     cluster: Option<Arc<ClusterView>>,
+    plugins: Option<Plugins>,
 }
 
 impl Root {
@@ -104,6 +109,7 @@ impl Root {
             remote,
             query_log,
             cluster,
+            plugins,
         } = parts;
         let inner = Inner {
             limits: ClusterLimits { sharding, generations, requests: limits },
@@ -120,6 +126,7 @@ impl Root {
             response_budget: ResponseBudget::new(limits.held_answer_bytes, MIN_IDLE),
             query_log,
             cluster,
+            plugins,
         };
         Self { inner: Arc::new(inner), sight: Sight::nothing() }
     }
@@ -176,6 +183,12 @@ impl Root {
         Ok(SearchResponse { summary: answer.summary.map(|it| self.shown(it)), ..answer })
     }
 
+    fn summary_of(&self, resolved: &ResolvedSearch) -> SummaryBuilder {
+        SummaryBuilder::new(self.sharding().generation, &resolved.request_id)
+            .asking_names(resolved.asks_names)
+            .asking_labels(resolved.plugins.analysers)
+    }
+
     fn finish(&self, builder: SummaryBuilder, resolved: &ResolvedSearch) -> Result<Summary, Fault> {
         let mut summary = builder.finish(resolved.limit())?;
         if resolved.query.shape.select == ax_query::Select::Repo {
@@ -210,7 +223,8 @@ impl Root {
             let typed = std::mem::replace(&mut request.query, parsed.text.clone());
             let resolved = ResolvedSearch::of(request, parsed.query.clone(), limits, began)?;
             let (others, place) = (parsed.others.clone(), parsed.place.clone());
-            Ok(ResolvedSearch { typed, others, place, ..resolved })
+            let resolved = ResolvedSearch { typed, others, place, ..resolved };
+            Ok(ResolvedSearch { plugins: self.plugins_of(&resolved), ..resolved })
         };
         let resolved = resolving.await.inspect_err(|fault: &Fault| {
             let Some((query, options, request_id)) = asked else { return };
@@ -253,7 +267,10 @@ impl Root {
         reservation: &Reservation,
     ) -> Result<SearchResponse, Fault> {
         let SearchResponse { files, summary } = self.gather_files(resolved, reservation).await?;
-        let mut summary = self.advised(summary.unwrap_or_default(), resolved).await;
+        let mut summary = summary.unwrap_or_default();
+        let of_rankers = std::mem::take(&mut summary.advice);
+        let mut summary = self.advised(summary, resolved).await;
+        summary.advice.extend(of_rankers);
         summary.advice.splice(..0, place::about_owner(&files, resolved));
         Ok(SearchResponse { files, summary: Some(summary) })
     }
@@ -263,8 +280,7 @@ impl Root {
         resolved: &ResolvedSearch,
         reservation: &Reservation,
     ) -> Result<SearchResponse, Fault> {
-        let mut builder = SummaryBuilder::new(self.sharding().generation, &resolved.request_id)
-            .asking_names(resolved.asks_names);
+        let mut builder = self.summary_of(resolved);
         let (mut replies, mut reserved) = (Vec::new(), 0);
         let mut answers = std::pin::pin!(self.ask_shards(resolved));
         while let Some((shard, result)) = answers.next().await {
@@ -276,14 +292,19 @@ impl Root {
         }
         let max_bytes = self.inner.limits.requests.max_answer_bytes;
         let (mut files, cut) = best_files(replies, resolved.sort, resolved.bounds(max_bytes));
+        let advice = resolved.plugins.rank(&mut files, resolved).await;
         let cut = self.keep_closest(&mut files, resolved).await || cut;
         let size = |files: &[FileMatch]| files.iter().map(Message::encoded_len).sum::<usize>();
         let kept = size(&files);
-        reservation.release(reserved - kept);
+        reservation.release(reserved.saturating_sub(kept));
+        reservation.grow(kept.saturating_sub(reserved))?; // an explanation of rankers
         self.add_line_of_place(&mut files, resolved).await;
         reservation.grow(size(&files) - kept)?;
         builder.more(cut);
-        Ok(SearchResponse { files, summary: Some(self.finish(builder, resolved)?) })
+        Ok(SearchResponse {
+            files,
+            summary: Some(Summary { advice, ..self.finish(builder, resolved)? }),
+        })
     }
 
     /// Asks every shard, and yields the answers as they come.

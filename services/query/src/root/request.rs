@@ -3,6 +3,7 @@
 use super::{
     limits::{ClusterLimits, RequestLimits},
     merge::Bounds,
+    plugins::SearchPlugins,
 };
 use ax_model::{Code, Fault, Generation, ShardId, VersionToken};
 use ax_proto::search::{LeafRequest, SearchOptions, SearchRequest};
@@ -36,6 +37,8 @@ pub(super) struct ResolvedSearch {
     pub(super) sort: Sort,
     /// The query searches definitions.
     pub(super) asks_names: bool,
+    /// The plugins that were in force when it began.
+    pub(super) plugins: SearchPlugins,
     /// Positions to wait for.
     pub(super) wait_for: VersionToken,
     pub(super) request_id: String,
@@ -60,6 +63,7 @@ impl ResolvedSearch {
             options,
             sort: query.shape.sort,
             asks_names: query.atoms().iter().any(|(atom, _)| matches!(atom, Atom::Sym { .. })),
+            plugins: SearchPlugins::default(),
             query,
             text: request.query.into(),
             typed: String::new(),
@@ -79,10 +83,11 @@ impl ResolvedSearch {
         let left = self.deadline.saturating_duration_since(Instant::now());
         let travel = (left / 10).min(Duration::from_millis(50));
         let timeout_ms = u32::try_from((left - travel).as_millis()).unwrap_or(u32::MAX).max(1);
-        let limit = self.num_candidates();
+        let (limit, signals) =
+            (self.num_candidates(), self.options.signals || self.plugins.num_ranked() > 0);
         LeafRequest {
             query: String::new(),
-            options: Some(SearchOptions { timeout_ms, limit, ..self.options }),
+            options: Some(SearchOptions { timeout_ms, limit, signals, ..self.options }),
             shard: shard.0,
             min_position: self.wait_for.positions.get(&shard).map_or(0, |offset| offset.0),
             request_id: self.request_id.clone(),
@@ -110,7 +115,7 @@ impl ResolvedSearch {
     /// Most files to take from a shard. Which of the files at a pasted place fits best is known only once they are here.
     fn num_candidates(&self) -> u32 {
         let of_place = if self.place.is_some() { PLACE_CANDIDATES } else { 0 };
-        self.options.limit.max(of_place)
+        self.options.limit.max(of_place).max(self.plugins.num_ranked())
     }
 
     /// Most files, or groups, to return.
@@ -192,6 +197,7 @@ fn resolve_options(wanted: SearchOptions, limits: &RequestLimits) -> Result<Sear
         max_lines: wanted.max_lines,
         no_cache: wanted.no_cache || wanted.explain,
         explain: wanted.explain,
+        signals: wanted.signals,
     })
 }
 

@@ -4,7 +4,7 @@
 //! up the deadline. What waits for the reader counts against the
 //! [response budget](crate::response_budget).
 
-use super::{ResolvedSearch, Root, check_request_fault, merge::SummaryBuilder, span_of};
+use super::{ResolvedSearch, Root, check_request_fault, span_of};
 use crate::response_budget::{Reader, Reservation, cut_off};
 use ax_model::{Fault, ShardId};
 use ax_proto::search::{FileMatch, SearchEvent, SearchRequest, Summary, search_event::Event};
@@ -127,8 +127,7 @@ impl Root {
         resolved: &ResolvedSearch,
         queue: &mut EventQueue,
     ) -> Result<Summary, Fault> {
-        let mut builder = SummaryBuilder::new(self.sharding().generation, &resolved.request_id)
-            .asking_names(resolved.asks_names);
+        let mut builder = self.summary_of(resolved);
         let mut answers = std::pin::pin!(self.ask_shards(resolved));
         loop {
             tokio::select! {

@@ -126,6 +126,7 @@ fn root(members: &[&str], behaviours: &[(&'static str, Behaviour)]) -> Root {
     let leaves = Arc::new(FakeLeaves { behaviours: behaviours.to_vec() });
     Root::new(RootParts {
         cluster: None,
+        plugins: None,
         query_log: QueryLog::default(),
         sharding: Sharding::first(SHARDS),
         generations: GenerationWatch::fixed(Generations::first(SHARDS)),

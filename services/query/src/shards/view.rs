@@ -143,6 +143,7 @@ impl ShardView {
             node: node.to_owned(),
             cached: false,
             readable: Default::default(),
+            analysed: Vec::new(),
             num_unparsed,
             unparsed_bytes,
             stale: self.stale().map(|(code, reason)| Missing {
@@ -186,6 +187,16 @@ impl ShardView {
     /// Files whose definitions are not extracted yet, and the bytes of their text.
     pub fn unparsed(&self) -> (u64, u64) {
         self.head().map_or((0, 0), |link| link.manifest.unparsed())
+    }
+
+    /// The distinct stamps of the analysers that have seen its segments.
+    pub(crate) fn analysed(&self) -> Vec<u64> {
+        let segments = self.head().into_iter().flat_map(|link| &link.manifest.segments);
+        let mut stamps: Vec<u64> =
+            segments.filter(|it| it.num_docs > 0).map(|it| it.analysed).collect();
+        stamps.sort_unstable();
+        stamps.dedup();
+        stamps
     }
 
     fn rebuild(&self) -> Option<&Rebuild> {

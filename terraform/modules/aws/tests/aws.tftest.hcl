@@ -61,6 +61,7 @@ run "each_role_has_its_own_rights" {
       query = {
         List   = [""]
         Read   = ["/*"]
+        Write  = ["/plugins/*"]
         Delete = ["/g*/s*/quarantine/*"]
       }
       ingest = {
@@ -155,9 +156,9 @@ run "a_key_of_your_own" {
   assert {
     condition = (
       [for s in jsondecode(aws_iam_role_policy.store["query"].policy).Statement : s.Action if s.Sid == "Key"] ==
-      [["kms:Decrypt"]]
+      [["kms:Decrypt", "kms:GenerateDataKey"]]
     )
-    error_message = "Query nodes only read."
+    error_message = "Query nodes read, and write plugins."
   }
 }
 

@@ -60,6 +60,7 @@ run "each_role_has_its_own_rights" {
       indexer-delete = ["g*/s*/manifests/*", "probe/*", "g*/s*/segments/*"]
       ingest-write   = ["blobs/*", "copies/*", "probe/*", "records/*"]
       ingest-delete  = ["probe/*"]
+      query-write    = ["plugins/*"]
       query-delete   = ["g*/s*/quarantine/*"]
     }
     error_message = "Rights have changed: ${jsonencode(azurerm_role_assignment.change)}"

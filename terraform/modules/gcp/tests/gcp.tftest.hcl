@@ -60,8 +60,8 @@ run "each_role_has_its_own_rights" {
     error_message = "Rights have changed: ${jsonencode(google_storage_bucket_iam_member.write)}"
   }
   assert {
-    condition     = !contains(keys(google_storage_bucket_iam_member.write), "query-create")
-    error_message = "Query nodes write nothing."
+    condition     = strcontains(google_storage_bucket_iam_member.write["query-create"].condition[0].expression, "/plugins/')")
+    error_message = "Query nodes write plugins."
   }
   assert {
     condition = alltrue([

@@ -10,7 +10,8 @@ use std::time::Duration;
 
 /// A value for each text, and for the numbers that need one.
 const VALUES: &str = "q=lock repo=shop id=shop path=a.rs branch=main blob= lang=rust connection=few \
-    kind=function timeout=9s wait_for= after= symbol=lock col=4 shard=0 offset=0 snapshot=first member=nobody";
+    kind=function timeout=9s wait_for= after= symbol=lock col=4 shard=0 offset=0 snapshot=first member=nobody \
+    plugin=secrets words=filter";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_server_answers_as_its_description_says() {
@@ -58,6 +59,11 @@ async fn the_server_answers_as_its_description_says() {
                         Some("connections") => connection.clone(),
                         Some("tasks") => json!({"action": "plan"}),
                         Some("repos") => json!({"source": repo.path()}),
+                        Some("plugins") => {
+                            json!({"package": "", "signature": {"author": "", "value": ""}})
+                        }
+                        Some("trial") => json!({"package": ""}),
+                        Some("{plugin}") if path.contains("/plugins/") => json!({"install": {}}),
                         Some("keys") => json!({"name": "ci"}),
                         Some("grants") => {
                             json!({"name": "all", "grant": {"everybody": true, "public": true}})
@@ -73,8 +79,9 @@ async fn the_server_answers_as_its_description_says() {
                 // test has their answers. Without an admin token there are no keys, grants or people either.
                 let is_of_access =
                     ["/me", "/keys", "/grants", "/people"].iter().any(|it| path.contains(it));
-                let status = if is_of_access && !answer.status().is_success()
-                    || ["/replay", "/{job}", "/{task}", "/drain"]
+                let status = if (is_of_access || method == "post" && path.ends_with("/plugins"))
+                    && !answer.status().is_success()
+                    || ["/replay", "/{job}", "/{task}", "/drain", "/trial", "/x/{plugin}"]
                         .iter()
                         .any(|end| path.ends_with(end))
                 {

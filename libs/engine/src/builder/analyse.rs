@@ -1,0 +1,155 @@
+//! Shows the documents of a chunk to the analysers that have not seen them.
+//!
+//! | a document | then |
+//! |---|---|
+//! | has an analyser's finding, as from a merged segment | it is not shown again |
+//! | waits for its definitions, or the time is up, or the analyser is not ready | it is left for a later merge |
+//! | has the findings of all that concern it | those of others go |
+
+use super::{SegmentBuilder, pending::PendingDoc};
+use crate::{
+    AnalysedFile, Analyser, Analysers,
+    definitions::Definitions,
+    symbols::{NewSymbol, SymbolWithKind},
+};
+use ax_model::SegmentEntry;
+use ax_proto::manifest::{Finding, FoundDefinition};
+use rayon::prelude::*;
+use std::{
+    collections::BTreeSet,
+    time::{Duration, Instant},
+};
+
+/// Most files of one call.
+const BATCH_FILES: usize = 64;
+/// Bytes of text at which a batch is closed.
+const BATCH_BYTES: usize = 256 << 10;
+
+/// The analysers of a build, and how far they came.
+pub(super) struct Analysis {
+    analysers: Analysers,
+    /// The time that is left; `None` for no limit.
+    left: Option<Duration>,
+    is_whole: bool,
+}
+
+impl Analysis {
+    /// What the manifest says of the segment.
+    pub(super) fn stamp(&self) -> u64 {
+        if self.is_whole { self.analysers.stamp } else { SegmentEntry::PARTLY_ANALYSED }
+    }
+}
+
+impl SegmentBuilder {
+    /// Has `analysers` see the documents. What they have not seen `within` that time is left for a later merge. Without
+    /// this call, findings are copied as they are.
+    pub fn analyse_by(&mut self, analysers: Analysers, within: Option<Duration>) {
+        self.analysis = Some(Analysis { analysers, left: within, is_whole: true });
+    }
+
+    pub(super) fn analyse(&mut self, chunk: &mut [PendingDoc], definitions: &[Definitions]) {
+        let Some(mut analysis) = self.analysis.take() else { return };
+        let began = Instant::now();
+        let until = analysis.left.map(|left| began + left);
+        for analyser in &analysis.analysers.all {
+            for (place, finding) in self.findings_of(&**analyser, chunk, definitions, until) {
+                chunk[place]
+                    .findings
+                    .push(Finding { analyser: analyser.id().to_owned(), ..finding });
+            }
+        }
+        for PendingDoc { path, findings, .. } in chunk {
+            if analysis.analysers.have_seen(path, findings) {
+                findings.retain(|it| analysis.analysers.ids_for(path).any(|id| id == it.analyser));
+            } else {
+                analysis.is_whole = false;
+            }
+        }
+        analysis.left = analysis.left.map(|left| left.saturating_sub(began.elapsed()));
+        self.analysis = Some(analysis);
+    }
+
+    /// Calls one analyser on all cores. Returns its findings with their places in the chunk.
+    fn findings_of(
+        &self,
+        analyser: &dyn Analyser,
+        chunk: &[PendingDoc],
+        definitions: &[Definitions],
+        until: Option<Instant>,
+    ) -> Vec<(usize, Finding)> {
+        let is_due = |place: &usize| {
+            let PendingDoc { path, findings, .. } = &chunk[*place];
+            let waits = definitions[*place].unparsed && self.options.symbols;
+            !waits
+                && analyser.concerns(path)
+                && findings.iter().all(|it| it.analyser != analyser.id())
+        };
+        let (docs, tables, pool) = (&self.docs, &self.tables, self.pool);
+        let file = |place: &usize| {
+            let (pending, record) = (&chunk[*place], &docs[chunk[*place].doc as usize]);
+            AnalysedFile {
+                repo: tables.repos.get(record.repo),
+                path: &pending.path,
+                language: tables.languages.get(record.language),
+                text: &pending.text,
+                definitions: in_order(&definitions[*place].symbols),
+            }
+        };
+        let call = |batch: Vec<usize>| {
+            pool.give_way();
+            let findings = analyser.analyse(&batch.iter().map(file).collect::<Vec<_>>(), until);
+            batch.into_iter().zip(findings).filter_map(|(place, found)| Some((place, found?)))
+        };
+        let batches = batches((0..chunk.len()).filter(is_due), |place| chunk[place].text.len());
+        pool.run(|| batches.into_par_iter().flat_map_iter(call).collect())
+    }
+}
+
+fn batches(places: impl Iterator<Item = usize>, len: impl Fn(usize) -> usize) -> Vec<Vec<usize>> {
+    let (mut batches, mut num_bytes) = (Vec::<Vec<usize>>::new(), 0);
+    for place in places {
+        num_bytes += len(place);
+        match batches.last_mut() {
+            Some(last) if last.len() < BATCH_FILES && num_bytes <= BATCH_BYTES => last.push(place),
+            _ => {
+                batches.push(vec![place]);
+                num_bytes = len(place);
+            }
+        }
+    }
+    batches
+}
+
+fn in_order(symbols: &[SymbolWithKind]) -> Vec<FoundDefinition> {
+    let found = |(symbol, kind): &SymbolWithKind| FoundDefinition {
+        start: symbol.start,
+        end: symbol.start + symbol.name.len() as u32,
+        kind: kind.clone(),
+    };
+    let mut all: Vec<_> = symbols.iter().map(found).collect();
+    all.sort_by_key(|it| (it.start, it.end));
+    all
+}
+
+/// Adds the definitions of findings to those of the parser. Where the parser has one, the finding loses its own: a
+/// merge tells the two apart by their places.
+pub(super) fn add_found(symbols: &mut Vec<SymbolWithKind>, findings: &mut [Finding], text: &[u8]) {
+    if findings.iter().all(|it| it.definitions.is_empty()) {
+        return;
+    }
+    let parsed: BTreeSet<u32> = symbols.iter().map(|(symbol, _)| symbol.start).collect();
+    let mut added = BTreeSet::new();
+    for finding in findings {
+        finding.definitions.retain(|it| !parsed.contains(&it.start));
+        for FoundDefinition { start, end, kind } in &finding.definitions {
+            let name = text.get(*start as usize..*end as usize).filter(|_| added.insert(*start));
+            let symbol = |name: &[u8]| NewSymbol {
+                name: name.to_vec(),
+                start: *start,
+                kind: 0,
+                container: None,
+            };
+            symbols.extend(name.map(|name| (symbol(name), kind.clone())));
+        }
+    }
+}

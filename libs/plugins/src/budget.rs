@@ -1,0 +1,177 @@
+//! What a plugin may cost one process. Pure.
+//!
+//! Each time that it uses up its budget within a minute, it goes a step down, and the minute begins anew. A minute within
+//! the budget takes it a step back, unless it is off.
+//!
+//! | step | a ranker or a command | an analyser or a filter |
+//! |---|---|---|
+//! | warned | runs | runs |
+//! | throttled | ten calls a second; others are refused | one call at a time |
+//! | off | is refused | is refused: files wait |
+
+use crate::Policy;
+use std::time::{Duration, Instant};
+
+const MINUTE: Duration = Duration::from_secs(60);
+/// Least time between two calls of a throttled ranker or command.
+const PAUSE: Duration = Duration::from_millis(100);
+/// Lines of a plugin in the log of a minute.
+const MAX_LINES: u64 = 200;
+
+/// How a plugin stands.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Standing {
+    Running,
+    Warned,
+    Throttled,
+    Off,
+}
+
+#[derive(Debug)]
+pub(crate) struct Budget {
+    time: Duration,
+    num_failures: u64,
+    standing: Standing,
+    minute: Minute,
+    last_call: Instant,
+}
+
+#[derive(Debug)]
+struct Minute {
+    began: Instant,
+    time: Duration,
+    num_calls: u64,
+    num_failures: u64,
+    num_lines: u64,
+}
+
+impl Standing {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Running => "running",
+            Self::Warned => "warned",
+            Self::Throttled => "throttled",
+            Self::Off => "off",
+        }
+    }
+}
+
+impl Minute {
+    fn from(began: Instant) -> Self {
+        Self { began, time: Duration::ZERO, num_calls: 0, num_failures: 0, num_lines: 0 }
+    }
+}
+
+impl Budget {
+    pub(crate) fn new(policy: &Policy, now: Instant) -> Self {
+        let (time, num_failures) =
+            (Duration::from_secs(policy.budget_seconds), policy.budget_failures);
+        Self {
+            time,
+            num_failures,
+            standing: Standing::Running,
+            minute: Minute::from(now),
+            last_call: now,
+        }
+    }
+
+    pub(crate) fn standing(&mut self, now: Instant) -> Standing {
+        if now >= self.minute.began + MINUTE {
+            self.minute = Minute::from(now);
+            self.standing = match self.standing {
+                Standing::Running | Standing::Warned => Standing::Running,
+                Standing::Throttled => Standing::Warned,
+                Standing::Off => Standing::Off,
+            };
+        }
+        self.standing
+    }
+
+    /// Whether a throttled ranker or command has paused long enough.
+    pub(crate) fn take_turn(&mut self, now: Instant) -> bool {
+        let has_paused = now >= self.last_call + PAUSE;
+        self.last_call = if has_paused { now } else { self.last_call };
+        has_paused
+    }
+
+    /// Whether another line may go to the log.
+    pub(crate) fn take_line(&mut self) -> bool {
+        self.minute.num_lines += 1;
+        self.minute.num_lines <= MAX_LINES
+    }
+
+    /// Counts a call. Says what was used up, if it goes a step down. Failures count only if most calls fail: a large
+    /// import has many odd files.
+    pub(crate) fn spend(
+        &mut self,
+        time: Duration,
+        has_failed: bool,
+        now: Instant,
+    ) -> Option<String> {
+        let standing = self.standing(now);
+        let minute = &mut self.minute;
+        minute.time += time;
+        minute.num_calls += 1;
+        minute.num_failures += u64::from(has_failed);
+        let why = match minute.num_failures {
+            _ if standing == Standing::Off => return None,
+            _ if minute.time > self.time => {
+                format!("it took over {:?} of processor time in a minute", self.time)
+            }
+            num if num > self.num_failures && num * 2 > minute.num_calls => {
+                format!("{num} calls failed in a minute")
+            }
+            _ => return None,
+        };
+        self.minute = Minute::from(now);
+        self.standing = match standing {
+            Standing::Running => Standing::Warned,
+            Standing::Warned => Standing::Throttled,
+            Standing::Throttled | Standing::Off => Standing::Off,
+        };
+        Some(why)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Standing::*, *};
+
+    fn budget(now: Instant) -> Budget {
+        Budget::new(&Policy { budget_seconds: 2, budget_failures: 3, ..Policy::default() }, now)
+    }
+
+    #[test]
+    fn it_warns_then_throttles_then_switches_off_for_good() {
+        let now = Instant::now();
+        for (time, has_failed, num_calls) in
+            [(Duration::from_secs(1), false, 3), (Duration::ZERO, true, 4)]
+        {
+            let mut budget = budget(now);
+            for expected in [Warned, Throttled, Off] {
+                let steps: Vec<_> =
+                    (0..num_calls).map(|_| budget.spend(time, has_failed, now)).collect();
+                assert_eq!(steps.iter().position(Option::is_some), Some(num_calls - 1));
+                assert_eq!(budget.standing(now), expected);
+            }
+            assert_eq!(budget.standing(now + MINUTE * 9), Off);
+        }
+    }
+
+    #[test]
+    fn a_good_minute_takes_it_a_step_back() {
+        let (now, much) = (Instant::now(), Duration::from_secs(3));
+        let mut budget = budget(now);
+        (0..2).for_each(|_| drop(budget.spend(much, false, now)));
+        assert!(budget.take_turn(now + PAUSE) && !budget.take_turn(now + PAUSE * 3 / 2));
+        let standings = [0, 1, 2].map(|minutes| budget.standing(now + MINUTE * minutes));
+        assert_eq!(standings, [Throttled, Warned, Running]);
+    }
+
+    #[test]
+    fn some_failures_among_many_calls_cost_nothing() {
+        let now = Instant::now();
+        let mut budget = budget(now);
+        assert!((0..999).all(|call| budget.spend(Duration::ZERO, call % 3 == 2, now).is_none()));
+    }
+}

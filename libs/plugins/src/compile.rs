@@ -1,0 +1,186 @@
+//! Compiles components in a child process with bounds, and keeps the code on the local disk, signed with a key of this
+//! machine. Wasmtime promises nothing about the time and memory of a compilation.
+//!
+//! Each machine compiles for itself. Rejected: machine code in the object store, by which whoever may write there could
+//! run anything in every process; and it fits neither other processors nor the next release.
+
+use crate::{Package, Policy, invalid, printable, sandbox::Compiled, signature::secret_in};
+use aws_lc_rs::hmac;
+use ax_model::{Code, Fault};
+use ax_telemetry::blocking;
+use nix::sys::resource::{Resource, setrlimit};
+use std::{
+    cmp::Reverse,
+    fs,
+    io::{self, Read, Write},
+    path::PathBuf,
+    process::Stdio,
+    sync::Arc,
+    time::{Duration, SystemTime},
+};
+use tokio::{io::AsyncWriteExt, process::Command, sync::Semaphore};
+
+/// Files that are kept: those that were used last.
+const KEPT: usize = 16;
+const TAG_BYTES: usize = 32;
+
+/// Compiles by `ax plugin compile`. Cheap to clone.
+#[derive(Debug, Clone)]
+pub struct Compiler {
+    folder: PathBuf,
+    seconds: u64,
+    max_bytes: u64,
+    threads: usize,
+    /// One at a time.
+    turn: Arc<Semaphore>,
+}
+
+impl Compiler {
+    /// One that keeps its key and the code in `folder`, and takes so many threads. The running program has to be `ax`.
+    pub fn new(folder: PathBuf, policy: &Policy, threads: usize) -> Self {
+        let (seconds, max_bytes) = (policy.compile_seconds, policy.compile_bytes);
+        Self {
+            folder,
+            seconds,
+            max_bytes,
+            threads: threads.max(1),
+            turn: Arc::new(Semaphore::new(1)),
+        }
+    }
+
+    /// The code of a digest, if it is kept and its signature is ours.
+    pub async fn kept(&self, digest: &str) -> Option<Compiled> {
+        let (this, digest) = (self.clone(), digest.to_owned());
+        blocking(move || this.read(&digest).ok()).await.ok()?
+    }
+
+    /// Compiles, and keeps the code if the disk takes it.
+    pub async fn compile_and_keep(&self, package: &Package) -> Result<Compiled, Fault> {
+        let (compiled, this, digest) =
+            (self.compile(package).await?, self.clone(), package.digest.clone());
+        let keep = move || {
+            if let Err(error) = this.write(&digest, &compiled) {
+                tracing::warn!(%error, "a compiled plugin cannot be kept; the next start compiles it again");
+            }
+            compiled
+        };
+        Ok(blocking(keep).await?)
+    }
+
+    /// Compiles.
+    pub async fn compile(&self, package: &Package) -> Result<Compiled, Fault> {
+        let _turn = self.turn.acquire().await;
+        let running =
+            tokio::time::timeout(Duration::from_secs(self.seconds), self.run_child(package));
+        let over = || {
+            let (seconds, bytes) = (self.seconds, self.max_bytes);
+            invalid(format!("it cannot be compiled in {seconds} s and {bytes} bytes of memory"))
+                .hint("`plugins.compile_seconds` and `plugins.compile_bytes` set these")
+        };
+        let ended = running.await.map_err(|_| over())?.map_err(|error| {
+            Fault::new(Code::PluginUnavailable, format!("the compiler cannot be run: {error}"))
+        })?;
+        match ended.status.code() {
+            Some(0) => Ok(Compiled(ended.stdout)),
+            Some(1) => Err(invalid(printable(String::from_utf8_lossy(&ended.stderr).trim()))),
+            _ => Err(over()),
+        }
+    }
+
+    async fn run_child(&self, package: &Package) -> io::Result<std::process::Output> {
+        // The file that this process runs, also after another release has taken its name.
+        let mut command = Command::new("/proc/self/exe");
+        let processor_seconds = self.seconds * self.threads as u64;
+        command.args([
+            "plugin",
+            "compile",
+            &processor_seconds.to_string(),
+            &self.max_bytes.to_string(),
+        ]);
+        command.env_clear().env("RAYON_NUM_THREADS", self.threads.to_string()).kill_on_drop(true);
+        let mut child =
+            command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
+        if let Some(mut input) = child.stdin.take() {
+            let _ = input.write_all(&package.bytes).await; // if it has ended, its status says why
+        }
+        child.wait_with_output().await
+    }
+
+    /// The file of a digest, and the key that signs it. The key depends on the name, so that no file stands for another.
+    fn place(&self, digest: &str) -> io::Result<(PathBuf, hmac::Key)> {
+        let name =
+            format!("{digest}-{:016x}.code", Compiled::compatibility().map_err(io::Error::other)?);
+        let own = hmac::Key::new(hmac::HMAC_SHA256, &secret_in(&self.folder.join("key"))?);
+        let key = hmac::Key::new(hmac::HMAC_SHA256, hmac::sign(&own, name.as_bytes()).as_ref());
+        Ok((self.folder.join(name), key))
+    }
+
+    fn read(&self, digest: &str) -> io::Result<Compiled> {
+        let (path, key) = self.place(digest)?;
+        let mut code = fs::read(&path)?;
+        let tag = code.split_off(code.len().saturating_sub(TAG_BYTES));
+        if hmac::verify(&key, &code, &tag).is_err() {
+            tracing::warn!(?path, "a compiled plugin is not as we signed it; compiling it again");
+            return Err(io::ErrorKind::InvalidData.into());
+        }
+        let _ = fs::File::open(&path).and_then(|file| file.set_modified(SystemTime::now())); // else it goes sooner
+        Ok(Compiled(code))
+    }
+
+    fn write(&self, digest: &str, compiled: &Compiled) -> io::Result<()> {
+        let (path, key) = self.place(digest)?;
+        let mut file = tempfile::NamedTempFile::new_in(&self.folder)?;
+        file.write_all(&compiled.0)?;
+        file.write_all(hmac::sign(&key, &compiled.0).as_ref())?;
+        file.persist(path)?;
+        let mut files: Vec<_> =
+            fs::read_dir(&self.folder)?.flatten().filter(|it| it.file_name() != "key").collect();
+        files.sort_by_cached_key(|it| Reverse(it.metadata().and_then(|it| it.modified()).ok()));
+        files.iter().skip(KEPT).try_for_each(|it| fs::remove_file(it.path()))
+    }
+}
+
+/// The child's side: compiles standard input to standard output. The kernel ends it at its bounds, also when its parent
+/// has died.
+pub fn compile_as_child(processor_seconds: u64, max_bytes: u64) -> Result<(), String> {
+    let bounds = [
+        (Resource::RLIMIT_CPU, processor_seconds),
+        (Resource::RLIMIT_DATA, max_bytes),
+        (Resource::RLIMIT_CORE, 0),
+    ];
+    for (resource, most) in bounds {
+        let _ = setrlimit(resource, most, most); // fails where the bound is lower already
+    }
+    let mut component = Vec::new();
+    io::stdin().read_to_end(&mut component).map_err(|error| error.to_string())?;
+    let compiled = Compiled::of(&component).map_err(|fault| fault.message)?;
+    let mut out = io::stdout();
+    out.write_all(&compiled.0).and_then(|()| out.flush()).map_err(|error| error.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_what_we_signed_under_that_name_is_read() {
+        let (ours, theirs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let [ours, theirs] =
+            [&ours, &theirs].map(|it| Compiler::new(it.path().into(), &Policy::default(), 1));
+        let path = |of: &Compiler, digest| of.place(digest).unwrap().0;
+        ours.write("a", &Compiled(b"code".to_vec())).unwrap();
+        assert_eq!(ours.read("a").unwrap().0, b"code");
+        fs::copy(path(&ours, "a"), path(&ours, "b")).unwrap();
+        fs::copy(path(&ours, "a"), path(&theirs, "a")).unwrap();
+        assert!(ours.read("b").is_err() && theirs.read("a").is_err());
+        let signed = fs::read(path(&ours, "a")).unwrap();
+        for at in 0..signed.len() {
+            let mut flipped = signed.clone();
+            flipped[at] ^= 1;
+            for damaged in [&flipped[..], &signed[..at]] {
+                fs::write(path(&ours, "a"), damaged).unwrap();
+                assert!(ours.read("a").is_err(), "{at}");
+            }
+        }
+    }
+}

@@ -1,0 +1,106 @@
+//! Sends texts through all filters, in the order of their names. Each sees what those before it have left.
+
+use crate::{
+    Slot, State, World,
+    interface::{Input, Output, Span, Text, Verdict, text_of},
+    printable,
+    sandbox::Failure,
+};
+use ax_model::{Code, Fault, SkipReason};
+use bytes::Bytes;
+
+/// A text as it may be indexed, with its former length; or why it may not.
+pub type Filtered = Result<Bytes, SkipReason>;
+
+impl State {
+    /// Whether texts have to go through [`State::filter`].
+    pub fn has_filters(&self) -> bool {
+        self.catalogue.is_err()
+            || !self.required.is_empty()
+            || self.of(World::Filter).next().is_some()
+    }
+
+    /// Fails unless it is known which filters there are, the required ones are among them, and all can be called.
+    pub fn require_filters(&self) -> Result<(), Fault> {
+        self.catalogue.as_ref().map_err(Fault::clone)?;
+        let is_there = |name: &&String| self.of(World::Filter).any(|it| it.manifest.name == **name);
+        if let Some(name) = self.required.iter().find(|name| !is_there(name)) {
+            let message = format!(
+                "`plugins.required` names `{name}`; `ax plugin install {name}` installs it"
+            );
+            return Err(Fault::new(Code::PluginUnavailable, message));
+        }
+        self.of(World::Filter).try_for_each(|it| it.plugin().map(drop))
+    }
+
+    /// What is left of each text of a repository. Fails if a filter cannot be called. Blocks.
+    pub fn filter(&self, repo: &str, files: Vec<(String, Bytes)>) -> Result<Vec<Filtered>, Fault> {
+        self.require_filters()?;
+        let mut files: Vec<(String, Filtered)> =
+            files.into_iter().map(|(path, text)| (path, Ok(text))).collect();
+        for slot in self.of(World::Filter) {
+            let (mut texts, mut shown) = (Vec::new(), Vec::new());
+            for (path, left) in files.iter_mut().filter(|(path, _)| slot.concerns(path)) {
+                let Ok(text) = &*left else { continue };
+                texts.push(Text { repo: repo.to_owned(), path: path.clone(), text: text_of(text) });
+                shown.push((&*path, left));
+            }
+            if texts.is_empty() {
+                continue;
+            }
+            let outputs = slot.plugin()?.call_for_each(&Input::Check(texts), None);
+            for ((path, left), output) in shown.into_iter().zip(outputs) {
+                let off = || {
+                    Fault::new(
+                        Code::PluginUnavailable,
+                        format!("the filter `{}` is switched off", slot.manifest.name),
+                    )
+                };
+                let output = output.ok_or_else(off)?;
+                *left = left.clone().and_then(|text| carry_out(slot, (repo, path), text, output));
+            }
+        }
+        Ok(files.into_iter().map(|(_, left)| left).collect())
+    }
+}
+
+fn carry_out(
+    slot: &Slot,
+    (repo, path): (&str, &str),
+    text: Bytes,
+    output: Result<Output, Failure>,
+) -> Filtered {
+    let Ok(Output::Verdicts(mut verdicts)) = output else { return Err(SkipReason::FilterFailed) };
+    match verdicts.pop().ok_or(SkipReason::FilterFailed)? {
+        Verdict::Keep => Ok(text),
+        Verdict::Redact(spans) => Ok(redacted(&text, spans).into()),
+        Verdict::Skip(reason) => {
+            let (plugin, reason) = (&slot.manifest.name, printable(&reason));
+            tracing::info!(plugin, repo, path, reason, "a filter has left a text out");
+            Err(SkipReason::Filtered)
+        }
+    }
+}
+
+/// Lines and places stay. Each byte is written once, however the spans overlap.
+fn redacted(text: &[u8], mut spans: Vec<Span>) -> Vec<u8> {
+    spans.sort_by_key(|span| span.start);
+    let (mut text, mut done) = (text.to_vec(), 0);
+    for Span { start, end } in spans {
+        let part = text.get_mut(done.max(start as usize)..end as usize).unwrap_or_default();
+        part.iter_mut().filter(|byte| !matches!(byte, b'\n' | b'\r')).for_each(|byte| *byte = b'*');
+        done = done.max(end as usize);
+    }
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn spans_become_stars_in_any_order_and_lines_stay() {
+        let spans = [(9, 11), (1, 7), (2, 4), (0, 0)].map(|(start, end)| Span { start, end });
+        assert_eq!(redacted("aé\r\nbcdefg!".as_bytes(), spans.into()), b"a**\r\n**de**!");
+    }
+}

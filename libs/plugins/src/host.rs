@@ -1,0 +1,292 @@
+//! Keeps the plugins of a process as the catalogue says. A new version is loaded beside the old one, which is called until
+//! then, and ends its calls afterwards. While the store is away, all stays as it is.
+
+use crate::{
+    Catalogue, Change, Compiler, Install, Package, Plugin, Policy, Release, Signature, Slot, State,
+    World,
+    catalogue::config_for,
+    refused, registry,
+    sandbox::{Compiled, Program},
+};
+use ax_model::{Fault, now_ms};
+use ax_store::Store;
+use ax_telemetry::blocking;
+use std::{
+    collections::BTreeMap,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+use tokio::sync::{Mutex, Notify, watch};
+
+/// Time between two tries to load a plugin.
+const RETRY: Duration = Duration::from_secs(20);
+
+/// How a process runs plugins.
+#[derive(Debug, Clone)]
+pub struct HostSettings {
+    /// What is allowed.
+    pub policy: Policy,
+    /// Compiles, and keeps the code.
+    pub compiler: Compiler,
+    /// The worlds that its roles call.
+    pub worlds: Vec<World>,
+}
+
+/// The plugins of a process. Cheap to clone.
+#[derive(Clone)]
+pub struct Plugins(Arc<Inner>);
+
+struct Inner {
+    store: Store,
+    settings: HostSettings,
+    /// `None` before the first look at the store.
+    state: watch::Sender<Option<Arc<State>>>,
+    /// Held while the next state is made.
+    sources: Mutex<Sources>,
+    /// This process has changed the catalogue.
+    changed: Notify,
+}
+
+/// What a state is made of.
+struct Sources {
+    catalogue: Result<Catalogue, Fault>,
+    installed: BTreeMap<String, Slot>,
+    on_trial: BTreeMap<String, Slot>,
+    loaded_at: Instant,
+}
+
+impl Plugins {
+    /// Knows nothing until [`Plugins::follow`] runs.
+    pub fn new(store: Store, settings: HostSettings) -> Self {
+        let unread =
+            Fault::new(ax_model::Code::NotReady, "the catalogue of plugins is not read yet");
+        let (installed, on_trial) = Default::default();
+        let sources = Mutex::new(Sources {
+            catalogue: Err(unread),
+            installed,
+            on_trial,
+            loaded_at: Instant::now(),
+        });
+        Self(Arc::new(Inner {
+            store,
+            settings,
+            state: watch::Sender::new(None),
+            sources,
+            changed: Notify::new(),
+        }))
+    }
+
+    /// What is in force now; `None` while the first plugins are loaded.
+    pub fn now(&self) -> Option<Arc<State>> {
+        self.0.state.borrow().clone()
+    }
+
+    /// Each state from now on.
+    pub fn watch(&self) -> watch::Receiver<Option<Arc<State>>> {
+        self.0.state.subscribe()
+    }
+
+    /// Follows the catalogue, for ever.
+    pub async fn follow(self) {
+        let every = Duration::from_millis(self.0.settings.policy.poll_ms);
+        let mut last_problem = None;
+        loop {
+            let problem = self.refresh().await.err();
+            if let Some(fault) = problem.as_ref().filter(|_| last_problem.is_none()) {
+                tracing::warn!(%fault, "the catalogue of plugins cannot be read; what is known stays");
+            }
+            let is_unwell = |state: &str| ["throttled", "off", "broken"].contains(&state);
+            let used = self.now().map(|it| it.used()).unwrap_or_default();
+            let is_damaged =
+                problem.as_ref().is_some_and(|it| it.code == ax_model::Code::PluginUnavailable);
+            let num_unwell =
+                used.iter().filter(|it| is_unwell(&it.state)).count() + usize::from(is_damaged);
+            metrics::gauge!("ax_plugins_unwell").set(num_unwell as f64);
+            last_problem = problem;
+            let _ = tokio::time::timeout(every, self.0.changed.notified()).await;
+        }
+    }
+
+    /// The newest catalogue in the store.
+    pub async fn catalogue(&self) -> Result<Catalogue, Fault> {
+        let now = self.now();
+        registry::newest(&self.0.store, now.as_ref().and_then(|it| it.catalogue.as_ref().ok()))
+            .await
+    }
+
+    /// Adds a release to the registry, once it has been compiled and started here.
+    pub async fn publish(
+        &self,
+        package: Package,
+        signature: Signature,
+        who: &str,
+    ) -> Result<Release, Fault> {
+        let (HostSettings { policy, compiler, .. }, digest) = (&self.0.settings, &package.digest);
+        let release = Release::new(&package, signature, (who, now_ms()));
+        let known = self.catalogue().await?;
+        known.clone().with_bundled().add(release.clone(), policy)?; // before the work
+        let compiled = match compiler.kept(digest).await {
+            Some(kept) => kept,
+            None => compiler.compile_and_keep(&package).await?,
+        };
+        let capabilities = package.manifest.capabilities.clone();
+        self.start(
+            &Slot::new((&package.manifest, digest), capabilities, &BTreeMap::new(), 0),
+            compiled,
+        )
+        .await?;
+        self.0.store.put_component(digest, package.bytes.clone()).await?;
+        registry::update(&self.0.store, Some(&known), |it| it.add(release.clone(), policy)).await?;
+        self.0.changed.notify_one();
+        Ok(release)
+    }
+
+    /// Changes the catalogue, and returns it. Each process takes the change when it has read it.
+    pub async fn change(&self, name: &str, change: &Change, who: &str) -> Result<Catalogue, Fault> {
+        let (known, by) = (self.catalogue().await?, (who, now_ms()));
+        let apply = |it: &mut Catalogue| it.apply(name, change, by, &self.0.settings.policy);
+        let catalogue = registry::update(&self.0.store, Some(&known), apply).await?;
+        self.0.changed.notify_one();
+        Ok(catalogue)
+    }
+
+    /// Runs a plugin in this process alone, with all that it asks for, in the place of any other of its name.
+    pub async fn begin_trial(
+        &self,
+        package: Package,
+        config: BTreeMap<String, String>,
+    ) -> Result<(), Fault> {
+        let (HostSettings { policy, compiler, worlds }, manifest) =
+            (&self.0.settings, &package.manifest);
+        if worlds.len() < World::ALL.len() || !policy.authors.is_empty() || policy.approved_only {
+            let fault =
+                refused("a plugin is tried only in an `ax serve` whose policy takes any author's");
+            return Err(fault.hint(
+                "start one with `ax serve --repo .`; a cluster gets it by `ax plugin publish`",
+            ));
+        }
+        policy.allow_grants(manifest, &manifest.capabilities)?;
+        let config = config_for(manifest, &Install { config, ..Install::default() }, None)?;
+        let slot =
+            Slot::new((manifest, &package.digest), manifest.capabilities.clone(), &config, 0);
+        let plugin = self.start(&slot, compiler.compile(&package).await?).await?;
+        let (mut slot, mut sources) = (slot, self.0.sources.lock().await);
+        (slot.is_on_trial, slot.loaded) = (true, Some(Ok(Arc::new(plugin.on_trial()))));
+        sources.on_trial.insert(manifest.name.clone(), slot);
+        self.put_in_force(&sources);
+        Ok(())
+    }
+
+    /// Ends the trial of a plugin. False if there is none.
+    pub async fn end_trial(&self, name: &str) -> bool {
+        let mut sources = self.0.sources.lock().await;
+        let was_on_trial = sources.on_trial.remove(name).is_some();
+        if was_on_trial {
+            self.put_in_force(&sources);
+        }
+        was_on_trial
+    }
+
+    async fn refresh(&self) -> Result<(), Fault> {
+        let read = self.catalogue().await;
+        let mut sources = self.0.sources.lock().await;
+        let catalogue = match read {
+            Ok(catalogue) => catalogue,
+            Err(fault) if self.now().is_some() => return Err(fault),
+            Err(fault) => {
+                sources.catalogue = Err(fault.clone());
+                self.put_in_force(&sources);
+                return Err(fault);
+            }
+        };
+        let is_broken = sources.installed.values().any(|it| matches!(it.loaded, Some(Err(_))));
+        let is_known = sources.catalogue.as_ref().is_ok_and(|it| it.number == catalogue.number);
+        if is_known && !(is_broken && sources.loaded_at.elapsed() > RETRY) {
+            return Ok(());
+        }
+        let mut installed = BTreeMap::new();
+        for (name, it) in catalogue.installed.iter().filter(|(_, it)| it.enabled) {
+            let Some(release) = catalogue.release(name, &it.version) else { continue };
+            let mut slot = Slot::new(
+                (&release.manifest, &release.digest),
+                it.grants.clone(),
+                &it.config,
+                it.attempt,
+            );
+            if self.0.settings.worlds.contains(&release.manifest.world) {
+                slot.loaded = Some(self.load(&slot, release, sources.installed.get(name)).await);
+            }
+            if let Some(same) = sources.installed.get(name).filter(|it| it.id == slot.id) {
+                slot.searches = same.searches.clone();
+            }
+            installed.insert(name.clone(), slot);
+        }
+        (sources.catalogue, sources.installed, sources.loaded_at) =
+            (Ok(catalogue), installed, Instant::now());
+        self.put_in_force(&sources);
+        Ok(())
+    }
+
+    /// The plugin of `before` if that is the same, with its budget and counts.
+    async fn load(
+        &self,
+        slot: &Slot,
+        release: &Release,
+        before: Option<&Slot>,
+    ) -> Result<Arc<Plugin>, Fault> {
+        let HostSettings { policy, compiler, .. } = &self.0.settings;
+        let (plugin, same) = (
+            release.manifest.id(),
+            before.filter(|it| it.id == slot.id).and_then(|it| it.loaded.as_ref()),
+        );
+        let loading = async {
+            policy.allow(release, &slot.grants.capabilities)?;
+            if let Some(Ok(same)) = same {
+                return Ok(same.clone());
+            }
+            let compiled = match compiler.kept(&release.digest).await {
+                Some(kept) => kept,
+                None => {
+                    compiler
+                        .compile_and_keep(&registry::package(&self.0.store, &release.digest).await?)
+                        .await?
+                }
+            };
+            let started = self.start(slot, compiled).await?;
+            tracing::info!(plugin, "a plugin is loaded");
+            Ok(Arc::new(started))
+        };
+        loading.await.inspect_err(|fault: &Fault| {
+            if !matches!(same, Some(Err(_))) {
+                tracing::error!(plugin, %fault, "a plugin cannot be loaded");
+            }
+        })
+    }
+
+    async fn start(&self, slot: &Slot, compiled: Compiled) -> Result<Plugin, Fault> {
+        let (policy, grants) = (&self.0.settings.policy, slot.grants.clone());
+        let (limits, world) = (policy.limits(&slot.manifest), slot.manifest.world);
+        let load = move || {
+            Program::load(&compiled, limits).and_then(|it| it.check(world, grants).map(|()| it))
+        };
+        Ok(Plugin::new(
+            (*slot.manifest).clone(),
+            blocking(load).await??,
+            slot.grants.clone(),
+            policy,
+        ))
+    }
+
+    fn put_in_force(&self, sources: &Sources) {
+        let slots = sources.installed.clone().into_iter().chain(sources.on_trial.clone()).collect();
+        let (catalogue, required) =
+            (sources.catalogue.clone(), self.0.settings.policy.required.clone());
+        self.0.state.send_replace(Some(Arc::new(State { catalogue, slots, required })));
+    }
+}
+
+impl std::fmt::Debug for Plugins {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.0.settings.fmt(f)
+    }
+}

@@ -1,0 +1,79 @@
+//! Checks what a plugin has returned against what it was given. Messages repeat none of its text.
+
+use super::{Definition, Field, Findings, Input, Output, Span, Verdict};
+
+/// Most entries in each list of a file's findings.
+const MAX_ENTRIES: usize = 1000;
+const MAX_VALUE_BYTES: usize = 200;
+const MAX_NAME_BYTES: usize = 40;
+
+impl Output {
+    /// Says why this cannot be the output of `input`.
+    pub(crate) fn check(&self, input: &Input) -> Result<(), String> {
+        match (self, input) {
+            (Self::Findings(all), Input::Analyse(files)) => {
+                one_each(all.len(), files.len())?;
+                all.iter().zip(files).try_for_each(|(it, file)| findings(it, &file.text))
+            }
+            (Self::Verdicts(all), Input::Check(texts)) => {
+                one_each(all.len(), texts.len())?;
+                all.iter().zip(texts).try_for_each(|(it, file)| verdict(it, &file.text))
+            }
+            (Self::Scores(scores), Input::Rank { hits, .. }) => {
+                one_each(scores.len(), hits.len())?;
+                require(scores.iter().all(|it| it.is_finite()), "a score is not a finite number")
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+fn one_each(returned: usize, given: usize) -> Result<(), String> {
+    require(returned == given, &format!("it returned {returned} results for {given} files"))
+}
+
+fn findings(found: &Findings, text: &str) -> Result<(), String> {
+    let Findings { tags, fields, definitions, references } = found;
+    let lengths = [tags.len(), fields.len(), definitions.len(), references.len()];
+    require(lengths.iter().all(|len| *len <= MAX_ENTRIES), "a list has over 1,000 entries")?;
+    let is_value =
+        |it: &String| (1..=MAX_VALUE_BYTES).contains(&it.len()) && !it.contains(char::is_control);
+    require(
+        tags.iter().chain(fields.iter().map(|it| &it.value)).all(is_value),
+        "a tag or value is empty, is over 200 bytes, or has a control character",
+    )?;
+    require(
+        fields.iter().all(has_name),
+        "a field's name is not 1 to 40 small letters, digits, `-` and `_`, or is `plugin-failed`",
+    )?;
+    definitions.iter().try_for_each(|it| definition(it, text))?;
+    let is_place = |at: &u32| (*at as usize) < text.len() && text.is_char_boundary(*at as usize);
+    require(references.iter().all(is_place), "a reference is not at a character of the text")
+}
+
+fn has_name(Field { name, .. }: &Field) -> bool {
+    let is_allowed =
+        |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"-_".contains(&byte);
+    (1..=MAX_NAME_BYTES).contains(&name.len())
+        && name.bytes().all(is_allowed)
+        && name != Findings::FAILED
+}
+
+fn definition(Definition { start, end, kind }: &Definition, text: &str) -> Result<(), String> {
+    let name = text.get(*start as usize..*end as usize).unwrap_or_default();
+    require(
+        (1..=MAX_VALUE_BYTES).contains(&name.len()) && !name.contains(char::is_control),
+        "a definition is not 1 to 200 bytes of one line of the text; places count bytes of UTF-8",
+    )?;
+    require(ax_syntax::Kind::from_name(kind).is_some(), "a definition's kind is none of `symkind:`")
+}
+
+fn verdict(verdict: &Verdict, text: &str) -> Result<(), String> {
+    let Verdict::Redact(spans) = verdict else { return Ok(()) };
+    let is_part = |it: &Span| text.get(it.start as usize..it.end as usize).is_some();
+    require(spans.iter().all(is_part), "a span is no part of the text; places count bytes of UTF-8")
+}
+
+fn require(holds: bool, why_not: &str) -> Result<(), String> {
+    if holds { Ok(()) } else { Err(why_not.to_owned()) }
+}

@@ -1,0 +1,47 @@
+//! Plugins: WebAssembly components that analyse, filter, rank or are a command, run in a sandbox. [`Plugins`] follows the
+//! [`Catalogue`] in the object store and keeps each installed [`Plugin`] loaded; a [`Package`] is one version as a file.
+//! Where plugins are called is left to the roles, and the author's tools to `ax`.
+
+mod budget;
+mod bundled;
+mod catalogue;
+mod compile;
+mod filters;
+mod host;
+mod http;
+pub mod interface;
+mod manifest;
+pub mod oci;
+mod package;
+mod plugin;
+mod policy;
+mod registry;
+pub mod sandbox;
+mod signature;
+mod state;
+
+pub use catalogue::{Catalogue, Change, Install, Installation, Release, Review};
+pub use compile::{Compiler, compile_as_child};
+pub use filters::Filtered;
+pub use host::{HostSettings, Plugins};
+pub use manifest::{Capability, Manifest, WantedLimits, World};
+pub use package::{MAX_PACKAGE_BYTES, Package};
+pub use plugin::{Plugin, Searcher};
+pub use policy::{Limits, Policy};
+pub use signature::{AuthorKey, Signature};
+pub use state::{Slot, State};
+
+use ax_model::{Code, Fault};
+
+fn invalid(message: impl Into<String>) -> Fault {
+    Fault::new(Code::PluginInvalid, message)
+}
+
+fn refused(message: impl Into<String>) -> Fault {
+    Fault::new(Code::PluginRefused, message)
+}
+
+/// A plugin's text as a part of ours: on one line, and of at most 500 characters.
+fn printable(text: &str) -> String {
+    text.chars().take(500).map(|c| if c.is_control() { ' ' } else { c }).collect()
+}

@@ -1,0 +1,214 @@
+//! Plugins in a registry of the Open Container Initiative, as artifacts of WebAssembly: one layer, and the signature in
+//! the manifest's annotations. Four requests of the distribution specification, and its tokens, are all that it takes.
+
+use crate::{MAX_PACKAGE_BYTES, Package, Signature, http, invalid, package::digest_of};
+use ax_model::{Code, Fault};
+use bytes::Bytes;
+use reqwest::{
+    Client, Method, Response, StatusCode, Url,
+    header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, LOCATION, WWW_AUTHENTICATE},
+};
+use serde_json::{Value, json};
+use std::time::Duration;
+
+const MANIFEST: &str = "application/vnd.oci.image.manifest.v1+json";
+const CONFIG: &str = "application/vnd.wasm.config.v0+json";
+const LAYER: &str = "application/wasm";
+const AUTHOR: &str = "dev.automatosx.plugin.author";
+const SIGNATURE: &str = "dev.automatosx.plugin.signature";
+const MAX_JSON_BYTES: usize = 1 << 20;
+
+/// One repository of a registry, and a tag or a digest in it.
+pub struct Remote {
+    /// With its port, if it has one.
+    pub host: String,
+    /// User and password in base64, as Docker keeps them.
+    pub credentials: Option<String>,
+    base: Url,
+    reference: Option<String>,
+    authorization: Option<String>,
+    client: Client,
+}
+
+impl Remote {
+    /// Of `oci://HOST/NAME`, perhaps with `:TAG` or `@sha256:…`. Only this machine is asked without TLS.
+    pub fn new(address: &str) -> Result<Self, Fault> {
+        let bad = || {
+            Fault::new(
+                Code::BadRequest,
+                "the address is not as in oci://registry.example/team/plugin:1.0.0",
+            )
+        };
+        let (host, rest) =
+            address.strip_prefix("oci://").and_then(|it| it.split_once('/')).ok_or_else(bad)?;
+        let named = rest.split_once('@').or_else(|| rest.split_once(':'));
+        let (name, reference) =
+            named.map_or((rest, None), |(name, it)| (name, Some(it.to_owned())));
+        let is_local = matches!(host.split(':').next(), Some("localhost" | "127.0.0.1"));
+        let base = format!("http{}://{host}/v2/{name}/", if is_local { "" } else { "s" });
+        let client = http::client(|| {
+            Client::builder()
+                .connect_timeout(Duration::from_secs(10))
+                .read_timeout(Duration::from_secs(120))
+        });
+        let (base, client) = (Url::parse(&base).map_err(|_| bad())?, client.map_err(failed)?);
+        Ok(Self {
+            host: host.to_owned(),
+            credentials: None,
+            base,
+            reference,
+            authorization: None,
+            client,
+        })
+    }
+
+    /// Stores a package, by default under its version. Returns the digest of the manifest, which names it for ever.
+    pub async fn push(
+        &mut self,
+        package: &Package,
+        signature: &Signature,
+    ) -> Result<String, Fault> {
+        let layer = self.upload(LAYER, package.bytes.clone()).await?;
+        let config =
+            json!({"architecture": "wasm", "os": "wasip2", "layerDigests": [layer["digest"]]});
+        let config = self.upload(CONFIG, config.to_string().into()).await?;
+        let annotations = json!({AUTHOR: signature.author, SIGNATURE: signature.value, "org.opencontainers.image.description": package.manifest.description});
+        let manifest = json!({"schemaVersion": 2, "mediaType": MANIFEST, "config": config, "layers": [layer], "annotations": annotations});
+        let tag =
+            self.reference.clone().unwrap_or_else(|| package.manifest.version.replace('+', "_"));
+        let body = Bytes::from(manifest.to_string());
+        self.send(Method::PUT, self.url(&format!("manifests/{tag}"))?, MANIFEST, body.clone())
+            .await?;
+        Ok(format!("sha256:{}", digest_of(&body)))
+    }
+
+    /// Fetches a package, and checks its digest and its signature.
+    pub async fn pull(&mut self) -> Result<(Package, Signature), Fault> {
+        let reference = self.reference.clone().ok_or_else(|| {
+            Fault::new(Code::BadRequest, "the address needs :VERSION or @DIGEST at its end")
+        })?;
+        let manifest = self.fetch("manifests", &reference, MAX_JSON_BYTES).await?;
+        let manifest: Value = serde_json::from_slice(&manifest).unwrap_or_default();
+        let text = |value: &Value| {
+            value
+                .as_str()
+                .map(str::to_owned)
+                .ok_or_else(|| invalid("what is there is no signed plugin"))
+        };
+        let notes = &manifest["annotations"];
+        let signature =
+            Signature { author: text(&notes[AUTHOR])?, value: text(&notes[SIGNATURE])? };
+        let package = Package::read(
+            self.fetch("blobs", &text(&manifest["layers"][0]["digest"])?, MAX_PACKAGE_BYTES)
+                .await?
+                .into(),
+        )?;
+        signature.verify(&package.digest)?;
+        Ok((package, signature))
+    }
+
+    async fn fetch(&mut self, kind: &str, name: &str, max_bytes: usize) -> Result<Vec<u8>, Fault> {
+        let response = self
+            .send(Method::GET, self.url(&format!("{kind}/{name}"))?, MANIFEST, Bytes::new())
+            .await?;
+        let bytes = http::body_of(response, max_bytes).await.map_err(failed)?;
+        match name.strip_prefix("sha256:").is_none_or(|digest| digest == digest_of(&bytes)) {
+            true => Ok(bytes),
+            false => Err(invalid(format!("the registry has other bytes than {name}"))),
+        }
+    }
+
+    /// Returns the descriptor of the blob.
+    async fn upload(&mut self, media_type: &str, bytes: Bytes) -> Result<Value, Fault> {
+        let (digest, size, binary) =
+            (format!("sha256:{}", digest_of(&bytes)), bytes.len(), "application/octet-stream");
+        let begun =
+            self.send(Method::POST, self.url("blobs/uploads/")?, binary, Bytes::new()).await?;
+        let mut url = self.url(
+            begun.headers().get(LOCATION).and_then(|it| it.to_str().ok()).unwrap_or_default(),
+        )?;
+        url.query_pairs_mut().append_pair("digest", &digest);
+        self.send(Method::PUT, url, binary, bytes).await?;
+        Ok(json!({"mediaType": media_type, "digest": digest, "size": size}))
+    }
+
+    fn url(&self, relative: &str) -> Result<Url, Fault> {
+        self.base.join(relative).map_err(|error| failed(error.to_string()))
+    }
+
+    /// Answers a challenge once.
+    async fn send(
+        &mut self,
+        method: Method,
+        url: Url,
+        media_type: &str,
+        body: Bytes,
+    ) -> Result<Response, Fault> {
+        let mut is_first = true;
+        loop {
+            let mut request =
+                self.client.request(method.clone(), url.clone()).header(ACCEPT, MANIFEST);
+            if method != Method::GET {
+                request = request
+                    .header(CONTENT_TYPE, media_type)
+                    .header("content-length", body.len())
+                    .body(body.clone());
+            }
+            if let Some(authorization) =
+                self.authorization.as_ref().filter(|_| url.origin() == self.base.origin())
+            {
+                request = request.header(AUTHORIZATION, authorization);
+            }
+            let response = request.send().await.map_err(|error| failed(http::reason(error)))?;
+            match response.status() {
+                status if status.is_success() => return Ok(response),
+                StatusCode::UNAUTHORIZED if std::mem::take(&mut is_first) => {
+                    let challenge =
+                        response.headers().get(WWW_AUTHENTICATE).and_then(|it| it.to_str().ok());
+                    self.authorization = self.answer(challenge.unwrap_or_default()).await?;
+                }
+                status @ (StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN) => {
+                    return Err(failed(format!("it answers {status}"))
+                        .hint(format!("sign in with `docker login {}`", self.host)));
+                }
+                StatusCode::NOT_FOUND => {
+                    return Err(Fault::new(
+                        Code::UnknownPlugin,
+                        "the registry has nothing of that name",
+                    ));
+                }
+                status => return Err(failed(format!("it answers {status}"))),
+            }
+        }
+    }
+
+    async fn answer(&self, challenge: &str) -> Result<Option<String>, Fault> {
+        let basic = self.credentials.as_ref().map(|it| format!("Basic {it}"));
+        let part = |name: &str| challenge.split_once(&format!("{name}=\""))?.1.split('"').next();
+        let is_bearer = challenge.to_ascii_lowercase().starts_with("bearer");
+        let Some(mut url) = part("realm").filter(|_| is_bearer).and_then(|it| Url::parse(it).ok())
+        else {
+            return Ok(basic);
+        };
+        url.query_pairs_mut().extend_pairs(
+            ["service", "scope"].into_iter().filter_map(|name| Some((name, part(name)?))),
+        );
+        let is_safe = url.scheme() == "https" || self.base.scheme() == "http";
+        let request = basic
+            .into_iter()
+            .filter(|_| is_safe)
+            .fold(self.client.get(url), |request, it| request.header(AUTHORIZATION, it));
+        let response = request.send().await.map_err(|error| failed(http::reason(error)))?;
+        let body: Value =
+            serde_json::from_slice(&http::body_of(response, MAX_JSON_BYTES).await.map_err(failed)?)
+                .unwrap_or_default();
+        Ok(body["token"]
+            .as_str()
+            .or(body["access_token"].as_str())
+            .map(|token| format!("Bearer {token}")))
+    }
+}
+
+fn failed(why: String) -> Fault {
+    Fault::new(Code::PluginUnavailable, format!("the registry cannot be used: {why}"))
+}

@@ -1,0 +1,238 @@
+//! A plugin that is loaded: its calls go through its budget, and are counted and logged.
+
+use crate::{
+    Capability, Limits, Manifest, Policy,
+    budget::{Budget, Standing},
+    http,
+    interface::{Answer, Input, Output},
+    sandbox::{Call, Cause, Failure, Grants, Outside, Program, Run},
+};
+use ax_proto::plugins::PluginUse;
+use nix::sys::{
+    resource::{UsageWho, getrusage},
+    time::TimeValLike,
+};
+use parking_lot::Mutex;
+use serde_json::{Value, json};
+use std::{
+    collections::VecDeque,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+use tokio::runtime::Handle;
+
+/// Calls that are kept of a plugin on trial.
+const KEPT_CALLS: usize = 20;
+/// Calls with more JSON are not kept.
+const KEPT_BYTES: usize = 1 << 20;
+
+/// Searches for a command, with a query and a limit, before a deadline. Blocks.
+pub type Searcher = Box<dyn FnMut(&str, u32, Instant) -> Result<Answer, String> + Send>;
+
+/// A loaded plugin. Who has it can end a call to it after it was replaced.
+pub struct Plugin {
+    manifest: Manifest,
+    program: Program,
+    grants: Arc<Grants>,
+    runtime: Handle,
+    budget: Mutex<Budget>,
+    used: Mutex<PluginUse>,
+    /// Held during the calls of a throttled analyser or filter.
+    turn: Mutex<()>,
+    /// The last calls as fixtures, while it is on trial.
+    calls: Option<Mutex<VecDeque<Value>>>,
+}
+
+impl Plugin {
+    /// To be called within a runtime, which makes its requests.
+    pub fn new(manifest: Manifest, program: Program, grants: Arc<Grants>, policy: &Policy) -> Self {
+        let budget = Mutex::new(Budget::new(policy, Instant::now()));
+        let used = Mutex::default();
+        Self {
+            manifest,
+            program,
+            grants,
+            runtime: Handle::current(),
+            budget,
+            used,
+            turn: Mutex::new(()),
+            calls: None,
+        }
+    }
+
+    /// The same, and it keeps its last calls.
+    pub(crate) fn on_trial(self) -> Self {
+        Self { calls: Some(Mutex::default()), ..self }
+    }
+
+    /// The limits of each call.
+    pub fn limits(&self) -> Limits {
+        self.program.limits()
+    }
+
+    /// Calls it. Blocks, and must not be called by an async task.
+    pub fn call(&self, input: &Input, searcher: Option<Searcher>) -> Result<Output, Failure> {
+        let is_of_queries = self.manifest.world.is_of_queries();
+        let standing = self.standing();
+        let is_refused = match standing {
+            Standing::Throttled => is_of_queries && !self.budget.lock().take_turn(Instant::now()),
+            other => other == Standing::Off,
+        };
+        if is_refused {
+            let failure = Failure::new(Cause::Budget, format!("it is {}", self.why_not(standing)));
+            self.count_failure(&failure);
+            return Err(failure);
+        }
+        let _turn = (standing == Standing::Throttled && !is_of_queries).then(|| self.turn.lock());
+        let (outside, is_recorded) = (self.outside(searcher), self.calls.is_some());
+        let before = processor_time();
+        let run = self
+            .program
+            .call(input, Call { outside, is_recorded, ..Call::with(self.grants.clone()) });
+        self.count(&run);
+        self.spend(input, &run, processor_time().saturating_sub(before));
+        self.log(&run);
+        self.keep(input, &run);
+        run.output
+    }
+
+    /// The output for each file of `input`. After a failure each is tried alone, with the same limits, so that its outcome
+    /// does not depend on its neighbours. `None` for a file that was not tried, since the time was up or the plugin is off.
+    pub fn call_for_each(
+        &self,
+        input: &Input,
+        until: Option<Instant>,
+    ) -> Vec<Option<Result<Output, Failure>>> {
+        let call = |input: &Input| {
+            let called =
+                until.is_none_or(|until| Instant::now() < until).then(|| self.call(input, None));
+            called.filter(|it| !it.as_ref().is_err_and(|it| it.cause == Cause::Budget))
+        };
+        match call(input) {
+            Some(Ok(output)) => output.each_alone().into_iter().map(|it| Some(Ok(it))).collect(),
+            Some(Err(_)) if input.num_files() > 1 => input.each_alone().iter().map(call).collect(),
+            other => vec![other; input.num_files()],
+        }
+    }
+
+    /// Why it is off, if it is.
+    pub(crate) fn why_off(&self) -> Option<String> {
+        (self.standing() == Standing::Off).then(|| self.why_not(Standing::Off))
+    }
+
+    /// How it has fared.
+    pub(crate) fn used(&self) -> PluginUse {
+        let state = self.standing().name().to_owned();
+        PluginUse { state, ..self.used.lock().clone() }
+    }
+
+    /// Its last calls, oldest first, if it is on trial.
+    pub(crate) fn last_calls(&self) -> Option<Vec<Value>> {
+        Some(self.calls.as_ref()?.lock().iter().cloned().collect())
+    }
+
+    fn standing(&self) -> Standing {
+        self.budget.lock().standing(Instant::now())
+    }
+
+    fn why_not(&self, standing: Standing) -> String {
+        format!(
+            "{} for being over its budget",
+            if standing == Standing::Off { "switched off" } else { "throttled" }
+        )
+    }
+
+    fn outside(&self, mut searcher: Option<Searcher>) -> Outside {
+        let (runtime, max_bytes) = (self.runtime.clone(), self.limits().answer_bytes);
+        Box::new(move |capability, argument, deadline| {
+            if capability == Capability::Http {
+                let url = argument.as_str().unwrap_or_default();
+                return runtime.block_on(http::get(url, max_bytes, deadline)).map(|it| json!(it));
+            }
+            let (query, limit) = (argument["query"].as_str(), argument["limit"].as_u64());
+            let search = searcher.as_mut().ok_or("only a command searches")?;
+            search(query.unwrap_or_default(), limit.unwrap_or(0) as u32, deadline)
+                .map(|it| json!(it))
+        })
+    }
+
+    fn count(&self, run: &Run) {
+        let labels = [
+            ("plugin", self.manifest.name.clone()),
+            ("world", self.manifest.world.name().to_owned()),
+        ];
+        metrics::counter!("ax_plugin_calls_total", &labels).increment(1);
+        metrics::counter!("ax_plugin_fuel_total", &labels).increment(run.fuel);
+        metrics::histogram!("ax_plugin_call_seconds", &labels).record(run.took);
+        let mut used = self.used.lock();
+        used.calls += 1;
+        used.fuel = used.fuel.saturating_add(run.fuel);
+        used.micros += run.took.as_micros() as u64;
+        used.memory_bytes = used.memory_bytes.max(run.memory_bytes);
+        metrics::gauge!("ax_plugin_memory_bytes", &labels).set(used.memory_bytes as f64);
+        if let Err(failure) = &run.output {
+            used.failures += 1;
+            used.reason.clone_from(&failure.message);
+            self.count_failure(failure);
+        }
+    }
+
+    fn count_failure(&self, failure: &Failure) {
+        let (plugin, world, cause) =
+            (self.manifest.name.clone(), self.manifest.world.name(), failure.cause.name());
+        metrics::counter!("ax_plugin_failures_total", "plugin" => plugin, "world" => world, "cause" => cause).increment(1);
+    }
+
+    /// An import may take all the time that it needs, so that only the failed calls of analysers and filters cost any. A
+    /// call that was late because it had no processor is no failure of the plugin, nor is a batch that is tried again.
+    fn spend(&self, input: &Input, run: &Run, time: Duration) {
+        let failure = run.output.as_ref().err();
+        let was_starved =
+            failure.is_some_and(|it| it.cause == Cause::Deadline) && time < run.took / 2;
+        let has_failed = failure.is_some() && !was_starved && input.num_files() <= 1;
+        let is_free = failure.is_none() && !self.manifest.world.is_of_queries();
+        let time = if is_free { Duration::ZERO } else { time };
+        let Some(why) = self.budget.lock().spend(time, has_failed, Instant::now()) else { return };
+        let (plugin, state) = (&self.manifest.name, self.standing().name());
+        if self.standing() == Standing::Off {
+            tracing::error!(
+                plugin,
+                why,
+                "a plugin is switched off; `ax plugin enable` gives it another chance"
+            );
+        } else {
+            tracing::warn!(plugin, state, why, "a plugin is over its budget");
+        }
+        let mut used = self.used.lock();
+        used.reason = failure.map_or(why.clone(), |it| format!("{why}; last, {it}"));
+    }
+
+    fn log(&self, run: &Run) {
+        let (plugin, may_log) = (&self.manifest.name, || self.budget.lock().take_line());
+        for step in run.steps.iter().filter(|it| it.call == Capability::Log && may_log()) {
+            tracing::info!(plugin, line = step.argument.as_str(), "a plugin says");
+        }
+        if let Some(failure) = run.output.as_ref().err().filter(|_| may_log()) {
+            tracing::warn!(plugin, %failure, "a call of a plugin failed");
+        }
+    }
+
+    fn keep(&self, input: &Input, run: &Run) {
+        let Some(calls) = &self.calls else { return };
+        let call = json!({"input": input, "config": self.grants.config, "host": run.steps, "expected": run.output.as_ref().ok()});
+        if call.to_string().len() <= KEPT_BYTES {
+            let mut calls = calls.lock();
+            calls.push_back(call);
+            if calls.len() > KEPT_CALLS {
+                calls.pop_front();
+            }
+        }
+    }
+}
+
+/// Of this thread so far.
+fn processor_time() -> Duration {
+    let micros = getrusage(UsageWho::RUSAGE_THREAD)
+        .map_or(0, |it| (it.user_time() + it.system_time()).num_microseconds());
+    Duration::from_micros(micros.unsigned_abs())
+}

@@ -1,0 +1,94 @@
+//! The registry in the object store. A change reads the newest catalogue and creates the next; of two writers one wins,
+//! and the other begins again. A component is stored before a catalogue names it, so that a crash leaves an orphan at most.
+//!
+//! ```text
+//! catalogue := {"format":1,"sha256":"<of the bytes of BODY>","catalogue":BODY}
+//! ```
+
+use crate::{Catalogue, MAX_PACKAGE_BYTES, Package, bundled, package::digest_of};
+use ax_model::{Code, Fault};
+use ax_store::Store;
+
+/// Writers that may come between before a change is given up.
+const MAX_RACES: usize = 10;
+
+/// The catalogue after `known`, or else that one; `None` looks for the newest.
+pub(crate) async fn newest(store: &Store, known: Option<&Catalogue>) -> Result<Catalogue, Fault> {
+    let mut newest = match known {
+        Some(known) => known.clone(),
+        None => match store.newest_catalogue().await? {
+            0 => return Ok(Catalogue::default()),
+            number => read(store, number)
+                .await?
+                .ok_or_else(|| damaged(number, "is listed, and not there"))?,
+        },
+    };
+    while let Some(next) = read(store, newest.number + 1).await? {
+        newest = next;
+    }
+    Ok(newest)
+}
+
+/// Changes the newest catalogue, and returns the outcome.
+pub(crate) async fn update(
+    store: &Store,
+    known: Option<&Catalogue>,
+    change: impl Fn(&mut Catalogue) -> Result<(), Fault>,
+) -> Result<Catalogue, Fault> {
+    for _ in 0..MAX_RACES {
+        let before = newest(store, known).await?;
+        let mut after = before.clone().with_bundled();
+        change(&mut after)?;
+        if after == before {
+            return Ok(after);
+        }
+        for package in bundled::all()
+            .filter(|it| !before.releases.iter().any(|known| known.digest == it.digest))
+        {
+            store.put_component(&package.digest, package.bytes).await?;
+        }
+        after.number += 1;
+        let body = serde_json::json!(after).to_string();
+        if store
+            .create_catalogue(after.number, format!("{}{body}}}", head(body.as_bytes())).into())
+            .await?
+        {
+            return Ok(after);
+        }
+    }
+    Err(Fault::new(Code::Overloaded, "too many change the plugins at once"))
+}
+
+/// The file of a release.
+pub(crate) async fn package(store: &Store, digest: &str) -> Result<Package, Fault> {
+    if let Some(package) = bundled::all().find(|it| it.digest == digest) {
+        return Ok(package);
+    }
+    let bytes = store.component(digest, MAX_PACKAGE_BYTES as u64).await?;
+    let lost = || {
+        Fault::new(
+            Code::PluginUnavailable,
+            format!("plugins/components/{digest}.wasm is missing or damaged in the store"),
+        )
+    };
+    Package::read(bytes.filter(|it| digest_of(it) == digest).ok_or_else(lost)?)
+}
+
+async fn read(store: &Store, number: u64) -> Result<Option<Catalogue>, Fault> {
+    let Some(bytes) = store.catalogue(number).await? else { return Ok(None) };
+    let parts = bytes.strip_suffix(b"}").and_then(|it| it.split_at_checked(head(b"").len()));
+    let body =
+        parts.filter(|(before, body)| *before == head(body).as_bytes()).map(|(_, body)| body);
+    let body = body.ok_or_else(|| damaged(number, "is damaged, or of a later release"))?;
+    let catalogue: Catalogue = serde_json::from_slice(body)
+        .map_err(|error| damaged(number, &format!("cannot be read: {error}")))?;
+    Ok(Some(Catalogue { number, ..catalogue }))
+}
+
+fn head(body: &[u8]) -> String {
+    format!(r#"{{"format":1,"sha256":"{}","catalogue":"#, digest_of(body))
+}
+
+fn damaged(number: u64, how: &str) -> Fault {
+    Fault::new(Code::PluginUnavailable, format!("the catalogue of plugins number {number} {how}"))
+}

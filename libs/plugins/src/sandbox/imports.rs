@@ -1,0 +1,176 @@
+//! What a plugin can ask of the host. All of it is linked, since interpreters import their whole world; a call is
+//! refused unless its capability is granted.
+
+use super::{Call, Cause, Failure, limiter::Limiter, profile::Profile};
+use crate::{
+    Capability, Limits, http,
+    interface::{Answer, Response, VERSION},
+    printable,
+};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde_json::{Value, json};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Instant,
+};
+use wasmtime::{Engine, StoreContextMut, component::Linker};
+
+/// Searches and requests of one call.
+const MAX_OUTSIDE_CALLS: u32 = 100;
+/// Steps that are kept of one call.
+const MAX_STEPS: usize = 1000;
+
+/// What a plugin may ask for.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Grants {
+    /// Its capabilities.
+    pub capabilities: BTreeSet<Capability>,
+    /// What `http` reaches.
+    pub hosts: Vec<String>,
+    /// What `config` has.
+    pub config: BTreeMap<String, String>,
+}
+
+/// Answers a search or a request before a deadline, in the JSON of a [`Step`].
+pub type Outside = Box<dyn FnMut(Capability, &Value, Instant) -> Result<Value, String> + Send>;
+
+/// One call to the host.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Step {
+    /// Its interface.
+    pub call: Capability,
+    /// The line, the key, the address, or `query` and `limit`.
+    pub argument: Value,
+    /// What the host answered.
+    #[serde(default, skip_serializing_if = "Value::is_null")]
+    pub answer: Value,
+    /// Or why it did not.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub error: Option<String>,
+    /// Fuel that was used before it.
+    #[serde(default)]
+    pub fuel: u64,
+}
+
+/// The host's side of one call.
+pub(super) struct Host {
+    call: Call,
+    limits: Limits,
+    deadline: Instant,
+    num_lines: u64,
+    num_outside: u32,
+    pub(super) limiter: Limiter,
+    pub(super) steps: Vec<Step>,
+    pub(super) profile: Option<Profile>,
+}
+
+type Context<'a> = StoreContextMut<'a, Host>;
+
+impl Host {
+    pub(super) fn new(call: Call, limits: Limits, deadline: Instant) -> Self {
+        let (limiter, profile) = (Limiter::new(limits), call.is_profiled.then(Profile::default));
+        Self {
+            call,
+            limits,
+            deadline,
+            num_lines: 0,
+            num_outside: 0,
+            limiter,
+            steps: Vec::new(),
+            profile,
+        }
+    }
+
+    pub(super) fn require_time(&self) -> Result<(), Failure> {
+        if Instant::now() < self.deadline {
+            return Ok(());
+        }
+        Err(Failure::new(Cause::Deadline, format!("it took longer than {:?}", self.limits.time)))
+    }
+
+    fn require(&self, capability: Capability) -> Result<(), Failure> {
+        if self.call.grants.capabilities.contains(&capability) {
+            return self.require_time();
+        }
+        Err(Failure::new(
+            Cause::Capability,
+            format!("it used the capability `{capability}`, which it is not granted"),
+        ))
+    }
+}
+
+pub(super) fn linker(engine: &Engine) -> wasmtime::Result<Linker<Host>> {
+    let mut linker = Linker::new(engine);
+    let name = |capability: Capability| format!("ax:plugin/{capability}@{VERSION}");
+    linker.instance(&name(Capability::Log))?.func_wrap("write", write)?;
+    linker.instance(&name(Capability::Config))?.func_wrap("get", setting)?;
+    linker.instance(&name(Capability::Search))?.func_wrap("find", find)?;
+    linker.instance(&name(Capability::Http))?.func_wrap("get", get)?;
+    Ok(linker)
+}
+
+pub(super) fn fuel_used(store: &Context<'_>) -> u64 {
+    store.data().limits.fuel - store.get_fuel().unwrap_or(0)
+}
+
+fn write(mut store: Context<'_>, (line,): (String,)) -> wasmtime::Result<()> {
+    let host = store.data_mut();
+    host.require(Capability::Log)?;
+    host.num_lines += 1;
+    if host.num_lines <= host.limits.log_lines {
+        keep(&mut store, Capability::Log, printable(&line).into(), Ok(Value::Null));
+    }
+    Ok(())
+}
+
+fn setting(mut store: Context<'_>, (key,): (String,)) -> wasmtime::Result<(Option<String>,)> {
+    store.data().require(Capability::Config)?;
+    let value = store.data().call.grants.config.get(&key).cloned();
+    if store.data().call.is_recorded {
+        keep(&mut store, Capability::Config, printable(&key).into(), Ok(json!(value)));
+    }
+    Ok((value,))
+}
+
+fn find(
+    store: Context<'_>,
+    (query, limit): (String, u32),
+) -> wasmtime::Result<(Result<Answer, String>,)> {
+    store.data().require(Capability::Search)?;
+    ask(store, Capability::Search, json!({"query": query, "limit": limit}))
+}
+
+fn get(store: Context<'_>, (url,): (String,)) -> wasmtime::Result<(Result<Response, String>,)> {
+    store.data().require(Capability::Http)?;
+    let url = http::allowed(&url, &store.data().call.grants.hosts);
+    let url = url.map_err(|why| Failure::new(Cause::Capability, why))?;
+    ask(store, Capability::Http, url.as_str().into())
+}
+
+fn ask<T: DeserializeOwned>(
+    mut store: Context<'_>,
+    capability: Capability,
+    argument: Value,
+) -> wasmtime::Result<(Result<T, String>,)> {
+    let host = store.data_mut();
+    host.num_outside += 1;
+    if host.num_outside > MAX_OUTSIDE_CALLS {
+        let why = format!("it made more than {MAX_OUTSIDE_CALLS} searches and requests");
+        return Err(Failure::new(Cause::Capability, why).into());
+    }
+    let answer = (host.call.outside)(capability, &argument, host.deadline);
+    host.require_time()?;
+    if host.call.is_recorded {
+        keep(&mut store, capability, argument, answer.clone());
+    }
+    Ok((answer.and_then(|it| serde_json::from_value(it).map_err(|error| error.to_string())),))
+}
+
+fn keep(store: &mut Context<'_>, call: Capability, argument: Value, answer: Result<Value, String>) {
+    let (fuel, error) = (fuel_used(store), answer.as_ref().err().cloned());
+    let steps = &mut store.data_mut().steps;
+    if steps.len() < MAX_STEPS {
+        steps.push(Step { call, argument, answer: answer.unwrap_or_default(), error, fuel });
+    }
+}

@@ -1,0 +1,87 @@
+//! `ax plugin dev`.
+
+use super::{
+    PATH,
+    project::{ProjectArgs, note_if_long},
+    publish::{encoded, patient},
+    setting,
+};
+use crate::client::{
+    http::{Api, ApiError},
+    out::line,
+};
+use clap::Args;
+use serde_json::json;
+use std::{
+    collections::BTreeMap,
+    time::{Duration, Instant},
+};
+use tokio::signal::unix::{SignalKind, signal};
+
+/// Time between two looks at the sources.
+const LOOK_EVERY: Duration = Duration::from_millis(50);
+
+#[derive(Debug, Args)]
+pub(super) struct DevArgs {
+    /// A setting; may be repeated.
+    #[arg(long = "set", value_name = "KEY=VALUE", value_parser = setting)]
+    settings: Vec<(String, String)>,
+    #[command(flatten)]
+    project: ProjectArgs,
+}
+
+/// Runs until it is interrupted, and takes the plugin out of the server then.
+pub(super) async fn run(args: DevArgs, server: &str) -> Result<(), ApiError> {
+    let (api, mut tried) = (patient(server)?, None);
+    api.get(PATH, &[]).await?;
+    let listen = |kind| signal(kind).map_err(|error| ApiError::Unusable(error.to_string()));
+    let (mut interrupt, mut terminate) =
+        (listen(SignalKind::interrupt())?, listen(SignalKind::terminate())?);
+    line(format!(
+        "Watching {}. Ctrl-C takes the plugin out of the server.",
+        args.project.folder.display()
+    ));
+    tokio::select! {
+        _ = interrupt.recv() => {}
+        _ = terminate.recv() => {}
+        () = watch(&args, &api, &mut tried) => {}
+    }
+    if let Some(path) = tried {
+        api.delete(&path).await?;
+    }
+    Ok(())
+}
+
+/// Saves during a build lead to one more build, however many they are.
+async fn watch(args: &DevArgs, api: &Api, tried: &mut Option<String>) {
+    let mut built = String::new();
+    loop {
+        let sources = args.project.sources();
+        if sources != built {
+            built = sources;
+            if let Err(error) = swap(args, api, tried).await {
+                eprintln!("ax: {error}\nThe server keeps what it had. The next save tries again.");
+            }
+        }
+        tokio::time::sleep(LOOK_EVERY).await;
+    }
+}
+
+/// `tried` is the path of the trial, which changes with the plugin's name.
+async fn swap(args: &DevArgs, api: &Api, tried: &mut Option<String>) -> Result<(), ApiError> {
+    let began = Instant::now();
+    let package = args.project.package().await?;
+    let (building, path) = (began.elapsed(), format!("{PATH}/{}/trial", package.manifest.name));
+    note_if_long(&package);
+    let config: BTreeMap<_, _> = args.settings.iter().cloned().collect();
+    api.post(&path, &json!({"package": encoded(&package), "config": config})).await?;
+    line(format!(
+        "{} is live: built in {building:.1?}, swapped in {} ms",
+        package.manifest.id(),
+        (began.elapsed() - building).as_millis()
+    ));
+    if let Some(before) = tried.replace(path.clone()).filter(|before| *before != path) {
+        api.delete(&before).await?;
+    }
+    Ok(())
+}

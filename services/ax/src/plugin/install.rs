@@ -1,0 +1,195 @@
+//! The commands that change the catalogue. Each waits until every process has the change.
+
+use super::{PATH, list, publish, setting};
+use crate::client::{
+    http::{Api, ApiError, segment},
+    json::{number, rows, text, texts},
+    out::{line, visible},
+};
+use ax_model::Code;
+use ax_plugins::{Capability, Change, Install, Review};
+use clap::Args;
+use serde_json::{Value, json};
+use std::{
+    collections::BTreeSet,
+    time::{Duration, Instant},
+};
+
+const LOOK_EVERY: Duration = Duration::from_millis(250);
+/// It says who it waits for after this, and again each time that it has waited twice as long.
+const SAY_AFTER: Duration = Duration::from_secs(4);
+/// More than the default policy gives a compilation.
+const GIVE_UP_AFTER: Duration = Duration::from_secs(660);
+
+#[derive(Debug, Args)]
+pub(super) struct NameArgs {
+    /// The plugin.
+    name: String,
+    /// Do not wait until every process has the change.
+    #[arg(long)]
+    no_wait: bool,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct InstallArgs {
+    /// The plugin, as NAME, NAME@VERSION or oci://HOST/NAME:VERSION.
+    plugin: String,
+    /// The capabilities that it gets, of log, config, search and http; or `none`.
+    #[arg(long, value_name = "LIST", value_parser = grants)]
+    grant: Option<BTreeSet<Capability>>,
+    /// A setting; may be repeated.
+    #[arg(long = "set", value_name = "KEY=VALUE", value_parser = setting)]
+    settings: Vec<(String, String)>,
+    /// Do not wait until every process has the change.
+    #[arg(long)]
+    no_wait: bool,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct YankArgs {
+    /// The release.
+    #[arg(value_name = "NAME@VERSION", value_parser = release)]
+    release: (String, String),
+    /// Let it be installed again.
+    #[arg(long)]
+    undo: bool,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct ReviewArgs {
+    /// The release.
+    #[arg(value_name = "NAME@VERSION", value_parser = release)]
+    release: (String, String),
+    /// `approved`, `rejected` or `unreviewed`. A rejected release stops running.
+    #[arg(value_parser = |text: &str| serde_json::from_value::<Review>(json!(text.to_lowercase())))]
+    verdict: Review,
+}
+
+pub(super) async fn install(
+    args: InstallArgs,
+    change: fn(Install) -> Change,
+    server: &str,
+    json: bool,
+) -> Result<(), ApiError> {
+    let mut id = args.plugin.trim().to_owned();
+    if id.starts_with("oci://") {
+        let (package, signature) = publish::remote(&id)?.pull().await?;
+        publish::send(&package, &signature, server).await?;
+        id = package.manifest.id();
+    }
+    let (name, version) = release(&id).map_or((id, None), |(name, version)| (name, Some(version)));
+    let wanted =
+        Install { version, grants: args.grant, config: args.settings.into_iter().collect() };
+    NameArgs { name, no_wait: args.no_wait }.change(change(wanted), server, json).await
+}
+
+pub(super) async fn yank(args: YankArgs, server: &str, json: bool) -> Result<(), ApiError> {
+    let (name, version) = args.release;
+    NameArgs { name, no_wait: true }
+        .change(Change::Yank { version, yanked: !args.undo }, server, json)
+        .await
+}
+
+pub(super) async fn review(args: ReviewArgs, server: &str, json: bool) -> Result<(), ApiError> {
+    let (name, version) = args.release;
+    NameArgs { name, no_wait: true }
+        .change(Change::Review { version, review: args.verdict }, server, json)
+        .await
+}
+
+impl NameArgs {
+    pub async fn change(&self, change: Change, server: &str, json: bool) -> Result<(), ApiError> {
+        let (api, name) = (Api::new(server)?, self.name.trim().to_lowercase());
+        let path = format!("{PATH}/{}", segment(&name));
+        // What `ax plugin dev` has left when it was killed.
+        if change == (Change::Remove {}) && api.delete(&format!("{path}/trial")).await.is_ok() {
+            eprintln!("The trial of {name} has ended.");
+            return match api.post(&path, &json!(change)).await {
+                Err(error) if !error.is(Code::UnknownPlugin) => Err(error),
+                _ => Ok(()),
+            };
+        }
+        let changed = api.post(&path, &json!(change)).await?;
+        if self.no_wait {
+            if json {
+                line(changed)
+            } else {
+                line("Done.")
+            }
+            return Ok(());
+        }
+        let plugin = wait(&api, &name, number(&changed, "catalogue")).await?;
+        if json {
+            line(&plugin)
+        } else {
+            line(visible(&outcome(&plugin)))
+        }
+        match plugin["state"].as_str() {
+            Some("broken") => Err(ApiError::GivenUp(format!(
+                "{name} cannot be loaded: {}",
+                visible(&text(&plugin, "reason"))
+            ))),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Returns the plugin once no process lacks the catalogue of that number.
+async fn wait(api: &Api, name: &str, catalogue: u64) -> Result<Value, ApiError> {
+    let (began, mut say_after) = (Instant::now(), SAY_AFTER);
+    loop {
+        let all = list::fetch(api, name).await?;
+        if all["waiting"].is_null() {
+            eprintln!("Coordination does not answer, so that it is not known who has the change.");
+        }
+        if rows(&all, "waiting").next().is_none() && number(&all, "catalogue") >= catalogue {
+            return Ok(rows(&all, "plugins")
+                .find(|it| it["manifest"]["name"] == name)
+                .cloned()
+                .unwrap_or_default());
+        }
+        let waiting = texts(&all, "waiting");
+        if began.elapsed() > GIVE_UP_AFTER {
+            return Err(ApiError::GivenUp(format!(
+                "the change is stored, but {waiting} have not loaded it; look at their logs"
+            )));
+        }
+        if began.elapsed() > say_after {
+            say_after *= 2;
+            eprintln!(
+                "Waiting for {waiting} to load it. Ctrl-C ends the wait, and not the change."
+            );
+        }
+        tokio::time::sleep(LOOK_EVERY).await;
+    }
+}
+
+fn outcome(plugin: &Value) -> String {
+    let (manifest, state) = (&plugin["manifest"], text(plugin, "state"));
+    let (name, version) = (text(manifest, "name"), text(manifest, "version"));
+    let next = match (manifest["world"].as_str(), state.as_str()) {
+        (_, "available") => return format!("{name} is removed."),
+        (Some("analyser"), "running") => " Files are analysed in the background; `ax search 'tag:* select:tag'` lists what is found.".to_owned(),
+        (Some("filter"), "running") => " All repositories are read again through it.".to_owned(),
+        (Some("command"), "running") => format!(" `ax x {name}` runs it."),
+        _ => String::new(),
+    };
+    format!("{name}@{version} is {state}.{next}")
+}
+
+fn release(text: &str) -> Result<(String, String), String> {
+    let (name, version) = text.trim().split_once('@').ok_or("expected NAME@VERSION")?;
+    Ok((name.to_owned(), version.trim_start_matches('v').to_owned()))
+}
+
+fn grants(text: &str) -> Result<BTreeSet<Capability>, String> {
+    let names =
+        text.split([',', ' ']).filter(|it| !it.is_empty() && !it.eq_ignore_ascii_case("none"));
+    let find =
+        |name: &str| Capability::ALL.into_iter().find(|it| it.name().eq_ignore_ascii_case(name));
+    names
+        .map(|name| {
+            find(name).ok_or_else(|| format!("there are {}", Capability::list(&Capability::ALL)))
+        })
+        .collect()
+}

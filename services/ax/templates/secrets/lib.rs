@@ -1,0 +1,88 @@
+//! Redacts tokens, passwords in addresses and private keys, and leaves out files of secrets.
+
+wit_bindgen::generate!({ world: "filter" });
+
+/// Files that are left out.
+const NAMES: [&str; 6] = [".env", ".netrc", ".git-credentials", "id_rsa", "id_ecdsa", "id_ed25519"];
+/// What a token begins with, the least length of its rest, and what that may have beside letters and digits.
+const TOKENS: [(&str, usize, &str); 17] = [
+    ("AKIA", 16, ""),
+    ("ASIA", 16, ""),
+    ("AIza", 35, "_-"),
+    ("axk_", 30, "_-"),
+    ("ghp_", 36, ""),
+    ("gho_", 36, ""),
+    ("ghu_", 36, ""),
+    ("ghr_", 36, ""),
+    ("ghs_", 36, "._-"),
+    ("github_pat_", 40, "_"),
+    ("glpat-", 20, "._-"),
+    ("npm_", 36, ""),
+    ("pypi-", 50, "_-"),
+    ("rk_live_", 20, ""),
+    ("sk_live_", 20, ""),
+    ("xoxb-", 20, "-"),
+    ("xoxp-", 20, "-"),
+];
+
+struct Plugin;
+export!(Plugin);
+
+impl Guest for Plugin {
+    fn check(files: Vec<File>) -> Vec<Verdict> {
+        files.iter().map(verdict).collect()
+    }
+}
+
+fn verdict(File { path, text, .. }: &File) -> Verdict {
+    if NAMES.contains(&path.rsplit('/').next().unwrap_or_default()) {
+        return Verdict::Skip("files of this name hold secrets".into());
+    }
+    let all = tokens(text.as_bytes()).into_iter().chain(passwords(text)).chain(keys(text));
+    let spans: Vec<_> = all.map(|(start, end)| Span { start: start as u32, end: end as u32 }).collect();
+    if spans.is_empty() { Verdict::Keep } else { Verdict::Redact(spans) }
+}
+
+/// The beginning of each stays, so that a search finds where tokens are.
+fn tokens(text: &[u8]) -> Vec<(usize, usize)> {
+    let mut may_begin = [false; 256];
+    TOKENS.iter().for_each(|(prefix, ..)| may_begin[usize::from(prefix.as_bytes()[0])] = true);
+    let (mut found, mut at) = (Vec::new(), 0);
+    while let Some(skipped) = text[at..].iter().position(|byte| may_begin[usize::from(*byte)]) {
+        let (begin, rest) = (at + skipped, &text[at + skipped..]);
+        at = begin + 1;
+        if begin > 0 && text[begin - 1].is_ascii_alphanumeric() {
+            continue;
+        }
+        let fits = |prefix: &&str| prefix.as_bytes()[0] == rest[0] && rest.starts_with(prefix.as_bytes());
+        let Some((prefix, least, signs)) = TOKENS.iter().find(|(prefix, ..)| fits(prefix)) else { continue };
+        let is_of_token = |byte: &&u8| byte.is_ascii_alphanumeric() || signs.as_bytes().contains(byte);
+        let (start, len) = (begin + prefix.len(), rest[prefix.len()..].iter().take_while(is_of_token).count());
+        if len >= *least {
+            found.push((start, start + len));
+            at = start + len;
+        }
+    }
+    found
+}
+
+/// As in `https://user:password@host`.
+fn passwords(text: &str) -> impl Iterator<Item = (usize, usize)> {
+    text.match_indices("://").filter_map(|(at, _)| {
+        let rest = &text[at + 3..];
+        let end = rest.find(|c: char| "/@\"'".contains(c) || c.is_ascii_whitespace())?;
+        let colon = rest[..end].find(':').filter(|_| rest[end..].starts_with('@'))?;
+        (colon + 1 < end).then_some((at + 3 + colon + 1, at + 3 + end))
+    })
+}
+
+/// What follows the first line of a private key, up to its last, if that has a line of base64.
+fn keys(text: &str) -> impl Iterator<Item = (usize, usize)> {
+    text.match_indices("-----BEGIN ").filter_map(|(at, mark)| {
+        let (title, rest) = text[at + mark.len()..].split_once("-----")?;
+        let body = rest.split("-----").next().filter(|_| title.contains("PRIVATE KEY"))?;
+        let mut runs = body.split(|c: char| !c.is_ascii_alphanumeric() && !"+/".contains(c));
+        let start = text.len() - rest.len();
+        runs.any(|run| run.len() >= 40).then_some((start, start + body.len()))
+    })
+}

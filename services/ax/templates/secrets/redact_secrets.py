@@ -1,0 +1,29 @@
+"""Redacts tokens, passwords in addresses and private keys, and leaves out files of secrets."""
+
+import re
+
+from wit_world import File, Span, Verdict, Verdict_Keep, Verdict_Redact, Verdict_Skip
+
+# Files that are left out.
+NAMES = {".env", ".netrc", ".git-credentials", "id_rsa", "id_ecdsa", "id_ed25519"}
+# The group of each is the secret. They match bytes, since places count those.
+SECRETS = [
+    re.compile(rb"\b(?:AKIA|ASIA)([A-Za-z0-9]{16,})"),
+    re.compile(rb"\b(?:gh[pousr]_|npm_)([A-Za-z0-9]{36,})"),
+    re.compile(rb"\b(?:AIza|axk_|github_pat_|glpat-|pypi-|[rs]k_live_|xox[bp]-)([\w.-]{20,})"),
+    re.compile(rb"://[^\s/@:\"']*:([^\s/@\"']+)@"),
+    re.compile(rb"-----BEGIN [A-Z ]*PRIVATE KEY[A-Z ]*-----((?=.{0,200}?[A-Za-z0-9+/]{40}).*?)(?:-----|\Z)", re.DOTALL),
+]
+
+
+class WitWorld:
+    def check(self, files: list[File]) -> list[Verdict]:
+        return [verdict(file) for file in files]
+
+
+def verdict(file: File) -> Verdict:
+    if file.path.rpartition("/")[2] in NAMES:
+        return Verdict_Skip("files of this name hold secrets")
+    text = file.text.encode()
+    spans = [Span(*found.span(1)) for secret in SECRETS for found in secret.finditer(text)]
+    return Verdict_Redact(spans) if spans else Verdict_Keep()

@@ -1,0 +1,46 @@
+//! How the rest of the process reaches the ingest role.
+
+use super::{CheckRequest, RECORDS_TIMEOUT, Shared};
+use crate::{HostReport, ports::Records};
+use ax_proto::cluster::{IngestProgress, Registration};
+use std::{collections::BTreeMap, sync::Arc};
+use tokio::sync::{mpsc, watch};
+
+/// A client of the ingest role in the same process. Cheap to clone.
+#[derive(Clone)]
+pub struct IngestHandle {
+    pub(super) kicks: mpsc::Sender<CheckRequest>,
+    pub(super) shared: Arc<Shared>,
+    pub(super) records: Arc<dyn Records>,
+}
+
+impl IngestHandle {
+    /// Has a repository checked now. `cause` is the `traceparent` of the reason. False when the repository is not
+    /// registered.
+    pub fn kick(&self, name: &str, cause: Option<String>) -> bool {
+        let known = self.shared.registrations.lock().contains_key(name);
+        // When the queue is full, the next poll finds the change.
+        known && self.kicks.try_send(CheckRequest { name: name.to_owned(), cause }).is_ok()
+    }
+
+    /// Saves facts that a code host sent with a push. While coordination is away they are lost, and come again
+    /// with the next push.
+    pub async fn save_host_facts(&self, name: &str, report: &HostReport) {
+        let saving = self.records.save_host_facts(name, report);
+        match tokio::time::timeout(RECORDS_TIMEOUT, saving).await {
+            Ok(Ok(())) => {}
+            Ok(Err(error)) => tracing::warn!(repo = name, %error, "facts of a webhook are lost"),
+            Err(_) => tracing::warn!(repo = name, "facts of a webhook are lost: not kept in time"),
+        }
+    }
+
+    /// The registrations as ingest knows them.
+    pub fn registrations(&self) -> BTreeMap<String, Registration> {
+        self.shared.registrations.lock().clone()
+    }
+
+    /// The last progress of each repository that this process works on.
+    pub fn progress(&self) -> watch::Receiver<BTreeMap<String, IngestProgress>> {
+        self.shared.progress.subscribe()
+    }
+}

@@ -1,0 +1,227 @@
+//! `GET /api/v1/plugins`: the registry, with what the processes say of how each plugin fares.
+
+use crate::http::{Call, HttpFault, Params};
+use ax_cluster::{LEVEL, Member, Role};
+use ax_model::{Code, Fault};
+use ax_plugins::{Capability, Catalogue, Installation, Manifest, Release, Review};
+use ax_proto::plugins::{PluginReport, PluginUse};
+use axum::{
+    Json,
+    extract::RawQuery,
+    response::{IntoResponse, Response},
+};
+use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
+use schemars::JsonSchema;
+use serde::Serialize;
+use std::{collections::BTreeMap, time::Duration};
+
+pub(in crate::http) const PARAMETERS: &[&str] = &["words", "csv"];
+/// Longest wait for coordination. Without it there are no counts.
+const REPORTS_WITHIN: Duration = Duration::from_secs(2);
+/// States from good to bad.
+const STATES: [&str; 5] = ["running", "warned", "throttled", "off", "broken"];
+
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct CatalogueBody {
+    /// The number of the catalogue.
+    pub catalogue: u64,
+    /// By name.
+    pub plugins: Vec<PluginBody>,
+    /// Processes that have not said yet that they have loaded it; `null` if coordination does not answer.
+    pub waiting: Option<Vec<String>>,
+}
+
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct PluginBody {
+    /// Of the version that is in force, else of the one that was published last.
+    pub manifest: Manifest,
+    /// `available`, `disabled`, `on-trial`, `loading`, or the worst of the processes: `running`, `warned`, `throttled`,
+    /// `off`, `broken`.
+    pub state: String,
+    /// Why it is in that state, or else its last failure.
+    pub reason: String,
+    pub installation: Option<Installation>,
+    /// In the order in which they were published.
+    pub releases: Vec<Release>,
+    /// Of all its releases.
+    pub installs: u64,
+    /// The processes that run it.
+    pub processes: Vec<String>,
+    /// Since each of them has loaded it, as are the following.
+    pub calls: u64,
+    pub failures: u64,
+    /// Searches that it has ranked or made; for an analyser, those for any tag or field.
+    pub searches: u64,
+    pub seconds: f64,
+    pub fuel: u64,
+    /// The most of one call.
+    pub memory_bytes: u64,
+}
+
+pub(in crate::http) async fn list(
+    call: Call,
+    RawQuery(raw): RawQuery,
+) -> Result<Response, HttpFault> {
+    let params = Params::strict(raw.as_deref(), PARAMETERS)?;
+    let body = CatalogueBody::of(&call, params.text("words")).await?;
+    if !params.switch("csv")? {
+        return Ok(Json(body).into_response());
+    }
+    let table = body.csv().map_err(|error| Fault::new(Code::Internal, error.to_string()))?;
+    let headers = [
+        (CONTENT_TYPE, "text/csv; charset=utf-8"),
+        (CONTENT_DISPOSITION, "attachment; filename=plugins.csv"),
+    ];
+    Ok((headers, table).into_response())
+}
+
+impl CatalogueBody {
+    /// The plugins that have all of the words.
+    pub(crate) async fn of(call: &Call, words: &str) -> Result<Self, Fault> {
+        let host = call.root.plugins()?;
+        let catalogue = host.catalogue().await?.with_bundled();
+        let heard =
+            tokio::time::timeout(REPORTS_WITHIN, hear(call, catalogue.number)).await.ok().flatten();
+        let (reports, waiting) = heard.unzip();
+        let mut plugins = listed(&catalogue);
+        for slot in host.now().iter().flat_map(|it| it.slots.values()).filter(|it| it.is_on_trial) {
+            let plugin = plugins
+                .entry(slot.manifest.name.clone())
+                .or_insert_with(|| PluginBody::new(&slot.manifest));
+            (plugin.manifest, plugin.state) = ((*slot.manifest).clone(), "on-trial".to_owned());
+        }
+        for report in reports.iter().flatten() {
+            for used in &report.plugins {
+                plugins
+                    .get_mut(&used.name)
+                    .into_iter()
+                    .for_each(|it| it.add(&report.process, used));
+            }
+        }
+        let words = words.to_lowercase();
+        let plugins = plugins.into_values().filter(|it| it.has(&words)).collect();
+        Ok(Self { catalogue: catalogue.number, plugins, waiting })
+    }
+
+    /// With a byte order mark, by which spreadsheets know that it is UTF-8.
+    fn csv(&self) -> csv::Result<Vec<u8>> {
+        let mut table = csv::Writer::from_writer("\u{feff}".as_bytes().to_vec());
+        let header = "name version world state review description capabilities installed_by installs calls failures \
+                      searches seconds fuel memory_bytes";
+        table.write_record(header.split(' '))?;
+        for it in &self.plugins {
+            let Manifest { name, version, world, description, capabilities, .. } = &it.manifest;
+            let by = it.installation.as_ref().map_or("", |it| &it.installed_by);
+            let texts = [
+                name,
+                version,
+                world.name(),
+                &it.state,
+                it.review(),
+                description,
+                &Capability::list(capabilities),
+                by,
+            ];
+            let counts = [it.installs, it.calls, it.failures, it.searches].map(|it| it.to_string());
+            let costs =
+                [format!("{:.3}", it.seconds), it.fuel.to_string(), it.memory_bytes.to_string()];
+            table.write_record(texts.map(as_text).into_iter().chain(counts).chain(costs))?;
+        }
+        table.into_inner().map_err(|error| error.into_error().into())
+    }
+}
+
+impl PluginBody {
+    fn new(manifest: &Manifest) -> Self {
+        Self {
+            manifest: manifest.clone(),
+            state: "available".to_owned(),
+            reason: String::new(),
+            installation: None,
+            releases: Vec::new(),
+            installs: 0,
+            processes: Vec::new(),
+            calls: 0,
+            failures: 0,
+            searches: 0,
+            seconds: 0.0,
+            fuel: 0,
+            memory_bytes: 0,
+        }
+    }
+
+    /// That of the version in its manifest.
+    pub(crate) fn review(&self) -> &'static str {
+        let release = self.releases.iter().find(|it| it.manifest.version == self.manifest.version);
+        release.map_or(Review::Unreviewed, |it| it.review).name()
+    }
+
+    fn add(&mut self, process: &str, used: &PluginUse) {
+        self.calls += used.calls;
+        self.failures += used.failures;
+        self.searches += used.searches;
+        self.seconds += used.micros as f64 / 1e6;
+        self.fuel = self.fuel.saturating_add(used.fuel);
+        self.memory_bytes = self.memory_bytes.max(used.memory_bytes);
+        let badness = |state: &str| STATES.iter().position(|it| *it == state);
+        let Some(theirs) = badness(&used.state) else { return };
+        self.processes.push(process.to_owned());
+        let is_worse = badness(&self.state).map_or(self.state == "loading", |ours| theirs > ours);
+        if is_worse {
+            self.state.clone_from(&used.state);
+        }
+        if is_worse || self.reason.is_empty() {
+            self.reason.clone_from(&used.reason);
+        }
+    }
+
+    fn has(&self, words: &str) -> bool {
+        let Manifest { name, world, description, .. } = &self.manifest;
+        let text = format!("{name} {} {description}", world.name()).to_lowercase();
+        words.split_whitespace().all(|word| text.contains(word))
+    }
+}
+
+fn listed(catalogue: &Catalogue) -> BTreeMap<String, PluginBody> {
+    let mut plugins = BTreeMap::new();
+    for release in &catalogue.releases {
+        let (manifest, installation) =
+            (&release.manifest, catalogue.installed.get(&release.manifest.name));
+        let plugin =
+            plugins.entry(manifest.name.clone()).or_insert_with(|| PluginBody::new(manifest));
+        if installation.map_or(!release.yanked, |it| it.version == manifest.version) {
+            plugin.manifest = manifest.clone();
+        }
+        if let Some(installation) = installation {
+            plugin.state = if installation.enabled { "loading" } else { "disabled" }.to_owned();
+        }
+        plugin.installation = installation.cloned();
+        plugin.installs += release.installs;
+        plugin.releases.push(release.clone());
+    }
+    plugins
+}
+
+/// The reports of the processes that run, and who has not loaded the catalogue of this number.
+async fn hear(call: &Call, number: u64) -> Option<(Vec<PluginReport>, Vec<String>)> {
+    let cluster = &call.cluster.as_ref()?.cluster;
+    let members: Vec<Member> =
+        cluster.list::<Member>().await.ok()?.into_iter().map(|it| it.value).collect();
+    let reports = cluster.list::<PluginReport>().await.ok()?.into_iter().map(|it| it.value);
+    let is_of = |report: &PluginReport, member: &Member| report.members.contains(&member.id);
+    let reports: Vec<_> =
+        reports.filter(|it| members.iter().any(|member| is_of(it, member))).collect();
+    let has_loaded =
+        |member: &Member| reports.iter().any(|it| is_of(it, member) && it.catalogue >= number);
+    let waiting = members.iter().filter(|it| {
+        number > 0 && it.level >= LEVEL && it.role() != Role::Coordinator && !has_loaded(it)
+    });
+    let waiting = waiting.map(|it| it.id.clone()).collect();
+    Some((reports, waiting))
+}
+
+/// A cell that no spreadsheet takes for a formula.
+fn as_text(cell: &str) -> String {
+    let is_formula = cell.trim_start().starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']);
+    format!("{}{cell}", if is_formula { "'" } else { "" })
+}

@@ -1,0 +1,163 @@
+//! The part that plugins have in a search: rankers give its best files new scores, and a question about tags or fields is
+//! complete only once the analysers have seen all files.
+
+use super::{ResolvedSearch, Root, merge::best_first};
+use ax_model::{Code, Fault};
+use ax_plugins::{
+    Plugins, Slot, World,
+    interface::{Hit, Input, Output, Question, Signal},
+};
+use ax_proto::search::{self as pb, Advice, FileMatch};
+use ax_query::{Atom, Select, Sort};
+use ax_telemetry::blocking;
+use std::{fmt, time::Duration};
+
+/// Files that a ranker gets.
+const RANKED: u32 = 200;
+/// How long after its deadline a ranker is waited for: its thread has to begin, and to be interrupted.
+const GRACE: Duration = Duration::from_millis(5);
+const DAY_MS: i64 = 24 * 3600 * 1000;
+
+/// The plugins of one search.
+#[derive(Clone, Default)]
+pub(super) struct SearchPlugins {
+    rankers: Vec<Slot>,
+    /// The stamp of the analysers, if it asks what they say.
+    pub(super) analysers: Option<u64>,
+}
+
+impl Root {
+    /// The plugins of this process.
+    pub(crate) fn plugins(&self) -> Result<&Plugins, Fault> {
+        let none = || Fault::new(Code::PluginUnavailable, "this node runs no plugins");
+        self.inner.plugins.as_ref().ok_or_else(none)
+    }
+
+    /// Whether files may have tags and fields.
+    pub(crate) fn has_analysers(&self) -> bool {
+        let state = self.inner.plugins.as_ref().and_then(Plugins::now);
+        state.is_some_and(|it| it.of(World::Analyser).next().is_some())
+    }
+
+    pub(super) fn plugins_of(&self, search: &ResolvedSearch) -> SearchPlugins {
+        let state = self.inner.plugins.as_ref().and_then(Plugins::now);
+        let Some(state) = state.filter(|it| it.catalogue.is_ok()) else {
+            return SearchPlugins::default();
+        };
+        let (options, shape) = (&search.options, &search.query.shape);
+        let is_ranked = search.sort == Sort::Relevance
+            && matches!(shape.select, Select::Match | Select::File)
+            && !(options.all || options.count_only || search.place.is_some());
+        let has_filter =
+            search.query.atoms().iter().any(|(atom, _)| matches!(atom, Atom::Label(_)));
+        if has_filter {
+            state.of(World::Analyser).for_each(Slot::count_search);
+        }
+        SearchPlugins {
+            rankers: state.of(World::Ranker).filter(|_| is_ranked).cloned().collect(),
+            analysers: (has_filter || shape.select == Select::Label)
+                .then(|| state.stamp(World::Analyser)),
+        }
+    }
+}
+
+impl SearchPlugins {
+    /// The files to gather for rankers. One that is off gets none.
+    pub(super) fn num_ranked(&self) -> u32 {
+        if self.rankers.iter().any(|it| it.plugin().is_ok()) { RANKED } else { 0 }
+    }
+
+    /// Orders the files by the scores of each ranker in turn. Returns what is to be said of those that gave none.
+    pub(super) async fn rank(
+        &self,
+        files: &mut [FileMatch],
+        search: &ResolvedSearch,
+    ) -> Vec<Advice> {
+        let mut advice = Vec::new();
+        if self.rankers.is_empty() || files.is_empty() {
+            return advice;
+        }
+        let (best, rest) = files.split_at_mut(files.len().min(RANKED as usize));
+        for ranker in &self.rankers {
+            match scores(ranker, best, search).await {
+                Ok(scores) => apply(best, scores, &ranker.manifest.name),
+                Err(why) => {
+                    let text = format!("{why}, so that the order is the one without it.");
+                    advice.push(Advice { text, query: String::new() });
+                }
+            }
+        }
+        let last = best.last().map_or(0.0, |file| file.score);
+        rest.iter_mut().for_each(|file| file.score = file.score.min(last));
+        if !search.options.explain && !search.options.signals {
+            files.iter_mut().for_each(|file| file.signals = Vec::new());
+        }
+        advice
+    }
+
+    /// Why a question about tags or fields finds nothing, if no analyser is installed.
+    pub(super) fn about_labels(&self) -> Option<Advice> {
+        let text = "Tags and fields come from analysers, and none is installed: see docs/plugins. The tags of git are not \
+                    indexed; branch:NAME asks for a branch.";
+        (self.analysers == Some(0)).then(|| Advice { text: text.to_owned(), query: String::new() })
+    }
+}
+
+impl fmt::Debug for SearchPlugins {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_list().entries(self.rankers.iter().map(|it| &it.id)).finish()
+    }
+}
+
+async fn scores(
+    ranker: &Slot,
+    files: &[FileMatch],
+    search: &ResolvedSearch,
+) -> Result<Vec<f64>, String> {
+    let plugin = ranker.plugin().map_err(|fault| fault.to_string())?.clone();
+    let question =
+        Question { query: search.text.to_string(), today_ms: i64::from(search.today) * DAY_MS };
+    let (input, time) =
+        (Input::Rank { question, hits: files.iter().map(hit).collect() }, plugin.limits().time);
+    ranker.count_search();
+    let why = match tokio::time::timeout(time + GRACE, blocking(move || plugin.call(&input, None)))
+        .await
+    {
+        Ok(Ok(Ok(Output::Scores(scores)))) => return Ok(scores),
+        Ok(Ok(Err(failure))) => failure.message,
+        Ok(_) => Code::Internal.meaning().to_owned(),
+        Err(_) => format!("it took longer than {time:?}"),
+    };
+    Err(format!(
+        "{}: the ranker `{}` gave no scores ({why})",
+        Code::PluginFailed,
+        ranker.manifest.name
+    ))
+}
+
+fn apply(files: &mut [FileMatch], scores: Vec<f64>, ranker: &str) {
+    for (file, score) in files.iter_mut().zip(scores) {
+        let value = (score - file.score).clamp(f32::MIN.into(), f32::MAX.into()) as f32;
+        file.signals.push(pb::Signal { name: format!("plugin:{ranker}"), value });
+        file.score = score;
+    }
+    files.sort_by(best_first);
+}
+
+fn hit(file: &FileMatch) -> Hit {
+    Hit {
+        repo: file.repo.clone(),
+        path: file.path.clone(),
+        language: file.language.clone(),
+        score: file.score,
+        signals: file
+            .signals
+            .iter()
+            .map(|it| Signal { name: it.name.clone(), value: it.value })
+            .collect(),
+        labels: file.labels.clone(),
+        committed_at_ms: file.committed_at_ms,
+        size: file.num_bytes,
+        matched_lines: u32::try_from(file.num_matched_lines).unwrap_or(u32::MAX),
+    }
+}

@@ -1,0 +1,117 @@
+//! Filters.
+
+use crate::{WITHIN, guests, shop};
+use anyhow::ensure;
+use ax_harness::eventually;
+
+const SECRET: &str = "s3cr3ts3cr3ts3cr3ts3cr3ts3cr3ts3cr3t";
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn with_the_required_filter_no_secret_is_stored_sent_or_logged() {
+    let (small, large) = (
+        format!("token = ghp_{SECRET}\n"),
+        format!("{}token = ghp_{SECRET}\n", "filler\n".repeat(100_000)),
+    );
+    let files =
+        [("small.txt", &*small), ("large.txt", &large), (".env", SECRET), ("plain.txt", "token\n")];
+    let (shop, ann) =
+        shop(&files, &[("AX_PLUGINS__REQUIRED", "secrets"), ("AX_STORE__COMPRESSION", "none")])
+            .await;
+    let waits = async || {
+        let repo = ann.api.repo("shop").await?.to_string();
+        ensure!(repo.contains("AX-W006") && repo.contains("ax plugin install secrets"), "{repo}");
+        Ok(())
+    };
+    eventually(WITHIN, "ingest says what it waits for", waits).await.unwrap();
+    assert!(ann.ax("plugin install secrets").await.contains("is running"));
+    ann.finds("token", "large.txt plain.txt small.txt").await;
+    ann.finds(&format!("\"ghp_{}\"", "*".repeat(36)), "large.txt small.txt").await;
+    assert_eq!(shop.server.skipped("shop").await.unwrap(), [(".env".into(), "filtered".into())]);
+
+    let first = shop.repo.git(&["rev-parse", "HEAD"]).await.unwrap();
+    let blob = shop.repo.git(&["rev-parse", "HEAD:.env"]).await.unwrap();
+    shop.repo.write("small.txt", "later\n").unwrap();
+    shop.repo.remove(".env").unwrap();
+    shop.repo.commit("second").await.unwrap();
+    ann.finds("later", "small.txt").await;
+    for (path, version, is_shown) in [
+        ("small.txt", ("commit", &first), true),
+        (".env", ("commit", &first), false),
+        ("small.txt", ("blob", &blob), false),
+    ] {
+        let (_, html) = ann
+            .api
+            .get_text("/file", &[("repo", "shop"), ("path", path), (version.0, version.1.trim())])
+            .await
+            .unwrap();
+        assert!(
+            !html.contains(SECRET) && html.contains("******") == is_shown,
+            "{path} {version:?}: {html}"
+        );
+    }
+    let kept = walkdir::WalkDir::new(shop.folder.path().join("data")).into_iter().flatten();
+    let kept: Vec<_> = kept
+        .filter_map(|it| {
+            Some(String::from_utf8_lossy(&std::fs::read(it.path()).ok()?).into_owned())
+        })
+        .collect();
+    assert!(kept.iter().any(|it| it.contains("ghp_****")), "texts can be read there");
+    assert!(kept.iter().chain([&shop.server.log().unwrap()]).all(|it| !it.contains(SECRET)));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_filter_counts_for_what_is_indexed_already_and_fails_closed() {
+    let files = [
+        ("keep", "kept word\n"),
+        ("redact", "Redact word\n"),
+        ("skip", "Skip word\n"),
+        ("trap", "! word\n"),
+    ];
+    let (mut shop, ann) = shop(&files, &[]).await;
+    ann.finds("word", "keep redact skip trap").await;
+    ann.install(guests::censor(), "censor@1.0.0").await;
+    ann.finds("word", "keep redact").await;
+    ann.finds("\"****** word\"", "redact").await;
+    let skipped = shop.server.skipped("shop").await.unwrap();
+    assert_eq!(
+        skipped,
+        [("skip".into(), "filtered".into()), ("trap".into(), "filter-failed".into())]
+    );
+    shop.repo.write("skip", "mended word\n").unwrap();
+    shop.repo.commit("second").await.unwrap();
+    ann.finds("word", "keep redact skip").await;
+    let counts = async || {
+        let repo = ann.api.repo("shop").await?;
+        ensure!(repo["num_skipped"] == 1 && repo["num_files"] == 4, "{repo}");
+        Ok(())
+    };
+    eventually(WITHIN, "the counts are those after the filter", counts).await.unwrap();
+
+    // Its file is lost, and so is what was compiled of it.
+    for lost in walkdir::WalkDir::new(shop.server.data()).into_iter().flatten() {
+        if lost.path().extension().is_some_and(|it| it == "wasm" || it == "code") {
+            std::fs::remove_file(lost.path()).unwrap();
+        }
+    }
+    shop.server.kill_and_restart().await.unwrap();
+    shop.repo.write("new", "Redact new word\n").unwrap();
+    shop.repo.commit("third").await.unwrap();
+    ann.sees("censor", |it| {
+        it["state"] == "broken" && it["reason"].as_str().unwrap().contains("missing")
+    })
+    .await;
+    let stands = async || {
+        let (repo, (_, metrics)) =
+            (ann.api.repo("shop").await?, ann.api.get_text("/metrics", &[]).await?);
+        ensure!(
+            repo.to_string().contains("AX-W006") && metrics.contains("ax_plugins_unwell 1"),
+            "{repo}"
+        );
+        Ok(())
+    };
+    eventually(WITHIN, "ingest stands still, and says so", stands).await.unwrap();
+    ann.finds("word", "keep redact skip").await;
+    ann.ax("plugin remove censor").await;
+    ann.finds("word", "keep new redact skip trap").await;
+    ann.finds("content:Redact", "new redact").await;
+}

@@ -1,0 +1,88 @@
+//! Fifty hostile plugins in a server, while others search. With `AX_SEARCHES=2000 … --nocapture` it measures what that
+//! costs these.
+
+use crate::{Person, guests, shop};
+use ax_e2e::{Api, probe::Probe};
+use ax_plugins::World;
+use reqwest::Method;
+use serde_json::json;
+use std::time::{Duration, Instant};
+
+/// The time that 99 % of so many searches stay within.
+async fn p99(api: &Api, num: usize) -> Duration {
+    let mut times = Vec::new();
+    for _ in 0..num {
+        let began = Instant::now();
+        let answer = api.search("needle", &[("cache", "false")]).await.unwrap();
+        times.push(began.elapsed());
+        assert_eq!(answer["files"].as_array().unwrap().len(), 50);
+    }
+    times.sort();
+    times[num * 99 / 100]
+}
+
+/// Installs all that a server takes, and returns the names of the commands among them.
+async fn install_all(ann: &Person) -> Vec<&'static str> {
+    let mut commands = Vec::new();
+    for (name, guest, causes) in guests::hostile() {
+        // Filters fail closed, so that these are given a file of their own.
+        let (world, guest) =
+            (guest.package().unwrap().manifest.world, guest.named(&format!("{name}@1.0.0")));
+        ann.write(&if world == World::Filter { guest.with("files = ['victim']") } else { guest });
+        if causes == "refused" {
+            ann.is_refused("plugin publish --in plugin", "AX-W001").await;
+            continue;
+        }
+        ann.ax("plugin publish --in plugin").await;
+        ann.ax(&format!("plugin install {name} --grant log,config,search --no-wait")).await;
+        commands.extend((world == World::Command).then_some(name));
+    }
+    ann.sees("scores-infinity", |it| it["state"] != "loading").await;
+    commands
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn fifty_hostile_plugins_fail_no_search() {
+    let num =
+        std::env::var_os("AX_SEARCHES").map_or(20, |it| it.to_str().unwrap().parse().unwrap());
+    let files: Vec<_> =
+        (0..300).map(|it| (format!("{it}.txt"), format!("needle {it}\n").repeat(20))).collect();
+    let files: Vec<_> =
+        files.iter().map(|(path, text)| (&**path, &**text)).chain([("victim", "text")]).collect();
+    let (shop, ann) =
+        shop(&files, &[("AX_PLUGINS__CALL_MS", "100"), ("AX_PLUGINS__RANKER_MS", "5")]).await;
+    ann.api.wait_for_count("needle", 300, crate::WITHIN).await.unwrap();
+    let alone = p99(&ann.api, num).await;
+    let probe = Probe::start(&ann.api, "needle", 300);
+    let commands = install_all(&ann).await;
+    let run_each = async || {
+        for name in &commands {
+            let request = ann.api.request(Method::POST, &format!("/api/v1/x/{name}"));
+            let status =
+                request.json(&json!({"arguments": ["word"]})).send().await.unwrap().status();
+            assert!([502, 503].contains(&status.as_u16()), "{name}: {status}");
+        }
+    };
+    run_each().await;
+    ann.finds("content:text", "").await;
+    probe.check().unwrap();
+    drop(probe);
+    let run_all = async {
+        loop {
+            run_each().await
+        }
+    };
+    let measure = async { (p99(&ann.api, num).await, p99(&ann.api, num).await) };
+    let (first, then) = tokio::select! { times = measure => times, () = run_all => unreachable!() };
+    let ratio = |time: Duration| time.div_duration_f64(alone);
+    println!(
+        "p99 of {num} searches: {alone:.2?} alone; beside them {:.2} times that, then {:.2}",
+        ratio(first),
+        ratio(then)
+    );
+    shop.server.no_panics().unwrap();
+    assert!(
+        shop.server.log().unwrap().lines().filter(|it| it.contains("floods-the-log")).count()
+            < 1000
+    );
+}

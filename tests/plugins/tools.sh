@@ -1,0 +1,30 @@
+# Puts the tools that build plugins on the path, and installs them into the cache where their packages can be had.
+# To be sourced. Each function fails where they cannot.
+source "$(dirname "${BASH_SOURCE[0]}")/../servers/common.sh"
+templates=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../../services/ax/templates")
+guests=$cache/guests
+# Plugins share what they are built from, and none of this project's settings.
+export CARGO_TARGET_DIR=$guests/target
+unset RUSTC_WORKSPACE_WRAPPER
+
+has_wasm_target() { [ -d "$(rustc --print target-libdir --target wasm32-unknown-unknown 2>/dev/null)" ]; }
+
+need_rust() {
+  has_wasm_target && return
+  [ -d "$guests/rust" ] || timeout 60 rustup target add wasm32-unknown-unknown >/dev/null 2>&1 ||
+    micromamba create -y -q -p "$guests/rust" -c conda-forge rust=1.96.0 rust-std-wasm32-unknown-unknown=1.96.0 >/dev/null 2>&1
+  [ ! -d "$guests/rust" ] || PATH=$guests/rust/bin:$PATH
+  has_wasm_target
+}
+
+need_python() {
+  [ -d "$guests/python" ] || python3 -m venv "$guests/python" || return
+  "$guests/python/bin/pip" install --quiet --disable-pip-version-check -r "$templates/requirements.txt" || return
+  PATH=$PATH:$guests/python/bin
+}
+
+need_javascript() {
+  mkdir -p "$guests/javascript" && cp "$templates/javascript.json" "$guests/javascript/package.json"
+  npm install --silent --prefix "$guests/javascript" || return
+  PATH=$PATH:$guests/javascript/node_modules/.bin
+}
