@@ -4,7 +4,10 @@
 //! Each machine compiles for itself. Rejected: machine code in the object store, by which whoever may write there could
 //! run anything in every process; and it fits neither other processors nor the next release.
 
-use crate::{Package, Policy, invalid, printable, sandbox::Compiled, signature::secret_in};
+use crate::{
+    Manifest, Package, Policy, catalogue::MAX_INSTALLED, invalid, package::digest_of, printable,
+    sandbox::Compiled, signature::secret_in,
+};
 use aws_lc_rs::hmac;
 use ax_model::{Code, Fault};
 use ax_telemetry::blocking;
@@ -21,7 +24,7 @@ use std::{
 use tokio::{io::AsyncWriteExt, process::Command, sync::Semaphore};
 
 /// Files that are kept: those that were used last.
-const KEPT: usize = 16;
+const KEPT: usize = MAX_INSTALLED + 14;
 const TAG_BYTES: usize = 32;
 
 /// Compiles by `ax plugin compile`. Cheap to clone.
@@ -48,16 +51,19 @@ impl Compiler {
         }
     }
 
-    /// The code of a digest, if it is kept and its signature is ours.
-    pub async fn kept(&self, digest: &str) -> Option<Compiled> {
-        let (this, digest) = (self.clone(), digest.to_owned());
+    /// The code of the package with this digest and manifest, if it is kept and its signature is ours.
+    pub async fn kept(&self, digest: &str, manifest: &Manifest) -> Option<Compiled> {
+        let (this, digest) = (self.clone(), with_manifest(digest, manifest));
         blocking(move || this.read(&digest).ok()).await.ok()?
     }
 
     /// Compiles, and keeps the code if the disk takes it.
     pub async fn compile_and_keep(&self, package: &Package) -> Result<Compiled, Fault> {
-        let (compiled, this, digest) =
-            (self.compile(package).await?, self.clone(), package.digest.clone());
+        let (compiled, this, digest) = (
+            self.compile(package).await?,
+            self.clone(),
+            with_manifest(&package.digest, &package.manifest),
+        );
         let keep = move || {
             if let Err(error) = this.write(&digest, &compiled) {
                 tracing::warn!(%error, "a compiled plugin cannot be kept; the next start compiles it again");
@@ -138,6 +144,11 @@ impl Compiler {
         files.sort_by_cached_key(|it| Reverse(it.metadata().and_then(|it| it.modified()).ok()));
         files.iter().skip(KEPT).try_for_each(|it| fs::remove_file(it.path()))
     }
+}
+
+/// A digest of both, so that kept code vouches for the manifest that a catalogue shows.
+fn with_manifest(digest: &str, manifest: &Manifest) -> String {
+    digest_of(serde_json::json!([digest, manifest]).to_string().as_bytes())
 }
 
 /// The child's side: compiles standard input to standard output. The kernel ends it at its bounds, also when its parent

@@ -1,9 +1,8 @@
 //! Sends texts through all filters, in the order of their names. Each sees what those before it have left.
 
 use crate::{
-    Slot, State, World,
+    Plugin, State, World,
     interface::{Input, Output, Span, Text, Verdict, text_of},
-    printable,
     sandbox::Failure,
 };
 use ax_model::{Code, Fault, SkipReason};
@@ -18,6 +17,12 @@ impl State {
         self.catalogue.is_err()
             || !self.required.is_empty()
             || self.of(World::Filter).next().is_some()
+    }
+
+    /// Whether the catalogue knows that a filter was installed at some time.
+    pub fn has_had_filters(&self) -> bool {
+        let mut releases = self.catalogue.iter().flat_map(|it| &it.releases);
+        releases.any(|it| it.manifest.world == World::Filter && it.installs > 0)
     }
 
     /// Fails unless it is known which filters there are, the required ones are among them, and all can be called.
@@ -48,16 +53,20 @@ impl State {
             if texts.is_empty() {
                 continue;
             }
-            let outputs = slot.plugin()?.call_for_each(&Input::Check(texts), None);
+            let plugin = slot.plugin()?;
+            let outputs = plugin.call_for_each(&Input::Check(texts), None);
             for ((path, left), output) in shown.into_iter().zip(outputs) {
                 let off = || {
                     Fault::new(
                         Code::PluginUnavailable,
-                        format!("the filter `{}` is switched off", slot.manifest.name),
+                        format!(
+                            "the filter `{}` is switched off, or gets no processor or no answer",
+                            slot.manifest.name
+                        ),
                     )
                 };
                 let output = output.ok_or_else(off)?;
-                *left = left.clone().and_then(|text| carry_out(slot, (repo, path), text, output));
+                *left = left.clone().and_then(|text| carry_out(plugin, (repo, path), text, output));
             }
         }
         Ok(files.into_iter().map(|(_, left)| left).collect())
@@ -65,7 +74,7 @@ impl State {
 }
 
 fn carry_out(
-    slot: &Slot,
+    plugin: &Plugin,
     (repo, path): (&str, &str),
     text: Bytes,
     output: Result<Output, Failure>,
@@ -75,8 +84,7 @@ fn carry_out(
         Verdict::Keep => Ok(text),
         Verdict::Redact(spans) => Ok(redacted(&text, spans).into()),
         Verdict::Skip(reason) => {
-            let (plugin, reason) = (&slot.manifest.name, printable(&reason));
-            tracing::info!(plugin, repo, path, reason, "a filter has left a text out");
+            plugin.log_skip(repo, path, &reason);
             Err(SkipReason::Filtered)
         }
     }

@@ -20,6 +20,8 @@ use tokio::sync::{Mutex, Notify, watch};
 
 /// Time between two tries to load a plugin.
 const RETRY: Duration = Duration::from_secs(20);
+/// Of so many looks at the store, one makes sure that it still has the known catalogue.
+const CHECK_EVERY: u64 = 15;
 
 /// How a process runs plugins.
 #[derive(Debug, Clone)]
@@ -89,9 +91,10 @@ impl Plugins {
     /// Follows the catalogue, for ever.
     pub async fn follow(self) {
         let every = Duration::from_millis(self.0.settings.policy.poll_ms);
-        let mut last_problem = None;
-        loop {
-            let problem = self.refresh().await.err();
+        let (mut last_problem, mut was_changed) = (None, false);
+        for look in 0.. {
+            let is_checked = look % CHECK_EVERY == 0 || was_changed || last_problem.is_some();
+            let problem = self.refresh(is_checked).await.err();
             if let Some(fault) = problem.as_ref().filter(|_| last_problem.is_none()) {
                 tracing::warn!(%fault, "the catalogue of plugins cannot be read; what is known stays");
             }
@@ -103,15 +106,24 @@ impl Plugins {
                 used.iter().filter(|it| is_unwell(&it.state)).count() + usize::from(is_damaged);
             metrics::gauge!("ax_plugins_unwell").set(num_unwell as f64);
             last_problem = problem;
-            let _ = tokio::time::timeout(every, self.0.changed.notified()).await;
+            was_changed = tokio::time::timeout(every, self.0.changed.notified()).await.is_ok();
         }
     }
 
     /// The newest catalogue in the store.
     pub async fn catalogue(&self) -> Result<Catalogue, Fault> {
+        self.read(true).await
+    }
+
+    async fn read(&self, is_checked: bool) -> Result<Catalogue, Fault> {
         let now = self.now();
-        registry::newest(&self.0.store, now.as_ref().and_then(|it| it.catalogue.as_ref().ok()))
-            .await
+        let (store, known) =
+            (&self.0.store, now.as_ref().and_then(|it| it.catalogue.as_ref().ok()));
+        if is_checked {
+            registry::checked(store, known).await
+        } else {
+            registry::newest(store, known).await
+        }
     }
 
     /// Adds a release to the registry, once it has been compiled and started here.
@@ -125,7 +137,7 @@ impl Plugins {
         let release = Release::new(&package, signature, (who, now_ms()));
         let known = self.catalogue().await?;
         known.clone().with_bundled().add(release.clone(), policy)?; // before the work
-        let compiled = match compiler.kept(digest).await {
+        let compiled = match compiler.kept(digest, &package.manifest).await {
             Some(kept) => kept,
             None => compiler.compile_and_keep(&package).await?,
         };
@@ -165,6 +177,14 @@ impl Plugins {
                 "start one with `ax serve --repo .`; a cluster gets it by `ax plugin publish`",
             ));
         }
+        let is_filter = |it: &Slot| !it.is_on_trial && it.manifest.world == World::Filter;
+        let name = &manifest.name;
+        if policy.required.contains(name)
+            || self.now().is_some_and(|it| it.slots.get(name).is_some_and(is_filter))
+        {
+            return Err(refused(format!("a trial does not replace the filter `{name}`"))
+                .hint("give it another name"));
+        }
         policy.allow_grants(manifest, &manifest.capabilities)?;
         let config = config_for(manifest, &Install { config, ..Install::default() }, None)?;
         let slot =
@@ -187,8 +207,8 @@ impl Plugins {
         was_on_trial
     }
 
-    async fn refresh(&self) -> Result<(), Fault> {
-        let read = self.catalogue().await;
+    async fn refresh(&self, is_checked: bool) -> Result<(), Fault> {
+        let read = self.read(is_checked).await;
         let mut sources = self.0.sources.lock().await;
         let catalogue = match read {
             Ok(catalogue) => catalogue,
@@ -199,8 +219,13 @@ impl Plugins {
                 return Err(fault);
             }
         };
+        if let Some(known) =
+            sources.catalogue.iter().find(|it| it.number > 0 && catalogue.number == 0)
+        {
+            return Err(registry::damaged(known.number, "is lost, with all before it"));
+        }
         let is_broken = sources.installed.values().any(|it| matches!(it.loaded, Some(Err(_))));
-        let is_known = sources.catalogue.as_ref().is_ok_and(|it| it.number == catalogue.number);
+        let is_known = sources.catalogue.as_ref().is_ok_and(|it| *it == catalogue);
         if is_known && !(is_broken && sources.loaded_at.elapsed() > RETRY) {
             return Ok(());
         }
@@ -244,12 +269,16 @@ impl Plugins {
             if let Some(Ok(same)) = same {
                 return Ok(same.clone());
             }
-            let compiled = match compiler.kept(&release.digest).await {
+            let compiled = match compiler.kept(&release.digest, &release.manifest).await {
                 Some(kept) => kept,
                 None => {
-                    compiler
-                        .compile_and_keep(&registry::package(&self.0.store, &release.digest).await?)
-                        .await?
+                    let package = registry::package(&self.0.store, &release.digest).await?;
+                    if package.manifest != release.manifest {
+                        return Err(refused(
+                            "the catalogue has another manifest than the one that is signed",
+                        ));
+                    }
+                    compiler.compile_and_keep(&package).await?
                 }
             };
             let started = self.start(slot, compiled).await?;

@@ -5,6 +5,7 @@ use crate::{
     budget::{Budget, Standing},
     http,
     interface::{Answer, Input, Output},
+    printable,
     sandbox::{Call, Cause, Failure, Grants, Outside, Program, Run},
 };
 use ax_proto::plugins::PluginUse;
@@ -19,18 +20,24 @@ use std::{
     sync::Arc,
     time::{Duration, Instant},
 };
-use tokio::runtime::Handle;
+use tokio::{runtime::Handle, sync::Semaphore};
 
 /// Calls that are kept of a plugin on trial.
 const KEPT_CALLS: usize = 20;
 /// Calls with more JSON are not kept.
 const KEPT_BYTES: usize = 1 << 20;
+/// How often files are shown to a plugin that is late for want of a processor.
+const STARVED_TRIES: usize = 3;
+/// Calls of one command at once, so that it leaves turns to others.
+const COMMAND_TURNS: usize = 2;
 
 /// Searches for a command, with a query and a limit, before a deadline. Blocks.
 pub type Searcher = Box<dyn FnMut(&str, u32, Instant) -> Result<Answer, String> + Send>;
 
 /// A loaded plugin. Who has it can end a call to it after it was replaced.
 pub struct Plugin {
+    /// Whoever runs it as a command takes one.
+    pub turns: Arc<Semaphore>,
     manifest: Manifest,
     program: Program,
     grants: Arc<Grants>,
@@ -49,6 +56,7 @@ impl Plugin {
         let budget = Mutex::new(Budget::new(policy, Instant::now()));
         let used = Mutex::default();
         Self {
+            turns: Arc::new(Semaphore::new(COMMAND_TURNS)),
             manifest,
             program,
             grants,
@@ -72,6 +80,15 @@ impl Plugin {
 
     /// Calls it. Blocks, and must not be called by an async task.
     pub fn call(&self, input: &Input, searcher: Option<Searcher>) -> Result<Output, Failure> {
+        self.try_call(input, searcher).0
+    }
+
+    /// Also tells whether the call was late only because it had no processor.
+    fn try_call(
+        &self,
+        input: &Input,
+        searcher: Option<Searcher>,
+    ) -> (Result<Output, Failure>, bool) {
         let is_of_queries = self.manifest.world.is_of_queries();
         let standing = self.standing();
         let is_refused = match standing {
@@ -81,7 +98,7 @@ impl Plugin {
         if is_refused {
             let failure = Failure::new(Cause::Budget, format!("it is {}", self.why_not(standing)));
             self.count_failure(&failure);
-            return Err(failure);
+            return (Err(failure), false);
         }
         let _turn = (standing == Standing::Throttled && !is_of_queries).then(|| self.turn.lock());
         let (outside, is_recorded) = (self.outside(searcher), self.calls.is_some());
@@ -89,24 +106,31 @@ impl Plugin {
         let run = self
             .program
             .call(input, Call { outside, is_recorded, ..Call::with(self.grants.clone()) });
+        let time = processor_time().saturating_sub(before);
         self.count(&run);
-        self.spend(input, &run, processor_time().saturating_sub(before));
+        self.spend(input, &run, time);
         self.log(&run);
         self.keep(input, &run);
-        run.output
+        let was_starved = was_starved(&run, time);
+        (run.output, was_starved)
     }
 
     /// The output for each file of `input`. After a failure each is tried alone, with the same limits, so that its outcome
-    /// does not depend on its neighbours. `None` for a file that was not tried, since the time was up or the plugin is off.
+    /// does not depend on its neighbours. `None` for a file that has no outcome yet, since the time was up, the plugin is
+    /// off, or it got no processor.
     pub fn call_for_each(
         &self,
         input: &Input,
         until: Option<Instant>,
     ) -> Vec<Option<Result<Output, Failure>>> {
         let call = |input: &Input| {
+            let tries =
+                (0..STARVED_TRIES).take_while(|_| until.is_none_or(|until| Instant::now() < until));
             let called =
-                until.is_none_or(|until| Instant::now() < until).then(|| self.call(input, None));
-            called.filter(|it| !it.as_ref().is_err_and(|it| it.cause == Cause::Budget))
+                tries.map(|_| self.try_call(input, None)).find(|(_, was_starved)| !was_starved);
+            called
+                .map(|(output, _)| output)
+                .filter(|it| !it.as_ref().is_err_and(|it| it.cause == Cause::Budget))
         };
         match call(input) {
             Some(Ok(output)) => output.each_alone().into_iter().map(|it| Some(Ok(it))).collect(),
@@ -187,9 +211,7 @@ impl Plugin {
     /// call that was late because it had no processor is no failure of the plugin, nor is a batch that is tried again.
     fn spend(&self, input: &Input, run: &Run, time: Duration) {
         let failure = run.output.as_ref().err();
-        let was_starved =
-            failure.is_some_and(|it| it.cause == Cause::Deadline) && time < run.took / 2;
-        let has_failed = failure.is_some() && !was_starved && input.num_files() <= 1;
+        let has_failed = failure.is_some() && !was_starved(run, time) && input.num_files() <= 1;
         let is_free = failure.is_none() && !self.manifest.world.is_of_queries();
         let time = if is_free { Duration::ZERO } else { time };
         let Some(why) = self.budget.lock().spend(time, has_failed, Instant::now()) else { return };
@@ -217,6 +239,21 @@ impl Plugin {
         }
     }
 
+    /// The reason is the plugin's text, and may be the file's: it needs the grant `log`.
+    pub(crate) fn log_skip(&self, repo: &str, path: &str, reason: &str) {
+        if self.budget.lock().take_line() {
+            let reason =
+                self.grants.capabilities.contains(&Capability::Log).then(|| printable(reason));
+            tracing::info!(
+                plugin = self.manifest.name,
+                repo,
+                path,
+                reason,
+                "a filter has left a text out"
+            );
+        }
+    }
+
     fn keep(&self, input: &Input, run: &Run) {
         let Some(calls) = &self.calls else { return };
         let call = json!({"input": input, "config": self.grants.config, "host": run.steps, "expected": run.output.as_ref().ok()});
@@ -228,6 +265,11 @@ impl Plugin {
             }
         }
     }
+}
+
+fn was_starved(run: &Run, processor_time: Duration) -> bool {
+    run.output.as_ref().is_err_and(|it| it.cause == Cause::Deadline)
+        && processor_time < run.took / 2
 }
 
 /// Of this thread so far.

@@ -29,6 +29,15 @@ pub(crate) async fn newest(store: &Store, known: Option<&Catalogue>) -> Result<C
     Ok(newest)
 }
 
+/// The same, and it looks for the newest if the store has lost `known`.
+pub(crate) async fn checked(store: &Store, known: Option<&Catalogue>) -> Result<Catalogue, Fault> {
+    let stored = match known {
+        Some(known) if known.number > 0 => read(store, known.number).await?,
+        _ => None,
+    };
+    newest(store, stored.as_ref()).await
+}
+
 /// Changes the newest catalogue, and returns the outcome.
 pub(crate) async fn update(
     store: &Store,
@@ -89,6 +98,6 @@ fn head(body: &[u8]) -> String {
     format!(r#"{{"format":1,"sha256":"{}","catalogue":"#, digest_of(body))
 }
 
-fn damaged(number: u64, how: &str) -> Fault {
+pub(crate) fn damaged(number: u64, how: &str) -> Fault {
     Fault::new(Code::PluginUnavailable, format!("the catalogue of plugins number {number} {how}"))
 }

@@ -45,11 +45,13 @@ impl State {
         self.slots.values().filter(move |it| it.manifest.world == world)
     }
 
-    /// Names the plugins of a world, with all that their output depends on. Zero for none, else at least two.
+    /// Names the plugins of a world, with all that their output depends on. Zero for none, else at least two; odd
+    /// if all are on trial.
     pub fn stamp(&self, world: World) -> u64 {
         let ids: Vec<_> = self.of(world).map(|it| it.id.as_str()).collect();
         let hash = u64::from_str_radix(&digest_of(ids.join(" ").as_bytes())[..16], 16).unwrap_or(0);
-        if ids.is_empty() { 0 } else { hash.max(2) }
+        let is_odd = self.of(world).all(|it| it.is_on_trial);
+        if ids.is_empty() { 0 } else { hash.max(2) & !1 | u64::from(is_odd) }
     }
 
     /// How each has fared here. One that this process does not run has no state.

@@ -1,6 +1,6 @@
 //! What ingest knows of filters: they see each text before it is stored or sent, and say what is left of it.
 
-use ax_model::{Fault, SkipReason};
+use ax_model::{Code, Fault, SkipReason};
 use bytes::Bytes;
 use std::{fmt, sync::Arc};
 
@@ -9,7 +9,8 @@ pub type Filtered = Result<Bytes, SkipReason>;
 
 /// All filters that are installed, as one.
 pub trait TextFilter: Send + Sync {
-    /// Differs whenever the outcome may, so that all files are emitted again. Zero stands for no filter.
+    /// Differs whenever the outcome may, so that all files are emitted again. Zero stands for no filter, and an
+    /// odd number for those alone that an author tries.
     fn stamp(&self) -> u64;
 
     /// Fails while it cannot be called. Then nothing is emitted.
@@ -21,20 +22,35 @@ pub trait TextFilter: Send + Sync {
 
 /// The filters in force; by default none. Cheap to clone.
 #[derive(Clone, Default)]
-pub struct Filter(pub Option<Arc<dyn TextFilter>>);
+pub struct Filter {
+    /// `None` for none.
+    pub plugins: Option<Arc<dyn TextFilter>>,
+    /// The catalogue of plugins knows that one was installed at some time.
+    pub was_installed: bool,
+}
 
 impl Filter {
+    /// Fails if the filters of the stamp `before` were installed and are gone, though nobody has removed them.
+    pub(crate) fn require_none_lost(&self, before: u64) -> Result<(), Fault> {
+        if self.was_installed || before == 0 || before % 2 == 1 {
+            return Ok(());
+        }
+        let message = "the store has lost `plugins/`; bring it back, or install the filters again. To go on without \
+                       any, install `secrets` and remove it";
+        Err(Fault::new(Code::PluginUnavailable, message))
+    }
+
     pub(crate) fn stamp(&self) -> u64 {
-        self.0.as_ref().map_or(0, |it| it.stamp())
+        self.plugins.as_ref().map_or(0, |it| it.stamp())
     }
 
     pub(crate) fn require_ready(&self) -> Result<(), Fault> {
-        self.0.as_ref().map_or(Ok(()), |it| it.require_ready())
+        self.plugins.as_ref().map_or(Ok(()), |it| it.require_ready())
     }
 
     /// What is left of one text. Blocks.
     pub fn apply_to(&self, repo: &str, path: &str, text: Bytes) -> Result<Filtered, Fault> {
-        let Some(filter) = &self.0 else { return Ok(Ok(text)) };
+        let Some(filter) = &self.plugins else { return Ok(Ok(text)) };
         let mut outcomes = filter.apply(repo, vec![(path.to_owned(), text)])?;
         Ok(outcomes.pop().unwrap_or(Err(SkipReason::FilterFailed)))
     }
@@ -42,7 +58,7 @@ impl Filter {
 
 impl PartialEq for Filter {
     fn eq(&self, other: &Self) -> bool {
-        self.stamp() == other.stamp()
+        (self.stamp(), self.was_installed) == (other.stamp(), other.was_installed)
     }
 }
 

@@ -51,7 +51,7 @@ pub fn read(
     let gone = || lacks("that version of the file is not kept");
     let blob = || {
         // Filters go by paths, so that a blob must not be asked for under another one's.
-        let named = id(&request.blob).filter(|_| filter.0.is_none());
+        let named = id(&request.blob).filter(|_| filter.plugins.is_none());
         let blob = named.or_else(|| blob_at(&repo, commit?, path)).ok_or_else(gone)?;
         let size = repo.find_header(blob).map_err(|_| gone())?.size();
         if size > MAX_BYTES { Err(lacks("the file is over 4 MiB")) } else { Ok(blob) }
@@ -161,8 +161,10 @@ impl objs::FindHeader for Until<'_> {
     }
 }
 
+/// A file has one path only, since filters go by it: `a//b` and `b/` name nothing.
 fn blob_at(repo: &Repository, commit: ObjectId, path: &str) -> Option<ObjectId> {
-    let entry = repo.find_commit(commit).ok()?.tree().ok()?.lookup_entry_by_path(path).ok()??;
+    let names = path.split('/').map(str::as_bytes);
+    let entry = repo.find_commit(commit).ok()?.tree().ok()?.lookup_entry(names).ok()??;
     entry.mode().is_blob_or_symlink().then(|| entry.object_id())
 }
 

@@ -100,7 +100,14 @@ impl SegmentBuilder {
             let findings = analyser.analyse(&batch.iter().map(file).collect::<Vec<_>>(), until);
             batch.into_iter().zip(findings).filter_map(|(place, found)| Some((place, found?)))
         };
-        let batches = batches((0..chunk.len()).filter(is_due), |place| chunk[place].text.len());
+        // A call sees one repository, so that it cannot tell the readers of one what another has.
+        let repo = |place: &usize| docs[chunk[*place].doc as usize].repo;
+        let mut due: Vec<usize> = (0..chunk.len()).filter(is_due).collect();
+        due.sort_by_key(repo);
+        let of_repos = due.chunk_by(|a, b| repo(a) == repo(b));
+        let batches: Vec<_> = of_repos
+            .flat_map(|places| batches(places.iter().copied(), |place| chunk[place].text.len()))
+            .collect();
         pool.run(|| batches.into_par_iter().flat_map_iter(call).collect())
     }
 }

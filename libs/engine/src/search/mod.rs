@@ -50,6 +50,8 @@ use std::{
 /// Documents verified in the first round. Each further round has twice as many, up to the maximum.
 const FIRST_ROUND: usize = 64;
 const MAX_ROUND: usize = 4096;
+/// Tags and fields that are returned: the most frequent. Each file may have some of its own.
+const MAX_LABELS: usize = 10_000;
 /// The least number of hits that are ranked by their matches in a masked snapshot.
 const LEAST_MASKED_HITS: usize = 32;
 /// The most text patterns of a query that are sorted by rarity, which takes a look-up in every segment.
@@ -320,8 +322,14 @@ impl Search<'_> {
         more |= hit::cut(&mut hits, self.options.max_lines);
         // How much was read depends on what else the posting lists have.
         let tally = if self.snapshot.is_masked() { Tally::default() } else { tally };
+        let mut groups = self.options.group_by.map_or_else(Vec::new, |by| self.groups(by, &hits));
+        if matches!(self.options.group_by, Some(GroupBy::Label)) && groups.len() > MAX_LABELS {
+            groups.sort_by_key(|group| std::cmp::Reverse(group.num_files));
+            groups.truncate(MAX_LABELS);
+            more = true;
+        }
         SearchOutcome {
-            groups: self.options.group_by.map_or_else(Vec::new, |by| self.groups(by, &hits)),
+            groups,
             num_files: hits.len() as u64,
             num_lines: hits.iter().map(|hit| hit.num_lines).sum(),
             files: hits.into_iter().filter_map(|hit| hit.file).map(|file| *file).collect(),

@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Each change writes all of them again.
 const MAX_RELEASES: usize = 2000;
 /// Each is loaded by every process of its role.
-const MAX_INSTALLED: usize = 50;
+pub(crate) const MAX_INSTALLED: usize = 50;
 
 /// One state of the registry.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

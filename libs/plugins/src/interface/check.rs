@@ -6,6 +6,8 @@ use super::{Definition, Field, Findings, Input, Output, Span, Verdict};
 const MAX_ENTRIES: usize = 1000;
 const MAX_VALUE_BYTES: usize = 200;
 const MAX_NAME_BYTES: usize = 40;
+/// What an entry counts for beside its text. Indexers and query nodes keep all in memory.
+const ENTRY_BYTES: usize = 16;
 
 impl Output {
     /// Says why this cannot be the output of `input`.
@@ -36,6 +38,13 @@ fn findings(found: &Findings, text: &str) -> Result<(), String> {
     let Findings { tags, fields, definitions, references } = found;
     let lengths = [tags.len(), fields.len(), definitions.len(), references.len()];
     require(lengths.iter().all(|len| *len <= MAX_ENTRIES), "a list has over 1,000 entries")?;
+    let texts = tags.iter().chain(fields.iter().flat_map(|it| [&it.name, &it.value]));
+    let num_bytes =
+        texts.map(String::len).sum::<usize>() + lengths.iter().sum::<usize>() * ENTRY_BYTES;
+    require(
+        num_bytes <= 4096 + 4 * text.len(),
+        "the findings take over 4 KiB and four times their file, at 16 bytes for each beside its text",
+    )?;
     let is_value =
         |it: &String| (1..=MAX_VALUE_BYTES).contains(&it.len()) && !it.contains(char::is_control);
     require(
@@ -76,4 +85,17 @@ fn verdict(verdict: &Verdict, text: &str) -> Result<(), String> {
 
 fn require(holds: bool, why_not: &str) -> Result<(), String> {
     if holds { Ok(()) } else { Err(why_not.to_owned()) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn findings_grow_no_faster_than_their_file() {
+        let tags = |num| Findings { tags: vec!["t".repeat(48); num], ..Findings::default() };
+        assert_eq!(findings(&tags(64), ""), Ok(()));
+        assert!(findings(&tags(65), "").unwrap_err().contains("4 KiB"));
+        assert_eq!(findings(&tags(65), &" ".repeat(16)), Ok(()));
+    }
 }

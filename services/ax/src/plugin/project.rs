@@ -104,7 +104,7 @@ impl ProjectArgs {
             .ok_or_else(|| Fault::new(Code::ConfigUnreadable, "HOME is not set"))?;
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         let compiler = Compiler::new(home.join("compiled"), &policy, cores);
-        let compiled = match compiler.kept(&package.digest).await {
+        let compiled = match compiler.kept(&package.digest, &package.manifest).await {
             Some(kept) => kept,
             None => {
                 note_if_long(&package);

@@ -300,7 +300,7 @@ fn groups(maker: &VersionMaker<'_>, chunk: Vec<PathChange>) -> Vec<(Vec<PathChan
     let mut groups: Vec<(Vec<PathChange>, usize)> = Vec::new();
     for change in chunk {
         let needed = maker.num_bytes_needed(change.path.as_ref(), &change.new);
-        match groups.last_mut().filter(|_| maker.filter.0.is_some()) {
+        match groups.last_mut().filter(|_| maker.filter.plugins.is_some()) {
             Some((group, sum)) if sum.saturating_add(needed) <= GROUP_BYTES => {
                 group.push(change);
                 *sum += needed;

@@ -81,7 +81,7 @@ impl VersionMaker<'_> {
         &self,
         paths: &mut [(BString, Vec<FileVersion>)],
     ) -> Result<(), IngestError> {
-        let Some(filter) = &self.filter.0 else { return Ok(()) };
+        let Some(filter) = &self.filter.plugins else { return Ok(()) };
         let (mut files, mut contents) = (Vec::new(), Vec::new());
         for (path, versions) in paths {
             for content in versions.iter_mut().map(|it| &mut it.content) {

@@ -132,7 +132,7 @@ impl Emission<'_> {
         }
         let complete = self.known.complete.as_ref().map(|(state, _)| state);
         let times = &self.snapshot.committed_at_ms;
-        // Files do not become recent by going through other filters.
+        // Through other filters, files get the time of the newest commit, as in an import, and not that of the clock.
         let moved_from = complete.filter(|it| it.limits.filters == target.limits.filters);
         let now_ms = now_ms();
         let mut old_spreads = self.known.spreads();

@@ -259,6 +259,8 @@ impl Worker {
         control.progress.stands_at(&version);
         let log_id = deps.log.log_id().await?;
         let known = checkpoint::read(stored.as_ref().map(|stored| &stored.value), &log_id);
+        let filters = known.complete.as_ref().map_or(0, |(state, _)| state.limits.filters);
+        config.filter.require_none_lost(filters).map_err(IngestError::Filter)?;
         let step = match plan::plan(&known, &snapshot.target, now_ms()) {
             Step::Emit(step) => step,
             Step::Nothing if known.unreadable.listed.is_empty() => {

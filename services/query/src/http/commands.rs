@@ -44,7 +44,8 @@ pub(super) async fn run(
     let name = text_of(&path, "plugin");
     let slot = find(&call.root, name)?;
     let (plugin, searcher) = (slot.plugin()?.clone(), searcher(call.root.clone(), slot));
-    let turn = tokio::time::timeout(plugin.limits().time, TURNS.acquire()).await;
+    let turns = async { (plugin.turns.clone().acquire_owned().await, TURNS.acquire().await) };
+    let turn = tokio::time::timeout(plugin.limits().time, turns).await;
     let turn = turn.map_err(|_| Fault::new(Code::Overloaded, "too many commands run now"))?;
     // It leaves the cores to searches.
     let called = in_background("ax-command", move || {

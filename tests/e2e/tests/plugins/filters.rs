@@ -37,6 +37,8 @@ async fn with_the_required_filter_no_secret_is_stored_sent_or_logged() {
     for (path, version, is_shown) in [
         ("small.txt", ("commit", &first), true),
         (".env", ("commit", &first), false),
+        (".env/", ("commit", &first), false),
+        (".env/.", ("commit", &first), false),
         ("small.txt", ("blob", &blob), false),
     ] {
         let (_, html) = ann
@@ -114,4 +116,39 @@ async fn a_filter_counts_for_what_is_indexed_already_and_fails_closed() {
     ann.ax("plugin remove censor").await;
     ann.finds("word", "keep new redact skip trap").await;
     ann.finds("content:Redact", "new redact").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_lost_catalogue_lets_nothing_through() {
+    let (mut shop, ann) = shop(&[("redact", "Redact word\n")], &[]).await;
+    ann.install(guests::censor(), "censor@1.0.0").await;
+    ann.finds("\"****** word\"", "redact").await;
+    shop.repo.write("second", "word\n").unwrap();
+    shop.repo.commit("second").await.unwrap();
+    ann.finds("word", "redact second").await; // so the checkpoint knows of the filter
+    let mut all = walkdir::WalkDir::new(shop.server.data()).into_iter().flatten();
+    let registry = all.find(|it| it.path().ends_with("plugins/components")).unwrap();
+    std::fs::remove_dir_all(registry.path().parent().unwrap()).unwrap();
+    let alarms = async || {
+        ensure!(ann.api.get_text("/metrics", &[]).await?.1.contains("ax_plugins_unwell 1"));
+        Ok(())
+    };
+    eventually(WITHIN, "a running process misses it", alarms).await.unwrap();
+
+    shop.server.kill_and_restart().await.unwrap();
+    ann.publish(guests::censor(), "censor@2.0.0").await;
+    shop.repo.write("new", "Redact word\n").unwrap();
+    shop.repo.commit("third").await.unwrap();
+    let stands = async || {
+        let repo = ann.api.repo("shop").await?.to_string();
+        ensure!(repo.contains("the store has lost"), "{repo}");
+        Ok(())
+    };
+    eventually(WITHIN, "ingest stands still, and says so", stands).await.unwrap();
+    ann.ax("plugin install censor").await;
+    ann.finds("\"****** word\"", "new redact").await;
+    assert_eq!(
+        ann.api.search("content:Redact", &[]).await.unwrap()["files"][0],
+        serde_json::Value::Null
+    );
 }

@@ -60,6 +60,29 @@ async fn a_ranker_orders_the_best_200_and_one_that_fails_leaves_the_order() {
     );
     ann.ax("plugin enable sizes").await;
     assert!(ask("needle").await["summary"]["advice"][0]["text"].as_str().unwrap().contains("fuel"));
+
+    let asks = "(loop $again (call $config (i32.const 0) (i32.const 9) (i32.const 0)) (br $again))";
+    let slow =
+        guests::guest("ranker", asks, "").with("capabilities = ['config']\nlimits.call_ms = 50");
+    ann.install(slow, "sizes@3.0.0").await;
+    let late = ask("needle").await;
+    assert_eq!(paths(&late), paths(&before));
+    assert!(
+        late["summary"]["advice"][0]["text"].as_str().unwrap().contains("longer than 50ms"),
+        "{late}"
+    );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_compilation_ends_at_its_bound() {
+    let (_shop, ann) = shop(&[("a", "word\n")], &[("AX_PLUGINS__COMPILE_BYTES", "67108864")]).await;
+    ann.write(&guests::guest(
+        "command",
+        &"local.get 0 if call $f end ".repeat(50_000),
+        "(func $f)",
+    ));
+    ann.is_refused("plugin publish --in plugin", "67108864 bytes of memory").await;
+    ann.finds("word", "a").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

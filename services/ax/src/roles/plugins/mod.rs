@@ -40,13 +40,14 @@ pub fn filters(plugins: &Plugins) -> watch::Receiver<Option<Filter>> {
     follow(
         plugins,
         |state| Some(filter_of(state)),
-        |state| (state.stamp(World::Filter), state.require_filters()),
+        |state| (state.stamp(World::Filter), state.require_filters(), state.has_had_filters()),
     )
 }
 
 /// The filters of one moment.
 pub fn filter_of(state: &Arc<State>) -> Filter {
-    Filter(state.has_filters().then(|| Arc::new(Filters(state.clone())) as _))
+    let plugins = state.has_filters().then(|| Arc::new(Filters(state.clone())) as _);
+    Filter { plugins, was_installed: state.has_had_filters() }
 }
 
 /// Sends what `of` makes of the first state, and of each whose `key` is another.
