@@ -13,7 +13,8 @@ fn the_architecture_has_the_same_table() {
     let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../ARCHITECTURE.md");
     let row = |it: &Invariant| format!("| {} | {} |\n", it.name(), it.text());
     let rows: String = Invariant::ALL.iter().map(row).collect();
-    assert!(std::fs::read_to_string(page).unwrap().contains(&format!("-|\n{rows}\n")), "{rows}");
+    let page = std::fs::read_to_string(page).unwrap() + "\n";
+    assert!(page.contains(&format!("-|\n{rows}\n")), "{rows}");
 }
 
 #[test]

@@ -240,7 +240,9 @@ async fn every_operation_that_changes_something_needs_the_token() {
     server.ready().await.unwrap();
     let description = server.api().get_ok("/api/v1/openapi.json", &[]).await.unwrap();
     let (http, mut num_refused) = (reqwest::Client::new(), 0);
-    for (path, operations) in description["paths"].as_object().unwrap() {
+    let paths = description["paths"].as_object().unwrap().iter();
+    let is_command = |path: &str| path.contains("/x/"); // it only searches
+    for (path, operations) in paths.filter(|it| !is_command(it.0)) {
         for (method, operation) in operations.as_object().unwrap().iter().filter(|it| it.0 != "get")
         {
             let url = format!("{}{}", server.api().base(), addresses(path, operation)[0]);
