@@ -8,17 +8,19 @@ use reqwest::Method;
 use serde_json::json;
 use std::time::{Duration, Instant};
 
-/// The time that 99 % of so many searches stay within.
-async fn p99(api: &Api, num: usize) -> Duration {
-    let mut times = Vec::new();
-    for _ in 0..num {
+/// The first calls no plugin; the second goes through the rankers.
+const QUERIES: [&str; 2] = ["needle sort:path", "needle"];
+
+/// For each query, the time that 99 % of so many searches stay within.
+async fn p99(api: &Api, num: usize) -> [Duration; 2] {
+    let mut times = [Vec::new(), Vec::new()];
+    for turn in (0..2).cycle().take(2 * num) {
         let began = Instant::now();
-        let answer = api.search("needle", &[("cache", "false")]).await.unwrap();
-        times.push(began.elapsed());
+        let answer = api.search(QUERIES[turn], &[("cache", "false")]).await.unwrap();
+        times[turn].push(began.elapsed());
         assert_eq!(answer["files"].as_array().unwrap().len(), 50);
     }
-    times.sort();
-    times[num * 99 / 100]
+    times.map(|mut times| *times.select_nth_unstable(num * 99 / 100).1)
 }
 
 /// Installs all that a server takes, and returns the names of the commands among them.
@@ -74,12 +76,13 @@ async fn fifty_hostile_plugins_fail_no_search() {
     };
     let measure = async { (p99(&ann.api, num).await, p99(&ann.api, num).await) };
     let (first, then) = tokio::select! { times = measure => times, () = run_all => unreachable!() };
-    let ratio = |time: Duration| time.div_duration_f64(alone);
-    println!(
-        "p99 of {num} searches: {alone:.2?} alone; beside them {:.2} times that, then {:.2}",
-        ratio(first),
-        ratio(then)
-    );
+    for (turn, query) in QUERIES.iter().enumerate() {
+        let alone = alone[turn];
+        let [first, then] = [first, then].map(|times| times[turn].div_duration_f64(alone));
+        println!(
+            "p99 of `{query}`: {alone:.2?} alone; beside them {first:.2} times that, then {then:.2}"
+        );
+    }
     shop.server.no_panics().unwrap();
     assert!(
         shop.server.log().unwrap().lines().filter(|it| it.contains("floods-the-log")).count()
