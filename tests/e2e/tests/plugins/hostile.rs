@@ -23,6 +23,25 @@ async fn p99(api: &Api, num: usize) -> [Duration; 2] {
     times.map(|mut times| *times.select_nth_unstable(num * 99 / 100).1)
 }
 
+/// Calls each command once, and checks that it fails.
+async fn run_each(api: &Api, commands: &[&str], statuses: &[u16]) {
+    for name in commands {
+        let request = api.request(Method::POST, &format!("/api/v1/x/{name}"));
+        let status = request.json(&json!({"arguments": ["word"]})).send().await.unwrap().status();
+        assert!(statuses.contains(&status.as_u16()), "{name}: {status}");
+    }
+}
+
+/// [`p99`] while another client calls commands without a pause.
+async fn p99_beside(api: &Api, num: usize, commands: &[&str], statuses: &[u16]) -> [Duration; 2] {
+    let run_all = async {
+        loop {
+            run_each(api, commands, statuses).await
+        }
+    };
+    tokio::select! { times = p99(api, num) => times, () = run_all => unreachable!() }
+}
+
 /// Installs all that a server takes, and returns the names of the commands among them.
 async fn install_all(ann: &Person) -> Vec<&'static str> {
     let mut commands = Vec::new();
@@ -55,32 +74,20 @@ async fn fifty_hostile_plugins_fail_no_search() {
         shop(&files, &[("AX_PLUGINS__CALL_MS", "100"), ("AX_PLUGINS__RANKER_MS", "5")]).await;
     ann.api.wait_for_count("needle", 300, crate::WITHIN).await.unwrap();
     let alone = p99(&ann.api, num).await;
+    let without = p99_beside(&ann.api, num, &["none"], &[404]).await;
     let probe = Probe::start(&ann.api, "needle", 300);
     let commands = install_all(&ann).await;
-    let run_each = async || {
-        for name in &commands {
-            let request = ann.api.request(Method::POST, &format!("/api/v1/x/{name}"));
-            let status =
-                request.json(&json!({"arguments": ["word"]})).send().await.unwrap().status();
-            assert!([502, 503].contains(&status.as_u16()), "{name}: {status}");
-        }
-    };
-    run_each().await;
+    run_each(&ann.api, &commands, &[502, 503]).await;
     ann.finds("content:text", "").await;
     probe.check().unwrap();
     drop(probe);
-    let run_all = async {
-        loop {
-            run_each().await
-        }
-    };
-    let measure = async { (p99(&ann.api, num).await, p99(&ann.api, num).await) };
-    let (first, then) = tokio::select! { times = measure => times, () = run_all => unreachable!() };
+    let first = p99_beside(&ann.api, num, &commands, &[502, 503]).await;
+    let then = p99_beside(&ann.api, num, &commands, &[502, 503]).await;
     for (turn, query) in QUERIES.iter().enumerate() {
-        let alone = alone[turn];
-        let [first, then] = [first, then].map(|times| times[turn].div_duration_f64(alone));
+        let [alone, without, first, then] = [alone, without, first, then].map(|it| it[turn]);
         println!(
-            "p99 of `{query}`: {alone:.2?} alone; beside them {first:.2} times that, then {then:.2}"
+            "p99 of `{query}`: {alone:.2?} alone; beside a client that calls commands {without:.2?} without \
+             plugins, {first:.2?} with them, then {then:.2?}"
         );
     }
     shop.server.no_panics().unwrap();
