@@ -8,6 +8,7 @@ use ax_engine::{
 use ax_model::SegmentEntry;
 use ax_proto::manifest::{Finding, FoundDefinition};
 use std::{
+    collections::BTreeSet,
     path::Path,
     sync::{Arc, Mutex},
     time::{Duration, Instant},
@@ -159,4 +160,51 @@ fn an_equal_text_gets_no_definitions_of_an_analyser() {
         builder.put(&key("r", "renamed.rs"), vec![doc(FILES[0].1, &["main"])]).unwrap();
     });
     assert_eq!(counts(&copy, ["sym:one", "sym:rule"]), [1, 0]);
+}
+
+/// Gives each file its path as a tag, and the repositories of its call.
+struct Gossip;
+
+impl Analyser for Gossip {
+    fn id(&self) -> &str {
+        "gossip"
+    }
+
+    fn concerns(&self, _: &str) -> bool {
+        true
+    }
+
+    fn is_ready(&self) -> bool {
+        true
+    }
+
+    fn analyse(&self, files: &[AnalysedFile<'_>], _: Option<Instant>) -> Vec<Option<Finding>> {
+        let repos: BTreeSet<&str> = files.iter().map(|file| file.repo).collect();
+        let finding = |file: &AnalysedFile<'_>| {
+            let labels = repos.iter().chain([&file.path]).map(|it| format!("tag:{it}")).collect();
+            Some(Finding { labels, ..Finding::default() })
+        };
+        files.iter().map(finding).collect()
+    }
+}
+
+#[test]
+fn a_call_sees_one_repository_and_only_the_most_frequent_tags_are_counted() {
+    let folder = tempfile::tempdir().unwrap();
+    let built = build(folder.path(), "many", |builder| {
+        builder.analyse_by(Analysers { all: vec![Arc::new(Gossip)], stamp: 7 }, None);
+        for number in 0..10_000 {
+            let key = key(["even", "odd"][number % 2], &number.to_string());
+            builder.put(&key, vec![doc("word", &["main"])]).unwrap();
+        }
+    });
+    let grouped = SearchOptions {
+        group_by: Some(GroupBy::Label),
+        limit: usize::MAX,
+        ..SearchOptions::default()
+    };
+    let found = search_with(&open(&built), "word", &grouped);
+    assert_eq!((found.num_files, found.groups.len(), found.more), (10_000, 10_000, true));
+    let first: Vec<_> = found.groups[..2].iter().map(|it| (&*it.name, it.num_files)).collect();
+    assert_eq!(first, [("tag:even", 5000), ("tag:odd", 5000)]);
 }

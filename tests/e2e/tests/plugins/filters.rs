@@ -3,6 +3,9 @@
 use crate::{WITHIN, guests, shop};
 use anyhow::ensure;
 use ax_harness::eventually;
+use base64::{Engine, engine::general_purpose::STANDARD};
+use reqwest::Method;
+use serde_json::json;
 
 const SECRET: &str = "s3cr3ts3cr3ts3cr3ts3cr3ts3cr3ts3cr3t";
 
@@ -151,4 +154,44 @@ async fn a_lost_catalogue_lets_nothing_through() {
         ann.api.search("content:Redact", &[]).await.unwrap()["files"][0],
         serde_json::Value::Null
     );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_filter_whose_host_does_not_answer_drops_nothing() {
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let host = silent.local_addr().unwrap().to_string();
+    let policy = [("AX_PLUGINS__CAPABILITIES", "http"), ("AX_PLUGINS__HOSTS", &host)];
+    let (_shop, ann) = shop(&[("a", "word\n")], &policy).await;
+    ann.finds("word", "a").await;
+    let url = format!("http://{host}/");
+    let asks = format!(
+        "(loop $again (call $get (i32.const 100) (i32.const {}) (i32.const 16)) (br $again))",
+        url.len()
+    );
+    let asker = guests::guest("filter", &asks, &format!(r#"(data (i32.const 100) "{url}")"#));
+    let manifest = format!("capabilities = ['http']\nhosts = ['{host}']\nlimits.call_ms = 500");
+    ann.install(asker.with(&manifest), "asker@1.0.0").await;
+    let stands = async || {
+        let repo = ann.api.repo("shop").await?.to_string();
+        ensure!(repo.contains("no answer"), "{repo}");
+        Ok(())
+    };
+    eventually(WITHIN, "ingest stands still, and says so", stands).await.unwrap();
+    assert_eq!(crate::paths(&ann.api.search("word", &[]).await.unwrap()), ["a"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_trial_of_a_filter_leaves_nothing_behind_and_replaces_none() {
+    let (_shop, ann) = shop(&[("redact", "Redact word\n")], &[]).await;
+    let package = STANDARD.encode(guests::censor().package().unwrap().bytes);
+    let send = async |method| {
+        let request = ann.api.request(method, "/api/v1/plugins/guest/trial");
+        request.json(&json!({"package": package})).send().await.unwrap().status()
+    };
+    assert!(send(Method::POST).await.is_success());
+    ann.finds("\"****** word\"", "redact").await;
+    assert!(send(Method::DELETE).await.is_success());
+    ann.finds("content:Redact", "redact").await;
+    ann.install(guests::censor(), "guest@1.0.0").await;
+    assert_eq!(send(Method::POST).await, 409);
 }

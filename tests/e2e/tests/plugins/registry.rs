@@ -57,6 +57,14 @@ async fn the_catalogue_keeps_text_as_text_and_loses_no_change() {
     std::fs::write(newest.path(), whole.replace("\"enabled\":true", "\"enabled\":false")).unwrap();
     shop.server.kill_and_restart().await.unwrap();
     ann.is_refused("plugin", "is damaged").await;
+    // With the right checksum, and a manifest that nobody has signed.
+    let body = whole.split_once("\"catalogue\":").unwrap().1.strip_suffix('}').unwrap();
+    let body = body.replace("\"description\":\"\"", "\"description\":\"forged\"");
+    let sum: String = Sha256::digest(&body).iter().map(|byte| format!("{byte:02x}")).collect();
+    std::fs::write(newest.path(), format!(r#"{{"format":1,"sha256":"{sum}","catalogue":{body}}}"#))
+        .unwrap();
+    ann.sees("a", |it| it["reason"].as_str().is_some_and(|it| it.contains("another manifest")))
+        .await;
     std::fs::write(newest.path(), whole).unwrap();
     ann.sees("d", |it| it["state"] == "running").await;
 }
