@@ -6,7 +6,7 @@ use crate::client::{
     json::{number, rows, text, texts},
     out::{line, visible},
 };
-use ax_model::Code;
+use ax_model::{Code, Fault};
 use ax_plugins::{Capability, Change, Install, Review};
 use clap::Args;
 use serde_json::{Value, json};
@@ -100,16 +100,21 @@ pub(super) async fn review(args: ReviewArgs, server: &str, json: bool) -> Result
 impl NameArgs {
     pub async fn change(&self, change: Change, server: &str, json: bool) -> Result<(), ApiError> {
         let (api, name) = (Api::new(server)?, self.name.trim().to_lowercase());
+        if name.is_empty() {
+            let fault = Fault::new(Code::BadRequest, "the name of the plugin is empty");
+            return Err(fault.hint("`ax plugin search` lists the names").into());
+        }
         let path = format!("{PATH}/{}", segment(&name));
         // What `ax plugin dev` has left when it was killed.
-        if change == (Change::Remove {}) && api.delete(&format!("{path}/trial")).await.is_ok() {
+        let was_on_trial =
+            change == (Change::Remove {}) && api.delete(&format!("{path}/trial")).await.is_ok();
+        if was_on_trial {
             eprintln!("The trial of {name} has ended.");
-            return match api.post(&path, &json!(change)).await {
-                Err(error) if !error.is(Code::UnknownPlugin) => Err(error),
-                _ => Ok(()),
-            };
         }
-        let changed = api.post(&path, &json!(change)).await?;
+        let changed = match api.post(&path, &json!(change)).await {
+            Err(error) if was_on_trial && error.is(Code::UnknownPlugin) => return Ok(()),
+            other => other?,
+        };
         if self.no_wait {
             if json {
                 line(changed)

@@ -194,4 +194,17 @@ async fn a_trial_of_a_filter_leaves_nothing_behind_and_replaces_none() {
     ann.finds("content:Redact", "redact").await;
     ann.install(guests::censor(), "guest@1.0.0").await;
     assert_eq!(send(Method::POST).await, 409);
+
+    // What a killed `ax plugin dev` leaves, over an installed plugin and alone.
+    ann.ax("plugin disable guest").await;
+    for is_installed in [true, false] {
+        assert!(send(Method::POST).await.is_success());
+        let said = ann.ax("plugin remove guest").await;
+        assert!(
+            said.contains("trial of guest has ended")
+                && said.contains("is removed") == is_installed,
+            "{said}"
+        );
+    }
+    ann.is_refused("plugin install ", "name of the plugin is empty").await;
 }
