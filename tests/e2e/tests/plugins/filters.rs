@@ -37,6 +37,14 @@ async fn with_the_required_filter_no_secret_is_stored_sent_or_logged() {
     shop.repo.remove(".env").unwrap();
     shop.repo.commit("second").await.unwrap();
     ann.finds("later", "small.txt").await;
+    // Until ingest has reported the new head, the page takes the first commit for the present.
+    let second = shop.repo.git(&["rev-parse", "HEAD"]).await.unwrap();
+    let is_reported = async || {
+        let repo = ann.api.repo("shop").await?.to_string();
+        ensure!(repo.contains(second.trim()), "{repo}");
+        Ok(())
+    };
+    eventually(WITHIN, "the second commit is the head", is_reported).await.unwrap();
     for (path, version, is_shown) in [
         ("small.txt", ("commit", &first), true),
         (".env", ("commit", &first), false),
