@@ -179,6 +179,13 @@ pub fn fetcher(host: &str) -> Guest {
     guest("command", &body, "").with(&format!("capabilities = ['http']\nhosts = ['{host}']"))
 }
 
+/// Gets each text as an address, and keeps it.
+pub fn asker(host: &str) -> Guest {
+    let each = "(call $get (i32.load offset=16 (local.get $in)) (i32.load offset=20 (local.get $in)) (i32.const 16))";
+    guest("filter", &for_each(24, 12, each), "")
+        .with(&format!("capabilities = ['http']\nhosts = ['{host}']"))
+}
+
 /// Prints its setting `word`.
 pub fn echo() -> Guest {
     let body = "(call $config (i32.const 100) (i32.const 4) (i32.const 0)) (i32.store8 (i32.const 0) (i32.const 0))";
@@ -264,8 +271,8 @@ pub fn hostile() -> Vec<(&'static str, Guest, &'static str)> {
         (
             "fills-memory-for-ever",
             command(
-                &(grow(200)
-                    + &again("(memory.fill (i32.const 0) (i32.const 1) (i32.const 0xc00000))")),
+                &(grow(4000)
+                    + &again("(memory.fill (i32.const 0) (i32.const 1) (i32.const 250000000))")),
                 "",
             ),
             late,

@@ -36,6 +36,8 @@ pub struct Compiler {
     threads: usize,
     /// One at a time.
     turn: Arc<Semaphore>,
+    /// It keeps the code of each function of a plugin, for its next version.
+    is_incremental: bool,
 }
 
 impl Compiler {
@@ -48,13 +50,20 @@ impl Compiler {
             max_bytes,
             threads: threads.max(1),
             turn: Arc::new(Semaphore::new(1)),
+            is_incremental: false,
         }
+    }
+
+    /// One for authors, which compiles only those functions of a plugin again that have changed.
+    #[must_use]
+    pub fn incremental(self) -> Self {
+        Self { is_incremental: true, ..self }
     }
 
     /// The code of the package with this digest and manifest, if it is kept and its signature is ours.
     pub async fn kept(&self, digest: &str, manifest: &Manifest) -> Option<Compiled> {
         let (this, digest) = (self.clone(), with_manifest(digest, manifest));
-        blocking(move || this.read(&digest).ok()).await.ok()?
+        blocking(move || this.read(&digest).ok().map(Compiled)).await.ok()?
     }
 
     /// Compiles, and keeps the code if the disk takes it.
@@ -65,7 +74,7 @@ impl Compiler {
             with_manifest(&package.digest, &package.manifest),
         );
         let keep = move || {
-            if let Err(error) = this.write(&digest, &compiled) {
+            if let Err(error) = this.write(&digest, &compiled.0) {
                 tracing::warn!(%error, "a compiled plugin cannot be kept; the next start compiles it again");
             }
             compiled
@@ -76,8 +85,13 @@ impl Compiler {
     /// Compiles.
     pub async fn compile(&self, package: &Package) -> Result<Compiled, Fault> {
         let _turn = self.turn.acquire().await;
-        let running =
-            tokio::time::timeout(Duration::from_secs(self.seconds), self.run_child(package));
+        // No digest begins so.
+        let name = format!("functions-{}", package.manifest.name);
+        let (this, kept) = (self.clone(), name.clone());
+        let read = move || this.is_incremental.then(|| this.read(&kept).unwrap_or_default());
+        let functions = blocking(read).await?;
+        let running = self.run_child(package, functions.as_deref());
+        let running = tokio::time::timeout(Duration::from_secs(self.seconds), running);
         let over = || {
             let (seconds, bytes) = (self.seconds, self.max_bytes);
             invalid(format!("it cannot be compiled in {seconds} s and {bytes} bytes of memory"))
@@ -87,13 +101,24 @@ impl Compiler {
             Fault::new(Code::PluginUnavailable, format!("the compiler cannot be run: {error}"))
         })?;
         match ended.status.code() {
-            Some(0) => Ok(Compiled(ended.stdout)),
+            Some(0) => {
+                let (code, functions) = parts(ended.stdout).ok_or_else(over)?;
+                if let Some(functions) = functions {
+                    let this = self.clone();
+                    let _ = blocking(move || this.write(&name, &functions)).await; // else the next takes longer
+                }
+                Ok(Compiled(code))
+            }
             Some(1) => Err(invalid(printable(String::from_utf8_lossy(&ended.stderr).trim()))),
             _ => Err(over()),
         }
     }
 
-    async fn run_child(&self, package: &Package) -> io::Result<std::process::Output> {
+    async fn run_child(
+        &self,
+        package: &Package,
+        functions: Option<&[u8]>,
+    ) -> io::Result<std::process::Output> {
         // The file that this process runs, also after another release has taken its name.
         let mut command = Command::new("/proc/self/exe");
         let processor_seconds = self.seconds * self.threads as u64;
@@ -107,7 +132,9 @@ impl Compiler {
         let mut child =
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
         if let Some(mut input) = child.stdin.take() {
-            let _ = input.write_all(&package.bytes).await; // if it has ended, its status says why
+            for part in [&package.bytes[..], functions.unwrap_or_default(), &trailer(functions)] {
+                let _ = input.write_all(part).await; // if it has ended, its status says why
+            }
         }
         child.wait_with_output().await
     }
@@ -121,7 +148,7 @@ impl Compiler {
         Ok((self.folder.join(name), key))
     }
 
-    fn read(&self, digest: &str) -> io::Result<Compiled> {
+    fn read(&self, digest: &str) -> io::Result<Vec<u8>> {
         let (path, key) = self.place(digest)?;
         let mut code = fs::read(&path)?;
         let tag = code.split_off(code.len().saturating_sub(TAG_BYTES));
@@ -130,14 +157,14 @@ impl Compiler {
             return Err(io::ErrorKind::InvalidData.into());
         }
         let _ = fs::File::open(&path).and_then(|file| file.set_modified(SystemTime::now())); // else it goes sooner
-        Ok(Compiled(code))
+        Ok(code)
     }
 
-    fn write(&self, digest: &str, compiled: &Compiled) -> io::Result<()> {
+    fn write(&self, digest: &str, code: &[u8]) -> io::Result<()> {
         let (path, key) = self.place(digest)?;
         let mut file = tempfile::NamedTempFile::new_in(&self.folder)?;
-        file.write_all(&compiled.0)?;
-        file.write_all(hmac::sign(&key, &compiled.0).as_ref())?;
+        file.write_all(code)?;
+        file.write_all(hmac::sign(&key, code).as_ref())?;
         file.persist(path)?;
         let mut files: Vec<_> =
             fs::read_dir(&self.folder)?.flatten().filter(|it| it.file_name() != "key").collect();
@@ -151,6 +178,21 @@ fn with_manifest(digest: &str, manifest: &Manifest) -> String {
     digest_of(serde_json::json!([digest, manifest]).to_string().as_bytes())
 }
 
+/// Both ways, the pipes carry a component or its code, perhaps functions, and this: their length, or -1.
+fn trailer(functions: Option<&[u8]>) -> [u8; 8] {
+    functions.map_or(-1, |it| it.len() as i64).to_le_bytes()
+}
+
+/// What came before the [`trailer`].
+fn parts(mut bytes: Vec<u8>) -> Option<(Vec<u8>, Option<Vec<u8>>)> {
+    let trailer = bytes.split_off(bytes.len().checked_sub(8)?);
+    let Ok(len) = usize::try_from(i64::from_le_bytes(trailer.try_into().ok()?)) else {
+        return Some((bytes, None));
+    };
+    let functions = bytes.split_off(bytes.len().checked_sub(len)?);
+    Some((bytes, Some(functions)))
+}
+
 /// The child's side: compiles standard input to standard output. The kernel ends it at its bounds, also when its parent
 /// has died.
 pub fn compile_as_child(processor_seconds: u64, max_bytes: u64) -> Result<(), String> {
@@ -162,11 +204,19 @@ pub fn compile_as_child(processor_seconds: u64, max_bytes: u64) -> Result<(), St
     for (resource, most) in bounds {
         let _ = setrlimit(resource, most, most); // fails where the bound is lower already
     }
-    let mut component = Vec::new();
-    io::stdin().read_to_end(&mut component).map_err(|error| error.to_string())?;
-    let compiled = Compiled::of(&component).map_err(|fault| fault.message)?;
-    let mut out = io::stdout();
-    out.write_all(&compiled.0).and_then(|()| out.flush()).map_err(|error| error.to_string())
+    let mut input = Vec::new();
+    io::stdin().read_to_end(&mut input).map_err(|error| error.to_string())?;
+    let compiled = match parts(input).ok_or("the input has ended early")? {
+        (component, None) => Compiled::of(&component).map(|code| (code, None)),
+        (component, Some(known)) => {
+            Compiled::again(&component, &known).map(|(code, functions)| (code, Some(functions)))
+        }
+    };
+    let (code, functions) = compiled.map_err(|fault| fault.message)?;
+    let (mut out, functions) = (io::stdout(), functions.as_deref());
+    let output = [&code.0[..], functions.unwrap_or_default(), &trailer(functions)];
+    let written = output.iter().try_for_each(|part| out.write_all(part));
+    written.and_then(|()| out.flush()).map_err(|error| error.to_string())
 }
 
 #[cfg(test)]
@@ -179,8 +229,8 @@ mod tests {
         let [ours, theirs] =
             [&ours, &theirs].map(|it| Compiler::new(it.path().into(), &Policy::default(), 1));
         let path = |of: &Compiler, digest| of.place(digest).unwrap().0;
-        ours.write("a", &Compiled(b"code".to_vec())).unwrap();
-        assert_eq!(ours.read("a").unwrap().0, b"code");
+        ours.write("a", b"code").unwrap();
+        assert_eq!(ours.read("a").unwrap(), b"code");
         fs::copy(path(&ours, "a"), path(&ours, "b")).unwrap();
         fs::copy(path(&ours, "a"), path(&theirs, "a")).unwrap();
         assert!(ours.read("b").is_err() && theirs.read("a").is_err());

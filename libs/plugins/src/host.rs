@@ -13,7 +13,7 @@ use ax_store::Store;
 use ax_telemetry::blocking;
 use std::{
     collections::BTreeMap,
-    sync::Arc,
+    sync::{Arc, OnceLock},
     time::{Duration, Instant},
 };
 use tokio::sync::{Mutex, Notify, watch};
@@ -43,6 +43,8 @@ struct Inner {
     settings: HostSettings,
     /// `None` before the first look at the store.
     state: watch::Sender<Option<Arc<State>>>,
+    /// The first catalogue, with none of its plugins loaded.
+    loading: OnceLock<Arc<State>>,
     /// Held while the next state is made.
     sources: Mutex<Sources>,
     /// This process has changed the catalogue.
@@ -55,6 +57,12 @@ struct Sources {
     installed: BTreeMap<String, Slot>,
     on_trial: BTreeMap<String, Slot>,
     loaded_at: Instant,
+}
+
+impl Sources {
+    fn has_filter(&self, name: &str) -> bool {
+        self.installed.get(name).is_some_and(|it| it.manifest.world == World::Filter)
+    }
 }
 
 impl Plugins {
@@ -73,6 +81,7 @@ impl Plugins {
             store,
             settings,
             state: watch::Sender::new(None),
+            loading: OnceLock::new(),
             sources,
             changed: Notify::new(),
         }))
@@ -81,6 +90,12 @@ impl Plugins {
     /// What is in force now; `None` while the first plugins are loaded.
     pub fn now(&self) -> Option<Arc<State>> {
         self.0.state.borrow().clone()
+    }
+
+    /// For those who do not wait: as [`Plugins::now`], but the first plugins are there, and say that they are not loaded.
+    pub fn now_or_loading(&self) -> Option<Arc<State>> {
+        let now = self.now().filter(|it| it.catalogue.is_ok());
+        now.or_else(|| self.0.loading.get().cloned())
     }
 
     /// Each state from now on.
@@ -177,20 +192,21 @@ impl Plugins {
                 "start one with `ax serve --repo .`; a cluster gets it by `ax plugin publish`",
             ));
         }
-        let is_filter = |it: &Slot| !it.is_on_trial && it.manifest.world == World::Filter;
         let name = &manifest.name;
-        if policy.required.contains(name)
-            || self.now().is_some_and(|it| it.slots.get(name).is_some_and(is_filter))
-        {
-            return Err(refused(format!("a trial does not replace the filter `{name}`"))
-                .hint("give it another name"));
-        }
+        let may_replace = |sources: &Sources| {
+            let fault = refused(format!("a trial does not replace the filter `{name}`"));
+            let is_filter = policy.required.contains(name) || sources.has_filter(name);
+            if is_filter { Err(fault.hint("give it another name")) } else { Ok(()) }
+        };
+        may_replace(&*self.0.sources.lock().await)?; // before the work
         policy.allow_grants(manifest, &manifest.capabilities)?;
         let config = config_for(manifest, &Install { config, ..Install::default() }, None)?;
         let slot =
             Slot::new((manifest, &package.digest), manifest.capabilities.clone(), &config, 0);
-        let plugin = self.start(&slot, compiler.compile(&package).await?).await?;
+        let compiled = compiler.clone().incremental().compile(&package).await?;
+        let plugin = self.start(&slot, compiled).await?;
         let (mut slot, mut sources) = (slot, self.0.sources.lock().await);
+        may_replace(&sources)?;
         (slot.is_on_trial, slot.loaded) = (true, Some(Ok(Arc::new(plugin.on_trial()))));
         sources.on_trial.insert(manifest.name.clone(), slot);
         self.put_in_force(&sources);
@@ -229,15 +245,9 @@ impl Plugins {
         if is_known && !(is_broken && sources.loaded_at.elapsed() > RETRY) {
             return Ok(());
         }
+        self.0.loading.get_or_init(|| Arc::new(loading(&catalogue)));
         let mut installed = BTreeMap::new();
-        for (name, it) in catalogue.installed.iter().filter(|(_, it)| it.enabled) {
-            let Some(release) = catalogue.release(name, &it.version) else { continue };
-            let mut slot = Slot::new(
-                (&release.manifest, &release.digest),
-                it.grants.clone(),
-                &it.config,
-                it.attempt,
-            );
+        for (name, release, mut slot) in enabled(&catalogue) {
             if self.0.settings.worlds.contains(&release.manifest.world) {
                 slot.loaded = Some(self.load(&slot, release, sources.installed.get(name)).await);
             }
@@ -248,6 +258,9 @@ impl Plugins {
         }
         (sources.catalogue, sources.installed, sources.loaded_at) =
             (Ok(catalogue), installed, Instant::now());
+        let mut on_trial = std::mem::take(&mut sources.on_trial);
+        on_trial.retain(|name, _| !sources.has_filter(name));
+        sources.on_trial = on_trial;
         self.put_in_force(&sources);
         Ok(())
     }
@@ -260,10 +273,8 @@ impl Plugins {
         before: Option<&Slot>,
     ) -> Result<Arc<Plugin>, Fault> {
         let HostSettings { policy, compiler, .. } = &self.0.settings;
-        let (plugin, same) = (
-            release.manifest.id(),
-            before.filter(|it| it.id == slot.id).and_then(|it| it.loaded.as_ref()),
-        );
+        let same = before.filter(|it| it.id == slot.id && it.manifest == slot.manifest);
+        let (plugin, same) = (release.manifest.id(), same.and_then(|it| it.loaded.as_ref()));
         let loading = async {
             policy.allow(release, &slot.grants.capabilities)?;
             if let Some(Ok(same)) = same {
@@ -312,6 +323,24 @@ impl Plugins {
             (sources.catalogue.clone(), self.0.settings.policy.required.clone());
         self.0.state.send_replace(Some(Arc::new(State { catalogue, slots, required })));
     }
+}
+
+/// Each plugin that is enabled, by its name and not loaded.
+fn enabled(catalogue: &Catalogue) -> impl Iterator<Item = (&String, &Release, Slot)> {
+    catalogue.installed.iter().filter(|(_, it)| it.enabled).filter_map(|(name, it)| {
+        let release = catalogue.release(name, &it.version)?;
+        let package = (&release.manifest, &*release.digest);
+        Some((name, release, Slot::new(package, it.grants.clone(), &it.config, it.attempt)))
+    })
+}
+
+fn loading(catalogue: &Catalogue) -> State {
+    let not_yet = Fault::new(ax_model::Code::NotReady, "this process has only just started");
+    let slots = enabled(catalogue).map(|(name, _, mut slot)| {
+        slot.loaded = Some(Err(not_yet.clone()));
+        (name.clone(), slot)
+    });
+    State { catalogue: Ok(catalogue.clone()), slots: slots.collect(), required: Vec::new() }
 }
 
 impl std::fmt::Debug for Plugins {

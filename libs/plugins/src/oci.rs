@@ -41,9 +41,21 @@ impl Remote {
         };
         let (host, rest) =
             address.strip_prefix("oci://").and_then(|it| it.split_once('/')).ok_or_else(bad)?;
-        let named = rest.split_once('@').or_else(|| rest.split_once(':'));
-        let (name, reference) =
-            named.map_or((rest, None), |(name, it)| (name, Some(it.to_owned())));
+        let (tagged, digest) = rest.split_once('@').map_or((rest, None), |it| (it.0, Some(it.1)));
+        let (name, tag) = tagged.split_once(':').map_or((tagged, None), |it| (it.0, Some(it.1)));
+        let is_plain = |text: &str, more: &str| {
+            text.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c) || more.contains(c))
+        };
+        // Another kind of digest would not be checked.
+        let is_sha256 = |it: &str| it.strip_prefix("sha256:").is_some_and(|it| is_plain(it, ""));
+        if !is_plain(host, ":[]")
+            || !is_plain(name, "/")
+            || !tag.is_none_or(|it| is_plain(it, ""))
+            || !digest.is_none_or(is_sha256)
+        {
+            return Err(bad());
+        }
+        let reference = digest.or(tag).map(str::to_owned);
         let is_local = matches!(host.split(':').next(), Some("localhost" | "127.0.0.1"));
         let base = format!("http{}://{host}/v2/{name}/", if is_local { "" } else { "s" });
         let client = http::client(|| {
@@ -160,9 +172,11 @@ impl Remote {
                 request = request.header(AUTHORIZATION, authorization);
             }
             let response = request.send().await.map_err(|error| failed(http::reason(error)))?;
+            // Only the registry says who gets the credentials.
+            let is_own = response.url().origin() == self.base.origin();
             match response.status() {
                 status if status.is_success() => return Ok(response),
-                StatusCode::UNAUTHORIZED if std::mem::take(&mut is_first) => {
+                StatusCode::UNAUTHORIZED if is_own && std::mem::take(&mut is_first) => {
                     let challenge =
                         response.headers().get(WWW_AUTHENTICATE).and_then(|it| it.to_str().ok());
                     self.authorization = self.answer(challenge.unwrap_or_default()).await?;
@@ -211,4 +225,22 @@ impl Remote {
 
 fn failed(why: String) -> Fault {
     Fault::new(Code::PluginUnavailable, format!("the registry cannot be used: {why}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_address_names_one_host_and_a_digest_that_is_checked() {
+        let read = |address: &str| {
+            let remote = Remote::new(&format!("oci://{address}")).ok()?;
+            Some(format!("{} {}", remote.base, remote.reference.unwrap_or_default()))
+        };
+        assert_eq!(read("localhost:9/a/b:1.0").unwrap(), "http://localhost:9/v2/a/b/ 1.0");
+        assert_eq!(read("r.example/a:1@sha256:0f").unwrap(), "https://r.example/v2/a/ sha256:0f");
+        for wrong in ["localhost:x@r.example/a", "r.example/a@sha512:0f", "r.example/a?b", "a"] {
+            assert_eq!(read(wrong), None, "{wrong}");
+        }
+    }
 }

@@ -135,6 +135,13 @@ impl Plugin {
         match call(input) {
             Some(Ok(output)) => output.each_alone().into_iter().map(|it| Some(Ok(it))).collect(),
             Some(Err(_)) if input.num_files() > 1 => input.each_alone().iter().map(call).collect(),
+            // Together they may wait longer for a host than a call has.
+            None if input.num_files() > 1 => {
+                let alone = input.each_alone();
+                let mut outcomes: Vec<_> = alone.iter().map_while(call).map(Some).collect();
+                outcomes.resize(alone.len(), None);
+                outcomes
+            }
             other => vec![other; input.num_files()],
         }
     }

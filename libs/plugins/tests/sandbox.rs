@@ -9,12 +9,18 @@ mod guests;
 use ax_model::Fault;
 use ax_plugins::{
     Capability, Manifest, Package, Plugin, Policy, World,
-    interface::{File, Hit, Input, Output, Question, Signal, Text, WIT},
+    interface::{File, Hit, Input, Output, Question, Signal, Text, VERSION, VERSIONS, WIT},
     sandbox::{Call, Cause, Compiled, Grants, Program},
 };
 use guests::{FOR_EVER, Guest, guest};
 use sha2::{Digest, Sha256};
-use std::{sync::Arc, time::Instant};
+use std::{
+    fs,
+    io::{Read, Write},
+    path::Path,
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 fn load(package: &Package, policy: &Policy) -> Result<(Program, Arc<Grants>), Fault> {
     let Manifest { capabilities, hosts, config, world, .. } = package.manifest.clone();
@@ -100,6 +106,21 @@ fn calls_at_once_end_each_at_its_own_deadline() {
     });
 }
 
+/// Nothing after the instruction looks at the clock, so that the call would succeed if it were one step.
+#[test]
+fn a_long_fill_or_copy_is_ended_on_its_way() {
+    for instruction in ["memory.fill", "memory.copy"] {
+        let body = format!(
+            "(drop (memory.grow (i32.const 4000))) ({instruction} (i32.const 1) (i32.const 0) (i32.const 250000000))"
+        );
+        let package = guest("command", &body, "").package().unwrap();
+        let (program, grants) =
+            load(&package, &Policy { call_ms: 1, ..Policy::default() }).unwrap();
+        let run = program.call(&input_of(World::Command), Call::with(grants));
+        assert_eq!(run.output.map_err(|it| it.cause), Err(Cause::Deadline), "{instruction}");
+    }
+}
+
 #[test]
 fn a_capability_is_refused_by_name() {
     let (program, grants) = loaded(&guests::lister());
@@ -178,6 +199,28 @@ async fn a_file_fares_the_same_in_any_batch_until_the_plugin_is_off() {
     assert_eq!(outcomes(&["a"], None), "-");
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn files_that_wait_too_long_together_are_tried_alone() {
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let host = listener.local_addr().unwrap().to_string();
+    std::thread::spawn(move || {
+        for mut stream in listener.incoming().flatten() {
+            let _ = stream.read(&mut [0; 4096]);
+            #[allow(clippy::disallowed_methods)] // the host is slow
+            std::thread::sleep(Duration::from_millis(50)); // tidy: sleep: the host is slow
+            let _ = stream.write_all(b"HTTP/1.1 204 No Content\r\nconnection: close\r\n\r\n");
+        }
+    });
+    let (package, policy) =
+        (guests::asker(&host).package().unwrap(), Policy { call_ms: 700, ..Policy::default() });
+    let (program, grants) = load(&package, &policy).unwrap();
+    let plugin = Plugin::new(package.manifest, program, grants, &policy);
+    let texts = Input::Check(vec![Text { text: format!("http://{host}/"), ..Text::default() }; 16]);
+    let called = tokio::task::spawn_blocking(move || plugin.call_for_each(&texts, None));
+    let outcomes = called.await.unwrap();
+    assert_eq!(outcomes.iter().flatten().flatten().count(), 16, "{outcomes:?}");
+}
+
 #[test]
 fn a_manifest_names_what_is_wrong() {
     let good = guest("analyser", "", "").manifest;
@@ -214,4 +257,57 @@ fn the_published_interface_stays_as_it_is() {
         "834080827c7271df",
         "add a version instead"
     );
+}
+
+/// `tests/plugins/published` has packages of each version, which are never built again, and what they gave then. Between
+/// them they have every world and every import. Those of a new version are written by its first run.
+#[test]
+fn packages_of_each_published_interface_give_what_they_gave() {
+    let published = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/plugins/published");
+    let all = [
+        ("tagger", guests::tagger("t"), files(&["# abcde word"])),
+        (
+            "censor",
+            guests::censor(),
+            Input::Check(vec![Text { text: "Redact".into(), ..Text::default() }]),
+        ),
+        ("by-size", guests::by_size(2), input_of(World::Ranker)),
+        ("lister", guests::lister(), input_of(World::Command)),
+        ("echo", guests::echo(), input_of(World::Command)),
+        ("fetcher", guests::fetcher("a.example"), Input::Run(vec!["https://a.example/".into()])),
+    ];
+    let outcome = |package: &Package, input: &Input| {
+        let (program, grants) =
+            load(package, &Policy { ranker_ms: 10_000, ..Policy::default() }).unwrap();
+        let run = program.call(input, Call { is_recorded: true, ..Call::with(grants) });
+        let steps: Vec<_> = run.steps.iter().map(|it| (it.call, &it.argument)).collect();
+        serde_json::json!({"output": run.output.unwrap(), "host": steps})
+    };
+    let newest = published.join(VERSION);
+    if !newest.exists() {
+        fs::create_dir_all(&newest).unwrap();
+        for (name, guest, input) in &all {
+            let package = guest.package().unwrap();
+            fs::write(newest.join(format!("{name}.wasm")), &package.bytes).unwrap();
+            fs::write(
+                newest.join(format!("{name}.json")),
+                format!("{}\n", outcome(&package, input)),
+            )
+            .unwrap();
+        }
+        panic!("{} is written; commit it", newest.display());
+    }
+    assert_eq!(fs::read_dir(&published).unwrap().count(), VERSIONS.len());
+    for version in VERSIONS {
+        for (name, _, input) in &all {
+            let read =
+                |ending| fs::read(published.join(format!("{version}/{name}.{ending}"))).unwrap();
+            let expected: serde_json::Value = serde_json::from_slice(&read("json")).unwrap();
+            assert_eq!(
+                outcome(&Package::read(read("wasm").into()).unwrap(), input),
+                expected,
+                "{version} {name}"
+            );
+        }
+    }
 }

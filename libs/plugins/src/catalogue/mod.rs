@@ -133,6 +133,10 @@ impl Review {
 }
 
 impl Release {
+    fn is_offered(&self) -> bool {
+        !self.yanked && self.review != Review::Rejected
+    }
+
     /// A release as it is published.
     pub fn new(package: &Package, signature: Signature, (who, now_ms): (&str, i64)) -> Self {
         Self {
@@ -174,12 +178,15 @@ impl Catalogue {
         policy.allow_author(&release)?;
         let Manifest { name, version, world, .. } = &release.manifest;
         if let Some(there) = self.release(name, version) {
-            let fault = refused(format!("{name}@{version} is published, with other bytes"));
-            return if there.digest == release.digest {
-                Ok(())
+            let differs = if there.digest != release.digest {
+                "with other bytes"
+            } else if there.signature.author != release.signature.author {
+                "with another key"
             } else {
-                Err(fault.hint("raise `version` in plugin.toml"))
+                return Ok(());
             };
+            return Err(refused(format!("{name}@{version} is published, {differs}"))
+                .hint("raise `version` in plugin.toml"));
         }
         if let Some(first) = self.releases.iter().find(|it| it.manifest.name == *name) {
             let author = &first.signature.author;
@@ -221,8 +228,14 @@ impl Catalogue {
                 self.install(name, &Install { version, ..wanted.clone() }, by, policy)?;
             }
             Change::Upgrade(wanted) => {
-                self.installation(name)?;
-                self.install(name, wanted, by, policy)?;
+                let installed = self.installation(name)?.version.clone();
+                // A pre-release stays, where the newest release is older.
+                let newest = self.newest(name).and_then(|it| it.manifest.semver());
+                let stays = self
+                    .release(name, &installed)
+                    .is_some_and(|it| it.is_offered() && it.manifest.semver() > newest);
+                let version = wanted.version.clone().or(stays.then_some(installed));
+                self.install(name, &Install { version, ..wanted.clone() }, by, policy)?;
             }
             Change::Disable {} => self.installation(name)?.enabled = false,
             Change::Enable {} => {
@@ -292,21 +305,24 @@ impl Catalogue {
         })
     }
 
-    /// That version, or the newest that can be installed; a pre-release only if there is no other.
+    /// What `install` takes if no version is named: a pre-release only if there is no other.
+    pub fn newest(&self, name: &str) -> Option<&Release> {
+        let all = self.releases.iter().filter(|it| it.manifest.name == name && it.is_offered());
+        all.max_by_key(|it| it.manifest.semver().map(|it| (it.pre.is_empty(), it)))
+    }
+
+    /// That version, or the newest.
     fn find(&mut self, name: &str, version: Option<&String>) -> Result<&mut Release, Fault> {
-        let is_wanted = |it: &Release| match version {
-            Some(version) => it.manifest.version == *version,
-            None => !it.yanked && it.review != Review::Rejected,
+        let wanted = version.or_else(|| Some(&self.newest(name)?.manifest.version)).cloned();
+        let is_wanted = |it: &Release| {
+            it.manifest.name == name && Some(&it.manifest.version) == wanted.as_ref()
         };
-        let all = self.releases.iter_mut().filter(|it| it.manifest.name == name && is_wanted(it));
-        all.max_by_key(|it| it.manifest.semver().map(|it| (it.pre.is_empty(), it))).ok_or_else(
-            || {
-                let which =
-                    version.map_or("to install".to_owned(), |it| format!("of the version {it}"));
-                Fault::new(Code::UnknownPlugin, format!("the registry has no `{name}` {which}"))
-                    .hint("`ax plugin search` lists what it has")
-            },
-        )
+        self.releases.iter_mut().find(|it| is_wanted(it)).ok_or_else(|| {
+            let which =
+                version.map_or("to install".to_owned(), |it| format!("of the version {it}"));
+            Fault::new(Code::UnknownPlugin, format!("the registry has no `{name}` {which}"))
+                .hint("`ax plugin search` lists what it has")
+        })
     }
 }
 

@@ -50,6 +50,7 @@ fn a_version_never_changes_and_a_name_is_its_authors() {
     let mut world = World::new();
     assert_eq!([world.publish(0, "p@1.0.0", ""), world.publish(0, "p@1.0.0", "")], ["", ""]);
     assert_eq!(world.publish(0, "p@1.0.0", "# other"), "p@1.0.0 is published, with other bytes");
+    assert_eq!(world.publish(1, "p@1.0.0", ""), "p@1.0.0 is published, with another key");
     assert_eq!(world.publish(1, "p@1.1.0", ""), "the name `p` is another author's");
     let forged =
         Release { signature: world.keys[0].sign("other"), ..world.release(0, "p@2.0.0", "") };
@@ -75,6 +76,14 @@ fn the_newest_is_installed_that_is_neither_yanked_nor_rejected() {
         (r#"{"install": {"version": "1.11.0"}}"#, "p@1.11.0 was rejected in its review"),
         (r#"{"install": {"version": "1.9.0"}}"#, "1.9.0"),
         (r#"{"install": {}}"#, "1.9.0"),
+        (r#"{"upgrade": {}}"#, "1.10.0"),
+        (r#"{"upgrade": {"version": "2.0.0-rc.1"}}"#, "2.0.0-rc.1"),
+        (r#"{"upgrade": {}}"#, "2.0.0-rc.1"),
+        (r#"{"yank": {"version": "2.0.0-rc.1", "yanked": true}}"#, "2.0.0-rc.1"),
+        (r#"{"upgrade": {}}"#, "1.10.0"),
+        (r#"{"yank": {"version": "1.12.0", "yanked": false}}"#, "1.10.0"),
+        (r#"{"upgrade": {}}"#, "1.12.0"),
+        (r#"{"yank": {"version": "1.12.0", "yanked": true}}"#, "1.12.0"),
         (r#"{"upgrade": {}}"#, "1.10.0"),
         (r#"{"yank": {"version": "1.10.0", "yanked": true}}"#, "1.10.0"),
         (r#"{"upgrade": {"version": "3.0.0"}}"#, "the registry has no `p` of the version 3.0.0"),

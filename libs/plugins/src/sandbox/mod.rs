@@ -1,7 +1,9 @@
 //! Runs a compiled component within limits. Each call has an instance of its own, so that nothing stays from one caller
 //! for the next, and a trap leaves nothing broken.
 
+mod bulk;
 mod failure;
+mod functions;
 mod imports;
 mod limiter;
 mod profile;
@@ -16,6 +18,7 @@ use crate::{
     invalid, printable,
 };
 use ax_model::Fault;
+use functions::Functions;
 use imports::Host;
 use std::{
     collections::BTreeMap,
@@ -75,13 +78,25 @@ pub struct Run {
 impl Compiled {
     /// Compiles in this process. Time and memory for that have no bound, so that a server uses [`crate::Compiler`].
     pub fn of(component: &[u8]) -> Result<Self, Fault> {
-        engine(512 << 10).and_then(|it| it.precompile_component(component)).map(Self).map_err(unfit)
+        Self::by(&config(512 << 10), component).map_err(unfit)
+    }
+
+    /// The same, sooner: it takes the `functions` that an earlier call has returned, and returns those for the next.
+    pub(crate) fn again(component: &[u8], functions: &[u8]) -> Result<(Self, Vec<u8>), Fault> {
+        let (mut config, functions) = (config(512 << 10), Arc::new(Functions::new(functions)));
+        config.enable_incremental_compilation(functions.clone()).map_err(unfit)?;
+        Ok((Self::by(&config, component).map_err(unfit)?, functions.used()))
+    }
+
+    fn by(config: &Config, component: &[u8]) -> wasmtime::Result<Self> {
+        Engine::new(config)?.precompile_component(&bulk::in_steps(component)?).map(Self)
     }
 
     /// Differs between machines and releases that cannot run one another's code.
     pub(crate) fn compatibility() -> Result<u64, Fault> {
         let mut hasher = DefaultHasher::new();
-        engine(512 << 10).map_err(unfit)?.precompile_compatibility_hash().hash(&mut hasher);
+        let engine = Engine::new(&config(512 << 10)).map_err(unfit)?;
+        (engine.precompile_compatibility_hash(), bulk::STEP).hash(&mut hasher);
         Ok(hasher.finish())
     }
 }
@@ -98,7 +113,7 @@ impl Program {
     /// Loads the code, and checks that it imports nothing but our interfaces. Runs none of it.
     pub fn load(compiled: &Compiled, limits: Limits) -> Result<Self, Fault> {
         // An engine of its own: the size of the stack is an engine's, and so is the epoch that ends its calls.
-        let engine = engine(limits.stack_bytes as usize).map_err(unfit)?;
+        let engine = Engine::new(&config(limits.stack_bytes as usize)).map_err(unfit)?;
         // SAFETY: these bytes are trusted as machine code. A `Compiled` is only made of what `precompile_component` has
         // returned: here, in a child that runs this program, or in a file whose signature by our own key was verified
         // after it was read into this memory.
@@ -221,12 +236,12 @@ fn invoke(store: &mut Store<Host>, of: Instance, input: &Input) -> wasmtime::Res
 }
 
 /// The same code gives the same results, and takes the same fuel, on every machine.
-fn engine(stack_bytes: usize) -> wasmtime::Result<Engine> {
+fn config(stack_bytes: usize) -> Config {
     let mut config = Config::new();
     config.consume_fuel(true).epoch_interruption(true).max_wasm_stack(stack_bytes);
     config.cranelift_nan_canonicalization(true).relaxed_simd_deterministic(true);
     config.wasm_memory64(false).wasm_backtrace_max_frames(MAX_FRAMES);
-    Engine::new(&config)
+    config
 }
 
 fn unfit(error: wasmtime::Error) -> Fault {

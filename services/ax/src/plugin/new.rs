@@ -105,6 +105,11 @@ pub(super) fn run(args: &NewArgs) -> Result<(), Fault> {
         folder.join(sources[0].0).display()
     ));
     line(format!("  cd {}", folder.display()));
+    if folder.join("app.py").exists() {
+        line("  python3 -m venv .venv && .venv/bin/pip install -r requirements.txt");
+    } else if folder.join("plugin.js").exists() {
+        line("  npm install");
+    }
     line("  ax plugin test    # builds it, and runs tests/example.json");
     line("  ax plugin dev     # keeps it in a running `ax serve`");
     Ok(())

@@ -78,6 +78,7 @@ impl ProjectArgs {
             it.depth() == 0 || !(name.starts_with('.') || NO_SOURCES.contains(&&*name))
         };
         let files = walkdir::WalkDir::new(&self.folder)
+            .follow_links(true)
             .sort_by_file_name()
             .into_iter()
             .filter_entry(is_source)
@@ -103,7 +104,7 @@ impl ProjectArgs {
         let home = config::folder_of_user()
             .ok_or_else(|| Fault::new(Code::ConfigUnreadable, "HOME is not set"))?;
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
-        let compiler = Compiler::new(home.join("compiled"), &policy, cores);
+        let compiler = Compiler::new(home.join("compiled"), &policy, cores).incremental();
         let compiled = match compiler.kept(&package.digest, &package.manifest).await {
             Some(kept) => kept,
             None => {
@@ -228,6 +229,10 @@ impl ProjectArgs {
 pub(super) fn note_if_long(package: &Package) {
     let num_bytes = package.bytes.len() as u64;
     if num_bytes > 2 << 20 {
-        eprintln!("Compiling {}, which takes a core about {} s", size(num_bytes), num_bytes >> 19);
+        eprintln!(
+            "Compiling {}, which takes a core about {} s the first time",
+            size(num_bytes),
+            num_bytes >> 19
+        );
     }
 }

@@ -35,13 +35,12 @@ impl Root {
 
     /// Whether files may have tags and fields.
     pub(crate) fn has_analysers(&self) -> bool {
-        let state = self.inner.plugins.as_ref().and_then(Plugins::now);
+        let state = self.inner.plugins.as_ref().and_then(Plugins::now_or_loading);
         state.is_some_and(|it| it.of(World::Analyser).next().is_some())
     }
 
     pub(super) fn plugins_of(&self, search: &ResolvedSearch) -> SearchPlugins {
-        let state = self.inner.plugins.as_ref().and_then(Plugins::now);
-        let Some(state) = state.filter(|it| it.catalogue.is_ok()) else {
+        let Some(state) = self.inner.plugins.as_ref().and_then(Plugins::now_or_loading) else {
             return SearchPlugins::default();
         };
         let (options, shape) = (&search.options, &search.query.shape);

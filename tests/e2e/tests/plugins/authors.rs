@@ -118,6 +118,11 @@ async fn each_save_is_swapped_in_and_its_calls_can_be_replayed() {
         "{replayed}"
     );
     ann.sees("guest", |it| it["state"] == "on-trial").await;
+    let kept = fs::read_dir(shop.server.data().join("compiled")).unwrap().flatten();
+    assert_eq!(
+        kept.filter(|it| it.file_name().to_string_lossy().starts_with("functions-guest")).count(),
+        1
+    );
 
     kill(Pid::from_raw(dev.id().unwrap() as i32), Signal::SIGINT).unwrap();
     assert!(dev.wait().await.unwrap().success());

@@ -200,7 +200,9 @@ async fn a_trial_of_a_filter_leaves_nothing_behind_and_replaces_none() {
     ann.finds("\"****** word\"", "redact").await;
     assert!(send(Method::DELETE).await.is_success());
     ann.finds("content:Redact", "redact").await;
+    assert!(send(Method::POST).await.is_success());
     ann.install(guests::censor(), "guest@1.0.0").await;
+    ann.sees("guest", |it| it["state"] == "running").await;
     assert_eq!(send(Method::POST).await, 409);
 
     // What a killed `ax plugin dev` leaves, over an installed plugin and alone.

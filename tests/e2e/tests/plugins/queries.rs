@@ -12,7 +12,7 @@ async fn a_ranker_orders_the_best_200_and_one_that_fails_leaves_the_order() {
         .map(|it| (format!("{it:02}.txt"), format!("needle\n{}", "hay ".repeat(it * 9))))
         .collect();
     let files: Vec<_> = files.iter().map(|(path, text)| (&**path, &**text)).collect();
-    let (shop, ann) = shop(&files, &[("AX_PLUGINS__BUDGET_FAILURES", "2")]).await;
+    let (mut shop, ann) = shop(&files, &[("AX_PLUGINS__BUDGET_FAILURES", "2")]).await;
     ann.api.wait_for_count("needle", 80, crate::WITHIN).await.unwrap();
     let ask = async |query: &str| ann.api.search(query, &[("limit", "3")]).await.unwrap();
     let before = ask("needle").await;
@@ -58,6 +58,11 @@ async fn a_ranker_orders_the_best_200_and_one_that_fails_leaves_the_order() {
             .contains(r#"ax_plugin_failures_total{plugin="sizes",world="ranker",cause="fuel"} 9"#),
         "{metrics}"
     );
+    for name in ["calls_total", "seconds", "fuel_total", "memory_bytes"] {
+        let is_of =
+            |line: &str| line.contains(name) && line.contains(r#"{plugin="sizes",world="ranker""#);
+        assert!(metrics.lines().any(is_of), "{name}: {metrics}");
+    }
     ann.ax("plugin enable sizes").await;
     assert!(ask("needle").await["summary"]["advice"][0]["text"].as_str().unwrap().contains("fuel"));
 
@@ -71,6 +76,19 @@ async fn a_ranker_orders_the_best_200_and_one_that_fails_leaves_the_order() {
         late["summary"]["advice"][0]["text"].as_str().unwrap().contains("longer than 50ms"),
         "{late}"
     );
+
+    // Nobody writes into the pipe, so that the next start never has the ranker loaded.
+    let key = shop.server.data().join("compiled/key");
+    std::fs::remove_file(&key).unwrap();
+    assert!(std::process::Command::new("mkfifo").arg(&key).status().unwrap().success());
+    shop.server.kill_and_restart().await.unwrap();
+    let says_so = async || {
+        let answer = ann.api.search("needle", &[]).await?;
+        let advice = answer["summary"]["advice"].to_string();
+        anyhow::ensure!(advice.contains("`sizes` is not loaded"), "{answer}");
+        Ok(())
+    };
+    ax_harness::eventually(crate::WITHIN, "it says so", says_so).await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -17,7 +17,7 @@ use std::{
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_catalogue_keeps_text_as_text_and_loses_no_change() {
     let (mut shop, ann) = shop(&[("a", "")], &[]).await;
-    let description = r#"=1+2, "<script>é"#;
+    let description = r#"=1+2, "<script>é;@3"#;
     ann.publish(guests::by_size(1).with(&format!("description = '{description}'")), "sizes@1.0.0")
         .await;
     let (_, page) = ann.api.get_text("/plugins", &[]).await.unwrap();
@@ -30,9 +30,12 @@ async fn the_catalogue_keeps_text_as_text_and_loses_no_change() {
     let table = ann.ax("plugin search RANKER --csv").await;
     assert_eq!(
         table.lines().nth(1).unwrap(),
-        r#"sizes,1.0.0,ranker,available,unreviewed,"'=1+2, ""<script>é",,,0,0,0,0,0.000,0,0"#
+        r#"sizes,1.0.0,ranker,available,unreviewed,"'=1+2, ""<script>é;'@3",,,0,0,0,0,0.000,0,0"#
     );
     assert_eq!(ann.sees("sizes", |_| true).await["manifest"]["description"], description);
+    ann.publish(guests::by_size(1), "sizes@0.9.0").await;
+    ann.sees("sizes", |it| it["releases"][1].is_object() && it["manifest"]["version"] == "1.0.0")
+        .await;
     let bob = Person::new(&ann.api);
     bob.write(&guests::by_size(2).named("sizes@2.0.0"));
     bob.is_refused("plugin publish --in plugin", "another author's").await;
@@ -61,12 +64,15 @@ async fn the_catalogue_keeps_text_as_text_and_loses_no_change() {
     let body = whole.split_once("\"catalogue\":").unwrap().1.strip_suffix('}').unwrap();
     let body = body.replace("\"description\":\"\"", "\"description\":\"forged\"");
     let sum: String = Sha256::digest(&body).iter().map(|byte| format!("{byte:02x}")).collect();
-    std::fs::write(newest.path(), format!(r#"{{"format":1,"sha256":"{sum}","catalogue":{body}}}"#))
-        .unwrap();
-    ann.sees("a", |it| it["reason"].as_str().is_some_and(|it| it.contains("another manifest")))
-        .await;
-    std::fs::write(newest.path(), whole).unwrap();
-    ann.sees("d", |it| it["state"] == "running").await;
+    let forged = format!(r#"{{"format":1,"sha256":"{sum}","catalogue":{body}}}"#);
+    // Before the plugin is loaded, and while it runs.
+    for _ in 0..2 {
+        std::fs::write(newest.path(), &forged).unwrap();
+        ann.sees("a", |it| it["reason"].as_str().is_some_and(|it| it.contains("another manifest")))
+            .await;
+        std::fs::write(newest.path(), &whole).unwrap();
+        ann.sees("d", |it| it["state"] == "running").await;
+    }
 }
 
 /// A registry as the distribution specification has it, whose tokens are for `ann:secret`.

@@ -187,9 +187,10 @@ fn listed(catalogue: &Catalogue) -> BTreeMap<String, PluginBody> {
     for release in &catalogue.releases {
         let (manifest, installation) =
             (&release.manifest, catalogue.installed.get(&release.manifest.name));
-        let plugin =
-            plugins.entry(manifest.name.clone()).or_insert_with(|| PluginBody::new(manifest));
-        if installation.map_or(!release.yanked, |it| it.version == manifest.version) {
+        let plugin = plugins.entry(manifest.name.clone()).or_insert_with(|| {
+            PluginBody::new(&catalogue.newest(&manifest.name).unwrap_or(release).manifest)
+        });
+        if installation.is_some_and(|it| it.version == manifest.version) {
             plugin.manifest = manifest.clone();
         }
         if let Some(installation) = installation {
@@ -220,8 +221,12 @@ async fn hear(call: &Call, number: u64) -> Option<(Vec<PluginReport>, Vec<String
     Some((reports, waiting))
 }
 
-/// A cell that no spreadsheet takes for a formula.
+/// A cell that no spreadsheet takes for a formula, also one that ends cells at semicolons or tabs.
 fn as_text(cell: &str) -> String {
-    let is_formula = cell.trim_start().starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']);
-    format!("{}{cell}", if is_formula { "'" } else { "" })
+    let guarded = |part: &str| {
+        let begin = part.trim_start_matches(|c: char| c.is_whitespace() || c == '"');
+        let is_formula = begin.starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']);
+        format!("{}{part}", if is_formula { "'" } else { "" })
+    };
+    cell.split_inclusive([';', '\t', '\r', '\n']).map(guarded).collect()
 }
