@@ -106,7 +106,7 @@ fn calls_at_once_end_each_at_its_own_deadline() {
     });
 }
 
-/// Nothing after the instruction looks at the clock, so that the call would succeed if it were one step.
+/// A byte costs one fuel, which tells how far it has come.
 #[test]
 fn a_long_fill_or_copy_is_ended_on_its_way() {
     for instruction in ["memory.fill", "memory.copy"] {
@@ -118,6 +118,7 @@ fn a_long_fill_or_copy_is_ended_on_its_way() {
             load(&package, &Policy { call_ms: 1, ..Policy::default() }).unwrap();
         let run = program.call(&input_of(World::Command), Call::with(grants));
         assert_eq!(run.output.map_err(|it| it.cause), Err(Cause::Deadline), "{instruction}");
+        assert!(run.fuel < 250_000_000, "{instruction}");
     }
 }
 

@@ -196,6 +196,8 @@ impl Program {
         let instance =
             store.set_fuel(limits.fuel).and_then(|()| self.prepared.instantiate(&mut store));
         let done = instance.and_then(|instance| work(&mut store, instance));
+        // Code without a function or a loop does not look at the clock.
+        let done = done.and_then(|done| Ok(store.data().require_time().map(|()| done)?));
         (done.map_err(|error| Failure::of(&error, &limits)), store)
     }
 }
