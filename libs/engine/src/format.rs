@@ -129,12 +129,14 @@ pub(crate) fn manifest_entry(footer: &SegmentFooter) -> SegmentEntry {
 }
 
 /// The `u32` at byte `at`.
+#[inline]
 pub(crate) fn u32_at(bytes: &[u8], at: usize) -> Result<u32> {
     let bytes = bytes.get(at..).and_then(|rest| rest.first_chunk::<4>());
     bytes.map(|b| u32::from_le_bytes(*b)).ok_or_else(too_short)
 }
 
 /// The `u64` at byte `at`.
+#[inline]
 pub(crate) fn u64_at(bytes: &[u8], at: usize) -> Result<u64> {
     let bytes = bytes.get(at..).and_then(|rest| rest.first_chunk::<8>());
     bytes.map(|b| u64::from_le_bytes(*b)).ok_or_else(too_short)

@@ -1,9 +1,34 @@
-//! Finds out from its path whether a file is a test or vendored, for ranking.
+//! Finds out from its path what a file is for, for ranking.
 
 use crate::docs::flag;
 
-const TEST_FOLDERS: [&str; 8] =
-    ["test", "tests", "testing", "testdata", "__tests__", "spec", "specs", "fixtures"];
+/// What a file is, if not the source of the product, as bits.
+pub(crate) mod role {
+    pub(crate) const TEST: u8 = 1;
+    pub(crate) const EXAMPLE: u8 = 2;
+    /// Documentation.
+    pub(crate) const PROSE: u8 = 4;
+    /// It repeats the names of another file, for a type checker.
+    pub(crate) const STUB: u8 = 8;
+}
+
+const TEST_FOLDERS: [&str; 11] = [
+    "testing",
+    "testdata",
+    "__tests__",
+    "__mocks__",
+    "spec",
+    "specs",
+    "fixtures",
+    "selftests",
+    "testsuite",
+    "unittests",
+    "e2e",
+];
+const EXAMPLE_FOLDERS: [&str; 8] =
+    ["example", "examples", "sample", "samples", "demo", "demos", "benches", "benchmarks"];
+const PROSE_FOLDERS: [&str; 4] = ["doc", "docs", "documentation", "man"];
+const PROSE_ENDINGS: [&str; 5] = [".md", ".markdown", ".mdx", ".rst", ".adoc"];
 const VENDOR_FOLDERS: [&str; 5] =
     ["vendor", "vendored", "third_party", "third-party", "node_modules"];
 
@@ -14,27 +39,46 @@ pub(crate) fn depth(path: &str) -> u8 {
 
 /// The flags of a file, from the names of its folders and its own name.
 pub(crate) fn flags(path: &str) -> u8 {
-    let lower = path.to_ascii_lowercase();
-    let (folders, name) = lower.rsplit_once('/').unwrap_or(("", &lower));
-    let stem = name.split('.').next().unwrap_or(name);
-    // in its original case: `FooTest.java` is a test, and `Contest.java` is not
-    let cased = &path[path.len() - name.len()..][..stem.len()];
-    let in_folder = |names: &[&str]| folders.split('/').any(|folder| names.contains(&folder));
-    let is_test = in_folder(&TEST_FOLDERS)
-        || ["_test", "-test", "_spec"].iter().any(|end| stem.ends_with(end))
-        || ["Test", "Tests"].iter().any(|end| cased.ends_with(end))
-        || ["test", "tests"].contains(&stem)
-        || stem.starts_with("test_")
-        || name.contains(".test.")
-        || name.contains(".spec.");
-    let mut flags = 0;
-    if is_test {
-        flags |= flag::TEST;
-    }
-    if in_folder(&VENDOR_FOLDERS) {
-        flags |= flag::VENDORED;
-    }
-    flags
+    let is_test = roles(path) & role::TEST != 0;
+    let is_vendored = in_folder(path, &VENDOR_FOLDERS);
+    (u8::from(is_test) * flag::TEST) | (u8::from(is_vendored) * flag::VENDORED)
+}
+
+/// The [`role`] of a file; 0 for none.
+pub(crate) fn roles(path: &str) -> u8 {
+    let (folders, cased) = path.rsplit_once('/').unwrap_or(("", path));
+    let name = cased.to_ascii_lowercase();
+    let stem = cased.split('.').next().unwrap_or(cased);
+    let is_test = in_folder(path, &TEST_FOLDERS)
+        || folders.split('/').chain([stem]).any(ends_with_test)
+        || name[..stem.len()].ends_with("_spec")
+        || ["test_", "test-", "conftest."].iter().any(|start| name.starts_with(start))
+        || [".test.", ".spec."].iter().any(|within| name.contains(within));
+    // Java's packages are often under `com/example`.
+    let is_example = in_folder(path, &EXAMPLE_FOLDERS) && !path.contains("com/example/");
+    let is_prose =
+        in_folder(path, &PROSE_FOLDERS) || PROSE_ENDINGS.iter().any(|it| name.ends_with(it));
+    let is_stub = [".d.ts", ".pyi", ".rbs"].iter().any(|it| name.ends_with(it));
+    let all = [
+        (is_test, role::TEST),
+        (is_example, role::EXAMPLE),
+        (is_prose, role::PROSE),
+        (is_stub, role::STUB),
+    ];
+    all.into_iter().find(|it| it.0).map_or(0, |it| it.1)
+}
+
+fn in_folder(path: &str, names: &[&str]) -> bool {
+    let is_one = |folder: &str| names.iter().any(|name| name.eq_ignore_ascii_case(folder));
+    path.rsplit('/').skip(1).any(is_one)
+}
+
+/// Whether its last word is `test` or `tests`: `jvmTest`, `Json.Tests` and `a_test` end so, and `Contest` does not.
+fn ends_with_test(name: &str) -> bool {
+    let name = name.strip_suffix(['s', 'S']).unwrap_or(name).as_bytes();
+    let Some((before, word)) = name.split_last_chunk::<4>() else { return false };
+    let is_apart = before.last().is_none_or(|last| !last.is_ascii_alphanumeric());
+    word == b"Test" || (is_apart && word.eq_ignore_ascii_case(b"test"))
 }
 
 #[cfg(test)]
@@ -58,5 +102,18 @@ mod tests {
             assert_eq!(flags(path), expected, "{path}");
         }
         assert_eq!(depth("a/b/c"), 2);
+    }
+
+    #[test]
+    fn roles_follow_from_names() {
+        for (expected, paths) in [
+            (0, "src/docs.rs latest/a.c LATEST/a.c src/com/example/A.java é/é"),
+            (role::TEST, "Json.Tests/A.cs src/jvmTest/A.kt dts-test/a.ts test-a.c docs/tests/a.md"),
+            (role::EXAMPLE, "examples/a.rs Samples/README.md"),
+            (role::PROSE, "Documentation/a.txt README.md"),
+            (role::STUB, "types/a.d.ts a.pyi"),
+        ] {
+            paths.split(' ').for_each(|path| assert_eq!(roles(path), expected, "{path}"));
+        }
     }
 }

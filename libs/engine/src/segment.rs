@@ -9,6 +9,7 @@ use crate::{
     grams::GramIndex,
     keys::{Keys, read_dead},
     mmap::map_file,
+    rank::Standings,
     repositories,
     sections::Sections,
     symbols::Symbols,
@@ -34,6 +35,7 @@ pub struct Segment {
     pub(crate) content: OwnedBytes,
     pub(crate) blocks: Blocks,
     pub(crate) docs: Docs,
+    pub(crate) standings: Standings,
     pub(crate) keys: Keys,
     pub(crate) dead: Vec<u32>,
     /// The places of the keys that delete a repository.
@@ -75,6 +77,7 @@ impl Segment {
             content_grams: GramIndex::open(&sections, "content", blocks.num())?,
             path_grams: GramIndex::open(&sections, "path", keys.num())?,
             words: WordIndex::open(&sections)?,
+            standings: Standings::new(docs.num()),
             keys,
             docs,
             blocks,

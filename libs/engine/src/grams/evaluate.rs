@@ -1,6 +1,9 @@
 //! Finds the units that satisfy a formula of trigrams.
 
-use super::{GramIndex, posting_list::PostingList};
+use super::{
+    GramIndex,
+    posting_list::{PostingList, intersection},
+};
 use crate::Result;
 use ax_query::grams::GramQuery;
 
@@ -130,7 +133,7 @@ impl GramIndex {
                 for member in members {
                     left.extend(self.narrow(member, units)?);
                 }
-                left.sort_unstable();
+                left.sort(); // it merges the runs
                 left.dedup();
             }
         }
@@ -139,40 +142,48 @@ impl GramIndex {
 
     /// Starts with the units of the rarest trigram, and removes those that lack another member. Disjunctions come last.
     fn all_of(&self, members: &[GramQuery]) -> Result<Units> {
-        let mut lists = Vec::with_capacity(members.len());
+        let (mut lists, mut others) = (Vec::with_capacity(members.len()), Vec::new());
         for member in members {
-            if let GramQuery::Gram(gram) = member {
-                match self.find(*gram)? {
-                    Some(list) => lists.push(list),
-                    None => return Ok(Units::Some(Vec::new())),
-                }
+            match self.as_one_list(member)? {
+                Some(Some(list)) => lists.push(list),
+                Some(None) => return Ok(Units::Some(Vec::new())),
+                None => others.push(member),
             }
         }
-        let mut found = self.intersect(lists)?;
-        for member in members.iter().filter(|member| !matches!(member, GramQuery::Gram(_))) {
-            if found == Units::Some(Vec::new()) {
-                break;
-            }
-            found = both(found, self.evaluate(member)?);
+        let mut found = match lists.is_empty() {
+            true => Units::All,
+            false => Units::Some(
+                intersection(lists).ok_or_else(|| self.corrupt("list cannot be decoded"))?,
+            ),
+        };
+        for member in others {
+            found = match found {
+                Units::Some(units) if units.is_empty() => return Ok(Units::Some(units)),
+                Units::Some(units) if is_flat(member) => Units::Some(self.narrow(member, &units)?),
+                found => both(found, self.evaluate(member)?),
+            };
         }
         Ok(found)
     }
 
-    fn intersect(&self, mut lists: Vec<PostingList<'_>>) -> Result<Units> {
-        lists.sort_by_key(PostingList::len);
-        let mut lists = lists.into_iter();
-        let Some(rarest) = lists.next() else {
-            return Ok(Units::All);
+    /// The list of a trigram, or of a few of which the index has at most one; as a rule, those of `s` and of its partner
+    /// outside of ASCII. The inner `None` is for an empty list.
+    fn as_one_list(&self, formula: &GramQuery) -> Result<Option<Option<PostingList<'_>>>> {
+        let members = match formula {
+            GramQuery::Gram(_) => std::slice::from_ref(formula),
+            GramQuery::Or(members) if is_flat(formula) => members,
+            _ => return Ok(None),
         };
-        let damaged = || self.corrupt("list cannot be decoded");
-        let mut units = rarest.decode().ok_or_else(damaged)?;
-        for list in lists {
-            if units.is_empty() {
-                break;
+        let mut only = None;
+        for member in members {
+            if let GramQuery::Gram(gram) = member
+                && let Some(list) = self.find(*gram)?
+                && only.replace(list).is_some()
+            {
+                return Ok(None);
             }
-            list.retain(&mut units).ok_or_else(damaged)?;
         }
-        Ok(Units::Some(units))
+        Ok(Some(only))
     }
 
     fn one_of(&self, members: &[GramQuery]) -> Result<Units> {
@@ -187,6 +198,12 @@ impl GramIndex {
         }
         Ok(Units::Some(ones(&bits)))
     }
+}
+
+/// Whether it is a choice among a few trigrams.
+fn is_flat(formula: &GramQuery) -> bool {
+    let is_gram = |member: &GramQuery| matches!(member, GramQuery::Gram(_));
+    matches!(formula, GramQuery::Or(members) if members.len() <= 8 && members.iter().all(is_gram))
 }
 
 fn both(a: Units, b: Units) -> Units {

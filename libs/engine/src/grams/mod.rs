@@ -37,6 +37,8 @@ use tantivy::directory::OwnedBytes;
 
 /// Bytes of one entry of the keys.
 const KEY_BYTES: usize = 12;
+/// Of so many keys, one is kept apart.
+const KEYS_PER_SAMPLE: usize = 16;
 /// Set in a count if the list is a bitmap.
 const BITMAP: u32 = 1 << 31;
 
@@ -54,6 +56,8 @@ fn number(gram: Gram) -> u32 {
 #[derive(Debug)]
 pub(crate) struct GramIndex {
     keys: OwnedBytes,
+    /// Some trigrams of the keys, side by side: a search among the keys themselves waits for memory at each step.
+    samples: Vec<u32>,
     lists: OwnedBytes,
     num_units: u32,
     field: &'static str,
@@ -63,8 +67,12 @@ impl GramIndex {
     /// Opens the index of `field`, and checks that its keys are in order.
     pub(crate) fn open(sections: &Sections, field: &'static str, num_units: u32) -> Result<Self> {
         let (keys, lists) = sections_of(field);
-        let index =
-            Self { keys: sections.get(&keys)?, lists: sections.get(&lists)?, num_units, field };
+        let (keys, lists) = (sections.get(&keys)?, sections.get(&lists)?);
+        let samples = keys
+            .chunks(KEYS_PER_SAMPLE * KEY_BYTES)
+            .map(|key| u32_at(key, 0).unwrap_or(0))
+            .collect();
+        let index = Self { keys, samples, lists, num_units, field };
         if !index.keys.len().is_multiple_of(KEY_BYTES) || index.keys.is_empty() {
             return Err(index.corrupt("keys are cut"));
         }
@@ -80,15 +88,14 @@ impl GramIndex {
     /// The posting list of `gram`; `None` if no unit has it.
     fn find(&self, gram: Gram) -> Result<Option<PostingList<'_>>> {
         let wanted = number(gram);
-        let gram_of = |i: usize| u32_at(&self.keys, i * KEY_BYTES);
-        let (mut low, mut high) = (0, self.keys.len() / KEY_BYTES - 1);
-        while low < high {
-            let middle = (low + high) / 2;
-            if gram_of(middle)? < wanted { low = middle + 1 } else { high = middle }
-        }
-        if gram_of(low)? != wanted || low + 1 == self.keys.len() / KEY_BYTES {
+        let first =
+            self.samples.partition_point(|it| *it <= wanted).saturating_sub(1) * KEYS_PER_SAMPLE;
+        let keys = self.keys.as_chunks::<KEY_BYTES>().0;
+        let near = &keys[first..(first + KEYS_PER_SAMPLE).min(keys.len() - 1)]; // without the sentinel
+        let Some(low) = near.iter().position(|key| key[..4] == wanted.to_le_bytes()) else {
             return Ok(None);
-        }
+        };
+        let low = first + low;
         let start = u32_at(&self.keys, low * KEY_BYTES + 8)? as usize;
         let end = u32_at(&self.keys, (low + 1) * KEY_BYTES + 8)? as usize;
         let bytes = self.lists.get(start..end).ok_or_else(|| self.corrupt("list is cut"))?;

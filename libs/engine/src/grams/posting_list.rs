@@ -89,62 +89,83 @@ impl<'a> PostingList<'a> {
         while groups.next()? {
             units.extend_from_slice(&groups.units);
         }
-        units.extend_from_slice(&groups.tail()?);
+        groups.read_tail()?;
+        units.extend_from_slice(&groups.units[..groups.tail_len]);
         let ascends = units.is_sorted_by(|a, b| a < b);
         (ascends && units.last().is_none_or(|last| *last < self.num_units)).then_some(units)
     }
 
     /// Removes from the ascending `units` those that do not have the trigram.
+    ///
+    /// Each unit is written and then counted or not: a branch on whether it stays would be guessed wrong half of the time.
     pub(super) fn retain(&self, units: &mut Vec<u32>) -> Option<()> {
+        let mut num_kept = 0;
         if self.dense {
-            let has = |unit: u32| self.bytes[unit as usize / 8] >> (unit % 8) & 1 == 1;
-            units.retain(|unit| *unit < self.num_units && has(*unit));
+            for at in 0..units.partition_point(|unit| *unit < self.num_units) {
+                let unit = units[at];
+                units[num_kept] = unit;
+                num_kept += usize::from(self.bytes.get(unit as usize / 8)? >> (unit % 8) & 1);
+            }
+            units.truncate(num_kept);
             return Some(());
         }
-        let mut kept = Vec::with_capacity(units.len().min(self.count));
-        let mut groups = Groups::new(self);
-        let mut wanted = units.as_slice();
-        while let Some(first) = wanted.first() {
-            if !groups.seek(*first)? {
-                intersect(&groups.tail()?, &mut wanted, &mut kept);
-                break;
+        let (mut groups, mut at, mut is_last) = (Groups::new(self), 0, false);
+        while at < units.len() && !is_last {
+            is_last = !groups.seek(units[at])?;
+            if is_last {
+                groups.read_tail()?;
             }
-            intersect(&groups.units, &mut wanted, &mut kept);
+            let last = groups.units[GROUP - 1];
+            while let Some(unit) = units.get(at).copied().filter(|unit| *unit <= last) {
+                let place = groups.units.partition_point(|it| *it < unit);
+                units[num_kept] = unit;
+                num_kept +=
+                    usize::from(groups.units[place % GROUP] == unit && unit < self.num_units);
+                at += 1;
+            }
         }
-        *units = kept;
+        units.truncate(num_kept);
         Some(())
     }
 }
 
-/// Moves the units that are in both lists to `kept`, and removes all up to the last of `units` from `wanted`.
-fn intersect(units: &[u32], wanted: &mut &[u32], kept: &mut Vec<u32>) {
-    let Some(last) = units.last() else {
-        return;
+/// The units that are in all lists. Bitmaps come before packed lists, since a look into one costs least.
+pub(super) fn intersection(mut lists: Vec<PostingList<'_>>) -> Option<Vec<u32>> {
+    lists.sort_by_key(PostingList::len);
+    let (rarest, rest) = lists.split_first_mut()?;
+    rest.sort_by_key(|list| !list.dense);
+    let num_joined = if rarest.dense { rest.partition_point(|list| list.dense) } else { 0 };
+    let mut units = if num_joined == 0 {
+        rarest.decode()?
+    } else {
+        let mut bytes = rarest.bytes.to_vec();
+        for list in &rest[..num_joined] {
+            bytes.iter_mut().zip(list.bytes).for_each(|(byte, other)| *byte &= other);
+        }
+        PostingList { bytes: &bytes, ..*rarest }.decode()?
     };
-    let mut at = 0;
-    while let Some((first, rest)) = wanted.split_first() {
-        if first > last {
-            return;
+    for list in &rest[num_joined..] {
+        if units.is_empty() {
+            break;
         }
-        at += units[at..].partition_point(|unit| unit < first);
-        if units.get(at) == Some(first) {
-            kept.push(*first);
-        }
-        *wanted = rest;
+        list.retain(&mut units)?;
     }
+    Some(units)
 }
 
 fn decode_bitmap(bytes: &[u8], num_units: u32, units: &mut Vec<u32>) {
-    for (i, byte) in bytes.iter().enumerate() {
-        let mut byte = *byte;
-        while byte != 0 {
-            let unit = i as u32 * 8 + byte.trailing_zeros();
-            if unit < num_units {
-                units.push(unit);
-            }
-            byte &= byte - 1;
-        }
+    let (words, rest) = bytes[..(num_units as usize).div_ceil(8)].as_chunks();
+    let mut last = [0; 8];
+    last[..rest.len()].copy_from_slice(rest);
+    for (i, word) in words.iter().chain([&last]).enumerate() {
+        let mut word = u64::from_le_bytes(*word);
+        units.extend((0..word.count_ones()).map(|_| {
+            let unit = i as u32 * 64 + word.trailing_zeros();
+            word &= word - 1;
+            unit
+        }));
     }
+    units.truncate(units.partition_point(|unit| *unit < num_units));
 }
 
 /// Iterates over the packed groups of a list.
@@ -197,16 +218,17 @@ impl<'a> Groups<'a> {
         Some(())
     }
 
-    /// The units after the last group. All groups must have been read or skipped.
-    fn tail(&self) -> Option<Vec<u32>> {
-        let mut bytes = self.rest;
-        let mut unit = self.last.unwrap_or(0);
-        (0..self.tail_len)
-            .map(|_| {
-                unit = unit.checked_add(leb128::read(&mut bytes)?)?;
-                Some(unit)
-            })
-            .collect()
+    /// Decodes the units after the last group, and fills up with the greatest number. All groups must have been read or
+    /// skipped.
+    fn read_tail(&mut self) -> Option<()> {
+        let (mut bytes, mut unit) = (self.rest, self.last.unwrap_or(0));
+        let (tail, rest) = self.units.split_at_mut(self.tail_len);
+        for place in tail {
+            unit = unit.checked_add(leb128::read(&mut bytes)?)?;
+            *place = unit;
+        }
+        rest.fill(u32::MAX);
+        Some(())
     }
 }
 
@@ -235,6 +257,17 @@ mod tests {
             let expected: Vec<u32> =
                 others.into_iter().filter(|unit| units.binary_search(unit).is_ok()).collect();
             prop_assert_eq!(both, expected);
+        }
+
+        #[test]
+        fn bitmaps_and_packed_lists_are_intersected(steps in proptest::collection::vec(1u32..30, 1..5), num_units in 1u32..9_000) {
+            let encoded: Vec<_> = steps.iter().map(|step| {
+                let (units, mut bytes): (Vec<_>, _) = ((0..num_units).filter(|it| it % step == 0 || it % 7 == 3 && *step < 9).collect(), Vec::new());
+                (encode(&units, num_units, &mut bytes), bytes, units)
+            }).collect();
+            let lists = encoded.iter().map(|it| PostingList::new(&it.1, it.0, num_units).unwrap());
+            let expected = (0..num_units).filter(|unit| encoded.iter().all(|it| it.2.binary_search(unit).is_ok()));
+            prop_assert_eq!(intersection(lists.collect()).unwrap(), expected.collect::<Vec<_>>());
         }
 
         #[test]

@@ -11,7 +11,7 @@
 //! the value is between 0 and 1, so that scores of different shards can be compared, and other signals need not depend
 //! on how rare the query's words are. A count is the one in the digest: the logarithm of the frequency.
 
-use super::Terms;
+use super::{Terms, cover::Identifiers};
 use crate::{
     RankingParameters, Result, Segment, Snapshot, Stop,
     words::{Identifier, MAX_WHOLE, identifiers_of, spaced},
@@ -34,6 +34,7 @@ pub(super) struct Bm25Scorer {
     shares: Vec<f32>,
     k1: f32,
     b: f32,
+    own_name: f32,
 }
 
 /// A word of the query.
@@ -41,6 +42,8 @@ struct Word {
     fields: Vec<FieldTerm>,
     /// Its share of the best possible fit.
     share: f32,
+    /// The one that it is of.
+    identifier: Identifiers,
 }
 
 struct FieldTerm {
@@ -57,8 +60,8 @@ impl Bm25Scorer {
         terms: &Terms,
         parameters: &RankingParameters,
     ) -> Result<Self> {
-        let (k1, b) = (parameters.k1, parameters.b);
-        let mut this = Self { words: Vec::new(), shares: Vec::new(), k1, b };
+        let (k1, b, own_name) = (parameters.k1, parameters.b, parameters.own_name);
+        let mut this = Self { words: Vec::new(), shares: Vec::new(), k1, b, own_name };
         for term in &terms.identifiers {
             let num_before = this.words.len();
             for identifier in as_indexed(snapshot, &term.identifier).iter() {
@@ -124,37 +127,37 @@ impl Bm25Scorer {
         {
             let (n, df) = (num_docs as f32, most.max(1) as f32);
             let idf = (1.0 + (n - df + 0.5) / (df + 0.5)).ln();
-            self.words.push(Word { fields: found, share: weight * idf });
+            let identifier = 1 << self.shares.len();
+            self.words.push(Word { fields: found, share: weight * idf, identifier });
         }
         Ok(())
     }
 
-    /// Adds `scale` times its fit to the score of each of the ascending `docs` of a segment. If `stop` becomes due,
-    /// some words are left out.
-    pub(super) fn add_to(
+    /// The fit of each of the ascending `docs` of a segment. `own` has for each the identifiers that name its repository.
+    /// If `stop` becomes due, some words are left out.
+    pub(super) fn fits(
         &self,
         segment: &Segment,
         docs: &[u32],
-        scale: f32,
-        scores: &mut [f32],
+        own: &[Identifiers],
         stop: &Stop,
-    ) -> Result<()> {
-        let mut frequencies = vec![0.0; docs.len()];
+    ) -> Result<Vec<f32>> {
+        let (mut fits, mut frequencies) = (vec![0.0; docs.len()], vec![0.0; docs.len()]);
         for word in &self.words {
             if stop.is_due() {
-                return Ok(());
+                break;
             }
             frequencies.fill(0.0);
             for field in &word.fields {
                 field.add_to(segment, docs, self.b, &mut frequencies)?;
             }
-            for (score, frequency) in scores.iter_mut().zip(&frequencies) {
-                if *frequency > 0.0 {
-                    *score += scale * word.share * frequency / (self.k1 + frequency);
-                }
+            for ((fit, frequency), own) in fits.iter_mut().zip(&frequencies).zip(own) {
+                let saturated = frequency / (self.k1 + frequency).max(f32::MIN_POSITIVE);
+                *fit +=
+                    word.share * if own & word.identifier == 0 { saturated } else { self.own_name };
             }
         }
-        Ok(())
+        Ok(fits)
     }
 }
 

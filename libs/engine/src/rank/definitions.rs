@@ -1,30 +1,33 @@
 //! Finds the documents that define a name of the query.
 //!
-//! A name counts if all words of the query are among its words. Its value is the square of their share in it: `spin
-//! lock` gives 1 for `spin_lock`, 4/9 for `spinLockIrq`, and nothing for `spin`. So a query finds a definition by its
-//! name, and by the words of the name in any order.
+//! A name counts if it has all words of one of the query's identifiers. Its value is the square of the share of its parts
+//! that the query has, times the share of the query that it has: `spin lock` gives 1 for `spin_lock`, 4/9 for
+//! `spinLockIrq`, and about a half for `spin`. Another spelling, another order and a lesser kind lower that.
 
-use super::Terms;
+use super::{RepositoryPrior, asked::Asked, cover::Identifiers, standing::Standing};
 use crate::{
-    Mask, Result,
+    Mask, RankingParameters, Result,
     grams::Units,
     mask::{Kept, MAX_KEPT_RUNS},
     snapshot::LiveSegment,
-    words::{Identifier, parts_of},
+    symbols::DefinitionPlace,
 };
 use ax_query::grams::{GramQuery, fold};
+use ax_syntax::Kind;
 use memchr::memchr2_iter;
 
 /// Runs of 32 names that are searched per query in a snapshot: 16,384 names, less than half a millisecond.
 const MAX_RUNS: u64 = 512;
 /// The least number in one segment, however small its share of the names is.
 const MIN_RUNS: u64 = 4;
-/// The most places kept. A name that is defined more often tells little.
+/// The most places kept of an identifier. A name that is defined more often tells little.
 const MAX_PLACES: usize = 1 << 14;
 /// The most words of a query that names are searched for.
 const MAX_WORDS: usize = 8;
 /// The factor for a name that is spelled in another way than in the query.
 const OTHER_SPELLING: f32 = 0.9;
+/// The factor for one whose words are in another order.
+const OTHER_ORDER: f32 = 0.7;
 
 /// A definition that the query names.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -34,6 +37,8 @@ pub(crate) struct Definition {
     pub(crate) start: u32,
     /// How much of the name is in the query: above 0, up to 1.
     pub(crate) share: f32,
+    /// The identifiers in those names of the document that have nothing but words of the query.
+    pub(super) named: Identifiers,
 }
 
 /// The runs of a segment. With a mask its documents, since hidden names are in the runs, too.
@@ -47,54 +52,71 @@ pub(super) fn most_runs(size: u64, all: u64) -> usize {
     (MAX_RUNS * size / all.max(1)).max(MIN_RUNS) as usize
 }
 
-/// Finds the best definition of each document, in order. Searches at most `max_runs` runs. `shares` has the weight of
-/// each identifier in the query: a frequent one, as `struct`, tells little.
-pub(super) fn find(
-    part: &LiveSegment,
-    terms: &Terms,
-    shares: &[f32],
-    max_runs: usize,
-) -> Result<Vec<Definition>> {
-    let mut found = Vec::new();
-    let all = terms.parts();
-    let typed: Vec<&str> =
-        terms.identifiers.iter().map(|term| term.identifier.typed.as_str()).collect();
-    DefinitionSearch { part, max_runs, typed: &typed, scale: 1.0 }.collect(&all, &mut found)?;
-    if terms.identifiers.len() > 1 {
-        for (term, share) in terms.identifiers.iter().zip(shares) {
-            let parts: Vec<&str> = Identifier::parts(&term.identifier).collect();
-            if parts.len() < all.len() {
-                let typed = &[term.identifier.typed.as_str()];
-                DefinitionSearch { part, max_runs, typed, scale: *share }
-                    .collect(&parts, &mut found)?;
-            }
-        }
-    }
-    let best_first = |a: &Definition, b: &Definition| {
-        a.doc.cmp(&b.doc).then(b.share.total_cmp(&a.share)).then(a.start.cmp(&b.start))
-    };
-    found.sort_unstable_by(best_first);
-    found.dedup_by_key(|definition| definition.doc);
-    Ok(found)
+/// A search for definitions in one segment.
+pub(super) struct DefinitionSearch<'a> {
+    pub(super) part: &'a LiveSegment,
+    pub(super) asked: &'a Asked<'a>,
+    pub(super) parameters: &'a RankingParameters,
+    pub(super) repositories: &'a [RepositoryPrior],
+    /// The most runs that are searched for each identifier.
+    pub(super) max_runs: usize,
 }
 
-/// A search for definitions in one segment.
-struct DefinitionSearch<'a> {
-    part: &'a LiveSegment,
-    max_runs: usize,
-    /// Identifiers as they are written in the query.
-    typed: &'a [&'a str],
-    /// The greatest value of a definition.
-    scale: f32,
+/// What a name is worth, wherever it is defined.
+#[derive(Clone, Copy)]
+struct Worth {
+    strength: f32,
+    identifiers: Identifiers,
+    is_whole: bool,
+}
+
+/// The places that are found, and the weight of each of the segment's kinds.
+struct Found {
+    places: Vec<Definition>,
+    /// The number of those of earlier searches.
+    num_before: usize,
+    kinds: Vec<f32>,
 }
 
 impl DefinitionSearch<'_> {
-    /// Adds the definitions whose names have all of `words`.
-    fn collect(&self, words: &[&str], found: &mut Vec<Definition>) -> Result<()> {
-        if words.is_empty() || words.len() > MAX_WORDS {
-            return Ok(());
+    /// Finds the best definition of each document, in order.
+    pub(super) fn find(&self) -> Result<Vec<Definition>> {
+        let kinds = self.part.segment.docs.strings.symbol_kinds.iter().map(|it| self.weight_of(it));
+        let (mut found, mut is_any_done) =
+            (Found { places: Vec::new(), num_before: 0, kinds: kinds.collect() }, false);
+        let (terms, mut all) = (self.asked.terms, Vec::new());
+        for (i, term) in terms.identifiers.iter().enumerate() {
+            if self.asked.keywords >> i & 1 == 0 {
+                let words: Vec<&str> = term.identifier.parts().collect();
+                all.extend(&words);
+                match self.collect(&words, &mut found)? {
+                    true => is_any_done = true,
+                    false => self.exactly(&term.identifier.typed, &mut found)?,
+                }
+            }
         }
-        let num_before = found.len();
+        // each is in very many names, but perhaps not all together
+        if !is_any_done && terms.identifiers.len() > 1 {
+            let is_alone = terms.identifiers.len() == 1 + self.asked.keywords.count_ones() as usize;
+            self.collect(&if is_alone { terms.parts() } else { all }, &mut found)?;
+        }
+        let best_first = |a: &Definition, b: &Definition| {
+            a.doc.cmp(&b.doc).then(b.share.total_cmp(&a.share)).then(a.start.cmp(&b.start))
+        };
+        found.places.sort_unstable_by(best_first);
+        found.places.dedup_by(|next, best| {
+            best.named |= if next.doc == best.doc { next.named } else { 0 };
+            next.doc == best.doc
+        });
+        Ok(found.places)
+    }
+
+    /// Adds the definitions whose names have all of `words`. False, and adds none, if those are very many.
+    fn collect(&self, words: &[&str], found: &mut Found) -> Result<bool> {
+        found.num_before = found.places.len();
+        if words.is_empty() || words.len() > MAX_WORDS {
+            return Ok(false);
+        }
         let is_done = match &self.part.mask {
             Some(mask) => self.within(mask, words, found)?,
             None => match self.part.segment.symbols.grams.evaluate(&formula(words))? {
@@ -104,16 +126,14 @@ impl DefinitionSearch<'_> {
                 _ => false,
             },
         };
-        if is_done {
-            return Ok(());
+        if !is_done {
+            found.places.truncate(found.num_before);
         }
-        // the words are in very many names, so that only the exact name is looked up
-        found.truncate(num_before);
-        self.exactly(found)
+        Ok(is_done)
     }
 
     /// Scans for names within a mask, whatever the number of runs. Each counts as a run. False if there are too many.
-    fn within(&self, mask: &Mask, words: &[&str], found: &mut Vec<Definition>) -> Result<bool> {
+    fn within(&self, mask: &Mask, words: &[&str], found: &mut Found) -> Result<bool> {
         let (max_names, key) = (self.max_runs, format!(" {}", words.join(" ")));
         let runs = match mask.kept.get(key.as_bytes()) {
             Some(Kept::MoreNames(than)) if than >= max_names => return Ok(false),
@@ -140,7 +160,7 @@ impl DefinitionSearch<'_> {
         runs: &[u32],
         words: &[&str],
         max_names: usize,
-        found: &mut Vec<Definition>,
+        found: &mut Found,
     ) -> Result<Option<Vec<u32>>> {
         let mut of_names = Vec::new();
         for number in runs {
@@ -149,17 +169,15 @@ impl DefinitionSearch<'_> {
                 if !words.iter().all(|word| holds(named.name, word.as_bytes())) {
                     continue; // most names of a run end here, without being split
                 }
-                let is_typed = self.typed.iter().any(|typed| typed.as_bytes() == named.name);
-                let spelling = if is_typed { 1.0 } else { OTHER_SPELLING };
-                let share = share(named.name, words).map(|share| self.scale * share * spelling);
-                if share.is_none() && self.part.mask.is_none() {
+                let worth = self.worth(named.name);
+                if worth.is_none() && self.part.mask.is_none() {
                     continue;
                 }
                 let mut is_seen = false;
                 named.each_place(|place| {
                     is_seen |= self.sees(place.doc);
-                    if let Some(share) = share {
-                        self.push(place.doc, place.start, share, found);
+                    if let Some(worth) = worth {
+                        self.push(place, worth, found);
                     }
                 })?;
                 of_names.extend(is_seen.then_some(*number));
@@ -172,25 +190,58 @@ impl DefinitionSearch<'_> {
         Ok(Some(of_names))
     }
 
-    fn exactly(&self, found: &mut Vec<Definition>) -> Result<()> {
-        let [name] = self.typed else {
-            return Ok(());
-        };
-        if let Some((_, places)) = self.part.segment.symbols.find(name.as_bytes())? {
-            for place in places.iter() {
-                self.push(place.doc, place.start, self.scale, found);
+    /// Adds the definitions of the name as it is typed, and with a capital, as types are written.
+    fn exactly(&self, typed: &str, found: &mut Found) -> Result<()> {
+        let mut capital = typed.as_bytes().to_vec();
+        capital.iter_mut().take(1).for_each(u8::make_ascii_uppercase);
+        let names = [typed.as_bytes(), &capital];
+        for name in &names[..1 + usize::from(names[0] != names[1])] {
+            if let Some((_, places)) = self.part.segment.symbols.find(name)?
+                && let Some(worth) = self.worth(name)
+            {
+                places.into_iter().for_each(|place| self.push(place, worth, found));
             }
         }
         Ok(())
+    }
+
+    fn worth(&self, name: &[u8]) -> Option<Worth> {
+        let cover = self.asked.words.cover(name);
+        let identifiers = &self.asked.terms.identifiers;
+        let is_typed = identifiers.iter().any(|it| it.identifier.typed.as_bytes() == name);
+        let spelling = if is_typed { 1.0 } else { OTHER_SPELLING };
+        let order = if cover.is_in_order || is_typed { 1.0 } else { OTHER_ORDER };
+        (cover.identifiers != 0).then(|| Worth {
+            strength: cover.parts.powi(2) * spelling * order,
+            identifiers: cover.identifiers,
+            is_whole: cover.parts == 1.0,
+        })
+    }
+
+    fn weight_of(&self, kind: &str) -> f32 {
+        let RankingParameters { function, member, variable, .. } = *self.parameters;
+        match Kind::ALL.iter().find(|it| it.as_str() == kind) {
+            Some(Kind::Class | Kind::Struct | Kind::Union | Kind::Enum) => 1.0,
+            Some(Kind::Trait | Kind::Interface | Kind::Type) => 1.0,
+            Some(Kind::Function | Kind::Macro) | None => function,
+            Some(Kind::Method | Kind::Constant | Kind::Variant) => member,
+            Some(Kind::Variable | Kind::Field | Kind::Module) => variable,
+        }
     }
 
     fn sees(&self, doc: u32) -> bool {
         self.part.mask.as_ref().is_none_or(|mask| mask.docs.has(doc))
     }
 
-    fn push(&self, doc: u32, start: u32, share: f32, found: &mut Vec<Definition>) {
-        if found.len() < MAX_PLACES && self.sees(doc) {
-            found.push(Definition { doc, start, share });
+    fn push(&self, place: DefinitionPlace, worth: Worth, found: &mut Found) {
+        let DefinitionPlace { doc, start, kind, .. } = place;
+        if found.places.len() < found.num_before + MAX_PLACES && self.sees(doc) {
+            let repository =
+                self.repositories.get(Standing::of(&self.part.segment, doc).repo as usize);
+            let of_query = self.asked.share(worth.identifiers, repository.map_or(0, |it| it.own));
+            let share = worth.strength * of_query * found.kinds.get(kind as usize).unwrap_or(&0.0);
+            let named = if worth.is_whole { worth.identifiers } else { 0 };
+            found.places.push(Definition { doc, start, share, named });
         }
     }
 }
@@ -200,18 +251,6 @@ fn formula(words: &[&str]) -> GramQuery {
     let folded = |gram: &[u8]| [fold(gram[0]), fold(gram[1]), fold(gram[2])];
     let grams = words.iter().flat_map(|word| word.as_bytes().windows(3));
     GramQuery::and(grams.map(|gram| GramQuery::Gram(folded(gram))).collect())
-}
-
-/// The value of a name for `words`; `None` if it does not have all of them.
-fn share(name: &[u8], words: &[&str]) -> Option<f32> {
-    let (mut seen, mut num) = (0u32, 0usize);
-    for part in parts_of(name) {
-        num += 1;
-        let place = words.iter().position(|word| word.as_bytes().eq_ignore_ascii_case(part));
-        seen |= place.map_or(0, |place| 1 << place);
-    }
-    let has_all = seen.count_ones() as usize == words.len();
-    has_all.then(|| (words.len() as f32 / num.max(words.len()) as f32).powi(2))
 }
 
 /// Whether `name` contains `word`, in any case.
@@ -226,23 +265,4 @@ fn holds(name: &[u8], word: &[u8]) -> bool {
         memchr2_iter(first.to_ascii_lowercase(), first.to_ascii_uppercase(), &name[..=last_start]);
     let mut starts = starts.map(|start| &name[start..start + word.len()]);
     starts.any(|there| there.eq_ignore_ascii_case(word))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_name_counts_by_how_much_of_it_is_asked_for() {
-        for (name, words, expected) in [
-            ("spin_lock", &["spin", "lock"][..], Some(1.0)),
-            ("lockSpin", &["spin", "lock"], Some(1.0)),
-            ("spin_lock_irq_save", &["lock", "spin"], Some(0.25)),
-            ("spin", &["spin", "lock"], None),
-            ("spin_locked", &["spin", "lock"], None),
-            ("kmalloc", &["kmalloc"], Some(1.0)),
-        ] {
-            assert_eq!(share(name.as_bytes(), words), expected, "{name}");
-        }
-    }
 }

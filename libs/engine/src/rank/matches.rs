@@ -1,46 +1,82 @@
 //! Signals that need the matches in the text, each from 0 to 1. They are known only for documents that were verified,
 //! and order the best of those that the index alone has chosen.
 
-use super::Terms;
-use crate::RankingParameters;
-use crate::{Signal, words::parts_of};
+use super::{asked::Asked, cover::Identifiers};
+use crate::{RankingParameters, Signal};
 
 /// The most matches per pattern, and the most patterns, that count.
 const MAX_SPANS: usize = 256;
 const MAX_PATTERNS: usize = 16;
 /// Bytes between matches that make the nearness a half: about three lines.
 const HALF_NEAR: f32 = 128.0;
+/// Files that go by the name of their folder.
+const FOLDERS_OWN: [&[u8]; 3] = [b"__init__", b"index", b"mod"];
 
 /// Matches of one pattern in a text, `[start, end)`, ascending.
 pub(crate) type Spans<'a> = &'a [(u32, u32)];
 
-/// The signals of a document's matches and of its path.
-pub(crate) fn signals(
+/// A document that matches.
+pub(crate) struct Matched<'a> {
+    pub(crate) path: &'a [u8],
+    pub(crate) text: &'a [u8],
+    /// Of each pattern that matches in the text.
+    pub(crate) patterns: &'a [Spans<'a>],
+    /// Of each on a line with all, if that comes after those.
+    pub(crate) late: &'a [Spans<'a>],
+    /// The number of patterns that must all match, in the text or in the path.
+    pub(crate) num_required: usize,
+}
+
+/// The signals of a document's matches and of its path. `own` name its repository, and `named` its role and definitions.
+pub(super) fn signals(
     parameters: &RankingParameters,
-    terms: &Terms,
-    path: &[u8],
-    patterns: &[Spans<'_>],
-) -> [Signal; 2] {
+    asked: &Asked<'_>,
+    matched: &Matched<'_>,
+    (own, named): (Identifiers, Identifiers),
+) -> [Signal; 3] {
     let signal = |name, weight: f32, strength: &dyn Fn() -> f32| Signal {
         name,
         value: if weight == 0.0 { 0.0 } else { weight * strength() },
     };
+    let in_path = || {
+        let names = matched.path.split(|byte| *byte == b'/');
+        names.fold(0, |all, name| all | asked.words.cover(name).identifiers)
+    };
     [
-        signal("file_name", parameters.file_name, &|| file_name(path, &terms.parts())),
-        signal("nearness", parameters.nearness, &|| nearness(patterns)),
+        signal("file_name", parameters.file_name, &|| file_name(matched.path, asked, own)),
+        signal("named", parameters.named, &|| {
+            asked.share(own | named | asked.keywords | in_path(), own).powi(2)
+        }),
+        signal("nearness", parameters.nearness, &|| nearness_beside(matched, asked, own)),
     ]
 }
 
-/// The share of the words in the file's name up to its first dot.
-fn file_name(path: &[u8], words: &[&str]) -> f32 {
-    let name = path.rsplit(|byte| *byte == b'/').next().unwrap_or(path);
-    let stem = name.split(|byte| *byte == b'.').find(|part| !part.is_empty()).unwrap_or(name);
-    let (mut num, mut asked) = (0u32, 0u32);
-    for part in parts_of(stem) {
-        num += 1;
-        asked += u32::from(words.iter().any(|word| word.as_bytes().eq_ignore_ascii_case(part)));
+/// The share of the file's name, up to its first dot, that is in the query; less if it is little of the query.
+fn file_name(path: &[u8], asked: &Asked<'_>, own: Identifiers) -> f32 {
+    fn stem(name: &[u8]) -> &[u8] {
+        name.split(|byte| *byte == b'.').find(|part| !part.is_empty()).unwrap_or(name)
     }
-    if num == 0 { 0.0 } else { asked as f32 / num as f32 }
+    let mut names = path.rsplit(|byte| *byte == b'/').map(stem);
+    let name = names.next().unwrap_or(path);
+    let cover = asked.words.cover(name);
+    let is_folders = cover.letters == 0.0 && FOLDERS_OWN.contains(&name);
+    let cover = names.next().filter(|_| is_folders).map_or(cover, |it| asked.words.cover(it));
+    cover.letters * (1.0 + asked.share(cover.identifiers, own)) / 2.0
+}
+
+/// The nearness of the patterns, but for the repository's name. Beside that or the path, a single one is near.
+fn nearness_beside(matched: &Matched<'_>, asked: &Asked<'_>, own: Identifiers) -> f32 {
+    let is_own = |spans: Spans<'_>| {
+        let first = spans.first().and_then(|it| matched.text.get(it.0 as usize..it.1 as usize));
+        let cover = asked.words.cover(first.unwrap_or_default());
+        cover.identifiers != 0 && cover.identifiers & !own == 0
+    };
+    let of = |patterns: &[Spans<'_>]| {
+        let others: Vec<_> =
+            patterns.iter().copied().filter(|it| own == 0 || !is_own(it)).collect();
+        if others.len() < 2 && matched.num_required > 1 { 1.0 } else { nearness(&others) }
+    };
+    of(matched.patterns).max(if matched.late.is_empty() { 0.0 } else { of(matched.late) })
 }
 
 /// 1 if one match of each pattern is next to the others; 0 for a single pattern.
@@ -81,14 +117,18 @@ mod tests {
 
     #[test]
     fn the_name_counts_by_the_words_asked_for() {
-        for (path, words, expected) in [
-            ("net/tcp_timer.c", &["tcp", "timer"][..], 1.0),
-            ("net/tcpTimer.test.c", &["timer"], 0.5),
-            ("tcp/timer/x.c", &["tcp", "timer"], 0.0),
-            (".gitignore", &["gitignore"], 1.0),
-            ("", &["a"], 0.0),
+        for (path, query, expected) in [
+            ("net/tcp_timer.c", "tcp timer", 1.0),
+            ("net/someTime.test.c", "time", 0.5),
+            ("net/timer.c", "tcp timer", 0.75),
+            ("tcp/timer/x.c", "tcp timer", 0.0),
+            ("tcp/timer/mod.rs", "timer", 1.0),
+            (".gitignore", "gitignore", 1.0),
+            ("", "aa", 0.0),
         ] {
-            assert_eq!(file_name(path.as_bytes(), words), expected, "{path}");
+            let terms = crate::rank::Terms::of(query);
+            let asked = Asked::new(&terms, &vec![1.0; terms.identifiers.len()]);
+            assert_eq!(file_name(path.as_bytes(), &asked, 0), expected, "{path}");
         }
     }
 

@@ -4,25 +4,33 @@
 //! candidates before their text is read. The second needs the matches in the text (nearness). It is added to documents
 //! that were verified, and orders the best of them.
 
+mod asked;
 mod bm25;
+mod cover;
 mod definitions;
 mod matches;
 mod prior;
+mod standing;
 mod terms;
 
 pub(crate) use definitions::Definition;
-pub(crate) use matches::{Spans, signals as signals_of_matches};
+pub(crate) use matches::{Matched, Spans};
 pub(crate) use prior::RepositoryPrior;
+pub(crate) use standing::Standings;
 pub(crate) use terms::Terms;
 
 use crate::{RankingParameters, Result, Segment, Signal, Snapshot, Stop, snapshot::LiveSegment};
+use asked::Asked;
 use bm25::Bm25Scorer;
+use cover::Identifiers;
+use definitions::DefinitionSearch;
 use prior::Prior;
+use standing::Standing;
 
 /// Scores documents for one query by the index alone.
 pub(crate) struct Ranking<'a> {
     parameters: &'a RankingParameters,
-    terms: &'a Terms,
+    asked: Asked<'a>,
     bm25: Bm25Scorer,
     /// The sum of [`definitions::size_of`] all segments.
     size: u64,
@@ -34,9 +42,9 @@ pub(crate) struct Ranking<'a> {
 #[derive(Debug, Default)]
 pub(crate) struct RankingInputs {
     /// The documents that define a name of the query, in order.
-    pub(crate) definitions: Vec<Definition>,
+    definitions: Vec<Definition>,
     /// The candidates' repositories, by number.
-    pub(crate) repositories: Vec<RepositoryPrior>,
+    repositories: Vec<RepositoryPrior>,
 }
 
 impl<'a> Ranking<'a> {
@@ -49,17 +57,18 @@ impl<'a> Ranking<'a> {
     ) -> Result<Self> {
         let size = snapshot.parts.iter().map(definitions::size_of).sum();
         let bm25 = Bm25Scorer::new(snapshot, terms, parameters)?;
-        Ok(Self { parameters, terms, bm25, size, today })
+        Ok(Self { parameters, asked: Asked::new(terms, bm25.shares()), bm25, size, today })
     }
 
     /// Looks up what the scores of some documents of a segment need.
     pub(crate) fn look_up(&self, part: &LiveSegment, docs: &[u32]) -> Result<RankingInputs> {
+        let (asked, parameters) = (&self.asked, self.parameters);
         let max_runs = definitions::most_runs(definitions::size_of(part), self.size);
-        let definitions = match self.parameters.definition {
-            0.0 => Vec::new(),
-            _ => definitions::find(part, self.terms, self.bm25.shares(), max_runs)?,
-        };
-        Ok(RankingInputs { definitions, repositories: prior::repositories(part, docs) })
+        let repositories = prior::repositories(part, docs, asked);
+        let search =
+            DefinitionSearch { part, asked, parameters, repositories: &repositories, max_runs };
+        let definitions = if parameters.definition == 0.0 { Vec::new() } else { search.find()? };
+        Ok(RankingInputs { definitions, repositories })
     }
 
     /// The signals whose sum is the score of a document.
@@ -69,17 +78,27 @@ impl<'a> Ranking<'a> {
         doc: u32,
         inputs: &RankingInputs,
     ) -> Result<Vec<Signal>> {
-        let (mut words, parameters) = ([0.0], self.parameters);
-        self.bm25.add_to(segment, &[doc], parameters.words, &mut words, &Stop::never())?;
-        let definitions = &inputs.definitions;
-        let found = definitions.binary_search_by_key(&doc, |definition| definition.doc);
-        let share = found.map_or(0.0, |i| definitions[i].share);
+        let fit = self.bm25.fits(segment, &[doc], &[inputs.own(segment, doc)], &Stop::never())?[0];
+        let share = inputs.definition(doc).map_or(0.0, |it| it.share);
         let mut signals = vec![
-            Signal { name: "words", value: words[0] },
-            Signal { name: "definition", value: parameters.definition * share },
+            Signal { name: "words", value: self.parameters.words * fit },
+            Signal { name: "definition", value: self.of_definition(share, fit) },
         ];
         signals.extend(self.prior(segment, inputs).signals(doc));
         Ok(signals)
+    }
+
+    /// The signals that are added once a document is verified.
+    pub(crate) fn signals_of_matches(
+        &self,
+        segment: &Segment,
+        doc: u32,
+        inputs: &RankingInputs,
+        matched: &Matched<'_>,
+    ) -> [Signal; 3] {
+        let named = inputs.definition(doc).map_or(0, |it| it.named)
+            | self.asked.asking_for(Standing::of(segment, doc).roles);
+        matches::signals(self.parameters, &self.asked, matched, (inputs.own(segment, doc), named))
     }
 
     /// Scores ascending `docs` of one segment. If `stop` is due, some of the query's words are missing in the scores.
@@ -90,20 +109,42 @@ impl<'a> Ranking<'a> {
         inputs: &RankingInputs,
         stop: &Stop,
     ) -> Result<Vec<f32>> {
-        let mut prior = self.prior(segment, inputs);
-        let mut scores: Vec<f32> = docs.iter().map(|doc| prior.of(*doc)).collect();
-        self.bm25.add_to(segment, docs, self.parameters.words, &mut scores, stop)?;
-        let mut rest = inputs.definitions.iter().peekable();
+        let own: Vec<_> = match inputs.repositories.iter().any(|it| it.own != 0) {
+            true => docs.iter().map(|doc| inputs.own(segment, *doc)).collect(),
+            false => vec![0; docs.len()],
+        };
+        let mut scores = self.bm25.fits(segment, docs, &own, stop)?;
+        let (mut prior, mut rest) =
+            (self.prior(segment, inputs), inputs.definitions.iter().peekable());
         for (doc, score) in docs.iter().zip(&mut scores) {
             while rest.next_if(|definition| definition.doc < *doc).is_some() {}
-            if let Some(definition) = rest.next_if(|definition| definition.doc == *doc) {
-                *score += self.parameters.definition * definition.share;
-            }
+            let share = rest.next_if(|it| it.doc == *doc).map_or(0.0, |it| it.share);
+            *score =
+                self.parameters.words * *score + self.of_definition(share, *score) + prior.of(*doc);
         }
         Ok(scores)
     }
 
+    /// A file that defines what is asked for is often long, and says it seldom: it gets some of the fit back.
+    fn of_definition(&self, share: f32, fit: f32) -> f32 {
+        let RankingParameters { definition, lift, words, .. } = self.parameters;
+        share * (definition + lift * words * (1.0 - fit))
+    }
+
     fn prior<'p>(&'p self, segment: &'p Segment, inputs: &'p RankingInputs) -> Prior<'p> {
-        Prior::new(segment, &inputs.repositories, self.parameters, self.today)
+        Prior::new(segment, &inputs.repositories, self.parameters, self.today, self.asked.roles())
+    }
+}
+
+impl RankingInputs {
+    /// A document's best definition of a name of the query.
+    pub(crate) fn definition(&self, doc: u32) -> Option<&Definition> {
+        let found = self.definitions.binary_search_by_key(&doc, |definition| definition.doc);
+        found.ok().map(|i| &self.definitions[i])
+    }
+
+    /// The identifiers that name a document's repository.
+    fn own(&self, segment: &Segment, doc: u32) -> Identifiers {
+        self.repositories.get(Standing::of(segment, doc).repo as usize).map_or(0, |it| it.own)
     }
 }

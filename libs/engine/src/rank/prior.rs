@@ -1,14 +1,17 @@
-//! The part of a file's score that does not depend on the query: its kind, its repository, its age.
+//! The part of a file's score that does not depend on its text: its role, its repository, its age, its size.
 
-use crate::{RankingParameters, Segment, Signal, docs::flag, snapshot::LiveSegment};
+use super::{
+    asked::Asked,
+    cover::Identifiers,
+    standing::{LARGEST, Standing},
+};
+use crate::{RankingParameters, Segment, Signal, docs::flag, path::role, snapshot::LiveSegment};
 use ax_model::RepositoryFacts;
 
-const MAX_DEPTH: u8 = 10;
 /// The rank from which on a repository has the full weight.
 const FULL_RANK: f32 = 100_000.0;
 /// The days after which a commit counts half as much as one of today.
 const HALF_LIFE_DAYS: f32 = 182.0;
-const MS_PER_DAY: i64 = 24 * 60 * 60 * 1_000;
 
 /// The part of the score that all files of a repository share.
 #[derive(Debug, Clone, Copy, PartialEq, Default)]
@@ -17,27 +20,37 @@ pub(crate) struct RepositoryPrior {
     weight: f32,
     /// It is archived, or a fork.
     is_aside: bool,
+    /// The identifiers of the query that name it.
+    pub(super) own: Identifiers,
 }
 
 impl RepositoryPrior {
     fn of(facts: &RepositoryFacts) -> Self {
         // the logarithm, since stars are spread over orders of magnitude
         let weight = (facts.rank as f32).ln_1p() / FULL_RANK.ln_1p();
-        Self { weight: weight.min(1.0), is_aside: facts.archived || facts.fork }
+        Self { weight: weight.min(1.0), is_aside: facts.archived || facts.fork, own: 0 }
     }
 }
 
 /// The repositories of a segment by number, as far as `docs` are of them. A segment may have a hundred thousand.
-pub(super) fn repositories(part: &LiveSegment, docs: &[u32]) -> Vec<RepositoryPrior> {
-    let (all, mut priors, mut last) = (&part.segment.docs, Vec::new(), None);
-    for repo in docs.iter().map(|doc| all.repo(*doc) as usize) {
-        if last.replace(repo) != Some(repo) {
-            priors.resize(priors.len().max(repo + 1), RepositoryPrior::default());
-            priors[repo] =
-                RepositoryPrior::of(&part.repositories.facts_of(&all.strings.repos[repo]));
-        }
+pub(super) fn repositories(
+    part: &LiveSegment,
+    docs: &[u32],
+    asked: &Asked<'_>,
+) -> Vec<RepositoryPrior> {
+    let (all, mut priors) = (&part.segment.docs, Vec::new());
+    let docs = if all.strings.repos.len() == 1 { &docs[..docs.len().min(1)] } else { docs };
+    for repo in docs.iter().map(|doc| Standing::of(&part.segment, *doc).repo as usize) {
+        priors.resize(priors.len().max(repo + 1), None);
+        priors[repo].get_or_insert_with(|| {
+            let name = &all.strings.repos[repo];
+            RepositoryPrior {
+                own: asked.naming(name),
+                ..RepositoryPrior::of(&part.repositories.facts_of(name))
+            }
+        });
     }
-    priors
+    priors.into_iter().map(Option::unwrap_or_default).collect()
 }
 
 /// Scores the documents of a segment.
@@ -47,8 +60,10 @@ pub(super) struct Prior<'a> {
     parameters: &'a RankingParameters,
     /// Days since 1970; zero when age does not count.
     today: u32,
+    /// The roles that the query asks for, which lose nothing.
+    asked_roles: u8,
     /// The last day and its youth, cached since files of one import have the same day.
-    last: (i64, f32),
+    last: (u16, f32),
 }
 
 impl<'a> Prior<'a> {
@@ -57,9 +72,9 @@ impl<'a> Prior<'a> {
         repositories: &'a [RepositoryPrior],
         parameters: &'a RankingParameters,
         today: u32,
+        asked_roles: u8,
     ) -> Self {
-        let this_day = i64::from(today);
-        Self { segment, repositories, parameters, today, last: (this_day, youth(this_day, today)) }
+        Self { segment, repositories, parameters, today, asked_roles, last: (0, 0.0) }
     }
 
     /// The document's gains and losses, by parameter.
@@ -78,29 +93,25 @@ impl<'a> Prior<'a> {
 
     #[inline]
     fn each(&mut self, doc: u32, mut found: impl FnMut(&'static str, f32)) {
-        let (docs, parameters) = (&self.segment.docs, self.parameters);
-        let (flags, depth) = docs.prior_facts(doc);
+        let (standing, parameters) = (Standing::of(self.segment, doc), self.parameters);
         let one_if = |holds: bool| f32::from(u8::from(holds));
-        let has = |bit: u8| one_if(flags & bit != 0);
-        let depth = f32::from(depth.min(MAX_DEPTH));
-        let repository =
-            self.repositories.get(docs.repo(doc) as usize).copied().unwrap_or_default();
-        let youth = if parameters.recency == 0.0 { 0.0 } else { self.youth(doc) };
+        let has = |bit: u8| one_if(standing.flags & bit != 0);
+        let is = |role: u8| one_if(standing.roles & !self.asked_roles & role != 0);
+        let repository = self.repositories.get(standing.repo as usize).copied().unwrap_or_default();
+        if self.last.0 != standing.day {
+            self.last = (standing.day, youth(standing.day.into(), self.today));
+        }
         found("repository", parameters.repository * repository.weight);
-        found("recency", parameters.recency * youth);
+        found("recency", parameters.recency * self.last.1);
+        found("size", parameters.size * f32::from(standing.size) * (1.0 / f32::from(LARGEST)));
         found("aside_loss", -parameters.aside_loss * one_if(repository.is_aside));
-        found("test_loss", -parameters.test_loss * has(flag::TEST));
+        found("test_loss", -parameters.test_loss * is(role::TEST));
+        found("example_loss", -parameters.example_loss * is(role::EXAMPLE));
+        found("prose_loss", -parameters.prose_loss * is(role::PROSE));
+        found("stub_loss", -parameters.stub_loss * is(role::STUB));
         found("vendored_loss", -parameters.vendored_loss * has(flag::VENDORED));
         found("generated_loss", -parameters.generated_loss * has(flag::GENERATED));
-        found("depth_loss", -parameters.depth_loss * depth);
-    }
-
-    fn youth(&mut self, doc: u32) -> f32 {
-        let day = self.segment.docs.committed_at_ms(doc).div_euclid(MS_PER_DAY);
-        if self.last.0 != day {
-            self.last = (day, youth(day, self.today));
-        }
-        self.last.1
+        found("depth_loss", -parameters.depth_loss * f32::from(standing.depth));
     }
 }
 

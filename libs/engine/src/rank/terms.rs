@@ -1,10 +1,33 @@
 //! The identifiers of a query, and their parts.
 
+use super::cover::Identifiers;
 use crate::words::{Identifier, identifiers_of};
 use ax_query::{Pattern, PatternSyntax};
 
 /// The most identifiers of a query that count.
-const MAX_IDENTIFIERS: usize = 16;
+const MAX_IDENTIFIERS: usize = Identifiers::BITS as usize;
+
+const KEYWORDS: &[&str] = &[
+    "class",
+    "struct",
+    "interface",
+    "trait",
+    "enum",
+    "type",
+    "typedef",
+    "module",
+    "object",
+    "func",
+    "function",
+    "fun",
+    "fn",
+    "def",
+    "define",
+    "const",
+    "pub",
+    "public",
+    "export",
+];
 
 /// The identifiers of a query.
 #[derive(Debug, Default)]
@@ -30,6 +53,23 @@ impl Terms {
     /// Adds the identifiers of a pattern over names of definitions.
     pub(crate) fn add_symbol(&mut self, pattern: &Pattern) {
         self.add(pattern, true);
+    }
+
+    #[cfg(test)]
+    pub(super) fn of(text: &str) -> Self {
+        let term = |identifier| Term { identifier, is_symbol: false };
+        Self { identifiers: identifiers_of(text).into_iter().map(term).collect() }
+    }
+
+    /// The keywords of definitions around a name, as in `class Foo` and `type Foo struct`.
+    pub(super) fn keywords(&self) -> Identifiers {
+        let is_in = |at: usize, words: &[&str]| {
+            words.contains(&self.identifiers[at].identifier.typed.as_str())
+        };
+        let last = self.identifiers.len().saturating_sub(1);
+        let num_before = (0..last).take_while(|at| is_in(*at, KEYWORDS)).count();
+        let is_after = num_before > 0 && last > num_before && is_in(last, &["struct", "interface"]);
+        ((1 << num_before) - 1) | Identifiers::from(is_after) << last
     }
 
     fn add(&mut self, pattern: &Pattern, is_symbol: bool) {
@@ -75,6 +115,13 @@ fn without_escapes(source: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn keywords_stand_around_a_name() {
+        let queries =
+            ["class Foo", "type Foo struct", "pub fn new", "file type", "class", "type struct", ""];
+        assert_eq!(queries.map(|it| Terms::of(it).keywords()), [0b1, 0b101, 0b11, 0, 0, 0b1, 0]);
+    }
 
     #[test]
     fn escapes_are_no_words() {

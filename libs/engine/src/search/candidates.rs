@@ -298,6 +298,9 @@ impl CandidateSelector<'_> {
     /// Whether to read all of `within` takes less time than to read the posting lists.
     fn is_read_sooner(&self, within: &BitSet, grams: &GramQuery) -> Result<bool> {
         let segment = &self.part.segment;
+        if within.count() > u64::from(segment.blocks.num()) / UNITS_PER_BLOCK {
+            return Ok(false); // whatever the lists are
+        }
         let most = segment.content_grams.estimate(grams)? / UNITS_PER_BLOCK;
         let mut num_blocks = 0;
         let blocks_of = |doc: u32| segment.blocks_of(doc).len() as u64;
@@ -431,8 +434,6 @@ impl SegmentPlan {
 
     /// The place in a document's text where it defines a name of the query.
     pub(super) fn definition(&self, doc: u32) -> Option<u32> {
-        let definitions = &self.ranking_inputs.definitions;
-        let found = definitions.binary_search_by_key(&doc, |definition| definition.doc);
-        found.ok().map(|i| definitions[i].start)
+        self.ranking_inputs.definition(doc).map(|it| it.start)
     }
 }

@@ -31,11 +31,6 @@ pub(super) struct Collected {
 }
 
 impl Collected {
-    /// The line that ends at `end`, without its matches.
-    pub(super) fn of_line(end: usize) -> Self {
-        Self { lines: vec![end as u32], ..Self::default() }
-    }
-
     /// The matches that count for a file's score: those on the first lines.
     pub(super) fn ranked(&self) -> &[(u32, u32)] {
         let num = match self.lines.get(RANKED_LINES - 1) {

@@ -108,6 +108,16 @@ impl<'q> Plan<'q> {
         self.root.rarest_first(estimates);
     }
 
+    /// The number of text patterns that every file has.
+    pub(super) fn num_required(&self) -> usize {
+        match &self.root {
+            PlanNode::And(nodes) => {
+                nodes.iter().filter(|it| matches!(it, PlanNode::Text(_))).count()
+            }
+            root => usize::from(matches!(root, PlanNode::Text(_))),
+        }
+    }
+
     /// Describes how each pattern is searched for, in the order of the query.
     pub(super) fn patterns(&self) -> Vec<PlannedPattern> {
         let (mut texts, mut symbols, mut files) =

@@ -13,8 +13,8 @@ use crate::{Result, Segment};
 use std::ops::Range;
 
 /// One document under evaluation.
-pub(super) struct Document<'a> {
-    pub(super) search: &'a Search<'a>,
+pub(super) struct Document<'a, 's> {
+    pub(super) search: &'a Search<'s>,
     pub(super) segment: &'a Segment,
     pub(super) plan: &'a SegmentPlan,
     pub(super) doc: u32,
@@ -63,7 +63,7 @@ impl Search<'_> {
     }
 }
 
-impl Document<'_> {
+impl Document<'_, '_> {
     /// Whether `node` holds. Appends to `shown` the patterns whose matches are shown: all that match under a
     /// disjunction, and none under a negation or a conjunction that fails.
     fn holds(

@@ -1,20 +1,15 @@
 //! Builds the result for a document that matches: its score and the lines to show.
 
 use super::{
-    Candidate, Search,
-    collect::{CollectLimits, Collected, collect_lines},
-    evaluate::Document,
-    finder::FinderCache,
-    scratch::Scratch,
+    Candidate, Search, best_lines::lines_with_all, evaluate::Document, scratch::Scratch,
     snippets::show,
-    stop_poller::StopPoller,
 };
 use crate::{
     FileHit, LineHit, Result,
-    rank::{Spans, signals_of_matches},
+    rank::{Matched, Spans},
 };
 use ax_model::{BlobId, DocKey};
-use memchr::{memchr, memchr_iter, memrchr};
+use memchr::memchr_iter;
 use std::{cmp, sync::atomic::Ordering};
 
 /// A document that matches.
@@ -70,7 +65,7 @@ impl Search<'_> {
     pub(super) fn hit(
         &self,
         candidate: &Candidate,
-        document: &Document<'_>,
+        document: &Document<'_, '_>,
         shown: &[usize],
         scratch: &mut Scratch,
     ) -> Result<Option<Hit>> {
@@ -92,19 +87,26 @@ impl Search<'_> {
         }
         path_ranges.sort_unstable();
         path_ranges.dedup();
+        let ranking = self.ranking()?;
+        let (segment, doc, inputs) =
+            (document.segment, document.doc, &document.plan.ranking_inputs);
+        let together = lines_with_all(shown, found);
+        let late = document.late_matches(shown, found, &together, text_caches);
+        let late: Vec<Spans<'_>> = late.iter().flatten().map(|it| &it.spans[..]).collect();
         let spans: Vec<Spans<'_>> = shown.iter().map(|one| found[*one].ranked()).collect();
-        let (parameters, terms) = (&self.options.ranking, &self.plan.terms);
-        let added = signals_of_matches(parameters, terms, document.path, &spans);
+        let (path, text, num_required) = (document.path, document.text, self.plan.num_required());
+        let matched = Matched { path, text, patterns: &spans, late: &late, num_required };
+        let added = ranking.signals_of_matches(segment, doc, inputs, &matched);
         let score = candidate.score + added.iter().map(|signal| signal.value).sum::<f32>();
         let candidate = Candidate { score, ..*candidate };
-        let definition = document.line_of_definition(shown, all, text_caches);
-        let lines = show(document.segment, document.doc, all, definition.as_ref(), self.options);
+        let best = document.best_lines(shown, all, &together, text_caches);
+        if self.was_cut() {
+            return Ok(None);
+        }
+        let lines = show(segment, doc, best.as_ref().unwrap_or(all), self.options);
         let mut file = self.file(&candidate, document, lines, num_lines, path_ranges)?;
-        if (self.options.explain || self.options.signals)
-            && let Some(ranking) = &self.ranking
-        {
-            let inputs = &document.plan.ranking_inputs;
-            file.signals = ranking.signals(document.segment, document.doc, inputs)?;
+        if self.options.explain || self.options.signals {
+            file.signals = ranking.signals(segment, doc, inputs)?;
             file.signals.extend(added);
         }
         self.held.fetch_add(file.memory_bytes(), Ordering::Relaxed);
@@ -114,7 +116,7 @@ impl Search<'_> {
     fn file(
         &self,
         candidate: &Candidate,
-        document: &Document<'_>,
+        document: &Document<'_, '_>,
         lines: Vec<LineHit>,
         num_matched_lines: u64,
         path_ranges: &[(u32, u32)],
@@ -144,44 +146,5 @@ impl Search<'_> {
                 .map(str::to_owned)
                 .collect(),
         })
-    }
-}
-
-impl Document<'_> {
-    /// Finds the line that defines a name of the query, if it matches and is not among the first lines, which are shown
-    /// anyway.
-    fn line_of_definition(
-        &self,
-        shown: &[usize],
-        all: &Collected,
-        caches: &mut [FinderCache],
-    ) -> Option<Collected> {
-        let max_lines = self.search.options.max_lines_per_file;
-        if all.lines.len() <= max_lines || max_lines == 0 {
-            return None;
-        }
-        let start = self.plan.definition(self.doc)?;
-        let place = all.lines.partition_point(|end| *end < start);
-        let end = *all.lines.get(place).filter(|_| place >= max_lines)? as usize;
-        let before = self.text.get(start as usize..end)?;
-        if memchr(b'\n', before).is_some() {
-            return None; // the definition is on an earlier line, which does not match
-        }
-        let line_start = memrchr(b'\n', &self.text[..start as usize]).map_or(0, |at| at + 1);
-        let line = line_start..(end + 1).min(self.text.len());
-        let mut found = Collected::of_line(end);
-        let stop = || self.search.is_cut();
-        let poller = StopPoller::new(&stop);
-        for i in shown.iter().copied() {
-            let Some(atom) = self.search.plan.texts.get(i).filter(|atom| !atom.multi_line) else {
-                continue; // matches of symbols are in `all` already, and a match over lines is shown on its first line
-            };
-            let (limits, mut of_atom) =
-                (CollectLimits { max_lines: 1, first_only: false }, Collected::default());
-            let (finder, range) = (&atom.finder, line.clone());
-            collect_lines(finder, &mut caches[i], self.text, range, limits, &poller, &mut of_atom);
-            found.merge(&of_atom);
-        }
-        Some(found)
     }
 }

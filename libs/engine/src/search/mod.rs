@@ -9,6 +9,7 @@
 //! Every step checks often whether time is up: after each pattern that is compiled, and while searching as
 //! [`stop_poller`] says. Long searches give way to quick ones: see [`lanes`].
 
+mod best_lines;
 mod candidates;
 pub(crate) mod case_insensitive;
 mod collect;
@@ -21,6 +22,7 @@ mod lanes;
 mod order;
 pub(crate) mod path_filter;
 mod pike_vm;
+mod probes;
 mod required_bytes;
 mod scratch;
 mod snippets;
@@ -41,10 +43,10 @@ use scratch::{Scratch, Tally};
 use std::{
     collections::BTreeMap,
     sync::{
-        Mutex, PoisonError,
+        Mutex, OnceLock, PoisonError,
         atomic::{AtomicBool, AtomicUsize, Ordering},
     },
-    time::Instant,
+    time::{Duration, Instant},
 };
 
 /// Documents verified in the first round. Each further round has twice as many, up to the maximum.
@@ -60,8 +62,10 @@ const MAX_ORDERED: usize = 16;
 const DOCS_PER_JOB: usize = 16;
 /// Up to so much text is verified by the calling thread: to wake others would take longer.
 const SEQUENTIAL_BYTES: usize = 256 << 10;
-/// Up to so many documents, the calling thread chooses the candidates, for the same reason.
-const SEQUENTIAL_DOCS: u64 = 1 << 14;
+/// The same while other searches have all cores.
+const CROWDED_BYTES: usize = 16 << 20;
+/// For so long the calling thread chooses candidates alone, for the same reason.
+const SEQUENTIAL_TIME: Duration = Duration::from_micros(300);
 
 /// A document that may match.
 #[derive(Debug, Clone, Copy)]
@@ -87,8 +91,8 @@ struct Search<'a> {
     snapshot: &'a Snapshot,
     plan: &'a Plan<'a>,
     parts: Vec<SegmentPlan>,
-    /// `None` if the order does not matter.
-    ranking: Option<Ranking<'a>>,
+    /// Made for the first candidate, unless the order does not matter.
+    ranking: OnceLock<Ranking<'a>>,
     options: &'a SearchOptions,
     stop: &'a Stop,
     stopped: AtomicBool,
@@ -137,7 +141,7 @@ impl Snapshot {
             snapshot: self,
             plan: &plan,
             parts: Vec::with_capacity(self.parts.len()),
-            ranking: None,
+            ranking: OnceLock::new(),
             options: &options,
             stop,
             stopped: AtomicBool::new(false),
@@ -164,23 +168,24 @@ impl Snapshot {
     }
 }
 
-impl Search<'_> {
+impl<'a> Search<'a> {
     /// Chooses and scores the candidates of all parts.
     fn choose(&mut self) -> Result<Vec<Candidate>> {
-        if !self.options.count_only {
-            let (terms, SearchOptions { ranking, today, .. }) = (&self.plan.terms, self.options);
-            self.ranking = Some(Ranking::new(self.snapshot, terms, ranking, *today)?);
+        let (this, began) = (&*self, Instant::now());
+        let choose = |i: usize| this.choose_in(i, &this.snapshot.parts[i]);
+        // the newest first: they are the smallest, and show whether the others are worth more threads
+        let (mut left, mut chosen) = (self.snapshot.parts.len(), Vec::new());
+        while left > 0
+            && (left == 1 || began.elapsed() < SEQUENTIAL_TIME || !SEARCHES.leaves_a_core())
+        {
+            left -= 1;
+            chosen.push(choose(left)?);
         }
-        let (this, parts) = (&*self, &self.snapshot.parts);
-        let choose = |(i, part)| this.choose_in(i, part);
-        let num_docs: u64 = parts.iter().map(|part| part.segment.num_docs()).sum();
-        let chosen: Vec<Option<_>> = if parts.len() > 1 && num_docs > SEQUENTIAL_DOCS {
-            parts.par_iter().enumerate().map(choose).collect::<Result<_>>()?
-        } else {
-            parts.iter().enumerate().map(choose).collect::<Result<_>>()?
-        };
-        let mut found = Vec::new();
-        for (plan, candidates) in chosen.into_iter().map_while(|chosen| chosen) {
+        if left > 0 {
+            chosen.extend((0..left).into_par_iter().rev().map(choose).collect::<Result<Vec<_>>>()?);
+        }
+        let mut found = Vec::with_capacity(chosen.iter().flatten().map(|it| it.1.len()).sum());
+        for (plan, candidates) in chosen.into_iter().rev().map_while(|chosen| chosen) {
             self.parts.push(plan);
             found.extend(candidates);
         }
@@ -201,17 +206,26 @@ impl Search<'_> {
         }
         let (mut plan, docs) = SegmentPlan::new(self.plan, part, self.stop, self.options.explain)?;
         let docs: Vec<u32> = docs.iter().collect();
-        let scores = match &self.ranking {
-            Some(ranking) if !docs.is_empty() => {
-                plan.ranking_inputs = ranking.look_up(part, &docs)?;
-                ranking.score(&part.segment, &docs, &plan.ranking_inputs, self.stop)?
-            }
-            _ => vec![0.0; docs.len()],
+        let scores = if docs.is_empty() || self.options.count_only {
+            vec![0.0; docs.len()]
+        } else {
+            let ranking = self.ranking()?;
+            plan.ranking_inputs = ranking.look_up(part, &docs)?;
+            ranking.score(&part.segment, &docs, &plan.ranking_inputs, self.stop)?
         };
         let scored = docs.into_iter().zip(scores);
         let part = i as u32;
         let candidates = scored.map(|(doc, score)| Candidate { rank: 0, score, part, doc });
         Ok(Some((plan, candidates.collect())))
+    }
+
+    fn ranking(&self) -> Result<&Ranking<'a>> {
+        if let Some(known) = self.ranking.get() {
+            return Ok(known);
+        }
+        let (terms, SearchOptions { ranking, today, .. }) = (&self.plan.terms, self.options);
+        let made = Ranking::new(self.snapshot, terms, ranking, *today)?;
+        Ok(self.ranking.get_or_init(|| made))
     }
 
     /// Verifies candidates in rounds until more match than the limit.
@@ -285,11 +299,13 @@ impl Search<'_> {
         };
         let len_of =
             |c: &Candidate| self.snapshot.parts[c.part as usize].segment.docs.text(c.doc).len();
+        let is_little = || {
+            let most = if SEARCHES.leaves_a_core() { SEQUENTIAL_BYTES } else { CROWDED_BYTES };
+            candidates.iter().try_fold(most, |left, it| left.checked_sub(len_of(it))).is_some()
+        };
         match turn {
             Some(turn) => turn.run(side_by_side),
-            None if candidates.iter().map(len_of).sum::<usize>() <= SEQUENTIAL_BYTES => {
-                Ok(vec![self.job(candidates, None)?])
-            }
+            None if is_little() => Ok(vec![self.job(candidates, None)?]),
             None => side_by_side(),
         }
     }

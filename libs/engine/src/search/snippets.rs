@@ -12,29 +12,18 @@ struct Line {
     number: u64,
 }
 
-/// Builds the lines to show of a document: the first that match. `best` is one more matching line, below those. It
-/// takes the place of the last one.
+/// Builds the lines to show of a document: the first of `found`.
 pub(super) fn show(
     segment: &Segment,
     doc: u32,
     found: &Collected,
-    best: Option<&Collected>,
     options: &SearchOptions,
 ) -> Vec<LineHit> {
     let text = segment.text(doc);
     let mut numbers = LineNumbers::new(segment, doc);
     let mut shown: Vec<LineHit> = Vec::new();
-    let mut both = Collected::default();
-    let num_first = options.max_lines_per_file - usize::from(best.is_some());
-    let first = &found.lines[..found.lines.len().min(num_first)];
-    let ends =
-        first.iter().chain(best.iter().flat_map(|best| &best.lines)).map(|end| *end as usize);
+    let ends = found.lines.iter().take(options.max_lines_per_file).map(|end| *end as usize);
     let mut spans = found.spans.as_slice();
-    if let Some(best) = best {
-        both.merge(found);
-        both.merge(best);
-        spans = &both.spans;
-    }
     let matched: Vec<Line> = ends.map(|end| numbers.line_ending_at(text, end)).collect();
     for (i, line) in matched.iter().enumerate() {
         add_before(text, line, options, &mut shown);
@@ -122,6 +111,11 @@ fn line_hit(text: &[u8], line: &Line, ranges: &[(usize, usize)], max_bytes: usiz
     let bytes = &text[line.range.clone()];
     let window = window(bytes, ranges.first().copied(), max_bytes);
     let cut = window != (0..bytes.len());
+    if !cut && bytes.is_ascii() {
+        let ranges = ranges.iter().map(|(from, to)| (*from as u32, *to as u32)).collect();
+        let text = String::from_utf8(bytes.to_vec()).unwrap_or_default();
+        return LineHit { number: line.number, text, ranges, cut };
+    }
     let within = ranges.iter().filter(|(from, to)| *from <= window.end && *to >= window.start);
     let ranges: Vec<(usize, usize)> = within
         .map(|(from, to)| {

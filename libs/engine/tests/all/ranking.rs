@@ -53,7 +53,7 @@ fn each_signal_orders() {
     let defined_first = ["b/locks.c", "d/raw.c", "a/uses.c", "c/spin_lock.c"];
     check(all, "spin_lock", &only(&[("definition", 1.0)]), &defined_first);
     check(all, "lock spin", &only(&[("definition", 1.0)]), &defined_first);
-    let named_first = ["c/spin_lock.c", "a/uses.c", "b/locks.c", "d/raw.c"];
+    let named_first = ["c/spin_lock.c", "b/locks.c", "a/uses.c", "d/raw.c"];
     check(all, "spin_lock", &only(&[("file_name", 1.0)]), &named_first);
     let words = only(&[("words", 1.0), ("text", 1.0)]);
     check(all, "spin_lock file:[abd]/", &words, &["a/uses.c", "b/locks.c", "d/raw.c"]);
@@ -116,9 +116,15 @@ fn a_word_counts_less_in_a_longer_text() {
     ];
     let all = &snapshot_of(folder.path(), &files);
     for (of_fit, expected) in [
-        (&[("text", 1.0)][..], [("short.txt", 2.5 / 3.7), ("long.txt", 0.625 / 1.825)]),
+        (
+            &[("text", 1.0), ("b", 0.75)][..],
+            [("short.txt", 2.5 / 3.7), ("long.txt", 0.625 / 1.825)],
+        ),
         (&[("text", 7.0), ("k1", 0.0)], [("long.txt", 1.0), ("short.txt", 1.0)]),
-        (&[("text", 1.0), ("k1", 10.0)], [("short.txt", 0.2), ("long.txt", 0.625 / 10.625)]),
+        (
+            &[("text", 1.0), ("b", 0.75), ("k1", 10.0)],
+            [("short.txt", 0.2), ("long.txt", 0.625 / 10.625)],
+        ),
         (&[("text", 1.0), ("b", 0.0)], [("long.txt", 1.0 / 2.2), ("short.txt", 1.0 / 2.2)]),
         (&[("text", 1.8), ("b", 1.0)], [("short.txt", 9.0 / 10.2), ("long.txt", 1.0 / 2.2)]),
     ] {
@@ -195,7 +201,7 @@ fn all_signals_together_put_the_definition_first() {
     let options = SearchOptions { explain: true, ..SearchOptions::default() };
     let outcome = search_with(all, "spin_lock", &options);
     assert_eq!(paths(&outcome)[0], "b/locks.c", "{outcome:#?}");
-    check(all, "alpha omega", &options, &["f/near.txt", "g/tests/near.txt", "e/far.txt"]);
+    check(all, "alpha omega", &options, &["f/near.txt", "e/far.txt", "g/tests/near.txt"]);
 }
 
 #[test]
@@ -216,6 +222,96 @@ fn the_line_of_the_definition_is_shown_beyond_the_first_lines() {
         assert_eq!(defined.ranges, [(4, 14)], "{defined:?}");
         assert_eq!(outcome.files[0].num_matched_lines, 101);
     }
+}
+
+#[test]
+fn lines_with_all_words_are_shown_before_the_first_ones() {
+    let folder = tempfile::tempdir().unwrap();
+    let often = "alpha\n".repeat(300);
+    let text = format!("omega\n{often}omega, alpha\n{often}alpha omega\n");
+    let all = &snapshot_of(folder.path(), &[("x.txt", text.as_bytes())]);
+    for (most, expected) in [(1, &[302][..]), (2, &[302, 603]), (4, &[1, 2, 302, 603])] {
+        let options = SearchOptions { max_lines_per_file: most, ..SearchOptions::default() };
+        let outcome = search_with(all, "alpha omega", &options);
+        let lines = &outcome.files[0].lines;
+        assert_eq!(lines.iter().map(|line| line.number).collect::<Vec<u64>>(), expected);
+        assert_eq!(lines.iter().find(|it| it.number == 302).unwrap().ranges, [(0, 5), (7, 12)]);
+    }
+}
+
+#[test]
+fn a_frequent_word_does_not_hide_a_line_with_all() {
+    let folder = tempfile::tempdir().unwrap();
+    let often = "alpha\n".repeat(300) + &"-\n".repeat(300);
+    let (apart, near) = (format!("{often}omega\n"), format!("{often}alpha omega\n"));
+    let all =
+        &snapshot_of(folder.path(), &[("a.txt", apart.as_bytes()), ("b.txt", near.as_bytes())]);
+    for query in ["alpha omega", "(alpha or omega) file:txt"] {
+        check(all, query, &only(&[("nearness", 1.0)]), &["b.txt", "a.txt"]);
+    }
+}
+
+/// The first file for a query, with the default parameters. `files` are `REPO:PATH` and a text.
+fn first_of(files: &[(&str, &str)], query: &str) -> String {
+    let folder = tempfile::tempdir().unwrap();
+    let mut files = files.to_vec();
+    files.sort_unstable();
+    let built = build(folder.path(), "s", |builder| {
+        for (name, text) in files {
+            let (repo, path) = name.split_once(':').unwrap();
+            builder.put(&key(repo, path), vec![doc(text, &["main"])]).unwrap();
+        }
+    });
+    let all = Snapshot::new(vec![Segment::open(&built.path).unwrap()]).unwrap();
+    let outcome = search_with(&all, query, &SearchOptions::default());
+    assert!(outcome.files.len() > 1, "{query} has no rivals");
+    format!("{}:{}", outcome.files[0].key.repo, outcome.files[0].key.path)
+}
+
+#[test]
+fn a_test_stands_behind_what_it_tests_unless_a_test_is_asked_for() {
+    let source = format!("// retry with jitter; see the test\n{}", "other words here\n".repeat(9));
+    let test = "// test: retry with jitter\n".repeat(2);
+    let files = [("r:Net/Client.cs", &*source), ("r:Net.Tests/Client.cs", &*test)];
+    assert_eq!(first_of(&files, "retry jitter"), "r:Net/Client.cs");
+    assert_eq!(first_of(&files, "test retry jitter"), "r:Net.Tests/Client.cs");
+    let files = [("r:z.go", "// PodSpec\n"), ("r:a_test.go", "// PodSpec PodSpec\n")];
+    assert_eq!(first_of(&files, "PodSpec"), "r:z.go", "a part of a name asks for no test");
+}
+
+#[test]
+fn the_long_file_of_a_type_stands_before_dense_mentions_and_variables() {
+    let long = format!(
+        "package p\ntype RoundTripper interface {{}}\n{}",
+        "// other words here\n".repeat(3000)
+    );
+    let dense = format!("package p\nvar RoundTripper = 1\n{}", "// RoundTripper\n".repeat(20));
+    let files = [
+        ("r:client.go", &*long),
+        ("r:a.go", &*dense),
+        ("r:b.go", "// type RoundTripper interface"),
+    ];
+    for query in ["RoundTripper", "roundtripper", "round tripper", "type RoundTripper interface"] {
+        assert_eq!(first_of(&files, query), "r:client.go", "{query}");
+    }
+}
+
+#[test]
+fn the_name_of_a_repository_or_a_package_says_where_to_look() {
+    let files = [
+        ("acme/shop:cart.py", "# of the shop\n\n\nclass Basket:\n    pass\n"),
+        ("acme/shop:shop.py", "def shop():\n    shop(shop, basket)\n"),
+        ("acme/till:cart.py", "# as in the shop\nclass Basket:\n    pass\n"),
+    ];
+    assert_eq!(first_of(&files, "shop basket"), "acme/shop:cart.py");
+    let files = [
+        ("r:encoding/json/decode.go", "package json\n\nfunc Unmarshal() {}\n"),
+        (
+            "r:big/int.go",
+            "package big\n\n// json\nfunc (z *Int) UnmarshalJSON() { json.Unmarshal() }\n",
+        ),
+    ];
+    assert_eq!(first_of(&files, "json Unmarshal"), "r:encoding/json/decode.go");
 }
 
 #[test]

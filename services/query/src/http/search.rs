@@ -8,12 +8,16 @@ use super::{
     trace::RequestId,
 };
 use crate::response_budget::Reader;
-use ax_model::Fault;
+use ax_model::{Code, Fault};
 use ax_proto::search::{SearchEvent, SearchOptions, SearchRequest, search_event};
 use axum::{
-    Extension, Json,
+    Extension,
     extract::RawQuery,
-    response::sse::{Event, KeepAlive, Sse},
+    http::header::CONTENT_TYPE,
+    response::{
+        IntoResponse,
+        sse::{Event, KeepAlive, Sse},
+    },
 };
 use futures::{Stream, StreamExt, stream};
 use std::convert::Infallible;
@@ -37,9 +41,17 @@ pub(super) async fn search(
     state: Call,
     Extension(request_id): Extension<RequestId>,
     RawQuery(raw): RawQuery,
-) -> Result<Json<AnswerBody>, HttpFault> {
+) -> Result<impl IntoResponse, HttpFault> {
     let request = request_of(&Params::strict(raw.as_deref(), PARAMETERS)?, request_id)?;
-    Ok(Json(state.root.search(request).await?.into()))
+    let answer = AnswerBody::from(state.root.search(request).await?);
+    // Axum's `Json` takes longer: its buffer grows from nothing, and is written through a trait.
+    let lines = answer.files.iter().flat_map(|file| &file.lines);
+    let guess =
+        1024 + 512 * answer.files.len() + lines.map(|line| line.text.len() + 64).sum::<usize>();
+    let mut json = Vec::with_capacity(guess);
+    serde_json::to_writer(&mut json, &answer)
+        .map_err(|error| Fault::new(Code::Internal, error.to_string()))?;
+    Ok(([(CONTENT_TYPE, "application/json")], json))
 }
 
 /// Sends files as server-sent events, then a summary. All faults are events, too, even those of the request:

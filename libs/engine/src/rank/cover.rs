@@ -1,0 +1,145 @@
+//! Compares a name with the words of a query: of a definition, a file, a folder or a repository.
+//!
+//! Case and separators do not count, nor where words end: `websocket reader` covers `WebSocketReader`, and `file writer`
+//! covers `filewriter`. A name may have the plural.
+
+use super::Terms;
+use crate::words::parts_of;
+
+/// The most words of a query, and the most parts and bytes of a name, that are compared.
+const MAX_WORDS: usize = 32;
+const MAX_PARTS: usize = 32;
+const MAX_BYTES: usize = 128;
+
+/// Identifiers of a query, a bit for each.
+pub(crate) type Identifiers = u16;
+
+/// The words of a query.
+#[derive(Debug, Default)]
+pub(crate) struct Words<'a> {
+    /// In lower case, in the order of the query.
+    words: Vec<&'a [u8]>,
+    /// For each identifier its words, a bit for each.
+    of_identifiers: Vec<u32>,
+}
+
+/// What a name has in common with a query.
+#[derive(Debug, Default, Clone, Copy, PartialEq)]
+pub(super) struct Cover {
+    /// The share of the name's parts that the query has whole.
+    pub(super) parts: f32,
+    /// The share of its letters that the query has, also as the beginning of a part.
+    pub(super) letters: f32,
+    /// The identifiers whose words are all in such whole parts.
+    pub(super) identifiers: Identifiers,
+    /// Its words come in the order of the query.
+    pub(super) is_in_order: bool,
+}
+
+impl<'a> Words<'a> {
+    pub(super) fn of(terms: &'a Terms) -> Self {
+        let words: Vec<_> = terms.parts().into_iter().take(MAX_WORDS).map(str::as_bytes).collect();
+        let bit = |part: &str| Some(1u32 << words.iter().position(|it| *it == part.as_bytes())?);
+        let bits = terms.identifiers.iter().map(|term| {
+            term.identifier.parts().try_fold(0, |bits, part| Some(bits | bit(part)?)).unwrap_or(0)
+        });
+        Self { of_identifiers: bits.collect(), words }
+    }
+
+    /// The identifiers that have no other words than these.
+    pub(super) fn with_any(&self, wanted: &[&str]) -> Identifiers {
+        let is_wanted = |word: &[u8]| wanted.iter().any(|it| it.as_bytes() == word);
+        let bits =
+            (0..).zip(&self.words).filter(|it| is_wanted(it.1)).fold(0, |all, it| all | 1 << it.0);
+        self.identifiers(|words| words & !bits == 0)
+    }
+
+    fn identifiers(&self, holds: impl Fn(u32) -> bool) -> Identifiers {
+        let each = (0..).zip(&self.of_identifiers).filter(|it| *it.1 != 0 && holds(*it.1));
+        each.fold(0, |all, it| all | 1 << it.0)
+    }
+
+    /// Reads the name from the left, and takes a word at each beginning of a part or end of a word: the longest that ends
+    /// with a part, or else the longest.
+    pub(super) fn cover(&self, name: &[u8]) -> Cover {
+        let (mut letters, mut ends) = ([0; MAX_BYTES], [0; MAX_PARTS]);
+        let (mut len, mut num_parts) = (0, 0);
+        for part in parts_of(name) {
+            let Some(place) =
+                letters.get_mut(len..len + part.len()).filter(|_| num_parts < MAX_PARTS)
+            else {
+                return Cover::default();
+            };
+            place.copy_from_slice(part);
+            len += part.len();
+            ends[num_parts] = len;
+            num_parts += 1;
+        }
+        letters[..len].make_ascii_lowercase();
+        let (letters, ends) = (&letters[..len], &ends[..num_parts]);
+        let (mut found, mut is_in_order, mut last) = (0u32, true, 0);
+        let (mut part, mut at, mut num_whole, mut num_letters) = (0, 0, 0, 0);
+        // Since the last end of a part at which a word ended: the words, and the first part.
+        let (mut open, mut first) = (0u32, 0);
+        while at < len {
+            let fitting =
+                self.words.iter().enumerate().filter(|it| letters[at..].starts_with(it.1));
+            let Some((i, word)) =
+                fitting.max_by_key(|it| (ends.contains(&(at + it.1.len())), it.1.len()))
+            else {
+                (at, part, open) = (ends[part], part + 1, 0);
+                first = part;
+                continue;
+            };
+            let start = at;
+            at += word.len();
+            part += ends[part..].iter().take_while(|end| **end < at).count();
+            if letters[at..ends[part]] == *b"s" {
+                at += 1;
+            }
+            (num_letters, open) = (num_letters + at - start, open | 1 << i);
+            (is_in_order, last) = (is_in_order && i >= last, i);
+            if at == ends[part] {
+                part += 1;
+                (found, num_whole) = (found | open, num_whole + part - first);
+                (open, first) = (0, part);
+            }
+        }
+        Cover {
+            parts: num_whole as f32 / num_parts.max(1) as f32,
+            letters: num_letters as f32 / len.max(1) as f32,
+            identifiers: self.identifiers(|words| words & !found == 0),
+            is_in_order,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_counts_by_how_much_of_it_is_asked_for() {
+        for (query, name, parts, letters, identifiers, is_in_order) in [
+            ("spin lock", "spin_lock", 1.0, 1.0, 0b11, true),
+            ("spin lock", "lockSpin", 1.0, 1.0, 0b11, false),
+            ("spin_lock", "spin_lock_irqs_save", 0.5, 0.5, 0b1, true),
+            ("spin_lock irq", "spin", 1.0, 1.0, 0, true),
+            ("spin lock", "spin_locked", 0.5, 0.8, 0b01, true),
+            ("textresponse", "TextResponse", 1.0, 1.0, 0b1, true),
+            ("textre", "TextResponse", 0.0, 0.5, 0, true),
+            ("test websocket reader", "WebSocketReaderTest", 1.0, 1.0, 0b111, false),
+            ("health check", "healthchecks", 1.0, 1.0, 0b11, true),
+            ("ReadError reader", "ReadError", 1.0, 1.0, 0b1, true),
+            ("log", "catalog", 0.0, 0.0, 0, true),
+            ("größe", "max_größe_ab", 1.0 / 3.0, 7.0 / 12.0, 0b1, true),
+            ("aa", "", 0.0, 0.0, 0, true),
+        ] {
+            let terms = Terms::of(query);
+            let expected = Cover { parts, letters, identifiers, is_in_order };
+            assert_eq!(Words::of(&terms).cover(name.as_bytes()), expected, "{query}: {name}");
+        }
+        let terms = Terms::of("aa");
+        assert_eq!(Words::of(&terms).cover(&b"aa_".repeat(999)), Cover::default());
+    }
+}
