@@ -84,7 +84,6 @@ parameters! {
     member: shape = 0.7, 0.0 to 1.0, "That of a method, a constant or a variant.";
     variable: shape = 0.4, 0.0 to 1.0, "That of a variable, a field or a module.";
     file_name: weight = 2.0, 0.0 to 100.0, "How much of the file's name the query is: 0 to 1.";
-    named: weight = 1.0, 0.0 to 100.0, "How much of the query the file's path and definitions name together: 0 to 1.";
     nearness: weight = 2.0, 0.0 to 100.0, "How near one another the query's first 16 patterns match: 0 to 1.";
     repository: weight = 0.5, 0.0 to 100.0, "How much the repository weighs among others, by its rank: 0 to 1.";
     recency: weight = 0.3, 0.0 to 100.0, "How young the file's newest commit is: 0 to 1.";

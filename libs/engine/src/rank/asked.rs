@@ -23,17 +23,18 @@ pub(super) struct Asked<'a> {
     /// The share of each identifier in the best possible fit.
     shares: Vec<f32>,
     pub(super) keywords: Identifiers,
-    /// For each of [`ROLES`].
-    of_roles: [Identifiers; 3],
+    /// The roles that it asks for.
+    pub(super) roles: u8,
 }
 
 impl<'a> Asked<'a> {
     pub(super) fn new(terms: &'a Terms, shares: &[f32]) -> Self {
         let words = Words::of(terms);
-        let of_roles = ROLES.map(|(_, names)| words.with_any(names));
+        let roles =
+            ROLES.iter().filter(|it| words.with_any(it.1) != 0).fold(0, |all, it| all | it.0);
         // one that no file has counts, too: its name may be too long for the index
         let shares = shares.iter().map(|share| share.max(0.01)).collect();
-        Self { terms, words, shares, keywords: terms.keywords(), of_roles }
+        Self { terms, words, shares, keywords: terms.keywords(), roles }
     }
 
     /// The share of the query that `some` are, for a file whose repository is named by `own`.
@@ -56,19 +57,5 @@ impl<'a> Asked<'a> {
         let name = repository.rsplit('/').next().unwrap_or(repository);
         let own = self.words.cover(name.as_bytes()).identifiers & !self.keywords;
         if own.count_ones() as usize == others { 0 } else { own }
-    }
-
-    /// The roles that it asks for.
-    pub(super) fn roles(&self) -> u8 {
-        ROLES.iter().zip(self.of_roles).filter(|it| it.1 != 0).fold(0, |all, it| all | it.0.0)
-    }
-
-    /// The identifiers that ask for one of these roles.
-    pub(super) fn asking_for(&self, roles: u8) -> Identifiers {
-        ROLES
-            .iter()
-            .zip(self.of_roles)
-            .filter(|it| it.0.0 & roles != 0)
-            .fold(0, |all, it| all | it.1)
     }
 }

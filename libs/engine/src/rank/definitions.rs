@@ -37,8 +37,6 @@ pub(crate) struct Definition {
     pub(crate) start: u32,
     /// How much of the name is in the query: above 0, up to 1.
     pub(crate) share: f32,
-    /// The identifiers in those names of the document that have nothing but words of the query.
-    pub(super) named: Identifiers,
 }
 
 /// The runs of a segment. With a mask its documents, since hidden names are in the runs, too.
@@ -67,7 +65,6 @@ pub(super) struct DefinitionSearch<'a> {
 struct Worth {
     strength: f32,
     identifiers: Identifiers,
-    is_whole: bool,
 }
 
 /// The places that are found, and the weight of each of the segment's kinds.
@@ -104,10 +101,7 @@ impl DefinitionSearch<'_> {
             a.doc.cmp(&b.doc).then(b.share.total_cmp(&a.share)).then(a.start.cmp(&b.start))
         };
         found.places.sort_unstable_by(best_first);
-        found.places.dedup_by(|next, best| {
-            best.named |= if next.doc == best.doc { next.named } else { 0 };
-            next.doc == best.doc
-        });
+        found.places.dedup_by_key(|definition| definition.doc);
         Ok(found.places)
     }
 
@@ -214,7 +208,6 @@ impl DefinitionSearch<'_> {
         (cover.identifiers != 0).then(|| Worth {
             strength: cover.parts.powi(2) * spelling * order,
             identifiers: cover.identifiers,
-            is_whole: cover.parts == 1.0,
         })
     }
 
@@ -240,8 +233,7 @@ impl DefinitionSearch<'_> {
                 self.repositories.get(Standing::of(&self.part.segment, doc).repo as usize);
             let of_query = self.asked.share(worth.identifiers, repository.map_or(0, |it| it.own));
             let share = worth.strength * of_query * found.kinds.get(kind as usize).unwrap_or(&0.0);
-            let named = if worth.is_whole { worth.identifiers } else { 0 };
-            found.places.push(Definition { doc, start, share, named });
+            found.places.push(Definition { doc, start, share });
         }
     }
 }

@@ -27,26 +27,19 @@ pub(crate) struct Matched<'a> {
     pub(crate) num_required: usize,
 }
 
-/// The signals of a document's matches and of its path. `own` name its repository, and `named` its role and definitions.
+/// The signals of a document's matches and of its path. `own` name its repository.
 pub(super) fn signals(
     parameters: &RankingParameters,
     asked: &Asked<'_>,
     matched: &Matched<'_>,
-    (own, named): (Identifiers, Identifiers),
-) -> [Signal; 3] {
+    own: Identifiers,
+) -> [Signal; 2] {
     let signal = |name, weight: f32, strength: &dyn Fn() -> f32| Signal {
         name,
         value: if weight == 0.0 { 0.0 } else { weight * strength() },
     };
-    let in_path = || {
-        let names = matched.path.split(|byte| *byte == b'/');
-        names.fold(0, |all, name| all | asked.words.cover(name).identifiers)
-    };
     [
         signal("file_name", parameters.file_name, &|| file_name(matched.path, asked, own)),
-        signal("named", parameters.named, &|| {
-            asked.share(own | named | asked.keywords | in_path(), own).powi(2)
-        }),
         signal("nearness", parameters.nearness, &|| nearness_beside(matched, asked, own)),
     ]
 }

@@ -95,10 +95,8 @@ impl<'a> Ranking<'a> {
         doc: u32,
         inputs: &RankingInputs,
         matched: &Matched<'_>,
-    ) -> [Signal; 3] {
-        let named = inputs.definition(doc).map_or(0, |it| it.named)
-            | self.asked.asking_for(Standing::of(segment, doc).roles);
-        matches::signals(self.parameters, &self.asked, matched, (inputs.own(segment, doc), named))
+    ) -> [Signal; 2] {
+        matches::signals(self.parameters, &self.asked, matched, inputs.own(segment, doc))
     }
 
     /// Scores ascending `docs` of one segment. If `stop` is due, some of the query's words are missing in the scores.
@@ -132,7 +130,7 @@ impl<'a> Ranking<'a> {
     }
 
     fn prior<'p>(&'p self, segment: &'p Segment, inputs: &'p RankingInputs) -> Prior<'p> {
-        Prior::new(segment, &inputs.repositories, self.parameters, self.today, self.asked.roles())
+        Prior::new(segment, &inputs.repositories, self.parameters, self.today, self.asked.roles)
     }
 }
 
