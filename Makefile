@@ -89,7 +89,7 @@ deny: ## Check licences, bans and sources of all dependencies, if they have chan
 	@tests/unless_passed.sh deny Cargo.lock deny.toml $(wildcard Cargo.toml */*/Cargo.toml) -- tests/servers/deny.sh
 
 guides: ## Run the commands of the guides to plugins, if they or the templates have changed
-	@tests/unless_passed.sh guides docs/plugins proto/plugin services/ax/templates services/ax/src/plugin tests/plugins -- \
+	@tests/unless_passed.sh guides docs/plugins proto/plugin libs/plugins/src services/ax/templates services/ax/src/plugin tests/plugins -- \
 	  tests/plugins/guides.sh $(or $(AX_BIN),$(TARGET)/debug/ax)
 
 test-plugins: build ## Build each template in each language, and upgrade five of them in a cluster under load
