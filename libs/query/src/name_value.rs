@@ -128,6 +128,7 @@ fn below_root(path: &str) -> &str {
 fn repository_of_address(value: &str) -> Option<String> {
     let path = match (value.split_once("://"), value.strip_prefix("git@")) {
         _ if value.starts_with('/') => return None,
+        (Some((scheme, _)), _) if !is_scheme(scheme) => return None,
         (Some((_, rest)), _) => rest.split_once('/')?.1,
         (_, Some(rest)) => rest.split_once(':')?.1,
         // Others are parts of names, but these have ends that no name has.
@@ -146,6 +147,11 @@ fn repository_of_address(value: &str) -> Option<String> {
     // What ends with a slash may be a group of repositories.
     let end = if value.ends_with('/') { "(/|$)" } else { "$" };
     Some(format!("(^|/){path}{end}|^{name}$"))
+}
+
+/// As `https` and `git+ssh`. What has anything else before its `://` is a pattern.
+fn is_scheme(text: &str) -> bool {
+    text.chars().all(|c| c.is_ascii_alphanumeric() || "+.-".contains(c))
 }
 
 /// What follows a repository in the addresses of its pages.
