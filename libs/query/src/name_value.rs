@@ -128,7 +128,7 @@ fn below_root(path: &str) -> &str {
 fn repository_of_address(value: &str) -> Option<String> {
     let path = match (value.split_once("://"), value.strip_prefix("git@")) {
         _ if value.starts_with('/') => return None,
-        (Some((scheme, _)), _) if !is_scheme(scheme) => return None,
+        (Some((scheme, _)), _) if scheme.contains('/') => return None, // a pattern
         (Some((_, rest)), _) => rest.split_once('/')?.1,
         (_, Some(rest)) => rest.split_once(':')?.1,
         // Others are parts of names, but these have ends that no name has.
@@ -147,11 +147,6 @@ fn repository_of_address(value: &str) -> Option<String> {
     // What ends with a slash may be a group of repositories.
     let end = if value.ends_with('/') { "(/|$)" } else { "$" };
     Some(format!("(^|/){path}{end}|^{name}$"))
-}
-
-/// As `https` and `git+ssh`. What has anything else before its `://` is a pattern.
-fn is_scheme(text: &str) -> bool {
-    text.chars().all(|c| c.is_ascii_alphanumeric() || "+.-".contains(c))
 }
 
 /// What follows a repository in the addresses of its pages.
@@ -179,4 +174,18 @@ fn branch_of_ref(value: &str) -> Option<String> {
         name.starts_with('.') || name.contains(['\\', '|', '[', '^']) || name.contains(".*");
     let pattern = if is_regex { format!("(?:{name})") } else { escaped(name) };
     Some(format!("{}|^{pattern}$", escaped(value)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_address_has_no_slash_before_its_scheme() {
+        let of = |scheme: &str| repository_of_address(&format!("{scheme}://a.example/acme/web"));
+        for scheme in ["https", "git+ssh", "https?", "^https"] {
+            assert_eq!(of(scheme).as_deref(), Some("(^|/)acme/web$|^web$"), "{scheme}");
+        }
+        assert_eq!([of("**/https"), of(r"\/https")], [None, None]);
+    }
 }
