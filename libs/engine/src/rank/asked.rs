@@ -30,8 +30,7 @@ pub(super) struct Asked<'a> {
 impl<'a> Asked<'a> {
     pub(super) fn new(terms: &'a Terms, shares: &[f32]) -> Self {
         let words = Words::of(terms);
-        let roles =
-            ROLES.iter().filter(|it| words.with_any(it.1) != 0).fold(0, |all, it| all | it.0);
+        let roles = ROLES.iter().filter(|it| words.has_one_of(it.1)).fold(0, |all, it| all | it.0);
         // one that no file has counts, too: its name may be too long for the index
         let shares = shares.iter().map(|share| share.max(0.01)).collect();
         Self { terms, words, shares, keywords: terms.keywords(), roles }

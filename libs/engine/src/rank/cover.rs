@@ -46,12 +46,12 @@ impl<'a> Words<'a> {
         Self { of_identifiers: bits.collect(), words }
     }
 
-    /// The identifiers that have no other words than these.
-    pub(super) fn with_any(&self, wanted: &[&str]) -> Identifiers {
+    /// Whether an identifier has no other words than these.
+    pub(super) fn has_one_of(&self, wanted: &[&str]) -> bool {
         let is_wanted = |word: &[u8]| wanted.iter().any(|it| it.as_bytes() == word);
         let bits =
             (0..).zip(&self.words).filter(|it| is_wanted(it.1)).fold(0, |all, it| all | 1 << it.0);
-        self.identifiers(|words| words & !bits == 0)
+        self.identifiers(|words| words & !bits == 0) != 0
     }
 
     fn identifiers(&self, holds: impl Fn(u32) -> bool) -> Identifiers {

@@ -4,7 +4,7 @@
 //! that the query has, times the share of the query that it has: `spin lock` gives 1 for `spin_lock`, 4/9 for
 //! `spinLockIrq`, and about a half for `spin`. Another spelling, another order and a lesser kind lower that.
 
-use super::{RepositoryPrior, asked::Asked, cover::Identifiers, standing::Standing};
+use super::{RepositoryPrior, asked::Asked, cover::Identifiers, prior};
 use crate::{
     Mask, RankingParameters, Result,
     grams::Units,
@@ -16,7 +16,7 @@ use ax_query::grams::{GramQuery, fold};
 use ax_syntax::Kind;
 use memchr::memchr2_iter;
 
-/// Runs of 32 names that are searched per query in a snapshot: 16,384 names, less than half a millisecond.
+/// Runs of 32 names that are searched for an identifier in a snapshot: 16,384 names, less than half a millisecond.
 const MAX_RUNS: u64 = 512;
 /// The least number in one segment, however small its share of the names is.
 const MIN_RUNS: u64 = 4;
@@ -35,7 +35,7 @@ pub(crate) struct Definition {
     pub(crate) doc: u32,
     /// First byte of the name in the document's text.
     pub(crate) start: u32,
-    /// How much of the name is in the query: above 0, up to 1.
+    /// How much the name is what the query asks for: up to 1.
     pub(crate) share: f32,
 }
 
@@ -229,9 +229,8 @@ impl DefinitionSearch<'_> {
     fn push(&self, place: DefinitionPlace, worth: Worth, found: &mut Found) {
         let DefinitionPlace { doc, start, kind, .. } = place;
         if found.places.len() < found.num_before + MAX_PLACES && self.sees(doc) {
-            let repository =
-                self.repositories.get(Standing::of(&self.part.segment, doc).repo as usize);
-            let of_query = self.asked.share(worth.identifiers, repository.map_or(0, |it| it.own));
+            let own = prior::own(self.repositories, &self.part.segment, doc);
+            let of_query = self.asked.share(worth.identifiers, own);
             let share = worth.strength * of_query * found.kinds.get(kind as usize).unwrap_or(&0.0);
             found.places.push(Definition { doc, start, share });
         }

@@ -8,15 +8,15 @@ mod asked;
 mod bm25;
 mod cover;
 mod definitions;
+mod doc_facts;
 mod matches;
 mod prior;
-mod standing;
 mod terms;
 
 pub(crate) use definitions::Definition;
+pub(crate) use doc_facts::KnownFacts;
 pub(crate) use matches::{Matched, Spans};
 pub(crate) use prior::RepositoryPrior;
-pub(crate) use standing::Standings;
 pub(crate) use terms::Terms;
 
 use crate::{RankingParameters, Result, Segment, Signal, Snapshot, Stop, snapshot::LiveSegment};
@@ -25,7 +25,6 @@ use bm25::Bm25Scorer;
 use cover::Identifiers;
 use definitions::DefinitionSearch;
 use prior::Prior;
-use standing::Standing;
 
 /// Scores documents for one query by the index alone.
 pub(crate) struct Ranking<'a> {
@@ -141,8 +140,7 @@ impl RankingInputs {
         found.ok().map(|i| &self.definitions[i])
     }
 
-    /// The identifiers that name a document's repository.
     fn own(&self, segment: &Segment, doc: u32) -> Identifiers {
-        self.repositories.get(Standing::of(segment, doc).repo as usize).map_or(0, |it| it.own)
+        prior::own(&self.repositories, segment, doc)
     }
 }

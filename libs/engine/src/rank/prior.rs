@@ -3,7 +3,7 @@
 use super::{
     asked::Asked,
     cover::Identifiers,
-    standing::{LARGEST, Standing},
+    doc_facts::{DocFacts, LARGEST},
 };
 use crate::{RankingParameters, Segment, Signal, docs::flag, path::role, snapshot::LiveSegment};
 use ax_model::RepositoryFacts;
@@ -40,7 +40,7 @@ pub(super) fn repositories(
 ) -> Vec<RepositoryPrior> {
     let (all, mut priors) = (&part.segment.docs, Vec::new());
     let docs = if all.strings.repos.len() == 1 { &docs[..docs.len().min(1)] } else { docs };
-    for repo in docs.iter().map(|doc| Standing::of(&part.segment, *doc).repo as usize) {
+    for repo in docs.iter().map(|doc| DocFacts::of(&part.segment, *doc).repo as usize) {
         priors.resize(priors.len().max(repo + 1), None);
         priors[repo].get_or_insert_with(|| {
             let name = &all.strings.repos[repo];
@@ -51,6 +51,11 @@ pub(super) fn repositories(
         });
     }
     priors.into_iter().map(Option::unwrap_or_default).collect()
+}
+
+/// The identifiers that name a document's repository.
+pub(super) fn own(repositories: &[RepositoryPrior], segment: &Segment, doc: u32) -> Identifiers {
+    repositories.get(DocFacts::of(segment, doc).repo as usize).map_or(0, |it| it.own)
 }
 
 /// Scores the documents of a segment.
@@ -93,17 +98,17 @@ impl<'a> Prior<'a> {
 
     #[inline]
     fn each(&mut self, doc: u32, mut found: impl FnMut(&'static str, f32)) {
-        let (standing, parameters) = (Standing::of(self.segment, doc), self.parameters);
+        let (facts, parameters) = (DocFacts::of(self.segment, doc), self.parameters);
         let one_if = |holds: bool| f32::from(u8::from(holds));
-        let has = |bit: u8| one_if(standing.flags & bit != 0);
-        let is = |role: u8| one_if(standing.roles & !self.asked_roles & role != 0);
-        let repository = self.repositories.get(standing.repo as usize).copied().unwrap_or_default();
-        if self.last.0 != standing.day {
-            self.last = (standing.day, youth(standing.day.into(), self.today));
+        let has = |bit: u8| one_if(facts.flags & bit != 0);
+        let is = |role: u8| one_if(facts.roles & !self.asked_roles & role != 0);
+        let repository = self.repositories.get(facts.repo as usize).copied().unwrap_or_default();
+        if self.last.0 != facts.day {
+            self.last = (facts.day, youth(facts.day.into(), self.today));
         }
         found("repository", parameters.repository * repository.weight);
         found("recency", parameters.recency * self.last.1);
-        found("size", parameters.size * f32::from(standing.size) * (1.0 / f32::from(LARGEST)));
+        found("size", parameters.size * f32::from(facts.size) * (1.0 / f32::from(LARGEST)));
         found("aside_loss", -parameters.aside_loss * one_if(repository.is_aside));
         found("test_loss", -parameters.test_loss * is(role::TEST));
         found("example_loss", -parameters.example_loss * is(role::EXAMPLE));
@@ -111,7 +116,7 @@ impl<'a> Prior<'a> {
         found("stub_loss", -parameters.stub_loss * is(role::STUB));
         found("vendored_loss", -parameters.vendored_loss * has(flag::VENDORED));
         found("generated_loss", -parameters.generated_loss * has(flag::GENERATED));
-        found("depth_loss", -parameters.depth_loss * f32::from(standing.depth));
+        found("depth_loss", -parameters.depth_loss * f32::from(facts.depth));
     }
 }
 

@@ -34,6 +34,8 @@ use wasmtime::{
 
 /// Most frames of a stack in a profile.
 const MAX_FRAMES: Option<NonZeroUsize> = NonZeroUsize::new(128);
+/// Bytes of stack for a compilation, whose code does not depend on them.
+const ANY_STACK: usize = 512 << 10;
 /// No world has resources; these are a component's own.
 const MAX_HANDLES: usize = 1000;
 
@@ -78,12 +80,12 @@ pub struct Run {
 impl Compiled {
     /// Compiles in this process. Time and memory for that have no bound, so that a server uses [`crate::Compiler`].
     pub fn of(component: &[u8]) -> Result<Self, Fault> {
-        Self::by(&config(512 << 10), component).map_err(unfit)
+        Self::by(&config(ANY_STACK), component).map_err(unfit)
     }
 
     /// The same, sooner: it takes the `functions` that an earlier call has returned, and returns those for the next.
     pub(crate) fn again(component: &[u8], functions: &[u8]) -> Result<(Self, Vec<u8>), Fault> {
-        let (mut config, functions) = (config(512 << 10), Arc::new(Functions::new(functions)));
+        let (mut config, functions) = (config(ANY_STACK), Arc::new(Functions::new(functions)));
         config.enable_incremental_compilation(functions.clone()).map_err(unfit)?;
         Ok((Self::by(&config, component).map_err(unfit)?, functions.used()))
     }
@@ -95,7 +97,7 @@ impl Compiled {
     /// Differs between machines and releases that cannot run one another's code.
     pub(crate) fn compatibility() -> Result<u64, Fault> {
         let mut hasher = DefaultHasher::new();
-        let engine = Engine::new(&config(512 << 10)).map_err(unfit)?;
+        let engine = Engine::new(&config(ANY_STACK)).map_err(unfit)?;
         (engine.precompile_compatibility_hash(), bulk::STEP).hash(&mut hasher);
         Ok(hasher.finish())
     }

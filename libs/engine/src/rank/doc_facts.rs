@@ -14,7 +14,7 @@ pub(super) const LARGEST: u8 = 30;
 
 /// Of one document.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Standing {
+pub(super) struct DocFacts {
     /// The number of its repository.
     pub(super) repo: u32,
     /// Of its newest commit, since 1970.
@@ -31,18 +31,18 @@ pub(super) struct Standing {
 
 /// Of a segment's documents; 0 for one that is not known yet.
 #[derive(Debug)]
-pub(crate) struct Standings(Vec<AtomicU64>);
+pub(crate) struct KnownFacts(Vec<AtomicU64>);
 
-impl Standings {
+impl KnownFacts {
     pub(crate) fn new(num_docs: u32) -> Self {
         Self((0..num_docs).map(|_| AtomicU64::new(0)).collect())
     }
 }
 
-impl Standing {
+impl DocFacts {
     #[inline]
     pub(super) fn of(segment: &Segment, doc: u32) -> Self {
-        let place = &segment.standings.0[doc as usize];
+        let place = &segment.facts.0[doc as usize];
         let mut bits = place.load(Ordering::Relaxed);
         if bits == 0 {
             bits = Self::read(segment, doc).to_bits();
@@ -89,17 +89,17 @@ mod tests {
 
     #[test]
     fn the_greatest_values_fit_side_by_side() {
-        let least = Standing::from_bits(0);
+        let least = DocFacts::from_bits(0);
         for one in [
             least,
-            Standing { repo: u32::MAX, ..least },
-            Standing { day: u16::MAX, ..least },
-            Standing { size: LARGEST, ..least },
-            Standing { depth: MAX_DEPTH, ..least },
-            Standing { roles: path::role::STUB | path::role::TEST, ..least },
-            Standing { flags: flag::GENERATED | flag::VENDORED, ..least },
+            DocFacts { repo: u32::MAX, ..least },
+            DocFacts { day: u16::MAX, ..least },
+            DocFacts { size: LARGEST, ..least },
+            DocFacts { depth: MAX_DEPTH, ..least },
+            DocFacts { roles: path::role::STUB | path::role::TEST, ..least },
+            DocFacts { flags: flag::GENERATED | flag::VENDORED, ..least },
         ] {
-            assert!(one.to_bits() != 0 && Standing::from_bits(one.to_bits()) == one, "{one:?}");
+            assert!(one.to_bits() != 0 && DocFacts::from_bits(one.to_bits()) == one, "{one:?}");
         }
         assert_eq!([0, 1 << 10, 8 << 10, 64 << 10, 1 << 30].map(size_in_steps), [0, 0, 15, 30, 30]);
     }
