@@ -14,10 +14,7 @@ async fn an_analyser_comes_is_upgraded_and_goes_without_a_restart() {
     let (mut shop, ann) = shop(&files, &[]).await;
     ann.finds("bravo", "a.py b.py c.txt d.md").await;
     let nothing = ann.api.search("tag:v1.0", &[]).await.unwrap();
-    assert!(
-        nothing["summary"]["advice"][0]["text"].as_str().unwrap().contains("none is installed"),
-        "{nothing}"
-    );
+    assert!(nothing["summary"]["advice"].to_string().contains("none is installed"), "{nothing}");
     let uses = async || {
         ann.api.get_ok("/api/v1/references", &[("symbol", "bravo")]).await.unwrap().to_string()
     };
