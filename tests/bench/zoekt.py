@@ -5,8 +5,9 @@ is asked of both in turn, and the median of its rounds counts. Nothing comes fro
 Markdown."""
 
 import argparse
-import http.client
+import io
 import json
+import socket
 import statistics
 import sys
 import time
@@ -39,26 +40,41 @@ class Request:
     server: str
     method: str
     path: str
-    body: bytes | None = None
+    body: bytes = b""
 
 
 class Client:
-    """Keeps its connections."""
+    """Keeps its connections, and reads no more of a header than its length. `http.client` takes 0.2 ms for each answer."""
 
     def __init__(self) -> None:
-        self.connections: dict[str, http.client.HTTPConnection] = {}
+        self.connections: dict[str, tuple[socket.socket, io.BufferedReader]] = {}
 
     def ask(self, request: Request) -> tuple[float, bytes]:
         """The seconds until the last byte of the answer, and the answer."""
         if request.server not in self.connections:
-            self.connections[request.server] = http.client.HTTPConnection(request.server, timeout=120)
-        connection, began = self.connections[request.server], time.perf_counter()
-        connection.request(request.method, request.path, request.body)
-        response = connection.getresponse()
-        body = response.read()
-        if response.status != 200:
-            sys.exit(f"zoekt.py: {request.server} answers {response.status}: {body[:300]!r}")
-        return time.perf_counter() - began, body
+            host, port = request.server.split(":")
+            opened = socket.create_connection((host, int(port)), timeout=120)
+            opened.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            self.connections[request.server] = opened, opened.makefile("rb", 1 << 16)
+        connection, reader = self.connections[request.server]
+        head = f"{request.method} {request.path} HTTP/1.1\r\nHost: {request.server}\r\nContent-Length: {len(request.body)}\r\n\r\n"
+        began = time.perf_counter()
+        connection.sendall(head.encode() + request.body)
+        status, length, parts = reader.readline(), None, []
+        while len(line := reader.readline()) > 2:
+            if line[:15].lower() == b"content-length:":
+                length = int(line[15:])
+        if length is not None or not status:
+            parts.append(reader.read(length))
+        else:
+            while size := int(reader.readline(), 16):
+                parts.append(reader.read(size))
+                reader.readline()
+            reader.readline()
+        seconds, body = time.perf_counter() - began, b"".join(parts)
+        if b" 200 " not in status:
+            sys.exit(f"zoekt.py: {request.server} answers {status!r}: {body[:300]!r}")
+        return seconds, body
 
 
 Requests = Callable[[str, str], tuple[Request, Request]]

@@ -1,5 +1,7 @@
 //! A set of small numbers, stored as bits.
 
+use std::ops::Range;
+
 /// A set of numbers below a fixed length.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct BitSet {
@@ -20,6 +22,18 @@ impl BitSet {
             && let Some(last) = bits.words.last_mut()
         {
             *last = (1 << (len % 64)) - 1;
+        }
+        bits
+    }
+
+    /// The set of ascending `numbers`, which may repeat. Those beyond the length are left out.
+    pub(crate) fn of_ascending(len: u32, numbers: impl IntoIterator<Item = u32>) -> Self {
+        // The word stays in a register. To read it back after each write would take three times as long.
+        let (mut bits, mut place, mut word) = (Self::none(len), 0, 0u64);
+        for number in numbers.into_iter().take_while(|number| *number < len) {
+            word &= u64::from(place == number / 64).wrapping_neg();
+            (place, word) = (number / 64, word | 1 << (number % 64));
+            bits.words[place as usize] = word;
         }
         bits
     }
@@ -70,6 +84,26 @@ impl BitSet {
         })
     }
 
+    /// The least element in `range`.
+    pub(crate) fn first_in(&self, range: Range<u32>) -> Option<u32> {
+        let mut from = range.start;
+        while from < range.end {
+            let word = self.words.get(from as usize / 64)? >> (from % 64);
+            if word != 0 {
+                return Some(from + word.trailing_zeros()).filter(|first| *first < range.end);
+            }
+            from = (from | 63).checked_add(1)?;
+        }
+        None
+    }
+
+    /// The elements, ascending.
+    pub(crate) fn to_vec(&self) -> Vec<u32> {
+        let mut numbers = Vec::with_capacity(self.count() as usize);
+        extend_by_ones(self.words.iter().copied(), &mut numbers);
+        numbers
+    }
+
     /// Removes the elements for which `holds` is false.
     pub(crate) fn retain(&mut self, mut holds: impl FnMut(u32) -> bool) {
         for (place, word) in self.words.iter_mut().enumerate() {
@@ -100,6 +134,17 @@ impl BitSet {
     }
 }
 
+/// Appends the places of the bits that are set, lowest first.
+pub(crate) fn extend_by_ones(words: impl Iterator<Item = u64>, places: &mut Vec<u32>) {
+    for (i, mut word) in words.enumerate() {
+        places.extend((0..word.count_ones()).map(|_| {
+            let place = i as u32 * 64 + word.trailing_zeros();
+            word &= word - 1;
+            place
+        }));
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -112,6 +157,17 @@ mod tests {
     }
 
     proptest! {
+        #[test]
+        fn ascending_numbers_are_found_again(
+            mut numbers in proptest::collection::vec(0u32..220, 0..90), from in 0u32..300, len in 0u32..150,
+        ) {
+            numbers.sort_unstable();
+            let set = BitSet::of_ascending(200, numbers.iter().copied());
+            prop_assert_eq!(&set, &bits(numbers));
+            prop_assert_eq!(set.to_vec(), set.iter().collect::<Vec<_>>());
+            prop_assert_eq!(set.first_in(from..from + len), (from..from + len).find(|it| set.has(*it)));
+        }
+
         #[test]
         fn behaves_as_a_set(a in btree_set(0u32..200, 0..50), b in btree_set(0u32..200, 0..50)) {
             let (x, y) = (bits(a.clone()), bits(b.clone()));

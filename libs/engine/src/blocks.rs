@@ -80,6 +80,8 @@ impl BlocksBuilder {
 #[derive(Debug)]
 pub(crate) struct Blocks {
     records: OwnedBytes,
+    /// The document of each, side by side: a frequent word needs that of most.
+    docs: Vec<u32>,
     num: u32,
 }
 
@@ -92,8 +94,9 @@ impl Blocks {
             return Err(bad("records are cut"));
         }
         let num = u32::try_from(records.len() / RECORD_BYTES - 1).map_err(|_| bad("too many"))?;
-        let blocks = Self { records, num };
-        let docs_are_there = (0..num).all(|block| blocks.doc(block) < num_docs);
+        let doc_of = |block| u32_at(&records, block * RECORD_BYTES + 12).unwrap_or(u32::MAX);
+        let blocks = Self { docs: (0..num as usize).map(doc_of).collect(), records, num };
+        let docs_are_there = blocks.docs.iter().all(|doc| *doc < num_docs);
         let starts = (0..=num).map(|block| blocks.start(block));
         let fills = num == 0 || blocks.start(0) == 0;
         if !docs_are_there
@@ -112,6 +115,7 @@ impl Blocks {
     }
 
     /// The bytes of a block in the content.
+    #[inline]
     pub(crate) fn range(&self, block: u32) -> Range<usize> {
         self.start(block)..self.start(block + 1)
     }
@@ -122,11 +126,14 @@ impl Blocks {
     }
 
     /// The document of a block.
+    #[inline]
     pub(crate) fn doc(&self, block: u32) -> u32 {
-        u32_at(&self.records, block as usize * RECORD_BYTES + 12).unwrap_or(u32::MAX)
+        self.docs.get(block as usize).copied().unwrap_or(u32::MAX)
     }
 
-    fn start(&self, block: u32) -> usize {
+    /// Where a block starts in the content. The one behind the last starts at its end.
+    #[inline]
+    pub(crate) fn start(&self, block: u32) -> usize {
         u64_at(&self.records, block as usize * RECORD_BYTES).unwrap_or(0) as usize
     }
 }

@@ -133,6 +133,8 @@ pub(crate) fn is_storable(blob: &BlobId) -> bool {
 pub(crate) struct Docs {
     bytes: OwnedBytes,
     num: u32,
+    /// The repository and the language of each, side by side: a filter reads those of all.
+    filtered: Vec<[u32; 2]>,
     pub(crate) strings: Strings,
 }
 
@@ -145,7 +147,8 @@ impl Docs {
         if !bytes.len().is_multiple_of(DOC_BYTES) || u64::from(num) != sections.footer().num_docs {
             return Err(bad("length does not fit the number of documents"));
         }
-        let docs = Self { bytes, num, strings: Strings::open(sections)? };
+        let filtered = Vec::with_capacity(num as usize);
+        let mut docs = Self { bytes, num, filtered, strings: Strings::open(sections)? };
         let (mut text_end, mut block) = (0, 0);
         for doc in 0..num {
             let record = docs.record(doc)?;
@@ -153,6 +156,7 @@ impl Docs {
             if record.key >= num_keys || !follows || !docs.strings.has_all_of(&record) {
                 return Err(bad("record points outside of its tables"));
             }
+            docs.filtered.push([record.repo, record.language]);
             (text_end, block) = (record.text.end, record.first_block);
         }
         if text_end == text_len { Ok(docs) } else { Err(bad("texts do not fill the content")) }
@@ -184,7 +188,7 @@ impl Docs {
 
     /// The number of its repository.
     pub(crate) fn repo(&self, doc: u32) -> u32 {
-        self.number(doc, 4)
+        self.filtered[doc as usize][0]
     }
 
     /// The number of its set of branches.
@@ -199,7 +203,7 @@ impl Docs {
 
     /// The number of its language.
     pub(crate) fn language(&self, doc: u32) -> u32 {
-        self.number(doc, 28)
+        self.filtered[doc as usize][1]
     }
 
     /// Its flags, and the number of folders that it is in.

@@ -12,6 +12,10 @@ pub(crate) fn write(mut value: u32, out: &mut Vec<u8>) {
 /// Reads a number from the front of `bytes`, and removes it. `None` if there is no complete one of 32 bits.
 #[inline]
 pub(crate) fn read(bytes: &mut &[u8]) -> Option<u32> {
+    if let Some((small @ ..0x80, rest)) = bytes.split_first() {
+        *bytes = rest;
+        return Some(u32::from(*small));
+    }
     let mut value = 0u32;
     for shift in (0..35).step_by(7) {
         let (first, rest) = bytes.split_first()?;

@@ -28,6 +28,7 @@ mod merge;
 mod mmap;
 mod navigate;
 mod path;
+mod prefetch;
 mod priority;
 mod rank;
 mod ranking_parameters;
@@ -50,7 +51,9 @@ pub use error::EngineError;
 pub use explain::{ExplainedSegment, Explanation, PlannedPattern, Signal, Step};
 pub use languages::check_names;
 pub use mask::Mask;
-pub use merge::{MergePolicy, convert, merge, merge_knowing, plan_expunging, plan_merges};
+pub use merge::{
+    MergePolicy, convert, merge, merge_knowing, plan_expunging, plan_merges, plan_settling,
+};
 pub use navigate::{
     Distance, FileReferences, FoundSymbols, NameAtPosition, NameClass, Nearby, Occurrence, Origin,
     PlaceQuery, ReferenceQuery, References, Symbol, SymbolName, SymbolQuery,

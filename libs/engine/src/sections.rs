@@ -14,8 +14,9 @@ use std::{
 };
 use tantivy::directory::OwnedBytes;
 
-/// Bytes gathered before they are hashed and written. Enough for BLAKE3 to use wide vector instructions.
-const BUFFER_BYTES: usize = 1 << 20;
+/// Bytes gathered before they are hashed and written: a huge page. Where the page cache has such pages, it takes one for
+/// a write that fills it, and searches then wait less for the translation of addresses.
+const BUFFER_BYTES: usize = 2 << 20;
 
 /// Writes sections one after another, and hashes the file.
 pub(crate) struct SectionWriter {
@@ -81,10 +82,15 @@ impl SectionWriter {
         }
     }
 
-    fn append(&mut self, bytes: &[u8]) -> Result<()> {
+    fn append(&mut self, mut bytes: &[u8]) -> Result<()> {
         self.written += bytes.len() as u64;
+        while let Some((fitting, rest)) = bytes.split_at_checked(BUFFER_BYTES - self.buffer.len()) {
+            self.buffer.extend_from_slice(fitting);
+            self.flush()?;
+            bytes = rest;
+        }
         self.buffer.extend_from_slice(bytes);
-        if self.buffer.len() >= BUFFER_BYTES { self.flush() } else { Ok(()) }
+        Ok(())
     }
 
     fn flush(&mut self) -> Result<()> {

@@ -164,6 +164,10 @@ impl Segment {
         &self.content[self.docs.text(doc)]
     }
 
+    pub(crate) fn block_text(&self, block: u32) -> &[u8] {
+        &self.content[self.blocks.range(block)]
+    }
+
     /// The blocks of a document.
     pub(crate) fn blocks_of(&self, doc: u32) -> std::ops::Range<u32> {
         let end = if doc + 1 < self.docs.num() {

@@ -10,7 +10,12 @@ pub struct BlobId(pub Vec<u8>);
 
 impl fmt::Display for BlobId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&hex::encode(&self.0))
+        // every file of an answer has one, and `hex::encode` goes character by character
+        self.0.chunks(32).try_for_each(|bytes| {
+            let digits = &mut [0; 64][..2 * bytes.len()];
+            hex::encode_to_slice(bytes, digits).map_err(|_| fmt::Error)?;
+            f.write_str(str::from_utf8(digits).map_err(|_| fmt::Error)?)
+        })
     }
 }
 

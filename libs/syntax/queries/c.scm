@@ -1,3 +1,5 @@
+; Macros, comments and strings are found before the parser sees the text: `src/c_skeleton.rs`.
+
 ; a declarator may stand inside pointers to it
 (function_definition
   declarator: [
@@ -32,9 +34,6 @@
     (function_declarator declarator: (type_identifier) @name)
   ]) @type
 
-(preproc_def name: (identifier) @name) @macro
-(preproc_function_def name: (identifier) @name) @macro
-
 (translation_unit
   (declaration
     declarator: (init_declarator
@@ -44,6 +43,3 @@
         (array_declarator declarator: (identifier) @name)
         (array_declarator declarator: (array_declarator declarator: (identifier) @name))
       ])) @variable)
-
-; no code
-[(comment) (string_literal) (system_lib_string) (char_literal)] @text

@@ -8,8 +8,9 @@ use std::time::Duration;
 use streaming_iterator::StreamingIterator;
 use tree_sitter::{ParseOptions, Parser, QueryCursor, QueryCursorOptions, QueryMatch, Tree};
 
+use crate::c_skeleton::Skeleton;
 use crate::comments_and_strings::{Mark, comments_and_strings};
-use crate::grammar::{Compiled, Role};
+use crate::grammar::{Compiled, Grammar, Role};
 use crate::thread_timer::ThreadTimer;
 use crate::{Kind, Language};
 
@@ -102,7 +103,29 @@ pub fn outline(
     }
     // compiled before the timer starts, so that the first text of a language has its whole time
     let compiled = grammar.compiled();
+    let read = if grammar == Grammar::C { read_skeleton } else { read };
     read(compiled, text, &ThreadTimer::start(budget.timeout)).map(Some)
+}
+
+/// The same as [`read`] for C, in a third of the time.
+fn read_skeleton(
+    compiled: &Compiled,
+    text: &[u8],
+    timer: &ThreadTimer,
+) -> Result<Outline, OutlineError> {
+    let skeleton = Skeleton::of(text);
+    let tree = parse(&compiled.language, &skeleton.text, timer)?;
+    let (mut found, _) = find(compiled, &tree, &skeleton.text, timer)?;
+    for one in &mut found {
+        (one.whole, one.name) = (skeleton.in_whole(&one.whole), skeleton.in_whole(&one.name));
+    }
+    let of_macro =
+        |(name, whole)| Found { kind: Some(Kind::Macro), whole, name, container: None, pattern: 0 };
+    found.extend(skeleton.macros.into_iter().map(of_macro));
+    Ok(Outline {
+        definitions: nest(found, text),
+        prose: comments_and_strings(skeleton.marks, text),
+    })
 }
 
 fn read(compiled: &Compiled, text: &[u8], timer: &ThreadTimer) -> Result<Outline, OutlineError> {

@@ -68,7 +68,7 @@ grammars! {
 }
 
 impl Grammar {
-    /// The time of parsing and of the search for definitions, as measured for C. Assumed to be the same for others.
+    /// The time of parsing and of the search for definitions, as measured for whole texts in C. Assumed for all others.
     pub(crate) fn nanos_per_byte(self) -> u64 {
         130
     }

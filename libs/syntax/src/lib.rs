@@ -5,6 +5,7 @@
 //! - [`highlight()`] lists the tokens that a page shows in colours.
 //! - [`subwords`] splits identifiers into words.
 
+mod c_skeleton;
 mod comments_and_strings;
 mod detect;
 mod extract;

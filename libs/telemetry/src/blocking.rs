@@ -1,10 +1,15 @@
 //! Runs work that blocks or takes CPU time on threads of its own, so that async tasks go on meanwhile.
 
+use crate::warm_threads::WarmThreads;
 use ax_model::{Code, Fault};
+use std::{
+    panic::{AssertUnwindSafe, catch_unwind},
+    time::Duration,
+};
 use thread_priority::{ThreadPriority, ThreadPriorityValue};
 use tokio::{
-    runtime::Handle,
-    sync::oneshot,
+    runtime::{Handle, RuntimeFlavor},
+    sync::{Semaphore, oneshot},
     task::{JoinError, spawn_blocking},
 };
 use tracing::Span;
@@ -12,6 +17,8 @@ use tracing::Span;
 /// From 0 to 99; ordinary is 49. On Linux this is a niceness of 15: beside an ordinary thread, one with it gets a
 /// thirtieth of a core.
 const LOW: u8 = 8;
+/// Further brief work goes to the threads of the runtime, where it may have to wait.
+const MAX_WARM_THREADS: usize = 64;
 
 /// A task ended without a result: it panicked, or the runtime stopped.
 #[derive(Debug, thiserror::Error)]
@@ -53,6 +60,37 @@ pub fn blocking<T: Send + 'static>(
     async move { Ok(task.await?) }
 }
 
+/// The same as [`blocking`] for work of a millisecond or so that a client waits for, and that needs no runtime.
+pub fn blocking_briefly<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> impl Future<Output = Result<T, Panicked>> + Send {
+    static THREADS: WarmThreads = WarmThreads::new(Duration::from_secs(10));
+    static PERMITS: Semaphore = Semaphore::const_new(MAX_WARM_THREADS);
+    // A runtime with one thread may have a simulated clock, which waits for its own threads only.
+    let is_real = Handle::current().runtime_flavor() == RuntimeFlavor::MultiThread;
+    let (span, (done, outcome)) = (Span::current(), oneshot::channel());
+    let other = match PERMITS.try_acquire().ok().filter(|_| is_real) {
+        None => Ok(Some(blocking(work))),
+        Some(permit) => {
+            let job = move |is_done: &dyn Fn()| {
+                let result = catch_unwind(AssertUnwindSafe(move || span.in_scope(work)));
+                is_done();
+                drop(permit);
+                let _ = done.send(result.ok()); // fails when the caller has given up
+            };
+            THREADS.start(Box::new(job)).map(|()| None)
+        }
+    };
+    async move {
+        match other.map_err(Panicked::new)? {
+            Some(other) => other.await,
+            None => {
+                outcome.await.ok().flatten().ok_or_else(|| Panicked::new("brief work panicked"))
+            }
+        }
+    }
+}
+
 /// The same as [`blocking`] for work that can fail: a panic becomes an error of the same type.
 pub fn try_blocking<T: Send + 'static, E: From<Panicked> + Send + 'static>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
@@ -88,6 +126,22 @@ pub fn in_background<T: Send + 'static, E: From<Panicked> + Send + 'static>(
 mod tests {
     use super::*;
 
+    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+    async fn brief_work_beyond_the_warm_threads_is_done_too() {
+        let all = std::sync::Arc::new(std::sync::Barrier::new(MAX_WARM_THREADS + 2));
+        let start = |_| {
+            let all = all.clone();
+            blocking_briefly(move || {
+                (all.wait(), std::thread::current().name() == Some("ax-search")).1
+            })
+        };
+        let mut num_warm = 0;
+        for work in (0..MAX_WARM_THREADS + 2).map(start).collect::<Vec<_>>() {
+            num_warm += usize::from(work.await.unwrap());
+        }
+        assert!((1..=MAX_WARM_THREADS).contains(&num_warm), "{num_warm}");
+    }
+
     /// What broke: a node that was told to end logged an error about a panic.
     #[tokio::test]
     async fn a_cancelled_task_is_no_panic() {
@@ -97,7 +151,7 @@ mod tests {
         assert!(!blocking(|| panic!("real")).await.map(|()| 0).unwrap_err().is_cancelled);
     }
 
-    #[tokio::test]
+    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
     async fn a_panic_fails_only_its_call() {
         let panicked = blocking(|| panic!("the reason")).await.map(|()| 0).unwrap_err();
         assert!(panicked.to_string().contains("the reason"), "{panicked}");
@@ -106,6 +160,10 @@ mod tests {
             (fault.code, fault.message.as_str()),
             (Code::Internal, Code::Internal.meaning())
         );
+        assert!(
+            !blocking_briefly(|| panic!("briefly")).await.map(|()| 0).unwrap_err().is_cancelled
+        );
+        assert_eq!(blocking_briefly(|| 3).await.unwrap(), 3);
         assert_eq!(try_blocking(|| Ok::<_, Fault>(1)).await.unwrap(), 1);
         let work = || -> Result<(), Fault> { panic!("again") };
         assert_eq!(try_blocking(work).await.unwrap_err().code, Code::Internal);

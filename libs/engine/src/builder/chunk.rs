@@ -20,7 +20,7 @@ use crate::{
 };
 use ax_model::Tokenizer;
 use rayon::prelude::*;
-use std::{ops::Range, panic::catch_unwind, sync::OnceLock};
+use std::{borrow::Cow, ops::Range, panic::catch_unwind, sync::OnceLock};
 
 /// A block of a pending document.
 struct Unit<'a> {
@@ -40,6 +40,7 @@ impl SegmentBuilder {
             return Ok(());
         }
         let (pool, tokenizer) = (self.pool, self.tokenizer);
+        pool.run(|| self.detect_languages(&mut chunk));
         let sources = pool.run(|| self.plan_parsing(&mut chunk));
         let units = self.split_blocks(&chunk);
         let before = std::mem::take(&mut self.digests);
@@ -63,6 +64,17 @@ impl SegmentBuilder {
         self.digests = digests;
         self.analyse(&mut chunk, &definitions);
         self.add_definitions(chunk, definitions)
+    }
+
+    /// Gives each document its language. Where the name leaves it open, expressions over the text decide, which are slow.
+    fn detect_languages(&mut self, chunk: &mut [PendingDoc]) {
+        let unknown = chunk.par_iter_mut().filter(|it| it.language.is_none());
+        unknown.for_each(|it| it.language = languages::detect(&it.path, &it.text));
+        for pending in chunk {
+            let name = pending.language.map_or("", |language| language.name);
+            self.docs[pending.doc as usize].language = self.tables.languages.number_of(name);
+            pending.language = pending.language.filter(|language| language.has_definitions());
+        }
     }
 
     /// Decides where each document's definitions come from.
@@ -192,8 +204,11 @@ fn digest(
         .map(|(symbol, _)| String::from_utf8_lossy(&symbol.name))
         .collect();
     let mut digest = |text: &str, max_whole| digester.digest(&spaced(tokenizer, text), max_whole);
+    // the check alone is several times quicker
+    let text = str::from_utf8(&pending.text)
+        .map_or_else(|_| String::from_utf8_lossy(&pending.text), Cow::from);
     Digest {
-        text: digest(&String::from_utf8_lossy(&pending.text), MAX_WHOLE),
+        text: digest(&text, MAX_WHOLE),
         path: digest(&pending.path, usize::MAX),
         symbol: digest(&names.join(" "), MAX_WHOLE),
     }

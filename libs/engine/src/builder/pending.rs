@@ -10,7 +10,7 @@ pub(super) struct PendingDoc {
     pub(super) doc: u32,
     pub(super) path: String,
     pub(super) text: Bytes,
-    /// Only a language with a grammar.
+    /// The one that its attributes name, until its chunk is indexed; then the one that it has, if that has a grammar.
     pub(super) language: Option<&'static Language>,
     /// Definitions that the caller gave with the document.
     pub(super) known: Option<Definitions>,

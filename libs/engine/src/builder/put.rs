@@ -89,9 +89,7 @@ impl SegmentBuilder {
             Ok(text) => (text, None),
             Err(reason) => (Bytes::new(), Some(reason)),
         };
-        let language =
-            languages::named(&version.language).or_else(|| languages::detect(&key.path, &text));
-        let language_name = language.map_or("", |language| language.name);
+        let language = languages::named(&version.language);
         let end = self.text_bytes + text.len() as u64;
         let mut flags = path::flags(&key.path);
         flags |= if version.generated { flag::GENERATED } else { 0 };
@@ -104,7 +102,7 @@ impl SegmentBuilder {
             first_block: 0,
             branches: self.tables.branch_sets.number_of(&version.branches.join("\0")),
             as_of: version.as_of,
-            language: self.tables.languages.number_of(language_name),
+            language: 0, // set with its chunk, as its first block is
             encoding: self.tables.encodings.number_of(&version.encoding),
             kind: version.kind,
             skip,
@@ -116,7 +114,6 @@ impl SegmentBuilder {
         });
         self.text_bytes = end;
         self.pending_bytes += text.len();
-        let language = language.filter(|language| language.has_definitions());
         let (path, Known { definitions: known, findings }) = (key.path.clone(), known);
         self.pending.push(PendingDoc { doc: id, path, text, language, known, findings });
     }

@@ -1,7 +1,7 @@
 //! Encodes and decodes a posting list.
 
 use super::BITMAP;
-use crate::leb128;
+use crate::{bit_set::extend_by_ones, leb128};
 use bitpacking::{BitPacker, BitPacker4x};
 
 /// Units per packed group.
@@ -157,14 +157,7 @@ fn decode_bitmap(bytes: &[u8], num_units: u32, units: &mut Vec<u32>) {
     let (words, rest) = bytes[..(num_units as usize).div_ceil(8)].as_chunks();
     let mut last = [0; 8];
     last[..rest.len()].copy_from_slice(rest);
-    for (i, word) in words.iter().chain([&last]).enumerate() {
-        let mut word = u64::from_le_bytes(*word);
-        units.extend((0..word.count_ones()).map(|_| {
-            let unit = i as u32 * 64 + word.trailing_zeros();
-            word &= word - 1;
-            unit
-        }));
-    }
+    extend_by_ones(words.iter().chain([&last]).map(|word| u64::from_le_bytes(*word)), units);
     units.truncate(units.partition_point(|unit| *unit < num_units));
 }
 

@@ -55,15 +55,15 @@ impl Segment {
         let mut records = BitSet::all(self.repositories.len() as u32);
         records.retain(|at| is_visible(self.repositories[at as usize].name.as_str()));
         let length_of = |field| {
-            let lengths = self.words.reader.get_fieldnorms_reader(field)?;
-            Ok((field, docs.iter().map(|doc| u64::from(lengths.fieldnorm(doc))).sum()))
+            let lengths = &self.words.field(field).lengths;
+            (field, docs.iter().map(|doc| u64::from(lengths.fieldnorm(doc))).sum())
         };
         let fields = self.words.fields;
         let lengths = [fields.text, fields.path, fields.symbol].map(length_of);
         let unparsed =
             docs.iter().filter(|doc| self.docs.prior_facts(*doc).0 & flag::UNPARSED != 0);
         Ok(Mask {
-            lengths: lengths.into_iter().collect::<Result<_>>()?,
+            lengths: lengths.into(),
             unparsed: unparsed
                 .fold((0, 0), |(num, bytes), doc| (num + 1, bytes + self.text(doc).len() as u64)),
             num_docs: docs.count(),
@@ -121,11 +121,11 @@ pub(crate) struct WordStatistics {
 
 impl LiveSegment {
     pub(crate) fn statistics(&self, term: &Term) -> Result<WordStatistics> {
-        let index = self.segment.words.reader.inverted_index(term.field())?;
+        let index = &self.segment.words.field(term.field()).index;
         let all = self.segment.num_docs();
         let with_term = match self.mask.as_deref() {
             Some(mask) if mask.num_docs == 0 => Ok(0),
-            Some(mask) if mask.num_docs < all => mask.num_with(&index, term),
+            Some(mask) if mask.num_docs < all => mask.num_with(index, term),
             _ => index.doc_freq(term),
         };
         let with_term = with_term.map_err(TantivyError::from)?.into();

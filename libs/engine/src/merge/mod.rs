@@ -4,7 +4,7 @@ mod expunging;
 mod policy;
 
 pub use expunging::plan_expunging;
-pub use policy::{MergePolicy, plan_merges};
+pub use policy::{MergePolicy, plan_merges, plan_settling};
 
 use crate::{
     Analysers, BuildOptions, BuiltSegment, Doc, EngineError, KnownSegment, Result, SegmentBuilder,

@@ -72,6 +72,21 @@ pub fn plan_merges(entries: &[SegmentEntry], policy: &MergePolicy) -> Vec<Range<
     planned
 }
 
+/// The range of `entries` to merge once no changes come, as after an import: also fewer neighbours than `fan_in`, if they
+/// are larger than the second size class together. The largest of them at least doubles.
+pub fn plan_settling(entries: &[SegmentEntry], policy: &MergePolicy) -> Option<Range<usize>> {
+    let sizes: Vec<u64> = entries.iter().map(|entry| entry.num_bytes).collect();
+    let is_worth = |range: &Range<usize>| {
+        let sizes = &sizes[range.clone()];
+        let total: u64 = sizes.iter().sum();
+        policy.class(total) > 1 && sizes.iter().all(|size| *size <= total - size)
+    };
+    (0..sizes.len()).find_map(|start| {
+        let most = within(&sizes, start..sizes.len(), policy.max_bytes).end;
+        (start + 2..=most).rev().map(|end| start..end).find(is_worth)
+    })
+}
+
 fn is_in(ranges: &[Range<usize>], i: usize) -> bool {
     ranges.iter().any(|range| range.contains(&i))
 }
@@ -156,6 +171,21 @@ mod tests {
         check(&[400, 400, 400, 400], &[0..2]);
         check(&[800, 800, 600, 600], &[]);
         check(&[1, 1, 1, 1, 900, 2, 2, 2, 2], &[0..4, 5..9]);
+    }
+
+    #[test]
+    fn a_quiet_shard_merges_what_doubles() {
+        for (sizes, expected) in [
+            (&[][..], None),
+            (&[20, 20], None),
+            (&[30, 30], Some(0..2)),
+            (&[1, 400, 1], None),
+            (&[900, 200, 150, 100, 700], Some(1..4)),
+            (&[50, 40, 30, 500, 1], Some(0..3)),
+            (&[600, 600], None),
+        ] {
+            assert_eq!(plan_settling(&entries(sizes), &POLICY), expected, "{sizes:?}");
+        }
     }
 
     proptest! {

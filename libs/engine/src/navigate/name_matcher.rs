@@ -4,7 +4,7 @@ use super::NameClass;
 use crate::{
     EngineError, Result,
     grams::{GramIndex, Units},
-    search::{case_insensitive::CaseInsensitiveFinder, stop_poller::StopPoller},
+    search::{literal::LiteralFinder, stop_poller::StopPoller},
     symbols::NameRun,
 };
 use ax_query::{
@@ -34,7 +34,7 @@ pub(super) struct NameMatcher {
     required_grams: Vec<Gram>,
     /// Finds a text that every match has in many names at once, in either case. `None` if no such text is known, or if
     /// it is a single letter, which most names have.
-    required_text: Option<CaseInsensitiveFinder>,
+    required_text: Option<LiteralFinder>,
     /// Set for a plain word, which is found in ASCII names without an automaton.
     word: Option<Word>,
     /// Finds the text as it was typed, if it is plain.
@@ -67,7 +67,7 @@ impl NameMatcher {
             regex,
             required_text: required_text
                 .filter(|text| text.len() > 1)
-                .and_then(CaseInsensitiveFinder::new),
+                .and_then(LiteralFinder::in_either_case),
             required_grams,
             formula,
             word,

@@ -14,17 +14,21 @@
 use super::{Terms, cover::Identifiers};
 use crate::{
     RankingParameters, Result, Segment, Snapshot, Stop,
-    words::{Identifier, MAX_WHOLE, identifiers_of, spaced},
+    words::{FieldReader, Identifier, MAX_WHOLE, identifiers_of, spaced},
 };
-use std::borrow::Cow;
+use std::{borrow::Cow, cell::OnceCell};
 use tantivy::{
-    DocSet, TERMINATED, Term,
+    DocSet, TERMINATED, TantivyError, Term,
     postings::Postings,
     schema::{Field, IndexRecordOption},
 };
 
 /// The most words of a query that count, with parts. Each costs a pass through its postings.
 const MAX_WORDS: usize = 64;
+/// In the time of a search for one document in a word's postings, so many postings are read in a row, or so many
+/// documents are entered into a table.
+const POSTINGS_PER_SEEK: u64 = 4;
+const DOCS_PER_SEEK: u64 = 32;
 
 /// The words of a query, with their weights in a snapshot.
 #[derive(Default)]
@@ -142,14 +146,15 @@ impl Bm25Scorer {
         own: &[Identifiers],
         stop: &Stop,
     ) -> Result<Vec<f32>> {
-        let (mut fits, mut frequencies) = (vec![0.0; docs.len()], vec![0.0; docs.len()]);
+        let (mut fits, mut frequencies) = (vec![0.0; docs.len()], vec![0.0; docs.len() + 1]);
+        let wanted = Wanted { docs, places: OnceCell::new() };
         for word in &self.words {
             if stop.is_due() {
                 break;
             }
             frequencies.fill(0.0);
             for field in &word.fields {
-                field.add_to(segment, docs, self.b, &mut frequencies)?;
+                field.add_to(segment, &wanted, self.b, &mut frequencies)?;
             }
             for ((fit, frequency), own) in fits.iter_mut().zip(&frequencies).zip(own) {
                 let saturated = frequency / (self.k1 + frequency).max(f32::MIN_POSITIVE);
@@ -170,30 +175,65 @@ fn as_indexed<'a>(snapshot: &Snapshot, identifier: &'a Identifier) -> Cow<'a, [I
     }
 }
 
+/// The documents of a segment that are scored.
+struct Wanted<'a> {
+    /// Ascending.
+    docs: &'a [u32],
+    /// For each document of the segment its place among them, or their number. Made when it is first of use.
+    places: OnceCell<Vec<u32>>,
+}
+
+impl Wanted<'_> {
+    fn places(&self, num_docs: u32) -> &[u32] {
+        self.places.get_or_init(|| {
+            let mut places = vec![self.docs.len() as u32; num_docs as usize];
+            (0..).zip(self.docs).for_each(|(place, doc)| places[*doc as usize] = place);
+            places
+        })
+    }
+}
+
 impl FieldTerm {
+    /// `frequencies` has one for each wanted document, and one for all others.
     fn add_to(
         &self,
         segment: &Segment,
-        docs: &[u32],
+        wanted: &Wanted<'_>,
         b: f32,
         frequencies: &mut [f32],
     ) -> Result<()> {
-        let reader = &segment.words.reader;
-        let index = reader.inverted_index(self.field)?;
-        let postings = index
-            .read_postings(&self.term, IndexRecordOption::WithFreqs)
-            .map_err(tantivy::TantivyError::from)?;
-        let Some(mut postings) = postings else {
+        let FieldReader { index, lengths } = segment.words.field(self.field);
+        let Some(info) = index.get_term_info(&self.term).map_err(TantivyError::from)? else {
             return Ok(());
         };
-        let lens = reader.get_fieldnorms_reader(self.field)?;
-        for (doc, frequency) in docs.iter().zip(frequencies) {
+        let frequency = |doc: u32, count: u32| {
+            let len = lengths.fieldnorm(doc) as f32;
+            self.weight * count as f32 / (1.0 - b + b * len / self.average_len)
+        };
+        let (num_wanted, option) = (wanted.docs.len() as u64, IndexRecordOption::WithFreqs);
+        let is_dense = num_wanted * DOCS_PER_SEEK >= segment.num_docs();
+        if is_dense && num_wanted * POSTINGS_PER_SEEK >= info.doc_freq.into() {
+            let places = wanted.places(segment.docs.num());
+            let blocks = index.read_block_postings_from_terminfo(&info, option);
+            let mut blocks = blocks.map_err(TantivyError::from)?;
+            while !blocks.docs().is_empty() {
+                for (doc, count) in blocks.docs().iter().zip(blocks.freqs()) {
+                    if let Some(place) = places.get(*doc as usize) {
+                        frequencies[*place as usize] += frequency(*doc, *count);
+                    }
+                }
+                blocks.advance();
+            }
+            return Ok(());
+        }
+        let postings = index.read_postings_from_terminfo(&info, option);
+        let mut postings = postings.map_err(TantivyError::from)?;
+        for (doc, sum) in wanted.docs.iter().zip(frequencies) {
             if postings.doc() < *doc && postings.seek(*doc) == TERMINATED {
                 break;
             }
             if postings.doc() == *doc {
-                let (count, len) = (postings.term_freq() as f32, lens.fieldnorm(*doc) as f32);
-                *frequency += self.weight * count / (1.0 - b + b * len / self.average_len);
+                *sum += frequency(*doc, postings.term_freq());
             }
         }
         Ok(())

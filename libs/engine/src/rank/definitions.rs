@@ -7,14 +7,14 @@
 use super::{RepositoryPrior, asked::Asked, cover::Identifiers, prior};
 use crate::{
     Mask, RankingParameters, Result,
+    bit_set::BitSet,
     grams::Units,
     mask::{Kept, MAX_KEPT_RUNS},
     snapshot::LiveSegment,
-    symbols::DefinitionPlace,
+    symbols::{DefinitionPlace, Sieve},
 };
 use ax_query::grams::{GramQuery, fold};
 use ax_syntax::Kind;
-use memchr::memchr2_iter;
 
 /// Runs of 32 names that are searched for an identifier in a snapshot: 16,384 names, less than half a millisecond.
 const MAX_RUNS: u64 = 512;
@@ -53,6 +53,8 @@ pub(super) fn most_runs(size: u64, all: u64) -> usize {
 /// A search for definitions in one segment.
 pub(super) struct DefinitionSearch<'a> {
     pub(super) part: &'a LiveSegment,
+    /// The candidates. Definitions in other documents are of no use.
+    pub(super) docs: &'a BitSet,
     pub(super) asked: &'a Asked<'a>,
     pub(super) parameters: &'a RankingParameters,
     pub(super) repositories: &'a [RepositoryPrior],
@@ -108,7 +110,7 @@ impl DefinitionSearch<'_> {
     /// Adds the definitions whose names have all of `words`. False, and adds none, if those are very many.
     fn collect(&self, words: &[&str], found: &mut Found) -> Result<bool> {
         found.num_before = found.places.len();
-        if words.is_empty() || words.len() > MAX_WORDS {
+        if words.is_empty() || words.len() > MAX_WORDS || words.concat().len() > Sieve::MAX_BYTES {
             return Ok(false);
         }
         let is_done = match &self.part.mask {
@@ -147,8 +149,8 @@ impl DefinitionSearch<'_> {
         Ok(true)
     }
 
-    /// The runs with names that contain all words; within a mask also if only inside of other words. `None` as soon as
-    /// there are more than `max_names` such names.
+    /// Adds the definitions in `runs`. Within a mask, returns the runs with visible names that contain all words, also
+    /// inside of other words, and `None` as soon as there are more than `max_names` such names.
     fn scan(
         &self,
         runs: &[u32],
@@ -157,31 +159,24 @@ impl DefinitionSearch<'_> {
         found: &mut Found,
     ) -> Result<Option<Vec<u32>>> {
         let mut of_names = Vec::new();
-        for number in runs {
-            let mut run = self.part.segment.symbols.unit(*number);
-            while let Some(named) = run.next_name()? {
-                if !words.iter().all(|word| holds(named.name, word.as_bytes())) {
-                    continue; // most names of a run end here, without being split
-                }
-                let worth = self.worth(named.name);
-                if worth.is_none() && self.part.mask.is_none() {
-                    continue;
-                }
-                let mut is_seen = false;
-                named.each_place(|place| {
-                    is_seen |= self.sees(place.doc);
-                    if let Some(worth) = worth {
-                        self.push(place, worth, found);
-                    }
-                })?;
-                of_names.extend(is_seen.then_some(*number));
-                if of_names.len() > max_names {
-                    return Ok(None);
-                }
-            }
+        if runs.is_empty() {
+            return Ok(Some(of_names));
         }
+        let is_done = Sieve::new(words).all(&self.part.segment.symbols, runs, |run, named| {
+            let (mut is_seen, mut worth) = (false, None);
+            named.each_place(|place| {
+                is_seen |= self.part.mask.as_ref().is_some_and(|it| it.docs.has(place.doc));
+                if self.docs.has(place.doc)
+                    && let Some(worth) = *worth.get_or_insert_with(|| self.worth(named.name))
+                {
+                    self.push(place, worth, found);
+                }
+            })?;
+            of_names.extend(is_seen.then_some(run));
+            Ok(of_names.len() <= max_names)
+        })?;
         of_names.dedup();
-        Ok(Some(of_names))
+        Ok(is_done.then_some(of_names))
     }
 
     /// Adds the definitions of the name as it is typed, and with a capital, as types are written.
@@ -222,13 +217,9 @@ impl DefinitionSearch<'_> {
         }
     }
 
-    fn sees(&self, doc: u32) -> bool {
-        self.part.mask.as_ref().is_none_or(|mask| mask.docs.has(doc))
-    }
-
     fn push(&self, place: DefinitionPlace, worth: Worth, found: &mut Found) {
         let DefinitionPlace { doc, start, kind, .. } = place;
-        if found.places.len() < found.num_before + MAX_PLACES && self.sees(doc) {
+        if found.places.len() < found.num_before + MAX_PLACES && self.docs.has(doc) {
             let own = prior::own(self.repositories, &self.part.segment, doc);
             let of_query = self.asked.share(worth.identifiers, own);
             let share = worth.strength * of_query * found.kinds.get(kind as usize).unwrap_or(&0.0);
@@ -242,18 +233,4 @@ fn formula(words: &[&str]) -> GramQuery {
     let folded = |gram: &[u8]| [fold(gram[0]), fold(gram[1]), fold(gram[2])];
     let grams = words.iter().flat_map(|word| word.as_bytes().windows(3));
     GramQuery::and(grams.map(|gram| GramQuery::Gram(folded(gram))).collect())
-}
-
-/// Whether `name` contains `word`, in any case.
-fn holds(name: &[u8], word: &[u8]) -> bool {
-    let Some(first) = word.first() else {
-        return true;
-    };
-    let Some(last_start) = name.len().checked_sub(word.len()) else {
-        return false;
-    };
-    let starts =
-        memchr2_iter(first.to_ascii_lowercase(), first.to_ascii_uppercase(), &name[..=last_start]);
-    let mut starts = starts.map(|start| &name[start..start + word.len()]);
-    starts.any(|there| there.eq_ignore_ascii_case(word))
 }

@@ -40,6 +40,14 @@ impl KnownFacts {
 }
 
 impl DocFacts {
+    pub(super) const NUM_KINDS: usize = 64;
+
+    /// Its roles and flags as one number.
+    #[inline]
+    pub(super) fn kind(self) -> usize {
+        usize::from(self.roles | self.flags << 4) % Self::NUM_KINDS
+    }
+
     #[inline]
     pub(super) fn of(segment: &Segment, doc: u32) -> Self {
         let place = &segment.facts.0[doc as usize];

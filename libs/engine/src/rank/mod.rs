@@ -19,7 +19,10 @@ pub(crate) use matches::{Matched, Spans};
 pub(crate) use prior::RepositoryPrior;
 pub(crate) use terms::Terms;
 
-use crate::{RankingParameters, Result, Segment, Signal, Snapshot, Stop, snapshot::LiveSegment};
+use crate::{
+    RankingParameters, Result, Segment, Signal, Snapshot, Stop, bit_set::BitSet,
+    snapshot::LiveSegment,
+};
 use asked::Asked;
 use bm25::Bm25Scorer;
 use cover::Identifiers;
@@ -60,12 +63,18 @@ impl<'a> Ranking<'a> {
     }
 
     /// Looks up what the scores of some documents of a segment need.
-    pub(crate) fn look_up(&self, part: &LiveSegment, docs: &[u32]) -> Result<RankingInputs> {
+    pub(crate) fn look_up(&self, part: &LiveSegment, docs: &BitSet) -> Result<RankingInputs> {
         let (asked, parameters) = (&self.asked, self.parameters);
         let max_runs = definitions::most_runs(definitions::size_of(part), self.size);
         let repositories = prior::repositories(part, docs, asked);
-        let search =
-            DefinitionSearch { part, asked, parameters, repositories: &repositories, max_runs };
+        let search = DefinitionSearch {
+            part,
+            docs,
+            asked,
+            parameters,
+            repositories: &repositories,
+            max_runs,
+        };
         let definitions = if parameters.definition == 0.0 { Vec::new() } else { search.find()? };
         Ok(RankingInputs { definitions, repositories })
     }
@@ -111,14 +120,14 @@ impl<'a> Ranking<'a> {
             false => vec![0; docs.len()],
         };
         let mut scores = self.bm25.fits(segment, docs, &own, stop)?;
-        let (mut prior, mut rest) =
-            (self.prior(segment, inputs), inputs.definitions.iter().peekable());
-        for (doc, score) in docs.iter().zip(&mut scores) {
-            while rest.next_if(|definition| definition.doc < *doc).is_some() {}
-            let share = rest.next_if(|it| it.doc == *doc).map_or(0.0, |it| it.share);
-            *score =
-                self.parameters.words * *score + self.of_definition(share, *score) + prior.of(*doc);
-        }
+        let gain = |it: &Definition| {
+            let place = docs.binary_search(&it.doc).ok()?;
+            Some((place, self.of_definition(it.share, scores[place])))
+        };
+        let gains: Vec<_> = inputs.definitions.iter().filter_map(gain).collect();
+        scores.iter_mut().for_each(|fit| *fit *= self.parameters.words);
+        gains.into_iter().for_each(|(place, gain)| scores[place] += gain);
+        self.prior(segment, inputs).add_to(docs, &mut scores);
         Ok(scores)
     }
 

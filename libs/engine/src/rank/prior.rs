@@ -5,7 +5,10 @@ use super::{
     cover::Identifiers,
     doc_facts::{DocFacts, LARGEST},
 };
-use crate::{RankingParameters, Segment, Signal, docs::flag, path::role, snapshot::LiveSegment};
+use crate::{
+    RankingParameters, Segment, Signal, bit_set::BitSet, docs::flag, path::role,
+    snapshot::LiveSegment,
+};
 use ax_model::RepositoryFacts;
 
 /// The rank from which on a repository has the full weight.
@@ -35,12 +38,13 @@ impl RepositoryPrior {
 /// The repositories of a segment by number, as far as `docs` are of them. A segment may have a hundred thousand.
 pub(super) fn repositories(
     part: &LiveSegment,
-    docs: &[u32],
+    docs: &BitSet,
     asked: &Asked<'_>,
 ) -> Vec<RepositoryPrior> {
     let (all, mut priors) = (&part.segment.docs, Vec::new());
-    let docs = if all.strings.repos.len() == 1 { &docs[..docs.len().min(1)] } else { docs };
-    for repo in docs.iter().map(|doc| DocFacts::of(&part.segment, *doc).repo as usize) {
+    let (most, mut last) = (if all.strings.repos.len() == 1 { 1 } else { usize::MAX }, None);
+    let repos = docs.iter().take(most).map(|doc| DocFacts::of(&part.segment, doc).repo as usize);
+    for repo in repos.filter(|repo| last.replace(*repo) != Some(*repo)) {
         priors.resize(priors.len().max(repo + 1), None);
         priors[repo].get_or_insert_with(|| {
             let name = &all.strings.repos[repo];
@@ -67,8 +71,6 @@ pub(super) struct Prior<'a> {
     today: u32,
     /// The roles that the query asks for, which lose nothing.
     asked_roles: u8,
-    /// The last day and its youth, cached since files of one import have the same day.
-    last: (u16, f32),
 }
 
 impl<'a> Prior<'a> {
@@ -79,44 +81,68 @@ impl<'a> Prior<'a> {
         today: u32,
         asked_roles: u8,
     ) -> Self {
-        Self { segment, repositories, parameters, today, asked_roles, last: (0, 0.0) }
+        Self { segment, repositories, parameters, today, asked_roles }
     }
 
     /// The document's gains and losses, by parameter.
-    pub(super) fn signals(&mut self, doc: u32) -> Vec<Signal> {
-        let mut signals = Vec::new();
-        self.each(doc, |name, value| signals.push(Signal { name, value }));
-        signals
+    pub(super) fn signals(&self, doc: u32) -> Vec<Signal> {
+        let facts = DocFacts::of(self.segment, doc);
+        let [repository, recency, aside] = self.of_origin(facts);
+        let [size, depth] = self.of_place(facts);
+        let all = [repository, recency, size, aside].into_iter().chain(self.of_kind(facts));
+        all.chain([depth]).map(|(name, value)| Signal { name, value }).collect()
     }
 
-    /// The sum of the document's gains and losses.
-    pub(super) fn of(&mut self, doc: u32) -> f32 {
-        let mut sum = 0.0;
-        self.each(doc, |_, value| sum += value);
-        sum
+    /// Adds the gains and losses of each of `docs` to its score.
+    pub(super) fn add_to(&self, docs: &[u32], scores: &mut [f32]) {
+        let sum = |signals: &[(&str, f32)]| signals.iter().map(|it| it.1).sum::<f32>();
+        // neighbours are mostly of one repository and day
+        let (mut origin, mut kinds) = ((None, 0.0), [f32::NAN; DocFacts::NUM_KINDS]);
+        for (doc, score) in docs.iter().zip(scores) {
+            let facts = DocFacts::of(self.segment, *doc);
+            if origin.0 != Some((facts.repo, facts.day)) {
+                origin = (Some((facts.repo, facts.day)), sum(&self.of_origin(facts)));
+            }
+            let kind = &mut kinds[facts.kind()];
+            if kind.is_nan() {
+                *kind = sum(&self.of_kind(facts));
+            }
+            let [size, depth] = self.of_place(facts);
+            *score += origin.1 + *kind + (size.1 + depth.1);
+        }
+    }
+
+    #[inline(never)]
+    fn of_origin(&self, facts: DocFacts) -> [(&'static str, f32); 3] {
+        let repository = self.repositories.get(facts.repo as usize).copied().unwrap_or_default();
+        [
+            ("repository", self.parameters.repository * repository.weight),
+            ("recency", self.parameters.recency * youth(facts.day.into(), self.today)),
+            ("aside_loss", -self.parameters.aside_loss * f32::from(repository.is_aside)),
+        ]
+    }
+
+    #[inline(never)]
+    fn of_kind(&self, facts: DocFacts) -> [(&'static str, f32); 6] {
+        let has = |bit: u8| f32::from(facts.flags & bit != 0);
+        let is = |role: u8| f32::from(facts.roles & !self.asked_roles & role != 0);
+        let parameters = self.parameters;
+        [
+            ("test_loss", -parameters.test_loss * is(role::TEST)),
+            ("example_loss", -parameters.example_loss * is(role::EXAMPLE)),
+            ("prose_loss", -parameters.prose_loss * is(role::PROSE)),
+            ("stub_loss", -parameters.stub_loss * is(role::STUB)),
+            ("vendored_loss", -parameters.vendored_loss * has(flag::VENDORED)),
+            ("generated_loss", -parameters.generated_loss * has(flag::GENERATED)),
+        ]
     }
 
     #[inline]
-    fn each(&mut self, doc: u32, mut found: impl FnMut(&'static str, f32)) {
-        let (facts, parameters) = (DocFacts::of(self.segment, doc), self.parameters);
-        let one_if = |holds: bool| f32::from(u8::from(holds));
-        let has = |bit: u8| one_if(facts.flags & bit != 0);
-        let is = |role: u8| one_if(facts.roles & !self.asked_roles & role != 0);
-        let repository = self.repositories.get(facts.repo as usize).copied().unwrap_or_default();
-        if self.last.0 != facts.day {
-            self.last = (facts.day, youth(facts.day.into(), self.today));
-        }
-        found("repository", parameters.repository * repository.weight);
-        found("recency", parameters.recency * self.last.1);
-        found("size", parameters.size * f32::from(facts.size) * (1.0 / f32::from(LARGEST)));
-        found("aside_loss", -parameters.aside_loss * one_if(repository.is_aside));
-        found("test_loss", -parameters.test_loss * is(role::TEST));
-        found("example_loss", -parameters.example_loss * is(role::EXAMPLE));
-        found("prose_loss", -parameters.prose_loss * is(role::PROSE));
-        found("stub_loss", -parameters.stub_loss * is(role::STUB));
-        found("vendored_loss", -parameters.vendored_loss * has(flag::VENDORED));
-        found("generated_loss", -parameters.generated_loss * has(flag::GENERATED));
-        found("depth_loss", -parameters.depth_loss * f32::from(facts.depth));
+    fn of_place(&self, facts: DocFacts) -> [(&'static str, f32); 2] {
+        [
+            ("size", self.parameters.size * f32::from(facts.size) * (1.0 / f32::from(LARGEST))),
+            ("depth_loss", -self.parameters.depth_loss * f32::from(facts.depth)),
+        ]
     }
 }
 

@@ -6,7 +6,7 @@ use super::{
     stop_poller::StopPoller,
 };
 use crate::{
-    EngineError, Result, Segment, Step, Stop,
+    EngineError, Result, Step, Stop,
     bit_set::BitSet,
     grams::{GramIndex, Units},
     languages,
@@ -14,6 +14,7 @@ use crate::{
     snapshot::LiveSegment,
 };
 use ax_query::{Matcher, grams::GramQuery};
+use std::ops::Range;
 
 /// Runs of names searched between two checks of the time.
 const UNITS_PER_CHECK: usize = 128;
@@ -26,7 +27,7 @@ const UNITS_PER_BLOCK: u64 = 256;
 /// Names of repositories matched between two checks of the time.
 const NAMES_PER_CHECK: usize = 64;
 
-/// Bytes of candidate blocks kept per segment for all patterns together. For further patterns, all blocks are
+/// Bytes of the sets of candidates kept per segment for all patterns together. For further patterns, all blocks are
 /// candidates.
 const MAX_BLOCK_BYTES: usize = 64 << 20;
 /// Bytes of matches in names kept per segment. A query that needs more is refused.
@@ -40,11 +41,20 @@ pub(super) struct SymbolHit {
     pub(super) end: u32,
 }
 
+/// Where a text pattern may match in a segment. `None` is for anywhere.
+#[derive(Debug, Default)]
+pub(super) struct TextCandidates {
+    /// Blocks, or documents if the pattern may span lines.
+    units: Option<BitSet>,
+    /// The documents in whose paths it may.
+    paths: Option<BitSet>,
+}
+
 /// A plan applied to one segment.
 #[derive(Debug)]
 pub(super) struct SegmentPlan {
-    /// Per text pattern: the blocks that may match, or the documents if it may span lines.
-    pub(super) texts: Vec<Units>,
+    /// Per text pattern.
+    pub(super) texts: Vec<TextCandidates>,
     /// Per symbol pattern: its matches, in order of document and place.
     pub(super) symbols: Vec<Vec<SymbolHit>>,
     /// Per filter and number of the repository: whether it matches.
@@ -73,7 +83,7 @@ impl SegmentPlan {
         stop: &Stop,
         explain: bool,
     ) -> Result<(Self, BitSet)> {
-        let none = || Units::Some(Vec::new());
+        let none = || TextCandidates { units: Some(BitSet::none(0)), paths: None };
         let strings = &part.segment.docs.strings;
         let matching = |atom: &RepoAtom<'_>| {
             let mut late = stop.is_due(); // checked per filter, as there may be a thousand
@@ -217,11 +227,10 @@ impl CandidateSelector<'_> {
             }
             PlanNode::Text(i) => {
                 let estimated = segment.content_grams.estimate(&self.plan.texts[*i].grams)?;
-                let left = match &self.this.texts[*i] {
-                    Units::All => estimated,
-                    Units::Some(units) => units.len() as u64,
-                };
-                Some((estimated, left))
+                Some((
+                    estimated,
+                    self.this.texts[*i].units.as_ref().map_or(estimated, BitSet::count),
+                ))
             }
             PlanNode::Symbol(i) => {
                 let grams = &self.plan.symbols[*i].grams;
@@ -269,29 +278,35 @@ impl CandidateSelector<'_> {
     fn choose_text(&mut self, i: usize, within: &BitSet) -> Result<Found> {
         let (segment, atom) = (&self.part.segment, &self.plan.texts[i]);
         if self.is_read_sooner(within, &atom.grams)? {
-            self.this.texts[i] = Units::All;
+            self.this.texts[i] = TextCandidates::default();
             return Ok(Found { docs: within.clone(), exact: false });
         }
-        let owner = |block: u32| segment.blocks.doc(block);
+        let (num_docs, mut found) = (segment.docs.num(), TextCandidates::default());
         let units = if atom.multi_line {
             self.part.docs_with(&atom.grams)?
         } else {
             self.part.blocks_with(&atom.grams)?
         };
-        let mut docs = BitSet::none(segment.docs.num());
-        match &units {
-            Units::All => docs = within.clone(),
-            Units::Some(found) if atom.multi_line => found.iter().for_each(|doc| docs.insert(*doc)),
-            Units::Some(blocks) => blocks.iter().for_each(|block| docs.insert(owner(*block))),
-        }
+        let mut docs = match units {
+            Units::All => within.clone(),
+            Units::Some(docs) if atom.multi_line => {
+                found.units.insert(BitSet::of_ascending(num_docs, docs)).clone()
+            }
+            Units::Some(blocks) => {
+                found.units =
+                    Some(BitSet::of_ascending(segment.blocks.num(), blocks.iter().copied()));
+                BitSet::of_ascending(num_docs, blocks.iter().map(|it| segment.blocks.doc(*it)))
+            }
+        };
         if atom.in_path {
-            self.add_paths(&atom.grams, within, &mut docs)?;
+            found.paths = self.paths_with(&atom.grams)?;
+            docs.union(found.paths.as_ref().unwrap_or(within));
         }
         docs.intersect(within);
-        if let Units::Some(found) = &units {
-            self.block_bytes += size_of_val(found.as_slice());
-        }
-        self.this.texts[i] = if self.block_bytes > MAX_BLOCK_BYTES { Units::All } else { units };
+        let sets = found.units.iter().chain(&found.paths);
+        self.block_bytes += sets.map(|set| set.len() as usize / 8).sum::<usize>();
+        let is_kept = self.block_bytes <= MAX_BLOCK_BYTES;
+        self.this.texts[i] = if is_kept { found } else { TextCandidates::default() };
         Ok(Found { docs, exact: false })
     }
 
@@ -310,17 +325,13 @@ impl CandidateSelector<'_> {
         }))
     }
 
-    /// Adds the documents whose paths may match.
-    fn add_paths(&self, grams: &GramQuery, within: &BitSet, docs: &mut BitSet) -> Result<()> {
+    /// The documents whose paths may match; `None` if all may.
+    fn paths_with(&self, grams: &GramQuery) -> Result<Option<BitSet>> {
+        let Units::Some(keys) = self.part.keys_with(grams)? else { return Ok(None) };
         let segment = &self.part.segment;
-        match self.part.keys_with(grams)? {
-            Units::All => docs.union(within),
-            Units::Some(keys) => {
-                let of_keys = keys.iter().flat_map(|key| segment.keys.docs(*key));
-                of_keys.for_each(|doc| docs.insert(doc));
-            }
-        }
-        Ok(())
+        let mut docs = BitSet::none(segment.docs.num());
+        keys.iter().flat_map(|key| segment.keys.docs(*key)).for_each(|doc| docs.insert(doc));
+        Ok(Some(docs))
     }
 
     fn choose_symbol(&mut self, i: usize, within: &BitSet) -> Result<Found> {
@@ -402,28 +413,38 @@ fn filtered(within: &BitSet, holds: impl FnMut(u32) -> bool) -> Found {
     Found { docs, exact: true }
 }
 
-impl SegmentPlan {
-    /// The blocks of a document that may match a text pattern.
-    pub(super) fn candidate_blocks(&self, i: usize, segment: &Segment, doc: u32) -> Vec<u32> {
-        let of_doc = segment.blocks_of(doc);
-        match &self.texts[i] {
-            Units::All => of_doc.collect(),
-            Units::Some(blocks) => {
-                let start = blocks.partition_point(|block| *block < of_doc.start);
-                let of_doc = blocks[start..].iter().take_while(|block| **block < of_doc.end);
-                of_doc.copied().collect()
-            }
-        }
+impl TextCandidates {
+    /// Those of `blocks` that may match, with up to `at_once` neighbours joined.
+    pub(super) fn runs(
+        &self,
+        mut blocks: Range<u32>,
+        at_once: u32,
+    ) -> impl Iterator<Item = Range<u32>> {
+        std::iter::from_fn(move || {
+            let (start, end) = match &self.units {
+                None => (blocks.next()?, blocks.end),
+                Some(units) => {
+                    let start = units.first_in(blocks.clone())?;
+                    let most = blocks.end.min(start.saturating_add(at_once));
+                    (start, (start + 1..most).find(|it| !units.has(*it)).unwrap_or(most))
+                }
+            };
+            blocks.start = end.min(start.saturating_add(at_once));
+            Some(start..blocks.start)
+        })
     }
 
     /// Whether the document is a candidate of a pattern that may span lines.
-    pub(super) fn may_hold(&self, i: usize, doc: u32) -> bool {
-        match &self.texts[i] {
-            Units::All => true,
-            Units::Some(docs) => docs.binary_search(&doc).is_ok(),
-        }
+    pub(super) fn may_hold(&self, doc: u32) -> bool {
+        self.units.as_ref().is_none_or(|docs| docs.has(doc))
     }
 
+    pub(super) fn may_be_in_path(&self, doc: u32) -> bool {
+        self.paths.as_ref().is_none_or(|docs| docs.has(doc))
+    }
+}
+
+impl SegmentPlan {
     /// The matches of a symbol pattern in one document.
     pub(super) fn symbols_of(&self, i: usize, doc: u32) -> &[SymbolHit] {
         let hits = &self.symbols[i];

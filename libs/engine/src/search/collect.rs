@@ -5,6 +5,7 @@
 
 use super::{
     finder::{Finder, FinderCache},
+    literal::Match,
     stop_poller::StopPoller,
 };
 use memchr::memchr;
@@ -64,6 +65,7 @@ impl Collected {
         self.spans.dedup();
     }
 
+    #[inline]
     fn add_line(&mut self, end: usize) {
         if self.lines.last().is_none_or(|last| (*last as usize) < end) {
             self.lines.push(end as u32);
@@ -72,6 +74,7 @@ impl Collected {
     }
 
     /// Adds a match. Returns false if the rest of its line need not be searched.
+    #[inline]
     fn add_span(&mut self, start: usize, end: usize, max_lines: usize) -> bool {
         if self.lines.len() > max_lines || self.on_line == MAX_SPANS_PER_LINE {
             return false;
@@ -117,6 +120,16 @@ pub(super) fn collect_lines(
     poller: &StopPoller<'_>,
     found: &mut Collected,
 ) {
+    if let Finder::Ascii(literal) = finder {
+        let from = range.start;
+        return literal.each::<true>(&text[range], poller, |Match { start, end, line_end }| {
+            found.add_line(from + line_end);
+            let has_room = || found.add_span(from + start, from + end, limits.max_lines);
+            (!limits.first_only)
+                .then(has_room)
+                .map(|has_room| if has_room { end } else { line_end + 1 })
+        });
+    }
     if limits.max_lines == 0 {
         return count_lines(finder, cache, text, range, limits, poller, found);
     }

@@ -118,6 +118,17 @@ impl<'q> Plan<'q> {
         }
     }
 
+    /// The pattern that is looked for first in every text, if there is one that stays within a line.
+    pub(super) fn first_text(&self) -> Option<usize> {
+        let nodes = match &self.root {
+            PlanNode::And(nodes) => nodes.as_slice(),
+            root => std::slice::from_ref(root),
+        };
+        let first =
+            nodes.iter().find_map(|it| if let PlanNode::Text(i) = it { Some(*i) } else { None });
+        first.filter(|i| !self.texts[*i].multi_line)
+    }
+
     /// Describes how each pattern is searched for, in the order of the query.
     pub(super) fn patterns(&self) -> Vec<PlannedPattern> {
         let (mut texts, mut symbols, mut files) =

@@ -9,8 +9,7 @@ use super::{
     scratch::Scratch,
     stop_poller::StopPoller,
 };
-use crate::{Result, Segment};
-use std::ops::Range;
+use crate::{Result, Segment, prefetch::prefetch};
 
 /// One document under evaluation.
 pub(super) struct Document<'a, 's> {
@@ -19,12 +18,21 @@ pub(super) struct Document<'a, 's> {
     pub(super) plan: &'a SegmentPlan,
     pub(super) doc: u32,
     pub(super) text: &'a [u8],
-    pub(super) path: &'a [u8],
     /// The most lines whose matches are kept.
     pub(super) max_lines: usize,
 }
 
 impl Search<'_> {
+    /// Has the processor load what is read first of a candidate, while the one before it is verified.
+    pub(super) fn announce(&self, candidate: &Candidate) {
+        let Some(i) = self.plan.first_text() else { return };
+        let (part, doc) = (candidate.part as usize, candidate.doc);
+        let segment = &*self.snapshot.parts[part].segment;
+        if let Some(run) = self.parts[part].texts[i].runs(segment.blocks_of(doc), 1).next() {
+            prefetch(segment.block_text(run.start));
+        }
+    }
+
     /// Verifies one candidate. Returns `None` if the search is stopped.
     pub(super) fn evaluate(
         &self,
@@ -43,7 +51,6 @@ impl Search<'_> {
             plan: &self.parts[part],
             doc,
             text: segment.text(doc),
-            path: segment.keys.path(segment.docs.key(doc)),
             max_lines: match self.options.count_only {
                 true => 0,
                 false => self.options.max_lines_per_file.max(RANKED_LINES),
@@ -144,12 +151,12 @@ impl Document<'_, '_> {
 
     fn path_matches(&self, i: usize, scratch: &mut Scratch, keep: bool) -> bool {
         let atom = &self.search.plan.texts[i];
-        if !atom.in_path {
+        if !atom.in_path || !self.plan.texts[i].may_be_in_path(self.doc) {
             return false;
         }
         let stop = || self.search.is_cut();
         let (cache, poller) = (&mut scratch.text_caches[i], StopPoller::new(&stop));
-        let found = atom.finder.find_some(cache, self.path, &poller);
+        let found = atom.finder.find_some(cache, self.path(), &poller);
         if let (Some((start, end)), true) = (found, keep) {
             scratch.path_ranges.push((start as u32, end as u32));
         }
@@ -169,36 +176,31 @@ impl Document<'_, '_> {
         let poller = StopPoller::new(&stop);
         found.clear();
         if atom.multi_line {
-            if self.plan.may_hold(i, self.doc) && !self.search.is_cut() {
+            if self.plan.texts[i].may_hold(self.doc) && !self.search.is_cut() {
                 scratch.tally.num_bytes += self.text.len() as u64;
                 collect_text(&atom.finder, cache, self.text, limits, &poller, found);
             }
             return;
         }
-        let blocks = self.plan.candidate_blocks(i, self.segment, self.doc);
-        for range in self.ranges(&blocks, atom.finder.blocks_at_once()) {
+        let blocks = self.segment.blocks_of(self.doc);
+        let mut runs = self.plan.texts[i].runs(blocks, atom.finder.blocks_at_once()).peekable();
+        let text_start = self.segment.docs.text(self.doc).start;
+        while let Some(run) = runs.next() {
             if self.search.is_cut() || (limits.first_only && !found.lines.is_empty()) {
                 return;
             }
+            runs.peek().inspect(|next| prefetch(self.segment.block_text(next.start)));
+            let start_of = |block: u32| self.segment.blocks.start(block) - text_start;
+            let range = start_of(run.start)..start_of(run.end);
             scratch.tally.num_bytes += range.len() as u64;
-            if !atom.finder.may_be_in(&self.text[range.clone()]) {
-                continue;
+            if atom.finder.may_be_in(&self.text[range.clone()]) {
+                collect_lines(&atom.finder, cache, self.text, range, limits, &poller, found);
             }
-            collect_lines(&atom.finder, cache, self.text, range, limits, &poller, found);
         }
     }
 
-    /// The blocks as ranges of the text, with up to `at_once` neighbours joined.
-    fn ranges(&self, blocks: &[u32], at_once: u32) -> Vec<Range<usize>> {
-        let text_start = self.segment.docs.text(self.doc).start;
-        let bytes = |block: u32| {
-            let range = self.segment.blocks.range(block);
-            range.start - text_start..range.end - text_start
-        };
-        let together = blocks.chunk_by(|a, b| a + 1 == *b && !b.is_multiple_of(at_once));
-        together
-            .filter_map(|run| Some(bytes(*run.first()?).start..bytes(*run.last()?).end))
-            .collect()
+    pub(super) fn path(&self) -> &[u8] {
+        self.segment.keys.path(self.segment.docs.key(self.doc))
     }
 
     fn symbol_matches(
@@ -225,10 +227,11 @@ impl Document<'_, '_> {
         let atom = &self.search.plan.files[i];
         let stop = || self.search.is_cut();
         let (cache, poller) = (&mut scratch.file_caches[i], StopPoller::new(&stop));
-        if atom.finder.find(cache, self.path, 0, self.path.len(), &poller).is_none() {
+        let path = self.path();
+        if atom.finder.find(cache, path, 0, path.len(), &poller).is_none() {
             return false;
         }
-        if keep && let Some((start, end)) = atom.finder.find_some(cache, self.path, &poller) {
+        if keep && let Some((start, end)) = atom.finder.find_some(cache, path, &poller) {
             scratch.path_ranges.push((start as u32, end as u32));
         }
         true

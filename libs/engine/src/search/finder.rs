@@ -1,8 +1,8 @@
 //! Finds one pattern in bytes.
 
 use super::{
-    case_insensitive::CaseInsensitiveFinder,
     interruptible_regex::{InterruptibleCache, InterruptibleRegex},
+    literal::LiteralFinder,
     required_bytes::RequiredBytes,
     stop_poller::{StopPoller, WORK_PER_CHECK},
 };
@@ -33,9 +33,10 @@ const MAX_BLOCKS: u64 = 64;
 /// since a text may have bytes that are not UTF-8.
 #[derive(Debug)]
 pub(super) enum Finder {
-    Literal(Box<memmem::Finder<'static>>),
-    /// A literal in either case.
-    CaseInsensitive(Box<CaseInsensitiveFinder>),
+    /// Any bytes, as they are written.
+    Bytes(Box<memmem::Finder<'static>>),
+    /// The usual literal: short, and in ASCII.
+    Ascii(Box<LiteralFinder>),
     Regex(Box<RegexFinder>),
 }
 
@@ -63,8 +64,8 @@ impl Finder {
     /// Describes the method for users.
     pub(super) fn method(&self) -> &'static str {
         match self {
-            Self::Literal(_) => "literal",
-            Self::CaseInsensitive(_) => "literal in either case",
+            Self::Ascii(literal) if literal.ignores_case() => "literal in either case",
+            Self::Ascii(_) | Self::Bytes(_) => "literal",
             Self::Regex(_) => "regular expression",
         }
     }
@@ -80,14 +81,17 @@ impl Finder {
         if let Some(literal) = literal.filter(|_| pattern.case_sensitive()) {
             return Ok(Self::literal(literal));
         }
-        if let Some(folded) = literal.and_then(CaseInsensitiveFinder::new) {
-            return Ok(Self::CaseInsensitive(Box::new(folded)));
+        if let Some(folded) = literal.and_then(LiteralFinder::in_either_case) {
+            return Ok(Self::Ascii(Box::new(folded)));
         }
         Ok(Self::Regex(Box::new(RegexFinder::new(pattern.hir(), num)?)))
     }
 
     fn literal(literal: &[u8]) -> Self {
-        Self::Literal(Box::new(memmem::Finder::new(literal).into_owned()))
+        match LiteralFinder::as_written(literal) {
+            Some(finder) => Self::Ascii(Box::new(finder)),
+            None => Self::Bytes(Box::new(memmem::Finder::new(literal).into_owned())),
+        }
     }
 
     /// Compiles a filter on names.
@@ -99,7 +103,7 @@ impl Finder {
     /// How many blocks may be searched at once, so that time limits are checked often enough.
     pub(super) fn blocks_at_once(&self) -> u32 {
         let weight = match self {
-            Self::Literal(_) | Self::CaseInsensitive(_) => 1,
+            Self::Bytes(_) | Self::Ascii(_) => 1,
             Self::Regex(expression) => expression.weight,
         };
         (WORK_PER_CHECK / BLOCK_BYTES / weight).clamp(1, MAX_BLOCKS) as u32
@@ -108,7 +112,7 @@ impl Finder {
     /// Returns false if a quick check rules out a match within `text`.
     pub(super) fn may_be_in(&self, text: &[u8]) -> bool {
         match self {
-            Self::Literal(_) | Self::CaseInsensitive(_) => true,
+            Self::Bytes(_) | Self::Ascii(_) => true,
             Self::Regex(expression) => {
                 expression.required.as_ref().is_none_or(|required| required.is_in(text))
             }
@@ -126,7 +130,7 @@ impl Finder {
         poller: &StopPoller<'_>,
     ) -> Option<usize> {
         match self {
-            Self::Literal(_) | Self::CaseInsensitive(_) => {
+            Self::Bytes(_) | Self::Ascii(_) => {
                 self.find(caches, text, start, end, poller).map(|(_, to)| to)
             }
             Self::Regex(expression) => expression.find_on_line(caches, text, start, end, poller),
@@ -162,12 +166,12 @@ impl Finder {
         poller: &StopPoller<'_>,
     ) -> Option<(usize, usize)> {
         match self {
-            Self::Literal(finder) => {
+            Self::Bytes(finder) => {
                 let at = start + finder.find(&text[start..end])?;
                 Some((at, at + finder.needle().len()))
             }
-            Self::CaseInsensitive(folded) => {
-                let (from, to) = folded.find(&text[start..end], poller)?;
+            Self::Ascii(literal) => {
+                let (from, to) = literal.find(&text[start..end], poller)?;
                 Some((start + from, start + to))
             }
             Self::Regex(expression) => expression.find(caches, text, start, end, poller),

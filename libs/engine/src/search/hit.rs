@@ -1,15 +1,17 @@
 //! Builds the result for a document that matches: its score and the lines to show.
 
 use super::{
-    Candidate, Search, best_lines::lines_with_all, evaluate::Document, scratch::Scratch,
-    snippets::show,
+    Candidate, Search,
+    best_lines::lines_with_all,
+    evaluate::Document,
+    scratch::Scratch,
+    snippets::{line_at, show},
 };
 use crate::{
     FileHit, LineHit, Result,
     rank::{Matched, Spans},
 };
 use ax_model::{BlobId, DocKey};
-use memchr::memchr_iter;
 use std::{cmp, sync::atomic::Ordering};
 
 /// A document that matches.
@@ -44,6 +46,9 @@ impl Hit {
 
 /// Cuts the hits to `max_lines` matched lines in all. Returns whether there were more.
 pub(super) fn cut(hits: &mut Vec<Hit>, max_lines: usize) -> bool {
+    if max_lines == usize::MAX {
+        return false;
+    }
     let mut left = max_lines;
     for i in 0..hits.len() {
         let num_shown = hits[i].num_shown();
@@ -94,7 +99,7 @@ impl Search<'_> {
         let late = document.late_matches(shown, found, &together, text_caches);
         let late: Vec<Spans<'_>> = late.iter().flatten().map(|it| &it.spans[..]).collect();
         let spans: Vec<Spans<'_>> = shown.iter().map(|one| found[*one].ranked()).collect();
-        let (path, text, num_required) = (document.path, document.text, self.plan.num_required());
+        let (path, text, num_required) = (document.path(), document.text, self.plan.num_required());
         let matched = Matched { path, text, patterns: &spans, late: &late, num_required };
         let added = ranking.signals_of_matches(segment, doc, inputs, &matched);
         let score = candidate.score + added.iter().map(|signal| signal.value).sum::<f32>();
@@ -124,7 +129,6 @@ impl Search<'_> {
         let part = &self.snapshot.parts[candidate.part as usize];
         let record = document.segment.docs.record(document.doc)?;
         let definition = document.plan.definition(document.doc).filter(|_| !lines.is_empty());
-        let before = definition.and_then(|start| document.text.get(..start as usize));
         Ok(FileHit {
             key: document.segment.keys.decode(record.key)?,
             branches: part.branches_to_show(document.doc),
@@ -133,7 +137,7 @@ impl Search<'_> {
             score: f64::from(candidate.score),
             lines,
             num_matched_lines,
-            definition_line: before.map_or(0, |text| memchr_iter(b'\n', text).count() as u64 + 1),
+            definition_line: definition.map_or(0, |at| line_at(document.segment, document.doc, at)),
             num_bytes: document.segment.docs.num_bytes(document.doc),
             committed_at_ms: record.committed_at_ms,
             path_ranges: path_ranges.to_vec(),

@@ -11,7 +11,6 @@
 
 mod best_lines;
 mod candidates;
-pub(crate) mod case_insensitive;
 mod collect;
 mod compile;
 mod evaluate;
@@ -19,10 +18,12 @@ pub(crate) mod finder;
 mod hit;
 mod interruptible_regex;
 mod lanes;
+pub(crate) mod literal;
 mod order;
 pub(crate) mod path_filter;
 mod pike_vm;
 mod probes;
+mod queue;
 mod required_bytes;
 mod scratch;
 mod snippets;
@@ -33,11 +34,12 @@ use crate::{
     ExplainedSegment, Explanation, GroupBy, GroupCount, Result, SearchOptions, SearchOutcome,
     Snapshot, Stop, activity::SEARCHES, rank::Ranking, snapshot::LiveSegment,
 };
-use ax_query::Query;
+use ax_query::{Query, Sort};
 use candidates::SegmentPlan;
 use compile::{Plan, TextAtom};
 use hit::Hit;
 use lanes::{LongLane, QUICK, Turn};
+use queue::{Candidate, Queue, Scored};
 use rayon::prelude::*;
 use scratch::{Scratch, Tally};
 use std::{
@@ -66,16 +68,6 @@ const SEQUENTIAL_BYTES: usize = 256 << 10;
 const CROWDED_BYTES: usize = 16 << 20;
 /// For so long the calling thread chooses candidates alone, for the same reason.
 const SEQUENTIAL_TIME: Duration = Duration::from_micros(300);
-
-/// A document that may match.
-#[derive(Debug, Clone, Copy)]
-struct Candidate {
-    /// Its place in the order asked for, lowest first. All are equal if that is by score.
-    rank: u64,
-    score: f32,
-    part: u32,
-    doc: u32,
-}
 
 /// The result of a job.
 #[derive(Default)]
@@ -170,9 +162,9 @@ impl Snapshot {
 
 impl<'a> Search<'a> {
     /// Chooses and scores the candidates of all parts.
-    fn choose(&mut self) -> Result<Vec<Candidate>> {
+    fn choose(&mut self) -> Result<Queue> {
         let (this, began) = (&*self, Instant::now());
-        let choose = |i: usize| this.choose_in(i, &this.snapshot.parts[i]);
+        let choose = |i: usize| this.choose_in(&this.snapshot.parts[i]);
         // the newest first: they are the smallest, and show whether the others are worth more threads
         let (mut left, mut chosen) = (self.snapshot.parts.len(), Vec::new());
         while left > 0
@@ -184,39 +176,35 @@ impl<'a> Search<'a> {
         if left > 0 {
             chosen.extend((0..left).into_par_iter().rev().map(choose).collect::<Result<Vec<_>>>()?);
         }
-        let mut found = Vec::with_capacity(chosen.iter().flatten().map(|it| it.1.len()).sum());
-        for (plan, candidates) in chosen.into_iter().rev().map_while(|chosen| chosen) {
-            self.parts.push(plan);
-            found.extend(candidates);
-        }
-        if !self.options.count_only {
-            order::rank(&mut found, self.snapshot, self.options.sort, self.stop);
-        }
-        Ok(found)
+        let scored;
+        (self.parts, scored) = chosen.into_iter().rev().map_while(|chosen| chosen).unzip();
+        Ok(match self.options {
+            SearchOptions { count_only: true, .. } => Queue::ranked(scored, |_| {}),
+            SearchOptions { sort: Sort::Relevance, limit: ..MAX_ROUND, .. } => {
+                Queue::by_score(scored)
+            }
+            SearchOptions { sort, .. } => {
+                Queue::ranked(scored, |all| order::rank(all, self.snapshot, *sort, self.stop))
+            }
+        })
     }
 
     /// Chooses the candidates of one part; `None` if the search is stopped.
-    fn choose_in(
-        &self,
-        i: usize,
-        part: &LiveSegment,
-    ) -> Result<Option<(SegmentPlan, Vec<Candidate>)>> {
+    fn choose_in(&self, part: &LiveSegment) -> Result<Option<(SegmentPlan, Scored)>> {
         if self.is_stopped() {
             return Ok(None);
         }
-        let (mut plan, docs) = SegmentPlan::new(self.plan, part, self.stop, self.options.explain)?;
-        let docs: Vec<u32> = docs.iter().collect();
+        let (mut plan, chosen) =
+            SegmentPlan::new(self.plan, part, self.stop, self.options.explain)?;
+        let docs = chosen.to_vec();
         let scores = if docs.is_empty() || self.options.count_only {
             vec![0.0; docs.len()]
         } else {
             let ranking = self.ranking()?;
-            plan.ranking_inputs = ranking.look_up(part, &docs)?;
+            plan.ranking_inputs = ranking.look_up(part, &chosen)?;
             ranking.score(&part.segment, &docs, &plan.ranking_inputs, self.stop)?
         };
-        let scored = docs.into_iter().zip(scores);
-        let part = i as u32;
-        let candidates = scored.map(|(doc, score)| Candidate { rank: 0, score, part, doc });
-        Ok(Some((plan, candidates.collect())))
+        Ok(Some((plan, Scored { docs, scores })))
     }
 
     fn ranking(&self) -> Result<&Ranking<'a>> {
@@ -229,11 +217,10 @@ impl<'a> Search<'a> {
     }
 
     /// Verifies candidates in rounds until more match than the limit.
-    fn verify(&self, mut candidates: Vec<Candidate>) -> Result<SearchOutcome> {
+    fn verify(&self, mut rest: Queue) -> Result<SearchOutcome> {
         let (limit, max_lines) = (self.options.limit, self.options.max_lines);
         let (mut hits, mut num_lines): (Vec<Hit>, usize) = (Vec::new(), 0);
         let mut tally = Tally::default();
-        let mut rest = candidates.as_mut_slice();
         let mut round = limit.saturating_add(1).clamp(FIRST_ROUND, MAX_ROUND);
         if max_lines < usize::MAX && !self.options.count_only {
             round = FIRST_ROUND; // it is not known how many files have so many lines
@@ -246,14 +233,12 @@ impl<'a> Search<'a> {
         let is_enough =
             |num_hits, num_lines| num_hits >= least && (num_hits > limit || num_lines > max_lines);
         let is_over = |hits: &[Hit], num_lines| is_enough(hits.len(), num_lines) || self.is_full();
-        while !rest.is_empty() && !is_over(&hits, num_lines) && !self.is_stopped() {
-            let (best, others) = take_best(rest, round);
-            for done in self.round(best, &mut turn)? {
+        while rest.len() > 0 && !is_over(&hits, num_lines) && !self.is_stopped() {
+            for done in self.round(rest.take(round), &mut turn)? {
                 tally.add(&done.tally);
                 num_lines += done.hits.iter().map(Hit::num_shown).sum::<usize>();
                 hits.extend(done.hits);
             }
-            rest = others;
             round = (round * 2).min(MAX_ROUND);
         }
         if is_masked && is_enough(hits.len(), num_lines) {
@@ -319,6 +304,7 @@ impl<'a> Search<'a> {
             if self.is_full() {
                 break;
             }
+            candidates.get(i + 1).inspect(|next| self.announce(next));
             let over = i > 0 && turn.is_some_and(Turn::is_over);
             let hit = if over { None } else { self.evaluate(candidate, &mut scratch)? };
             if hit.is_none() && (over || self.was_cut()) {
@@ -433,25 +419,10 @@ impl<'a> Search<'a> {
     }
 }
 
-/// Moves the `num` best candidates to the front, and splits there.
-fn take_best(candidates: &mut [Candidate], num: usize) -> (&mut [Candidate], &mut [Candidate]) {
-    if num >= candidates.len() {
-        // all are verified in one round, and hits are sorted afterwards
-        return candidates.split_at_mut(candidates.len());
-    }
-    candidates.select_nth_unstable_by(num, better);
-    candidates.split_at_mut(num)
-}
-
-fn better(a: &Candidate, b: &Candidate) -> std::cmp::Ordering {
-    let by_score = b.score.total_cmp(&a.score);
-    a.rank.cmp(&b.rank).then(by_score).then((a.part, a.doc).cmp(&(b.part, b.doc)))
-}
-
 /// Keeps the hits that verifying one candidate at a time would have found until they are enough.
 fn keep_first(hits: &mut Vec<Hit>, is_enough: impl Fn(usize, usize) -> bool) {
     let as_candidate = |hit: &Hit| Candidate { score: hit.first_score, ..hit.candidate };
-    hits.sort_unstable_by(|a, b| better(&as_candidate(a), &as_candidate(b)));
+    hits.sort_unstable_by(|a, b| Candidate::order(&as_candidate(a), &as_candidate(b)));
     let (mut num_hits, mut num_lines) = (0, 0);
     hits.retain(|hit| {
         let is_kept = !is_enough(num_hits, num_lines);

@@ -55,7 +55,8 @@ impl PathFilter {
                 break;
             }
             let is_put = segment.keys.kind(key) == KeyKind::Put;
-            if is_put && self.is_match(&mut cache, segment.keys.path(key), &poller) {
+            let is_wanted = is_put && within.first_in(segment.keys.docs(key)).is_some();
+            if is_wanted && self.is_match(&mut cache, segment.keys.path(key), &poller) {
                 segment.keys.docs(key).for_each(|doc| docs.insert(doc));
             }
         }

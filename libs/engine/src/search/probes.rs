@@ -6,10 +6,10 @@ pub(super) const LANES: usize = 64;
 /// A byte of a literal to look for.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Probe {
-    offset: usize,
-    byte: u8,
-    /// The bit that makes a letter lower case; 0 for other bytes.
-    fold: u8,
+    pub(super) offset: usize,
+    pub(super) byte: u8,
+    /// The bit that makes a letter lower case; 0 where case matters, and for other bytes.
+    pub(super) fold: u8,
 }
 
 /// What makes a place worth a look.
@@ -22,27 +22,62 @@ pub(super) struct Probes {
 }
 
 impl Probe {
-    /// Of a literal in lower case.
-    pub(super) fn of(needle: &[u8], offset: usize) -> Self {
-        let byte = needle[offset];
-        Self { offset, byte, fold: if byte.is_ascii_lowercase() { 0x20 } else { 0 } }
-    }
-
     #[inline(always)]
     pub(super) fn is(self, byte: u8) -> bool {
         byte | self.fold == self.byte
     }
 
     #[inline(always)]
-    fn sees(self, text: &[u8], start: usize) -> Option<&[u8; LANES]> {
-        text.get(start + self.offset..)?.first_chunk()
+    fn sees(self, text: &[u8], start: usize, end: usize) -> Option<&[[u8; LANES]]> {
+        Some(text.get(start + self.offset..end + self.offset)?.as_chunks().0)
+    }
+}
+
+impl Probes {
+    /// Finds the first [`LANES`] places from `start` on of which some are worth a look, among `num_places`. Returns the
+    /// first of them, and a bit for each. The text has at least [`LANES`] places.
+    #[inline(always)]
+    pub(super) fn next(
+        &self,
+        vectors: impl Vectors,
+        text: &[u8],
+        start: usize,
+        num_places: usize,
+    ) -> Option<(usize, u64)> {
+        let [p, q, r] = self.bytes;
+        let [a, b, c] = [
+            p.sees(text, start, num_places)?,
+            q.sees(text, start, num_places)?,
+            r.sees(text, start, num_places)?,
+        ];
+        let mut at = start;
+        for ((a, b), c) in a.iter().zip(b).zip(c) {
+            match vectors.hits(self, [a, b, c]) {
+                0 => at += LANES,
+                hits => return Some((at, hits)),
+            }
+        }
+        // the last places are checked together with some before them
+        let last = num_places.checked_sub(LANES).filter(|_| at < num_places)?;
+        let [a, b, c] = [
+            p.sees(text, last, num_places)?,
+            q.sees(text, last, num_places)?,
+            r.sees(text, last, num_places)?,
+        ];
+        Some((at, vectors.hits(self, [a.first()?, b.first()?, c.first()?]) >> (at - last)))
     }
 }
 
 /// The instructions of a processor.
 pub(super) trait Vectors: Copy {
-    /// A bit for each of the places from `start` on that is worth a look; `None` if the text ends too soon.
-    fn hits(self, probes: &Probes, text: &[u8], start: usize) -> Option<u64>;
+    /// A bit for each place that is worth a look. `seen` has the bytes at the offset of each probe.
+    fn hits(self, probes: &Probes, seen: [&[u8; LANES]; 3]) -> u64;
+
+    /// The first line feed of a text, or its end.
+    #[inline(always)]
+    fn line_end(self, text: &[u8]) -> usize {
+        memchr::memchr(b'\n', text).unwrap_or(text.len())
+    }
 }
 
 /// Written so that the compiler uses the vectors that every processor of its kind has.
@@ -51,9 +86,8 @@ pub(super) struct Portable;
 
 impl Vectors for Portable {
     #[inline(always)]
-    fn hits(self, probes: &Probes, text: &[u8], start: usize) -> Option<u64> {
+    fn hits(self, probes: &Probes, [a, b, c]: [&[u8; LANES]; 3]) -> u64 {
         let ([p, q, r], [one, other]) = (probes.bytes, probes.partners);
-        let (a, b, c) = (p.sees(text, start)?, q.sees(text, start)?, r.sees(text, start)?);
         let (mut hits, mut any) = ([0; LANES], 0);
         for i in 0..LANES {
             hits[i] =
@@ -61,25 +95,36 @@ impl Vectors for Portable {
             any |= hits[i];
         }
         if any == 0 {
-            return Some(0);
+            return 0;
         }
         // the product has the lowest bits of eight bytes in its highest byte
         let bits =
             |eight: &[u8; 8]| u64::from_le_bytes(*eight).wrapping_mul(0x0102_0408_1020_4080) >> 56;
-        Some(hits.as_chunks().0.iter().rev().fold(0, |all, eight| all << 8 | bits(eight)))
+        hits.as_chunks().0.iter().rev().fold(0, |all, eight| all << 8 | bits(eight))
     }
 }
 
 #[cfg(target_arch = "x86_64")]
 impl Vectors for pulp::x86::V3 {
     #[inline(always)]
-    fn hits(self, probes: &Probes, text: &[u8], start: usize) -> Option<u64> {
+    fn line_end(self, text: &[u8]) -> usize {
+        let (chunks, feeds) = (text.as_chunks::<32>().0, self.avx._mm256_set1_epi8(b'\n' as i8));
+        for (i, chunk) in chunks.iter().enumerate() {
+            let found = self.avx2._mm256_cmpeq_epi8(pulp::cast(*chunk), feeds);
+            match self.avx2._mm256_movemask_epi8(found) {
+                0 => {}
+                found => return 32 * i + found.trailing_zeros() as usize,
+            }
+        }
+        32 * chunks.len() + Portable.line_end(&text[32 * chunks.len()..])
+    }
+
+    #[inline(always)]
+    fn hits(self, probes: &Probes, [a, b, c]: [&[u8; LANES]; 3]) -> u64 {
+        use crate::prefetch::AHEAD;
         use std::arch::x86_64::{__m256i, _MM_HINT_T0};
-        /// The processor does not read ahead into the next page by itself.
-        const AHEAD: usize = 1024;
 
         let ([p, q, r], [one, other], avx2) = (probes.bytes, probes.partners, self.avx2);
-        let (a, b, c) = (p.sees(text, start)?, q.sees(text, start)?, r.sees(text, start)?);
         self.sse._mm_prefetch::<_MM_HINT_T0>(a.as_ptr().wrapping_add(AHEAD).cast());
         let (a, b, c): ([__m256i; 2], [__m256i; 2], [__m256i; 2]) =
             (pulp::cast(*a), pulp::cast(*b), pulp::cast(*c));
@@ -105,6 +150,6 @@ impl Vectors for pulp::x86::V3 {
             hits |= u64::from(avx2._mm256_movemask_epi8(avx2._mm256_or_si256(all, partner)) as u32)
                 << (32 * i);
         }
-        Some(hits)
+        hits
     }
 }

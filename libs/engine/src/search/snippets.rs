@@ -21,17 +21,19 @@ pub(super) fn show(
 ) -> Vec<LineHit> {
     let text = segment.text(doc);
     let mut numbers = LineNumbers::new(segment, doc);
-    let mut shown: Vec<LineHit> = Vec::new();
-    let ends = found.lines.iter().take(options.max_lines_per_file).map(|end| *end as usize);
-    let mut spans = found.spans.as_slice();
-    let matched: Vec<Line> = ends.map(|end| numbers.line_ending_at(text, end)).collect();
-    for (i, line) in matched.iter().enumerate() {
-        add_before(text, line, options, &mut shown);
-        spans = from_line(line, spans);
-        let ranges = ranges_on(line, spans);
-        shown.push(line_hit(text, line, &ranges, options.max_line_bytes));
-        let next = matched.get(i + 1).map_or(u64::MAX, |next| next.number);
-        add_after(text, line, next, options, &mut shown);
+    let ends = found.lines.iter().take(options.max_lines_per_file);
+    let (mut shown, mut spans) = (Vec::with_capacity(ends.len()), found.spans.as_slice());
+    let mut matched = ends.map(|end| numbers.line_ending_at(text, *end as usize)).peekable();
+    while let Some(line) = matched.next() {
+        spans = from_line(&line, spans);
+        if options.context_lines > 0 {
+            add_before(text, &line, options, &mut shown);
+        }
+        shown.push(line_hit(text, &line, ranges_on(&line, spans), options.max_line_bytes));
+        if options.context_lines > 0 {
+            let next = matched.peek().map_or(u64::MAX, |next| next.number);
+            add_after(text, &line, next, options, &mut shown);
+        }
     }
     shown
 }
@@ -43,7 +45,7 @@ pub(super) fn show_all(text: &[u8], found: &Collected, max_line_bytes: usize) ->
         line.number += memchr_iter(b'\n', &text[line.range.end..end]).count() as u64;
         line.range = memrchr(b'\n', &text[..end]).map_or(0, |at| at + 1)..end;
         spans = from_line(&line, spans);
-        line_hit(text, &line, &ranges_on(&line, spans), max_line_bytes)
+        line_hit(text, &line, ranges_on(&line, spans), max_line_bytes)
     };
     found.lines.iter().map(|end| *end as usize).map(show).collect()
 }
@@ -54,10 +56,10 @@ fn from_line<'a>(line: &Line, spans: &'a [(u32, u32)]) -> &'a [(u32, u32)] {
 }
 
 /// The parts of `spans` on a line, relative to its start. Overlapping ones are merged.
-fn ranges_on(line: &Line, spans: &[(u32, u32)]) -> Vec<(usize, usize)> {
-    let Range { start, end } = line.range;
-    let mut ranges: Vec<(usize, usize)> = Vec::new();
-    for (from, to) in spans.iter().map(|(from, to)| (*from as usize, *to as usize)) {
+fn ranges_on(line: &Line, spans: &[(u32, u32)]) -> Vec<(u32, u32)> {
+    let (start, end) = (line.range.start as u32, line.range.end as u32);
+    let mut ranges: Vec<(u32, u32)> = Vec::with_capacity(1);
+    for (from, to) in spans.iter().copied() {
         if from > end {
             break;
         }
@@ -82,7 +84,7 @@ fn add_before(text: &[u8], line: &Line, options: &SearchOptions, shown: &mut Vec
         let end = first.range.start - 1;
         let start = memrchr(b'\n', &text[..end]).map_or(0, |at| at + 1);
         first = Line { range: start..end, number: first.number - 1 };
-        before.push(line_hit(text, &first, &[], options.max_line_bytes));
+        before.push(line_hit(text, &first, Vec::new(), options.max_line_bytes));
     }
     shown.extend(before.into_iter().rev());
 }
@@ -103,24 +105,26 @@ fn add_after(
         }
         let end = memchr(b'\n', &text[start..]).map_or(text.len(), |len| start + len);
         last = Line { range: start..end, number: last.number + 1 };
-        shown.push(line_hit(text, &last, &[], options.max_line_bytes));
+        shown.push(line_hit(text, &last, Vec::new(), options.max_line_bytes));
     }
 }
 
-fn line_hit(text: &[u8], line: &Line, ranges: &[(usize, usize)], max_bytes: usize) -> LineHit {
+fn line_hit(text: &[u8], line: &Line, ranges: Vec<(u32, u32)>, max_bytes: usize) -> LineHit {
     let bytes = &text[line.range.clone()];
-    let window = window(bytes, ranges.first().copied(), max_bytes);
-    let cut = window != (0..bytes.len());
-    if !cut && bytes.is_ascii() {
-        let ranges = ranges.iter().map(|(from, to)| (*from as u32, *to as u32)).collect();
-        let text = String::from_utf8(bytes.to_vec()).unwrap_or_default();
-        return LineHit { number: line.number, text, ranges, cut };
+    if bytes.len() <= max_bytes
+        && let Ok(text) = str::from_utf8(bytes)
+        && ranges.iter().all(|(from, to)| text.get(*from as usize..*to as usize).is_some())
+    {
+        return LineHit { number: line.number, text: text.to_owned(), ranges, cut: false };
     }
-    let within = ranges.iter().filter(|(from, to)| *from <= window.end && *to >= window.start);
+    let ranges = ranges.iter().map(|(from, to)| (*from as usize, *to as usize));
+    let window = window(bytes, ranges.clone().next(), max_bytes);
+    let cut = window != (0..bytes.len());
+    let within = ranges.filter(|(from, to)| *from <= window.end && *to >= window.start);
     let ranges: Vec<(usize, usize)> = within
         .map(|(from, to)| {
             let clip = |at: usize| at.clamp(window.start, window.end) - window.start;
-            (clip(*from), clip(*to))
+            (clip(from), clip(to))
         })
         .collect();
     let (text, ranges) = to_text(&bytes[window], &ranges);
@@ -190,12 +194,23 @@ fn to_text(bytes: &[u8], ranges: &[(usize, usize)]) -> (String, Vec<(u32, u32)>)
     (text, ranges)
 }
 
+/// The number of the line that a place of a document's text is on; 0 behind the text.
+pub(super) fn line_at(segment: &Segment, doc: u32, place: u32) -> u64 {
+    let (text, place) = (segment.text(doc), place as usize);
+    if place > text.len() {
+        0
+    } else {
+        LineNumbers::new(segment, doc).line_ending_at(text, place).number
+    }
+}
+
 /// Finds the numbers of ascending lines. Reads only the blocks that they are in.
 struct LineNumbers<'a> {
     segment: &'a Segment,
+    /// From the one behind that of the last line.
     blocks: Range<u32>,
     text_start: usize,
-    /// The start of the last line, and the number of line feeds before it.
+    /// The end of the last line, and the number of line feeds before it.
     known: (usize, u64),
 }
 
@@ -207,25 +222,17 @@ impl<'a> LineNumbers<'a> {
 
     fn line_ending_at(&mut self, text: &[u8], end: usize) -> Line {
         let start = memrchr(b'\n', &text[..end]).map_or(0, |at| at + 1);
-        let block = self.block_of(start);
-        let block_start = self.segment.blocks.range(block).start.saturating_sub(self.text_start);
-        if block_start > self.known.0 {
-            self.known = (block_start, u64::from(self.segment.blocks.line(block)));
+        let (blocks, mut entered) = (&self.segment.blocks, None);
+        while !self.blocks.is_empty() && blocks.start(self.blocks.start) <= self.text_start + start
+        {
+            entered = self.blocks.next();
+        }
+        if let Some(block) = entered {
+            self.known = (blocks.start(block) - self.text_start, blocks.line(block).into());
         }
         let feeds = memchr_iter(b'\n', &text[self.known.0.min(start)..start]).count() as u64;
-        self.known = (start, self.known.1 + feeds);
+        self.known = (end, self.known.1 + feeds);
         Line { range: start..end, number: self.known.1 + 1 }
-    }
-
-    /// The last block that starts at or before `place`.
-    fn block_of(&self, place: usize) -> u32 {
-        let (mut low, mut high) = (self.blocks.start, self.blocks.end);
-        while low + 1 < high {
-            let middle = low + (high - low) / 2;
-            let starts_before = self.segment.blocks.range(middle).start <= self.text_start + place;
-            if starts_before { low = middle } else { high = middle }
-        }
-        low
     }
 }
 

@@ -23,6 +23,7 @@ impl<'a> StopPoller<'a> {
     }
 
     /// Counts `work`. Returns false if a check is due and the search has to stop.
+    #[inline]
     pub(super) fn may_continue(&self, work: u64) -> bool {
         if let Some(left) = self.left.get().checked_sub(work) {
             self.left.set(left);

@@ -18,10 +18,12 @@
 
 mod reader;
 mod run;
+mod sieve;
 mod writer;
 
 pub(crate) use reader::{StoredName, Symbols};
 pub(crate) use run::NameRun;
+pub(crate) use sieve::Sieve;
 pub(crate) use writer::SymbolsBuilder;
 
 /// The field of the trigram index.

@@ -190,7 +190,7 @@ pub(crate) struct Unit<'a> {
 
 /// The rest of a run in its stored form.
 pub(super) struct Entries<'a> {
-    text: &'a [u8],
+    pub(super) text: &'a [u8],
     places: &'a [u8],
     /// The next name's place among all names in order.
     pub(super) next: u32,
@@ -230,6 +230,7 @@ impl Unit<'_> {
 
 impl<'a> Entries<'a> {
     /// Reads the next name; `None` after the last one. `previous_len` is the length of the name before.
+    #[inline(always)]
     pub(super) fn next_entry(&mut self, previous_len: usize) -> Result<Option<Entry<'a>>> {
         if self.text.is_empty() {
             return Ok(None);
@@ -238,6 +239,7 @@ impl<'a> Entries<'a> {
         self.read(previous_len).ok_or_else(|| corrupt("a name is cut")).map(Some)
     }
 
+    #[inline(always)]
     fn read(&mut self, previous_len: usize) -> Option<Entry<'a>> {
         let (shared, len) = (leb128::read(&mut self.text)? as usize, leb128::read(&mut self.text)?);
         let (rest, after) = self.text.split_at_checked(len as usize)?;
@@ -268,6 +270,7 @@ impl StoredName<'_> {
     }
 }
 
+#[inline(always)]
 fn read_place(rest: &mut &[u8], previous: u32) -> Option<DefinitionPlace> {
     let doc = previous.checked_add(leb128::read(rest)?)?;
     let start = leb128::read(rest)?;

@@ -8,6 +8,7 @@ use crate::{
     leb128,
     sections::SectionWriter,
 };
+use rayon::prelude::*;
 use rustc_hash::{FxHashMap, FxHasher};
 use std::{hash::Hasher, path::Path};
 
@@ -98,7 +99,8 @@ impl Names {
 
     fn in_order(&self) -> Vec<u32> {
         let mut order: Vec<u32> = (0..self.ends.len() as u32).collect();
-        order.sort_unstable_by(|a, b| self.get(*a).cmp(self.get(*b)));
+        // by merging: names that came together lie together
+        order.par_sort_by(|a, b| self.get(*a).cmp(self.get(*b)));
         order
     }
 }

@@ -26,9 +26,11 @@ pub(super) struct LineStream<'a> {
 
 impl TokenStream for LineStream<'_> {
     fn advance(&mut self) -> bool {
-        let Some((line, rest)) = self.rest.split_once('\n') else {
+        // words are too short for a quicker search to pay
+        let Some(len) = self.rest.bytes().position(|byte| byte == b'\n') else {
             return false;
         };
+        let (line, rest) = (&self.rest[..len], &self.rest[len + 1..]);
         self.token.text.clear();
         self.token.text.push_str(line);
         self.rest = rest;

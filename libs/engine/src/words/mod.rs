@@ -16,10 +16,11 @@ use crate::{
 };
 use line_tokenizer::LineTokenizer;
 use section_directory::SectionDirectory;
-use std::path::Path;
+use std::{path::Path, sync::Arc};
 use tantivy::{
-    Index, IndexBuilder, IndexSettings, SegmentReader, TantivyDocument,
+    Index, IndexBuilder, IndexSettings, InvertedIndexReader, SegmentReader, TantivyDocument,
     directory::{Directory, RamDirectory},
+    fieldnorm::FieldNormReader,
     indexer::SingleSegmentIndexWriter,
     schema::{Field, IndexRecordOption, Schema, TextFieldIndexing, TextOptions},
     store::Compressor,
@@ -131,8 +132,15 @@ impl BuiltWordIndex {
 
 /// The index of a mapped segment.
 pub(crate) struct WordIndex {
-    pub(crate) reader: SegmentReader,
+    /// By the numbers of the fields. tantivy would look them up for each word.
+    readers: Vec<FieldReader>,
     pub(crate) fields: Fields,
+}
+
+/// One field of it.
+pub(crate) struct FieldReader {
+    pub(crate) index: Arc<InvertedIndexReader>,
+    pub(crate) lengths: FieldNormReader,
 }
 
 impl WordIndex {
@@ -152,12 +160,22 @@ impl WordIndex {
         if u64::from(reader.max_doc()) != sections.footer().num_docs {
             return Err(EngineError::corrupt("index", "has another number of documents"));
         }
-        Ok(Self { reader, fields })
+        let open = |(field, _)| {
+            let (index, lengths) =
+                (reader.inverted_index(field)?, reader.get_fieldnorms_reader(field)?);
+            Ok(FieldReader { index, lengths })
+        };
+        Ok(Self { readers: expected.fields().map(open).collect::<Result<_>>()?, fields })
+    }
+
+    /// The reader of one of its `fields`.
+    pub(crate) fn field(&self, field: Field) -> &FieldReader {
+        &self.readers[field.field_id() as usize]
     }
 }
 
 impl std::fmt::Debug for WordIndex {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "WordIndex({} documents)", self.reader.max_doc())
+        write!(f, "WordIndex({} documents)", self.field(self.fields.text).lengths.num_docs())
     }
 }

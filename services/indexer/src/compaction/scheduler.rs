@@ -11,15 +11,18 @@ use super::{
 };
 use crate::{IndexerConfig, IndexerError};
 use ax_engine::MergePolicy;
-use ax_model::{Manifest, SegmentEntry, SegmentId, ShardId};
+use ax_model::{Manifest, Offset, SegmentEntry, SegmentId, ShardId};
 use ax_store::ShardStore;
 use ax_telemetry::Panicked;
-use std::{future::pending, pin::Pin, sync::Arc};
+use std::{future::pending, pin::Pin, sync::Arc, time::Duration};
 use tokio::{
     sync::{AcquireError, OwnedSemaphorePermit, Semaphore},
     task::JoinHandle,
     time::Instant,
 };
+
+/// Without changes for so long, a shard merges what [`ax_engine::plan_settling`] says.
+const QUIET: Duration = Duration::from_secs(10);
 
 /// Runs at most one merge or expunging at a time for a shard, and beside it the parsing of at most one segment.
 pub(crate) struct Scheduler {
@@ -38,7 +41,9 @@ pub(crate) struct Scheduler {
     /// read would else keep the rest from being merged.
     expunging: Work,
     parsing: Work,
-    /// When the next work that failed may be retried.
+    /// The position of the shard, and since when it has had it.
+    quiet: Option<(Offset, Instant)>,
+    /// When the next work that failed may be retried, or the shard will have been quiet for long enough.
     retry_at: Option<Instant>,
 }
 
@@ -74,6 +79,7 @@ impl Scheduler {
             merging: Work::new("merge", shard),
             expunging: Work::new("expunge", shard),
             parsing: Work::new("parse", shard),
+            quiet: None,
             retry_at: None,
         }
     }
@@ -101,8 +107,30 @@ impl Scheduler {
         if self.parsing.running.is_none() {
             self.start_parsing(manifest, permit, now);
         }
+        let settles_at = self.start_settling(manifest, now);
         let retries = self.works().map(|work| work.backoff.next_retry(now));
-        self.retry_at = retries.into_iter().flatten().min();
+        self.retry_at = retries.into_iter().flatten().chain(settles_at).min();
+    }
+
+    /// Merges further if the shard is quiet and nothing else is to be done. Returns when it will be, if it is not yet.
+    fn start_settling(&mut self, manifest: &Manifest, now: Instant) -> Option<Instant> {
+        let entries = manifest.growing();
+        let position = entries.last()?.range.to;
+        let since = self.quiet.filter(|it| it.0 == position).map_or(now, |it| it.1);
+        self.quiet = Some((position, since));
+        if self.is_running() || self.queued.is_some() {
+            return None;
+        }
+        let range = ax_engine::plan_settling(entries, &self.policy)?;
+        if entries[range.clone()].iter().any(|entry| self.merging.is_waiting(&entry.id, now)) {
+            return None;
+        }
+        if now < since + QUIET {
+            return Some(since + QUIET);
+        }
+        let job = Job { range, parse: false, analysers: None };
+        self.merging.running = Some(self.start(manifest, job, None));
+        None
     }
 
     fn works(&self) -> [&Work; 3] {
@@ -261,9 +289,8 @@ async fn until_due(at: Option<Instant>, analysers: &mut AnalyserWatch) {
 mod tests {
     use super::*;
     use crate::compaction::{entry, manifest};
-    use ax_model::{Epoch, Offset, OffsetRange};
+    use ax_model::{Epoch, OffsetRange};
     use ax_store::{LocalSegmentSources, Store, StoreConfig};
-    use std::time::Duration;
     use tempfile::TempDir;
     use tokio::time::timeout;
 
@@ -338,6 +365,27 @@ mod tests {
         assert!(scheduler.retry_at.is_some());
         scheduler.retry_at = Some(Instant::now());
         assert!(scheduler.next().await.unwrap().is_none(), "it is time to look again");
+    }
+
+    #[tokio::test]
+    async fn a_shard_settles_once_it_has_been_quiet() {
+        let (mut scheduler, _config, _folder) = scheduler().await;
+        scheduler.policy.expunge_percent = u64::MAX;
+        let pass_time = |it: &mut Scheduler| it.quiet.as_mut().unwrap().1 -= QUIET;
+        let mut entries = vec![entry("a", 20 << 20), entry("b", 20 << 20)];
+        scheduler.start_due(&manifest(entries.clone()));
+        pass_time(&mut scheduler);
+        let (range, changed) = (OffsetRange { from: Offset(1), to: Offset(99) }, Instant::now());
+        entries.push(SegmentEntry { range, ..entry("c", 1) });
+        scheduler.start_due(&manifest(entries.clone()));
+        assert!(!scheduler.is_running(), "a change begins the wait anew");
+        assert!(scheduler.retry_at.unwrap() >= changed + QUIET);
+        pass_time(&mut scheduler);
+        scheduler.start_due(&manifest(entries.clone()));
+        assert_eq!(scheduler.merging.running.as_ref().unwrap().parts, ids(&entries));
+        assert!(scheduler.next().await.unwrap().is_none(), "it fails");
+        scheduler.start_due(&manifest(entries));
+        assert!(!scheduler.is_running() && scheduler.retry_at.is_some(), "it waits");
     }
 
     /// What broke: a newer segment that expunging could not read kept all of them from being merged.

@@ -29,6 +29,7 @@ mod plugins;
 mod repos;
 mod search;
 mod search_body;
+mod search_json;
 mod security_headers;
 mod serve;
 mod shards;

@@ -4,11 +4,12 @@ use super::{
     Call,
     error::{FaultBody, HttpFault},
     params::Params,
-    search_body::{AnswerBody, FileBody, SummaryBody},
+    search_body::{FileBody, SummaryBody},
+    search_json::json_of,
     trace::RequestId,
 };
 use crate::response_budget::Reader;
-use ax_model::{Code, Fault};
+use ax_model::Fault;
 use ax_proto::search::{SearchEvent, SearchOptions, SearchRequest, search_event};
 use axum::{
     Extension,
@@ -43,14 +44,7 @@ pub(super) async fn search(
     RawQuery(raw): RawQuery,
 ) -> Result<impl IntoResponse, HttpFault> {
     let request = request_of(&Params::strict(raw.as_deref(), PARAMETERS)?, request_id)?;
-    let answer = AnswerBody::from(state.root.search(request).await?);
-    // Axum's `Json` takes longer: its buffer grows from nothing, and is written through a trait.
-    let lines = answer.files.iter().flat_map(|file| &file.lines);
-    let guess =
-        1024 + 512 * answer.files.len() + lines.map(|line| line.text.len() + 64).sum::<usize>();
-    let mut json = Vec::with_capacity(guess);
-    serde_json::to_writer(&mut json, &answer)
-        .map_err(|error| Fault::new(Code::Internal, error.to_string()))?;
+    let json = json_of(state.root.search(request).await?).await?;
     Ok(([(CONTENT_TYPE, "application/json")], json))
 }
 

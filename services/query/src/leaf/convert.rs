@@ -10,7 +10,7 @@ use ax_proto::search as pb;
 pub(super) fn reply(mut outcome: SearchOutcome, shard: ShardId) -> ShardReply {
     let files = std::mem::take(&mut outcome.files).into_iter();
     let files = files.map(|hit| file_match(hit, shard.0)).collect();
-    ShardReply { files, summary: summary(&outcome, shard) }
+    ShardReply::new(files, summary(&outcome, shard))
 }
 
 fn summary(outcome: &SearchOutcome, shard: ShardId) -> pb::LeafSummary {

@@ -14,7 +14,7 @@ pub(crate) use service::span_of;
 
 use crate::{
     grpc_error::LeafError,
-    peers::{Leaves, Peer, ReplyBuilder, ShardQuestion, ShardReply, ShardSearch},
+    peers::{Leaves, Peer, ShardQuestion, ShardReply, ShardSearch},
     query_parsing,
     ranking::{ActiveRanking, Ranking},
     result_cache::{RankingInputs, ResultCache, ResultKey, is_cacheable},
@@ -31,7 +31,7 @@ use ax_proto::search::{
     SearchOptions as Wanted, ShardAnswer,
 };
 use ax_query::{OutputOptions, Query, Select};
-use ax_telemetry::blocking;
+use ax_telemetry::blocking_briefly;
 use masks::Masks;
 use parking_lot::Mutex;
 use std::{
@@ -147,11 +147,12 @@ impl Leaf {
             let on_long = LongSearchCallback::new(move || drop(released.lock().take()));
             let work = move |snapshot: &Snapshot, stop: &Stop| {
                 let _permit = permit;
-                snapshot.search(&query, &options, stop)
+                snapshot
+                    .search(&query, &options, stop)
+                    .map(|outcome| convert::reply(outcome, shard))
             };
             match self.run_engine(&view, readable, Some(deadline), Some(on_long), work).await? {
-                Ok((outcome, of_set)) => {
-                    let mut reply = convert::reply(outcome, shard);
+                Ok((mut reply, of_set)) => {
                     reply.summary.answer = of_set;
                     if let Some((results, key)) = cache_entry
                         && is_cacheable(&reply.summary, &view.answer(&self.node_id))
@@ -197,7 +198,8 @@ impl Leaf {
         let cancel = CancelOnDrop(Arc::default());
         let stop = Stop { deadline, cancel: Some(cancel.0.clone()), on_long };
         let (view, masks, readable) = (view.clone(), self.masks.clone(), readable.clone());
-        Ok(blocking(move || masks.within(view.snapshot(), &readable, |it| work(it, &stop))).await?)
+        Ok(blocking_briefly(move || masks.within(view.snapshot(), &readable, |it| work(it, &stop)))
+            .await?)
     }
 
     async fn list_shard(&self, request: ListRequest) -> Result<ListResponse, Fault> {
@@ -242,9 +244,7 @@ impl Leaves for Leaf {
         max_bytes: usize,
     ) -> Result<ShardReply, LeafError> {
         let reply = self.run_search(Some(search.query), search.request).await?;
-        let mut builder = ReplyBuilder::new(max_bytes);
-        reply.files.into_iter().for_each(|file| builder.push(file));
-        Ok(builder.finish(reply.summary))
+        Ok(reply.within(max_bytes))
     }
 
     async fn list(

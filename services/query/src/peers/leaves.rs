@@ -73,6 +73,9 @@ pub struct ShardReply {
     /// Counts and where the answer came from.
     #[prost(message, required, tag = "2")]
     pub summary: LeafSummary,
+    /// The sum of the files' encoded lengths. It takes long to count, so that this is done once, where they are made.
+    #[prost(uint64, tag = "3")]
+    pub file_bytes: u64,
 }
 
 /// The calls that a root makes to leaves, in this process or on another node.
@@ -257,6 +260,24 @@ impl Leaves for GrpcLeaves {
     }
 }
 
+impl ShardReply {
+    /// Counts the bytes of the files.
+    pub fn new(files: Vec<FileMatch>, summary: LeafSummary) -> Self {
+        let file_bytes = files.iter().map(|file| file.encoded_len() as u64).sum();
+        Self { files, summary, file_bytes }
+    }
+
+    /// The best files that fit into `max_bytes`.
+    pub(crate) fn within(self, max_bytes: usize) -> Self {
+        if self.file_bytes <= max_bytes as u64 {
+            return self;
+        }
+        let mut builder = ReplyBuilder::new(max_bytes);
+        self.files.into_iter().for_each(|file| builder.push(file));
+        builder.finish(self.summary)
+    }
+}
+
 /// Collects one shard's files up to a number of bytes.
 pub struct ReplyBuilder {
     reply: ShardReply,
@@ -278,6 +299,7 @@ impl ReplyBuilder {
             return;
         }
         self.bytes_left -= num_bytes;
+        self.reply.file_bytes += num_bytes as u64;
         self.reply.files.push(file);
     }
 

@@ -28,7 +28,7 @@ fn key(query: &str) -> ResultKey {
 fn reply(num_bytes: usize) -> ShardReply {
     let file = FileMatch { path: "x".repeat(num_bytes), ..Default::default() };
     let summary = LeafSummary { num_files: 1, ..Default::default() };
-    ShardReply { files: vec![file], summary }
+    ShardReply::new(vec![file], summary)
 }
 
 /// A clock that moves only when a test moves it.

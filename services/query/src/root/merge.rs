@@ -48,14 +48,14 @@ pub(super) fn best_files(
 ) -> (Vec<FileMatch>, bool) {
     let mut files: Vec<FileMatch> = replies.into_iter().flatten().collect();
     files.sort_by(|a, b| in_order(sort, a, b));
-    let fitting = files.iter().scan(0usize, |sum, file| {
-        *sum += prost::Message::encoded_len(file);
-        Some(*sum)
+    let fitting = files.iter().take(bounds.files).scan(bounds.bytes, |left, file| {
+        *left = left.checked_sub(prost::Message::encoded_len(file))?;
+        Some(())
     });
-    let keep = fitting.take_while(|sum| *sum <= bounds.bytes).count().min(bounds.files);
+    let keep = if bounds.bytes == usize::MAX { bounds.files } else { fitting.count() };
     let cut = files.len() > keep;
     files.truncate(keep);
-    let cut_within = cut_lines(&mut files, bounds.lines);
+    let cut_within = bounds.lines < usize::MAX && cut_lines(&mut files, bounds.lines);
     (files, cut || cut_within)
 }
 
@@ -220,7 +220,7 @@ mod tests {
         let answer = ShardAnswer { shard, position, manifest_version: 1, ..Default::default() };
         let summary =
             LeafSummary { answer: Some(answer), num_files: 2, num_lines: 3, ..Default::default() };
-        ShardReply { files: vec![], summary }
+        ShardReply::new(vec![], summary)
     }
 
     #[test]

@@ -284,22 +284,26 @@ impl Root {
         let (mut replies, mut reserved) = (Vec::new(), 0);
         let mut answers = std::pin::pin!(self.ask_shards(resolved));
         while let Some((shard, result)) = answers.next().await {
+            let bytes = result.as_ref().map_or(0, |reply| reply.file_bytes as usize);
             let files = builder.add(shard, check_request_fault(result)?);
-            let bytes = files.iter().map(Message::encoded_len).sum();
             reservation.grow(bytes)?;
             reserved += bytes;
             replies.push(files);
         }
         let max_bytes = self.inner.limits.requests.max_answer_bytes;
+        let max_bytes = if reserved <= max_bytes { usize::MAX } else { max_bytes }; // not counted again
         let (mut files, cut) = best_files(replies, resolved.sort, resolved.bounds(max_bytes));
         let advice = resolved.plugins.rank(&mut files, resolved).await;
         let cut = self.keep_closest(&mut files, resolved).await || cut;
         let size = |files: &[FileMatch]| files.iter().map(Message::encoded_len).sum::<usize>();
-        let kept = size(&files);
+        let is_changed = cut || resolved.plugins.num_ranked() > 0;
+        let kept = if is_changed { size(&files) } else { reserved };
         reservation.release(reserved.saturating_sub(kept));
         reservation.grow(kept.saturating_sub(reserved))?; // an explanation of rankers
-        self.add_line_of_place(&mut files, resolved).await;
-        reservation.grow(size(&files) - kept)?;
+        if resolved.place.is_some() {
+            self.add_line_of_place(&mut files, resolved).await;
+            reservation.grow(size(&files).saturating_sub(kept))?;
+        }
         builder.more(cut);
         Ok(SearchResponse {
             files,

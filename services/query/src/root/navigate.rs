@@ -313,7 +313,7 @@ impl ResolvedOptions {
 fn summary_of(answer: &NavigateResponse) -> ShardReply {
     let NavigateResponse { answer, more, timed_out, .. } = answer.clone();
     let summary = LeafSummary { answer, more, timed_out, ..Default::default() };
-    ShardReply { files: Vec::new(), summary }
+    ShardReply::new(Vec::new(), summary)
 }
 
 fn no_name(line: u64, column: u32) -> Fault {

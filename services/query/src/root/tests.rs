@@ -108,7 +108,7 @@ fn some_files(count: usize, shard: u32, node: &str) -> ShardReply {
     let answer = ShardAnswer { shard, position: 10, node: node.into(), ..Default::default() };
     let summary =
         LeafSummary { answer: Some(answer), num_files: count as u64, ..Default::default() };
-    ShardReply { files: vec![file; count], summary }
+    ShardReply::new(vec![file; count], summary)
 }
 
 const SHARDS: u32 = 6;
