@@ -60,7 +60,7 @@ pub fn blocking<T: Send + 'static>(
     async move { Ok(task.await?) }
 }
 
-/// The same as [`blocking`] for work of a millisecond or so that a client waits for, and that needs no runtime.
+/// The same as [`blocking`] for work that a client waits for, that takes milliseconds as a rule, and needs no runtime.
 pub fn blocking_briefly<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> impl Future<Output = Result<T, Panicked>> + Send {
@@ -68,6 +68,8 @@ pub fn blocking_briefly<T: Send + 'static>(
     static PERMITS: Semaphore = Semaphore::const_new(MAX_WARM_THREADS);
     // A runtime with one thread may have a simulated clock, which waits for its own threads only.
     let is_real = Handle::current().runtime_flavor() == RuntimeFlavor::MultiThread;
+    // Outside of a task this may be a thread in the background, whose priority a new one would keep for all later work.
+    let is_real = is_real && tokio::task::try_id().is_some();
     let (span, (done, outcome)) = (Span::current(), oneshot::channel());
     let other = match PERMITS.try_acquire().ok().filter(|_| is_real) {
         None => Ok(Some(blocking(work))),
@@ -129,14 +131,15 @@ mod tests {
     #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
     async fn brief_work_beyond_the_warm_threads_is_done_too() {
         let all = std::sync::Arc::new(std::sync::Barrier::new(MAX_WARM_THREADS + 2));
+        let is_warm = || std::thread::current().name() == Some("ax-search");
+        assert!(!blocking_briefly(is_warm).await.unwrap(), "outside of a task");
         let start = |_| {
             let all = all.clone();
-            blocking_briefly(move || {
-                (all.wait(), std::thread::current().name() == Some("ax-search")).1
-            })
+            async move { blocking_briefly(move || (all.wait(), is_warm()).1).await.unwrap() }
         };
         let mut num_warm = 0;
-        for work in (0..MAX_WARM_THREADS + 2).map(start).collect::<Vec<_>>() {
+        let in_tasks = (0..MAX_WARM_THREADS + 2).map(start).map(tokio::spawn);
+        for work in in_tasks.collect::<Vec<_>>() {
             num_warm += usize::from(work.await.unwrap());
         }
         assert!((1..=MAX_WARM_THREADS).contains(&num_warm), "{num_warm}");
@@ -160,10 +163,11 @@ mod tests {
             (fault.code, fault.message.as_str()),
             (Code::Internal, Code::Internal.meaning())
         );
-        assert!(
-            !blocking_briefly(|| panic!("briefly")).await.map(|()| 0).unwrap_err().is_cancelled
-        );
-        assert_eq!(blocking_briefly(|| 3).await.unwrap(), 3);
+        let in_task = tokio::spawn(async {
+            let panicked = blocking_briefly(|| panic!("briefly")).await.map(|()| 0).unwrap_err();
+            (panicked.is_cancelled, blocking_briefly(|| 3).await.unwrap())
+        });
+        assert_eq!(in_task.await.unwrap(), (false, 3));
         assert_eq!(try_blocking(|| Ok::<_, Fault>(1)).await.unwrap(), 1);
         let work = || -> Result<(), Fault> { panic!("again") };
         assert_eq!(try_blocking(work).await.unwrap_err().code, Code::Internal);

@@ -110,7 +110,7 @@ impl DefinitionSearch<'_> {
     /// Adds the definitions whose names have all of `words`. False, and adds none, if those are very many.
     fn collect(&self, words: &[&str], found: &mut Found) -> Result<bool> {
         found.num_before = found.places.len();
-        if words.is_empty() || words.len() > MAX_WORDS || words.concat().len() > Sieve::MAX_BYTES {
+        if words.is_empty() || words.len() > MAX_WORDS {
             return Ok(false);
         }
         let is_done = match &self.part.mask {
@@ -166,7 +166,7 @@ impl DefinitionSearch<'_> {
             let (mut is_seen, mut worth) = (false, None);
             named.each_place(|place| {
                 is_seen |= self.part.mask.as_ref().is_some_and(|it| it.docs.has(place.doc));
-                if self.docs.has(place.doc)
+                if self.counts(place.doc)
                     && let Some(worth) = *worth.get_or_insert_with(|| self.worth(named.name))
                 {
                     self.push(place, worth, found);
@@ -217,9 +217,14 @@ impl DefinitionSearch<'_> {
         }
     }
 
+    /// Within a mask all visible documents count towards [`MAX_PLACES`]: hidden ones have a say in which are candidates.
+    fn counts(&self, doc: u32) -> bool {
+        self.part.mask.as_ref().map_or(self.docs, |mask| &mask.docs).has(doc)
+    }
+
     fn push(&self, place: DefinitionPlace, worth: Worth, found: &mut Found) {
         let DefinitionPlace { doc, start, kind, .. } = place;
-        if found.places.len() < found.num_before + MAX_PLACES && self.docs.has(doc) {
+        if found.places.len() < found.num_before + MAX_PLACES && self.counts(doc) {
             let own = prior::own(self.repositories, &self.part.segment, doc);
             let of_query = self.asked.share(worth.identifiers, own);
             let share = worth.strength * of_query * found.kinds.get(kind as usize).unwrap_or(&0.0);

@@ -15,18 +15,20 @@ pub(crate) struct Sieve {
     /// After so many bytes: the places up to which a word has just been read, and all that have been so far.
     states: [(u64, u64); MAX_NAME_BYTES + 1],
     name: [u8; MAX_NAME_BYTES],
+    /// The words that the automaton has no room for. They are looked for in the names that it lets pass.
+    others: Vec<String>,
 }
 
 impl Sieve {
-    /// The most bytes of all words together.
-    pub(crate) const MAX_BYTES: usize = 64;
-
-    /// Of words with at most [`Self::MAX_BYTES`].
     pub(crate) fn new(words: &[&str]) -> Box<Self> {
         let (places, states) = ([0; 256], [(0, 0); MAX_NAME_BYTES + 1]);
-        let (mut this, mut at) =
-            (Box::new(Self { places, firsts: 0, lasts: 0, states, name: [0; MAX_NAME_BYTES] }), 0);
+        let (name, others, mut at) = ([0; MAX_NAME_BYTES], Vec::new(), 0);
+        let mut this = Box::new(Self { places, firsts: 0, lasts: 0, states, name, others });
         for word in words.iter().filter(|word| !word.is_empty()) {
+            if at + word.len() > u64::BITS as usize {
+                this.others.push((*word).to_owned());
+                continue;
+            }
             this.firsts |= 1 << at;
             for byte in word.bytes() {
                 let bit = 1 << at;
@@ -74,7 +76,11 @@ impl Sieve {
             ever |= now;
             (*state, *of_name) = ((now, ever), *byte);
         }
-        ever & self.lasts == self.lasts
+        let has = |word: &String| {
+            let mut places = self.name[..shared + rest.len()].windows(word.len());
+            places.any(|there| there.eq_ignore_ascii_case(word.as_bytes()))
+        };
+        ever & self.lasts == self.lasts && self.others.iter().all(has)
     }
 }
 
@@ -106,5 +112,7 @@ mod tests {
         let (long, name) = ("a".repeat(63), "A".repeat(MAX_NAME_BYTES - 1) + "b");
         assert!(Sieve::new(&[&long, "b"]).passes(0, name.as_bytes()));
         assert!(!Sieve::new(&[&long, "c"]).passes(0, name.as_bytes()));
+        let beyond = |word: &str| Sieve::new(&[&long, word]).passes(0, name.as_bytes());
+        assert!(beyond("ab") && beyond(&name.to_lowercase()) && !beyond("ba"));
     }
 }

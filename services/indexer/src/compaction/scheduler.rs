@@ -30,7 +30,7 @@ pub(crate) struct Scheduler {
     policy: MergePolicy,
     symbols: bool,
     analysers: AnalyserWatch,
-    /// Permits to parse, shared by all shards of the process.
+    /// Permits to parse or to settle, shared by all shards of the process.
     permits: Arc<Semaphore>,
     /// Our place in the queue for a permit. It is kept while anything is unparsed: a busy shard would else go to the
     /// end of the queue after each batch. The price: a permit that comes during a batch lies idle until its end.
@@ -89,7 +89,8 @@ impl Scheduler {
         self.works().iter().any(|work| work.running.is_some())
     }
 
-    /// Starts what is due and does not run yet: the best merge, or else an expunging; and parsing, if we have a permit.
+    /// Starts what is due and does not run yet: the best merge, or else an expunging; and parsing, if we have a permit;
+    /// or else settling.
     /// While a shard is rebuilt, only the segments of the rebuild are worth it.
     pub fn start_due(&mut self, manifest: &Manifest) {
         let now = Instant::now();
@@ -112,7 +113,7 @@ impl Scheduler {
         self.retry_at = retries.into_iter().flatten().chain(settles_at).min();
     }
 
-    /// Merges further if the shard is quiet and nothing else is to be done. Returns when it will be, if it is not yet.
+    /// Merges further if the shard is quiet and nothing else is to be done. Returns when to look again, if it has to wait.
     fn start_settling(&mut self, manifest: &Manifest, now: Instant) -> Option<Instant> {
         let entries = manifest.growing();
         let position = entries.last()?.range.to;
@@ -128,8 +129,12 @@ impl Scheduler {
         if now < since + QUIET {
             return Some(since + QUIET);
         }
+        // All shards become quiet together, and each merge takes much memory.
+        let Ok(permit) = Arc::clone(&self.permits).try_acquire_owned() else {
+            return Some(now + QUIET);
+        };
         let job = Job { range, parse: false, analysers: None };
-        self.merging.running = Some(self.start(manifest, job, None));
+        self.merging.running = Some(self.start(manifest, job, Some(permit)));
         None
     }
 
@@ -198,7 +203,7 @@ impl Scheduler {
     }
 
     /// Waits for work under way, and returns what it wrote. `None` says that [`Scheduler::start_due`] is to be called
-    /// again: work failed, a permit to parse came, a retry is due, or the analysers have changed. Never returns
+    /// again: work failed, a permit to parse came, a retry or settling is due, or the analysers have changed. Never returns
     /// while nothing runs and nothing waits. Cancel-safe.
     ///
     /// # Errors
@@ -369,7 +374,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_shard_settles_once_it_has_been_quiet() {
-        let (mut scheduler, _config, _folder) = scheduler().await;
+        let (mut scheduler, config, _folder) = scheduler().await;
         scheduler.policy.expunge_percent = u64::MAX;
         let pass_time = |it: &mut Scheduler| it.quiet.as_mut().unwrap().1 -= QUIET;
         let mut entries = vec![entry("a", 20 << 20), entry("b", 20 << 20)];
@@ -381,6 +386,10 @@ mod tests {
         assert!(!scheduler.is_running(), "a change begins the wait anew");
         assert!(scheduler.retry_at.unwrap() >= changed + QUIET);
         pass_time(&mut scheduler);
+        let held = Arc::clone(&config.parsing).acquire_owned().await.unwrap();
+        scheduler.start_due(&manifest(entries.clone()));
+        assert!(!scheduler.is_running() && scheduler.retry_at.is_some(), "one shard at a time");
+        drop(held);
         scheduler.start_due(&manifest(entries.clone()));
         assert_eq!(scheduler.merging.running.as_ref().unwrap().parts, ids(&entries));
         assert!(scheduler.next().await.unwrap().is_none(), "it fails");

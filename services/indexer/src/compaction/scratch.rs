@@ -51,7 +51,7 @@ impl Scratch {
         let name = format!("e{epoch}-{}", NUMBER.fetch_add(1, Ordering::Relaxed));
         let folder = ax_store::local_folder(root, generation, shard).join(name);
         tokio::fs::create_dir_all(&folder).await?;
-        // A larger segment takes part in one more merge at most.
+        // A larger segment takes part in few more merges.
         let small_bytes = policy.max_bytes / policy.fan_in.max(2) as u64;
         let known = Arc::new(Mutex::new(KnownSegments::new(folder.clone(), local_sources)));
         Ok(Self { folder, small_bytes, known })
