@@ -55,7 +55,7 @@ class Client:
             host, port = request.server.split(":")
             opened = socket.create_connection((host, int(port)), timeout=120)
             opened.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            self.connections[request.server] = opened, opened.makefile("rb", 1 << 16)
+            self.connections[request.server] = opened, io.BufferedReader(socket.SocketIO(opened, "rb"), 1 << 16)
         connection, reader = self.connections[request.server]
         head = f"{request.method} {request.path} HTTP/1.1\r\nHost: {request.server}\r\nContent-Length: {len(request.body)}\r\n\r\n"
         began = time.perf_counter()
