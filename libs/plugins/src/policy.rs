@@ -5,8 +5,7 @@ use ax_model::Fault;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// Fuel that a ranker gets for each millisecond of its time. A deadline cannot end an instruction that fills or copies
-/// memory, but fuel is taken for it beforehand.
+/// Fuel that a ranker gets for each millisecond of its time.
 const RANKER_FUEL_PER_MS: u64 = 4_000_000;
 /// Less is not enough to enter a component.
 const MIN_STACK_BYTES: u64 = 16 << 10;

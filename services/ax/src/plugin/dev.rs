@@ -10,6 +10,7 @@ use crate::client::{
     http::{Api, ApiError},
     out::line,
 };
+use ax_model::Code;
 use clap::Args;
 use serde_json::json;
 use std::{
@@ -37,6 +38,7 @@ pub(super) async fn run(args: DevArgs, server: &str) -> Result<(), ApiError> {
     let listen = |kind| signal(kind).map_err(|error| ApiError::Unusable(error.to_string()));
     let (mut interrupt, mut terminate) =
         (listen(SignalKind::interrupt())?, listen(SignalKind::terminate())?);
+    let mut hangup = listen(SignalKind::hangup())?;
     line(format!(
         "Watching {}. Ctrl-C takes the plugin out of the server.",
         args.project.folder.display()
@@ -44,12 +46,21 @@ pub(super) async fn run(args: DevArgs, server: &str) -> Result<(), ApiError> {
     tokio::select! {
         _ = interrupt.recv() => {}
         _ = terminate.recv() => {}
+        _ = hangup.recv() => {}
         () = watch(&args, &api, &mut tried) => {}
     }
     if let Some(path) = tried {
-        api.delete(&path).await?;
+        end_trial(&api, &path).await?;
     }
     Ok(())
+}
+
+/// A restart of the server, or `ax plugin remove`, may have ended it before.
+async fn end_trial(api: &Api, path: &str) -> Result<(), ApiError> {
+    match api.delete(path).await {
+        Err(error) if !error.is(Code::UnknownPlugin) => Err(error),
+        _ => Ok(()),
+    }
 }
 
 /// Saves during a build lead to one more build, however many they are.
@@ -81,7 +92,7 @@ async fn swap(args: &DevArgs, api: &Api, tried: &mut Option<String>) -> Result<(
         (began.elapsed() - building).as_millis()
     ));
     if let Some(before) = tried.replace(path.clone()).filter(|before| *before != path) {
-        api.delete(&before).await?;
+        end_trial(api, &before).await?;
     }
     Ok(())
 }

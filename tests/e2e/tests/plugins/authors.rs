@@ -127,6 +127,17 @@ async fn each_save_is_swapped_in_and_its_calls_can_be_replayed() {
     kill(Pid::from_raw(dev.id().unwrap() as i32), Signal::SIGINT).unwrap();
     assert!(dev.wait().await.unwrap().success());
     ann.is_refused("x guest", "there is no such command").await;
+    // A terminal that is closed, also after somebody else has ended the trial.
+    for is_removed in [false, true] {
+        let mut dev = ann.command("plugin dev --in plugin").await.spawn().unwrap();
+        prints("shop").await;
+        if is_removed {
+            ann.ax("plugin remove guest").await;
+        }
+        kill(Pid::from_raw(dev.id().unwrap() as i32), Signal::SIGHUP).unwrap();
+        assert!(dev.wait().await.unwrap().success());
+        ann.is_refused("x guest", "there is no such command").await;
+    }
     shop.server.no_panics().unwrap();
     drop(shop);
     ann.ax("plugin test --in plugin plugin/target/calls/01.json").await;

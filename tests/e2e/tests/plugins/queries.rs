@@ -10,16 +10,20 @@ use serde_json::{Value, json};
 async fn a_ranker_orders_the_best_200_and_one_that_fails_leaves_the_order() {
     let files: Vec<_> = (0..80)
         .map(|it| (format!("{it:02}.txt"), format!("needle\n{}", "hay ".repeat(it * 9))))
+        .chain((0..200).map(|it| (format!("{it}.c"), format!("pin{}", " ".repeat(it)))))
+        .chain([("tests/last.c".to_owned(), format!("pin{}", " ".repeat(999)))])
         .collect();
     let files: Vec<_> = files.iter().map(|(path, text)| (&**path, &**text)).collect();
     let (mut shop, ann) = shop(&files, &[("AX_PLUGINS__BUDGET_FAILURES", "2")]).await;
     ann.api.wait_for_count("needle", 80, crate::WITHIN).await.unwrap();
+    ann.api.wait_for_count("pin", 201, crate::WITHIN).await.unwrap();
     let ask = async |query: &str| ann.api.search(query, &[("limit", "3")]).await.unwrap();
     let before = ask("needle").await;
     assert!(!paths(&before).contains(&"79.txt"));
     ann.install(guests::by_size(1), "sizes@1.0.0").await;
     let ranked = ask("needle").await;
     assert_eq!(paths(&ranked), ["79.txt", "78.txt", "77.txt"], "{ranked}");
+    assert_eq!(paths(&ask("pin").await), ["199.c", "198.c", "197.c"], "the largest is the 201st");
     assert!(ranked["files"][0]["signals"].is_null() && ranked["summary"]["more"] == true);
     assert_eq!(paths(&ask("needle sort:path").await), ["00.txt", "01.txt", "02.txt"]);
     assert!(ann.ax("query explain needle").await.contains("plugin:sizes"));
@@ -177,4 +181,34 @@ async fn a_plugin_gets_its_settings_and_reaches_its_host_alone() {
     ann.ax("plugin review echo@1.0.0 rejected").await;
     ann.sees("echo", |it| it["state"] == "broken").await;
     ann.is_refused("x echo", "rejected in its review").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_old_version_finishes_its_call_while_the_new_one_answers() {
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let host = listener.local_addr().unwrap().to_string();
+    let meeting = std::sync::Arc::new(tokio::sync::Barrier::new(2));
+    let in_call = meeting.clone();
+    let held = async move || {
+        in_call.wait().await;
+        in_call.wait().await;
+        "old"
+    };
+    tokio::spawn(async { axum::serve(listener, Router::new().route("/", get(held))).await });
+    let policy = [
+        ("AX_PLUGINS__CAPABILITIES", "http,config"),
+        ("AX_PLUGINS__HOSTS", &host),
+        ("AX_PLUGINS__CALL_MS", "120000"),
+    ];
+    let (_shop, ann) = shop(&[("a", "")], &policy).await;
+    ann.install(guests::fetcher(&host), "it@1.0.0").await;
+    ann.publish(guests::echo(), "it@2.0.0").await;
+    let upgrade = async {
+        meeting.wait().await;
+        ann.ax("plugin upgrade it --grant config").await;
+        assert_eq!(ann.ax("x it").await, "default\n");
+        meeting.wait().await;
+    };
+    let call = format!("x it http://{host}/");
+    assert_eq!(tokio::join!(ann.ax(&call), upgrade).0, "old\n");
 }

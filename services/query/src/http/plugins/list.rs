@@ -33,7 +33,7 @@ pub(crate) struct CatalogueBody {
 
 #[derive(Serialize, JsonSchema)]
 pub(crate) struct PluginBody {
-    /// Of the version that is in force, else of the one that was published last.
+    /// Of the version that is in force, else of the newest that is offered.
     pub manifest: Manifest,
     /// `available`, `disabled`, `on-trial`, `loading`, or the worst of the processes: `running`, `warned`, `throttled`,
     /// `off`, `broken`.
@@ -153,7 +153,10 @@ impl PluginBody {
     /// That of the version in its manifest.
     pub(crate) fn review(&self) -> &'static str {
         let release = self.releases.iter().find(|it| it.manifest.version == self.manifest.version);
-        release.map_or(Review::Unreviewed, |it| it.review).name()
+        match release {
+            Some(release) if release.yanked => "yanked",
+            _ => release.map_or(Review::Unreviewed, |it| it.review).name(),
+        }
     }
 
     fn add(&mut self, process: &str, used: &PluginUse) {
