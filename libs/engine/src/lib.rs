@@ -23,6 +23,7 @@ mod grams;
 mod keys;
 mod languages;
 mod leb128;
+mod lines;
 mod mask;
 mod merge;
 mod mmap;
@@ -50,6 +51,7 @@ pub use each_definition::DefinedName;
 pub use error::EngineError;
 pub use explain::{ExplainedSegment, Explanation, PlannedPattern, Signal, Step};
 pub use languages::check_names;
+pub use lines::{LineHit, Lines, unpack_lines};
 pub use mask::Mask;
 pub use merge::{
     MergePolicy, convert, merge, merge_knowing, plan_expunging, plan_merges, plan_settling,
@@ -65,7 +67,6 @@ pub use search::unindexed::matching_lines;
 pub use segment::Segment;
 pub use snapshot::Snapshot;
 pub use types::{
-    BuildOptions, BuiltSegment, Doc, Extraction, FileHit, FileView, GroupBy, GroupCount, LineHit,
-    LiveDoc, LongSearchCallback, Result, SearchOptions, SearchOutcome, SkippedDoc, Stats, Stop,
-    Texts,
+    BuildOptions, BuiltSegment, Doc, Extraction, FileHit, FileView, GroupBy, GroupCount, LiveDoc,
+    LongSearchCallback, Result, SearchOptions, SearchOutcome, SkippedDoc, Stats, Stop, Texts,
 };

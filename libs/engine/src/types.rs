@@ -1,6 +1,6 @@
 //! The options and results of the engine.
 
-use crate::{EngineError, Explanation, RankingParameters, Signal};
+use crate::{EngineError, Explanation, Lines, RankingParameters, Signal};
 use ax_model::{
     BlobId, DocKey, FileKind, FileVersion, Generation, SegmentEntry, SegmentId, ShardId, SkipReason,
 };
@@ -263,7 +263,7 @@ pub struct FileHit {
     /// Rank; larger is better.
     pub score: f64,
     /// Matched lines in order, and lines of context, which have no ranges.
-    pub lines: Vec<LineHit>,
+    pub lines: Lines,
     /// Matched lines in the whole file.
     pub num_matched_lines: u64,
     /// The line that defines a name of the query, from 1; zero when there is none.
@@ -283,41 +283,10 @@ pub struct FileHit {
 impl FileHit {
     /// The approximate memory that it takes.
     pub(crate) fn memory_bytes(&self) -> usize {
-        let of_line = |line: &LineHit| {
-            size_of::<LineHit>() + line.text.len() + size_of_val(line.ranges.as_slice())
-        };
         let names = self.key.path.len()
             + self.branches.iter().chain(&self.labels).map(String::len).sum::<usize>();
-        size_of::<Self>() + names + self.lines.iter().map(of_line).sum::<usize>()
+        size_of::<Self>() + names + self.lines.memory_bytes()
     }
-
-    /// The number of matched lines that are shown.
-    pub(crate) fn num_shown(&self) -> usize {
-        self.lines.iter().filter(|line| !line.ranges.is_empty()).count()
-    }
-
-    /// Cuts the lines shown after `num` matched ones. Context before and between them is kept.
-    pub(crate) fn keep_lines(&mut self, num: usize) {
-        let matched = self.lines.iter().enumerate().filter(|(_, line)| !line.ranges.is_empty());
-        let end = match num {
-            0 => 0,
-            num => matched.map(|(i, _)| i + 1).nth(num - 1).unwrap_or(self.lines.len()),
-        };
-        self.lines.truncate(end);
-    }
-}
-
-/// A line of a file, without its line feed. A carriage return before it belongs to the line.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct LineHit {
-    /// From 1.
-    pub number: u64,
-    /// Its text. Bytes that are not UTF-8 are replaced by U+FFFD.
-    pub text: String,
-    /// Matches as `[start, end)` in bytes of `text`, in order. Empty for a line of context. An empty match is `[p, p)`.
-    pub ranges: Vec<(u32, u32)>,
-    /// The text is cut.
-    pub cut: bool,
 }
 
 /// A file whose text is not searchable.

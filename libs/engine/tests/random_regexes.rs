@@ -244,10 +244,10 @@ fn on_characters(line: &str, ranges: &[(u32, u32)]) -> Vec<(u32, u32)> {
 }
 
 fn found(file: &FileHit) -> Lines {
-    let shown = |line: &ax_engine::LineHit| {
+    let shown = |line: ax_engine::LineHit<'_>| {
         // invalid UTF-8 is replaced in the line shown, so that places differ
         let is_text = !line.text.contains('\u{fffd}');
-        (line.number, is_text.then(|| line.ranges.clone()))
+        (line.number, is_text.then(|| line.ranges.iter().map(|it| (*it).into()).collect()))
     };
     file.lines.iter().map(shown).collect()
 }

@@ -45,7 +45,7 @@ pub(super) fn signals(
 }
 
 /// The share of the file's name, up to its first dot, that is in the query; less if it is little of the query.
-fn file_name(path: &[u8], asked: &Asked<'_>, own: Identifiers) -> f32 {
+pub(super) fn file_name(path: &[u8], asked: &Asked<'_>, own: Identifiers) -> f32 {
     fn stem(name: &[u8]) -> &[u8] {
         name.split(|byte| *byte == b'.').find(|part| !part.is_empty()).unwrap_or(name)
     }

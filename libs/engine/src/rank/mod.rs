@@ -107,6 +107,19 @@ impl<'a> Ranking<'a> {
         matches::signals(self.parameters, &self.asked, matched, inputs.own(segment, doc))
     }
 
+    /// The most that these signals can add, for a query of so many patterns.
+    pub(crate) fn most_of_matches(
+        &self,
+        segment: &Segment,
+        doc: u32,
+        inputs: &RankingInputs,
+        num_patterns: usize,
+    ) -> f32 {
+        let path = segment.keys.path(segment.docs.key(doc));
+        let name = matches::file_name(path, &self.asked, inputs.own(segment, doc));
+        self.parameters.file_name * name + self.parameters.nearness * f32::from(num_patterns > 1)
+    }
+
     /// Scores ascending `docs` of one segment. If `stop` is due, some of the query's words are missing in the scores.
     pub(crate) fn score(
         &self,

@@ -4,7 +4,7 @@ use super::{finder::Finder, path_filter::PathFilter};
 use crate::{EngineError, PlannedPattern, Result, Stop, languages, rank::Terms};
 use ax_query::{
     Atom, Expr, FactFilter, Field, LabelFilter, Matcher, Pattern, Query, SizeRange,
-    grams::{GramLimits, GramQuery, plan},
+    grams::{GramLimits, GramQuery, plan, plan_in_either_case},
 };
 use ax_syntax::Kind;
 
@@ -186,7 +186,7 @@ impl<'q> Plan<'q> {
                 if wanted {
                     self.terms.add_symbol(pattern);
                 }
-                let (finder, grams) = (Finder::new(pattern, num)?, grams_of(pattern));
+                let (finder, grams) = compiled(pattern, num)?;
                 let kinds = (!kinds.is_empty()).then(|| languages::kinds(kinds));
                 PlanNode::Symbol(push(&mut self.symbols, SymbolAtom { finder, grams, kinds }))
             }
@@ -215,9 +215,10 @@ impl<'q> Plan<'q> {
         if wanted {
             self.terms.add_text(pattern);
         }
+        let (finder, grams) = compiled(pattern, self.num_patterns)?;
         let atom = TextAtom {
-            finder: Finder::new(pattern, self.num_patterns)?,
-            grams: grams_of(pattern),
+            finder,
+            grams,
             multi_line: pattern.multi_line(),
             in_path: field == Field::Either,
         };
@@ -263,8 +264,13 @@ impl PlanNode {
     }
 }
 
-fn grams_of(pattern: &Pattern) -> GramQuery {
-    plan(pattern.hir(), &GramLimits::default())
+fn compiled(pattern: &Pattern, num_patterns: usize) -> Result<(Finder, GramQuery)> {
+    let finder = Finder::new(pattern, num_patterns)?;
+    let grams = match (&finder, pattern.literal()) {
+        (Finder::Ascii(it), Some(literal)) if it.ignores_case() => plan_in_either_case(literal),
+        _ => plan(pattern.hir(), &GramLimits::default()),
+    };
+    Ok((finder, grams))
 }
 
 fn push<T>(list: &mut Vec<T>, item: T) -> usize {

@@ -1,14 +1,11 @@
 //! Builds the result for a document that matches: its score and the lines to show.
 
 use super::{
-    Candidate, Search,
-    best_lines::lines_with_all,
-    evaluate::Document,
-    scratch::Scratch,
-    snippets::{line_at, show},
+    Candidate, Search, best_lines::lines_with_all, evaluate::Document, scratch::Scratch,
+    snippets::line_at,
 };
 use crate::{
-    FileHit, LineHit, Result,
+    FileHit, Lines, Result,
     rank::{Matched, Spans},
 };
 use ax_model::{BlobId, DocKey};
@@ -36,7 +33,7 @@ impl Hit {
 
     /// The number of matched lines that are shown.
     pub(super) fn num_shown(&self) -> usize {
-        self.file.as_ref().map_or(0, |file| file.num_shown())
+        self.file.as_ref().map_or(0, |file| file.lines.num_matched())
     }
 
     fn name(&self) -> Option<(&DocKey, &BlobId)> {
@@ -57,7 +54,7 @@ pub(super) fn cut(hits: &mut Vec<Hit>, max_lines: usize) -> bool {
             continue;
         }
         if let Some(file) = &mut hits[i].file {
-            file.keep_lines(left);
+            file.lines.keep(left);
         }
         hits.truncate(i + usize::from(left > 0));
         return true;
@@ -74,7 +71,7 @@ impl Search<'_> {
         shown: &[usize],
         scratch: &mut Scratch,
     ) -> Result<Option<Hit>> {
-        let Scratch { found, merged, path_ranges, text_caches, .. } = scratch;
+        let Scratch { found, merged, path_ranges, text_caches, snippets, .. } = scratch;
         if shown.len() != 1 {
             merged.clear();
             for one in shown {
@@ -108,7 +105,7 @@ impl Search<'_> {
         if self.was_cut() {
             return Ok(None);
         }
-        let lines = show(segment, doc, best.as_ref().unwrap_or(all), self.options);
+        let lines = snippets.show(segment, doc, best.as_ref().unwrap_or(all), self.options);
         let mut file = self.file(&candidate, document, lines, num_lines, path_ranges)?;
         if self.options.explain || self.options.signals {
             file.signals = ranking.signals(segment, doc, inputs)?;
@@ -122,7 +119,7 @@ impl Search<'_> {
         &self,
         candidate: &Candidate,
         document: &Document<'_, '_>,
-        lines: Vec<LineHit>,
+        lines: Lines,
         num_matched_lines: u64,
         path_ranges: &[(u32, u32)],
     ) -> Result<FileHit> {

@@ -20,6 +20,7 @@ mod interruptible_regex;
 mod lanes;
 pub(crate) mod literal;
 mod order;
+mod page;
 pub(crate) mod path_filter;
 mod pike_vm;
 mod probes;
@@ -228,13 +229,19 @@ impl<'a> Search<'a> {
             round = rest.len(); // all are returned: they need no order yet
         }
         let mut turn = None;
+        let is_page = self.options.sort == Sort::Relevance && !self.options.count_only;
         let is_masked = self.snapshot.is_masked();
         let least = if is_masked { LEAST_MASKED_HITS } else { 0 };
         let is_enough =
             |num_hits, num_lines| num_hits >= least && (num_hits > limit || num_lines > max_lines);
         let is_over = |hits: &[Hit], num_lines| is_enough(hits.len(), num_lines) || self.is_full();
         while rest.len() > 0 && !is_over(&hits, num_lines) && !self.is_stopped() {
-            for done in self.round(rest.take(round), &mut turn)? {
+            let (candidates, wanted) = (rest.take(round), limit.saturating_add(1).max(least));
+            let results = match is_page && hits.len() + candidates.len() > wanted {
+                true => self.best_of_round(candidates, (&hits, wanted), &mut turn)?,
+                false => self.round(candidates, &mut turn)?,
+            };
+            for done in results {
                 tally.add(&done.tally);
                 num_lines += done.hits.iter().map(Hit::num_shown).sum::<usize>();
                 hits.extend(done.hits);

@@ -1,5 +1,7 @@
 //! Checks 64 places of a text at once for a few bytes of a literal.
 
+use std::ops::Range;
+
 /// Places checked together.
 pub(super) const LANES: usize = 64;
 
@@ -73,6 +75,14 @@ pub(super) trait Vectors: Copy {
     /// A bit for each place that is worth a look. `seen` has the bytes at the offset of each probe.
     fn hits(self, probes: &Probes, seen: [&[u8; LANES]; 3]) -> u64;
 
+    /// The number of line feeds in a range of a text, and the place behind the last of them.
+    #[inline(always)]
+    fn line_feeds(self, text: &[u8], range: Range<usize>) -> (usize, Option<usize>) {
+        let (start, text) = (range.start, &text[range]);
+        let last = memchr::memrchr(b'\n', text);
+        (memchr::memchr_iter(b'\n', text).count(), last.map(|at| start + at + 1))
+    }
+
     /// The first line feed of a text, or its end.
     #[inline(always)]
     fn line_end(self, text: &[u8]) -> usize {
@@ -106,6 +116,34 @@ impl Vectors for Portable {
 
 #[cfg(target_arch = "x86_64")]
 impl Vectors for pulp::x86::V3 {
+    #[inline(always)]
+    fn line_feeds(self, text: &[u8], range: Range<usize>) -> (usize, Option<usize>) {
+        let chunks = text[range.start..].as_chunks::<LANES>().0;
+        let Some((last, whole)) = chunks.get(..=range.len() / LANES).and_then(<[_]>::split_last)
+        else {
+            return Portable.line_feeds(text, range);
+        };
+        let (avx2, feed) = (self.avx2, self.avx._mm256_set1_epi8(b'\n' as i8));
+        macro_rules! feeds {
+            ($chunk:expr) => {{
+                let [low, high]: [std::arch::x86_64::__m256i; 2] = pulp::cast(*$chunk);
+                let low = avx2._mm256_movemask_epi8(avx2._mm256_cmpeq_epi8(low, feed));
+                let high = avx2._mm256_movemask_epi8(avx2._mm256_cmpeq_epi8(high, feed));
+                u64::from(low as u32) | u64::from(high as u32) << 32
+            }};
+        }
+        let mut feeds = feeds!(last) & ((1 << (range.len() % LANES)) - 1);
+        let (mut num, mut at) = (feeds.count_ones() as usize, whole.len());
+        for chunk in whole {
+            num += feeds!(chunk).count_ones() as usize;
+        }
+        while feeds == 0 && at > 0 {
+            at -= 1;
+            feeds = feeds!(&whole[at]);
+        }
+        (num, (num > 0).then_some(range.start + (at + 1) * LANES - feeds.leading_zeros() as usize))
+    }
+
     #[inline(always)]
     fn line_end(self, text: &[u8]) -> usize {
         let (chunks, feeds) = (text.as_chunks::<32>().0, self.avx._mm256_set1_epi8(b'\n' as i8));
@@ -151,5 +189,22 @@ impl Vectors for pulp::x86::V3 {
                 << (32 * i);
         }
         hits
+    }
+}
+
+#[cfg(all(test, target_arch = "x86_64"))]
+mod tests {
+    use super::*;
+    use proptest::{prelude::*, sample::Index};
+
+    proptest! {
+        #[test]
+        fn line_feeds_are_the_same_on_each_processor(text in "(x{0,150}\n{0,2}){0,9}", a: Index, b: Index) {
+            let (text, [a, b]) = (text.as_bytes(), [a, b].map(|it| it.index(text.len() + 1)));
+            if let Some(avx2) = pulp::x86::V3::try_new() {
+                let range = a.min(b)..a.max(b);
+                prop_assert_eq!(avx2.line_feeds(text, range.clone()), Portable.line_feeds(text, range));
+            }
+        }
     }
 }

@@ -1,6 +1,6 @@
 //! Buffers and caches that a thread reuses from document to document.
 
-use super::{collect::Collected, compile::Plan, finder::FinderCache};
+use super::{collect::Collected, compile::Plan, finder::FinderCache, snippets::Snippets};
 
 /// The most matched lines that are kept apart by pattern.
 const MAX_SEPARATE_LINES: usize = 1 << 18;
@@ -13,6 +13,7 @@ pub(super) struct Scratch {
     /// The merged results of several patterns in one document.
     pub(super) merged: Collected,
     pub(super) path_ranges: Vec<(u32, u32)>,
+    pub(super) snippets: Snippets,
     pub(super) tally: Tally,
 }
 
@@ -39,6 +40,7 @@ impl Scratch {
             found: vec![Collected::default(); texts + plan.symbols.len()],
             merged: Collected::default(),
             path_ranges: Vec::new(),
+            snippets: Snippets::default(),
             tally: Tally::default(),
         }
     }

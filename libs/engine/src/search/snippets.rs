@@ -1,7 +1,10 @@
 //! Builds the lines to show of a document: numbers, text, matched ranges, context.
 
-use super::collect::Collected;
-use crate::{LineHit, SearchOptions, Segment};
+use super::{
+    collect::Collected,
+    probes::{Portable, Vectors},
+};
+use crate::{Lines, SearchOptions, Segment, lines::LinesWriter};
 use memchr::{memchr, memchr_iter, memrchr};
 use std::ops::Range;
 
@@ -12,123 +15,157 @@ struct Line {
     number: u64,
 }
 
-/// Builds the lines to show of a document: the first of `found`.
-pub(super) fn show(
-    segment: &Segment,
-    doc: u32,
-    found: &Collected,
-    options: &SearchOptions,
-) -> Vec<LineHit> {
-    let text = segment.text(doc);
-    let mut numbers = LineNumbers::new(segment, doc);
-    let ends = found.lines.iter().take(options.max_lines_per_file);
-    let (mut shown, mut spans) = (Vec::with_capacity(ends.len()), found.spans.as_slice());
-    let mut matched = ends.map(|end| numbers.line_ending_at(text, *end as usize)).peekable();
-    while let Some(line) = matched.next() {
-        spans = from_line(&line, spans);
-        if options.context_lines > 0 {
-            add_before(text, &line, options, &mut shown);
+/// Builds the lines of one document after another.
+#[derive(Default)]
+pub(super) struct Snippets {
+    lines: LinesWriter,
+    /// The matches of the line that is added next, relative to its start.
+    ranges: Vec<[u32; 2]>,
+}
+
+impl Snippets {
+    /// Builds the lines to show of a document: the first of `found`.
+    pub(super) fn show(
+        &mut self,
+        segment: &Segment,
+        doc: u32,
+        found: &Collected,
+        options: &SearchOptions,
+    ) -> Lines {
+        let numbers = LineNumbers::new(segment, doc);
+        #[cfg(target_arch = "x86_64")]
+        if let Some(avx2) = pulp::x86::V3::try_new() {
+            return avx2.vectorize(
+                #[inline(always)]
+                || self.show_by(avx2, numbers, found, options),
+            );
         }
-        shown.push(line_hit(text, &line, ranges_on(&line, spans), options.max_line_bytes));
-        if options.context_lines > 0 {
-            let next = matched.peek().map_or(u64::MAX, |next| next.number);
-            add_after(text, &line, next, options, &mut shown);
+        self.show_by(Portable, numbers, found, options)
+    }
+
+    #[inline(always)]
+    fn show_by(
+        &mut self,
+        vectors: impl Vectors,
+        mut numbers: LineNumbers<'_>,
+        found: &Collected,
+        options: &SearchOptions,
+    ) -> Lines {
+        let (text, mut spans, mut last) = (numbers.text, found.spans.as_slice(), None);
+        for end in found.lines.iter().take(options.max_lines_per_file) {
+            let line = numbers.line_ending_at(vectors, *end as usize);
+            if options.context_lines > 0 {
+                let last = last.replace(line.clone());
+                let shown = last.map_or(0, |it| self.add_after(text, it, line.number, options));
+                self.add_before(text, &line, shown, options);
+            }
+            self.mark(&line, &mut spans);
+            self.add(text, &line, options.max_line_bytes);
+        }
+        if let Some(last) = last {
+            self.add_after(text, last, u64::MAX, options);
+        }
+        self.lines.take()
+    }
+
+    /// Notes the parts of `spans` on a line, and merges those that overlap. Takes those before the line off `spans`.
+    #[inline(always)]
+    fn mark(&mut self, line: &Line, spans: &mut &[(u32, u32)]) {
+        let (start, end) = (line.range.start as u32, line.range.end as u32);
+        *spans = &spans[spans.iter().take_while(|(_, to)| *to < start).count()..];
+        for (from, to) in spans.iter().copied() {
+            if from > end {
+                break;
+            }
+            // a match that ends with the line feed before this line does not touch it
+            if to < start || (to == start && from < start) {
+                continue;
+            }
+            let (from, to) = (from.max(start) - start, to.min(end).max(start) - start);
+            match self.ranges.last_mut() {
+                Some(last) if from < last[1] || [from, to] == *last => last[1] = last[1].max(to),
+                _ => self.ranges.push([from.min(to), to]),
+            }
         }
     }
-    shown
+
+    /// Adds the context before a line, back to the one with the number `shown`.
+    fn add_before(&mut self, text: &[u8], line: &Line, shown: u64, options: &SearchOptions) {
+        let (mut before, mut first) = (Vec::new(), line.clone());
+        while before.len() < options.context_lines && first.number > shown + 1 {
+            let end = first.range.start - 1;
+            let start = memrchr(b'\n', &text[..end]).map_or(0, |at| at + 1);
+            first = Line { range: start..end, number: first.number - 1 };
+            before.push(first.clone());
+        }
+        before.iter().rev().for_each(|line| self.add(text, line, options.max_line_bytes));
+    }
+
+    /// Adds the context after a line, up to the `next` matched one. Returns the number of the last line that is shown.
+    fn add_after(
+        &mut self,
+        text: &[u8],
+        mut last: Line,
+        next: u64,
+        options: &SearchOptions,
+    ) -> u64 {
+        for _ in 0..options.context_lines {
+            let start = last.range.end + 1;
+            if start >= text.len() || last.number + 1 >= next {
+                break;
+            }
+            let end = memchr(b'\n', &text[start..]).map_or(text.len(), |len| start + len);
+            last = Line { range: start..end, number: last.number + 1 };
+            self.add(text, &last, options.max_line_bytes);
+        }
+        last.number
+    }
+
+    #[inline(always)]
+    fn add(&mut self, text: &[u8], line: &Line, max_bytes: usize) {
+        let bytes = &text[line.range.clone()];
+        // A fixed length that is more than most lines have takes no branch.
+        let with_more = text[line.range.start..].first_chunk::<128>();
+        let is_ascii = with_more.is_some_and(|it| {
+            bytes.len() <= it.len() && it.iter().fold(0, |all, byte| all | byte) < 0x80
+        });
+        if bytes.len() <= max_bytes && (is_ascii || bytes.is_ascii()) {
+            self.lines.push(line.number, bytes, &self.ranges, false);
+        } else {
+            self.add_unusual(bytes, line.number, max_bytes);
+        }
+        self.ranges.clear();
+    }
+
+    /// Adds a line that is long, or not ASCII.
+    fn add_unusual(&mut self, bytes: &[u8], number: u64, max_bytes: usize) {
+        let ranges = self.ranges.iter().map(|[from, to]| (*from as usize, *to as usize));
+        if bytes.len() <= max_bytes
+            && let Ok(text) = str::from_utf8(bytes)
+            && ranges.clone().all(|(from, to)| text.get(from..to).is_some())
+        {
+            return self.lines.push(number, bytes, &self.ranges, false);
+        }
+        let window = window(bytes, ranges.clone().next(), max_bytes);
+        let within = ranges.filter(|(from, to)| *from <= window.end && *to >= window.start);
+        let clip = |at: usize| at.clamp(window.start, window.end) - window.start;
+        let ranges: Vec<_> = within.map(|(from, to)| (clip(from), clip(to))).collect();
+        let (text, ranges) = to_text(&bytes[window.clone()], &ranges);
+        self.lines.push(number, text.as_bytes(), &ranges, window != (0..bytes.len()));
+    }
 }
 
 /// Builds every matched line of a text, without context.
-pub(super) fn show_all(text: &[u8], found: &Collected, max_line_bytes: usize) -> Vec<LineHit> {
+pub(super) fn show_all(text: &[u8], found: &Collected, max_line_bytes: usize) -> Lines {
     let (mut line, mut spans) = (Line { range: 0..0, number: 1 }, found.spans.as_slice());
-    let show = |end: usize| {
+    let mut snippets = Snippets::default();
+    for end in found.lines.iter().map(|end| *end as usize) {
         line.number += memchr_iter(b'\n', &text[line.range.end..end]).count() as u64;
         line.range = memrchr(b'\n', &text[..end]).map_or(0, |at| at + 1)..end;
-        spans = from_line(&line, spans);
-        line_hit(text, &line, ranges_on(&line, spans), max_line_bytes)
-    };
-    found.lines.iter().map(|end| *end as usize).map(show).collect()
-}
-
-/// `spans` from the first one that reaches a line.
-fn from_line<'a>(line: &Line, spans: &'a [(u32, u32)]) -> &'a [(u32, u32)] {
-    &spans[spans.iter().take_while(|(_, end)| (*end as usize) < line.range.start).count()..]
-}
-
-/// The parts of `spans` on a line, relative to its start. Overlapping ones are merged.
-fn ranges_on(line: &Line, spans: &[(u32, u32)]) -> Vec<(u32, u32)> {
-    let (start, end) = (line.range.start as u32, line.range.end as u32);
-    let mut ranges: Vec<(u32, u32)> = Vec::with_capacity(1);
-    for (from, to) in spans.iter().copied() {
-        if from > end {
-            break;
-        }
-        // a match that ends with the line feed before this line does not touch it
-        if to < start || (to == start && from < start) {
-            continue;
-        }
-        let (from, to) = (from.max(start) - start, to.min(end).max(start) - start);
-        match ranges.last_mut() {
-            Some(last) if from < last.1 || (from, to) == *last => last.1 = last.1.max(to),
-            _ => ranges.push((from.min(to), to)),
-        }
+        snippets.mark(&line, &mut spans);
+        snippets.add(text, &line, max_line_bytes);
     }
-    ranges
-}
-
-fn add_before(text: &[u8], line: &Line, options: &SearchOptions, shown: &mut Vec<LineHit>) {
-    let after = shown.last().map_or(0, |last| last.number);
-    let mut before = Vec::new();
-    let mut first = line.clone();
-    while before.len() < options.context_lines && first.number > after + 1 {
-        let end = first.range.start - 1;
-        let start = memrchr(b'\n', &text[..end]).map_or(0, |at| at + 1);
-        first = Line { range: start..end, number: first.number - 1 };
-        before.push(line_hit(text, &first, Vec::new(), options.max_line_bytes));
-    }
-    shown.extend(before.into_iter().rev());
-}
-
-/// Context after a line, up to the next matched line.
-fn add_after(
-    text: &[u8],
-    line: &Line,
-    next: u64,
-    options: &SearchOptions,
-    shown: &mut Vec<LineHit>,
-) {
-    let mut last = line.clone();
-    for _ in 0..options.context_lines {
-        let start = last.range.end + 1;
-        if start >= text.len() || last.number + 1 >= next {
-            return;
-        }
-        let end = memchr(b'\n', &text[start..]).map_or(text.len(), |len| start + len);
-        last = Line { range: start..end, number: last.number + 1 };
-        shown.push(line_hit(text, &last, Vec::new(), options.max_line_bytes));
-    }
-}
-
-fn line_hit(text: &[u8], line: &Line, ranges: Vec<(u32, u32)>, max_bytes: usize) -> LineHit {
-    let bytes = &text[line.range.clone()];
-    if bytes.len() <= max_bytes
-        && let Ok(text) = str::from_utf8(bytes)
-        && ranges.iter().all(|(from, to)| text.get(*from as usize..*to as usize).is_some())
-    {
-        return LineHit { number: line.number, text: text.to_owned(), ranges, cut: false };
-    }
-    let ranges = ranges.iter().map(|(from, to)| (*from as usize, *to as usize));
-    let window = window(bytes, ranges.clone().next(), max_bytes);
-    let cut = window != (0..bytes.len());
-    let within = ranges.filter(|(from, to)| *from <= window.end && *to >= window.start);
-    let ranges: Vec<(usize, usize)> = within
-        .map(|(from, to)| {
-            let clip = |at: usize| at.clamp(window.start, window.end) - window.start;
-            (clip(from), clip(to))
-        })
-        .collect();
-    let (text, ranges) = to_text(&bytes[window], &ranges);
-    LineHit { number: line.number, text, ranges, cut }
+    snippets.lines.take()
 }
 
 /// The part of a line to show. In a long line, it is around the first match, and cuts no character.
@@ -146,7 +183,7 @@ fn window(bytes: &[u8], first: Option<(usize, usize)>, max_bytes: usize) -> Rang
 }
 
 /// Converts bytes to text, and ranges in them to ranges in the text, widened to whole characters.
-fn to_text(bytes: &[u8], ranges: &[(usize, usize)]) -> (String, Vec<(u32, u32)>) {
+fn to_text(bytes: &[u8], ranges: &[(usize, usize)]) -> (String, Vec<[u32; 2]>) {
     let mut text = String::with_capacity(bytes.len());
     // for each chunk: the start of its bytes, the start of its text, and its number of valid bytes
     let mut chunks = Vec::new();
@@ -188,7 +225,7 @@ fn to_text(bytes: &[u8], ranges: &[(usize, usize)]) -> (String, Vec<(u32, u32)>)
         let start = floor(moved(*from));
         // a match that ends inside of invalid bytes ends after their replacement character
         let end = if is_valid_end(*to) { moved(*to) } else { ends(*to).unwrap_or(text.len()) };
-        (start as u32, ceil(end.max(start)) as u32)
+        [start as u32, ceil(end.max(start)) as u32]
     });
     let ranges = ranges.collect();
     (text, ranges)
@@ -200,13 +237,14 @@ pub(super) fn line_at(segment: &Segment, doc: u32, place: u32) -> u64 {
     if place > text.len() {
         0
     } else {
-        LineNumbers::new(segment, doc).line_ending_at(text, place).number
+        LineNumbers::new(segment, doc).line_ending_at(Portable, place).number
     }
 }
 
 /// Finds the numbers of ascending lines. Reads only the blocks that they are in.
 struct LineNumbers<'a> {
     segment: &'a Segment,
+    text: &'a [u8],
     /// From the one behind that of the last line.
     blocks: Range<u32>,
     text_start: usize,
@@ -217,22 +255,23 @@ struct LineNumbers<'a> {
 impl<'a> LineNumbers<'a> {
     fn new(segment: &'a Segment, doc: u32) -> Self {
         let text_start = segment.docs.text(doc).start;
-        Self { segment, blocks: segment.blocks_of(doc), text_start, known: (0, 0) }
+        let text = segment.text(doc);
+        Self { segment, text, blocks: segment.blocks_of(doc), text_start, known: (0, 0) }
     }
 
-    fn line_ending_at(&mut self, text: &[u8], end: usize) -> Line {
-        let start = memrchr(b'\n', &text[..end]).map_or(0, |at| at + 1);
+    #[inline(always)]
+    fn line_ending_at(&mut self, vectors: impl Vectors, end: usize) -> Line {
         let (blocks, mut entered) = (&self.segment.blocks, None);
-        while !self.blocks.is_empty() && blocks.start(self.blocks.start) <= self.text_start + start
-        {
+        while !self.blocks.is_empty() && blocks.start(self.blocks.start) <= self.text_start + end {
             entered = self.blocks.next();
         }
         if let Some(block) = entered {
             self.known = (blocks.start(block) - self.text_start, blocks.line(block).into());
         }
-        let feeds = memchr_iter(b'\n', &text[self.known.0.min(start)..start]).count() as u64;
-        self.known = (end, self.known.1 + feeds);
-        Line { range: start..end, number: self.known.1 + 1 }
+        let from = self.known.0.min(end);
+        let (num_feeds, start) = vectors.line_feeds(self.text, from..end);
+        self.known = (end, self.known.1 + num_feeds as u64);
+        Line { range: start.unwrap_or(from)..end, number: self.known.1 + 1 }
     }
 }
 
@@ -242,6 +281,7 @@ mod tests {
 
     fn check(bytes: &[u8], ranges: &[(usize, usize)], text: &str, expected: &[(u32, u32)]) {
         let (shown, moved) = to_text(bytes, ranges);
+        let moved: Vec<(u32, u32)> = moved.into_iter().map(Into::into).collect();
         assert_eq!((shown.as_str(), moved.as_slice()), (text, expected));
     }
 

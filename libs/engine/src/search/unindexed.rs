@@ -6,7 +6,7 @@ use super::{
     snippets::show_all,
     stop_poller::StopPoller,
 };
-use crate::{LineHit, Result, SearchOptions, Stop, languages};
+use crate::{Lines, Result, SearchOptions, Stop, languages};
 use ax_query::{Atom, Query};
 use ax_syntax::Definition;
 
@@ -22,7 +22,7 @@ pub fn matching_lines(
     definitions: &[Definition],
     max_lines: usize,
     stop: &Stop,
-) -> Result<Vec<LineHit>> {
+) -> Result<Lines> {
     let is_due = || stop.is_due();
     let (atoms, poller) = (query.atoms(), StopPoller::new(&is_due));
     let (limits, mut all) = (CollectLimits { max_lines, first_only: false }, Collected::default());

@@ -135,8 +135,8 @@ proptest! {
         let query = format!("content:/{regex}/");
         if ax_query::parse(&query, &Limits::default()).is_ok() {
             let options = SearchOptions { max_line_bytes: 9, context_lines: 1, ..Default::default() };
-            for line in search_with(&all, &query, &options).files.iter().flat_map(|file| &file.lines) {
-                for (start, end) in &line.ranges {
+            for line in search_with(&all, &query, &options).files.iter().flat_map(|file| file.lines.iter()) {
+                for [start, end] in line.ranges {
                     prop_assert!(line.text.get(*start as usize..*end as usize).is_some(), "{line:?}");
                 }
             }

@@ -219,7 +219,7 @@ fn the_line_of_the_definition_is_shown_beyond_the_first_lines() {
         let lines = &outcome.files[0].lines;
         assert_eq!(lines.iter().map(|line| line.number).collect::<Vec<u64>>(), expected);
         let defined = lines.iter().find(|line| line.number == 54).unwrap();
-        assert_eq!(defined.ranges, [(4, 14)], "{defined:?}");
+        assert_eq!(defined.ranges, [[4, 14]], "{defined:?}");
         assert_eq!(outcome.files[0].num_matched_lines, 101);
     }
 }
@@ -235,7 +235,7 @@ fn lines_with_all_words_are_shown_before_the_first_ones() {
         let outcome = search_with(all, "alpha omega", &options);
         let lines = &outcome.files[0].lines;
         assert_eq!(lines.iter().map(|line| line.number).collect::<Vec<u64>>(), expected);
-        assert_eq!(lines.iter().find(|it| it.number == 302).unwrap().ranges, [(0, 5), (7, 12)]);
+        assert_eq!(lines.iter().find(|it| it.number == 302).unwrap().ranges, [[0, 5], [7, 12]]);
     }
 }
 
@@ -374,4 +374,28 @@ fn an_explanation_says_what_each_step_left_and_changes_nothing() {
     let pattern = &outcome.explanation.unwrap().patterns[0];
     assert_eq!((pattern.method, pattern.over_lines), ("literal in either case", false));
     assert!(pattern.grams.contains("spi") && pattern.grams.contains("ock"), "{pattern:?}");
+}
+
+#[test]
+fn a_page_is_the_beginning_of_the_whole_answer_though_fewer_files_are_read() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = |i: usize| {
+        let name = ["alpha", "x", "alpha_beta", "y", "z"][i % 5];
+        // some have only the trigrams
+        let word = if i % 7 == 3 { "alp lpha " } else { "alpha " }.repeat(1 + i % 4);
+        (format!("{i}/{name}.txt"), format!("{word}{}omega\n", "-".repeat(i % 3 * 200)))
+    };
+    let files: Vec<_> = (0..60).map(file).collect();
+    let files: Vec<_> = files.iter().map(|(path, text)| (&**path, text.as_bytes())).collect();
+    let all = &snapshot_of(folder.path(), &files);
+    for query in ["alpha", "content:alpha", "alpha omega", "alpha or omega", "omega"] {
+        let first = |limit| search_with(all, query, &SearchOptions { limit, ..Default::default() });
+        let whole = first(usize::MAX);
+        for limit in 0..=whole.files.len() {
+            let page = first(limit);
+            assert_eq!(page.files, whole.files[..limit], "{query}, {limit}");
+            assert_eq!(page.more, limit < whole.files.len(), "{query}, {limit}");
+        }
+        assert!(query != "alpha" || first(5).num_candidates < whole.num_candidates / 3);
+    }
 }

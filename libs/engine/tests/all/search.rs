@@ -113,7 +113,7 @@ fn paths_match_too() {
     let folder = tempfile::tempdir().unwrap();
     let all = &corpus(folder.path());
     let found = search(all, "slab file:mm");
-    assert_eq!(found.files[0].path_ranges, [(0, 2), (3, 7)]);
+    assert_eq!(found.files[0].path_ranges, [[0, 2], [3, 7]]);
     assert!(found.files[0].lines.is_empty());
     check(all, "content:slab file:mm", &[]);
 }
@@ -133,10 +133,10 @@ fn symbols_are_found_by_name() {
 fn ranges_are_leftmost_and_do_not_overlap() {
     let folder = tempfile::tempdir().unwrap();
     let all = &snapshot_of(folder.path(), &[("a", b"aaaaa foo foobar\n")]);
-    let ranges = |query: &str| search(all, query).files[0].lines[0].ranges.clone();
-    assert_eq!(ranges("aa"), [(0, 2), (2, 4)]);
-    assert_eq!(ranges("/foo|foobar/"), [(6, 9), (10, 13)]);
-    assert_eq!(ranges("foo or foobar"), [(6, 9), (10, 16)]);
+    let ranges = |query: &str| search(all, query).files[0].lines.to_vec()[0].ranges.to_vec();
+    assert_eq!(ranges("aa"), [[0, 2], [2, 4]]);
+    assert_eq!(ranges("/foo|foobar/"), [[6, 9], [10, 13]]);
+    assert_eq!(ranges("foo or foobar"), [[6, 9], [10, 16]]);
 }
 
 #[test]
@@ -156,8 +156,9 @@ fn a_long_line_is_cut_around_its_match() {
     let text = [b"x".repeat(100_000), b" needle ".to_vec(), b"y".repeat(100_000)].concat();
     let all = &snapshot_of(folder.path(), &[("a", &text)]);
     let options = SearchOptions { max_line_bytes: 100, ..SearchOptions::default() };
-    let line = &search_with(all, "needle", &options).files[0].lines[0];
-    let (start, end) = line.ranges[0];
+    let found = search_with(all, "needle", &options);
+    let line = found.files[0].lines.to_vec()[0];
+    let [start, end] = line.ranges[0];
     assert_eq!(&line.text[start as usize..end as usize], "needle");
     assert!(line.cut && line.text.len() <= 100);
 }
@@ -238,7 +239,7 @@ fn lines_per_file_are_bounded_and_counted() {
     let options = SearchOptions { max_lines_per_file: 3, ..SearchOptions::default() };
     let file = &search_with(all, "hit", &options).files[0];
     assert_eq!((file.lines.len(), file.num_matched_lines), (3, 50));
-    assert_eq!(file.lines[2].ranges, [(0, 3), (4, 7)]);
+    assert_eq!(file.lines.to_vec()[2].ranges, [[0, 3], [4, 7]]);
 }
 
 #[test]
@@ -256,8 +257,9 @@ fn lines_of_an_answer_are_bounded_and_it_says_whether_there_are_more() {
         let options =
             SearchOptions { max_lines, context_lines, limit: 1000, ..SearchOptions::default() };
         let found = search_with(all, "hit", &options);
-        let is_matched = |line: &&ax_engine::LineHit| !line.ranges.is_empty();
-        let shown = found.files.iter().flat_map(|file| &file.lines).filter(is_matched).count();
+        let is_matched = |line: &ax_engine::LineHit<'_>| !line.ranges.is_empty();
+        let shown =
+            found.files.iter().flat_map(|file| file.lines.iter()).filter(is_matched).count();
         assert_eq!((shown, found.more), (max_lines.min(600), max_lines < 600), "{max_lines}");
         let paths = |outcome: &ax_engine::SearchOutcome| -> Vec<String> {
             outcome.files.iter().map(|file| file.key.path.to_string()).collect()
@@ -353,6 +355,6 @@ fn many_definitions_on_one_line_are_found_and_shown_in_part() {
     let all = snapshot_of(folder.path(), &[("bundle.js", line.as_bytes())]);
     let found = search(&all, "sym:/f.*/");
     assert_eq!((found.num_files, found.num_lines), (1, 1));
-    let ranges = &found.files[0].lines[0].ranges;
+    let ranges = &found.files[0].lines.to_vec()[0].ranges;
     assert!((1..=1_000).contains(&ranges.len()), "{}", ranges.len());
 }

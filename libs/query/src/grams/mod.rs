@@ -10,10 +10,12 @@
 
 mod analysis;
 mod formula;
+mod literal;
 mod string_set;
 
 pub use analysis::plan;
 pub use formula::GramQuery;
+pub use literal::plan_in_either_case;
 
 /// Three bytes, with ASCII letters in lower case.
 pub type Gram = [u8; 3];

@@ -4,8 +4,8 @@ use super::{
     Call,
     error::{FaultBody, HttpFault},
     params::Params,
-    search_body::{FileBody, SummaryBody},
-    search_json::json_of,
+    search_body::SummaryBody,
+    search_json::{json_of, json_of_file},
     trace::RequestId,
 };
 use crate::response_budget::Reader;
@@ -44,7 +44,7 @@ pub(super) async fn search(
     RawQuery(raw): RawQuery,
 ) -> Result<impl IntoResponse, HttpFault> {
     let request = request_of(&Params::strict(raw.as_deref(), PARAMETERS)?, request_id)?;
-    let json = json_of(state.root.search(request).await?).await?;
+    let json = json_of(state.root.search(packed(request)).await?).await?;
     Ok(([(CONTENT_TYPE, "application/json")], json))
 }
 
@@ -60,7 +60,7 @@ pub(super) async fn search_stream(
         .and_then(|params| request_of(&params, request_id));
     let reader = reader.map(|Extension(reader)| reader).unwrap_or_default();
     let started = match request {
-        Ok(request) => state.root.search_stream(request, reader).await,
+        Ok(request) => state.root.search_stream(packed(request), reader).await,
         Err(fault) => Err(fault),
     };
     let events = match started {
@@ -83,6 +83,7 @@ pub(crate) fn request_of(params: &Params, id: RequestId) -> Result<SearchRequest
         explain: params.switch("explain")?,
         max_lines: params.number("max_lines", 1)?,
         signals: false,
+        packed_lines: false,
     };
     Ok(SearchRequest {
         query: params.given("q")?.to_owned(), // the parser refuses an empty one
@@ -92,11 +93,18 @@ pub(crate) fn request_of(params: &Params, id: RequestId) -> Result<SearchRequest
     })
 }
 
+/// JSON is written from packed lines as they are.
+fn packed(mut request: SearchRequest) -> SearchRequest {
+    request.options.get_or_insert_default().packed_lines = true;
+    request
+}
+
 fn to_sse(event: Result<SearchEvent, Fault>) -> Event {
     let made = match event.map(|event| event.event) {
-        Ok(Some(search_event::Event::File(file))) => {
-            Event::default().event("file").json_data(FileBody::from(file))
-        }
+        Ok(Some(search_event::Event::File(file))) => match json_of_file(&file) {
+            Ok(json) => Ok(Event::default().event("file").data(json)),
+            Err(fault) => return to_sse(Err(fault)),
+        },
         Ok(Some(search_event::Event::Summary(summary))) => {
             Event::default().event("summary").json_data(SummaryBody::from(summary))
         }

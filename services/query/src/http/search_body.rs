@@ -161,7 +161,8 @@ impl From<pb::SearchResponse> for AnswerBody {
 }
 
 impl From<pb::FileMatch> for FileBody {
-    fn from(file: pb::FileMatch) -> Self {
+    fn from(mut file: pb::FileMatch) -> Self {
+        crate::leaf::convert::unpack(&mut file);
         let (mut tags, mut fields) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
         for (name, value) in file.labels.iter().filter_map(|label| label.split_once(':')) {
             match name.strip_prefix("field.") {

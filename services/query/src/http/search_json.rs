@@ -3,8 +3,9 @@
 //! Nearly all of an answer is lines. serde would copy each into a body first, and escape its text byte by byte.
 
 use super::search_body::{FileBody, SummaryBody};
+use ax_engine::unpack_lines;
 use ax_model::{Code, Fault};
-use ax_proto::search::{FileMatch, Line, SearchResponse, Span};
+use ax_proto::search::{FileMatch, PackedLines, SearchResponse};
 use ax_telemetry::blocking_briefly;
 use futures::future::try_join_all;
 use serde::Serialize;
@@ -48,17 +49,28 @@ pub(super) async fn json_of(answer: SearchResponse) -> Result<Vec<u8>, Fault> {
     Ok(json)
 }
 
+/// The JSON of one file.
+pub(super) fn json_of_file(file: &FileMatch) -> Result<String, Fault> {
+    let file = std::slice::from_ref(file);
+    let mut json = Vec::with_capacity(guess(file));
+    write_files(file, &mut json)?;
+    String::from_utf8(json).map_err(|error| Fault::new(Code::Internal, error.to_string()))
+}
+
 /// The bytes of JSON that files take, as a rule a little too many.
 fn guess(files: &[FileMatch]) -> usize {
-    let of_lines =
-        |file: &FileMatch| file.lines.iter().map(|line| line.text.len() + 56).sum::<usize>();
+    let of_packed = |it: &PackedLines| it.text.len() + 11 * it.layout.len();
+    let of_lines = |file: &FileMatch| {
+        let plain = file.lines.iter().map(|line| line.text.len() + 56);
+        plain.chain(file.packed_lines.as_ref().map(of_packed)).sum::<usize>()
+    };
     files.iter().map(|file| 384 + of_lines(file)).sum()
 }
 
 fn write_files(files: &[FileMatch], json: &mut Vec<u8>) -> Result<(), Fault> {
     for (i, file) in files.iter().enumerate() {
         json.extend_from_slice(if i > 0 { b"," } else { b"" });
-        if !file.labels.is_empty() || !file.signals.is_empty() {
+        if !file.labels.is_empty() || !file.signals.is_empty() || !file.lines.is_empty() {
             write_value(&FileBody::from(file.clone()), json)?;
             continue;
         }
@@ -70,30 +82,63 @@ fn write_files(files: &[FileMatch], json: &mut Vec<u8>) -> Result<(), Fault> {
         write_text(b",\"blob\":", &file.blob, json);
         json.extend_from_slice(b",\"score\":");
         write_value(&file.score, json)?;
-        write_list(b",\"lines\":[", &file.lines, json, write_line);
-        write_number(b",\"num_matched_lines\":", file.num_matched_lines, json);
+        json.extend_from_slice(b",\"lines\":[");
+        file.packed_lines.iter().for_each(|lines| write_lines(lines, json));
+        write_number(b"],\"num_matched_lines\":", file.num_matched_lines, json);
         write_number(b",\"num_bytes\":", file.num_bytes, json);
         write_number(b",\"committed_at_ms\":", file.committed_at_ms, json);
-        write_list(b",\"path_ranges\":[", &file.path_ranges, json, write_span);
+        write_list(b",\"path_ranges\":[", &file.path_ranges, json, |it, json| {
+            write_range(&[it.start, it.end], json)
+        });
         json.push(b'}');
     }
     Ok(())
 }
 
-fn write_line(line: &Line, json: &mut Vec<u8>) {
-    write_number(b"{\"number\":", line.number, json);
-    write_text(b",\"text\":", &line.text, json);
-    write_list(b",\"ranges\":[", &line.ranges, json, write_span);
-    if line.cut {
-        json.extend_from_slice(b",\"cut\":true");
+fn write_lines(lines: &PackedLines, json: &mut Vec<u8>) {
+    let mut texts = lines.text.as_bytes();
+    for line in unpack_lines(lines) {
+        write_small(b"{\"number\":", line.number, json);
+        json.extend_from_slice(b",\"text\":");
+        write_escaped(texts, line.text.len(), json);
+        texts = &texts[line.text.len()..];
+        write_list(b",\"ranges\":[", line.ranges, json, write_range);
+        if line.cut {
+            json.extend_from_slice(b",\"cut\":true");
+        }
+        json.extend_from_slice(b"},");
     }
-    json.push(b'}');
+    json.pop_if(|last| *last == b',');
 }
 
-fn write_span(span: &Span, json: &mut Vec<u8>) {
-    write_number(b"[", span.start, json);
-    write_number(b",", span.end, json);
+#[inline(always)]
+fn write_range(&[start, end]: &[u32; 2], json: &mut Vec<u8>) {
+    write_small(b"[", start.into(), json);
+    write_small(b",", end.into(), json);
     json.push(b']');
+}
+
+/// Writes a number that has at most four digits as a rule, without a branch on how many.
+#[inline(always)]
+fn write_small(before: &[u8], number: u64, json: &mut Vec<u8>) {
+    if number > 9_999 {
+        return write_number(before, number, json);
+    }
+    let pairs = (number as u32 / 100) | (number as u32 % 100) << 16;
+    let tens = (pairs * 103) >> 10 & 0x000f_000f; // a tenth of each
+    let digits = tens | (pairs - 10 * tens) << 8;
+    let num_zeros = (digits | 1 << 24).trailing_zeros() / 8;
+    json.extend_from_slice(before);
+    let digits = (digits | u32::from_le_bytes(*b"0000")) >> (8 * num_zeros);
+    write_first(&digits.to_le_bytes(), 4 - num_zeros as usize, json);
+}
+
+/// To copy a fixed number of bytes and take some back is quicker than to copy `len`.
+#[inline(always)]
+fn write_first<const N: usize>(bytes: &[u8; N], len: usize, json: &mut Vec<u8>) {
+    let end = json.len() + len;
+    json.extend_from_slice(bytes);
+    json.truncate(end);
 }
 
 #[inline(always)]
@@ -117,24 +162,29 @@ fn write_number(before: &[u8], number: impl itoa::Integer, json: &mut Vec<u8>) {
 #[inline(always)]
 fn write_text(before: &[u8], text: &str, json: &mut Vec<u8>) {
     json.extend_from_slice(before);
-    write_escaped(text.as_bytes(), json);
+    write_escaped(text.as_bytes(), text.len(), json);
 }
 
-fn write_escaped(mut rest: &[u8], json: &mut Vec<u8>) {
+/// Writes the first `len` bytes as a string. With more behind them, its end needs no steps of single bytes.
+fn write_escaped(bytes: &[u8], len: usize, json: &mut Vec<u8>) {
     json.push(b'"');
+    let mut at = 0;
+    if let Some(eight) = bytes.first_chunk() {
+        let others = u64::from_le_bytes(*eight) ^ u64::from_le_bytes([b'\t'; 8]);
+        at = len.min(others.trailing_zeros() as usize / 8);
+        write_first(br"\t\t\t\t\t\t\t\t", 2 * at, json);
+    }
     loop {
-        while let Some((eight, after)) = rest.split_first_chunk::<8>() {
-            json.extend_from_slice(eight);
-            let num_plain = num_plain(u64::from_le_bytes(*eight));
-            if num_plain < 8 {
-                json.truncate(json.len() - 8 + num_plain);
-                rest = &rest[num_plain..];
+        while let Some(chunk) = bytes[at..].first_chunk() {
+            let num = num_plain(chunk).min(len - at);
+            write_first(chunk, num, json);
+            at += num;
+            if num < chunk.len() {
                 break;
             }
-            rest = after;
         }
-        let Some((byte, after)) = rest.split_first() else { return json.push(b'"') };
-        rest = after;
+        let Some(byte) = bytes[..len].get(at) else { return json.push(b'"') };
+        at += 1;
         match *byte {
             b'\t' => json.extend_from_slice(b"\\t"),
             b'"' | b'\\' => json.extend_from_slice(&[b'\\', *byte]),
@@ -148,14 +198,14 @@ fn write_escaped(mut rest: &[u8], json: &mut Vec<u8>) {
     }
 }
 
-/// The number of bytes, from the lowest on, that need no escape.
-fn num_plain(bytes: u64) -> usize {
-    const ONES: u64 = u64::MAX / 0xff;
-    // The highest bit of the first byte that is less, and perhaps of later ones.
-    let less =
-        |bytes: u64, than: u8| bytes.wrapping_sub(ONES * u64::from(than)) & !bytes & (ONES << 7);
-    let equal = |to: u8| less(bytes ^ (ONES * u64::from(to)), 1);
-    (less(bytes, b' ') | equal(b'"') | equal(b'\\')).trailing_zeros() as usize / 8
+/// The number of bytes at the beginning that need no escape. The compiler makes vector instructions of it.
+#[inline(always)]
+fn num_plain(bytes: &[u8; 16]) -> usize {
+    let mut marks = [0; 16];
+    for (mark, byte) in marks.iter_mut().zip(bytes) {
+        *mark = u8::from((*byte < b' ') | (*byte == b'"') | (*byte == b'\\')).wrapping_neg();
+    }
+    u128::from_le_bytes(marks).trailing_zeros() as usize / 8
 }
 
 fn write_value(value: &impl Serialize, json: &mut Vec<u8>) -> Result<(), Fault> {
@@ -167,22 +217,46 @@ fn write_value(value: &impl Serialize, json: &mut Vec<u8>) -> Result<(), Fault> 
 mod tests {
     use super::*;
     use crate::http::AnswerBody;
+    use ax_proto::search::{Line, Span};
     use proptest::{collection::vec, prelude::*};
 
     fn check(files: Vec<FileMatch>) {
         let answer = SearchResponse { files, summary: None };
         let expected = serde_json::to_string(&AnswerBody::from(answer.clone())).unwrap();
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
-        assert!(
-            runtime.block_on(json_of(answer)).unwrap() == expected.as_bytes(),
-            "{expected:.999}"
-        );
+        let packed =
+            SearchResponse { files: answer.files.iter().map(packed).collect(), summary: None };
+        for answer in [answer, packed] {
+            let written = runtime.block_on(json_of(answer)).unwrap();
+            assert!(written == expected.as_bytes(), "{expected:.999}");
+        }
+    }
+
+    fn packed(file: &FileMatch) -> FileMatch {
+        let mut packed = PackedLines::default();
+        for Line { number, text, ranges, cut } in &file.lines {
+            packed.text += text;
+            let head = [*number as usize, text.len(), 2 * ranges.len() + usize::from(*cut)];
+            packed.layout.extend(head.map(|it| it as u32));
+            packed.layout.extend(ranges.iter().flat_map(|it| [it.start, it.end]));
+        }
+        FileMatch { lines: Vec::new(), packed_lines: Some(packed), ..file.clone() }
+    }
+
+    #[test]
+    fn each_small_number_has_its_digits() {
+        for number in 0..10_002 {
+            let mut json = Vec::new();
+            write_small(b"", number, &mut json);
+            assert_eq!(json, number.to_string().as_bytes());
+        }
     }
 
     fn file() -> impl Strategy<Value = FileMatch> {
-        let text = || "[\\x00-\\x7fé\u{2028}\u{1f600}]{0,6}[a-z ]{0,20}[\"\\\\\t !#]{0,3}";
-        let spans = || vec(any::<(u32, u32)>().prop_map(|(start, end)| Span { start, end }), 0..3);
-        let line = (any::<(u64, bool)>(), text(), spans())
+        let text = || "\t{0,10}[\\x00-\\x7fé\u{2028}\u{1f600}]{0,6}[a-z ]{0,20}[\"\\\\\t !#]{0,3}";
+        let spans =
+            || vec((0..120u32, any::<u32>()).prop_map(|(start, end)| Span { start, end }), 0..3);
+        let line = ((prop_oneof![0..20_000u64, 0..1u64 << 32], any::<bool>()), text(), spans())
             .prop_map(|((number, cut), text, ranges)| Line { number, text, ranges, cut });
         let lists = (vec(text(), 0..3), vec(line, 0..4), spans(), vec("(tag|field.a):.", 0..2));
         (lists, [text(), text(), text(), text()], any::<(f64, u64, u64, i64)>()).prop_map(
@@ -204,6 +278,7 @@ mod tests {
                     committed_at_ms,
                     definition_line: 1,
                     shard: 2,
+                    packed_lines: None,
                     signals: Vec::new(),
                 }
             },

@@ -2,14 +2,17 @@
 
 use super::explain;
 use crate::peers::ShardReply;
-use ax_engine::{FileHit, FileView, GroupCount, LineHit, SearchOutcome, SkippedDoc};
+use ax_engine::{FileHit, FileView, GroupCount, LineHit, SearchOutcome, SkippedDoc, unpack_lines};
 use ax_model::{RepositoryInfo, ShardId};
 use ax_proto::search as pb;
 
 /// The reply for the outcome of a search, without its origin.
-pub(super) fn reply(mut outcome: SearchOutcome, shard: ShardId) -> ShardReply {
+pub(super) fn reply(mut outcome: SearchOutcome, shard: ShardId, is_packed: bool) -> ShardReply {
     let files = std::mem::take(&mut outcome.files).into_iter();
-    let files = files.map(|hit| file_match(hit, shard.0)).collect();
+    let mut files: Vec<_> = files.map(|hit| file_match(hit, shard.0)).collect();
+    if !is_packed {
+        files.iter_mut().for_each(unpack);
+    }
     ShardReply::new(files, summary(&outcome, shard))
 }
 
@@ -35,7 +38,8 @@ fn file_match(hit: FileHit, shard: u32) -> pb::FileMatch {
         language: hit.language,
         blob: hit.blob.to_string(),
         score: hit.score,
-        lines: hit.lines.into_iter().map(line).collect(),
+        lines: Vec::new(),
+        packed_lines: (!hit.lines.is_empty()).then(|| hit.lines.into_packed()),
         num_matched_lines: hit.num_matched_lines,
         definition_line: hit.definition_line,
         num_bytes: hit.num_bytes,
@@ -95,8 +99,16 @@ fn group(group: &GroupCount) -> pb::Group {
     pb::Group { name, num_files, num_lines }
 }
 
-pub(crate) fn line(hit: LineHit) -> pb::Line {
-    pb::Line { number: hit.number, text: hit.text, ranges: spans(hit.ranges), cut: hit.cut }
+/// Gives a file `lines` in the place of packed ones.
+pub(crate) fn unpack(file: &mut pb::FileMatch) {
+    if let Some(packed) = file.packed_lines.take() {
+        file.lines = unpack_lines(&packed).map(line).collect();
+    }
+}
+
+pub(crate) fn line(hit: LineHit<'_>) -> pb::Line {
+    let ranges = hit.ranges.iter().map(|&[start, end]| pb::Span { start, end }).collect();
+    pb::Line { number: hit.number, text: hit.text.to_owned(), ranges, cut: hit.cut }
 }
 
 fn spans(ranges: Vec<(u32, u32)>) -> Vec<pb::Span> {

@@ -149,7 +149,7 @@ impl Leaf {
                 let _permit = permit;
                 snapshot
                     .search(&query, &options, stop)
-                    .map(|outcome| convert::reply(outcome, shard))
+                    .map(|outcome| convert::reply(outcome, shard, wanted.packed_lines))
             };
             match self.run_engine(&view, readable, Some(deadline), Some(on_long), work).await? {
                 Ok((mut reply, of_set)) => {

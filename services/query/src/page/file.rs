@@ -90,7 +90,7 @@ async fn matches(visit: &Visit, version: &Version) -> Result<Vec<Line>, Fault> {
         matching_lines(&parsed.query, &file.text, &definitions, MAX_LINES, &stop)
             .map_err(|error| Fault::new(error.code(), error.to_string()))
     };
-    Ok(blocking(find).await??.into_iter().map(convert::line).collect())
+    Ok(blocking(find).await??.iter().map(convert::line).collect())
 }
 
 async fn blame(visit: &Visit, version: &Version) -> Result<Vec<Commit>, Fault> {

@@ -54,7 +54,10 @@ impl Root {
             return;
         };
         let context = resolved.options.context_lines as usize;
-        let shown = files.iter_mut().take(SHOWN).filter(|file| file.lines.is_empty());
+        let shown = files
+            .iter_mut()
+            .take(SHOWN)
+            .filter(|file| file.lines.is_empty() && file.packed_lines.is_none());
         let read = shown.map(async |file| {
             let branch = file.branches.first().map_or("", String::as_str);
             let repo = RepoName::new(file.repo.as_str()).ok()?;

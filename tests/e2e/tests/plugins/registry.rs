@@ -41,6 +41,7 @@ async fn the_catalogue_keeps_text_as_text_and_loses_no_change() {
     bob.is_refused("plugin publish --in plugin", "another author's").await;
     ann.ax("plugin yank sizes@1.0.0").await;
     ann.is_refused("plugin install sizes@1.0.0", "is yanked").await;
+    ann.ax("plugin yank sizes@0.9.0").await;
     assert!(ann.ax("plugin search RANKER --csv").await.contains(",yanked,"));
 
     let names = ["a", "b", "c", "d"];

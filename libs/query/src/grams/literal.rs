@@ -1,0 +1,52 @@
+//! The formula of the usual pattern: a word in ASCII whose case is ignored.
+//!
+//! `k` and `s` have a partner outside of ASCII, so that the general analysis doubles its strings at each of them.
+
+use super::{Gram, GramQuery, fold};
+
+const KELVIN_SIGN: Gram = [0xe2, 0x84, 0xaa];
+const LONG_S: [u8; 2] = [0xc5, 0xbf];
+
+/// The formula that every text with an ASCII literal satisfies, in whichever case it stands there.
+pub fn plan_in_either_case(literal: &[u8]) -> GramQuery {
+    GramQuery::and(literal.windows(3).map(|it| of_three([it[0], it[1], it[2]].map(fold))).collect())
+}
+
+/// Three letters stand there as they are, or with a Kelvin sign, or with a long s beside a neighbour.
+fn of_three(letters: Gram) -> GramQuery {
+    if !letters.iter().any(|it| matches!(it, b'k' | b's')) {
+        return GramQuery::Gram(letters);
+    }
+    let ([a, b, c], [first, second]) = (letters, LONG_S);
+    let each = [
+        (true, letters),
+        (letters.contains(&b'k'), KELVIN_SIGN),
+        (a == b's', [first, second, b]),
+        (a == b's' && b == b's', [first, second, first]),
+        (b == b's', [a, first, second]),
+        (c == b's', [b, first, second]),
+    ];
+    GramQuery::or(each.into_iter().filter(|it| it.0).map(|it| GramQuery::Gram(it.1)).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::grams::grams_of;
+
+    fn holds(literal: &[u8], text: &str) -> bool {
+        plan_in_either_case(literal).matches(&|gram| grams_of(text.as_bytes()).any(|it| it == gram))
+    }
+
+    #[test]
+    fn every_spelling_satisfies_it_and_another_word_does_not() {
+        let letters =
+            [(b'a', 'A'), (b'K', 'k'), (b'k', '\u{212a}'), (b's', 's'), (b'S', '\u{17f}')];
+        for number in 0..625 {
+            let four = [1, 5, 25, 125].map(|step| letters[number / step % 5]);
+            let (literal, text): (Vec<u8>, String) = four.into_iter().unzip();
+            assert!(holds(&literal, &text), "{text}");
+        }
+        assert!(!holds(b"task", "tas ak") && holds(b"ab", ""));
+    }
+}
