@@ -1,4 +1,5 @@
-//! Verifies of a round's candidates only those that can be among the files returned. It changes no answer.
+//! Verifies of a round's candidates only those that can be among the files returned. A search that runs to its end
+//! returns the same without it.
 //!
 //! The text adds to a score by nearness alone. So the best score that a candidate can get is known before it is read.
 
@@ -29,8 +30,11 @@ impl Search<'_> {
             if missing == 0 {
                 break;
             }
-            // The steps grow, so that many candidates that do not match are still shared among threads.
-            let end = candidates.len().min(at + missing.max(LEAST_STEP).max(at / 8));
+            // Steps grow with the candidates that did not match, and a long search takes all: threads need several jobs.
+            let num_failed = at - done.iter().map(|it| it.hits.len()).sum::<usize>();
+            let step = missing.max(LEAST_STEP).max(at / 8).max(num_failed);
+            let end =
+                if turn.is_some() { candidates.len() } else { candidates.len().min(at + step) };
             done.extend(self.round(&candidates[at..end], turn)?);
             at = end;
         }

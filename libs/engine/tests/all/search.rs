@@ -113,7 +113,7 @@ fn paths_match_too() {
     let folder = tempfile::tempdir().unwrap();
     let all = &corpus(folder.path());
     let found = search(all, "slab file:mm");
-    assert_eq!(found.files[0].path_ranges, [[0, 2], [3, 7]]);
+    assert_eq!(found.files[0].path_ranges, [(0, 2), (3, 7)]);
     assert!(found.files[0].lines.is_empty());
     check(all, "content:slab file:mm", &[]);
 }

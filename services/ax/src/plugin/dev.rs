@@ -85,6 +85,7 @@ async fn swap(args: &DevArgs, api: &Api, tried: &mut Option<String>) -> Result<(
     let (building, path) = (began.elapsed(), format!("{PATH}/{}/trial", package.manifest.name));
     note_if_long(&package);
     let config: BTreeMap<_, _> = args.settings.iter().cloned().collect();
+    tried.get_or_insert_with(|| path.clone()); // a signal may come before the answer
     api.post(&path, &json!({"package": encoded(&package), "config": config})).await?;
     line(format!(
         "{} is live: built in {building:.1?}, swapped in {} ms",

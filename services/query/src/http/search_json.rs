@@ -198,14 +198,16 @@ fn write_escaped(bytes: &[u8], len: usize, json: &mut Vec<u8>) {
     }
 }
 
-/// The number of bytes at the beginning that need no escape. The compiler makes vector instructions of it.
+/// The number of bytes at the beginning that need no escape.
 #[inline(always)]
 fn num_plain(bytes: &[u8; 16]) -> usize {
-    let mut marks = [0; 16];
-    for (mark, byte) in marks.iter_mut().zip(bytes) {
-        *mark = u8::from((*byte < b' ') | (*byte == b'"') | (*byte == b'\\')).wrapping_neg();
-    }
-    u128::from_le_bytes(marks).trailing_zeros() as usize / 8
+    const ONES: u128 = u128::MAX / 0xff;
+    let (bytes, each) = (u128::from_le_bytes(*bytes), |byte: u8| ONES * u128::from(byte));
+    // With its second bit turned, a quote comes right behind the control characters. A difference has the highest bit of
+    // the first byte that is less, and perhaps of later ones.
+    let controls_and_quotes = (bytes ^ each(2)).wrapping_sub(each(b' ' + 1));
+    let backslashes = (bytes ^ each(b'\\')).wrapping_sub(ONES);
+    ((controls_and_quotes | backslashes) & !bytes & each(0x80)).trailing_zeros() as usize / 8
 }
 
 fn write_value(value: &impl Serialize, json: &mut Vec<u8>) -> Result<(), Fault> {

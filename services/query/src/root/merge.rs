@@ -1,11 +1,12 @@
 //! Merges the answers of shards, in the requested order or best first. Ties go by repository and path.
 
+use ax_engine::unpack_lines;
 use ax_model::{Code, Fault, Generation, Offset, ShardId, VersionToken};
 use ax_proto::search::{FileMatch, Group, Missing, ShardAnswer, Summary};
 use ax_query::Sort;
 use std::{cmp::Ordering, collections::HashMap};
 
-use crate::peers::ShardReply;
+use crate::{leaf::convert::unpack, peers::ShardReply};
 
 /// The answer of one shard, or why there is none.
 pub(super) type ShardResult = Result<ShardReply, Fault>;
@@ -63,25 +64,22 @@ pub(super) fn best_files(
 fn cut_lines(files: &mut Vec<FileMatch>, max_lines: usize) -> bool {
     let mut left = max_lines;
     for i in 0..files.len() {
-        let lines = &mut files[i].lines;
-        let matched = lines.iter().enumerate().filter(|(_, line)| !line.ranges.is_empty());
-        match matched.map(|(place, _)| place).nth(left) {
-            None => left -= lines.iter().filter(|line| !line.ranges.is_empty()).count(),
-            Some(_) if left == 0 => {
-                files.truncate(i);
-                return true;
-            }
-            Some(_) => {
-                let mut kept = 0;
-                lines.retain(|line| {
-                    let is_within = kept < left;
-                    kept += usize::from(!line.ranges.is_empty());
-                    is_within
-                });
-                files.truncate(i + 1);
-                return true;
-            }
+        let file = &mut files[i];
+        let packed = file.packed_lines.iter().flat_map(unpack_lines).map(|it| it.ranges.len());
+        let num_ranges = packed.chain(file.lines.iter().map(|it| it.ranges.len()));
+        if let Some(rest) = left.checked_sub(num_ranges.filter(|num| *num > 0).count()) {
+            left = rest;
+            continue;
         }
+        unpack(file);
+        let mut kept = 0;
+        file.lines.retain(|line| {
+            let is_within = kept < left;
+            kept += usize::from(!line.ranges.is_empty());
+            is_within
+        });
+        files.truncate(i + usize::from(left > 0));
+        return true;
     }
     false
 }
@@ -209,7 +207,7 @@ fn missing(shard: ShardId, code: Code, reason: &str) -> Missing {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use ax_proto::search::{LeafSummary, Line, Span};
+    use ax_proto::search::{LeafSummary, Line, PackedLines, Span};
     use proptest::prelude::*;
 
     fn file(score: f64, path: &str) -> FileMatch {
@@ -285,6 +283,20 @@ mod tests {
         );
         assert_eq!(files, vec![file(2.0, "b")]);
         assert!(cut);
+    }
+
+    #[test]
+    fn packed_lines_are_cut_as_others_are() {
+        let layout = [&[1, 1, 2, 0, 1][..], &[2, 1, 0], &[3, 1, 2, 0, 1]].concat();
+        let packed_lines = Some(PackedLines { text: "a-b".into(), layout });
+        for (max_lines, expected) in [(1, "a"), (2, "a-b"), (3, "a-ba"), (4, "a-ba-b")] {
+            let mut files =
+                vec![FileMatch { packed_lines: packed_lines.clone(), ..file(1.0, "") }; 2];
+            assert_eq!(cut_lines(&mut files, max_lines), max_lines < 4);
+            files.iter_mut().for_each(unpack);
+            let texts: String = files.iter().flat_map(|it| &it.lines).map(|it| &*it.text).collect();
+            assert_eq!((&*texts, files.len()), (expected, max_lines.div_ceil(2)));
+        }
     }
 
     #[test]

@@ -198,8 +198,7 @@ fn resolve_options(wanted: SearchOptions, limits: &RequestLimits) -> Result<Sear
         no_cache: wanted.no_cache || wanted.explain,
         explain: wanted.explain,
         signals: wanted.signals,
-        // The root cuts only lines that are not packed.
-        packed_lines: wanted.packed_lines && wanted.max_lines == 0,
+        packed_lines: wanted.packed_lines,
     })
 }
 
