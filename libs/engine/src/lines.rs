@@ -1,7 +1,7 @@
 //! The lines that are shown of a file, side by side in two buffers.
 //!
-//! Nearly all of an answer is lines. With a text and a list of its own for each, allocating and freeing them would take
-//! longer than finding them. The layout is that of the message [`PackedLines`], so that they travel as they are.
+//! Nearly all of an answer is lines. A text and a list of its own for each would be two allocations a
+//! line. The layout is that of the message [`PackedLines`], so that they travel as they are.
 
 use ax_proto::search::{Line, PackedLines};
 

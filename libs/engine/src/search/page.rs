@@ -6,7 +6,7 @@
 use super::{Candidate, JobResult, Search, hit::Hit, lanes::Turn};
 use crate::Result;
 
-/// The least candidates that are verified at a time, after the first of a round.
+/// The least candidates that are verified at a time.
 const LEAST_STEP: usize = 4;
 
 impl Search<'_> {

@@ -1,4 +1,4 @@
-//! Checks 64 places of a text at once for a few bytes of a literal.
+//! Checks 64 places of a text at once for a few bytes of a literal, or for line feeds.
 
 use std::ops::Range;
 
