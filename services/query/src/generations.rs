@@ -14,7 +14,8 @@ use axum::{
     extract::Request,
     response::{IntoResponse, Response},
 };
-use std::{path::PathBuf, sync::Arc, time::Duration};
+use futures::FutureExt as _;
+use std::{convert::Infallible, path::PathBuf, sync::Arc, time::Duration};
 use tokio::task::JoinSet;
 use tower::ServiceExt as _;
 
@@ -88,7 +89,8 @@ impl Servings {
     /// The routes of the generation that a request names, or of the one that is served.
     pub fn router(&self) -> Router {
         let servings = self.clone();
-        Router::new().fallback(move |request| servings.answer(request))
+        let answer = move |request| servings.clone().answer(request).map(Ok::<_, Infallible>);
+        Router::new().fallback_service(tower::service_fn(answer))
     }
 
     /// `/metrics` alone, for anybody.

@@ -7,7 +7,7 @@
 
 use ax_model::{Code, Fault};
 use ax_query::{Interpretation, Limits, Location, Query, Suggestion};
-use ax_telemetry::blocking;
+use ax_telemetry::blocking_briefly;
 use quick_cache::sync::Cache;
 use std::{
     sync::{Arc, LazyLock},
@@ -72,7 +72,7 @@ async fn parse_on_blocking_thread(text: String) -> Result<Arc<ParsedText>, Fault
     let permits = if text.len() <= MAX_SHORT_BYTES { &PARSER.short } else { &PARSER.long };
     // The permit moves into the task, which may outlive a caller that gave up.
     let permit: Option<OwnedSemaphorePermit> = permits.clone().acquire_owned().await.ok();
-    blocking(move || {
+    blocking_briefly(move || {
         let _permit = permit;
         parse_now(&text)
     })

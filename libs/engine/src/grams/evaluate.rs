@@ -1,7 +1,7 @@
 //! Finds the units that satisfy a formula of trigrams.
 
 use super::{
-    GramIndex,
+    GramIndex, MAX_ANNOUNCED,
     posting_list::{PostingList, intersection},
 };
 use crate::Result;
@@ -143,7 +143,7 @@ impl GramIndex {
     /// Starts with the units of the rarest trigram, and removes those that lack another member. Disjunctions come last.
     fn all_of(&self, members: &[GramQuery]) -> Result<Units> {
         let (mut lists, mut others) = (Vec::with_capacity(members.len()), Vec::new());
-        for member in members {
+        for member in members.chunks(MAX_ANNOUNCED).inspect(|some| self.announce(some)).flatten() {
             match self.as_one_list(member)? {
                 Some(Some(list)) => lists.push(list),
                 Some(None) => return Ok(Units::Some(Vec::new())),

@@ -29,9 +29,10 @@ pub(crate) use evaluate::Units;
 use crate::{
     EngineError, Result,
     format::u32_at,
+    prefetch::prefetch,
     sections::{SectionWriter, Sections},
 };
-use ax_query::grams::Gram;
+use ax_query::grams::{Gram, GramQuery};
 use posting_list::PostingList;
 use tantivy::directory::OwnedBytes;
 
@@ -39,6 +40,8 @@ use tantivy::directory::OwnedBytes;
 const KEY_BYTES: usize = 12;
 /// Of so many keys, one is kept apart.
 const KEYS_PER_SAMPLE: usize = 16;
+/// So many trigrams are announced at a time. One that no unit has makes the others needless.
+const MAX_ANNOUNCED: usize = 8;
 /// Set in a count if the list is a bitmap.
 const BITMAP: u32 = 1 << 31;
 
@@ -85,13 +88,31 @@ impl GramIndex {
         Ok(index)
     }
 
-    /// The posting list of `gram`; `None` if no unit has it.
-    fn find(&self, gram: Gram) -> Result<Option<PostingList<'_>>> {
-        let wanted = number(gram);
+    /// The keys among which that of a trigram would be, and the number of the first.
+    fn near(&self, wanted: u32) -> (usize, &[[u8; KEY_BYTES]]) {
         let first =
             self.samples.partition_point(|it| *it <= wanted).saturating_sub(1) * KEYS_PER_SAMPLE;
         let keys = self.keys.as_chunks::<KEY_BYTES>().0;
-        let near = &keys[first..(first + KEYS_PER_SAMPLE).min(keys.len() - 1)]; // without the sentinel
+        (first, &keys[first..(first + KEYS_PER_SAMPLE).min(keys.len() - 1)]) // without the sentinel
+    }
+
+    /// Has the processor load the keys of trigrams that are looked up soon, so that it waits for all at once.
+    fn announce(&self, members: &[GramQuery]) {
+        for member in members.iter().take(MAX_ANNOUNCED) {
+            match member {
+                GramQuery::Gram(gram) if gram.is_ascii() => {
+                    prefetch(self.near(number(*gram)).1.as_flattened())
+                }
+                GramQuery::Or(members) => self.announce(members),
+                _ => {}
+            }
+        }
+    }
+
+    /// The posting list of `gram`; `None` if no unit has it.
+    fn find(&self, gram: Gram) -> Result<Option<PostingList<'_>>> {
+        let wanted = number(gram);
+        let (first, near) = self.near(wanted);
         let Some(low) = near.iter().position(|key| key[..4] == wanted.to_le_bytes()) else {
             return Ok(None);
         };

@@ -1,7 +1,7 @@
 //! Encodes and decodes a posting list.
 
 use super::BITMAP;
-use crate::{bit_set::extend_by_ones, leb128};
+use crate::{bit_set::extend_by_ones, leb128, prefetch::prefetch};
 use bitpacking::{BitPacker, BitPacker4x};
 
 /// Units per packed group.
@@ -78,6 +78,12 @@ impl<'a> PostingList<'a> {
         self.count
     }
 
+    /// Has the processor load what a look for `unit` reads first.
+    fn announce(&self, unit: u32) {
+        let (start, len) = if self.dense { (unit as usize / 8, 1) } else { (0, 256) };
+        prefetch(self.bytes.get(start..self.bytes.len().min(start + len)).unwrap_or_default());
+    }
+
     /// All units, ascending.
     pub(super) fn decode(&self) -> Option<Vec<u32>> {
         let mut units = Vec::with_capacity(self.count);
@@ -144,10 +150,9 @@ pub(super) fn intersection(mut lists: Vec<PostingList<'_>>) -> Option<Vec<u32>> 
         }
         PostingList { bytes: &bytes, ..*rarest }.decode()?
     };
-    for list in &rest[num_joined..] {
-        if units.is_empty() {
-            break;
-        }
+    for (i, list) in rest.iter().enumerate().skip(num_joined) {
+        let Some(first) = units.first() else { break };
+        rest.get(i + 1).inspect(|next| next.announce(*first));
         list.retain(&mut units)?;
     }
     Some(units)

@@ -21,6 +21,8 @@ pub(crate) struct Words<'a> {
     words: Vec<&'a [u8]>,
     /// For each identifier its words, a bit for each.
     of_identifiers: Vec<u32>,
+    /// The [`alphabet`] of each word.
+    alphabets: Vec<u32>,
 }
 
 /// What a name has in common with a query.
@@ -36,6 +38,11 @@ pub(super) struct Cover {
     pub(super) is_in_order: bool,
 }
 
+/// A bit for each letter, in either case; other bytes share these bits. Most names lack a letter of each word.
+fn alphabet(text: &[u8]) -> u32 {
+    text.iter().fold(0, |bits, byte| bits | 1 << (byte % 32))
+}
+
 impl<'a> Words<'a> {
     pub(super) fn of(terms: &'a Terms) -> Self {
         let words: Vec<_> = terms.parts().into_iter().take(MAX_WORDS).map(str::as_bytes).collect();
@@ -43,7 +50,8 @@ impl<'a> Words<'a> {
         let bits = terms.identifiers.iter().map(|term| {
             term.identifier.parts().try_fold(0, |bits, part| Some(bits | bit(part)?)).unwrap_or(0)
         });
-        Self { of_identifiers: bits.collect(), words }
+        let alphabets = words.iter().map(|word| alphabet(word)).collect();
+        Self { of_identifiers: bits.collect(), words, alphabets }
     }
 
     /// Whether an identifier has no other words than these.
@@ -62,6 +70,10 @@ impl<'a> Words<'a> {
     /// Reads the name from the left, and takes a word at each beginning of a part or end of a word: the longest that ends
     /// with a part, or else the longest.
     pub(super) fn cover(&self, name: &[u8]) -> Cover {
+        let of_name = alphabet(name);
+        if self.alphabets.iter().all(|of_word| of_word & !of_name != 0) {
+            return Cover { is_in_order: true, ..Cover::default() };
+        }
         let (mut letters, mut ends) = ([0; MAX_BYTES], [0; MAX_PARTS]);
         let (mut len, mut num_parts) = (0, 0);
         for part in parts_of(name) {

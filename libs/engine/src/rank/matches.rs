@@ -59,6 +59,9 @@ pub(super) fn file_name(path: &[u8], asked: &Asked<'_>, own: Identifiers) -> f32
 
 /// The nearness of the patterns, but for the repository's name. Beside that or the path, a single one is near.
 fn nearness_beside(matched: &Matched<'_>, asked: &Asked<'_>, own: Identifiers) -> f32 {
+    if matched.patterns.len() < 2 {
+        return f32::from(matched.num_required > 1);
+    }
     let is_own = |spans: Spans<'_>| {
         let first = spans.first().and_then(|it| matched.text.get(it.0 as usize..it.1 as usize));
         let cover = asked.words.cover(first.unwrap_or_default());

@@ -2,7 +2,7 @@
 //! then the first ones.
 
 use super::{
-    collect::{CollectLimits, Collected, RANKED_LINES, collect_lines},
+    collect::{CollectLimits, Collected, RANKED_LINES, Stretch, collect_lines},
     evaluate::Document,
     finder::FinderCache,
     stop_poller::StopPoller,
@@ -106,8 +106,7 @@ impl Document<'_, '_> {
         collect_lines(
             &atom.finder,
             &mut caches[pattern],
-            self.text,
-            line,
+            Stretch { text: self.text, range: line, following: &[] },
             limits,
             &poller,
             &mut found,

@@ -293,8 +293,8 @@ impl CandidateSelector<'_> {
                 found.units.insert(BitSet::of_ascending(num_docs, docs)).clone()
             }
             Units::Some(blocks) => {
-                found.units =
-                    Some(BitSet::of_ascending(segment.blocks.num(), blocks.iter().copied()));
+                let len = blocks.last().map_or(0, |last| last + 1);
+                found.units = Some(BitSet::of_ascending(len, blocks.iter().copied()));
                 BitSet::of_ascending(num_docs, blocks.iter().map(|it| segment.blocks.doc(*it)))
             }
         };

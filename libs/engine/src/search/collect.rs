@@ -8,7 +8,8 @@ use super::{
     literal::Match,
     stop_poller::StopPoller,
 };
-use memchr::memchr;
+use crate::prefetch::prefetch;
+use memchr::{memchr, memrchr};
 use std::ops::Range;
 
 /// The most matches kept of a line. More are not readable, and would take much memory on a long line.
@@ -110,8 +111,53 @@ pub(super) struct CollectLimits {
     pub(super) first_only: bool,
 }
 
-/// Collects the matches of a pattern that stays within a line. `range` must be whole lines.
+/// Whole lines of a text.
+pub(super) struct Stretch<'a> {
+    pub(super) text: &'a [u8],
+    pub(super) range: Range<usize>,
+    /// What is read after them; empty if that is not known.
+    pub(super) following: &'a [u8],
+}
+
+/// Collects the matches of a pattern that stays within a line.
 pub(super) fn collect_lines(
+    finder: &Finder,
+    cache: &mut FinderCache,
+    Stretch { text, range, following }: Stretch<'_>,
+    limits: CollectLimits,
+    poller: &StopPoller<'_>,
+    found: &mut Collected,
+) {
+    let (from, lines) = (range.start, &text[range.clone()]);
+    if let Finder::Ascii(literal) = finder {
+        return literal.each::<true>(lines, following, poller, |Match { start, end, line_end }| {
+            found.add_line(from + line_end);
+            let has_room = || found.add_span(from + start, from + end, limits.max_lines);
+            (!limits.first_only)
+                .then(has_room)
+                .map(|has_room| if has_room { end } else { line_end + 1 })
+        });
+    }
+    if let Some(literal) = finder.inner_literal() {
+        return literal.each::<true>(
+            lines,
+            following,
+            poller,
+            |Match { start, line_end, .. }| {
+                let line_start = memrchr(b'\n', &lines[..start]).map_or(0, |at| at + 1);
+                let line = from + line_start..range.end.min(from + line_end + 1);
+                search_lines(finder, cache, text, line, limits, poller, found);
+                (!limits.first_only || found.lines.is_empty()).then_some(line_end + 1)
+            },
+        );
+    }
+    prefetch(following);
+    if finder.may_be_in(lines) {
+        search_lines(finder, cache, text, range, limits, poller, found);
+    }
+}
+
+fn search_lines(
     finder: &Finder,
     cache: &mut FinderCache,
     text: &[u8],
@@ -120,16 +166,6 @@ pub(super) fn collect_lines(
     poller: &StopPoller<'_>,
     found: &mut Collected,
 ) {
-    if let Finder::Ascii(literal) = finder {
-        let from = range.start;
-        return literal.each::<true>(&text[range], poller, |Match { start, end, line_end }| {
-            found.add_line(from + line_end);
-            let has_room = || found.add_span(from + start, from + end, limits.max_lines);
-            (!limits.first_only)
-                .then(has_room)
-                .map(|has_room| if has_room { end } else { line_end + 1 })
-        });
-    }
     if limits.max_lines == 0 {
         return count_lines(finder, cache, text, range, limits, poller, found);
     }

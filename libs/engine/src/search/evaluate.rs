@@ -3,13 +3,16 @@
 use super::{
     Candidate, Search,
     candidates::SegmentPlan,
-    collect::{CollectLimits, RANKED_LINES, collect_lines, collect_text},
+    collect::{CollectLimits, RANKED_LINES, Stretch, collect_lines, collect_text},
     compile::PlanNode,
     hit::Hit,
     scratch::Scratch,
     stop_poller::StopPoller,
 };
-use crate::{Result, Segment, prefetch::prefetch};
+use crate::{
+    Result, Segment,
+    prefetch::{prefetch, prefetch_pages},
+};
 
 /// One document under evaluation.
 pub(super) struct Document<'a, 's> {
@@ -20,23 +23,33 @@ pub(super) struct Document<'a, 's> {
     pub(super) text: &'a [u8],
     /// The most lines whose matches are kept.
     pub(super) max_lines: usize,
+    /// The first block of the next document.
+    following: &'a [u8],
+    /// What the thread had read when it came to this one.
+    bytes_before: u64,
 }
 
 impl Search<'_> {
-    /// Has the processor load what is read first of a candidate, while the one before it is verified.
-    pub(super) fn announce(&self, candidate: &Candidate) {
-        let Some(i) = self.plan.first_text() else { return };
+    /// The block of a candidate that is read first; empty if that is not known.
+    pub(super) fn first_block(&self, candidate: &Candidate) -> &[u8] {
+        let Some(i) = self.plan.first_text() else { return &[] };
         let (part, doc) = (candidate.part as usize, candidate.doc);
         let segment = &*self.snapshot.parts[part].segment;
-        if let Some(run) = self.parts[part].texts[i].runs(segment.blocks_of(doc), 1).next() {
-            prefetch(segment.block_text(run.start));
-        }
+        let run = self.parts[part].texts[i].runs(segment.blocks_of(doc), 1).next();
+        run.map_or(&[], |run| segment.block_text(run.start))
+    }
+
+    /// Has the processor load a candidate's path.
+    pub(super) fn announce_path(&self, candidate: &Candidate) {
+        let segment = &self.snapshot.parts[candidate.part as usize].segment;
+        prefetch(segment.keys.bytes(segment.docs.key(candidate.doc)));
     }
 
     /// Verifies one candidate. Returns `None` if the search is stopped.
     pub(super) fn evaluate(
         &self,
         candidate: &Candidate,
+        following: &[u8],
         scratch: &mut Scratch,
     ) -> Result<Option<Hit>> {
         scratch.clear();
@@ -51,15 +64,16 @@ impl Search<'_> {
             plan: &self.parts[part],
             doc,
             text: segment.text(doc),
+            following,
+            bytes_before: scratch.tally.num_bytes,
             max_lines: match self.options.count_only {
                 true => 0,
                 false => self.options.max_lines_per_file.max(RANKED_LINES),
             },
         };
         let mut shown = Vec::new();
-        let bytes_before = scratch.tally.num_bytes;
         let holds = document.holds(&self.plan.root, scratch, Some(&mut shown));
-        scratch.tally.num_candidates += u64::from(scratch.tally.num_bytes > bytes_before);
+        scratch.tally.num_candidates += u64::from(scratch.tally.num_bytes > document.bytes_before);
         if !holds || self.was_cut() {
             return Ok(None);
         }
@@ -186,16 +200,18 @@ impl Document<'_, '_> {
         let mut runs = self.plan.texts[i].runs(blocks, atom.finder.blocks_at_once()).peekable();
         let text_start = self.segment.docs.text(self.doc).start;
         while let Some(run) = runs.next() {
-            if self.search.is_cut() || (limits.first_only && !found.lines.is_empty()) {
+            let has_read = scratch.tally.num_bytes > self.bytes_before; // else the time has just been checked
+            if has_read && self.search.is_cut() || (limits.first_only && !found.lines.is_empty()) {
                 return;
             }
-            runs.peek().inspect(|next| prefetch(self.segment.block_text(next.start)));
+            let following =
+                runs.peek().map_or(self.following, |next| self.segment.block_text(next.start));
+            prefetch_pages(following);
             let start_of = |block: u32| self.segment.blocks.start(block) - text_start;
             let range = start_of(run.start)..start_of(run.end);
             scratch.tally.num_bytes += range.len() as u64;
-            if atom.finder.may_be_in(&self.text[range.clone()]) {
-                collect_lines(&atom.finder, cache, self.text, range, limits, &poller, found);
-            }
+            let lines = Stretch { text: self.text, range, following };
+            collect_lines(&atom.finder, cache, lines, limits, &poller, found);
         }
     }
 

@@ -1,6 +1,7 @@
 //! Finds one pattern in bytes.
 
 use super::{
+    inner_literal::inner_literal,
     interruptible_regex::{InterruptibleCache, InterruptibleRegex},
     literal::LiteralFinder,
     required_bytes::RequiredBytes,
@@ -49,6 +50,7 @@ pub(super) struct RegexFinder {
     weight: u64,
     lazy_bytes: usize,
     required: Option<RequiredBytes>,
+    inner_literal: Option<LiteralFinder>,
     /// Searches texts that are too long to be searched without polling.
     interruptible: OnceLock<Option<InterruptibleRegex>>,
 }
@@ -107,6 +109,14 @@ impl Finder {
             Self::Regex(expression) => expression.weight,
         };
         (WORK_PER_CHECK / BLOCK_BYTES / weight).clamp(1, MAX_BLOCKS) as u32
+    }
+
+    /// Finds the only lines that an expression can match on, where that is quicker than the expression.
+    pub(super) fn inner_literal(&self) -> Option<&LiteralFinder> {
+        match self {
+            Self::Bytes(_) | Self::Ascii(_) => None,
+            Self::Regex(expression) => expression.inner_literal.as_ref(),
+        }
     }
 
     /// Returns false if a quick check rules out a match within `text`.
@@ -194,7 +204,16 @@ impl RegexFinder {
         let weight = num_threads(hir).max(1);
         let (hir, lazy_bytes) = (hir.clone(), share_of(num));
         let required = RequiredBytes::of(&hir);
-        Self { regex, hir, weight, lazy_bytes, required, interruptible: OnceLock::new() }
+        let inner_literal = inner_literal(&hir).and_then(|it| LiteralFinder::in_either_case(&it));
+        Self {
+            regex,
+            hir,
+            weight,
+            lazy_bytes,
+            required,
+            inner_literal,
+            interruptible: OnceLock::new(),
+        }
     }
 
     fn find(

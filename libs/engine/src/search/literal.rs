@@ -11,6 +11,7 @@ use super::{
     probes::{LANES, Portable, Probe, Probes, Vectors},
     stop_poller::StopPoller,
 };
+use crate::prefetch::ReadAhead;
 
 /// Longer literals are left to other methods: in a text that repeats nearly the whole of one, each place would
 /// be compared to its end.
@@ -69,7 +70,7 @@ impl LiteralFinder {
         };
         let mut offsets: Vec<usize> = (1..needle.len()).collect();
         // of equals the later one, which depends less on the first byte
-        offsets.sort_by_key(|offset| std::cmp::Reverse((rarity(needle[*offset]), *offset)));
+        offsets.sort_by_cached_key(|offset| std::cmp::Reverse((rarity(needle[*offset]), *offset)));
         let probe = |offset: Option<&usize>| {
             let offset = offset.copied().unwrap_or(0);
             Probe { offset, byte: needle[offset], fold: fold(needle[offset]) }
@@ -102,7 +103,7 @@ impl LiteralFinder {
     /// `poller` can tell.
     pub(crate) fn find(&self, text: &[u8], poller: &StopPoller<'_>) -> Option<(usize, usize)> {
         let mut first = None;
-        self.each::<false>(text, poller, |found| {
+        self.each::<false>(text, &[], poller, |found| {
             first = Some((found.start, found.end));
             None
         });
@@ -110,11 +111,12 @@ impl LiteralFinder {
     }
 
     /// Calls `then` with the first match, which returns where the search goes on, and so forth. Ends early if time is up.
-    /// Without `LINES`, the ends of lines are not looked for.
+    /// Without `LINES`, the ends of lines are not looked for. `following` is what the caller reads next, if it knows.
     #[inline]
     pub(super) fn each<const LINES: bool>(
         &self,
         text: &[u8],
+        following: &[u8],
         poller: &StopPoller<'_>,
         then: impl FnMut(Match) -> Option<usize>,
     ) {
@@ -122,10 +124,10 @@ impl LiteralFinder {
         if let Some(avx2) = self.avx2 {
             return avx2.vectorize(
                 #[inline(always)]
-                || _ = self.each_by::<LINES>(avx2, text, poller, then),
+                || _ = self.each_by::<LINES>(avx2, text, following, poller, then),
             );
         }
-        self.each_by::<LINES>(Portable, text, poller, then);
+        self.each_by::<LINES>(Portable, text, following, poller, then);
     }
 
     #[inline(always)]
@@ -133,10 +135,12 @@ impl LiteralFinder {
         &self,
         vectors: impl Vectors,
         text: &[u8],
+        following: &[u8],
         poller: &StopPoller<'_>,
         mut then: impl FnMut(Match) -> Option<usize>,
     ) -> Option<()> {
-        let (probes, len) = (self.probes, self.needle.len());
+        let (probes, len, ahead) =
+            (self.probes, self.needle.len(), ReadAhead::new(text, following));
         let num_places = (text.len() + 1).saturating_sub(len);
         // No match starts before `floor`. `hits` are of the places from `first` on, and `next` is behind them.
         let (mut floor, mut first, mut hits, mut next, mut line_end) = (0, 0, 0u64, 0, 0);
@@ -144,8 +148,9 @@ impl LiteralFinder {
             while hits == 0 {
                 next = next.max(floor);
                 if num_places >= LANES && next < num_places {
-                    (first, hits) =
-                        probes.next(vectors, text, next, num_places).unwrap_or((num_places, 0));
+                    (first, hits) = probes
+                        .next(vectors, text, next, num_places, ahead)
+                        .unwrap_or((num_places, 0));
                     next = (first + LANES).min(num_places);
                 } else {
                     // a short text, and the end of any: a match that starts before may have a partner there
@@ -254,8 +259,8 @@ mod tests {
             all.push((it.start, it.end, it.line_end));
             Some(if by_line { it.line_end + 1 } else { it.end })
         };
-        finder.each::<true>(text, &poller, |it| add(&mut all, it));
-        finder.each_by::<true>(Portable, text, &poller, |it| add(&mut portably, it));
+        finder.each::<true>(text, &[], &poller, |it| add(&mut all, it));
+        finder.each_by::<true>(Portable, text, text, &poller, |it| add(&mut portably, it));
         assert_eq!(all, portably, "on another processor");
         all
     }

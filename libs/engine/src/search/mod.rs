@@ -16,6 +16,7 @@ mod compile;
 mod evaluate;
 pub(crate) mod finder;
 mod hit;
+mod inner_literal;
 mod interruptible_regex;
 mod lanes;
 pub(crate) mod literal;
@@ -197,7 +198,7 @@ impl<'a> Search<'a> {
         }
         let (mut plan, chosen) =
             SegmentPlan::new(self.plan, part, self.stop, self.options.explain)?;
-        let docs = chosen.to_vec();
+        let docs = if chosen.is_empty() { Vec::new() } else { chosen.to_vec() };
         let scores = if docs.is_empty() || self.options.count_only {
             vec![0.0; docs.len()]
         } else {
@@ -307,13 +308,18 @@ impl<'a> Search<'a> {
         let scratch = idle().pop();
         let mut scratch = scratch.unwrap_or_else(|| Scratch::new(self.plan));
         let mut done = JobResult::default();
+        // All at once, so that the processor waits for several side by side.
+        let firsts: Vec<_> = candidates.iter().map(|it| self.first_block(it)).collect();
         for (i, candidate) in candidates.iter().enumerate() {
             if self.is_full() {
                 break;
             }
-            candidates.get(i + 1).inspect(|next| self.announce(next));
+            if !self.options.count_only && i % DOCS_PER_JOB == 0 {
+                candidates[i..].iter().take(DOCS_PER_JOB).for_each(|it| self.announce_path(it));
+            }
+            let following = firsts.get(i + 1).copied().unwrap_or_default();
             let over = i > 0 && turn.is_some_and(Turn::is_over);
-            let hit = if over { None } else { self.evaluate(candidate, &mut scratch)? };
+            let hit = if over { None } else { self.evaluate(candidate, following, &mut scratch)? };
             if hit.is_none() && (over || self.was_cut()) {
                 done.left.extend_from_slice(&candidates[i..]);
                 break;

@@ -1,5 +1,6 @@
 //! Checks 64 places of a text at once for a few bytes of a literal, or for line feeds.
 
+use crate::prefetch::ReadAhead;
 use std::ops::Range;
 
 /// Places checked together.
@@ -19,7 +20,7 @@ pub(super) struct Probe {
 pub(super) struct Probes {
     /// All of these, of which the first has the offset 0,
     pub(super) bytes: [Probe; 3],
-    /// or one of these.
+    /// or one of these, which are not ASCII.
     pub(super) partners: [u8; 2],
 }
 
@@ -45,6 +46,7 @@ impl Probes {
         text: &[u8],
         start: usize,
         num_places: usize,
+        ahead: ReadAhead,
     ) -> Option<(usize, u64)> {
         let [p, q, r] = self.bytes;
         let [a, b, c] = [
@@ -54,6 +56,7 @@ impl Probes {
         ];
         let mut at = start;
         for ((a, b), c) in a.iter().zip(b).zip(c) {
+            ahead.at(at);
             match vectors.hits(self, [a, b, c]) {
                 0 => at += LANES,
                 hits => return Some((at, hits)),
@@ -159,11 +162,9 @@ impl Vectors for pulp::x86::V3 {
 
     #[inline(always)]
     fn hits(self, probes: &Probes, [a, b, c]: [&[u8; LANES]; 3]) -> u64 {
-        use crate::prefetch::AHEAD;
-        use std::arch::x86_64::{__m256i, _MM_HINT_T0};
+        use std::arch::x86_64::__m256i;
 
         let ([p, q, r], [one, other], avx2) = (probes.bytes, probes.partners, self.avx2);
-        self.sse._mm_prefetch::<_MM_HINT_T0>(a.as_ptr().wrapping_add(AHEAD).cast());
         let (a, b, c): ([__m256i; 2], [__m256i; 2], [__m256i; 2]) =
             (pulp::cast(*a), pulp::cast(*b), pulp::cast(*c));
         // no closures: one that is not inlined would not have the instructions
@@ -180,10 +181,18 @@ impl Vectors for pulp::x86::V3 {
                 )
             };
         }
-        let mut hits = 0;
+        // Partners are outside of ASCII: the highest bits of the text rule them out.
+        let (mut all, mut any) = (a, avx2._mm256_or_si256(a[0], a[1]));
         for i in 0..2 {
-            let all = avx2
+            all[i] = avx2
                 ._mm256_and_si256(avx2._mm256_and_si256(is!(p, a[i]), is!(q, b[i])), is!(r, c[i]));
+            any = avx2._mm256_or_si256(any, all[i]);
+        }
+        if avx2._mm256_movemask_epi8(any) == 0 {
+            return 0;
+        }
+        let mut hits = 0;
+        for (i, all) in all.into_iter().enumerate() {
             let partner = avx2._mm256_or_si256(equal!(a[i], one), equal!(a[i], other));
             hits |= u64::from(avx2._mm256_movemask_epi8(avx2._mm256_or_si256(all, partner)) as u32)
                 << (32 * i);

@@ -29,8 +29,9 @@ impl<'a> StopPoller<'a> {
             self.left.set(left);
             return true;
         }
-        self.left.set(WORK_PER_CHECK);
-        !(self.stop)()
+        let goes_on = !(self.stop)();
+        self.left.set(if goes_on { WORK_PER_CHECK } else { 0 }); // a search around this one learns it at once
+        goes_on
     }
 }
 

@@ -1,7 +1,7 @@
 //! Finds the patterns of a query in a text that no segment has, such as an earlier version of a file.
 
 use super::{
-    collect::{CollectLimits, Collected, collect_lines, collect_text},
+    collect::{CollectLimits, Collected, Stretch, collect_lines, collect_text},
     finder::{Finder, FinderCache},
     snippets::show_all,
     stop_poller::StopPoller,
@@ -42,7 +42,14 @@ pub fn matching_lines(
                 }
             }
             _ if pattern.multi_line() => collect_text(&finder, cache, text, limits, &poller, found),
-            _ => collect_lines(&finder, cache, text, 0..text.len(), limits, &poller, found),
+            _ => collect_lines(
+                &finder,
+                cache,
+                Stretch { text, range: 0..text.len(), following: &[] },
+                limits,
+                &poller,
+                found,
+            ),
         }
         all.merge(found);
     }

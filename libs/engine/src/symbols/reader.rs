@@ -191,7 +191,7 @@ pub(crate) struct Unit<'a> {
 /// The rest of a run in its stored form.
 pub(super) struct Entries<'a> {
     pub(super) text: &'a [u8],
-    places: &'a [u8],
+    pub(super) places: &'a [u8],
     /// The next name's place among all names in order.
     pub(super) next: u32,
     pub(super) num_docs: u64,

@@ -6,6 +6,9 @@
 use super::{MAX_NAME_BYTES, StoredName, Symbols};
 use crate::{Result, prefetch::prefetch};
 
+/// Bytes of the places of a run that are loaded early: all, unless its names are defined often.
+const PLACES_AHEAD: usize = 256;
+
 /// The words, and the states along the last name.
 pub(crate) struct Sieve {
     /// For each byte the places of the words at which it stands.
@@ -50,7 +53,10 @@ impl Sieve {
         mut found: impl FnMut(u32, StoredName<'_>) -> Result<bool>,
     ) -> Result<bool> {
         for (i, run) in runs.iter().enumerate() {
-            runs.get(i + 1).inspect(|next| prefetch(symbols.entries(**next).text));
+            if let Some(next) = runs.get(i + 1).map(|next| symbols.entries(*next)) {
+                prefetch(next.text);
+                prefetch(&next.places[..next.places.len().min(PLACES_AHEAD)]);
+            }
             let (mut entries, mut len) = (symbols.entries(*run), 0);
             while let Some(entry) = entries.next_entry(len)? {
                 len = entry.shared + entry.rest.len();

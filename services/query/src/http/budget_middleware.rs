@@ -2,16 +2,13 @@
 
 use super::error::HttpFault;
 use crate::response_budget::{Reader, Reservation, ResponseBudget};
-use ax_model::Fault;
 use axum::{
     body::{Body, Bytes, HttpBody},
-    extract::{Request, State},
-    middleware::Next,
     response::{IntoResponse, Response},
 };
-use futures::{StreamExt, stream};
+use futures::{TryStreamExt, stream};
 use http::{HeaderValue, header};
-use std::{convert::Infallible, sync::Arc};
+use std::sync::Arc;
 
 /// Bodies up to this size are not counted: the connection's own buffers take them at once.
 const SMALL: u64 = 16 << 10;
@@ -19,39 +16,29 @@ const SMALL: u64 = 16 << 10;
 const CHUNK: usize = 64 << 10;
 
 /// Reserves room for the response's body, if that is whole. Streams count their own events.
-pub(super) async fn reserve_for_body(
-    State(budget): State<Arc<ResponseBudget>>,
-    request: Request,
-    next: Next,
-) -> Response {
-    let reader = request.extensions().get::<Reader>().cloned().unwrap_or_default();
-    let response = next.run(request).await;
-    match response.body().size_hint().exact() {
-        Some(size) if size > SMALL => reserved(&budget, reader, response)
-            .await
-            .unwrap_or_else(|fault| HttpFault(fault).into_response()),
-        _ => response,
-    }
-}
-
-async fn reserved(
+pub(super) fn reserve_for_body(
     budget: &Arc<ResponseBudget>,
     reader: Reader,
-    whole: Response,
-) -> Result<Response, Fault> {
-    let (mut parts, body) = whole.into_parts();
-    let bytes = axum::body::to_bytes(body, usize::MAX).await.unwrap_or_default(); // it is whole: cannot fail
+    response: Response,
+) -> Response {
+    let Some(size) = response.body().size_hint().exact().filter(|size| *size > SMALL) else {
+        return response;
+    };
     let reservation = Arc::new(budget.reserve());
-    reservation.grow(bytes.len())?;
+    if let Err(fault) = reservation.grow(size as usize) {
+        return HttpFault(fault).into_response();
+    }
     reservation.start_reading(reader.cancel);
-    parts.headers.insert(header::CONTENT_LENGTH, HeaderValue::from(bytes.len()));
+    let (mut parts, body) = response.into_parts();
+    parts.headers.insert(header::CONTENT_LENGTH, HeaderValue::from(size));
     let progress = reservation.clone();
-    let rest = Bytes::from_owner(ReservedBytes { bytes, _reservation: reservation });
-    let chunks = stream::iter(chunks(rest)).map(move |chunk| {
-        progress.release(0); // the chunks share one allocation, which is freed as a whole
-        Ok::<_, Infallible>(chunk)
+    let pieces = body.into_data_stream().map_ok(move |bytes| {
+        let rest = Bytes::from_owner(ReservedBytes { bytes, _reservation: reservation.clone() });
+        stream::iter(chunks(rest).map(Ok::<_, axum::Error>))
     });
-    Ok(Response::from_parts(parts, Body::from_stream(chunks)))
+    // chunks share their piece's allocation, which is freed as a whole
+    let chunks = pieces.try_flatten().inspect_ok(move |_| progress.release(0));
+    Response::from_parts(parts, Body::from_stream(chunks))
 }
 
 /// The parts of `rest`, which share its memory.

@@ -94,11 +94,7 @@ fn is_reading(request: &Request) -> bool {
 }
 
 /// Identifies the caller. To refuse one is left to the route, since a page sends it to sign in.
-pub(super) async fn identify(
-    State(gate): State<Arc<Gate>>,
-    mut request: Request,
-    next: Next,
-) -> Response {
+pub(super) async fn identify(gate: Arc<Gate>, mut request: Request, next: Next) -> Response {
     let path = request.uri().path();
     if matches!(path, "/healthz" | "/readyz")
         || path == "/metrics" && !gate.is_required()
@@ -192,7 +188,9 @@ fn entry_of(request: &Request, caller: Option<&Caller>, address: Option<IpAddr>)
 
 /// The part of `path` from the first parameter of its route on.
 fn target_of(route: &str, path: &str) -> String {
-    let rest = route.find('{').and_then(|start| path.get(start..)).unwrap_or_default();
+    let Some(rest) = route.find('{').and_then(|start| path.get(start..)) else {
+        return String::new();
+    };
     let rest = percent_encoding::percent_decode_str(rest).decode_utf8_lossy();
     format!("{:.512}", ax_telemetry::without_secrets(&rest))
 }

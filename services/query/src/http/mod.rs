@@ -25,6 +25,7 @@ mod openapi;
 mod operations;
 mod params;
 mod people;
+mod pieces;
 mod plugins;
 mod repos;
 mod search;
@@ -59,15 +60,16 @@ pub(crate) use trace::RequestId;
 
 use crate::{
     access::Gate, admin::Admin, cluster_view::ClusterView, history::History, readiness::Readiness,
-    root::Root, status::Status,
+    response_budget::Reader, root::Root, status::Status,
 };
 use ax_access::Scope;
 use ax_model::{Code, Fault};
 use ax_store::{Snapshots, Store};
 use axum::{
     Router,
-    extract::{RawPathParams, rejection::RawPathParamsRejection},
-    middleware::{from_fn, from_fn_with_state, map_response_with_state},
+    extract::{RawPathParams, Request, State, rejection::RawPathParamsRejection},
+    middleware::{Next, from_fn, from_fn_with_state},
+    response::Response,
     routing::{MethodRouter, get},
 };
 use std::sync::Arc;
@@ -106,8 +108,11 @@ pub(crate) struct HttpState {
 pub(crate) fn router(state: HttpState, pages: Router<HttpState>, operations: Router) -> Router {
     let operations = operations.with_state(());
     let api = self::operations::all().into_iter().fold(Router::new(), |routes, operation| {
-        let handler = needing(operation.handler, &state, operation.scope);
-        routes.route(operation.path, handler.route_layer(from_fn(csrf::refuse_foreign_pages)))
+        let mut handler = needing(operation.handler, &state, operation.scope);
+        if operation.method != "get" {
+            handler = handler.route_layer(from_fn(csrf::refuse_foreign_pages));
+        }
+        routes.route(operation.path, handler)
     });
     api.route("/api/v1/openapi.json", get(openapi::describe))
         .route("/debug/queries", needing(get(live_queries::follow), &state, Scope::Admin))
@@ -118,16 +123,28 @@ pub(crate) fn router(state: HttpState, pages: Router<HttpState>, operations: Rou
         .merge(operations)
         .fallback(not_found)
         .method_not_allowed_fallback(wrong_method)
-        .layer(from_fn_with_state(state.gate.clone(), guard::identify))
-        .layer(from_fn_with_state(
-            state.root.response_budget().clone(),
-            budget_middleware::reserve_for_body,
+        // Outermost first. Each function copies all layers within it for each request, so there are only two.
+        .layer((
+            from_fn_with_state(state.gate.is_secure(), trace_and_secure),
+            CatchPanicLayer::custom(trace::on_panic),
+            CompressionLayer::new(),
+            from_fn_with_state(Arc::new(state.clone()), identify_and_reserve),
         ))
-        .layer(CompressionLayer::new())
-        .layer(CatchPanicLayer::custom(trace::on_panic))
-        .layer(map_response_with_state(state.gate.is_secure(), security_headers::add))
-        .layer(from_fn(trace::trace_request))
         .with_state(state)
+}
+
+async fn trace_and_secure(State(is_secure): State<bool>, request: Request, next: Next) -> Response {
+    security_headers::add(is_secure, trace::trace_request(request, next).await)
+}
+
+async fn identify_and_reserve(
+    State(state): State<Arc<HttpState>>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let reader = request.extensions().get::<Reader>().cloned().unwrap_or_default();
+    let response = guard::identify(state.gate.clone(), request, next).await;
+    budget_middleware::reserve_for_body(state.root.response_budget(), reader, response)
 }
 
 /// `/metrics` alone, for anybody.

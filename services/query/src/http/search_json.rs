@@ -2,69 +2,101 @@
 //!
 //! Nearly all of an answer is lines. serde would copy each into a body first, and escape its text byte by byte.
 
-use super::search_body::{FileBody, SummaryBody};
+use super::{
+    pieces::Pieces,
+    search_body::{FileBody, SummaryBody},
+};
 use ax_engine::unpack_lines;
 use ax_model::{Code, Fault};
 use ax_proto::search::{FileMatch, PackedLines, SearchResponse};
 use ax_telemetry::blocking_briefly;
-use futures::future::try_join_all;
+use axum::body::Body;
 use serde::Serialize;
-use std::sync::Arc;
+use std::{
+    collections::VecDeque,
+    ops::Range,
+    sync::{Arc, LazyLock},
+};
 
 /// A part of an answer with about so many bytes is worth a thread.
-const BYTES_PER_THREAD: usize = 256 << 10;
-const MAX_THREADS: usize = 4;
+const BYTES_PER_THREAD: usize = 48 << 10;
+/// The most that a thread of the runtime writes and frees, while its other tasks wait.
+const BYTES_IN_TASK: usize = 512 << 10;
+const FILES_FREED_AT_ONCE: usize = 8;
+static MAX_THREADS: LazyLock<usize> =
+    LazyLock::new(|| std::thread::available_parallelism().map_or(2, usize::from).clamp(2, 4));
 
 /// The JSON of an answer.
-pub(super) async fn json_of(answer: SearchResponse) -> Result<Vec<u8>, Fault> {
+pub(super) async fn json_of(answer: SearchResponse) -> Result<Body, Fault> {
+    let mut end = b"],\"summary\":".to_vec();
+    end.reserve(1024);
+    write_value(&SummaryBody::from(answer.summary.unwrap_or_default()), &mut end)?;
+    end.push(b'}');
     let files = Arc::new(answer.files);
-    let num_bytes = guess(&files);
-    let mut json = Vec::with_capacity(num_bytes + 1024);
-    json.extend_from_slice(b"{\"files\":[");
-    let num_threads = (num_bytes / BYTES_PER_THREAD).min(MAX_THREADS);
-    if num_threads < 2 {
-        write_files(&files, &mut json)?;
-        // It runs when this task has sent the answer.
-        tokio::spawn(async move { drop(files) });
-    } else {
-        let step = files.len().div_ceil(num_threads);
-        let parts = (0..files.len()).step_by(step).map(|start| {
-            let (files, mut json) = (files.clone(), std::mem::take(&mut json));
-            let part = blocking_briefly(move || {
-                let part = &files[start..files.len().min(start + step)];
-                json.reserve(guess(part));
-                json.extend_from_slice(if start > 0 { b"," } else { b"" });
-                write_files(part, &mut json).map(|()| json)
-            });
-            async { part.await? }
-        });
-        let mut parts = try_join_all(parts).await?.into_iter();
-        json = parts.next().unwrap_or_default();
-        parts.for_each(|part| json.extend_from_slice(&part));
-        tokio::task::spawn_blocking(move || drop(files));
+    let mut parts = parts_of(&files).into_iter();
+    let is_light = parts.as_slice().iter().map(|it| it.num_bytes).sum::<usize>() <= BYTES_IN_TASK;
+    let own = if is_light { parts.next() } else { None };
+    let start = |part: Part| {
+        let files = files.clone();
+        blocking_briefly(move || part.write(&files))
+    };
+    let others: Vec<_> = parts.map(start).collect();
+    let mut pieces = VecDeque::new();
+    pieces.extend(own.map(|part| part.write(&files)).transpose()?);
+    for other in others {
+        pieces.push_back(other.await??);
     }
-    json.extend_from_slice(b"],\"summary\":");
-    write_value(&SummaryBody::from(answer.summary.unwrap_or_default()), &mut json)?;
-    json.push(b'}');
-    Ok(json)
+    pieces.push_back(end);
+    if !is_light {
+        tokio::task::spawn_blocking(move || drop(files));
+    } else if files.len() > FILES_FREED_AT_ONCE {
+        tokio::spawn(async move { drop(files) }); // it runs when this task has sent the answer
+    }
+    Ok(Body::new(Pieces(pieces)))
+}
+
+/// The files that one thread writes.
+struct Part {
+    files: Range<usize>,
+    num_bytes: usize,
+}
+
+impl Part {
+    fn write(self, all: &[FileMatch]) -> Result<Vec<u8>, Fault> {
+        let mut json = Vec::with_capacity(self.num_bytes);
+        json.extend_from_slice(if self.files.start == 0 { b"{\"files\":[" } else { b"," });
+        write_files(&all[self.files], &mut json).map(|()| json)
+    }
+}
+
+/// At least one part. They are even in bytes and not in files, since the best files have the most lines.
+fn parts_of(files: &[FileMatch]) -> Vec<Part> {
+    let sizes: Vec<usize> = files.iter().map(guess).collect();
+    let all: usize = sizes.iter().sum();
+    let share = all.div_ceil((all / BYTES_PER_THREAD).clamp(1, *MAX_THREADS));
+    let (mut parts, mut part) = (Vec::new(), Part { files: 0..0, num_bytes: 0 });
+    for (i, size) in sizes.into_iter().enumerate() {
+        if part.num_bytes >= share {
+            parts.push(std::mem::replace(&mut part, Part { files: i..i, num_bytes: 0 }));
+        }
+        (part.files.end, part.num_bytes) = (i + 1, part.num_bytes + size);
+    }
+    parts.push(part);
+    parts
 }
 
 /// The JSON of one file.
 pub(super) fn json_of_file(file: &FileMatch) -> Result<String, Fault> {
-    let file = std::slice::from_ref(file);
     let mut json = Vec::with_capacity(guess(file));
-    write_files(file, &mut json)?;
+    write_files(std::slice::from_ref(file), &mut json)?;
     String::from_utf8(json).map_err(|error| Fault::new(Code::Internal, error.to_string()))
 }
 
-/// The bytes of JSON that files take, as a rule a little too many.
-fn guess(files: &[FileMatch]) -> usize {
+/// The bytes of JSON that a file takes, as a rule a little too many.
+fn guess(file: &FileMatch) -> usize {
     let of_packed = |it: &PackedLines| it.text.len() + 11 * it.layout.len();
-    let of_lines = |file: &FileMatch| {
-        let plain = file.lines.iter().map(|line| line.text.len() + 56);
-        plain.chain(file.packed_lines.as_ref().map(of_packed)).sum::<usize>()
-    };
-    files.iter().map(|file| 384 + of_lines(file)).sum()
+    let plain = file.lines.iter().map(|line| line.text.len() + 56);
+    384 + plain.chain(file.packed_lines.as_ref().map(of_packed)).sum::<usize>()
 }
 
 fn write_files(files: &[FileMatch], json: &mut Vec<u8>) -> Result<(), Fault> {
@@ -229,7 +261,9 @@ mod tests {
         let packed =
             SearchResponse { files: answer.files.iter().map(packed).collect(), summary: None };
         for answer in [answer, packed] {
-            let written = runtime.block_on(json_of(answer)).unwrap();
+            let body = runtime.block_on(json_of(answer)).unwrap();
+            assert_eq!(axum::body::HttpBody::size_hint(&body).exact(), Some(expected.len() as u64));
+            let written = runtime.block_on(axum::body::to_bytes(body, usize::MAX)).unwrap();
             assert!(written == expected.as_bytes(), "{expected:.999}");
         }
     }
@@ -302,6 +336,6 @@ mod tests {
             lines: vec![line.clone(); 2],
             ..Default::default()
         };
-        [1, 2, 5].into_iter().for_each(|num| check((0..num).map(file).collect()));
+        [1, 2, 5, 30].into_iter().for_each(|num| check((0..num).map(file).collect()));
     }
 }

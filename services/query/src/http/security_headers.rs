@@ -1,24 +1,29 @@
 //! The headers by which a browser keeps other sites from what it gets here.
 
-use axum::{extract::State, response::Response};
-use http::HeaderValue;
+use axum::response::Response;
+use http::{HeaderName, HeaderValue};
 
-const HEADERS: [(&str, &str); 8] = [
-    ("cache-control", "no-store"),
-    ("content-security-policy", "default-src 'none'; frame-ancestors 'none'"),
-    ("cross-origin-opener-policy", "same-origin"),
-    ("cross-origin-resource-policy", "same-origin"),
-    ("permissions-policy", "camera=(), geolocation=(), microphone=()"),
-    ("referrer-policy", "no-referrer"),
-    ("x-content-type-options", "nosniff"),
-    ("x-frame-options", "DENY"),
+static HEADERS: [(HeaderName, HeaderValue); 8] = [
+    header("cache-control", "no-store"),
+    header("content-security-policy", "default-src 'none'; frame-ancestors 'none'"),
+    header("cross-origin-opener-policy", "same-origin"),
+    header("cross-origin-resource-policy", "same-origin"),
+    header("permissions-policy", "camera=(), geolocation=(), microphone=()"),
+    header("referrer-policy", "no-referrer"),
+    header("x-content-type-options", "nosniff"),
+    header("x-frame-options", "DENY"),
 ];
+static OF_TLS: (HeaderName, HeaderValue) = header("strict-transport-security", "max-age=31536000");
+
+const fn header(name: &'static str, value: &'static str) -> (HeaderName, HeaderValue) {
+    (HeaderName::from_static(name), HeaderValue::from_static(value))
+}
 
 /// Adds those that a response does not have. `is_secure`: people come over TLS.
-pub(super) async fn add(State(is_secure): State<bool>, mut response: Response) -> Response {
-    let of_tls = is_secure.then_some(("strict-transport-security", "max-age=31536000"));
-    for (name, value) in HEADERS.into_iter().chain(of_tls) {
-        response.headers_mut().entry(name).or_insert(HeaderValue::from_static(value));
+pub(super) fn add(is_secure: bool, mut response: Response) -> Response {
+    response.headers_mut().reserve(HEADERS.len() + 2);
+    for (name, value) in HEADERS.iter().chain(is_secure.then_some(&OF_TLS)) {
+        response.headers_mut().entry(name).or_insert_with(|| value.clone());
     }
     response
 }

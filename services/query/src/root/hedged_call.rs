@@ -1,11 +1,12 @@
 //! Calls one of several nodes that can answer, with hedging and retries.
 
+use super::unordered::first_done;
 use crate::{
     grpc_error::LeafError,
     peers::{Peer, Peers},
 };
 use ax_model::{Code, Fault};
-use futures::{StreamExt, future::BoxFuture, stream::FuturesUnordered};
+use futures::future::BoxFuture;
 use std::time::Duration;
 
 /// Calls the first of `candidates`, and the next one at once when it fails. When no answer has come after
@@ -14,18 +15,18 @@ use std::time::Duration;
 pub(super) async fn first_answer<T: 'static>(
     peers: &Peers,
     candidates: Vec<Peer>,
-    hedge: Duration,
+    hedge: impl FnOnce() -> Duration,
     call: impl Fn(Peer) -> BoxFuture<'static, Result<T, LeafError>>,
 ) -> Result<T, Fault> {
     let mut hedged =
         HedgedCall { peers, waiting: candidates.into_iter(), running: Vec::new(), call };
-    let mut calls = FuturesUnordered::new();
-    let mut next_hedge = hedge;
+    let mut calls = Vec::new();
+    let mut next_hedge = if hedged.waiting.len() > 1 { hedge() } else { Duration::ZERO };
     let mut last = Fault::new(Code::ShardUnavailable, "there is no node to ask");
     calls.extend(hedged.next());
     loop {
         tokio::select! {
-            done = calls.next() => match done {
+            done = first_done(&mut calls) => match done {
                 None => return Err(last),
                 Some((peer, Ok(answer))) => {
                     hedged.won(&peer);
@@ -127,15 +128,20 @@ mod tests {
         let log = asked.clone();
         let candidates = nodes.iter().map(|node| peer(node.0)).collect();
         let peers = peers();
-        let answer = first_answer(&peers, candidates, hedge, move |peer| {
-            log.lock().unwrap().push(peer.id.clone());
-            let (_, after, ok) = *nodes.iter().find(|node| node.0 == peer.id).unwrap();
-            Box::pin(async move {
-                // tidy: sleep: how long the invented node takes to answer
-                tokio::time::sleep(Duration::from_millis(after)).await;
-                if ok { Ok(peer.id) } else { Err(unreachable()) }
-            })
-        });
+        let answer = first_answer(
+            &peers,
+            candidates,
+            || hedge,
+            move |peer| {
+                log.lock().unwrap().push(peer.id.clone());
+                let (_, after, ok) = *nodes.iter().find(|node| node.0 == peer.id).unwrap();
+                Box::pin(async move {
+                    // tidy: sleep: how long the invented node takes to answer
+                    tokio::time::sleep(Duration::from_millis(after)).await;
+                    if ok { Ok(peer.id) } else { Err(unreachable()) }
+                })
+            },
+        );
         let answer = tokio::time::timeout(Duration::from_secs(30), answer).await;
         let asked = asked.lock().unwrap().clone();
         (answer.expect("somebody else was asked"), asked)
@@ -175,13 +181,17 @@ mod tests {
 
     #[tokio::test]
     async fn a_fault_of_the_request_is_not_retried() {
-        let answer: Result<(), _> =
-            first_answer(&peers(), vec![peer("a"), peer("b")], HEDGE, |peer| {
+        let answer: Result<(), _> = first_answer(
+            &peers(),
+            vec![peer("a"), peer("b")],
+            || HEDGE,
+            |peer| {
                 assert_eq!(peer.id, "a");
                 let fault = Fault::new(Code::QuerySyntax, "no");
                 Box::pin(async { Err(fault.into()) })
-            })
-            .await;
+            },
+        )
+        .await;
         assert_eq!(answer.unwrap_err().code, Code::QuerySyntax);
     }
 }

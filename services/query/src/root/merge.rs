@@ -43,19 +43,20 @@ pub(super) struct Bounds {
 
 /// The first files in order that fit `bounds`, and whether anything was left out.
 pub(super) fn best_files(
-    replies: Vec<Vec<FileMatch>>,
+    mut replies: Vec<Vec<FileMatch>>,
     sort: Sort,
     bounds: Bounds,
 ) -> (Vec<FileMatch>, bool) {
-    let mut files: Vec<FileMatch> = replies.into_iter().flatten().collect();
+    // Files are large, so each is moved only once.
+    let mut files: Vec<&mut FileMatch> = replies.iter_mut().flatten().collect();
     files.sort_by(|a, b| in_order(sort, a, b));
     let fitting = files.iter().take(bounds.files).scan(bounds.bytes, |left, file| {
-        *left = left.checked_sub(prost::Message::encoded_len(file))?;
+        *left = left.checked_sub(prost::Message::encoded_len(&**file))?;
         Some(())
     });
     let keep = if bounds.bytes == usize::MAX { bounds.files } else { fitting.count() };
     let cut = files.len() > keep;
-    files.truncate(keep);
+    let mut files = files.into_iter().take(keep).map(std::mem::take).collect();
     let cut_within = bounds.lines < usize::MAX && cut_lines(&mut files, bounds.lines);
     (files, cut || cut_within)
 }

@@ -16,6 +16,7 @@ mod plugins;
 mod request;
 mod sight;
 mod stream;
+mod unordered;
 
 pub use audit::coverage_of;
 pub use limits::RequestLimits;
@@ -41,7 +42,7 @@ use ax_cluster::{GenerationWatch, Generations};
 use ax_model::{Code, Fault, ShardId, Sharding};
 use ax_plugins::Plugins;
 use ax_proto::search::{FileMatch, SearchOptions, SearchRequest, SearchResponse, Summary};
-use futures::{Stream, StreamExt, future::BoxFuture, stream::FuturesUnordered};
+use futures::{Stream, StreamExt, future::BoxFuture};
 use limits::ClusterLimits;
 use merge::{ShardResult, SummaryBuilder, best_files};
 use parking_lot::Mutex;
@@ -318,8 +319,8 @@ impl Root {
     ) -> impl Stream<Item = (ShardId, ShardResult)> + 'a {
         let calls = (0..self.sharding().shards)
             .map(ShardId)
-            .map(|shard| async move { (shard, self.ask_shard(resolved, shard).await) });
-        calls.collect::<FuturesUnordered<_>>()
+            .map(move |shard| async move { (shard, self.ask_shard(resolved, shard).await) });
+        unordered::as_they_end(calls)
     }
 
     async fn ask_shard(&self, resolved: &ResolvedSearch, shard: ShardId) -> ShardResult {
@@ -350,7 +351,7 @@ impl Root {
         call: impl Fn(Arc<dyn Leaves>, Peer) -> BoxFuture<'static, Result<T, LeafError>>,
     ) -> Result<T, Fault> {
         let peers = &*self.inner.peers;
-        let hedge = self.inner.times.lock().delay(self.inner.hedge);
+        let hedge = || self.inner.times.lock().delay(self.inner.hedge);
         let answer = hedged_call::first_answer(peers, peers.candidates(shard), hedge, |peer| {
             call(self.leaves_of(&peer), peer)
         });
@@ -396,8 +397,11 @@ fn note_answer(resolved: &ResolvedSearch, answer: Result<Option<&Summary>, &Faul
                 metrics::counter!("ax_query_partial_total").increment(1);
             }
             let num_files = summary.map_or(0, |summary| summary.num_files);
-            let elapsed = resolved.started.elapsed();
-            tracing::info!(request_id, num_files, partial, ?elapsed, "searched");
+            let (elapsed, request_id) = (resolved.started.elapsed(), request_id.clone());
+            // The line takes a tenth of a rare name's time, so the answer does not wait for it.
+            let line =
+                async move { tracing::info!(request_id, num_files, partial, ?elapsed, "searched") };
+            tokio::spawn(line.in_current_span());
         }
         Err(fault) => {
             metrics::counter!("ax_query_errors_total", "code" => fault.code.as_str()).increment(1);

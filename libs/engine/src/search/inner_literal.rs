@@ -1,0 +1,69 @@
+//! Chooses a literal that every match of an expression has, so that only lines with it go to the automaton.
+//!
+//! The `regex` crate looks for the beginning of a match where it can, however frequent that is: for `static` in
+//! `static\s+int\s+\w+_probe\(`.
+
+use regex_syntax::hir::{Class, Hir, HirKind};
+
+/// Shorter ones are on too many lines.
+const MIN_BYTES: usize = 4;
+
+/// The longest run of ASCII characters, in lower case. `None` if the expression begins with it.
+pub(super) fn inner_literal(hir: &Hir) -> Option<Vec<u8>> {
+    let mut bytes = Vec::new();
+    spell(hir, &mut bytes);
+    let (place, longest) = bytes.split(Option::is_none).enumerate().max_by_key(|it| it.1.len())?;
+    (place > 0 && longest.len() >= MIN_BYTES).then(|| longest.iter().flatten().copied().collect())
+}
+
+/// Appends the characters of a match, and `None` for anything that is not known to be one of ASCII.
+fn spell(hir: &Hir, bytes: &mut Vec<Option<u8>>) {
+    match hir.kind() {
+        HirKind::Empty | HirKind::Look(_) => {}
+        HirKind::Literal(literal) => {
+            bytes.extend(literal.0.iter().map(|it| folded(char::from(*it))))
+        }
+        HirKind::Capture(capture) => spell(&capture.sub, bytes),
+        HirKind::Concat(members) => members.iter().for_each(|it| spell(it, bytes)),
+        HirKind::Class(Class::Unicode(class)) => {
+            let mut letters = class.iter().flat_map(|it| it.start()..=it.end()).map(folded);
+            bytes.push(
+                letters
+                    .next()
+                    .filter(|first| first.is_some() && letters.all(|it| it == *first))
+                    .flatten(),
+            );
+        }
+        _ => bytes.push(None),
+    }
+}
+
+fn folded(letter: char) -> Option<u8> {
+    match letter {
+        '\u{212a}' => Some(b'k'),
+        '\u{17f}' => Some(b's'),
+        _ => letter.is_ascii().then(|| letter.to_ascii_lowercase() as u8),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn it_is_the_longest_literal_that_each_match_has() {
+        for (regex, expected) in [
+            (r"^static\s+int\s+\w+_probe\(", Some("_probe(")),
+            (r"(?i)\w+_(Lock)s\b;", Some("_locks;")),
+            (r"\d[Aa]bc[Dd][ab]e", Some("abcd")),
+            (r"größe_max\d", Some("e_max")),
+            (r"\bstruct\s+name", None),
+            (r"\w+abc", None),
+            (r"\w(longer)?(either|or_that)(many)*", None),
+            (r"\wlonger|x", None),
+        ] {
+            let found = inner_literal(&regex_syntax::parse(regex).unwrap());
+            assert_eq!(found.as_deref(), expected.map(str::as_bytes), "{regex}");
+        }
+    }
+}
