@@ -25,11 +25,6 @@ impl ActivityCounter {
         ActivityGuard(self)
     }
 
-    /// Whether there is less work than there are threads, so that it is worth waking one.
-    pub(crate) fn leaves_a_core(&self) -> bool {
-        *self.num.lock() < rayon::current_num_threads()
-    }
-
     /// Waits until no work is in progress, at most until `deadline`. Returns whether none is.
     pub(crate) fn wait_until(&self, deadline: Instant) -> bool {
         let mut num = self.num.lock();

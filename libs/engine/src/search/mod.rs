@@ -13,6 +13,7 @@ mod best_lines;
 mod candidates;
 mod collect;
 mod compile;
+mod cores;
 mod evaluate;
 pub(crate) mod finder;
 mod hit;
@@ -34,11 +35,12 @@ pub(crate) mod unindexed;
 
 use crate::{
     ExplainedSegment, Explanation, GroupBy, GroupCount, Result, SearchOptions, SearchOutcome,
-    Snapshot, Stop, activity::SEARCHES, rank::Ranking, snapshot::LiveSegment,
+    Snapshot, Stop, activity::SEARCHES, prefetch::prefetch, rank::Ranking, snapshot::LiveSegment,
 };
 use ax_query::{Query, Sort};
 use candidates::SegmentPlan;
 use compile::{Plan, TextAtom};
+use cores::{CORES, Counted};
 use hit::Hit;
 use lanes::{LongLane, QUICK, Turn};
 use queue::{Candidate, Queue, Scored};
@@ -50,7 +52,7 @@ use std::{
         Mutex, OnceLock, PoisonError,
         atomic::{AtomicBool, AtomicUsize, Ordering},
     },
-    time::{Duration, Instant},
+    time::Instant,
 };
 
 /// Documents verified in the first round. Each further round has twice as many, up to the maximum.
@@ -62,14 +64,9 @@ const MAX_LABELS: usize = 10_000;
 const LEAST_MASKED_HITS: usize = 32;
 /// The most text patterns of a query that are sorted by rarity, which takes a look-up in every segment.
 const MAX_ORDERED: usize = 16;
-/// Documents that a thread takes at a time.
+/// The most documents that a thread takes at a time. It takes fewer where that makes up to so many jobs.
 const DOCS_PER_JOB: usize = 16;
-/// Up to so much text is verified by the calling thread: to wake others would take longer.
-const SEQUENTIAL_BYTES: usize = 256 << 10;
-/// The same while other searches have all cores.
-const CROWDED_BYTES: usize = 16 << 20;
-/// For so long the calling thread chooses candidates alone, for the same reason.
-const SEQUENTIAL_TIME: Duration = Duration::from_micros(300);
+const LEAST_JOBS: usize = 6;
 
 /// The result of a job.
 #[derive(Default)]
@@ -95,6 +92,8 @@ struct Search<'a> {
     overdue: AtomicBool,
     /// It has left the quick lane.
     is_long: AtomicBool,
+    /// Its own thread's, while it is in the quick lane.
+    core: Mutex<Option<Counted<'static>>>,
     /// Bytes of the results that are kept.
     held: AtomicUsize,
     /// Buffers and automata that no thread uses now. To compute an automaton's states anew for each job would cost more
@@ -117,7 +116,7 @@ impl Snapshot {
         options: &SearchOptions,
         stop: &Stop,
     ) -> Result<SearchOutcome> {
-        let _active = SEARCHES.enter();
+        let (_active, core) = (SEARCHES.enter(), CORES.take());
         let begun = Instant::now();
         let mut plan = Plan::compile(query, stop)?;
         if plan.late {
@@ -142,6 +141,7 @@ impl Snapshot {
             quick_until: begun + QUICK,
             overdue: AtomicBool::new(false),
             is_long: AtomicBool::new(false),
+            core: Mutex::new(Some(core)),
             held: AtomicUsize::new(0),
             idle: Mutex::new(Vec::new()),
         };
@@ -165,19 +165,9 @@ impl Snapshot {
 impl<'a> Search<'a> {
     /// Chooses and scores the candidates of all parts.
     fn choose(&mut self) -> Result<Queue> {
-        let (this, began) = (&*self, Instant::now());
-        let choose = |i: usize| this.choose_in(&this.snapshot.parts[i]);
+        let parts = &self.snapshot.parts;
         // the newest first: they are the smallest, and show whether the others are worth more threads
-        let (mut left, mut chosen) = (self.snapshot.parts.len(), Vec::new());
-        while left > 0
-            && (left == 1 || began.elapsed() < SEQUENTIAL_TIME || !SEARCHES.leaves_a_core())
-        {
-            left -= 1;
-            chosen.push(choose(left)?);
-        }
-        if left > 0 {
-            chosen.extend((0..left).into_par_iter().rev().map(choose).collect::<Result<Vec<_>>>()?);
-        }
+        let chosen = CORES.share(parts.len(), |i| self.choose_in(&parts[parts.len() - 1 - i]))?;
         let scored;
         (self.parts, scored) = chosen.into_iter().rev().map_while(|chosen| chosen).unzip();
         Ok(match self.options {
@@ -274,6 +264,7 @@ impl<'a> Search<'a> {
             drop(turn.take()); // a search that waits goes first
             if !self.is_long.swap(true, Ordering::Relaxed) {
                 self.stop.notify_long_search();
+                self.core.lock().unwrap_or_else(PoisonError::into_inner).take();
             }
             *turn = LongLane::shared().enter(self.stop);
             if turn.is_none() {
@@ -286,21 +277,13 @@ impl<'a> Search<'a> {
 
     /// Verifies candidates until the search has to give way.
     fn pass(&self, candidates: &[Candidate], turn: Option<&Turn<'_>>) -> Result<Vec<JobResult>> {
-        let side_by_side = || {
+        if let Some(long) = turn {
             let jobs = candidates.par_chunks(DOCS_PER_JOB);
-            jobs.map(|candidates| self.job(candidates, turn)).collect()
-        };
-        let len_of =
-            |c: &Candidate| self.snapshot.parts[c.part as usize].segment.docs.text(c.doc).len();
-        let is_little = || {
-            let most = if SEARCHES.leaves_a_core() { SEQUENTIAL_BYTES } else { CROWDED_BYTES };
-            candidates.iter().try_fold(most, |left, it| left.checked_sub(len_of(it))).is_some()
-        };
-        match turn {
-            Some(turn) => turn.run(side_by_side),
-            None if is_little() => Ok(vec![self.job(candidates, None)?]),
-            None => side_by_side(),
+            return long.run(|| jobs.map(|candidates| self.job(candidates, turn)).collect());
         }
+        let jobs = candidates.chunks(candidates.len().div_ceil(LEAST_JOBS).clamp(2, DOCS_PER_JOB));
+        let jobs: Vec<_> = jobs.collect();
+        CORES.share(jobs.len(), |i| self.job(jobs[i], None))
     }
 
     fn job(&self, candidates: &[Candidate], turn: Option<&Turn<'_>>) -> Result<JobResult> {
@@ -310,12 +293,13 @@ impl<'a> Search<'a> {
         let mut done = JobResult::default();
         // All at once, so that the processor waits for several side by side.
         let firsts: Vec<_> = candidates.iter().map(|it| self.first_block(it)).collect();
+        firsts.first().inspect(|block| prefetch(block));
+        if !self.options.count_only {
+            candidates.iter().for_each(|it| self.announce_path(it));
+        }
         for (i, candidate) in candidates.iter().enumerate() {
             if self.is_full() {
                 break;
-            }
-            if !self.options.count_only && i % DOCS_PER_JOB == 0 {
-                candidates[i..].iter().take(DOCS_PER_JOB).for_each(|it| self.announce_path(it));
             }
             let following = firsts.get(i + 1).copied().unwrap_or_default();
             let over = i > 0 && turn.is_some_and(Turn::is_over);

@@ -1,0 +1,141 @@
+//! Shares the jobs of a quick search with the cores that no other one uses.
+//!
+//! The search's own thread works all the time, and calls threads of the pool to help while cores are idle and enough is
+//! left. Rejected: to hand all jobs to the pool and sleep, which takes two wake-ups and the cores of other shards.
+
+use crate::Result;
+use parking_lot::Mutex;
+use std::{
+    sync::{
+        LazyLock,
+        atomic::{AtomicUsize, Ordering::Relaxed},
+    },
+    time::{Duration, Instant},
+};
+
+/// So much work is worth waking a thread.
+const WORTH_A_THREAD: Duration = Duration::from_micros(300);
+
+/// Those of this process.
+pub(super) static CORES: LazyLock<Cores> =
+    LazyLock::new(|| Cores::new(rayon::current_num_threads()));
+
+/// Counts the threads that work for quick searches.
+pub(super) struct Cores {
+    num: usize,
+    num_busy: AtomicUsize,
+}
+
+/// Counts as one until it is dropped.
+pub(super) struct Counted<'a>(&'a AtomicUsize);
+
+impl<'a> Counted<'a> {
+    fn new(count: &'a AtomicUsize) -> Self {
+        count.fetch_add(1, Relaxed);
+        Self(count)
+    }
+}
+
+impl Drop for Counted<'_> {
+    fn drop(&mut self) {
+        self.0.fetch_sub(1, Relaxed);
+    }
+}
+
+impl Cores {
+    fn new(num: usize) -> Self {
+        Self { num, num_busy: AtomicUsize::new(0) }
+    }
+
+    /// Counts a thread as busy. It never waits.
+    pub(super) fn take(&self) -> Counted<'_> {
+        Counted::new(&self.num_busy)
+    }
+
+    /// The results of the jobs `0..num`, in order. No job is begun after one has failed.
+    pub(super) fn share<T: Send>(
+        &self,
+        num: usize,
+        job: impl Fn(usize) -> Result<T> + Sync,
+    ) -> Result<Vec<T>> {
+        if num <= 2 {
+            return (0..num).map(job).collect(); // the first tells how long they take, and the next is this thread's
+        }
+        let (next, num_helpers, began) = (AtomicUsize::new(0), AtomicUsize::new(0), Instant::now());
+        let results = Mutex::new(Vec::with_capacity(num));
+        let do_next = || {
+            let i = Some(next.fetch_add(1, Relaxed)).filter(|i| *i < num)?;
+            let result = job(i).inspect_err(|_| next.store(num, Relaxed));
+            results.lock().push((i, result));
+            Some(())
+        };
+        // A helper leaves when another search needs its core.
+        let help = &|| while self.num_busy.load(Relaxed) <= self.num && do_next().is_some() {};
+        rayon::in_place_scope(|scope| {
+            for (num_done, ()) in (1..).zip(std::iter::from_fn(&do_next)) {
+                let num_spare = num.saturating_sub(next.load(Relaxed) + 1);
+                let spare_time = began.elapsed() / num_done * num_spare as u32;
+                let wanted = num_spare.min(spare_time.div_duration_f32(WORTH_A_THREAD) as usize);
+                let num_idle = self.num.saturating_sub(self.num_busy.load(Relaxed));
+                for _ in (num_helpers.load(Relaxed)..wanted).take(num_idle) {
+                    let counted = (self.take(), Counted::new(&num_helpers));
+                    scope.spawn(move |_| {
+                        help();
+                        drop(counted);
+                    });
+                }
+            }
+        });
+        let mut results = results.into_inner();
+        results.sort_unstable_by_key(|it| it.0);
+        results.into_iter().map(|it| it.1).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::EngineError;
+    use std::{sync::mpsc::channel, thread};
+
+    /// Whether it ran on a thread of the pool.
+    fn long_job() -> bool {
+        let began = Instant::now();
+        while began.elapsed() < WORTH_A_THREAD {
+            thread::yield_now();
+        }
+        rayon::current_thread_index().is_some()
+    }
+
+    #[test]
+    fn a_core_helps_from_when_it_is_idle() {
+        let (cores, (helped, help)) = (Cores::new(2), channel());
+        let (_own, other, help) =
+            (cores.take(), Mutex::new(Some(cores.take())), Mutex::new(Some(help)));
+        let done = cores.share(20, |i| {
+            let is_helper = long_job();
+            match i {
+                _ if is_helper => _ = helped.send(()),
+                ..9 => {}
+                9 => drop(other.lock().take()),
+                _ => _ = help.lock().take().map(|it| it.recv_timeout(Duration::from_secs(60))),
+            }
+            Ok((i, is_helper))
+        });
+        let (order, by_helper): (Vec<_>, Vec<_>) = done.unwrap().into_iter().unzip();
+        assert_eq!(order, Vec::from_iter(0..20));
+        assert!(!by_helper[..10].contains(&true) && by_helper.contains(&true), "{by_helper:?}");
+        assert_eq!(cores.num_busy.load(Relaxed), 1);
+    }
+
+    #[test]
+    fn an_error_ends_the_work() {
+        let (cores, num_begun) = (Cores::new(0), AtomicUsize::new(0));
+        let done = cores.share(9, |i| {
+            num_begun.fetch_add(1, Relaxed);
+            if i == 3 { Err(EngineError::corrupt("a section", "is cut")) } else { Ok(()) }
+        });
+        assert!(done.is_err());
+        assert_eq!(num_begun.into_inner(), 4);
+    }
+}
