@@ -31,7 +31,7 @@ SIMULATE := cargo build --release -p ax -p ax-simulation --bin simulate \
 endif
 
 .DEFAULT_GOAL := help
-.PHONY: help install build run test check fuzz simulate planted faults lint deny installable deployable guides test-plugins image package reproducible test-kubernetes test-alerts test-rights watch watch-down pictures lighthouse bench bench-server bench-quorum loadtest cluster cluster-down cluster-status clean
+.PHONY: help install build run test precheck check fuzz simulate planted faults lint deny installable deployable guides test-plugins image package reproducible test-kubernetes test-alerts test-rights watch watch-down pictures lighthouse bench bench-server bench-quorum loadtest cluster cluster-down cluster-status clean
 
 help: ## Say what each word does
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -56,9 +56,7 @@ run: build ## Search real repositories on this machine: REPOS="PATH|URL ..."
 test: install ## Run every test, against real Kafka, etcd and S3 servers that the tests start and stop
 	tests/run.sh
 
-check: ## Check format, lints, unit tests and house rules: a minute or two, four after a change of libs/model
-	@tests/servers/install.sh build
-	cargo fmt --all --check
+check: precheck ## Check format, lints, unit tests and house rules: a minute or two, four after a change of libs/model
 	$(LINTED) cargo test --workspace --lib --bins --test tidy
 
 fuzz: ## Fuzz what reads bytes from outside, SECONDS=60 for each target, two at a time
@@ -77,13 +75,18 @@ faults: $(if $(AX_BIN),,build) ## Cause faults among real processes and check ea
 	@AX_BIN=$(or $(AX_BIN),$(AX)) tests/cluster/faults.sh "$(FAULTS)" "$(SEED)"
 
 # `cargo install` takes ax out of the target folder, so that `deployable`, which needs it there, comes first.
-lint: deny deployable guides installable ## Check format, lints, documentation, dependencies and house rules
-	@tests/servers/install.sh build
-	cargo fmt --all --check
+lint: precheck deny deployable guides installable ## Check format, lints, documentation, dependencies and house rules
 	$(LINTED) cargo build --workspace --all-targets
 	$(LINTED) cargo test --workspace --test tidy
+	@tests/unless_passed.sh doc Cargo.lock $$(git ls-files '*.rs' '*.proto' '*.wit' '*Cargo.toml') -- \
+	  env RUSTDOCFLAGS='-D warnings' cargo doc --workspace --no-deps
+
+precheck: ## Check what needs no compiler: format, lock files, and the lints and types of scripts
+	@tests/servers/install.sh build
+	cargo fmt --all --check
+	cargo tree --locked --depth 0 >/dev/null
+	cargo tree --locked --depth 0 --manifest-path tests/fuzz/Cargo.toml >/dev/null
 	tests/lint_scripts.sh
-	RUSTDOCFLAGS='-D warnings' cargo doc --workspace --no-deps
 
 deny: ## Check licences, bans and sources of all dependencies, if they have changed
 	@tests/unless_passed.sh deny Cargo.lock deny.toml $(wildcard Cargo.toml */*/Cargo.toml) -- tests/servers/deny.sh

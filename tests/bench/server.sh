@@ -3,7 +3,7 @@
 # (BENCH_DIR). `server.sh NAME…` runs some of them; CORPUS names other text. The server is started once per
 # workload on a fresh folder, since a run must not begin where another ended. Two names are no workloads:
 # `push` measures how long after a push its files are found, `scale` a selective query over five and over fifty
-# repositories.
+# repositories. `repositories` only prints these fifty folders.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 source "$root/tests/servers/common.sh"
@@ -38,6 +38,7 @@ for name in "$@"; do
       measure scale-50 scale "corpus.repos=$(repositories 1)" 'corpus.label="50 repositories"'
       "$ax" perf compare --force "$out/scale-5.json" "$out/scale-50.json" || true
       ;;
+    repositories) repositories 1 | tr -d '[]"' | tr , '\n' ;;
     push) "$ax" perf push "$corpus" --json "$out/push.json" ;;
     *) measure "$name" "$name" ;;
   esac
