@@ -11,6 +11,7 @@ mod bit_set;
 mod blocks;
 mod browse;
 mod builder;
+mod cores;
 mod current_repositories;
 mod definitions;
 mod docs;

@@ -13,10 +13,10 @@ use super::{
 };
 use crate::{
     Result, Stop,
+    cores::CORES,
     grams::Units,
     symbols::{NameRun, StoredName, Symbols},
 };
-use rayon::prelude::*;
 use std::ops::ControlFlow;
 
 /// Runs of names in a job of one thread.
@@ -169,12 +169,8 @@ impl NameScan<'_> {
             Ok(found)
         };
         let look = |units: &[u32]| self.filter.with_checker(|checker| look(units, checker));
-        if units.len() <= UNITS_PER_JOB {
-            return look(units); // to wake other threads would take longer
-        }
-        let parts: Result<Vec<Vec<PackedRank>>> =
-            units.par_chunks(UNITS_PER_JOB).map(look).collect();
-        Ok(parts?.concat())
+        let jobs: Vec<_> = units.chunks(UNITS_PER_JOB).collect();
+        Ok(CORES.share(jobs.len(), |i| look(jobs[i]))?.concat())
     }
 
     /// The rank of a name, if it matches and its class passes `is_of`.

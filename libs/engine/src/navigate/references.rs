@@ -7,7 +7,7 @@ use super::{
     proximity::{ProximityScorer, family},
 };
 use crate::{
-    Result, Segment, Snapshot, Stop, activity::SEARCHES, grams::Units, languages,
+    Result, Segment, Snapshot, Stop, activity::SEARCHES, cores::CORES, grams::Units, languages,
     snapshot::LiveSegment, syntax_ranges::DocSyntaxRanges,
 };
 use ax_query::grams::{GramLimits, plan};
@@ -126,7 +126,7 @@ impl Snapshot {
         origin: &Origin,
         stop: &Stop,
     ) -> Result<References> {
-        let _active = SEARCHES.enter();
+        let _active = (SEARCHES.enter(), CORES.take());
         let mut found = References::default();
         if query.name.is_empty() || query.name.len() > MAX_NAME_BYTES {
             return Ok(found);

@@ -10,7 +10,7 @@ use super::{
     proximity::{Distance, ProximityScorer},
 };
 use crate::{
-    Result, Snapshot, Stop, activity::SEARCHES, search::path_filter::PathFilter,
+    Result, Snapshot, Stop, activity::SEARCHES, cores::CORES, search::path_filter::PathFilter,
     snapshot::LiveSegment, symbols::DefinitionPlace,
 };
 use std::ops::ControlFlow;
@@ -123,7 +123,7 @@ impl Snapshot {
         limit: usize,
         stop: &Stop,
     ) -> Result<FoundSymbols> {
-        let _active = SEARCHES.enter();
+        let _active = (SEARCHES.enter(), CORES.take());
         let (names, scorer) = (NameSearch::new(&query.name)?, ProximityScorer::new(origin));
         let num = query.files.len();
         let files = query.files.iter().map(|matcher| PathFilter::new(matcher, num));

@@ -15,6 +15,10 @@ use std::ops::Range;
 /// The most matches kept of a line. More are not readable, and would take much memory on a long line.
 const MAX_SPANS_PER_LINE: usize = 1000;
 
+/// An expression's inner literal is given up when so many lines have it and do not match, and one more for so many bytes.
+const FAILED_LINES: usize = 8;
+const BYTES_PER_FAILED_LINE: usize = 1024;
+
 /// Units of work that a match takes beside the search for it.
 const WORK_PER_MATCH: u64 = 16;
 
@@ -138,22 +142,26 @@ pub(super) fn collect_lines(
                 .map(|has_room| if has_room { end } else { line_end + 1 })
         });
     }
+    let mut rest = Some(range.clone());
     if let Some(literal) = finder.inner_literal() {
-        return literal.each::<true>(
-            lines,
-            following,
-            poller,
-            |Match { start, line_end, .. }| {
-                let line_start = memrchr(b'\n', &lines[..start]).map_or(0, |at| at + 1);
-                let line = from + line_start..range.end.min(from + line_end + 1);
-                search_lines(finder, cache, text, line, limits, poller, found);
-                (!limits.first_only || found.lines.is_empty()).then_some(line_end + 1)
-            },
-        );
+        rest = None;
+        let mut num_failed = 0;
+        literal.each::<true>(lines, following, poller, |Match { start, line_end, .. }| {
+            let line_start = from + memrchr(b'\n', &lines[..start]).map_or(0, |at| at + 1);
+            if num_failed >= FAILED_LINES + start / BYTES_PER_FAILED_LINE {
+                rest = Some(line_start..range.end);
+                return None;
+            }
+            let (line, num_before) =
+                (line_start..range.end.min(from + line_end + 1), found.lines.len());
+            search_lines(finder, cache, text, line, limits, poller, found);
+            num_failed += usize::from(found.lines.len() == num_before);
+            (!limits.first_only || found.lines.is_empty()).then_some(line_end + 1)
+        });
     }
-    prefetch(following);
-    if finder.may_be_in(lines) {
-        search_lines(finder, cache, text, range, limits, poller, found);
+    if let Some(rest) = rest {
+        prefetch(following);
+        search_lines(finder, cache, text, rest, limits, poller, found);
     }
 }
 
@@ -166,6 +174,9 @@ fn search_lines(
     poller: &StopPoller<'_>,
     found: &mut Collected,
 ) {
+    if !finder.may_be_in(&text[range.clone()]) {
+        return;
+    }
     if limits.max_lines == 0 {
         return count_lines(finder, cache, text, range, limits, poller, found);
     }

@@ -1,10 +1,10 @@
 //! Shares the cores between searches: all start in a quick lane, and those that take long move to a long lane.
 //!
-//! In the quick lane each search has a thread, and the help of [idle cores](super::cores). A few long searches would take
-//! the cores from all others. Therefore a search stays there for at most [`QUICK`], and
-//! does the rest in the long lane, which has threads of its own. There one search at a time uses all threads, and
-//! passes them on after [`SLICE`] if another one waits; first come, first served. These threads have a low priority. A
-//! search that is alone loses nothing by it.
+//! In the quick lane each search has a thread, and the help of [idle cores](crate::cores). A few long searches would take
+//! the cores from all others. Therefore a search stays there for at most [`QUICK`], and does the rest in the long lane,
+//! which has threads of its own. There one search at a time uses all threads, and passes them on after [`SLICE`] if
+//! another one waits; first come, first served. These threads have a low priority. A search that is alone loses nothing
+//! by it.
 //!
 //! Rejected: fewer threads for a long search, since a scan that no index can help needs every core. Also rejected: one
 //! pool with smaller jobs, since the pool's own queues are not fair between searches, however small the jobs are.

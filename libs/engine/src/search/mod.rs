@@ -13,7 +13,6 @@ mod best_lines;
 mod candidates;
 mod collect;
 mod compile;
-mod cores;
 mod evaluate;
 pub(crate) mod finder;
 mod hit;
@@ -35,12 +34,16 @@ pub(crate) mod unindexed;
 
 use crate::{
     ExplainedSegment, Explanation, GroupBy, GroupCount, Result, SearchOptions, SearchOutcome,
-    Snapshot, Stop, activity::SEARCHES, prefetch::prefetch, rank::Ranking, snapshot::LiveSegment,
+    Snapshot, Stop,
+    activity::SEARCHES,
+    cores::{CORES, Counted},
+    prefetch::prefetch,
+    rank::Ranking,
+    snapshot::LiveSegment,
 };
 use ax_query::{Query, Sort};
 use candidates::SegmentPlan;
 use compile::{Plan, TextAtom};
-use cores::{CORES, Counted};
 use hit::Hit;
 use lanes::{LongLane, QUICK, Turn};
 use queue::{Candidate, Queue, Scored};
@@ -291,11 +294,13 @@ impl<'a> Search<'a> {
         let scratch = idle().pop();
         let mut scratch = scratch.unwrap_or_else(|| Scratch::new(self.plan));
         let mut done = JobResult::default();
+        let is_late = self.was_cut() || self.is_full() || turn.is_some_and(Turn::is_over);
+        let announced = if is_late { &[] } else { candidates };
         // All at once, so that the processor waits for several side by side.
-        let firsts: Vec<_> = candidates.iter().map(|it| self.first_block(it)).collect();
+        let firsts: Vec<_> = announced.iter().map(|it| self.first_block(it)).collect();
         firsts.first().inspect(|block| prefetch(block));
         if !self.options.count_only {
-            candidates.iter().for_each(|it| self.announce_path(it));
+            announced.iter().for_each(|it| self.announce_path(it));
         }
         for (i, candidate) in candidates.iter().enumerate() {
             if self.is_full() {

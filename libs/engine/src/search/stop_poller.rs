@@ -44,7 +44,7 @@ mod tests {
         let checks = Cell::new(0);
         let stop = || {
             checks.set(checks.get() + 1);
-            checks.get() == 3
+            checks.get() >= 3
         };
         let poller = StopPoller::new(&stop);
         assert!(poller.may_continue(WORK_PER_CHECK) && checks.get() == 0);
@@ -55,5 +55,6 @@ mod tests {
                 && poller.may_continue(1)
                 && !poller.may_continue(1)
         );
+        assert!(!poller.may_continue(1), "it stays stopped");
     }
 }

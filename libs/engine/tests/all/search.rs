@@ -358,3 +358,24 @@ fn many_definitions_on_one_line_are_found_and_shown_in_part() {
     let ranges = &found.files[0].lines.to_vec()[0].ranges;
     assert!((1..=1_000).contains(&ranges.len()), "{}", ranges.len());
 }
+
+/// After many lines that have only the literal, the expression takes over at one that may match.
+#[test]
+fn no_line_is_lost_however_often_the_inner_literal_misleads() {
+    let folder = tempfile::tempdir().unwrap();
+    let text =
+        |num| format!("a = return\n{}b = return, return\n\nc = RETURN", "return\n".repeat(num));
+    let texts: Vec<_> = (0..20).map(|num| (format!("f{num:02}"), text(num))).collect();
+    let files: Vec<_> = texts.iter().map(|it| (it.0.as_str(), it.1.as_bytes())).collect();
+    let snapshot = snapshot_of(folder.path(), &files);
+    for (case, num_lines) in [("yes", 2), ("no", 3)] {
+        let found = search(&snapshot, &format!(r"case:{case} /^\w\s=\sreturn/"));
+        assert_eq!(found.files.len(), 20);
+        for file in found.files {
+            let num: u64 = file.key.path[1..].parse().unwrap();
+            let numbers: Vec<_> = file.lines.iter().map(|it| it.number).collect();
+            assert_eq!(numbers, [1, num + 2, num + 4][..num_lines]);
+        }
+    }
+    check(&snapshot, r"file:f -/^c\s=\sreturn/", &[]);
+}

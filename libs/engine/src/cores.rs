@@ -17,17 +17,17 @@ use std::{
 const WORTH_A_THREAD: Duration = Duration::from_micros(300);
 
 /// Those of this process.
-pub(super) static CORES: LazyLock<Cores> =
+pub(crate) static CORES: LazyLock<Cores> =
     LazyLock::new(|| Cores::new(rayon::current_num_threads()));
 
 /// Counts the threads that work for quick searches.
-pub(super) struct Cores {
+pub(crate) struct Cores {
     num: usize,
     num_busy: AtomicUsize,
 }
 
 /// Counts as one until it is dropped.
-pub(super) struct Counted<'a>(&'a AtomicUsize);
+pub(crate) struct Counted<'a>(&'a AtomicUsize);
 
 impl<'a> Counted<'a> {
     fn new(count: &'a AtomicUsize) -> Self {
@@ -48,12 +48,12 @@ impl Cores {
     }
 
     /// Counts a thread as busy. It never waits.
-    pub(super) fn take(&self) -> Counted<'_> {
+    pub(crate) fn take(&self) -> Counted<'_> {
         Counted::new(&self.num_busy)
     }
 
     /// The results of the jobs `0..num`, in order. No job is begun after one has failed.
-    pub(super) fn share<T: Send>(
+    pub(crate) fn share<T: Send>(
         &self,
         num: usize,
         job: impl Fn(usize) -> Result<T> + Sync,
