@@ -2,6 +2,10 @@
 
 use crate::{TelemetryError, catalogue};
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
+use std::time::Duration;
+
+/// How often the samples of histograms go into their buckets.
+const UPKEEP_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Bucket bounds of durations, in seconds: from a cached answer to a long import. The alerts need 0.1 and 2, which are
 /// the objectives for speed and freshness.
@@ -102,6 +106,14 @@ pub(crate) fn install(role: &str) -> Result<MetricsHandle, TelemetryError> {
         .map_err(|error| TelemetryError::Installed(error.to_string()))?;
     catalogue::metrics().filter(|metric| metric.is_of(role)).for_each(begin);
     crate::process::begin();
+    // The recorder keeps each sample until it is told to count them, and many a server is never scraped.
+    let (recorder, mut ticks) = (handle.clone(), tokio::time::interval(UPKEEP_INTERVAL));
+    tokio::spawn(async move {
+        loop {
+            ticks.tick().await;
+            recorder.run_upkeep();
+        }
+    });
     Ok(MetricsHandle(handle))
 }
 
