@@ -172,7 +172,8 @@ fn branch_of_ref(value: &str) -> Option<String> {
     // No branch has these in its name.
     let is_regex =
         name.starts_with('.') || name.contains(['\\', '|', '[', '^']) || name.contains(".*");
-    let pattern = if is_regex { format!("(?:{name})") } else { escaped(name) };
+    let regex = RegexLiteral::from_raw(name, 0).source; // `\/` is `/`, as in every expression
+    let pattern = if is_regex { format!("(?:{regex})") } else { escaped(name) };
     Some(format!("{}|^{pattern}$", escaped(value)))
 }
 

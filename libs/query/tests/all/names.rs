@@ -175,3 +175,12 @@ fn branches_match_as_refs() {
         assert_eq!(matcher(query).is_match(name.as_bytes()), expected, "{query} on {name}");
     }
 }
+
+#[test]
+fn a_ref_with_an_escaped_slash_is_printed_as_it_is_read() {
+    for query in [r"branch:origin/fix\/.*", r#"branch:"origin/fix\\/.*""#] {
+        let read = matcher(query);
+        assert!(read.is_match(b"fix/ui"), "{query}");
+        assert_eq!(matcher(&format!("branch:{read}")).source(), read.source());
+    }
+}
