@@ -1,4 +1,4 @@
-; Macros, comments and strings are found before the parser sees the text: `src/c_skeleton.rs`.
+; Macros, plain definitions, comments and strings are found before the parser sees the text: `src/c_skeleton`.
 
 ; a declarator may stand inside pointers to it
 (function_definition

@@ -8,7 +8,7 @@ use std::time::Duration;
 use streaming_iterator::StreamingIterator;
 use tree_sitter::{ParseOptions, Parser, QueryCursor, QueryCursorOptions, QueryMatch, Tree};
 
-use crate::c_skeleton::Skeleton;
+use crate::c_skeleton::{Plain, Skeleton};
 use crate::comments_and_strings::{Mark, comments_and_strings};
 use crate::grammar::{Compiled, Grammar, Role};
 use crate::thread_timer::ThreadTimer;
@@ -107,7 +107,7 @@ pub fn outline(
     read(compiled, text, &ThreadTimer::start(budget.timeout)).map(Some)
 }
 
-/// The same as [`read`] for C, in a third of the time.
+/// The same as [`read`] for C, in a fraction of the time.
 fn read_skeleton(
     compiled: &Compiled,
     text: &[u8],
@@ -119,9 +119,13 @@ fn read_skeleton(
     for one in &mut found {
         (one.whole, one.name) = (skeleton.in_whole(&one.whole), skeleton.in_whole(&one.name));
     }
-    let of_macro =
-        |(name, whole)| Found { kind: Some(Kind::Macro), whole, name, container: None, pattern: 0 };
-    found.extend(skeleton.macros.into_iter().map(of_macro));
+    found.extend(skeleton.plain.into_iter().map(|Plain { kind, name, whole }| Found {
+        kind: Some(kind),
+        whole,
+        name,
+        container: None,
+        pattern: 0,
+    }));
     Ok(Outline {
         definitions: nest(found, text),
         prose: comments_and_strings(skeleton.marks, text),
@@ -271,6 +275,20 @@ fn text_of(text: &[u8], range: &Range<usize>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_skeleton_has_the_definitions_of_the_whole_text() {
+        let compiled = crate::find_language("c").unwrap().grammar.unwrap().compiled();
+        let text = b"static const char *f(int (*a)(int)) { struct l { int b; } c; return 0; }
+            typedef struct s { unsigned long d; char **e; u8 g[2]; u8 h : 1; int (*i)(int j);
+                union { int k; } m; int n, o; } t;
+            int p(void); extern int q; int r = 1; enum u { V, W = 1 << 2, X, };
+            struct s *y(void) { return 0; } int z(a, b) int a; int b; { return a; }";
+        let timer = ThreadTimer::start(Duration::from_secs(3600));
+        let whole = read(compiled, text, &timer).unwrap().definitions;
+        assert_eq!(whole.len(), 21);
+        assert_eq!(read_skeleton(compiled, text, &timer).unwrap().definitions, whole);
+    }
 
     /// What broke: all elapsed time counted, so that threads of the lowest priority gave up texts after little work.
     #[test]

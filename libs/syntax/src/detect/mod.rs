@@ -1,5 +1,7 @@
 //! Detects the language of a file.
 
+mod telltales;
+
 use std::sync::LazyLock;
 
 use crate::Language;
@@ -39,6 +41,7 @@ fn by_content(
     several: &[&'static Language],
     head: &str,
 ) -> Option<&'static Language> {
+    let head = if telltales::says_nothing(extension, head) { "" } else { head };
     let found = linguist::disambiguate(format!("x.{extension}"), head).ok()?;
     let [found] = &found[..] else { return None };
     several.iter().find(|one| one.name == found.name).copied()

@@ -96,7 +96,7 @@ fn too_big_is_given_up_unread() {
 
 #[test]
 fn too_slow_is_given_up_and_the_next_file_is_not_affected() {
-    let text = "int f(void) { return 1; }\n".repeat(100_000);
+    let text = "typedef int (*f)(void);\n".repeat(100_000); // not plain, so that it is parsed
     let budget = Budget { timeout: Duration::from_millis(20), ..Budget::default() };
     assert_eq!(definitions(c(), text.as_bytes(), &budget), Err(OutlineError::TooSlow));
     let found = definitions(c(), b"int main(void) {}", &Budget::default()).unwrap();

@@ -1,0 +1,400 @@
+//! Takes out of a text in C what the parser need not see: comments, macros, the bodies of functions and initialisers
+//! that define nothing, and plain statements. They are most of the text, and finding them takes a twentieth of the time of
+//! parsing them.
+
+mod statement;
+#[cfg(test)]
+mod tests;
+
+use crate::{Kind, comments_and_strings::Mark};
+use statement::{Statement, Token};
+use std::ops::Range;
+
+/// What is left of a text, and what was found on the way.
+#[derive(Debug, Default)]
+pub(crate) struct Skeleton {
+    /// Has one space for each part that is taken out.
+    pub text: Vec<u8>,
+    /// For each such part the place behind it: here, and in the whole text.
+    resumptions: Vec<(usize, usize)>,
+    /// The definitions that are taken out, in bytes of the whole text.
+    pub plain: Vec<Plain>,
+    /// All comments and strings, likewise.
+    pub marks: Vec<Mark>,
+}
+
+/// A definition that needs no parser.
+#[derive(Debug)]
+pub(crate) struct Plain {
+    pub kind: Kind,
+    pub name: Range<usize>,
+    pub whole: Range<usize>,
+}
+
+impl Skeleton {
+    pub(crate) fn of(text: &[u8]) -> Self {
+        let mut reader = Reader { text, may_be_plain: true, ..Reader::default() };
+        reader.read();
+        let Reader { mut found, cuts, .. } = reader;
+        let mut at = 0;
+        for cut in cuts {
+            found.text.extend_from_slice(&text[at..cut.start]);
+            found.text.push(b' ');
+            found.resumptions.push((found.text.len(), cut.end));
+            at = cut.end;
+        }
+        found.text.extend_from_slice(&text[at..]);
+        found
+    }
+
+    /// Where bytes of the skeleton are in the whole text.
+    pub(crate) fn in_whole(&self, bytes: &Range<usize>) -> Range<usize> {
+        let place = |at: usize| {
+            let before = &self.resumptions[..self.resumptions.partition_point(|it| it.0 <= at)];
+            before.last().map_or(at, |(here, there)| there + (at - here))
+        };
+        let start = place(bytes.start);
+        start..if bytes.is_empty() { start } else { place(bytes.end - 1) + 1 }
+    }
+}
+
+#[derive(Default)]
+struct Reader<'a> {
+    text: &'a [u8],
+    at: usize,
+    found: Skeleton,
+    /// What is taken out, ascending.
+    cuts: Vec<Range<usize>>,
+    /// What each open brace begins, and the place behind it.
+    braces: Vec<(Scope, usize)>,
+    /// So many of them are around something that the parser has to see.
+    num_kept: usize,
+    /// For each open `#if`, the place behind the brace that it stands in; 0 outside of all.
+    conditions: Vec<usize>,
+    /// The last byte of code.
+    last: u8,
+    /// Behind `struct`, `union` or `enum`, while members may still follow: the open parentheses of attributes.
+    of_type: Option<usize>,
+    is_of_enum: bool,
+    is_after_attribute: bool,
+    /// The statement so far, unless it is known not to be plain, and its open parentheses.
+    tokens: Vec<Token>,
+    may_be_plain: bool,
+    num_parentheses: usize,
+    /// The plain head of the open function, up to its brace.
+    function: Option<Plain>,
+}
+
+/// What stands between two braces.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Scope {
+    /// As outside of all: within `extern "C"`.
+    File,
+    Members,
+    Enumerators,
+    Body,
+    Initialiser,
+    Other,
+}
+
+impl Reader<'_> {
+    fn read(&mut self) {
+        while let Some(&byte) = self.text.get(self.at) {
+            let start = self.at;
+            if byte.is_ascii_whitespace() {
+                self.at += 1;
+            } else if byte == b'#' {
+                self.directive();
+            } else if !self.comment() {
+                let is_word = is_of_word(byte);
+                if is_word {
+                    self.word_of_code();
+                }
+                let is_token = is_word || self.literal() || self.punctuation(byte);
+                if is_token && self.may_be_plain {
+                    self.tokens.push(start..self.at);
+                }
+                self.last = byte;
+            }
+        }
+    }
+
+    fn word_of_code(&mut self) {
+        let word = &self.text[self.word()];
+        if self.last == b')' && self.scope() == Scope::File {
+            self.end_macro_call(word);
+        }
+        self.is_after_attribute = matches!(word, b"__attribute__" | b"__attribute" | b"__declspec");
+        match word {
+            b"struct" | b"union" | b"enum" if self.of_type.is_none() => {
+                (self.of_type, self.is_of_enum) = (Some(0), word == b"enum");
+            }
+            b"typedef" => self.num_kept = self.braces.len(),
+            _ => {}
+        }
+    }
+
+    /// Reads a byte of punctuation. Returns whether it belongs to a statement.
+    fn punctuation(&mut self, byte: u8) -> bool {
+        self.at += 1;
+        let ends = if self.scope() == Scope::Enumerators { b',' } else { b';' };
+        let is_end = byte == ends && self.num_parentheses == 0;
+        match byte {
+            b'{' => self.open_brace(),
+            b'}' => self.close_brace(),
+            b'(' => self.num_parentheses += 1,
+            b')' => {
+                self.may_be_plain &= self.num_parentheses > 0;
+                self.num_parentheses = self.num_parentheses.saturating_sub(1);
+            }
+            _ if is_end => self.end_statement(),
+            _ => {}
+        }
+        self.of_type = match (self.of_type, byte) {
+            (Some(open), b'(') if open > 0 || self.is_after_attribute => Some(open + 1),
+            (Some(open @ 1..), b')') => Some(open - 1),
+            (_, b'{' | b'}' | b';') => None,
+            (Some(1..), _) | (_, b':' | b'[' | b']') => self.of_type,
+            _ => None,
+        };
+        !is_end && !matches!(byte, b'{' | b'}')
+    }
+
+    fn open_brace(&mut self) {
+        let scope = match self.last {
+            _ if self.of_type.is_some() && self.is_of_enum => Scope::Enumerators,
+            _ if self.of_type.is_some() => Scope::Members,
+            b')' => Scope::Body,
+            b'=' => Scope::Initialiser,
+            b'"' if self.scope() == Scope::File => Scope::File,
+            _ => Scope::Other,
+        };
+        if self.scope() == Scope::File {
+            self.function = self.plain(Kind::Function, Statement::function);
+        }
+        self.braces.push((scope, self.at));
+        if self.of_type.is_some() {
+            self.num_kept = self.braces.len();
+        }
+        self.begin_statement();
+    }
+
+    fn close_brace(&mut self) {
+        let (scope, start) = self.braces.pop().unwrap_or((Scope::Other, 0));
+        // A condition that begins within it and is still open has the brace in one branch only.
+        let is_whole = self.conditions.last().is_none_or(|within| *within < start);
+        let is_cut = matches!(scope, Scope::Body | Scope::Initialiser)
+            && is_whole
+            && self.braces.len() >= self.num_kept;
+        self.num_kept =
+            if is_whole { self.num_kept.min(self.braces.len()) } else { self.braces.len() };
+        let is_in_file = self.scope() == Scope::File;
+        match self.function.take_if(|_| is_in_file) {
+            Some(head) if is_cut => self.add(Plain { whole: head.whole.start..self.at, ..head }),
+            _ if is_cut => self.cut(start..self.at - 1),
+            _ => {}
+        }
+        self.begin_statement();
+        self.may_be_plain &= is_in_file && matches!(scope, Scope::Body | Scope::File);
+    }
+
+    /// Takes out the statement that ends here, if it is plain.
+    fn end_statement(&mut self) {
+        let scope = self.scope();
+        let found = match scope {
+            Scope::Members => self.plain(Kind::Field, Statement::field),
+            Scope::Enumerators => self.plain(Kind::Variant, Statement::enumerator),
+            _ => None,
+        };
+        if let Some(found) = found {
+            let start = found.whole.start;
+            // An enumerator ends before its comma.
+            let end =
+                self.tokens.last().filter(|_| scope != Scope::Members).map_or(self.at, |it| it.end);
+            self.found.plain.push(Plain { whole: start..end, ..found });
+            self.cut(start..self.at);
+        } else if scope == Scope::File
+            && let Some(statement) = self.statement().filter(|it| it.defines_nothing())
+        {
+            self.cut(statement.tokens[0].start..self.at);
+        }
+        self.begin_statement();
+    }
+
+    /// Takes out a macro's call without a semicolon, if `next` begins another statement. The parser would lose that one.
+    fn end_macro_call(&mut self, next: &[u8]) {
+        if let Some(call) = self.statement().and_then(|it| it.macro_call_before(next)) {
+            let behind = self.cuts.split_off(self.cuts.partition_point(|it| it.start < call.end));
+            self.cut(call);
+            self.cuts.extend(behind);
+            self.begin_statement();
+        }
+    }
+
+    fn begin_statement(&mut self) {
+        self.tokens.clear();
+        self.num_parentheses = 0;
+        self.may_be_plain =
+            matches!(self.scope(), Scope::File | Scope::Members | Scope::Enumerators);
+    }
+
+    fn statement(&self) -> Option<Statement<'_>> {
+        let is_plain = self.may_be_plain && self.num_parentheses == 0 && !self.tokens.is_empty();
+        is_plain.then_some(Statement { text: self.text, tokens: &self.tokens })
+    }
+
+    /// The statement up to here as a definition, if `name_of` finds a name.
+    fn plain<'s>(
+        &'s self,
+        kind: Kind,
+        name_of: fn(Statement<'s>) -> Option<&'s Token>,
+    ) -> Option<Plain> {
+        let name = name_of(self.statement()?)?.clone();
+        Some(Plain { kind, name, whole: self.tokens[0].start..self.at })
+    }
+
+    fn add(&mut self, plain: Plain) {
+        self.cut(plain.whole.clone());
+        self.found.plain.push(plain);
+    }
+
+    fn scope(&self) -> Scope {
+        self.braces.last().map_or(Scope::File, |it| it.0)
+    }
+
+    /// Reads up to the end of a directive. Only conditions are left to the parser.
+    fn directive(&mut self) {
+        let start = self.at;
+        self.at += 1;
+        let command = &self.text[self.next_word()];
+        let name = (command == b"define").then(|| self.next_word());
+        let is_include = command.starts_with(b"include");
+        while let Some(&byte) = self.text.get(self.at).filter(|byte| **byte != b'\n') {
+            if byte == b'<' && is_include {
+                self.enclosed(b'>');
+            } else if byte.is_ascii_whitespace() {
+                self.at += 1;
+            } else if is_of_word(byte) {
+                self.word();
+            } else if !self.comment() && !self.literal() {
+                self.step();
+            }
+        }
+        if let Some(name) = name.filter(|name| !name.is_empty()) {
+            let whole = start..self.text.len().min(self.at + 1);
+            self.found.plain.push(Plain { kind: Kind::Macro, name, whole });
+        }
+        if command.starts_with(b"if") || command.starts_with(b"el") || command == b"endif" {
+            self.condition(command);
+        } else {
+            self.cut(start..self.at);
+        }
+    }
+
+    /// Where a branch of a condition does not end within the braces that it began in, those around it are kept.
+    fn condition(&mut self, command: &[u8]) {
+        let within = self.braces.last().map_or(0, |it| it.1);
+        self.may_be_plain &= self.tokens.is_empty();
+        if command.starts_with(b"if") {
+            return self.conditions.push(within);
+        }
+        if self.conditions.last() != Some(&within) {
+            self.num_kept = self.braces.len();
+        }
+        self.conditions.pop_if(|_| command == b"endif");
+    }
+
+    /// The word that follows in a directive; empty if something else does.
+    fn next_word(&mut self) -> Range<usize> {
+        loop {
+            match self.text[self.at..] {
+                [b' ' | b'\t', ..] | [b'\\', b'\n' | b'\r', ..] => self.step(),
+                _ if self.comment() => {}
+                _ => return self.word(),
+            }
+        }
+    }
+
+    /// Reads a name, or a number with its separators.
+    fn word(&mut self) -> Range<usize> {
+        let (start, rest) = (self.at, &self.text[self.at..]);
+        let is_number = rest.first().is_some_and(u8::is_ascii_digit);
+        self.at +=
+            rest.iter().take_while(|it| is_of_word(**it) || is_number && **it == b'\'').count();
+        start..self.at
+    }
+
+    /// Reads a comment, if one begins here.
+    fn comment(&mut self) -> bool {
+        let start = self.at;
+        match &self.text[start..] {
+            [b'/', b'*', rest @ ..] => {
+                let is_end = |at: &usize| rest[..*at].ends_with(b"*");
+                self.at += 2 + memchr::memchr_iter(b'/', rest)
+                    .find(is_end)
+                    .map_or(rest.len(), |at| at + 1);
+            }
+            [b'/', b'/', ..] => {
+                while self.text.get(self.at).is_some_and(|byte| *byte != b'\n') {
+                    self.step();
+                }
+            }
+            _ => return false,
+        }
+        self.found.marks.push(Mark { range: start..self.at, is_text: true });
+        self.cut(start..self.at);
+        true
+    }
+
+    /// Reads a string or a character, if one begins here.
+    fn literal(&mut self) -> bool {
+        let quote = self.text[self.at];
+        matches!(quote, b'"' | b'\'').then(|| self.enclosed(quote)).is_some()
+    }
+
+    /// Reads up to `end`. If the line ends before, as in the prose of an `#error`, that ends it.
+    fn enclosed(&mut self, end: u8) {
+        let start = self.at;
+        let prefix =
+            self.text[..start].iter().rev().take(3).take_while(|it| is_of_word(**it)).count();
+        let is_wide = matches!(&self.text[start - prefix..start], b"L" | b"u" | b"U" | b"u8");
+        self.at += 1;
+        while let Some(&byte) = self.text.get(self.at).filter(|byte| **byte != b'\n') {
+            self.step();
+            if byte == end {
+                break;
+            }
+        }
+        let start = if is_wide { start - prefix } else { start };
+        self.found.marks.push(Mark { range: start..self.at, is_text: true });
+    }
+
+    /// Reads a byte, or a backslash with what it escapes.
+    fn step(&mut self) {
+        self.at += match self.text[self.at..] {
+            [b'\\', b'\r', b'\n', ..] => 3,
+            [b'\\', _, ..] => 2,
+            _ => 1,
+        };
+    }
+
+    /// Takes out bytes, in place of the parts within them.
+    fn cut(&mut self, bytes: Range<usize>) {
+        while self.cuts.pop_if(|inner| inner.start >= bytes.start).is_some() {}
+        if !bytes.is_empty() {
+            self.cuts.push(bytes);
+        }
+    }
+}
+
+fn is_of_word(byte: u8) -> bool {
+    static TABLE: [bool; 256] = {
+        let (mut table, mut byte) = ([false; 256], 0);
+        while byte < 256 {
+            table[byte] = matches!(byte as u8, b'0'..=b'9' | b'a'..=b'z' | b'A'..=b'Z' | b'_' | b'$' | 0x80..);
+            byte += 1;
+        }
+        table
+    };
+    TABLE[usize::from(byte)]
+}
