@@ -1,7 +1,7 @@
 //! Indexes a chunk of pending documents on all cores.
 //!
-//! tantivy takes words in the order of documents, on one thread. So that the other cores are not idle meanwhile,
-//! the words of one chunk are indexed while the next chunk is digested.
+//! tantivy takes words in the order of documents, on one thread, and so does the table of names. So that the other cores
+//! are not idle meanwhile, both get those of one chunk while the next chunk is digested.
 
 use super::{
     SegmentBuilder,
@@ -12,10 +12,11 @@ use super::{
 use crate::{
     Extraction, Result, blocks,
     definitions::{Definitions, SourceText},
-    docs::flag,
+    docs::{Interner, flag},
     grams::GramSorter,
     languages,
     sections::SectionWriter,
+    symbols::{NewSymbol, SymbolWithKind, SymbolsBuilder},
     words::{Digest, Digester, MAX_WHOLE, spaced},
 };
 use ax_model::Tokenizer;
@@ -31,8 +32,8 @@ struct Unit<'a> {
 }
 
 impl SegmentBuilder {
-    /// Indexes the pending documents: content, trigrams, definitions and digests of words. Meanwhile the digests of
-    /// the previous chunk are added to the index of words.
+    /// Indexes the pending documents: content, trigrams, definitions and digests of words. Meanwhile the digests and
+    /// the names of the previous chunk are added to their indexes.
     pub(super) fn flush(&mut self) -> Result<()> {
         let mut chunk = std::mem::take(&mut self.pending);
         self.pending_bytes = 0;
@@ -44,10 +45,13 @@ impl SegmentBuilder {
         let sources = pool.run(|| self.plan_parsing(&mut chunk));
         let units = self.split_blocks(&chunk);
         let before = std::mem::take(&mut self.digests);
-        let Self { out, sorters, words, .. } = self;
+        let Self { out, sorters, words, symbols, names, tables, .. } = self;
         let ((fed, written), (extracted, runs)) = pool.run(|| {
             rayon::join(
-                || (words.add_all(before), write_content(out, &chunk)),
+                || {
+                    add_names(names, symbols, &mut tables.symbol_kinds);
+                    (words.add_all(before), write_content(out, &chunk))
+                },
                 || {
                     rayon::join(
                         || extract(&chunk, sources, tokenizer, || pool.give_way()),
@@ -123,13 +127,23 @@ impl SegmentBuilder {
             let flags = &mut self.docs[pending.doc as usize].flags;
             *flags |= if definitions.given_up { flag::NO_SYMBOLS } else { 0 };
             *flags |= if definitions.unparsed { flag::UNPARSED } else { 0 };
-            for (mut symbol, kind) in definitions.symbols {
-                symbol.kind = self.tables.symbol_kinds.number_of(&kind);
-                self.symbols.add(pending.doc, symbol);
-            }
+            self.names.push((pending.doc, definitions.symbols));
             self.marks.push(&definitions.marks)?; // documents come in order
         }
         Ok(())
+    }
+}
+
+/// Moves the definitions of documents to the table of names.
+pub(super) fn add_names(
+    names: &mut Vec<(u32, Vec<SymbolWithKind>)>,
+    symbols: &mut SymbolsBuilder,
+    kinds: &mut Interner,
+) {
+    for (doc, of_doc) in names.drain(..) {
+        for (symbol, kind) in of_doc {
+            symbols.add(doc, NewSymbol { kind: kinds.number_of(&kind), ..symbol });
+        }
     }
 }
 

@@ -1,6 +1,6 @@
 //! Writes all that follows the texts, and gives the file its name.
 
-use super::SegmentBuilder;
+use super::{SegmentBuilder, chunk::add_names};
 use crate::{
     BuiltSegment, EngineError, Result,
     docs::{Interner, Strings, flag, write_docs},
@@ -34,6 +34,7 @@ impl SegmentBuilder {
             rayon::join(
                 || words.add_all(digests).and_then(|()| words.finish()),
                 || {
+                    add_names(&mut self.names, &mut self.symbols, &mut self.tables.symbol_kinds);
                     blocks.write(self.text_bytes, &mut out)?;
                     write_docs(&docs, &mut out)?;
                     strings(self.tables).write(&mut out)?;

@@ -21,7 +21,7 @@ use crate::{
     keys::KeysBuilder,
     reuse::KnownSegment,
     sections::SectionWriter,
-    symbols::SymbolsBuilder,
+    symbols::{SymbolWithKind, SymbolsBuilder},
     syntax_ranges::SyntaxRangesBuilder,
     words::{Digest, WordIndexWriter},
 };
@@ -56,6 +56,8 @@ pub struct SegmentBuilder {
     /// Digests of the last chunk, not added to `words` yet.
     digests: Vec<Digest>,
     symbols: SymbolsBuilder,
+    /// Definitions of the last chunk by document, not added to `symbols` yet.
+    names: Vec<(u32, Vec<SymbolWithKind>)>,
     marks: SyntaxRangesBuilder,
     analysis: Option<analyse::Analysis>,
     findings: FindingsBuilder,
@@ -105,6 +107,7 @@ impl SegmentBuilder {
             words: WordIndexWriter::new()?,
             digests: Vec::new(),
             symbols: SymbolsBuilder::default(),
+            names: Vec::new(),
             marks: SyntaxRangesBuilder::default(),
             analysis: None,
             findings: FindingsBuilder::default(),

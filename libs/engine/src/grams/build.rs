@@ -35,23 +35,26 @@ impl GramSorter {
 
     /// Adds the trigrams that start in the first `len` bytes of `text`. Units must ascend within a run.
     pub(crate) fn add(&mut self, unit: u32, text: &[u8], len: usize) {
+        let [a, b, rest @ ..] = &text[..text.len().min(len + 2)] else { return };
         let first = self.pairs.len();
-        let end = text.len().min(len + 2);
-        let mut gram = 0u32;
-        for (i, byte) in text[..end].iter().enumerate() {
-            gram = (gram << 8 | u32::from(self.folds[*byte as usize])) & 0xff_ffff;
-            if i < 2 {
-                continue;
-            }
-            let word = &mut self.seen[gram as usize >> 6];
-            let bit = 1 << (gram & 63);
-            if *word & bit == 0 {
+        let (seen, folds) = (&mut self.seen[..SEEN_WORDS], &self.folds);
+        let mut gram = u32::from(folds[*a as usize]) << 8 | u32::from(folds[*b as usize]);
+        let mut new = [0u32; 256];
+        for piece in rest.chunks(new.len() - 1) {
+            // Each is written, and stays if it is new: a branch would be guessed wrong too often.
+            let mut num_new = 0u8;
+            for byte in piece {
+                gram = (gram << 8 | u32::from(folds[*byte as usize])) & 0xff_ffff;
+                let (word, bit) = (&mut seen[gram as usize >> 6], 1 << (gram & 63));
+                new[usize::from(num_new)] = gram;
+                num_new += u8::from(*word & bit == 0);
                 *word |= bit;
-                self.pairs.push(u64::from(gram) << 32 | u64::from(unit));
             }
+            let new = new[..num_new.into()].iter();
+            self.pairs.extend(new.map(|gram| u64::from(*gram) << 32 | u64::from(unit)));
         }
         for pair in &self.pairs[first..] {
-            self.seen[(*pair >> 38) as usize] = 0;
+            seen[(*pair >> 38) as usize] = 0;
         }
     }
 
@@ -74,15 +77,17 @@ impl GramSorter {
 
     /// Sorts by the 24 bits of the trigram. The radix sort is stable, and units are in order already.
     fn sort(&mut self) {
-        for shift in [32, 40, 48] {
-            let mut starts = [0usize; 257];
+        const DIGITS: usize = 1 << 12;
+        let digit = |pair: u64, shift: u32| (pair >> shift) as usize % DIGITS;
+        let mut passes = [32, 44].map(|shift| (shift, [0usize; DIGITS]));
+        for pair in &self.pairs {
+            passes.iter_mut().for_each(|(shift, counts)| counts[digit(*pair, *shift)] += 1);
+        }
+        self.spare.resize(self.pairs.len(), 0);
+        for (shift, starts) in &mut passes {
+            starts.iter_mut().fold(0, |sum, count| sum + std::mem::replace(count, sum));
             for pair in &self.pairs {
-                starts[(pair >> shift & 0xff) as usize + 1] += 1;
-            }
-            (1..257).for_each(|i| starts[i] += starts[i - 1]);
-            self.spare.resize(self.pairs.len(), 0);
-            for pair in &self.pairs {
-                let at = &mut starts[(pair >> shift & 0xff) as usize];
+                let at = &mut starts[digit(*pair, *shift)];
                 self.spare[*at] = *pair;
                 *at += 1;
             }

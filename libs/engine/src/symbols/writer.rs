@@ -54,7 +54,7 @@ impl SymbolsBuilder {
                 place.container = ranks[place.container as usize - 1] + 1;
             }
         }
-        self.places.sort_unstable();
+        self.places.par_sort_unstable();
         write_runs(&self.names, &order, &self.places, out)?;
         write_grams(&self.names, &order, out, scratch_dir)
     }
@@ -121,7 +121,7 @@ fn write_runs(
             previous = &[];
         }
         let name = names.get(*number);
-        let of_name = places.partition_point(|place| place.name as usize <= rank);
+        let of_name = places.iter().take_while(|place| place.name as usize <= rank).count();
         encoded.clear();
         encode_places(&places[..of_name], &mut encoded);
         places = &places[of_name..];

@@ -12,6 +12,8 @@ pub(crate) const MAX_WHOLE: usize = 20;
 const MAX_NUMBER_BYTES: usize = 5;
 /// The most times that a word is repeated in a digest.
 const MAX_REPEATS: u32 = 8;
+/// A larger table is not kept for the next text, whose words would be scattered beyond the processor's caches.
+const MAX_KEPT_WORDS: usize = 3_000;
 
 /// Makes digests: the words of a document, one per line, each repeated by the logarithm of its frequency.
 ///
@@ -31,19 +33,22 @@ impl Digester {
         let bytes = text.as_bytes();
         self.identifiers.clear();
         self.words.clear();
-        for identifier in Identifiers::new(bytes) {
-            self.identifiers.add(hash(&bytes[identifier.clone()], 0), identifier, 1);
+        for identifier in Identifiers::new(bytes).filter(|it| may_have_words(&bytes[it.clone()])) {
+            self.identifiers.add(hash(bytes, &identifier, 0), identifier, 1);
         }
         for (identifier, count) in &self.identifiers.counted {
             for word in IdentifierWords::of(bytes, identifier.clone(), max_whole) {
-                self.words.add(hash(&bytes[word.clone()], EITHER_CASE), word, *count);
+                self.words.add(hash(bytes, &word, EITHER_CASE), word, *count);
             }
         }
         let mut digest = String::with_capacity(self.words.counted.len() * 10);
         for (range, count) in &self.words.counted {
-            for _ in 0..(1 + count.ilog2()).min(MAX_REPEATS) {
-                push_lower(&text[range.clone()], &mut digest);
-                digest.push('\n');
+            let start = digest.len();
+            push_lower(&text[range.clone()], &mut digest);
+            digest.push('\n');
+            let line = start..digest.len();
+            for _ in 1..(1 + count.ilog2()).min(MAX_REPEATS) {
+                digest.extend_from_within(line.clone());
             }
         }
         digest
@@ -61,6 +66,7 @@ struct Counts {
 impl Counts {
     fn clear(&mut self) {
         self.places.clear();
+        self.places.shrink_to(MAX_KEPT_WORDS);
         self.counted.clear();
     }
 
@@ -78,17 +84,17 @@ impl Counts {
 /// DEL, are not both in identifiers.
 const EITHER_CASE: u64 = 0x2020_2020_2020_2020;
 
-/// Hashes a word, with the bits of `set` set in each eight bytes.
-fn hash(word: &[u8], set: u64) -> u64 {
+/// Hashes a word of a text, with the bits of `set` set in each eight bytes.
+#[inline]
+fn hash(text: &[u8], word: &Range<usize>, set: u64) -> u64 {
     let mut hasher = FxHasher::default();
-    let mut chunks = word.chunks_exact(8);
-    for chunk in &mut chunks {
-        let number = u64::from_le_bytes(chunk.try_into().unwrap_or_default());
-        hasher.write_u64(number | set);
-    }
-    let mut last = [0; 8];
-    last[..chunks.remainder().len()].copy_from_slice(chunks.remainder());
-    hasher.write_u64(u64::from_le_bytes(last) | set);
+    let (chunks, rest) = text[word.clone()].as_chunks();
+    chunks.iter().for_each(|chunk| hasher.write_u64(u64::from_le_bytes(*chunk) | set));
+    let last = match text[word.end - rest.len()..].first_chunk() {
+        Some(beyond) => u64::from_le_bytes(*beyond) & ((1 << (8 * rest.len())) - 1),
+        None => rest.iter().rev().fold(0, |last, byte| last << 8 | u64::from(*byte)),
+    };
+    hasher.write_u64(last | set);
     hasher.write_usize(word.len());
     hasher.finish()
 }
@@ -161,28 +167,61 @@ fn push_lower(word: &str, out: &mut String) {
     }
 }
 
-/// Iterates over the ranges of identifiers.
+/// Iterates over the ranges of identifiers: letters, digits, underscores, and characters outside of ASCII.
 struct Identifiers<'a> {
     text: &'a [u8],
-    at: usize,
+    /// So many bytes were looked at, in pieces of 64.
+    seen: usize,
+    /// A bit for each byte of the last piece at which an identifier begins or has ended, as far as it is not returned.
+    edges: u64,
+    /// The last piece ends within an identifier.
+    is_within: bool,
 }
 
 impl<'a> Identifiers<'a> {
     fn new(text: &'a [u8]) -> Self {
-        Self { text, at: 0 }
+        Self { text, seen: 0, edges: 0, is_within: false }
+    }
+
+    #[inline]
+    fn next_edge(&mut self) -> Option<usize> {
+        while self.edges == 0 {
+            let bits = word_bits(self.text.get(self.seen..)?);
+            self.edges = bits ^ (bits << 1 | u64::from(self.is_within));
+            (self.seen, self.is_within) = (self.seen + 64, bits >> 63 == 1);
+        }
+        let at = self.seen - 64 + self.edges.trailing_zeros() as usize;
+        self.edges &= self.edges - 1;
+        Some(at)
     }
 }
 
 impl Iterator for Identifiers<'_> {
     type Item = Range<usize>;
 
+    #[inline]
     fn next(&mut self) -> Option<Range<usize>> {
-        let is_in_word = |byte: &u8| IS_WORD_BYTE[*byte as usize];
-        let start = self.at + self.text[self.at..].iter().position(is_in_word)?;
-        let len = self.text[start..].iter().position(|byte| !is_in_word(byte));
-        self.at = len.map_or(self.text.len(), |len| start + len);
-        Some(start..self.at)
+        Some(self.next_edge()?..self.next_edge()?)
     }
+}
+
+/// A bit for each of the first 64 bytes that belongs to an identifier. Written so that it becomes vector instructions.
+fn word_bits(text: &[u8]) -> u64 {
+    let filled = || {
+        let mut piece = [0; 64];
+        piece[..text.len()].copy_from_slice(text);
+        piece
+    };
+    let mut piece: [u8; 64] = text.first_chunk().copied().unwrap_or_else(filled);
+    for byte in &mut piece {
+        let is_letter = (*byte | 0x20).wrapping_sub(b'a') < 26;
+        *byte = u8::from(
+            is_letter | (byte.wrapping_sub(b'0') < 10) | (*byte == b'_') | (*byte >= 0x80),
+        );
+    }
+    let gathered =
+        |eight: &[u8; 8]| u64::from_le_bytes(*eight).wrapping_mul(0x0102_0408_1020_4080) >> 56;
+    piece.as_chunks().0.iter().rev().fold(0, |bits, eight| bits << 8 | gathered(eight))
 }
 
 /// Iterates over the ranges of an identifier's words: the whole, then its parts.
@@ -225,20 +264,14 @@ impl Iterator for IdentifierWords<'_> {
     }
 }
 
-/// Letters, digits, underscores, and every byte of characters outside of ASCII.
-const IS_WORD_BYTE: [bool; 256] = {
-    let mut table = [false; 256];
-    let mut byte = 0;
-    while byte < 256 {
-        table[byte] = (byte as u8).is_ascii_alphanumeric() || byte == b'_' as usize || byte >= 0x80;
-        byte += 1;
-    }
-    table
-};
+/// Whether the length of an identifier allows it or a part of it to be a word.
+fn may_have_words(bytes: &[u8]) -> bool {
+    let most = if bytes[0].is_ascii_digit() { MAX_NUMBER_BYTES } else { MAX_WORD_BYTES };
+    (2..=most).contains(&bytes.len())
+}
 
 fn is_word(bytes: &[u8]) -> bool {
-    let most = if bytes[0].is_ascii_digit() { MAX_NUMBER_BYTES } else { MAX_WORD_BYTES };
-    (2..=most).contains(&bytes.len()) && bytes.iter().any(|byte| *byte != b'_')
+    may_have_words(bytes) && bytes.iter().any(|byte| *byte != b'_')
 }
 
 /// The kinds of bytes. An identifier is split where the kind changes.
@@ -251,12 +284,20 @@ enum Kind {
 }
 
 fn kind(byte: u8) -> Kind {
-    match byte {
-        b'_' => Kind::Underscore,
-        b'0'..=b'9' => Kind::Digit,
-        b'A'..=b'Z' => Kind::Upper,
-        _ => Kind::Lower,
-    }
+    static KINDS: [Kind; 256] = {
+        let (mut kinds, mut byte) = ([Kind::Lower; 256], 0);
+        while byte < 128 {
+            kinds[byte] = match byte as u8 {
+                b'_' => Kind::Underscore,
+                b'0'..=b'9' => Kind::Digit,
+                b'A'..=b'Z' => Kind::Upper,
+                _ => Kind::Lower,
+            };
+            byte += 1;
+        }
+        kinds
+    };
+    KINDS[usize::from(byte)]
 }
 
 /// The length of the first part. The parts of `XMLHttp2__` are `XML`, `Http`, `2` and `__`.
@@ -302,6 +343,15 @@ mod tests {
     fn a_digest_repeats_by_the_logarithm() {
         let digest = Digester::default().digest("foo Foo FOO foo bar fooBar a_longer_one", 6);
         assert_eq!(digest, "foo\nfoo\nfoo\nbar\nbar\nfoobar\nlonger\none\n");
+    }
+
+    proptest::proptest! {
+        #[test]
+        fn identifiers_are_found_across_pieces(text in "([_a-zA-Z0-9é]{0,70}[ -~\n]{0,3}){0,6}") {
+            let found = Identifiers::new(text.as_bytes()).map(|it| &text[it]);
+            let expected = text.split(|it: char| !it.is_alphanumeric() && it != '_');
+            proptest::prop_assert!(found.eq(expected.filter(|it| !it.is_empty())));
+        }
     }
 
     #[test]
