@@ -2,11 +2,12 @@
 
 use crate::{
     Result,
+    bit_set::BitSet,
     blocks::Blocks,
     docs::Docs,
     findings::Findings,
     format::{manifest_entry, section},
-    grams::GramIndex,
+    grams::{GramIndex, Units},
     keys::{Keys, read_dead},
     mmap::map_file,
     rank::KnownFacts,
@@ -26,12 +27,16 @@ use std::{
 };
 use tantivy::directory::OwnedBytes;
 
+/// So many postings take some 20 ms, in which a search does not check its deadline.
+const MAX_POSTINGS_OUTSIDE_ASCII: usize = 4 << 20;
+
 /// A mapped segment. Opening it verifies every section but the content, and the structure of each.
 #[derive(Debug)]
 pub struct Segment {
     path: PathBuf,
     sections: Sections,
     checksum: OnceLock<ContentHash>,
+    outside_ascii: OnceLock<Option<BitSet>>,
     pub(crate) content: OwnedBytes,
     pub(crate) blocks: Blocks,
     pub(crate) docs: Docs,
@@ -67,6 +72,7 @@ impl Segment {
         Ok(Arc::new(Self {
             path: path.to_owned(),
             checksum: OnceLock::new(),
+            outside_ascii: OnceLock::new(),
             content,
             dead: read_dead(&sections)?,
             deletions: keys.deletions(),
@@ -98,6 +104,20 @@ impl Segment {
             checksum,
             ..manifest_entry(self.sections.footer())
         }
+    }
+
+    /// The blocks that may have a byte outside of ASCII. The first call joins the lists of their trigrams.
+    pub(crate) fn blocks_outside_ascii(&self) -> Result<Units> {
+        if self.outside_ascii.get().is_none() {
+            let mut found = self.content_grams.units_outside_ascii(MAX_POSTINGS_OUTSIDE_ASCII)?;
+            if let Some(found) = &mut found {
+                let has_no_trigram = |block: &u32| self.blocks.range(*block).len() < 3;
+                (0..self.blocks.num()).filter(has_no_trigram).for_each(|it| found.insert(it));
+            }
+            self.outside_ascii.get_or_init(|| found);
+        }
+        let known = self.outside_ascii.get().and_then(Option::as_ref);
+        Ok(known.map_or(Units::All, |blocks| Units::Some(blocks.to_vec())))
     }
 
     /// Its name.

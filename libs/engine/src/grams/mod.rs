@@ -28,6 +28,7 @@ pub(crate) use evaluate::Units;
 
 use crate::{
     EngineError, Result,
+    bit_set::BitSet,
     format::u32_at,
     prefetch::prefetch,
     sections::{SectionWriter, Sections},
@@ -116,13 +117,34 @@ impl GramIndex {
         let Some(low) = near.iter().position(|key| key[..4] == wanted.to_le_bytes()) else {
             return Ok(None);
         };
-        let low = first + low;
-        let start = u32_at(&self.keys, low * KEY_BYTES + 8)? as usize;
-        let end = u32_at(&self.keys, (low + 1) * KEY_BYTES + 8)? as usize;
+        self.list_at(first + low).map(Some)
+    }
+
+    /// The posting list of the key with this number.
+    fn list_at(&self, key: usize) -> Result<PostingList<'_>> {
+        let start = u32_at(&self.keys, key * KEY_BYTES + 8)? as usize;
+        let end = u32_at(&self.keys, (key + 1) * KEY_BYTES + 8)? as usize;
         let bytes = self.lists.get(start..end).ok_or_else(|| self.corrupt("list is cut"))?;
-        let count = u32_at(&self.keys, low * KEY_BYTES + 4)?;
+        let count = u32_at(&self.keys, key * KEY_BYTES + 4)?;
         let list = PostingList::new(bytes, count, self.num_units);
-        Ok(Some(list.ok_or_else(|| self.corrupt("list has a wrong length"))?))
+        list.ok_or_else(|| self.corrupt("list has a wrong length"))
+    }
+
+    /// The units with a trigram that has a byte outside of ASCII. `None` if their lists have more than `max_postings`.
+    pub(crate) fn units_outside_ascii(&self, max_postings: usize) -> Result<Option<BitSet>> {
+        let (mut units, mut num_postings) = (BitSet::none(self.num_units), 0);
+        let keys = self.keys.as_chunks::<KEY_BYTES>().0;
+        let keys = keys[..keys.len() - 1].iter().enumerate(); // without the sentinel
+        for (key, _) in keys.filter(|(_, key)| !key[..3].is_ascii()) {
+            let list = self.list_at(key)?;
+            num_postings += list.len();
+            if num_postings > max_postings {
+                return Ok(None);
+            }
+            let list = list.decode().ok_or_else(|| self.corrupt("list cannot be decoded"))?;
+            list.into_iter().for_each(|unit| units.insert(unit));
+        }
+        Ok(Some(units))
     }
 
     /// The trigrams in the index that have these two bytes next to each other.

@@ -284,6 +284,8 @@ impl CandidateSelector<'_> {
         let (num_docs, mut found) = (segment.docs.num(), TextCandidates::default());
         let units = if atom.multi_line {
             self.part.docs_with(&atom.grams)?
+        } else if atom.grams == GramQuery::All && atom.finder.needs_non_ascii() {
+            segment.blocks_outside_ascii()?
         } else {
             self.part.blocks_with(&atom.grams)?
         };

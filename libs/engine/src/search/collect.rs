@@ -159,10 +159,28 @@ pub(super) fn collect_lines(
             (!limits.first_only || found.lines.is_empty()).then_some(line_end + 1)
         });
     }
-    if let Some(rest) = rest {
-        prefetch(following);
-        search_lines(finder, cache, text, rest, limits, poller, found);
+    let Some(rest) = rest else { return };
+    #[cfg(target_arch = "x86_64")]
+    if let Some(streams) = finder.bit_streams() {
+        use super::bit_streams::{Finding, line_ending_at};
+        let (from, lines) = (rest.start, &text[rest]);
+        return streams.each(lines, following, poller, |finding| {
+            let mut search = |lines: Range<usize>, found: &mut Collected| {
+                let lines = from + lines.start..from + lines.end;
+                search_lines(finder, cache, text, lines, limits, poller, found);
+            };
+            match finding {
+                Finding::Line(end) if found.lines.len() >= limits.max_lines => {
+                    found.add_line(from + end)
+                }
+                Finding::Line(end) => search(line_ending_at(lines, end), found),
+                Finding::Doubt(lines) => search(lines, found),
+            }
+            !limits.first_only || found.lines.is_empty()
+        });
     }
+    prefetch(following);
+    search_lines(finder, cache, text, rest, limits, poller, found);
 }
 
 fn search_lines(

@@ -1,5 +1,7 @@
 //! Finds one pattern in bytes.
 
+#[cfg(target_arch = "x86_64")]
+use super::{bit_streams::BitStreams, inner_literal::has_telling_literal};
 use super::{
     inner_literal::inner_literal,
     interruptible_regex::{InterruptibleCache, InterruptibleRegex},
@@ -51,6 +53,8 @@ pub(super) struct RegexFinder {
     lazy_bytes: usize,
     required: Option<RequiredBytes>,
     inner_literal: Option<LiteralFinder>,
+    #[cfg(target_arch = "x86_64")]
+    bit_streams: Option<BitStreams>,
     /// Searches texts that are too long to be searched without polling.
     interruptible: OnceLock<Option<InterruptibleRegex>>,
 }
@@ -116,6 +120,24 @@ impl Finder {
         match self {
             Self::Bytes(_) | Self::Ascii(_) => None,
             Self::Regex(expression) => expression.inner_literal.as_ref(),
+        }
+    }
+
+    /// Finds the lines that an expression matches on, without the automaton.
+    #[cfg(target_arch = "x86_64")]
+    pub(super) fn bit_streams(&self) -> Option<&BitStreams> {
+        match self {
+            Self::Bytes(_) | Self::Ascii(_) => None,
+            Self::Regex(expression) => expression.bit_streams.as_ref(),
+        }
+    }
+
+    /// Whether each match has a byte outside of ASCII.
+    pub(super) fn needs_non_ascii(&self) -> bool {
+        match self {
+            Self::Ascii(_) => false,
+            Self::Bytes(finder) => !finder.needle().is_ascii(),
+            Self::Regex(it) => it.required.as_ref().is_some_and(RequiredBytes::is_outside_ascii),
         }
     }
 
@@ -206,6 +228,8 @@ impl RegexFinder {
         let required = RequiredBytes::of(&hir);
         let inner_literal = inner_literal(&hir).and_then(|it| LiteralFinder::in_either_case(&it));
         Self {
+            #[cfg(target_arch = "x86_64")]
+            bit_streams: Some(&hir).filter(|it| !has_telling_literal(it)).and_then(BitStreams::of),
             regex,
             hir,
             weight,

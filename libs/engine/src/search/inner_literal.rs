@@ -16,6 +16,22 @@ pub(super) fn inner_literal(hir: &Hir) -> Option<Vec<u8>> {
     (place > 0 && longest.len() >= MIN_BYTES).then(|| longest.iter().flatten().copied().collect())
 }
 
+/// Whether the automaton can skip most of a text: by two characters in a row, or by a first one that is rare in code.
+#[cfg(target_arch = "x86_64")]
+pub(super) fn has_telling_literal(hir: &Hir) -> bool {
+    const FREQUENT: &[u8] = b"acdeinorst _-0";
+    let mut bytes = Vec::new();
+    spell(hir, &mut bytes);
+    let is_below = |it: &Hir| match it.kind() {
+        HirKind::Literal(literal) => literal.0.len() > 1,
+        HirKind::Class(_) => false,
+        _ => has_telling_literal(it),
+    };
+    bytes.iter().flatten().next().is_some_and(|first| !FREQUENT.contains(first))
+        || bytes.split(Option::is_none).any(|run| run.len() > 1)
+        || hir.kind().subs().iter().any(is_below)
+}
+
 /// Appends the characters of a match, and `None` for anything that is not known to be one of ASCII.
 fn spell(hir: &Hir, bytes: &mut Vec<Option<u8>>) {
     match hir.kind() {
@@ -49,6 +65,18 @@ fn folded(letter: char) -> Option<u8> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    #[cfg(target_arch = "x86_64")]
+    fn two_characters_or_a_rare_first_one_are_telling() {
+        let is_telling = |regex: &str| has_telling_literal(&regex_syntax::parse(regex).unwrap());
+        for regex in [r"\w+@\w+", "q.*a", "(?i)a.*to", r"\w(8|16)", "err|warn"] {
+            assert!(is_telling(regex), "{regex}");
+        }
+        for regex in ["a.*z", r"\d{3}-\d{4}", r"^\s*$", "[A-Z]{20,}"] {
+            assert!(!is_telling(regex), "{regex}");
+        }
+    }
 
     #[test]
     fn it_is_the_longest_literal_that_each_match_has() {

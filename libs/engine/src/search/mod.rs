@@ -10,6 +10,8 @@
 //! [`stop_poller`] says. Long searches give way to quick ones: see [`lanes`].
 
 mod best_lines;
+#[cfg(target_arch = "x86_64")]
+mod bit_streams;
 mod candidates;
 mod collect;
 mod compile;

@@ -30,6 +30,11 @@ impl RequiredBytes {
         (non_ascii || run.is_some()).then_some(Self { non_ascii, run })
     }
 
+    /// Whether it is a byte outside of ASCII.
+    pub(super) fn is_outside_ascii(&self) -> bool {
+        self.non_ascii
+    }
+
     /// Whether `text` has it.
     pub(super) fn is_in(&self, text: &[u8]) -> bool {
         !(self.non_ascii && text.is_ascii()) && self.run.as_ref().is_none_or(|run| run.is_in(text))

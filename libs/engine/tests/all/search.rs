@@ -45,6 +45,21 @@ fn literals_and_case() {
 }
 
 #[test]
+fn only_blocks_outside_of_ascii_are_read_for_such_characters() {
+    let folder = tempfile::tempdir().unwrap();
+    let plain = "nothing but ASCII\n".repeat(10_000);
+    let long = format!("{plain}grüß\n{plain}é");
+    let files = [("long", long.as_str()), ("plain", &plain), ("short", "é"), ("three", "aé")];
+    let all = &snapshot_of(folder.path(), &files.map(|(path, text)| (path, text.as_bytes())));
+    let with_accent = ["long:20002:é", "short:1:é", "three:1:aé"];
+    for (query, other) in [(r"/[^\x00-\x7F]/", Some("long:10001:grüß")), ("case:yes é", None)] {
+        check(all, query, &Vec::from_iter(other.into_iter().chain(with_accent)));
+        let num_bytes = search(all, query).num_bytes_verified;
+        assert!(num_bytes < 40_000, "{query}: {num_bytes}");
+    }
+}
+
+#[test]
 fn unicode_folds_beyond_ascii() {
     let folder = tempfile::tempdir().unwrap();
     let all = &corpus(folder.path());

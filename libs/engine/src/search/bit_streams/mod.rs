@@ -1,0 +1,224 @@
+//! Finds the lines that an expression matches on, with a bit for each byte of the text.
+//!
+//! Each class of characters is a stream of bits, and so are the markers: the places that a match has come to. One step of
+//! the expression moves all markers by a shift, and `*` moves them by an addition. So 256 bytes take a few instructions, where
+//! the automaton takes several for each byte, and matches cost nothing. After R. Cameron et al., Bitwise Data Parallelism in
+//! Regular Expression Matching (2014).
+//!
+//! The streams know ASCII only. Other lines, and very long ones, are left to the automaton.
+
+mod program;
+mod streams;
+
+use super::stop_poller::StopPoller;
+use memchr::{memchr, memrchr};
+use program::Program;
+use regex_syntax::hir::Hir;
+use std::{cell::RefCell, ops::Range};
+use streams::{MAX_BYTES, Streams};
+
+/// Where a piece has more lines outside of ASCII, the automaton gets all of it at once.
+const MAX_DOUBTS: u32 = 16;
+
+thread_local! {
+    static STREAMS: RefCell<Streams> = RefCell::default();
+}
+
+/// An expression that stays within a line.
+#[derive(Debug)]
+pub(super) struct BitStreams {
+    program: Program,
+    simd: pulp::x86::V3,
+}
+
+impl BitStreams {
+    /// `None` for an expression that has no [`Program`], and on a processor without AVX2.
+    pub(super) fn of(hir: &Hir) -> Option<Self> {
+        Some(Self { simd: pulp::x86::V3::try_new()?, program: Program::of(hir)? })
+    }
+
+    /// Calls `then` with what is found among whole lines, in order, while it returns true and there is time. `following` is
+    /// what the caller reads next, if it knows.
+    #[inline]
+    pub(super) fn each(
+        &self,
+        lines: &[u8],
+        following: &[u8],
+        poller: &StopPoller<'_>,
+        mut then: impl FnMut(Finding) -> bool,
+    ) {
+        STREAMS.with_borrow_mut(|streams| {
+            let mut start = 0;
+            while start < lines.len() {
+                let piece = start..start + piece_len(&lines[start..]);
+                start = piece.end;
+                let following = if start < lines.len() { &lines[start..] } else { following };
+                let goes_on = match piece.len() {
+                    ..=MAX_BYTES => self.vectorized(
+                        #[inline(always)]
+                        || self.each_in(streams, (lines, piece.clone()), following, &mut then),
+                    ),
+                    _ => then(Finding::Doubt(piece.clone())),
+                };
+                if !goes_on || !poller.may_continue(piece.len() as u64) {
+                    return;
+                }
+            }
+        });
+    }
+
+    /// The bound makes the closure one that is called once only. Another would be called through a function that is compiled
+    /// without AVX2, and each instruction would become a call.
+    #[inline(always)]
+    fn vectorized(&self, work: impl FnOnce() -> bool) -> bool {
+        self.simd.vectorize(work)
+    }
+
+    #[inline(always)]
+    fn each_in(
+        &self,
+        streams: &mut Streams,
+        (lines, piece): (&[u8], Range<usize>),
+        following: &[u8],
+        then: &mut impl FnMut(Finding) -> bool,
+    ) -> bool {
+        let text = &lines[piece.clone()];
+        let (matched, doubted) = streams.run(self.simd, &self.program, text, following);
+        if doubted.iter().map(|word| word.count_ones()).sum::<u32>() > MAX_DOUBTS {
+            return then(Finding::Doubt(piece));
+        }
+        let last_end = text.len() - usize::from(text.ends_with(b"\n"));
+        for at in 0..matched.len().max(doubted.len()) {
+            let doubted = doubted.get(at).copied().unwrap_or(0);
+            let mut ends = matched.get(at).copied().unwrap_or(0) | doubted;
+            while ends != 0 {
+                let bit = ends.trailing_zeros();
+                ends &= ends - 1;
+                let end = 64 * at + bit as usize;
+                if end > last_end {
+                    return true;
+                }
+                let finding = match doubted >> bit & 1 {
+                    0 => Finding::Line(piece.start + end),
+                    _ => Finding::Doubt(line_ending_at(lines, piece.start + end)),
+                };
+                if !then(finding) {
+                    return false;
+                }
+            }
+        }
+        true
+    }
+}
+
+/// What the streams know.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Finding {
+    /// The line that ends here has a match.
+    Line(usize),
+    /// These lines may have some.
+    Doubt(Range<usize>),
+}
+
+/// The line with its line feed.
+pub(super) fn line_ending_at(lines: &[u8], end: usize) -> Range<usize> {
+    memrchr(b'\n', &lines[..end]).map_or(0, |at| at + 1)..lines.len().min(end + 1)
+}
+
+/// The bytes of as many lines as fit the streams, or of the first one.
+fn piece_len(lines: &[u8]) -> usize {
+    if lines.len() <= MAX_BYTES {
+        return lines.len();
+    }
+    let end = memrchr(b'\n', &lines[..MAX_BYTES]).or_else(|| memchr(b'\n', lines));
+    end.map_or(lines.len(), |at| at + 1)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::{collection::vec, prelude::*, sample::select};
+    use regex::bytes::Regex;
+
+    fn streams(regex: &str) -> Option<BitStreams> {
+        BitStreams::of(
+            &regex_syntax::ParserBuilder::new().utf8(false).build().parse(regex).unwrap(),
+        )
+    }
+
+    fn findings(streams: &BitStreams, text: &[u8]) -> Vec<Finding> {
+        let mut all = Vec::new();
+        streams.each(text, &[], &StopPoller::new(&|| false), |it| {
+            all.push(it);
+            true
+        });
+        all
+    }
+
+    #[rustfmt::skip]
+    const PARTS: &[&str] = &[
+        "a", "b", "ab", "é", "(?i:k)", ".", r"[^b\n]", r"\w", r"\w+", r"[\s--\n]*", "a*", "b+?", "[ab]{3}", "[ab]{65}", "a{2,4}",
+        "(?:ab|a|_)", "(?:|b)", "(?:a(?:b|_ ){1,2})?", "^", "$", r"\b", r"\B", r"\b{start}", r"\b{end}", r"\b{start-half}",
+        r"\b{end-half}", r"(?-u:\b)", r"(?-u:[\x80-\xff])", "(?:^|x*)", "[0-~]",
+    ];
+    const PIECES: &[&[u8]] = &[
+        b"a",
+        b"b",
+        b"ab",
+        b"K",
+        b"_",
+        b" ",
+        b"\n",
+        b"\n",
+        b"\r",
+        b"~",
+        &[b'a'; 61],
+        &[b'x'; 700],
+    ];
+    const UNUSUAL: &[&[u8]] = &["é".as_bytes(), "\u{212a}".as_bytes(), b"\xff", &[b'b'; MAX_BYTES]];
+
+    proptest! {
+        #![proptest_config(ProptestConfig { cases: 2_000, failure_persistence: None, ..Default::default() })]
+
+        #[test]
+        fn lines_are_those_of_the_automaton(
+            parts in vec(select(PARTS), 1..5),
+            text in vec(prop_oneof![40 => select(PIECES), 1 => select(UNUSUAL)], 0..300),
+        ) {
+            let (regex, text) = (format!("(?m){}", parts.concat()), text.concat());
+            let Some(streams) = streams(&regex) else { return Ok(()) };
+            let automaton = Regex::new(&regex).unwrap();
+            let ends = |within: Range<usize>| {
+                let mut start = within.start;
+                let ends = text[within].split_inclusive(|it| *it == b'\n').filter_map(|whole| {
+                    let line = whole.strip_suffix(b"\n").unwrap_or(whole);
+                    start += whole.len();
+                    automaton.is_match(line).then_some(start - whole.len() + line.len())
+                });
+                ends.collect::<Vec<_>>()
+            };
+            let found = findings(&streams, &text).into_iter().flat_map(|it| match it {
+                Finding::Line(end) => vec![end],
+                Finding::Doubt(lines) => ends(lines),
+            });
+            prop_assert_eq!(found.collect::<Vec<_>>(), ends(0..text.len()), "{}", regex);
+        }
+    }
+
+    #[test]
+    fn only_what_is_beyond_ascii_or_long_is_in_doubt() {
+        if pulp::x86::V3::try_new().is_none() {
+            return;
+        }
+        let of = |regex, text: &str| findings(&streams(regex).unwrap(), text.as_bytes());
+        use Finding::{Doubt, Line};
+        assert_eq!(of(r"\w+;", "a;\nb\né\nc;"), [Line(2), Doubt(5..8), Line(10)]);
+        assert_eq!(of("[a-z]+;", "é\néa;\n"), [Line(7)]);
+        assert_eq!(of(r"\w", &"é\n".repeat(17)), [Doubt(0..51)]);
+        let long = format!("a\n{}\na", "b".repeat(MAX_BYTES));
+        assert_eq!(of("a", &long), [Line(1), Doubt(2..MAX_BYTES + 3), Line(MAX_BYTES + 4)]);
+        for regex in [r"a\nb", r"\s", "(ab)*", r"\Aa", "a{200}", "abcdefghijklmnopqrstuvwxyz"] {
+            assert!(streams(regex).is_none(), "{regex}");
+        }
+    }
+}
