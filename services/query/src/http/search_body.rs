@@ -36,6 +36,9 @@ pub struct FileBody {
     pub lines: Vec<LineBody>,
     /// Matched lines in the whole file.
     pub num_matched_lines: u64,
+    /// The line that defines a name of the query, if there is one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub definition_line: Option<u64>,
     /// Size in bytes: of the text, or of the blob when there is no text.
     pub num_bytes: u64,
     /// When the newest commit involved was made, in milliseconds since 1970.
@@ -182,6 +185,7 @@ impl From<pb::FileMatch> for FileBody {
             score: file.score,
             lines: file.lines.into_iter().map(LineBody::from).collect(),
             num_matched_lines: file.num_matched_lines,
+            definition_line: Some(file.definition_line).filter(|line| *line > 0),
             num_bytes: file.num_bytes,
             committed_at_ms: file.committed_at_ms,
             path_ranges: pairs(file.path_ranges),

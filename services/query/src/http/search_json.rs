@@ -117,6 +117,9 @@ fn write_files(files: &[FileMatch], json: &mut Vec<u8>) -> Result<(), Fault> {
         json.extend_from_slice(b",\"lines\":[");
         file.packed_lines.iter().for_each(|lines| write_lines(lines, json));
         write_number(b"],\"num_matched_lines\":", file.num_matched_lines, json);
+        if file.definition_line > 0 {
+            write_number(b",\"definition_line\":", file.definition_line, json);
+        }
         write_number(b",\"num_bytes\":", file.num_bytes, json);
         write_number(b",\"committed_at_ms\":", file.committed_at_ms, json);
         write_list(b",\"path_ranges\":[", &file.path_ranges, json, |it, json| {

@@ -82,6 +82,8 @@ async fn a_query_shapes_its_answer() {
     assert_eq!(names_only["files"][0]["num_matched_lines"], 2);
     let with_context = ask("needle context:1 file:b.py").await;
     assert_eq!(with_context["files"][0]["lines"].as_array().unwrap().len(), 3);
+    assert_eq!(with_context["files"][0].get("definition_line"), None);
+    assert_eq!(ask("needle lang:rust").await["files"][0]["definition_line"], 1);
     let groups = async |query: &str| {
         let answer = ask(query).await;
         assert_eq!(answer["files"], json!([]), "{query}");
