@@ -73,13 +73,13 @@ pub fn plan_merges(entries: &[SegmentEntry], policy: &MergePolicy) -> Vec<Range<
 }
 
 /// The range of `entries` to merge once no changes come, as after an import: also fewer neighbours than `fan_in`, if they
-/// are larger than the second size class together. The largest of them at least doubles.
+/// are larger than the second size class together. The largest of them grows by at least a quarter.
 pub fn plan_settling(entries: &[SegmentEntry], policy: &MergePolicy) -> Option<Range<usize>> {
     let sizes: Vec<u64> = entries.iter().map(|entry| entry.num_bytes).collect();
     let is_worth = |range: &Range<usize>| {
         let sizes = &sizes[range.clone()];
         let total: u64 = sizes.iter().sum();
-        policy.class(total) > 1 && sizes.iter().all(|size| *size <= total - size)
+        policy.class(total) > 1 && sizes.iter().all(|size| size / 4 <= total - size)
     };
     (0..sizes.len()).find_map(|start| {
         let most = within(&sizes, start..sizes.len(), policy.max_bytes).end;
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn a_quiet_shard_merges_what_doubles() {
+    fn a_quiet_shard_merges_what_grows_by_a_quarter() {
         for (sizes, expected) in [
             (&[][..], None),
             (&[20, 20], None),
@@ -183,6 +183,8 @@ mod tests {
             (&[900, 200, 150, 100, 700], Some(1..4)),
             (&[50, 40, 30, 500, 1], Some(0..3)),
             (&[600, 600], None),
+            (&[400, 99], None),
+            (&[900, 2, 60, 2, 200, 590], Some(1..6)),
         ] {
             assert_eq!(plan_settling(&entries(sizes), &POLICY), expected, "{sizes:?}");
         }
