@@ -27,7 +27,10 @@ NO_LIMIT = 1_000_000_000
 # Every line is asked for only where both can return it in one answer.
 MAX_LINES = 100_000
 
-# For each measure: our parameters, Zoekt's options, and the rounds.
+# Quick queries get further rounds, until they have taken so long: the median of nine varies by a third at 1 ms.
+LEAST_SECONDS = 0.2
+
+# For each measure: our parameters, Zoekt's options, and the least rounds.
 MEASURES: dict[str, tuple[dict[str, str], dict[str, int], int]] = {
     "first-page": ({}, {"MaxDocDisplayCount": 50}, 9),
     "counting": ({"count": "true"}, {"MaxDocDisplayCount": 1, "ShardMaxMatchCount": NO_LIMIT}, 3),
@@ -113,7 +116,9 @@ def comparable(queries: list[str], requests: Requests) -> dict[str, int]:
 def row(measure: str, queries: list[str], requests: Requests, is_verbose: bool) -> str:
     client, times = Client(), {}
     for number, query in enumerate(queries, 1):
-        rounds = [[client.ask(it)[0] for it in requests(measure, query)] for _ in range(MEASURES[measure][2])]
+        rounds: list[list[float]] = []
+        while len(rounds) < MEASURES[measure][2] or sum(map(sum, rounds)) < LEAST_SECONDS:
+            rounds.append([client.ask(it)[0] for it in requests(measure, query)])
         ours, theirs = times[query] = [1000 * statistics.median(of_one) for of_one in zip(*rounds, strict=True)]
         if is_verbose:
             print(f"{measure} {ours:8.2f} {theirs:8.2f} ms {ours / theirs:5.2f}  {query}", file=sys.stderr)
