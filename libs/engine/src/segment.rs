@@ -27,7 +27,7 @@ use std::{
 };
 use tantivy::directory::OwnedBytes;
 
-/// So many postings take some 20 ms, in which a search does not check its deadline.
+/// The most postings that are joined. Meanwhile a search does not check its deadline.
 const MAX_POSTINGS_OUTSIDE_ASCII: usize = 4 << 20;
 
 /// A mapped segment. Opening it verifies every section but the content, and the structure of each.
