@@ -180,7 +180,9 @@ async fn pass(arrived: Instant, fault: &mut Switch) {
                 fault.hits.fetch_add(1, Relaxed);
                 return sleep_until(arrived + delay).await;
             }
-            Fault::Blackhole if fault.current.changed().await.is_ok() => {}
+            // The connection's task may see a chunk before it sees its own end.
+            Fault::Blackhole | Fault::Close | Fault::Reset
+                if fault.current.changed().await.is_ok() => {}
             _ => return,
         }
     }

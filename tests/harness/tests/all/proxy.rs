@@ -95,3 +95,20 @@ async fn connections_work_again_once_it_is_over() {
     let mut after = TcpStream::connect(proxy.address()).await.unwrap();
     echo(&mut after).await.unwrap();
 }
+
+/// What broke: a request reached its server if the proxy saw it before it saw the fault, which was left to chance.
+#[tokio::test]
+async fn nothing_passes_once_connections_are_to_end() {
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
+    let proxy = Proxy::start(listener.local_addr().unwrap().to_string()).await.unwrap();
+    for _ in 0..20 {
+        proxy.set(Fault::None);
+        let mut client = TcpStream::connect(proxy.address()).await.unwrap();
+        let (mut server, _) = listener.accept().await.unwrap();
+        proxy.set(Fault::Blackhole);
+        client.write_all(b"put").await.unwrap();
+        tokio::time::sleep(Duration::from_millis(5)).await;
+        proxy.set(Fault::Close);
+        assert_eq!(timeout(SOON, server.read(&mut [0; 3])).await.unwrap().unwrap(), 0);
+    }
+}
