@@ -120,9 +120,10 @@ impl Reader<'_> {
     }
 
     fn word_of_code(&mut self) {
-        let word = &self.text[self.word()];
+        let token = self.word();
+        let word = &self.text[token.clone()];
         if self.last == b')' && self.scope() == Scope::File {
-            self.end_macro_call(word);
+            self.end_macro_call(&token);
         }
         self.is_after_attribute = matches!(word, b"__attribute__" | b"__attribute" | b"__declspec");
         match word {
@@ -222,7 +223,7 @@ impl Reader<'_> {
     }
 
     /// Takes out a macro's call without a semicolon, if `next` begins another statement. The parser would lose that one.
-    fn end_macro_call(&mut self, next: &[u8]) {
+    fn end_macro_call(&mut self, next: &Token) {
         if let Some(call) = self.statement().and_then(|it| it.macro_call_before(next)) {
             let behind = self.cuts.split_off(self.cuts.partition_point(|it| it.start < call.end));
             self.cut(call);

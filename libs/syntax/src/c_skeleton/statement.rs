@@ -3,6 +3,9 @@
 
 use std::ops::Range;
 
+/// How far ahead the end of a function's parameters is looked for.
+const MAX_PARAMETER_BYTES: usize = 512;
+
 /// A word, a literal, or a byte of punctuation.
 pub(super) type Token = Range<usize>;
 
@@ -62,13 +65,17 @@ impl<'a> Statement<'a> {
             && !self.tokens.windows(2).any(is_old)
     }
 
-    /// The bytes of `NAME(a)`, if it is not the type of `next`.
-    pub(super) fn macro_call_before(self, next: &[u8]) -> Option<Range<usize>> {
+    /// The bytes of `NAME(a)`, if it is not the type of what goes on with the word `next`.
+    pub(super) fn macro_call_before(self, next: &Token) -> Option<Range<usize>> {
+        let (next, behind) = (self.of(next), &self.text[next.end..]);
         let is_in_capitals = |word: &[u8]| !word.iter().any(u8::is_ascii_lowercase);
         let [name, open, .., close] = self.tokens else { return None };
-        let is_over = is_keyword(next)
-            || matches!(next, b"typedef" | b"static" | b"extern")
-            || is_in_capitals(next) && matches!(self.text.get(close.end), Some(b'\n' | b'\r'));
+        let ends_line = matches!(self.text.get(close.end), Some(b'\n' | b'\r'));
+        let is_over = match next {
+            b"const" | b"volatile" => ends_line,
+            b"typedef" | b"static" | b"extern" => true,
+            _ => is_keyword(next) || ends_line && is_in_capitals(next) && !follows_name(behind),
+        };
         if !is_over
             || self.of(open) != b"("
             || !self.is_name(name)
@@ -123,6 +130,21 @@ impl<'a> Statement<'a> {
     fn of(self, token: &Token) -> &'a [u8] {
         &self.text[token.clone()]
     }
+}
+
+/// Whether a text begins as what stands behind a name that is defined: `[`, `=`, or parameters and a body.
+fn follows_name(text: &[u8]) -> bool {
+    let mut bytes = text.iter().take(MAX_PARAMETER_BYTES).filter(|it| !it.is_ascii_whitespace());
+    let first = bytes.next();
+    if first != Some(&b'(') {
+        return matches!(first, Some(b'[' | b'='));
+    }
+    let mut depth = 1;
+    bytes.find(|it| {
+        depth += i32::from(**it == b'(') - i32::from(**it == b')');
+        depth == 0
+    });
+    bytes.next() == Some(&b'{')
 }
 
 fn is_tag(word: &[u8]) -> bool {

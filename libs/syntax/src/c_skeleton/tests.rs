@@ -22,6 +22,10 @@ fn what_defines_nothing_is_taken_out() {
         ("extern int a; int f(int); EXPORT(f); typedef int t;", "typedef int t;"),
         ("DECLARE(a)\nDECLARE(b) /* c */ typedef int t;", "typedef int t;"),
         ("API(int)\nf(void) { a; }", "API(int) f(void) { }"),
+        ("API(int)\nF(int (*a)(int))\n{ a; }", "API(int) F(int (*a)(int)) { }"),
+        ("VEC(int) const a[] = {1};", "VEC(int) const a[] = { };"),
+        ("VEC(int)\r\nA[] = {1};", "VEC(int) A[] = { };"),
+        ("DECLARE(a)\nconst int b = 1;", "const int b = 1;"),
         ("int f(a) int a; { a; }", "int f(a) int a; { a; }"),
     ] {
         assert_eq!(left_of(text), left, "{text}");
