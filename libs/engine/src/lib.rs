@@ -21,6 +21,7 @@ mod explain;
 mod findings;
 mod format;
 mod grams;
+mod kept;
 mod keys;
 mod languages;
 mod leb128;

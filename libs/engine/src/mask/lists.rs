@@ -6,8 +6,8 @@
 //! | documents of a word | counting at the ends of the mask's ranges |
 //! | runs of names | which of them have a visible definition |
 
-use super::{Kept, Mask};
-use crate::{Result, Segment, bit_set::BitSet, grams::Units, snapshot::LiveSegment};
+use super::Mask;
+use crate::{Result, Segment, bit_set::BitSet, grams::Units, kept::Kept, snapshot::LiveSegment};
 use ax_query::grams::GramQuery;
 use std::{
     ops::Range,

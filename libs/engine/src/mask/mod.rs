@@ -12,13 +12,12 @@
 //!
 //! `lists.rs` keeps the work on the segment's lists near that of the visible documents.
 
-mod kept;
 mod lists;
 
-pub(crate) use kept::{Kept, MAX_KEPT_RUNS};
-
-use crate::{Result, Segment, Snapshot, bit_set::BitSet, docs::flag, snapshot::LiveSegment};
-use kept::KeptResults;
+use crate::{
+    Result, Segment, Snapshot, bit_set::BitSet, docs::flag, kept::KeptResults,
+    snapshot::LiveSegment,
+};
 use lists::SeenRuns;
 use std::{ops::Range, sync::Arc};
 use tantivy::{TantivyError, Term, schema::Field};

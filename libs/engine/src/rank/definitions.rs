@@ -9,7 +9,7 @@ use crate::{
     Mask, RankingParameters, Result,
     bit_set::BitSet,
     grams::Units,
-    mask::{Kept, MAX_KEPT_RUNS},
+    kept::{Kept, MAX_KEPT_RUNS},
     snapshot::LiveSegment,
     symbols::{DefinitionPlace, Sieve},
 };
@@ -115,17 +115,30 @@ impl DefinitionSearch<'_> {
         }
         let is_done = match &self.part.mask {
             Some(mask) => self.within(mask, words, found)?,
-            None => match self.part.segment.symbols.grams.evaluate(&formula(words))? {
-                Units::Some(runs) if runs.len() <= self.max_runs => {
-                    self.scan(&runs, words, usize::MAX, found)?.is_some()
-                }
-                _ => false,
-            },
+            None => self.in_whole(words, found)?,
         };
         if !is_done {
             found.places.truncate(found.num_before);
         }
         Ok(is_done)
+    }
+
+    /// Scans the runs with the words' trigrams, or those of them that had a name last time. False if there are too many.
+    fn in_whole(&self, words: &[&str], found: &mut Found) -> Result<bool> {
+        let (symbols, key) = (&self.part.segment.symbols, words.join(" "));
+        match symbols.kept.get(key.as_bytes()) {
+            Some(Kept::Candidates(num, _)) if num > self.max_runs => return Ok(false),
+            Some(Kept::Candidates(_, Some(runs))) => {
+                return Ok(self.scan(&runs, words, usize::MAX, found)?.is_some());
+            }
+            _ => {}
+        }
+        let Units::Some(runs) = symbols.grams.evaluate(&formula(words))? else { return Ok(false) };
+        let is_few = runs.len() <= self.max_runs;
+        let with_names = if is_few { self.scan(&runs, words, usize::MAX, found)? } else { None };
+        let with_names = with_names.filter(|it| it.len() <= MAX_KEPT_RUNS).map(Box::from);
+        symbols.kept.insert(key.as_bytes(), Kept::Candidates(runs.len(), with_names));
+        Ok(is_few)
     }
 
     /// Scans for names within a mask, whatever the number of runs. Each counts as a run. False if there are too many.
@@ -149,8 +162,8 @@ impl DefinitionSearch<'_> {
         Ok(true)
     }
 
-    /// Adds the definitions in `runs`. Within a mask, returns the runs with visible names that contain all words, also
-    /// inside of other words, and `None` as soon as there are more than `max_names` such names.
+    /// Adds the definitions in `runs`. Returns the runs with visible names that contain all words, also inside of other
+    /// words, and `None` as soon as there are more than `max_names` such names.
     fn scan(
         &self,
         runs: &[u32],
@@ -165,7 +178,7 @@ impl DefinitionSearch<'_> {
         let is_done = Sieve::new(words).all(&self.part.segment.symbols, runs, |run, named| {
             let (mut is_seen, mut worth) = (false, None);
             named.each_place(|place| {
-                is_seen |= self.part.mask.as_ref().is_some_and(|it| it.docs.has(place.doc));
+                is_seen |= self.part.mask.as_ref().is_none_or(|it| it.docs.has(place.doc));
                 if self.counts(place.doc)
                     && let Some(worth) = *worth.get_or_insert_with(|| self.worth(named.name))
                 {

@@ -5,6 +5,7 @@ use crate::{
     EngineError, Result,
     format::{NAMES_PER_UNIT, section, u32_at},
     grams::GramIndex,
+    kept::KeptResults,
     leb128,
     sections::Sections,
 };
@@ -21,6 +22,8 @@ pub(crate) struct Symbols {
     num_docs: u64,
     /// Runs of 32 names by trigram.
     pub(crate) grams: GramIndex,
+    /// The runs of the words that were asked for last. Searches within a mask have their own.
+    pub(crate) kept: KeptResults,
 }
 
 impl Symbols {
@@ -39,6 +42,7 @@ impl Symbols {
             num_units,
             num_docs: sections.footer().num_docs,
             grams: GramIndex::open(sections, FIELD, num_units)?,
+            kept: KeptResults::for_docs(sections.footer().num_docs.try_into().unwrap_or(u32::MAX)),
         };
         let starts = |field| (0..=num_units).map(move |unit| (unit, field));
         let number = |(unit, field)| symbols.start(unit, field);

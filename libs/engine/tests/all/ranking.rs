@@ -63,6 +63,23 @@ fn each_signal_orders() {
     check(all, "alpha omega", &only(&[("test_loss", 1.0)]), &untested);
 }
 
+/// A segment keeps where a word's names are. They lie in runs of their own here, and the first search needs one only.
+#[test]
+fn an_earlier_search_changes_no_score() {
+    let between: String = (0..100).map(|i| format!("int middle_{i}(void) {{}}\n")).collect();
+    let files: &[(&str, &[u8])] = &[
+        ("a.c", b"/* spin_lock */\n"),
+        ("b.c", b"int another_spin_lock(void) {}\n"),
+        ("between.c", between.as_bytes()),
+        ("c.c", b"int spin_lock(void) {}\n"),
+    ];
+    let folder = tempfile::tempdir().unwrap();
+    let (all, options) = (&snapshot_of(folder.path(), files), &only(&[("definition", 1.0)]));
+    check(all, "spin_lock file:b.c", options, &["b.c"]);
+    check(all, "spin_lock", options, &["c.c", "b.c", "a.c"]);
+    check(all, "spin_lock -file:c.c", options, &["b.c", "a.c"]);
+}
+
 /// Files with the same text that differ only in their kind.
 #[test]
 fn what_is_a_test_a_copy_generated_or_deep_comes_last() {

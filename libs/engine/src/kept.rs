@@ -1,4 +1,5 @@
-//! What took long to find out within a mask, for later searches. It changes no answer.
+//! What took long to find out in a segment or within a mask, for later searches. Neither ever changes, and what is kept
+//! changes no answer.
 
 use parking_lot::Mutex;
 use rustc_hash::FxHashMap;
@@ -9,7 +10,7 @@ const MAX_KEY_BYTES: usize = 64;
 pub(crate) const MAX_KEPT_RUNS: usize = 16;
 /// The most memory of one, with its place in the table.
 const MAX_RESULT_BYTES: usize = MAX_KEY_BYTES + 4 * MAX_KEPT_RUNS + 64;
-/// A mask has room for one result for so many documents: in a small segment nothing takes long.
+/// There is room for one result for so many documents: in a small segment nothing takes long.
 const DOCS_PER_RESULT: u32 = 256;
 
 /// One result.
@@ -21,9 +22,11 @@ pub(crate) enum Kept {
     MoreNames(usize),
     /// The only runs with names that have some words.
     Runs(Box<[u32]>),
+    /// The number of runs with the trigrams of some words; and, if they are few, those with a name that has the words.
+    Candidates(usize, Option<Box<[u32]>>),
 }
 
-/// The results of one mask, by what was asked.
+/// The results of one segment or mask, by what was asked.
 #[derive(Debug)]
 pub(crate) struct KeptResults {
     results: Mutex<FxHashMap<Box<[u8]>, Kept>>,
@@ -31,14 +34,14 @@ pub(crate) struct KeptResults {
 }
 
 impl KeptResults {
-    pub(super) fn for_docs(num_docs: u32) -> Self {
+    pub(crate) fn for_docs(num_docs: u32) -> Self {
         Self {
             results: Mutex::default(),
             room: (num_docs / DOCS_PER_RESULT).clamp(4, 1024) as usize,
         }
     }
 
-    pub(super) fn max_bytes(&self) -> usize {
+    pub(crate) fn max_bytes(&self) -> usize {
         self.room * MAX_RESULT_BYTES
     }
 
