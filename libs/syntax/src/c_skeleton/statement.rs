@@ -67,10 +67,11 @@ impl<'a> Statement<'a> {
 
     /// The bytes of `NAME(a)`, if it is not the type of what goes on with the word `next`.
     pub(super) fn macro_call_before(self, next: &Token) -> Option<Range<usize>> {
-        let (next, behind) = (self.of(next), &self.text[next.end..]);
         let is_in_capitals = |word: &[u8]| !word.iter().any(u8::is_ascii_lowercase);
         let [name, open, .., close] = self.tokens else { return None };
-        let ends_line = matches!(self.text.get(close.end), Some(b'\n' | b'\r'));
+        let ends_line =
+            self.text[close.end..next.start].iter().any(|it| matches!(it, b'\n' | b'\r'));
+        let (next, behind) = (self.of(next), &self.text[next.end..]);
         let is_over = match next {
             b"const" | b"volatile" => ends_line,
             b"typedef" | b"static" | b"extern" => true,

@@ -89,6 +89,20 @@ fn c() -> &'static ax_syntax::Language {
 }
 
 #[test]
+fn a_call_of_a_macro_may_be_a_type_or_a_statement() {
+    for (source, expected) in [
+        ("LOCAL(void)\nFDCT(int *a)\n{\n}\n", "FDCT"),
+        ("VEC(int) const table[] = {1};", "table"),
+        ("VEC(int)\r\nTABLE[] = {1};", "TABLE"),
+        ("DECLARE(a, b) /* c */ \nconst int limit = 1;", "limit"),
+        ("DECLARE(a) \nDECLARE(b)\ntypedef int count;", "count"),
+    ] {
+        let found = read(c(), source.as_bytes()).definitions;
+        assert_eq!(found.iter().map(|it| &it.name).collect::<Vec<_>>(), [expected], "{source}");
+    }
+}
+
+#[test]
 fn too_big_is_given_up_unread() {
     let budget = Budget { max_bytes: 10, ..Budget::default() };
     assert_eq!(definitions(c(), b"int main() {}", &budget), Err(OutlineError::TooBig));
