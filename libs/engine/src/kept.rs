@@ -52,12 +52,13 @@ impl KeptResults {
 
     /// Keeps a result. When there is no room, all others go.
     pub(crate) fn insert(&self, key: &[u8], result: Kept) {
+        if key.len() > MAX_KEY_BYTES {
+            return;
+        }
         let mut results = self.results.lock();
-        if results.len() >= self.room {
+        if results.len() >= self.room && !results.contains_key(key) {
             results.clear();
         }
-        if key.len() <= MAX_KEY_BYTES {
-            results.insert(key.into(), result);
-        }
+        results.insert(key.into(), result);
     }
 }

@@ -121,6 +121,8 @@ pub struct SearchOptions {
     pub explain: bool,
     /// Return the parts of each score, also without an explanation.
     pub signals: bool,
+    /// Neither use nor keep what a segment knows of a word's names from earlier searches.
+    pub no_cache: bool,
 }
 
 /// The property by which files are counted.
@@ -150,6 +152,7 @@ impl Default for SearchOptions {
             today: 0,
             explain: false,
             signals: false,
+            no_cache: false,
         }
     }
 }

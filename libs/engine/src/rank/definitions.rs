@@ -9,7 +9,7 @@ use crate::{
     Mask, RankingParameters, Result,
     bit_set::BitSet,
     grams::Units,
-    kept::{Kept, MAX_KEPT_RUNS},
+    kept::{Kept, KeptResults, MAX_KEPT_RUNS},
     snapshot::LiveSegment,
     symbols::{DefinitionPlace, Sieve},
 };
@@ -60,6 +60,8 @@ pub(super) struct DefinitionSearch<'a> {
     pub(super) repositories: &'a [RepositoryPrior],
     /// The most runs that are searched for each identifier.
     pub(super) max_runs: usize,
+    /// What earlier searches without a mask found, if that may be used.
+    pub(super) kept: Option<&'a KeptResults>,
 }
 
 /// What a name is worth, wherever it is defined.
@@ -126,7 +128,7 @@ impl DefinitionSearch<'_> {
     /// Scans the runs with the words' trigrams, or those of them that had a name last time. False if there are too many.
     fn in_whole(&self, words: &[&str], found: &mut Found) -> Result<bool> {
         let (symbols, key) = (&self.part.segment.symbols, words.join(" "));
-        match symbols.kept.get(key.as_bytes()) {
+        match self.kept.and_then(|kept| kept.get(key.as_bytes())) {
             Some(Kept::Candidates(num, _)) if num > self.max_runs => return Ok(false),
             Some(Kept::Candidates(_, Some(runs))) => {
                 return Ok(self.scan(&runs, words, usize::MAX, found)?.is_some());
@@ -136,8 +138,10 @@ impl DefinitionSearch<'_> {
         let Units::Some(runs) = symbols.grams.evaluate(&formula(words))? else { return Ok(false) };
         let is_few = runs.len() <= self.max_runs;
         let with_names = if is_few { self.scan(&runs, words, usize::MAX, found)? } else { None };
-        let with_names = with_names.filter(|it| it.len() <= MAX_KEPT_RUNS).map(Box::from);
-        symbols.kept.insert(key.as_bytes(), Kept::Candidates(runs.len(), with_names));
+        if let Some(kept) = self.kept {
+            let with_names = with_names.filter(|it| it.len() <= MAX_KEPT_RUNS).map(Box::from);
+            kept.insert(key.as_bytes(), Kept::Candidates(runs.len(), with_names));
+        }
         Ok(is_few)
     }
 

@@ -20,7 +20,7 @@ pub(crate) use prior::RepositoryPrior;
 pub(crate) use terms::Terms;
 
 use crate::{
-    RankingParameters, Result, Segment, Signal, Snapshot, Stop, bit_set::BitSet,
+    RankingParameters, Result, SearchOptions, Segment, Signal, Snapshot, Stop, bit_set::BitSet,
     snapshot::LiveSegment,
 };
 use asked::Asked;
@@ -38,6 +38,7 @@ pub(crate) struct Ranking<'a> {
     size: u64,
     /// Days since 1970; zero when age does not count.
     today: u32,
+    no_cache: bool,
 }
 
 /// What the ranking needs to know of one segment.
@@ -54,12 +55,13 @@ impl<'a> Ranking<'a> {
     pub(crate) fn new(
         snapshot: &Snapshot,
         terms: &'a Terms,
-        parameters: &'a RankingParameters,
-        today: u32,
+        options: &'a SearchOptions,
     ) -> Result<Self> {
+        let (parameters, SearchOptions { today, no_cache, .. }) = (&*options.ranking, options);
         let size = snapshot.parts.iter().map(definitions::size_of).sum();
         let bm25 = Bm25Scorer::new(snapshot, terms, parameters)?;
-        Ok(Self { parameters, asked: Asked::new(terms, bm25.shares()), bm25, size, today })
+        let asked = Asked::new(terms, bm25.shares());
+        Ok(Self { parameters, asked, bm25, size, today: *today, no_cache: *no_cache })
     }
 
     /// Looks up what the scores of some documents of a segment need.
@@ -74,6 +76,7 @@ impl<'a> Ranking<'a> {
             parameters,
             repositories: &repositories,
             max_runs,
+            kept: (!self.no_cache).then_some(&part.segment.symbols.kept),
         };
         let definitions = if parameters.definition == 0.0 { Vec::new() } else { search.find()? };
         Ok(RankingInputs { definitions, repositories })

@@ -208,8 +208,7 @@ impl<'a> Search<'a> {
         if let Some(known) = self.ranking.get() {
             return Ok(known);
         }
-        let (terms, SearchOptions { ranking, today, .. }) = (&self.plan.terms, self.options);
-        let made = Ranking::new(self.snapshot, terms, ranking, *today)?;
+        let made = Ranking::new(self.snapshot, &self.plan.terms, self.options)?;
         Ok(self.ranking.get_or_init(|| made))
     }
 

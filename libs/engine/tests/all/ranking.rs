@@ -80,6 +80,31 @@ fn an_earlier_search_changes_no_score() {
     check(all, "spin_lock -file:c.c", options, &["b.c", "a.c"]);
 }
 
+/// The names fill one run, more runs than are kept, and more than are read: then only the exact name counts.
+#[test]
+fn a_word_that_is_asked_again_has_the_same_names() {
+    for (num, order) in
+        [(1, ["c.c", "b.c", "a.c"]), (700, ["c.c", "b.c", "a.c"]), (17_000, ["c.c", "a.c", "b.c"])]
+    {
+        let names: String = (0..num).map(|i| format!("#define spin_lock_{i}\n")).collect();
+        let files: &[(&str, &[u8])] = &[
+            ("a.c", b"/* spin_lock */\n"),
+            ("b.c", names.as_bytes()),
+            ("c.c", b"int spin_lock(void) {}\n"),
+        ];
+        let folder = tempfile::tempdir().unwrap();
+        let all = &snapshot_of(folder.path(), files);
+        for no_cache in [true, false, false] {
+            check(
+                all,
+                "spin_lock",
+                &SearchOptions { no_cache, ..only(&[("definition", 1.0)]) },
+                &order,
+            );
+        }
+    }
+}
+
 /// Files with the same text that differ only in their kind.
 #[test]
 fn what_is_a_test_a_copy_generated_or_deep_comes_last() {

@@ -362,6 +362,7 @@ fn engine_options(
         count_only: wanted.count_only,
         explain: wanted.explain,
         signals: wanted.signals,
+        no_cache: wanted.no_cache,
         max_lines_per_file: match shape.select {
             Select::File => 0,
             _ => some_or(wanted.max_lines_per_file, defaults.max_lines_per_file),
