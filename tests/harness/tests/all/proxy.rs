@@ -107,6 +107,7 @@ async fn nothing_passes_once_connections_are_to_end() {
         let (mut server, _) = listener.accept().await.unwrap();
         proxy.set(Fault::Blackhole);
         client.write_all(b"put").await.unwrap();
+        // tidy: sleep, since nothing tells that the proxy holds the bytes
         tokio::time::sleep(Duration::from_millis(5)).await;
         proxy.set(Fault::Close);
         assert_eq!(timeout(SOON, server.read(&mut [0; 3])).await.unwrap().unwrap(), 0);
