@@ -77,7 +77,7 @@ impl Proxy {
         self.address
     }
 
-    /// How often it has delayed something, or reset a connection.
+    /// How often it has delayed or held something, or reset a connection.
     pub fn num_hits(&self) -> u64 {
         self.hits.load(Relaxed)
     }
@@ -175,11 +175,11 @@ async fn write(
 async fn pass(arrived: Instant, fault: &mut Switch) {
     loop {
         let now = *fault.current.borrow_and_update();
+        if matches!(now, Fault::Delay(_) | Fault::Blackhole) {
+            fault.hits.fetch_add(1, Relaxed);
+        }
         match now {
-            Fault::Delay(delay) => {
-                fault.hits.fetch_add(1, Relaxed);
-                return sleep_until(arrived + delay).await;
-            }
+            Fault::Delay(delay) => return sleep_until(arrived + delay).await,
             // The connection's task may see a chunk before it sees its own end.
             Fault::Blackhole | Fault::Close | Fault::Reset
                 if fault.current.changed().await.is_ok() => {}

@@ -1,7 +1,8 @@
 use std::net::Ipv4Addr;
 use std::time::{Duration, Instant};
 
-use ax_harness::{Fault, Proxy};
+use anyhow::ensure;
+use ax_harness::{Fault, Proxy, eventually};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
@@ -104,11 +105,15 @@ async fn nothing_passes_once_connections_are_to_end() {
     for _ in 0..20 {
         proxy.set(Fault::None);
         let mut client = TcpStream::connect(proxy.address()).await.unwrap();
-        let (mut server, _) = listener.accept().await.unwrap();
+        let (mut server, _) = timeout(SOON, listener.accept()).await.unwrap().unwrap();
+        let before = proxy.num_hits();
         proxy.set(Fault::Blackhole);
         client.write_all(b"put").await.unwrap();
-        // tidy: sleep, since nothing tells that the proxy holds the bytes
-        tokio::time::sleep(Duration::from_millis(5)).await;
+        let is_held = async || {
+            ensure!(proxy.num_hits() > before);
+            Ok(())
+        };
+        eventually(SOON, "the proxy holds the bytes", is_held).await.unwrap();
         proxy.set(Fault::Close);
         assert_eq!(timeout(SOON, server.read(&mut [0; 3])).await.unwrap().unwrap(), 0);
     }
