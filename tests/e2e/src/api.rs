@@ -159,16 +159,16 @@ impl Api {
 
     /// Every document that the cluster shows, by listing all files of all repositories.
     pub async fn documents(&self) -> anyhow::Result<Documents> {
-        let answer = self.search_all("repo:*").await?;
-        let mut documents = Documents::default();
-        for file in answer["files"].as_array().context("files is a list")? {
-            let text = |field: &str| file[field].as_str().unwrap_or_default().to_owned();
-            let branches = file["branches"].as_array().context("branches is a list")?;
-            let branches = branches.iter().filter_map(|name| name.as_str()).map(str::to_owned);
-            let key = Key { repo: text("repo"), path: text("path") };
-            documents.add(key, text("blob"), branches)?;
-        }
-        Ok(documents)
+        documents_of(&self.search_all("repo:*").await?)
+    }
+
+    /// As [`documents`](Self::documents), but the answer may say that the stream is away.
+    pub async fn documents_without_stream(&self) -> anyhow::Result<Documents> {
+        let answer = self.search("repo:*", &[("all", "true")]).await?;
+        let summary = &answer["summary"];
+        let is_whole = summary["partial"] == false || stream_is_away(summary);
+        ensure!(is_whole && summary["more"] == false, "{summary}");
+        documents_of(&answer)
     }
 
     /// Waits until exactly `num_files` files match `q`, in a complete answer.
@@ -200,4 +200,26 @@ fn repo_path(name: &str) -> String {
 
 fn encode(text: &str) -> String {
     utf8_percent_encode(text, NON_ALPHANUMERIC).to_string()
+}
+
+fn documents_of(answer: &Value) -> anyhow::Result<Documents> {
+    let mut documents = Documents::default();
+    for file in answer["files"].as_array().context("files is a list")? {
+        let text = |field: &str| file[field].as_str().unwrap_or_default().to_owned();
+        let branches = file["branches"].as_array().context("branches is a list")?;
+        let branches = branches.iter().filter_map(|name| name.as_str()).map(str::to_owned);
+        let key = Key { repo: text("repo"), path: text("path") };
+        documents.add(key, text("blob"), branches)?;
+    }
+    Ok(documents)
+}
+
+/// Whether all that the answer lacks are changes that cannot be read, since the stream is away. Answers say so after
+/// 15 s, and on a busy machine Kafka takes longer to start again.
+pub(crate) fn stream_is_away(summary: &Value) -> bool {
+    let says_so = |missing: &Value| {
+        let reason = missing["reason"].as_str().unwrap_or_default();
+        missing["code"] == "AX-S010" && reason.contains("AX-C003")
+    };
+    summary["missing"].as_array().is_some_and(|all| !all.is_empty() && all.iter().all(says_so))
 }

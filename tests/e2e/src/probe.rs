@@ -1,6 +1,6 @@
 //! Queries that never stop: what users see while processes die.
 
-use crate::Api;
+use crate::{Api, api::stream_is_away};
 use anyhow::ensure;
 use ax_harness::eventually;
 use std::{
@@ -110,14 +110,4 @@ async fn ask_once(api: &Api, q: &str, num_files: u64) -> anyhow::Result<()> {
         "{found:?} files of {num_files}, {returned} returned: {summary}"
     );
     Ok(())
-}
-
-/// Whether all that the answer lacks are changes that cannot be read, since the stream is away. Answers say so after
-/// 15 s, and on a busy machine Kafka takes longer to start again.
-fn stream_is_away(summary: &serde_json::Value) -> bool {
-    let says_so = |missing: &serde_json::Value| {
-        let reason = missing["reason"].as_str().unwrap_or_default();
-        missing["code"] == "AX-S010" && reason.contains("AX-C003")
-    };
-    summary["missing"].as_array().is_some_and(|all| !all.is_empty() && all.iter().all(says_so))
 }

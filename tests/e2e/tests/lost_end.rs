@@ -54,7 +54,7 @@ async fn what_kafka_lost_is_emitted_and_indexed_again() {
     cluster.wait_until_consistent(&wanted, &QUERY_NODES, WITHIN).await.unwrap();
 
     cluster.lose_end_of_stream(&ends).await.unwrap();
-    wanted.expect("by the API", &front.documents().await.unwrap()).unwrap();
+    wanted.expect("by the API", &front.documents_without_stream().await.unwrap()).unwrap();
     for n in 0..3 * FILES {
         repo.write(&format!("late/file{n}.txt"), format!("late {n}\n")).unwrap();
     }
