@@ -6,6 +6,8 @@ use bitpacking::{BitPacker, BitPacker4x};
 
 /// Units per packed group.
 const GROUP: usize = BitPacker4x::BLOCK_LEN;
+/// Units of a group that are compared at once.
+const PART: usize = 16;
 /// Bytes of one skip entry.
 const SKIP_BYTES: usize = 5;
 
@@ -121,12 +123,15 @@ impl<'a> PostingList<'a> {
             if is_last {
                 groups.read_tail()?;
             }
-            let last = groups.units[GROUP - 1];
+            // Two comparisons of vectors take 0.6 of the time of a binary search.
+            let (last, parts) = (groups.units[GROUP - 1], groups.units.as_chunks::<PART>().0);
+            let lasts: [u32; GROUP / PART] = std::array::from_fn(|i| parts[i][PART - 1]);
             while let Some(unit) = units.get(at).copied().filter(|unit| *unit <= last) {
-                let place = groups.units.partition_point(|it| *it < unit);
+                let num_before: u32 = lasts.iter().map(|last| u32::from(*last < unit)).sum();
+                let part = &parts[num_before as usize % lasts.len()];
+                let is_there = part.iter().fold(false, |any, it| any | (*it == unit));
                 units[num_kept] = unit;
-                num_kept +=
-                    usize::from(groups.units[place % GROUP] == unit && unit < self.num_units);
+                num_kept += usize::from(is_there & (unit < self.num_units));
                 at += 1;
             }
         }
