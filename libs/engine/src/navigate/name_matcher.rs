@@ -4,7 +4,7 @@ use super::NameClass;
 use crate::{
     EngineError, Result,
     grams::{GramIndex, Units},
-    search::{literal::LiteralFinder, stop_poller::StopPoller},
+    search::literal::LiteralFinder,
     symbols::NameRun,
 };
 use ax_query::{
@@ -109,16 +109,7 @@ impl NameMatcher {
 
     /// The indexes of the names of a run that may match.
     pub(super) fn candidates(&self, run: &NameRun<'_>) -> impl Iterator<Item = usize> {
-        let mut next = 0;
-        std::iter::from_fn(move || {
-            if let Some(required_text) = &self.required_text {
-                let (at, _) =
-                    required_text.find(run.text_from(next), &StopPoller::new(&|| false))?;
-                next = run.name_at(next, at);
-            }
-            next += 1;
-            (next <= run.len()).then_some(next - 1)
-        })
+        run.with(self.required_text.as_ref())
     }
 
     /// The class of a name's best match; `None` if it does not match.

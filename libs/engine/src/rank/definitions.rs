@@ -11,7 +11,7 @@ use crate::{
     grams::Units,
     kept::{Kept, KeptResults, MAX_KEPT_RUNS},
     snapshot::LiveSegment,
-    symbols::{DefinitionPlace, Sieve},
+    symbols::DefinitionPlace,
 };
 use ax_query::grams::{GramQuery, fold};
 use ax_syntax::Kind;
@@ -20,6 +20,9 @@ use ax_syntax::Kind;
 const MAX_RUNS: u64 = 512;
 /// The least number in one segment, however small its share of the names is.
 const MIN_RUNS: u64 = 4;
+/// So many times fewer are searched for the words of one identifier in any order. Side by side they have more trigrams,
+/// and so fewer runs.
+const FEWER_IN_ANY_ORDER: usize = 16;
 /// The most places kept of an identifier. A name that is defined more often tells little.
 const MAX_PLACES: usize = 1 << 14;
 /// The most words of a query that names are searched for.
@@ -90,7 +93,7 @@ impl DefinitionSearch<'_> {
             if self.asked.keywords >> i & 1 == 0 {
                 let words: Vec<&str> = term.identifier.parts().collect();
                 all.extend(&words);
-                match self.collect(&words, &mut found)? {
+                match self.containing(&term.identifier.typed, &words, &mut found)? {
                     true => is_any_done = true,
                     false => self.exactly(&term.identifier.typed, &mut found)?,
                 }
@@ -99,7 +102,7 @@ impl DefinitionSearch<'_> {
         // each is in very many names, but perhaps not all together
         if !is_any_done && terms.identifiers.len() > 1 {
             let is_alone = terms.identifiers.len() == 1 + self.asked.keywords.count_ones() as usize;
-            self.collect(&if is_alone { terms.parts() } else { all }, &mut found)?;
+            self.collect(&if is_alone { terms.parts() } else { all }, self.max_runs, &mut found)?;
         }
         let best_first = |a: &Definition, b: &Definition| {
             a.doc.cmp(&b.doc).then(b.share.total_cmp(&a.share)).then(a.start.cmp(&b.start))
@@ -109,15 +112,32 @@ impl DefinitionSearch<'_> {
         Ok(found.places)
     }
 
-    /// Adds the definitions whose names have all of `words`. False, and adds none, if those are very many.
-    fn collect(&self, words: &[&str], found: &mut Found) -> Result<bool> {
+    /// Adds the definitions whose names have the `words` of an identifier; if those are many, only where the words stand side
+    /// by side. False if even the names that have it as it is `typed` are too many.
+    fn containing(&self, typed: &str, words: &[&str], found: &mut Found) -> Result<bool> {
+        if words.len() < 2 {
+            return self.collect(words, self.max_runs, found);
+        }
+        let few = (self.max_runs / FEWER_IN_ANY_ORDER).max(MIN_RUNS as usize);
+        if self.collect(words, few, found)? {
+            return Ok(true);
+        }
+        let typed = typed.to_ascii_lowercase();
+        for spelling in [words.concat(), words.join("_")].iter().filter(|it| **it != typed) {
+            self.collect(&[spelling], self.max_runs, found)?;
+        }
+        self.collect(&[&typed], self.max_runs, found)
+    }
+
+    /// Adds the definitions whose names have all of `words`. False, and adds none, if they are in more than `max_runs`.
+    fn collect(&self, words: &[&str], max_runs: usize, found: &mut Found) -> Result<bool> {
         found.num_before = found.places.len();
         if words.is_empty() || words.len() > MAX_WORDS {
             return Ok(false);
         }
         let is_done = match &self.part.mask {
-            Some(mask) => self.within(mask, words, found)?,
-            None => self.in_whole(words, found)?,
+            Some(mask) => self.within(mask, words, max_runs, found)?,
+            None => self.in_whole(words, max_runs, found)?,
         };
         if !is_done {
             found.places.truncate(found.num_before);
@@ -126,17 +146,17 @@ impl DefinitionSearch<'_> {
     }
 
     /// Scans the runs with the words' trigrams, or those of them that had a name last time. False if there are too many.
-    fn in_whole(&self, words: &[&str], found: &mut Found) -> Result<bool> {
+    fn in_whole(&self, words: &[&str], max_runs: usize, found: &mut Found) -> Result<bool> {
         let (symbols, key) = (&self.part.segment.symbols, words.join(" "));
         match self.kept.and_then(|kept| kept.get(key.as_bytes())) {
-            Some(Kept::Candidates(num, _)) if num > self.max_runs => return Ok(false),
+            Some(Kept::Candidates(num, _)) if num > max_runs => return Ok(false),
             Some(Kept::Candidates(_, Some(runs))) => {
                 return Ok(self.scan(&runs, words, usize::MAX, found)?.is_some());
             }
             _ => {}
         }
         let Units::Some(runs) = symbols.grams.evaluate(&formula(words))? else { return Ok(false) };
-        let is_few = runs.len() <= self.max_runs;
+        let is_few = runs.len() <= max_runs;
         let with_names = if is_few { self.scan(&runs, words, usize::MAX, found)? } else { None };
         if let Some(kept) = self.kept {
             let with_names = with_names.filter(|it| it.len() <= MAX_KEPT_RUNS).map(Box::from);
@@ -146,8 +166,14 @@ impl DefinitionSearch<'_> {
     }
 
     /// Scans for names within a mask, whatever the number of runs. Each counts as a run. False if there are too many.
-    fn within(&self, mask: &Mask, words: &[&str], found: &mut Found) -> Result<bool> {
-        let (max_names, key) = (self.max_runs, format!(" {}", words.join(" ")));
+    fn within(
+        &self,
+        mask: &Mask,
+        words: &[&str],
+        max_names: usize,
+        found: &mut Found,
+    ) -> Result<bool> {
+        let key = format!(" {}", words.join(" "));
         let runs = match mask.kept.get(key.as_bytes()) {
             Some(Kept::MoreNames(than)) if than >= max_names => return Ok(false),
             Some(Kept::Runs(runs)) => runs.into(),
@@ -179,7 +205,7 @@ impl DefinitionSearch<'_> {
         if runs.is_empty() {
             return Ok(Some(of_names));
         }
-        let is_done = Sieve::new(words).all(&self.part.segment.symbols, runs, |run, named| {
+        let is_done = self.part.segment.symbols.sieve(runs, words, |run, named| {
             let (mut is_seen, mut worth) = (false, None);
             named.each_place(|place| {
                 is_seen |= self.part.mask.as_ref().is_none_or(|it| it.docs.has(place.doc));

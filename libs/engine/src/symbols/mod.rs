@@ -23,7 +23,6 @@ mod writer;
 
 pub(crate) use reader::{StoredName, Symbols};
 pub(crate) use run::NameRun;
-pub(crate) use sieve::Sieve;
 pub(crate) use writer::SymbolsBuilder;
 
 /// The field of the trigram index.
@@ -71,7 +70,7 @@ mod tests {
     use ax_proto::manifest::SegmentFooter;
     use proptest::{collection::vec, prelude::*};
 
-    fn written(symbols: &[(u32, NewSymbol)]) -> Symbols {
+    pub(super) fn written(symbols: &[(u32, NewSymbol)]) -> Symbols {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("s");
         let mut out = SectionWriter::new(std::fs::File::create(&path).unwrap(), &path);
@@ -84,7 +83,7 @@ mod tests {
     }
 
     fn symbol() -> impl Strategy<Value = (u32, NewSymbol)> {
-        let name = "[a-b]{1,9}|é{1,3}a?";
+        let name = "[a-b]{1,9}|é{1,3}a?|a{58,68}[a-b]{0,6}";
         (0u32..9, name, 0u32..1_000, 0u32..3, proptest::option::of(name)).prop_map(
             |(doc, name, start, kind, container)| {
                 let container = container.map(String::into_bytes);
@@ -116,7 +115,7 @@ mod tests {
             let mut run = NameRun::default();
             for unit in 0..read.num_units() {
                 run.read(&read, unit).unwrap();
-                let (mut names, mut index, mut at) = (read.unit(unit), 0, 0);
+                let (mut names, mut index) = (read.unit(unit), 0);
                 while let Some(name) = names.next_name().unwrap() {
                     let same = run.named(index);
                     prop_assert_eq!((same.number, same.name), (name.number, name.name));
@@ -124,12 +123,9 @@ mod tests {
                     name.each_place(|place| places.0.push(place)).unwrap();
                     same.each_place(|place| places.1.push(place)).unwrap();
                     prop_assert_eq!(places.0, places.1);
-                    prop_assert!(run.text_from(index).starts_with(name.name));
-                    prop_assert_eq!(run.name_at(0, at), index);
-                    prop_assert_eq!(run.name_at(0, at + name.name.len() - 1), index);
-                    (at, index) = (at + name.name.len() + 1, index + 1);
+                    index += 1;
                 }
-                prop_assert_eq!(index, run.len());
+                prop_assert!(run.with(None).eq(0..index));
             }
             for absent in ["", "a-", "c", "A"] {
                 prop_assert!(read.find(absent.as_bytes()).unwrap().is_none());

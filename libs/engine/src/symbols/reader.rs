@@ -7,16 +7,20 @@ use crate::{
     grams::GramIndex,
     kept::KeptResults,
     leb128,
+    prefetch::prefetch,
     sections::Sections,
 };
 use std::ops::Range;
 use tantivy::directory::OwnedBytes;
 
+/// Bytes of the places of a run that are loaded early: all, unless its names are defined often.
+const PLACES_AHEAD: usize = 256;
+
 /// The definitions of a mapped segment.
 #[derive(Debug)]
 pub(crate) struct Symbols {
     units: OwnedBytes,
-    text: OwnedBytes,
+    pub(super) text: OwnedBytes,
     places: OwnedBytes,
     num_units: u32,
     num_docs: u64,
@@ -70,11 +74,19 @@ impl Symbols {
     pub(super) fn entries(&self, unit: u32) -> Entries<'_> {
         let range = |field| self.start(unit, field)..self.start(unit + 1, field);
         Entries {
-            text: &self.text[range(0)],
+            text: &self.text[range(0).start..],
+            num_behind: self.text.len() - range(0).end,
             places: &self.places[range(4)],
             next: unit * NAMES_PER_UNIT as u32,
             num_docs: self.num_docs,
         }
+    }
+
+    /// Has the processor load a run that is read soon.
+    pub(super) fn announce(&self, unit: u32) {
+        let Entries { text, num_behind, places, .. } = self.entries(unit);
+        prefetch(&text[..text.len() - num_behind]);
+        prefetch(&places[..places.len().min(PLACES_AHEAD)]);
     }
 
     /// The name with this place in order.
@@ -194,8 +206,10 @@ pub(crate) struct Unit<'a> {
 
 /// The rest of a run in its stored form.
 pub(super) struct Entries<'a> {
-    pub(super) text: &'a [u8],
-    pub(super) places: &'a [u8],
+    /// Up to the end of the section. The last `num_behind` bytes are of other runs.
+    text: &'a [u8],
+    num_behind: usize,
+    places: &'a [u8],
     /// The next name's place among all names in order.
     pub(super) next: u32,
     pub(super) num_docs: u64,
@@ -207,6 +221,8 @@ pub(super) struct Entry<'a> {
     pub(super) shared: usize,
     /// Its other bytes.
     pub(super) rest: &'a [u8],
+    /// The number of bytes of the section from `rest` on.
+    pub(super) num_from_rest: usize,
     pub(super) places: &'a [u8],
 }
 
@@ -236,7 +252,7 @@ impl<'a> Entries<'a> {
     /// Reads the next name; `None` after the last one. `previous_len` is the length of the name before.
     #[inline(always)]
     pub(super) fn next_entry(&mut self, previous_len: usize) -> Result<Option<Entry<'a>>> {
-        if self.text.is_empty() {
+        if self.text.len() <= self.num_behind {
             return Ok(None);
         }
         self.next += 1;
@@ -246,6 +262,7 @@ impl<'a> Entries<'a> {
     #[inline(always)]
     fn read(&mut self, previous_len: usize) -> Option<Entry<'a>> {
         let (shared, len) = (leb128::read(&mut self.text)? as usize, leb128::read(&mut self.text)?);
+        let num_from_rest = self.text.len();
         let (rest, after) = self.text.split_at_checked(len as usize)?;
         self.text = after;
         if shared > previous_len || shared + rest.len() > MAX_NAME_BYTES {
@@ -254,7 +271,12 @@ impl<'a> Entries<'a> {
         let places_len = leb128::read(&mut self.text)?;
         let (places, after) = self.places.split_at_checked(places_len as usize)?;
         self.places = after;
-        Some(Entry { shared, rest, places })
+        (self.text.len() >= self.num_behind).then_some(Entry {
+            shared,
+            rest,
+            num_from_rest,
+            places,
+        })
     }
 }
 

@@ -1,124 +1,85 @@
-//! Tells which names of a run contain some words, in any case.
-//!
-//! The shift-and automaton (R. Baeza-Yates and G. Gonnet, 1992), with all words side by side in one number. Its states
-//! after each byte are kept, so that of the next name only what differs from the one before is read.
+//! Finds the names of some runs that contain some words, in any case.
 
-use super::{MAX_NAME_BYTES, StoredName, Symbols};
-use crate::{Result, prefetch::prefetch};
+use super::{NameRun, StoredName, Symbols};
+use crate::{Result, search::literal::LiteralFinder};
 
-/// Bytes of the places of a run that are loaded early: all, unless its names are defined often.
-const PLACES_AHEAD: usize = 256;
+/// So many runs are asked for before they are read.
+const RUNS_AHEAD: usize = 3;
 
-/// The words, and the states along the last name.
-pub(crate) struct Sieve {
-    /// For each byte the places of the words at which it stands.
-    places: [u64; 256],
-    firsts: u64,
-    lasts: u64,
-    /// After so many bytes: the places up to which a word has just been read, and all that have been so far.
-    states: [(u64, u64); MAX_NAME_BYTES + 1],
-    name: [u8; MAX_NAME_BYTES],
-    /// The words that the automaton has no room for. They are looked for in the names that it lets pass.
-    others: Vec<String>,
-}
-
-impl Sieve {
-    pub(crate) fn new(words: &[&str]) -> Box<Self> {
-        let (places, states) = ([0; 256], [(0, 0); MAX_NAME_BYTES + 1]);
-        let (name, others, mut at) = ([0; MAX_NAME_BYTES], Vec::new(), 0);
-        let mut this = Box::new(Self { places, firsts: 0, lasts: 0, states, name, others });
-        for word in words.iter().filter(|word| !word.is_empty()) {
-            if at + word.len() > u64::BITS as usize {
-                this.others.push((*word).to_owned());
-                continue;
-            }
-            this.firsts |= 1 << at;
-            for byte in word.bytes() {
-                let bit = 1 << at;
-                this.places[usize::from(byte.to_ascii_lowercase())] |= bit;
-                this.places[usize::from(byte.to_ascii_uppercase())] |= bit;
-                at += 1;
-            }
-            this.lasts |= 1 << (at - 1);
-        }
-        this
-    }
-
-    /// Calls `found` with each name of `runs` that has all words, and with its run, until that returns false. Returns
-    /// whether it never did.
-    pub(crate) fn all(
-        &mut self,
-        symbols: &Symbols,
+impl Symbols {
+    /// Calls `found` with each name of `runs` that has all `words`, and with its run, until that returns false. Returns
+    /// whether it never did. Case is ignored within ASCII.
+    pub(crate) fn sieve(
+        &self,
         runs: &[u32],
+        words: &[&str],
         mut found: impl FnMut(u32, StoredName<'_>) -> Result<bool>,
     ) -> Result<bool> {
+        runs.iter().take(RUNS_AHEAD).for_each(|run| self.announce(*run));
+        let longest = words.iter().filter(|word| word.is_ascii()).max_by_key(|word| word.len());
+        let finder = longest.and_then(|word| LiteralFinder::in_either_case(word.as_bytes()));
+        let mut names = NameRun::default();
         for (i, run) in runs.iter().enumerate() {
-            if let Some(next) = runs.get(i + 1).map(|next| symbols.entries(*next)) {
-                prefetch(next.text);
-                prefetch(&next.places[..next.places.len().min(PLACES_AHEAD)]);
-            }
-            let (mut entries, mut len) = (symbols.entries(*run), 0);
-            while let Some(entry) = entries.next_entry(len)? {
-                len = entry.shared + entry.rest.len();
-                if self.passes(entry.shared, entry.rest) {
-                    let (number, name) = (entries.next - 1, &self.name[..len]);
-                    let (places, num_docs) = (entry.places, entries.num_docs);
-                    if !found(*run, StoredName { number, name, places, num_docs })? {
-                        return Ok(false);
-                    }
+            runs.get(i + RUNS_AHEAD).inspect(|later| self.announce(**later));
+            names.read(self, *run)?;
+            for named in names.with(finder.as_ref()).map(|index| names.named(index)) {
+                if words.iter().all(|word| has(named.name, word.as_bytes())) && !found(*run, named)?
+                {
+                    return Ok(false);
                 }
             }
         }
         Ok(true)
     }
+}
 
-    /// Whether a name has all words. It begins with `shared` bytes of the one before, and goes on with `rest`.
-    #[inline(always)]
-    fn passes(&mut self, shared: usize, rest: &[u8]) -> bool {
-        let (mut now, mut ever) = self.states[shared];
-        let kept = self.states[shared + 1..].iter_mut().zip(&mut self.name[shared..]);
-        for (byte, (state, of_name)) in rest.iter().zip(kept) {
-            now = (now << 1 | self.firsts) & self.places[usize::from(*byte)];
-            ever |= now;
-            (*state, *of_name) = ((now, ever), *byte);
-        }
-        let has = |word: &String| {
-            let mut places = self.name[..shared + rest.len()].windows(word.len());
-            places.any(|there| there.eq_ignore_ascii_case(word.as_bytes()))
-        };
-        ever & self.lasts == self.lasts && self.others.iter().all(has)
-    }
+fn has(name: &[u8], word: &[u8]) -> bool {
+    let Some(first) = word.first() else { return true };
+    // the first test spares most places the second
+    name.windows(word.len())
+        .any(|there| there[0] | 0x20 == first | 0x20 && there.eq_ignore_ascii_case(word))
 }
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-    use proptest::{collection::vec, prelude::*};
+    use crate::symbols::{MAX_NAME_BYTES, NewSymbol, tests::written};
+    use proptest::{
+        collection::{btree_set, vec},
+        prelude::*,
+    };
+
+    fn passing<'a>(names: impl IntoIterator<Item = &'a String>, words: &[&str]) -> Vec<String> {
+        let symbol = |name: &String| {
+            (0, NewSymbol { name: name.clone().into(), start: 0, kind: 0, container: None })
+        };
+        let symbols = written(&names.into_iter().map(symbol).collect::<Vec<_>>());
+        let (runs, mut found) = (Vec::from_iter(0..symbols.num_units()), Vec::new());
+        let is_done = symbols.sieve(&runs, words, |run, named| {
+            assert_eq!(run, named.number / 32);
+            found.push(String::from_utf8(named.name.to_vec()).unwrap());
+            Ok(true)
+        });
+        assert!(is_done.unwrap());
+        found
+    }
 
     proptest! {
         #[test]
         fn names_pass_that_contain_all_words(
-            words in vec("[abé]{1,3}", 1..4), mut names in vec("[aAbBé_]{1,12}", 1..32),
+            words in vec("[aké]{1,3}", 1..4), names in btree_set("[aAkKé_\u{212a}]{1,12}", 1..150),
         ) {
-            names.sort();
             let words: Vec<&str> = words.iter().map(String::as_str).collect();
-            let (mut sieve, mut before) = (Sieve::new(&words), "");
-            for name in &names {
-                let shared = name.bytes().zip(before.bytes()).take_while(|(a, b)| a == b).count();
-                let expected = words.iter().all(|word| name.to_ascii_lowercase().contains(word));
-                prop_assert_eq!(sieve.passes(shared, &name.as_bytes()[shared..]), expected);
-                prop_assert_eq!(&sieve.name[..name.len()], name.as_bytes());
-                before = name;
-            }
+            let has_all = |name: &&String| words.iter().all(|word| name.to_ascii_lowercase().contains(word));
+            let expected: Vec<String> = names.iter().filter(has_all).cloned().collect();
+            prop_assert_eq!(passing(&names, &words), expected);
         }
     }
 
     #[test]
     fn the_longest_words_are_found_in_the_longest_name() {
-        let (long, name) = ("a".repeat(63), "A".repeat(MAX_NAME_BYTES - 1) + "b");
-        assert!(Sieve::new(&[&long, "b"]).passes(0, name.as_bytes()));
-        assert!(!Sieve::new(&[&long, "c"]).passes(0, name.as_bytes()));
-        let beyond = |word: &str| Sieve::new(&[&long, word]).passes(0, name.as_bytes());
-        assert!(beyond("ab") && beyond(&name.to_lowercase()) && !beyond("ba"));
+        let (long, names) = ("a".repeat(63), ["A".repeat(MAX_NAME_BYTES - 1) + "b"]);
+        let passes = |word: &str| passing(&names, &[&long, word]) == names;
+        assert!(passes("b") && passes("ab") && passes(&names[0].to_lowercase()));
+        assert!(!passes("c") && !passes("ba"));
     }
 }

@@ -63,6 +63,32 @@ fn each_signal_orders() {
     check(all, "alpha omega", &only(&[("test_loss", 1.0)]), &untested);
 }
 
+#[test]
+fn the_more_names_have_the_words_the_nearer_to_the_query_are_those_that_count() {
+    for (beginning, num_names, expected) in [
+        ("lock_of_spin", 1_000, ["exact.c", "respelled.c", "turned.c", "within.c"].as_slice()),
+        ("lock_of_spin", 1_100, &["exact.c", "respelled.c", "within.c"]),
+        ("a_spin_lock", 16_000, &["exact.c", "respelled.c", "within.c"]),
+        ("a_spin_lock", 16_500, &["exact.c", "respelled.c"]),
+    ] {
+        let many: String = (0..num_names).map(|i| format!("#define {beginning}_{i} 1\n")).collect();
+        let files: &[(&str, &[u8])] = &[
+            ("exact.c", b"int spin_lock(void) {}\n"),
+            ("many.c", many.as_bytes()),
+            ("respelled.c", b"int SpinLock(void) { spin_lock(); }\n"),
+            ("turned.c", b"int lock_spin(void) { spin_lock(); }\n"),
+            ("within.c", b"int raw_spin_lock_irq(void) {}\n"),
+        ];
+        let folder = tempfile::tempdir().unwrap();
+        let (all, options) = (snapshot_of(folder.path(), files), only(&[("definition", 1.0)]));
+        for _ in 0..2 {
+            let mut outcome = search_with(&all, "spin_lock -file:many", &options);
+            outcome.files.retain(|file| file.score > 0.0);
+            assert_eq!(paths(&outcome), expected, "{num_names} of {beginning}");
+        }
+    }
+}
+
 /// A segment keeps where a word's names are. They lie in runs of their own here, and the first search needs one only.
 #[test]
 fn an_earlier_search_changes_no_score() {
