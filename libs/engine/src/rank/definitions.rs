@@ -16,14 +16,14 @@ use crate::{
 use ax_query::grams::{GramQuery, fold};
 use ax_syntax::Kind;
 
-/// Runs of 32 names that are searched for an identifier in a snapshot: 16,384 names, less than half a millisecond.
+/// Runs of 32 names that are searched for one spelling in a snapshot: 16,384 names, less than half a millisecond.
 const MAX_RUNS: u64 = 512;
 /// The least number in one segment, however small its share of the names is.
 const MIN_RUNS: u64 = 4;
 /// So many times fewer are searched for the words of one identifier in any order. Side by side they have more trigrams,
 /// and so fewer runs.
 const FEWER_IN_ANY_ORDER: usize = 16;
-/// The most places kept of an identifier. A name that is defined more often tells little.
+/// The most places kept of one spelling. A name that is defined more often tells little.
 const MAX_PLACES: usize = 1 << 14;
 /// The most words of a query that names are searched for.
 const MAX_WORDS: usize = 8;
@@ -48,7 +48,7 @@ pub(super) fn size_of(part: &LiveSegment) -> u64 {
 }
 
 /// The most runs to search in a segment with `size` of `all` that its snapshot has. The number depends on the share, so
-/// that it does not matter for the result how names are spread over segments.
+/// that it matters little for the result how names are spread over segments.
 pub(super) fn most_runs(size: u64, all: u64) -> usize {
     (MAX_RUNS * size / all.max(1)).max(MIN_RUNS) as usize
 }
@@ -61,7 +61,7 @@ pub(super) struct DefinitionSearch<'a> {
     pub(super) asked: &'a Asked<'a>,
     pub(super) parameters: &'a RankingParameters,
     pub(super) repositories: &'a [RepositoryPrior],
-    /// The most runs that are searched for each identifier.
+    /// The most runs that are searched for each spelling of an identifier.
     pub(super) max_runs: usize,
     /// What earlier searches without a mask found, if that may be used.
     pub(super) kept: Option<&'a KeptResults>,
@@ -122,8 +122,8 @@ impl DefinitionSearch<'_> {
         if self.collect(words, few, found)? {
             return Ok(true);
         }
-        let typed = typed.to_ascii_lowercase();
-        for spelling in [words.concat(), words.join("_")].iter().filter(|it| **it != typed) {
+        let (others, typed) = (spellings(typed), typed.to_ascii_lowercase());
+        for spelling in others.iter().filter(|it| **it != typed) {
             self.collect(&[spelling], self.max_runs, found)?;
         }
         self.collect(&[&typed], self.max_runs, found)
@@ -276,9 +276,44 @@ impl DefinitionSearch<'_> {
     }
 }
 
+/// An identifier without underscores, and with one between any two words; in lower case.
+fn spellings(typed: &str) -> [String; 2] {
+    let (typed, mut snake) = (typed.trim_matches('_'), String::new());
+    for (at, letter) in typed.char_indices() {
+        let is_inside = typed[..at].ends_with(char::is_alphanumeric);
+        if is_inside && letter.is_ascii_uppercase() {
+            let ends_capitals = typed[at + 1..].starts_with(|it: char| it.is_ascii_lowercase());
+            let follows_small = typed[..at].trim_end_matches(|it: char| it.is_ascii_digit());
+            let follows_small = follows_small.ends_with(char::is_lowercase);
+            snake.extend((follows_small || ends_capitals).then_some('_'));
+        }
+        snake.push(letter.to_ascii_lowercase());
+    }
+    [snake.replace('_', ""), snake]
+}
+
 /// The trigrams that a run has if one of its names has all words.
 fn formula(words: &[&str]) -> GramQuery {
     let folded = |gram: &[u8]| [fold(gram[0]), fold(gram[1]), fold(gram[2])];
     let grams = words.iter().flat_map(|word| word.as_bytes().windows(3));
     GramQuery::and(grams.map(|gram| GramQuery::Gram(folded(gram))).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::spellings;
+
+    #[test]
+    fn an_identifier_is_spelled_as_people_write_names() {
+        for (typed, joined, snake) in [
+            ("Sha256Update", "sha256update", "sha256_update"),
+            ("utf8_decode", "utf8decode", "utf8_decode"),
+            ("EndToEnd", "endtoend", "end_to_end"),
+            ("parseHTTPHeader", "parsehttpheader", "parse_http_header"),
+            ("__I2C_BUS", "i2cbus", "i2c_bus"),
+            ("caféAuLait", "caféaulait", "café_au_lait"),
+        ] {
+            assert_eq!(spellings(typed), [joined, snake]);
+        }
+    }
 }

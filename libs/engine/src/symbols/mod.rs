@@ -134,6 +134,19 @@ mod tests {
             found.sort_by_key(order);
             prop_assert_eq!(found, symbols);
         }
+
+        #[test]
+        fn damaged_names_are_no_panic(
+            symbols in vec(symbol(), 40..120), changes in vec(any::<(prop::sample::Index, u8)>(), 1..4),
+        ) {
+            let mut read = written(&symbols);
+            let mut text = read.text.to_vec();
+            changes.iter().for_each(|(at, byte)| *at.get_mut(&mut text) = *byte);
+            read.text = tantivy::directory::OwnedBytes::new(text);
+            for run in 0..read.num_units() {
+                let _ = read.sieve(&[run], &["ab"], |_, named| named.each_place(|_| {}).map(|()| true));
+            }
+        }
     }
 
     #[test]

@@ -70,6 +70,7 @@ fn a_narrow_mask_answers_as_an_index_of_its_own_however_often_it_is_asked() {
         };
         (0..20)
             .map(line)
+            .chain((0..3).map(|at| format!("fn lock{at}_of_spin{repo}_{file}() {{}}\n")))
             .chain([format!("fn spin_lock_{}() {{}}\n", (repo * 31 + file) % 700)])
             .collect()
     };
@@ -91,6 +92,7 @@ fn a_narrow_mask_answers_as_an_index_of_its_own_however_often_it_is_asked() {
         "lock",
         "spin lock",
         "alpha7 beta8",
+        "spin_lock",
         "alpha beta91",
         "sym:beta",
         "sym:lock_217",

@@ -73,7 +73,7 @@ fn the_more_names_have_the_words_the_nearer_to_the_query_are_those_that_count() 
     ] {
         let many: String = (0..num_names).map(|i| format!("#define {beginning}_{i} 1\n")).collect();
         let files: &[(&str, &[u8])] = &[
-            ("exact.c", b"int spin_lock(void) {}\n"),
+            ("exact.c", b"int spin_lock(void) { SpinLock(); }\n"),
             ("many.c", many.as_bytes()),
             ("respelled.c", b"int SpinLock(void) { spin_lock(); }\n"),
             ("turned.c", b"int lock_spin(void) { spin_lock(); }\n"),
@@ -81,10 +81,24 @@ fn the_more_names_have_the_words_the_nearer_to_the_query_are_those_that_count() 
         ];
         let folder = tempfile::tempdir().unwrap();
         let (all, options) = (snapshot_of(folder.path(), files), only(&[("definition", 1.0)]));
+        let defining = |query: &str| {
+            let found = search_with(&all, &format!("{query} -file:many"), &options).files;
+            found.into_iter().filter(|it| it.score > 0.0).map(|it| it.key.path).collect::<Vec<_>>()
+        };
         for _ in 0..2 {
-            let mut outcome = search_with(&all, "spin_lock -file:many", &options);
-            outcome.files.retain(|file| file.score > 0.0);
-            assert_eq!(paths(&outcome), expected, "{num_names} of {beginning}");
+            let found = defining("spin_lock");
+            assert!(
+                found.iter().map(|it| it.as_str()).eq(expected.iter().copied()),
+                "{num_names}: {found:?}"
+            );
+            if num_names < 16_384 {
+                assert_eq!(
+                    defining("SpinLock").len(),
+                    2,
+                    "its own spelling, and with an underscore"
+                );
+                assert_eq!(defining("spin lock").len(), 4, "words of their own, in any order");
+            }
         }
     }
 }
