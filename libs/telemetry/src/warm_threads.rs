@@ -2,6 +2,9 @@
 //!
 //! The thread that was idle last takes the next job. tokio takes the one that has been idle longest, so that jobs go round
 //! all its threads: each begins with cold caches, and often on the core of another while the next core is idle.
+//!
+//! A thread that is not asleep yet comes after all others. As a rule, whom it woke with its result has taken its core, and
+//! it would wait there while another core is idle.
 
 use std::{
     io,
@@ -16,9 +19,17 @@ use std::{
 /// Works, and calls its argument before it hands the result over. So the thread is there for the job that follows from it.
 pub(crate) type Job = Box<dyn FnOnce(&dyn Fn()) + Send>;
 
+/// A thread that can take a job.
+struct Idle {
+    id: ThreadId,
+    jobs: SyncSender<Job>,
+    /// It has handed its last result over.
+    is_asleep: bool,
+}
+
 /// As many threads as there are jobs at a time.
 pub(crate) struct WarmThreads {
-    idle: Mutex<Vec<(ThreadId, SyncSender<Job>)>>,
+    idle: Mutex<Vec<Idle>>,
     /// A thread ends when it has been idle for so long.
     keep: Duration,
 }
@@ -30,11 +41,8 @@ impl WarmThreads {
 
     /// Starts a job, which must not panic.
     pub(crate) fn start(&'static self, job: Job) -> io::Result<()> {
-        let idle = self.idle().pop();
-        match idle {
-            Some((_, thread)) => {
-                thread.send(job).map_err(|_| io::Error::other("a thread has ended"))
-            }
+        match self.take() {
+            Some(idle) => idle.jobs.send(job).map_err(|_| io::Error::other("a thread has ended")),
             None => thread::Builder::new()
                 .name("ax-search".to_owned())
                 .spawn(|| self.work(job))
@@ -42,11 +50,20 @@ impl WarmThreads {
         }
     }
 
+    fn take(&self) -> Option<Idle> {
+        let mut idle = self.idle();
+        let asleep = idle.iter().rposition(|it| it.is_asleep);
+        asleep.map(|place| idle.remove(place)).or_else(|| idle.pop())
+    }
+
     fn work(&self, first: Job) {
         let (id, (sender, jobs)) = (thread::current().id(), sync_channel(1));
         let mut next = Some(first);
         while let Some(job) = next {
-            job(&|| self.idle().push((id, sender.clone())));
+            job(&|| self.idle().push(Idle { id, jobs: sender.clone(), is_asleep: false }));
+            if let Some(this) = self.idle().iter_mut().rfind(|it| it.id == id) {
+                this.is_asleep = true;
+            }
             // Who has taken it off the list is about to send.
             next = jobs
                 .recv_timeout(self.keep)
@@ -58,10 +75,10 @@ impl WarmThreads {
     /// Whether the thread was still on the list.
     fn leave(&self, id: ThreadId) -> bool {
         let mut idle = self.idle();
-        idle.iter().position(|it| it.0 == id).map(|place| idle.remove(place)).is_some()
+        idle.iter().position(|it| it.id == id).map(|place| idle.remove(place)).is_some()
     }
 
-    fn idle(&self) -> MutexGuard<'_, Vec<(ThreadId, SyncSender<Job>)>> {
+    fn idle(&self) -> MutexGuard<'_, Vec<Idle>> {
         self.idle.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -84,13 +101,38 @@ mod tests {
         move || end.send(()).map(|()| ran.recv().unwrap()).unwrap()
     }
 
+    fn asleep(threads: &WarmThreads, id: ThreadId) -> ThreadId {
+        while !threads.idle().iter().any(|it| it.id == id && it.is_asleep) {
+            thread::yield_now();
+        }
+        id
+    }
+
     #[test]
     fn jobs_wait_for_no_other_and_take_the_thread_that_was_idle_last() {
         static THREADS: WarmThreads = WarmThreads::new(Duration::from_secs(3600));
         let (first, second) = (start(&THREADS), start(&THREADS));
-        let (earlier, later) = (second(), first());
+        let (earlier, later) = (asleep(&THREADS, second()), asleep(&THREADS, first()));
         assert_ne!(earlier, later);
-        assert_eq!([start(&THREADS)(), start(&THREADS)()], [later; 2]);
+        assert_eq!([(); 2].map(|()| asleep(&THREADS, start(&THREADS)())), [later; 2]);
+    }
+
+    #[test]
+    fn a_thread_that_is_handing_its_result_over_is_taken_last() {
+        static THREADS: WarmThreads = WarmThreads::new(Duration::from_secs(3600));
+        let (other, (go, told), (done, ran)) = (start(&THREADS), channel(), channel());
+        let stalled = move |is_done: &dyn Fn()| {
+            told.recv().unwrap();
+            is_done();
+            done.send(thread::current().id()).unwrap();
+            told.recv().unwrap()
+        };
+        THREADS.start(Box::new(stalled)).unwrap();
+        let other = asleep(&THREADS, other());
+        let stalled = go.send(()).map(|()| ran.recv().unwrap()).unwrap();
+        let (first, second) = (start(&THREADS), start(&THREADS));
+        go.send(()).unwrap();
+        assert_eq!((first(), second()), (other, stalled));
     }
 
     #[test]
