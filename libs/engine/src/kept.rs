@@ -22,7 +22,7 @@ pub(crate) enum Kept {
     MoreNames(usize),
     /// The only runs with names that have some words.
     Runs(Box<[u32]>),
-    /// The number of runs with the trigrams of some words; and, if they are few, those with a name that has the words.
+    /// At least so many runs have the trigrams of some words; and, if they are few, those with a name that has the words.
     Candidates(usize, Option<Box<[u32]>>),
 }
 

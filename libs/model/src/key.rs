@@ -49,7 +49,8 @@ impl RepoName {
         if name.chars().any(char::is_control) {
             return Err(InvalidKey::Control);
         }
-        if name.split('/').any(|part| matches!(part, "" | "." | "..")) {
+        let mut parts = name.as_bytes().split(|byte| *byte == b'/');
+        if parts.any(|part| matches!(part, b"" | b"." | b"..")) {
             return Err(InvalidKey::BadPart);
         }
         Ok(Self(name))
@@ -128,8 +129,8 @@ impl DocKey {
     /// The inverse of [`DocKey::encode`].
     pub fn decode(bytes: &[u8]) -> Result<Self, InvalidKey> {
         let text = std::str::from_utf8(bytes).map_err(|_| InvalidKey::Malformed)?;
-        let (repo, path) = text.split_once('\0').ok_or(InvalidKey::Malformed)?;
-        Self::new(RepoName::new(repo)?, path)
+        let end = bytes.iter().position(|byte| *byte == 0).ok_or(InvalidKey::Malformed)?;
+        Self::new(RepoName::new(&text[..end])?, &text[end + 1..])
     }
 
     /// The prefix that every key of `repo` starts with.
@@ -148,7 +149,8 @@ fn check_part(part: &str) -> Result<(), InvalidKey> {
     if part.len() > MAX_KEY_PART_BYTES {
         return Err(InvalidKey::TooLong { num_bytes: part.len() });
     }
-    if part.contains('\0') {
+    // each file of an answer comes here, and `contains` is slow for short texts
+    if part.bytes().fold(false, |any, byte| any | (byte == 0)) {
         return Err(InvalidKey::Nul);
     }
     Ok(())

@@ -19,11 +19,16 @@ pub(crate) enum Units {
 impl GramIndex {
     /// The units that satisfy `formula`.
     pub(crate) fn evaluate(&self, formula: &GramQuery) -> Result<Units> {
+        self.evaluate_up_to(formula, usize::MAX)
+    }
+
+    /// The same, for who has no use for more than `most`: it may end as soon as it has found more.
+    pub(crate) fn evaluate_up_to(&self, formula: &GramQuery, most: usize) -> Result<Units> {
         match formula {
             GramQuery::All => Ok(Units::All),
             GramQuery::None => Ok(Units::Some(Vec::new())),
-            GramQuery::Gram(_) => self.all_of(std::slice::from_ref(formula)),
-            GramQuery::And(members) => self.all_of(members),
+            GramQuery::Gram(_) => self.all_of(std::slice::from_ref(formula), most),
+            GramQuery::And(members) => self.all_of(members, most),
             GramQuery::Or(members) => self.one_of(members),
         }
     }
@@ -141,7 +146,7 @@ impl GramIndex {
     }
 
     /// Starts with the units of the rarest trigram, and removes those that lack another member. Disjunctions come last.
-    fn all_of(&self, members: &[GramQuery]) -> Result<Units> {
+    fn all_of(&self, members: &[GramQuery], most: usize) -> Result<Units> {
         let (mut lists, mut others) = (Vec::with_capacity(members.len()), Vec::new());
         for member in members.chunks(MAX_ANNOUNCED).inspect(|some| self.announce(some)).flatten() {
             match self.as_one_list(member)? {
@@ -150,10 +155,11 @@ impl GramIndex {
                 None => others.push(member),
             }
         }
+        let most = if others.is_empty() { most } else { usize::MAX };
         let mut found = match lists.is_empty() {
             true => Units::All,
             false => Units::Some(
-                intersection(lists).ok_or_else(|| self.corrupt("list cannot be decoded"))?,
+                intersection(lists, most).ok_or_else(|| self.corrupt("list cannot be decoded"))?,
             ),
         };
         for member in others {

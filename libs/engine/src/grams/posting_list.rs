@@ -10,6 +10,9 @@ const GROUP: usize = BitPacker4x::BLOCK_LEN;
 const PART: usize = 16;
 /// Bytes of one skip entry.
 const SKIP_BYTES: usize = 5;
+/// An intersection that may end early does so after one of so many steps, of at least so many units.
+const STEPS: usize = 8;
+const LEAST_STEP: usize = 2 * GROUP;
 
 /// Encodes strictly ascending `units`. Returns their number, with [`BITMAP`] set if the list is a bitmap.
 pub(super) fn encode(units: &[u32], num_units: u32, out: &mut Vec<u8>) -> u32 {
@@ -140,8 +143,9 @@ impl<'a> PostingList<'a> {
     }
 }
 
-/// The units that are in all lists. Bitmaps come before packed lists, since a look into one costs least.
-pub(super) fn intersection(mut lists: Vec<PostingList<'_>>) -> Option<Vec<u32>> {
+/// The units that are in all lists; or the first of them, if these are more than `most`. Bitmaps come before packed lists,
+/// since a look into one costs least.
+pub(super) fn intersection(mut lists: Vec<PostingList<'_>>, most: usize) -> Option<Vec<u32>> {
     lists.sort_by_key(PostingList::len);
     let (rarest, rest) = lists.split_first_mut()?;
     rest.sort_by_key(|list| !list.dense);
@@ -155,12 +159,29 @@ pub(super) fn intersection(mut lists: Vec<PostingList<'_>>) -> Option<Vec<u32>> 
         }
         PostingList { bytes: &bytes, ..*rarest }.decode()?
     };
-    for (i, list) in rest.iter().enumerate().skip(num_joined) {
-        let Some(first) = units.first() else { break };
-        rest.get(i + 1).inspect(|next| next.announce(*first));
-        list.retain(&mut units)?;
+    let rest = &rest[num_joined..];
+    if units.len() <= most {
+        return retain_in_all(rest, &mut units).map(|()| units);
     }
-    Some(units)
+    let mut found = Vec::new();
+    for step in units.chunks(units.len().div_ceil(STEPS).max(LEAST_STEP)) {
+        let mut step = step.to_vec();
+        retain_in_all(rest, &mut step)?;
+        found.append(&mut step);
+        if found.len() > most {
+            break;
+        }
+    }
+    Some(found)
+}
+
+fn retain_in_all(lists: &[PostingList<'_>], units: &mut Vec<u32>) -> Option<()> {
+    for (i, list) in lists.iter().enumerate() {
+        let Some(first) = units.first() else { break };
+        lists.get(i + 1).inspect(|next| next.announce(*first));
+        list.retain(units)?;
+    }
+    Some(())
 }
 
 fn decode_bitmap(bytes: &[u8], num_units: u32, units: &mut Vec<u32>) {
@@ -263,14 +284,17 @@ mod tests {
         }
 
         #[test]
-        fn bitmaps_and_packed_lists_are_intersected(steps in proptest::collection::vec(1u32..30, 1..5), num_units in 1u32..9_000) {
+        fn bitmaps_and_packed_lists_are_intersected(steps in proptest::collection::vec(1u32..30, 1..5), num_units in 1u32..9_000, most in 0usize..1_500) {
             let encoded: Vec<_> = steps.iter().map(|step| {
                 let (units, mut bytes): (Vec<_>, _) = ((0..num_units).filter(|it| it % step == 0 || it % 7 == 3 && *step < 9).collect(), Vec::new());
                 (encode(&units, num_units, &mut bytes), bytes, units)
             }).collect();
             let lists = encoded.iter().map(|it| PostingList::new(&it.1, it.0, num_units).unwrap());
             let expected = (0..num_units).filter(|unit| encoded.iter().all(|it| it.2.binary_search(unit).is_ok()));
-            prop_assert_eq!(intersection(lists.collect()).unwrap(), expected.collect::<Vec<_>>());
+            let expected: Vec<_> = expected.collect();
+            prop_assert_eq!(&intersection(lists.clone().collect(), usize::MAX).unwrap(), &expected);
+            let first = intersection(lists.collect(), most).unwrap();
+            prop_assert!(first == expected || first.len() > most && expected.starts_with(&first));
         }
 
         #[test]

@@ -155,7 +155,8 @@ impl DefinitionSearch<'_> {
             }
             _ => {}
         }
-        let Units::Some(runs) = symbols.grams.evaluate(&formula(words))? else { return Ok(false) };
+        let runs = symbols.grams.evaluate_up_to(&formula(words), max_runs)?;
+        let Units::Some(runs) = runs else { return Ok(false) };
         let is_few = runs.len() <= max_runs;
         let with_names = if is_few { self.scan(&runs, words, usize::MAX, found)? } else { None };
         if let Some(kept) = self.kept {

@@ -18,6 +18,8 @@ pub(super) struct Hit {
     /// The candidate's score before its text was read.
     pub(super) first_score: f32,
     pub(super) num_lines: u64,
+    /// The place of its key in its segment, whose keys are in order.
+    key: u32,
     /// `None` if matches are only counted.
     pub(super) file: Option<Box<FileHit>>,
 }
@@ -28,7 +30,9 @@ impl Hit {
         let place = |hit: &Self| (hit.candidate.part, hit.candidate.doc);
         let by_score = b.candidate.score.total_cmp(&a.candidate.score);
         let by_rank = a.candidate.rank.cmp(&b.candidate.rank).then(by_score);
-        by_rank.then_with(|| a.name().cmp(&b.name())).then_with(|| place(a).cmp(&place(b)))
+        let is_in_one = a.candidate.part == b.candidate.part;
+        let by_key = by_rank.then(if is_in_one { a.key.cmp(&b.key) } else { cmp::Ordering::Equal });
+        by_key.then_with(|| a.name().cmp(&b.name())).then_with(|| place(a).cmp(&place(b)))
     }
 
     /// The number of matched lines that are shown.
@@ -85,7 +89,8 @@ impl Search<'_> {
         let num_lines = all.lines.len() as u64;
         let first_score = candidate.score;
         if self.options.count_only {
-            return Ok(Some(Hit { candidate: *candidate, first_score, num_lines, file: None }));
+            let candidate = *candidate;
+            return Ok(Some(Hit { candidate, first_score, num_lines, key: 0, file: None }));
         }
         path_ranges.sort_unstable();
         path_ranges.dedup();
@@ -112,7 +117,8 @@ impl Search<'_> {
             file.signals.extend(added);
         }
         self.held.fetch_add(file.memory_bytes(), Ordering::Relaxed);
-        Ok(Some(Hit { candidate, first_score, num_lines, file: Some(Box::new(file)) }))
+        let (key, file) = (segment.docs.key(doc), Some(Box::new(file)));
+        Ok(Some(Hit { candidate, first_score, num_lines, key, file }))
     }
 
     fn file(

@@ -22,7 +22,10 @@ use std::{
 const BYTES_PER_THREAD: usize = 48 << 10;
 /// The most that a thread of the runtime writes and frees, while its other tasks wait.
 const BYTES_IN_TASK: usize = 512 << 10;
-const FILES_FREED_AT_ONCE: usize = 8;
+/// To free more takes longer than to wake the thread that a further task needs.
+const FILES_FREED_AT_ONCE: usize = 32;
+/// Bytes of a text that are checked and copied at once. Most lines have fewer.
+const CHUNK: usize = 64;
 static MAX_THREADS: LazyLock<usize> =
     LazyLock::new(|| std::thread::available_parallelism().map_or(2, usize::from).clamp(2, 4));
 
@@ -63,7 +66,7 @@ struct Part {
 
 impl Part {
     fn write(self, all: &[FileMatch]) -> Result<Vec<u8>, Fault> {
-        let mut json = Vec::with_capacity(self.num_bytes);
+        let mut json = Vec::with_capacity(self.num_bytes + CHUNK);
         json.extend_from_slice(if self.files.start == 0 { b"{\"files\":[" } else { b"," });
         write_files(&all[self.files], &mut json).map(|()| json)
     }
@@ -200,7 +203,7 @@ fn write_text(before: &[u8], text: &str, json: &mut Vec<u8>) {
     write_escaped(text.as_bytes(), text.len(), json);
 }
 
-/// Writes the first `len` bytes as a string. With more behind them, its end needs no steps of single bytes.
+/// Writes the first `len` bytes as a string. With more behind them, its end needs no padding.
 fn write_escaped(bytes: &[u8], len: usize, json: &mut Vec<u8>) {
     json.push(b'"');
     let mut at = 0;
@@ -210,20 +213,26 @@ fn write_escaped(bytes: &[u8], len: usize, json: &mut Vec<u8>) {
         write_first(br"\t\t\t\t\t\t\t\t", 2 * at, json);
     }
     loop {
-        while let Some(chunk) = bytes[at..].first_chunk() {
-            let num = num_plain(chunk).min(len - at);
-            write_first(chunk, num, json);
-            at += num;
-            if num < chunk.len() {
-                break;
+        let mut padded;
+        let chunk = match bytes[at..].first_chunk() {
+            Some(chunk) => chunk,
+            None => {
+                padded = [0; CHUNK];
+                padded[..bytes.len() - at].copy_from_slice(&bytes[at..]);
+                &padded
             }
+        };
+        let num = num_plain(chunk).min(len - at);
+        write_first(chunk, num, json);
+        at += num;
+        if num == CHUNK {
+            continue;
         }
         let Some(byte) = bytes[..len].get(at) else { return json.push(b'"') };
         at += 1;
         match *byte {
             b'\t' => json.extend_from_slice(b"\\t"),
             b'"' | b'\\' => json.extend_from_slice(&[b'\\', *byte]),
-            b' '.. => json.push(*byte),
             b'\r' => json.extend_from_slice(b"\\r"),
             b'\n' => json.extend_from_slice(b"\\n"),
             0x08 => json.extend_from_slice(b"\\b"),
@@ -233,16 +242,15 @@ fn write_escaped(bytes: &[u8], len: usize, json: &mut Vec<u8>) {
     }
 }
 
-/// The number of bytes at the beginning that need no escape.
+/// The number of bytes at the beginning that need no escape. Written so that it becomes vector instructions.
 #[inline(always)]
-fn num_plain(bytes: &[u8; 16]) -> usize {
-    const ONES: u128 = u128::MAX / 0xff;
-    let (bytes, each) = (u128::from_le_bytes(*bytes), |byte: u8| ONES * u128::from(byte));
-    // With its second bit turned, a quote comes right behind the control characters. A difference has the highest bit of
-    // the first byte that is less, and perhaps of later ones.
-    let controls_and_quotes = (bytes ^ each(2)).wrapping_sub(each(b' ' + 1));
-    let backslashes = (bytes ^ each(b'\\')).wrapping_sub(ONES);
-    ((controls_and_quotes | backslashes) & !bytes & each(0x80)).trailing_zeros() as usize / 8
+fn num_plain(bytes: &[u8; CHUNK]) -> usize {
+    let mut first = CHUNK as u8;
+    for (place, byte) in bytes.iter().enumerate() {
+        let is_plain = (*byte >= b' ') & (*byte != b'"') & (*byte != b'\\');
+        first = first.min(place as u8 | u8::from(is_plain).wrapping_neg());
+    }
+    first.into()
 }
 
 fn write_value(value: &impl Serialize, json: &mut Vec<u8>) -> Result<(), Fault> {
@@ -292,7 +300,7 @@ mod tests {
     }
 
     fn file() -> impl Strategy<Value = FileMatch> {
-        let text = || "\t{0,10}[\\x00-\\x7fé\u{2028}\u{1f600}]{0,6}[a-z ]{0,20}[\"\\\\\t !#]{0,3}";
+        let text = || "\t{0,10}[\\x00-\\x7fé\u{2028}\u{1f600}]{0,6}[a-z ]{0,140}[\"\\\\\t !#]{0,3}";
         let spans =
             || vec((0..120u32, any::<u32>()).prop_map(|(start, end)| Span { start, end }), 0..3);
         let line = ((prop_oneof![0..20_000u64, 0..1u64 << 32], any::<bool>()), text(), spans())
