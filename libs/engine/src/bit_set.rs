@@ -123,6 +123,29 @@ impl BitSet {
         self.words.iter_mut().zip(&other.words).for_each(|(word, other)| *word &= other);
     }
 
+    /// The same for bytes that have a bit for each number below the length, lowest first.
+    pub(crate) fn intersect_bytes(&mut self, bytes: &[u8]) {
+        let (whole, rest) = bytes.as_chunks();
+        let mut last = [0; 8];
+        last[..rest.len()].copy_from_slice(rest);
+        let (first, others) =
+            self.words.split_at_mut(whole.len().min(self.len.div_ceil(64) as usize));
+        first.iter_mut().zip(whole).for_each(|(word, other)| *word &= u64::from_le_bytes(*other));
+        others.iter_mut().take(1).for_each(|word| *word &= u64::from_le_bytes(last));
+    }
+
+    /// Each of `ends` is the last of a stretch of numbers. Returns those whose stretch has an element.
+    pub(crate) fn ends_of_stretches(&self, ends: &Self) -> Self {
+        let mut carry = false;
+        // Within a stretch all bits are set, so that to add an element carries one to its end, and no further.
+        let of_word = |(word, ends): (&u64, &u64)| {
+            let sum;
+            (sum, carry) = (word & !ends).carrying_add(!ends, carry);
+            (sum | word) & ends
+        };
+        Self { words: self.words.iter().zip(&ends.words).map(of_word).collect(), len: self.len }
+    }
+
     /// Adds the elements of `other`, which has the same length.
     pub(crate) fn union(&mut self, other: &Self) {
         self.words.iter_mut().zip(&other.words).for_each(|(word, other)| *word |= other);
@@ -166,6 +189,23 @@ mod tests {
             prop_assert_eq!(&set, &bits(numbers));
             prop_assert_eq!(set.to_vec(), set.iter().collect::<Vec<_>>());
             prop_assert_eq!(set.first_in(from..from + len), (from..from + len).find(|it| set.has(*it)));
+        }
+
+        #[test]
+        fn a_stretch_with_an_element_gives_its_end(
+            numbers in btree_set(0u32..200, 0..30), ends in btree_set(0u32..200, 0..60).prop_union(btree_set(0u32..200, 0..3)),
+        ) {
+            let expected = bits(numbers.iter().filter_map(|it| ends.range(it..).next().copied()));
+            prop_assert_eq!(bits(numbers).ends_of_stretches(&bits(ends)), expected);
+        }
+
+        #[test]
+        fn bytes_are_bits_from_the_lowest_on(bytes in proptest::collection::vec(any::<u8>(), 0..40), spare in 0u32..70) {
+            let len = (8 * bytes.len() as u32).saturating_sub(spare);
+            let mut set = BitSet::all(len);
+            set.intersect_bytes(&bytes);
+            let expected = (0..len).filter(|it| bytes[*it as usize / 8] >> (it % 8) & 1 == 1);
+            prop_assert_eq!(set.to_vec(), expected.collect::<Vec<_>>());
         }
 
         #[test]

@@ -15,6 +15,7 @@
 
 use crate::{
     EngineError, Result,
+    bit_set::BitSet,
     format::{BLOCK_BYTES, section, u32_at, u64_at},
     sections::{SectionWriter, Sections},
 };
@@ -82,6 +83,8 @@ pub(crate) struct Blocks {
     records: OwnedBytes,
     /// The document of each, side by side: a frequent word needs that of most.
     docs: Vec<u32>,
+    /// The last block of each document.
+    lasts: BitSet,
     num: u32,
 }
 
@@ -95,7 +98,10 @@ impl Blocks {
         }
         let num = u32::try_from(records.len() / RECORD_BYTES - 1).map_err(|_| bad("too many"))?;
         let doc_of = |block| u32_at(&records, block * RECORD_BYTES + 12).unwrap_or(u32::MAX);
-        let blocks = Self { docs: (0..num as usize).map(doc_of).collect(), records, num };
+        let docs: Vec<u32> = (0..num as usize).map(doc_of).collect();
+        let is_last = |block: &u32| docs.get(*block as usize + 1) != docs.get(*block as usize);
+        let lasts = BitSet::of_ascending(num, (0..num).filter(is_last));
+        let blocks = Self { docs, lasts, records, num };
         let docs_are_there = blocks.docs.iter().all(|doc| *doc < num_docs);
         let starts = (0..=num).map(|block| blocks.start(block));
         let fills = num == 0 || blocks.start(0) == 0;
@@ -129,6 +135,11 @@ impl Blocks {
     #[inline]
     pub(crate) fn doc(&self, block: u32) -> u32 {
         self.docs.get(block as usize).copied().unwrap_or(u32::MAX)
+    }
+
+    /// The documents of a set of blocks, ascending.
+    pub(crate) fn docs_of(&self, blocks: &BitSet) -> impl Iterator<Item = u32> {
+        blocks.ends_of_stretches(&self.lasts).to_vec().into_iter().map(|last| self.doc(last))
     }
 
     /// Where a block starts in the content. The one behind the last starts at its end.

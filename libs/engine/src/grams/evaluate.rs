@@ -4,7 +4,7 @@ use super::{
     GramIndex, MAX_ANNOUNCED,
     posting_list::{PostingList, intersection},
 };
-use crate::Result;
+use crate::{Result, bit_set::BitSet};
 use ax_query::grams::GramQuery;
 
 /// Units that may have a match.
@@ -46,6 +46,24 @@ impl GramIndex {
             }
             _ => self.evaluate(formula),
         }
+    }
+
+    /// The units that satisfy `formula`, if it asks for trigrams that are all so frequent that their lists are bitmaps.
+    pub(crate) fn evaluate_bitmaps(&self, formula: &GramQuery) -> Result<Option<BitSet>> {
+        let members = match formula {
+            GramQuery::And(members) => members,
+            other => std::slice::from_ref(other),
+        };
+        self.announce(members);
+        let mut bitmaps = Vec::new();
+        for member in members {
+            let list = self.as_one_list(member)?.flatten();
+            let Some(bitmap) = list.and_then(|it| it.bitmap()) else { return Ok(None) };
+            bitmaps.push(bitmap);
+        }
+        let mut units = BitSet::all(self.num_units);
+        bitmaps.into_iter().for_each(|bitmap| units.intersect_bytes(bitmap));
+        Ok(Some(units))
     }
 
     /// An upper bound of the number of units that satisfy `formula`, from the lengths of posting lists alone.

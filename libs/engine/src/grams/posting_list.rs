@@ -83,6 +83,11 @@ impl<'a> PostingList<'a> {
         self.count
     }
 
+    /// A bit for each unit, if it is stored so.
+    pub(super) fn bitmap(&self) -> Option<&'a [u8]> {
+        self.dense.then_some(self.bytes)
+    }
+
     /// Has the processor load what a look for `unit` reads first.
     fn announce(&self, unit: u32) {
         let (start, len) = if self.dense { (unit as usize / 8, 1) } else { (0, 256) };

@@ -16,7 +16,7 @@ use std::{
         atomic::{AtomicU64, Ordering},
     },
 };
-use tantivy::{InvertedIndexReader, Term, schema::IndexRecordOption};
+use tantivy::{InvertedIndexReader, Term, postings::TermInfo, schema::IndexRecordOption};
 
 /// Counts that took so many steps are kept. Few words are so frequent.
 const WORTH_KEEPING: u32 = 512;
@@ -69,14 +69,13 @@ impl Mask {
         &self,
         index: &InvertedIndexReader,
         term: &Term,
+        info: &TermInfo,
     ) -> std::io::Result<u32> {
         let key = [&[term.field().field_id() as u8], term.serialized_value_bytes()].concat();
         if let Some(Kept::Frequency(known)) = self.kept.get(&key) {
             return Ok(known);
         }
-        let Some(mut blocks) = index.read_block_postings(term, IndexRecordOption::Basic)? else {
-            return Ok(0);
-        };
+        let mut blocks = index.read_block_postings_from_terminfo(info, IndexRecordOption::Basic)?;
         let (num_all, mut num) = (blocks.doc_freq(), 0);
         if self.ranges.len() * DOCS_PER_RANGE < num_all as usize {
             for range in &self.ranges {

@@ -20,7 +20,7 @@ use crate::{
 };
 use lists::SeenRuns;
 use std::{ops::Range, sync::Arc};
-use tantivy::{TantivyError, Term, schema::Field};
+use tantivy::{TantivyError, Term, postings::TermInfo, schema::Field};
 
 /// What somebody may see of one segment. It does not depend on newer segments, and so lasts as long as its own.
 #[derive(Debug)]
@@ -113,6 +113,8 @@ impl Mask {
 
 /// What the ranking knows of a word in one field of a segment. Dead documents count.
 pub(crate) struct WordStatistics {
+    /// Where its postings are.
+    pub(crate) info: Option<TermInfo>,
     pub(crate) with_term: u64,
     pub(crate) num_docs: u64,
     pub(crate) num_tokens: u64,
@@ -122,14 +124,19 @@ impl LiveSegment {
     pub(crate) fn statistics(&self, term: &Term) -> Result<WordStatistics> {
         let index = &self.segment.words.field(term.field()).index;
         let all = self.segment.num_docs();
-        let with_term = match self.mask.as_deref() {
-            Some(mask) if mask.num_docs == 0 => Ok(0),
-            Some(mask) if mask.num_docs < all => mask.num_with(index, term),
-            _ => index.doc_freq(term),
+        let info = match self.mask.as_deref() {
+            Some(mask) if mask.num_docs == 0 => None,
+            _ => index.get_term_info(term).map_err(TantivyError::from)?,
+        };
+        let with_term = match (self.mask.as_deref(), &info) {
+            (_, None) => Ok(0),
+            (Some(mask), Some(info)) if mask.num_docs < all => mask.num_with(index, term, info),
+            (_, Some(info)) => Ok(info.doc_freq),
         };
         let with_term = with_term.map_err(TantivyError::from)?.into();
         let Some(mask) = &self.mask else {
             return Ok(WordStatistics {
+                info,
                 with_term,
                 num_docs: all,
                 num_tokens: index.total_num_tokens(),
@@ -137,6 +144,7 @@ impl LiveSegment {
         };
         let length = mask.lengths.iter().find(|(field, _)| *field == term.field());
         Ok(WordStatistics {
+            info,
             with_term,
             num_docs: mask.num_docs,
             num_tokens: length.map_or(0, |it| it.1),

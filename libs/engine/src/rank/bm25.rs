@@ -19,7 +19,7 @@ use crate::{
 use std::{borrow::Cow, cell::OnceCell};
 use tantivy::{
     DocSet, TERMINATED, TantivyError, Term,
-    postings::Postings,
+    postings::{Postings, TermInfo},
     schema::{Field, IndexRecordOption},
 };
 
@@ -51,7 +51,8 @@ struct Word {
 }
 
 struct FieldTerm {
-    term: Term,
+    /// Where its postings are in each part of the snapshot.
+    infos: Vec<Option<TermInfo>>,
     field: Field,
     weight: f32,
     average_len: f32,
@@ -112,15 +113,17 @@ impl Bm25Scorer {
         for (field, weight) in weights.into_iter().filter(|(_, weight)| *weight > 0.0) {
             let term = Term::from_field_text(field, word);
             let (mut with_term, mut docs, mut tokens) = (0u64, 0u64, 0u64);
+            let mut infos = Vec::with_capacity(snapshot.parts.len());
             for part in &snapshot.parts {
                 let of_part = part.statistics(&term)?;
                 with_term += of_part.with_term;
                 docs += of_part.num_docs;
                 tokens += of_part.num_tokens;
+                infos.push(of_part.info);
             }
             if with_term > 0 {
                 let average_len = (tokens as f32 / docs.max(1) as f32).max(1.0);
-                found.push(FieldTerm { term, field, weight, average_len });
+                found.push(FieldTerm { infos, field, weight, average_len });
             }
             (num_docs, most) = (docs, most.max(with_term));
         }
@@ -137,11 +140,11 @@ impl Bm25Scorer {
         Ok(())
     }
 
-    /// The fit of each of the ascending `docs` of a segment. `own` has for each the identifiers that name its repository.
-    /// If `stop` becomes due, some words are left out.
+    /// The fit of each of the ascending `docs` of a segment, which is the snapshot's `part`. `own` has for each the identifiers
+    /// that name its repository. If `stop` becomes due, some words are left out.
     pub(super) fn fits(
         &self,
-        segment: &Segment,
+        (part, segment): (usize, &Segment),
         docs: &[u32],
         own: &[Identifiers],
         stop: &Stop,
@@ -154,7 +157,9 @@ impl Bm25Scorer {
             }
             frequencies.fill(0.0);
             for field in &word.fields {
-                field.add_to(segment, &wanted, self.b, &mut frequencies)?;
+                if let Some(info) = &field.infos[part] {
+                    field.add_to(segment, info, &wanted, self.b, &mut frequencies)?;
+                }
             }
             for ((fit, frequency), own) in fits.iter_mut().zip(&frequencies).zip(own) {
                 let saturated = frequency / (self.k1 + frequency).max(f32::MIN_POSITIVE);
@@ -198,14 +203,12 @@ impl FieldTerm {
     fn add_to(
         &self,
         segment: &Segment,
+        info: &TermInfo,
         wanted: &Wanted<'_>,
         b: f32,
         frequencies: &mut [f32],
     ) -> Result<()> {
         let FieldReader { index, lengths } = segment.words.field(self.field);
-        let Some(info) = index.get_term_info(&self.term).map_err(TantivyError::from)? else {
-            return Ok(());
-        };
         let frequency = |doc: u32, count: u32| {
             let len = lengths.fieldnorm(doc) as f32;
             self.weight * count as f32 / (1.0 - b + b * len / self.average_len)
@@ -214,7 +217,7 @@ impl FieldTerm {
         let is_dense = num_wanted * DOCS_PER_SEEK >= segment.num_docs();
         if is_dense && num_wanted * POSTINGS_PER_SEEK >= info.doc_freq.into() {
             let places = wanted.places(segment.docs.num());
-            let blocks = index.read_block_postings_from_terminfo(&info, option);
+            let blocks = index.read_block_postings_from_terminfo(info, option);
             let mut blocks = blocks.map_err(TantivyError::from)?;
             while !blocks.docs().is_empty() {
                 for (doc, count) in blocks.docs().iter().zip(blocks.freqs()) {
@@ -226,7 +229,7 @@ impl FieldTerm {
             }
             return Ok(());
         }
-        let postings = index.read_postings_from_terminfo(&info, option);
+        let postings = index.read_postings_from_terminfo(info, option);
         let mut postings = postings.map_err(TantivyError::from)?;
         for (doc, sum) in wanted.docs.iter().zip(frequencies) {
             if postings.doc() < *doc && postings.seek(*doc) == TERMINATED {

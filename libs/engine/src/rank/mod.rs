@@ -44,6 +44,8 @@ pub(crate) struct Ranking<'a> {
 /// What the ranking needs to know of one segment.
 #[derive(Debug, Default)]
 pub(crate) struct RankingInputs {
+    /// Its place in the snapshot.
+    part: usize,
     /// The documents that define a name of the query, in order.
     definitions: Vec<Definition>,
     /// The candidates' repositories, by number.
@@ -64,8 +66,13 @@ impl<'a> Ranking<'a> {
         Ok(Self { parameters, asked, bm25, size, today: *today, no_cache: *no_cache })
     }
 
-    /// Looks up what the scores of some documents of a segment need.
-    pub(crate) fn look_up(&self, part: &LiveSegment, docs: &BitSet) -> Result<RankingInputs> {
+    /// Looks up what the scores of some documents of the snapshot's part with this `number` need.
+    pub(crate) fn look_up(
+        &self,
+        number: usize,
+        part: &LiveSegment,
+        docs: &BitSet,
+    ) -> Result<RankingInputs> {
         let (asked, parameters) = (&self.asked, self.parameters);
         let max_runs = definitions::most_runs(definitions::size_of(part), self.size);
         let repositories = prior::repositories(part, docs, asked);
@@ -79,7 +86,7 @@ impl<'a> Ranking<'a> {
             kept: (!self.no_cache).then_some(&part.segment.symbols.kept),
         };
         let definitions = if parameters.definition == 0.0 { Vec::new() } else { search.find()? };
-        Ok(RankingInputs { definitions, repositories })
+        Ok(RankingInputs { part: number, definitions, repositories })
     }
 
     /// The signals whose sum is the score of a document.
@@ -89,7 +96,8 @@ impl<'a> Ranking<'a> {
         doc: u32,
         inputs: &RankingInputs,
     ) -> Result<Vec<Signal>> {
-        let fit = self.bm25.fits(segment, &[doc], &[inputs.own(segment, doc)], &Stop::never())?[0];
+        let own = [inputs.own(segment, doc)];
+        let fit = self.bm25.fits((inputs.part, segment), &[doc], &own, &Stop::never())?[0];
         let share = inputs.definition(doc).map_or(0.0, |it| it.share);
         let mut signals = vec![
             Signal { name: "words", value: self.parameters.words * fit },
@@ -135,7 +143,7 @@ impl<'a> Ranking<'a> {
             true => docs.iter().map(|doc| inputs.own(segment, *doc)).collect(),
             false => vec![0; docs.len()],
         };
-        let mut scores = self.bm25.fits(segment, docs, &own, stop)?;
+        let mut scores = self.bm25.fits((inputs.part, segment), docs, &own, stop)?;
         let gain = |it: &Definition| {
             let place = docs.binary_search(&it.doc).ok()?;
             Some((place, self.of_definition(it.share, scores[place])))

@@ -1,7 +1,7 @@
 //! Chooses the documents of a segment that may match, by filters and trigrams alone.
 
 use super::{
-    compile::{Plan, PlanNode, RepoAtom},
+    compile::{Plan, PlanNode, RepoAtom, TextAtom},
     finder::FinderCache,
     stop_poller::StopPoller,
 };
@@ -276,30 +276,14 @@ impl CandidateSelector<'_> {
     }
 
     fn choose_text(&mut self, i: usize, within: &BitSet) -> Result<Found> {
-        let (segment, atom) = (&self.part.segment, &self.plan.texts[i]);
+        let atom = &self.plan.texts[i];
         if self.is_read_sooner(within, &atom.grams)? {
             self.this.texts[i] = TextCandidates::default();
             return Ok(Found { docs: within.clone(), exact: false });
         }
-        let (num_docs, mut found) = (segment.docs.num(), TextCandidates::default());
-        let units = if atom.multi_line {
-            self.part.docs_with(&atom.grams)?
-        } else if atom.grams == GramQuery::All && atom.finder.needs_non_ascii() {
-            segment.blocks_outside_ascii()?
-        } else {
-            self.part.blocks_with(&atom.grams)?
-        };
-        let mut docs = match units {
-            Units::All => within.clone(),
-            Units::Some(docs) if atom.multi_line => {
-                found.units.insert(BitSet::of_ascending(num_docs, docs)).clone()
-            }
-            Units::Some(blocks) => {
-                let len = blocks.last().map_or(0, |last| last + 1);
-                found.units = Some(BitSet::of_ascending(len, blocks.iter().copied()));
-                BitSet::of_ascending(num_docs, blocks.iter().map(|it| segment.blocks.doc(*it)))
-            }
-        };
+        let (units, docs) = self.units_with(atom)?.unzip();
+        let mut found = TextCandidates { units, paths: None };
+        let mut docs = docs.unwrap_or_else(|| within.clone());
         if atom.in_path {
             found.paths = self.paths_with(&atom.grams)?;
             docs.union(found.paths.as_ref().unwrap_or(within));
@@ -310,6 +294,30 @@ impl CandidateSelector<'_> {
         let is_kept = self.block_bytes <= MAX_BLOCK_BYTES;
         self.this.texts[i] = if is_kept { found } else { TextCandidates::default() };
         Ok(Found { docs, exact: false })
+    }
+
+    /// The units in which a pattern may match, and their documents; `None` if it may anywhere.
+    fn units_with(&self, atom: &TextAtom) -> Result<Option<(BitSet, BitSet)>> {
+        let (segment, num_docs) = (&self.part.segment, self.part.segment.docs.num());
+        let units = if atom.multi_line {
+            self.part.docs_with(&atom.grams)?
+        } else if atom.grams == GramQuery::All && atom.finder.needs_non_ascii() {
+            segment.blocks_outside_ascii()?
+        } else if self.part.mask.is_none()
+            && let Some(blocks) = segment.content_grams.evaluate_bitmaps(&atom.grams)?
+        {
+            let docs = BitSet::of_ascending(num_docs, segment.blocks.docs_of(&blocks));
+            return Ok(Some((blocks, docs)));
+        } else {
+            self.part.blocks_with(&atom.grams)?
+        };
+        let Units::Some(units) = units else { return Ok(None) };
+        if atom.multi_line {
+            let docs = BitSet::of_ascending(num_docs, units);
+            return Ok(Some((docs.clone(), docs)));
+        }
+        let docs = BitSet::of_ascending(num_docs, units.iter().map(|it| segment.blocks.doc(*it)));
+        Ok(Some((BitSet::of_ascending(units.last().map_or(0, |last| last + 1), units), docs)))
     }
 
     /// Whether to read all of `within` takes less time than to read the posting lists.

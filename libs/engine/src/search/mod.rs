@@ -170,9 +170,9 @@ impl Snapshot {
 impl<'a> Search<'a> {
     /// Chooses and scores the candidates of all parts.
     fn choose(&mut self) -> Result<Queue> {
-        let parts = &self.snapshot.parts;
+        let num = self.snapshot.parts.len();
         // the newest first: they are the smallest, and show whether the others are worth more threads
-        let chosen = CORES.share(parts.len(), |i| self.choose_in(&parts[parts.len() - 1 - i]))?;
+        let chosen = CORES.share(num, |i| self.choose_in(num - 1 - i))?;
         let scored;
         (self.parts, scored) = chosen.into_iter().rev().map_while(|chosen| chosen).unzip();
         Ok(match self.options {
@@ -187,10 +187,11 @@ impl<'a> Search<'a> {
     }
 
     /// Chooses the candidates of one part; `None` if the search is stopped.
-    fn choose_in(&self, part: &LiveSegment) -> Result<Option<(SegmentPlan, Scored)>> {
+    fn choose_in(&self, number: usize) -> Result<Option<(SegmentPlan, Scored)>> {
         if self.is_stopped() {
             return Ok(None);
         }
+        let part = &self.snapshot.parts[number];
         let (mut plan, chosen) =
             SegmentPlan::new(self.plan, part, self.stop, self.options.explain)?;
         let docs = if chosen.is_empty() { Vec::new() } else { chosen.to_vec() };
@@ -198,7 +199,7 @@ impl<'a> Search<'a> {
             vec![0.0; docs.len()]
         } else {
             let ranking = self.ranking()?;
-            plan.ranking_inputs = ranking.look_up(part, &chosen)?;
+            plan.ranking_inputs = ranking.look_up(number, part, &chosen)?;
             ranking.score(&part.segment, &docs, &plan.ranking_inputs, self.stop)?
         };
         Ok(Some((plan, Scored { docs, scores })))

@@ -153,3 +153,21 @@ fn large_texts_of_many_blocks_agree() {
         agrees(&[text.clone().into_bytes(), b"abab 39".to_vec()], query).unwrap();
     }
 }
+
+/// The lists of `often` are bitmaps, those of `seldom` are not.
+#[test]
+fn words_in_single_blocks_of_many_texts_agree() {
+    let text = |doc: usize| {
+        let line = |i: usize| match (i + 7 * doc) % 311 {
+            0 if doc % 3 > 0 => "often\n".to_owned(),
+            9 if doc == 21 => "seldom\n".to_owned(),
+            _ => format!("{}\n", "-".repeat(99)),
+        };
+        (0..doc % 5 * doc * 9).map(line).collect::<String>().into_bytes()
+    };
+    let texts: Vec<_> = (0..40).map(text).collect();
+    assert!(texts.concat().len() > 128 * (8 << 10), "blocks for several words of bits");
+    for query in ["content:often", "content:seldom", "content:---"] {
+        agrees(&texts, query).unwrap();
+    }
+}
