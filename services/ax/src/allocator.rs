@@ -9,7 +9,7 @@ static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 /// The settings that jemalloc starts with; the variable `MALLOC_CONF` can change them.
 ///
-/// A live heap profile needs samples from the start: one allocation per MiB, with its stack (docs/perf.md has
+/// A live heap profile needs samples from the start: one allocation per 4 MiB, with its stack (docs/perf.md has
 /// what that costs). Freed pages go back to the system after a second.
 ///
 /// Rejected: `JEMALLOC_SYS_WITH_MALLOC_CONF` in `.cargo/config.toml`, which `cargo install --git` does not read.
@@ -21,7 +21,7 @@ static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 #[allow(unsafe_code)]
 #[unsafe(export_name = "malloc_conf")]
 static SETTINGS: AtomicPtr<c_char> = AtomicPtr::new(
-    c"prof:true,prof_active:true,lg_prof_sample:20,background_thread:true,\
+    c"prof:true,prof_active:true,lg_prof_sample:22,background_thread:true,\
       dirty_decay_ms:1000,muzzy_decay_ms:0"
         .as_ptr()
         .cast_mut(),
@@ -37,6 +37,6 @@ mod tests {
         let control = PROF_CTL.as_ref().expect("the allocator has read the settings");
         let control = control.blocking_lock();
         assert!(control.activated());
-        assert_eq!(control.lg_sample(), 20);
+        assert_eq!(control.lg_sample(), 22);
     }
 }

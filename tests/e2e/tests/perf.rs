@@ -32,7 +32,7 @@ impl Setup {
         repo.commit("first").await?;
         let log = folder.path().join("logs/queries.jsonl");
         let log = log.to_str().context("a temporary folder is UTF-8")?;
-        // The heap of sixty files is small: of an allocation per MiB there is often none to show.
+        // The heap of sixty files is small: of an allocation per 4 MiB there is often none to show.
         let sampled = ("MALLOC_CONF", "lg_prof_sample:12");
         let variables = [("AX_QUERY_LOG__PATH", log), ("AX_QUERY_LOG__LIVE", "true"), sampled];
         let data = folder.path().join("data");

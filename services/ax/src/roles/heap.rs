@@ -1,6 +1,6 @@
 //! `/debug/heap`: which functions hold the memory of this process, for `ax perf inspect --heap`.
 //!
-//! jemalloc keeps the stack of one allocation per MiB for as long as the allocation lives. A profile at any time
+//! jemalloc keeps the stack of one allocation per 4 MiB for as long as the allocation lives. A profile at any time
 //! shows what is held then, whenever it was allocated. Rejected: counting in a wrapper around the allocator, which
 //! knows how much is held, but not by whom.
 
