@@ -159,7 +159,7 @@ fn large_texts_of_many_blocks_agree() {
 fn words_in_single_blocks_of_many_texts_agree() {
     let text = |doc: usize| {
         let line = |i: usize| match (i + 7 * doc) % 311 {
-            0 if doc % 3 > 0 => "often\n".to_owned(),
+            0 if doc % 3 < 2 => "often\n".to_owned(),
             9 if doc == 21 => "seldom\n".to_owned(),
             _ => format!("{}\n", "-".repeat(99)),
         };
