@@ -1,6 +1,6 @@
 //! Threads for short work that somebody waits for.
 //!
-//! The thread that was idle last takes the next job. tokio takes the one that has been idle longest, so that jobs go round
+//! The thread that fell asleep last takes the next job. tokio takes the one that has been idle longest, so that jobs go round
 //! all its threads: each begins with cold caches, and often on the core of another while the next core is idle.
 //!
 //! A thread that is not asleep yet comes after all others. As a rule, whom it woke with its result has taken its core, and
@@ -102,7 +102,9 @@ mod tests {
     }
 
     fn asleep(threads: &WarmThreads, id: ThreadId) -> ThreadId {
+        let deadline = std::time::Instant::now() + Duration::from_secs(60);
         while !threads.idle().iter().any(|it| it.id == id && it.is_asleep) {
+            assert!(std::time::Instant::now() < deadline, "{id:?} does not fall asleep");
             thread::yield_now();
         }
         id
