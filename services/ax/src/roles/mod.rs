@@ -8,8 +8,6 @@ mod data_folder;
 mod deferred_coordination;
 pub mod heap;
 mod history;
-#[cfg(target_os = "linux")]
-mod huge_pages;
 pub mod indexer;
 pub mod ingest;
 mod kafka;

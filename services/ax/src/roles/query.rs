@@ -166,8 +166,6 @@ async fn start(
     (open, history): (ChangeLogOpener, Option<Arc<dyn History>>),
     shutdown: &CancellationToken,
 ) -> Result<QueryNode, Fault> {
-    #[cfg(target_os = "linux")]
-    super::huge_pages::request();
     let admin = ClusterAdmin::new(cluster.clone(), store.clone(), open);
     let metrics = telemetry.metrics();
     let deps = Deps {
