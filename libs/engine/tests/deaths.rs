@@ -1,5 +1,7 @@
 //! Runs the most expensive queries over the most expensive documents. Each ends soon after its deadline, in bounded
 //! memory, with a complete result, a result that is marked as incomplete, or an error with a code.
+//!
+//! This is a separate test program because it measures the peak memory and the CPU time of its process.
 #![allow(clippy::unwrap_used, clippy::print_stdout)] // test support: the lint knows test functions only
 
 #[path = "all/common/mod.rs"]

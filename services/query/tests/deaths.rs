@@ -1,5 +1,8 @@
 //! Queries of death through a query node. Each gets its answer soon after its deadline: complete, partial or
 //! an error. Light queries do not wait for them.
+//!
+//! This is a separate test program because it measures the CPU time of its process, and because it fills the
+//! engine's queue for long searches, which all nodes in a process share.
 #![allow(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
 
 #[path = "../../../tests/deaths/queries.rs"]

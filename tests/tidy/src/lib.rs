@@ -12,6 +12,7 @@ mod metrics;
 mod proto;
 mod rules;
 mod rust;
+mod targets;
 mod tree;
 
 pub use catalogue::{catalogue_and_code_agree, mentioned_codes_exist};
@@ -25,6 +26,7 @@ pub use rules::{
     no_sleep_in_tests, no_unwrap,
 };
 pub use rust::Rust;
+pub use targets::disabled_targets_have_no_tests;
 pub use tree::{File, Tree};
 
 /// What is wrong, where, and what to do.

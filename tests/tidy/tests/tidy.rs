@@ -3,9 +3,9 @@
 use ax_tidy::{
     Complaints, Manifest, Tree, builds_are_alike_everywhere, catalogue_and_code_agree,
     commands_do_not_know_their_list, contracts_are_commented, coordination_knows_no_nouns,
-    dependencies_point_down, every_crate_is_described, files_are_short, mentioned_codes_exist,
-    metrics_are_documented, modules_are_in_their_folders, no_loose_ends, no_machine_paths,
-    no_sleep_in_tests, no_unwrap,
+    dependencies_point_down, disabled_targets_have_no_tests, every_crate_is_described,
+    files_are_short, mentioned_codes_exist, metrics_are_documented, modules_are_in_their_folders,
+    no_loose_ends, no_machine_paths, no_sleep_in_tests, no_unwrap,
 };
 
 const CODES: &str = "libs/model/src/error.rs";
@@ -60,6 +60,11 @@ fn a_build_is_alike_wherever_it_runs() {
 #[test]
 fn crates_depend_downwards() {
     check(|tree| dependencies_point_down(&Manifest::read_all(&tree.files).unwrap()));
+}
+
+#[test]
+fn no_test_is_disabled_by_a_manifest() {
+    check(|tree| disabled_targets_have_no_tests(&tree.files).unwrap());
 }
 
 #[test]

@@ -5,6 +5,7 @@ mod backends;
 mod brokers;
 mod cases;
 mod crashes;
+mod faults;
 mod secure;
 mod support;
 

@@ -1,4 +1,5 @@
-//! Tests of the engine's public interface. Tests that measure or take long are in programs of their own.
+//! Tests of the engine's public interface. Only `deaths.rs` is a separate test program, because it
+//! needs its own process.
 #![allow(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
 
 mod atoms;
@@ -13,6 +14,7 @@ mod kept_inputs;
 mod mask;
 mod navigate;
 mod oracle;
+mod random_regexes;
 mod ranking;
 mod repository_facts;
 mod reuse;

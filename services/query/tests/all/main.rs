@@ -1,5 +1,5 @@
-//! Tests of the query node through its public interface. Queries of death have a program of their own, since
-//! they measure times.
+//! Tests of the query node through its public interface. Only `deaths.rs` is a separate test
+//! program, because it needs its own process.
 #![allow(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
 
 mod alone;
@@ -13,6 +13,7 @@ mod members;
 mod navigate;
 mod nodes;
 mod page;
+mod permissions;
 mod ranking;
 mod readers;
 mod rebuilding;

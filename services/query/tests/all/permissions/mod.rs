@@ -1,14 +1,13 @@
 //! Who gets in, and that nobody learns anything of what they may not read. People are named by a proxy's headers.
-#![cfg(test)]
+#![allow(clippy::print_stdout, reason = "helper functions print measurements")]
 
 mod callers;
 mod cost;
 mod nodes;
-#[path = "../all/support/mod.rs"]
-mod support;
 mod twins;
 mod world;
 
+use crate::support::{self, Corpus, Got, eventually, get, send};
 use ax_cluster::{Cluster, Registration};
 use ax_coordination::{
     Expect,
@@ -20,7 +19,6 @@ use axum::{body::Body, extract::ConnectInfo};
 use http::{Request, request::Builder};
 use serde_json::Value;
 use std::{net::SocketAddr, sync::Arc};
-use support::{Corpus, Got, eventually, get, send};
 
 const TOKEN: &str = "the-admin-token-of-these-tests";
 const ADMIN: Who<'static> = Who::Bearer(TOKEN);

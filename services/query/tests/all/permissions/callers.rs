@@ -1,6 +1,7 @@
 //! Roles, keys, rates, forms and the audit log, on one node.
 
-use crate::{support::*, *};
+use super::*;
+use crate::support::*;
 use ax_proto::access::ApiKey;
 use serde_json::json;
 

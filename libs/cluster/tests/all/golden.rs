@@ -20,7 +20,7 @@ fn branch(commit: &str, tree: &str) -> BranchPosition {
 #[test]
 fn the_shape_of_the_cluster() {
     check(
-        include_bytes!("../testdata/shape-v1.pb"),
+        include_bytes!("../../testdata/shape-v1.pb"),
         Shape { id: "c1".into(), generation: 1, shards: 16 },
     );
 }
@@ -28,7 +28,7 @@ fn the_shape_of_the_cluster() {
 #[test]
 fn a_member() {
     check(
-        include_bytes!("../testdata/member-v1.pb"),
+        include_bytes!("../../testdata/member-v1.pb"),
         Member {
             id: "indexer-1".into(),
             role: Role::Indexer.into(),
@@ -46,7 +46,7 @@ fn a_member() {
 #[test]
 fn an_assignment() {
     check(
-        include_bytes!("../testdata/assignment-v1.pb"),
+        include_bytes!("../../testdata/assignment-v1.pb"),
         Assignment { shard: 7, indexer: "indexer-1".into(), epoch: 3, term: 9 },
     );
 }
@@ -54,7 +54,7 @@ fn an_assignment() {
 #[test]
 fn a_registration() {
     check(
-        include_bytes!("../testdata/registration-v1.pb"),
+        include_bytes!("../../testdata/registration-v1.pb"),
         Registration {
             in_doubt: false,
             name: "acme/api".into(),
@@ -76,7 +76,7 @@ fn a_registration() {
 #[test]
 fn a_request_for_a_rebuild() {
     check(
-        include_bytes!("../testdata/rebuild-request-v1.pb"),
+        include_bytes!("../../testdata/rebuild-request-v1.pb"),
         RebuildRequest { shard: 7, number: 2, at_ms: 1_700_000_000_000 },
     );
 }
@@ -113,5 +113,5 @@ fn how_far_a_repository_was_read() {
     }
     meant.unreadable[0].path = b"a".to_vec().into();
     meant.unreadable[0].blob = vec![1, 2].into();
-    check(include_bytes!("../testdata/ingest-checkpoint-v1.pb"), meant);
+    check(include_bytes!("../../testdata/ingest-checkpoint-v1.pb"), meant);
 }

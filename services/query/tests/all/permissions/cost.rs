@@ -1,6 +1,7 @@
 //! What permissions add to the time of a search. `AX_REPOSITORIES=100000` makes a measurement of it.
 
-use crate::{support::*, *};
+use super::*;
+use crate::support::*;
 use futures::StreamExt as _;
 use rand::{Rng as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;

@@ -1,7 +1,5 @@
 //! A drain leaves somebody to do the work.
 
-#![allow(clippy::unwrap_used)] // the lint spares test functions, and not the helpers they share
-
 use ax_cluster::{Cluster, LEVEL, Lock, Member, Role};
 use ax_coordination::{
     Expect, LeaseKeeper,

@@ -1,7 +1,5 @@
 //! Tables on an etcd whose data was replaced: by an older backup, or by nothing.
 
-#![allow(clippy::unwrap_used)] // the lint spares test functions, and not the helpers they share
-
 use anyhow::ensure;
 use ax_cluster::{Cluster, Registration, Table};
 use ax_coordination::{

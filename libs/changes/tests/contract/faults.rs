@@ -1,6 +1,6 @@
-//! The embedded log against `kill -9` and a full disk. Both need a process of their own, so this
-//! program is test and victim in one, without the standard test runner.
-#![allow(clippy::print_stdout)] // it is a test, which the lint recognises only under the test runner
+//! The embedded log survives `kill -9` and a full disk. Each test starts this test program again as a child
+//! process, and selects one of the ignored `child_` functions in it.
+#![allow(clippy::print_stdout, reason = "the child processes report their progress on stdout")]
 
 use anyhow::{Context as _, Result, bail, ensure};
 use ax_changes::embedded::{EmbeddedConfig, EmbeddedLog};
@@ -10,7 +10,7 @@ use ax_model::{Offset, ShardId};
 use bytes::Bytes;
 use std::collections::BTreeMap;
 use std::io::Write as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,22 +19,29 @@ const PARTITIONS: u32 = 2;
 /// Size of file at which the disk of the second test is full, in KiB.
 const FULL_KIB: u64 = 8 << 10;
 
-fn main() -> Result<()> {
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
-    let args: Vec<String> = std::env::args().collect();
-    match args.iter().map(String::as_str).collect::<Vec<_>>().as_slice() {
-        [_, "append-for-ever", path] => runtime.block_on(append_for_ever(Path::new(path))),
-        [_, "fill", path] => runtime.block_on(fill(Path::new(path))),
-        // Whatever the test runner passes: a list of tests is not what it can be given.
-        [_, rest @ ..] if rest.contains(&"--list") => Ok(()),
-        _ => runtime.block_on(async {
-            killed_in_the_middle_of_appends().await.context("killed in the middle of appends")?;
-            println!("killed in the middle of appends ... ok");
-            goes_on_after_a_full_disk().await.context("goes on after a full disk")?;
-            println!("goes on after a full disk ... ok");
-            Ok(())
-        }),
-    }
+/// The environment variable that gives a child process the path of its log.
+const LOG_PATH: &str = "AX_TEST_LOG_PATH";
+
+/// The arguments that make this test program run only the ignored function `name`.
+fn child_args(name: &str) -> [&str; 4] {
+    ["--ignored", "--exact", name, "--nocapture"]
+}
+
+fn child_log_path() -> Result<PathBuf> {
+    let path = std::env::var_os(LOG_PATH);
+    Ok(path.with_context(|| format!("{LOG_PATH} is not set: another test starts this one"))?.into())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "child process of killed_in_the_middle_of_appends"]
+async fn child_that_appends() -> Result<()> {
+    append_for_ever(&child_log_path()?).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "child process of goes_on_after_a_full_disk"]
+async fn child_that_fills_the_disk() -> Result<()> {
+    fill(&child_log_path()?).await
 }
 
 fn config(path: &Path) -> EmbeddedConfig {
@@ -92,11 +99,14 @@ async fn append_for_ever(path: &Path) -> Result<()> {
     Ok(())
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn killed_in_the_middle_of_appends() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let path = folder.path().join("changes.log");
-    let spec = Spec::new("appender", std::env::current_exe()?);
-    let mut victim = Process::spawn(spec.arg("append-for-ever").arg(&path))?;
+    let spec = Spec::new("appender", std::env::current_exe()?)
+        .args(child_args("faults::child_that_appends"))
+        .env(LOG_PATH, &path);
+    let mut victim = Process::spawn(spec)?;
     let mut log_id = String::new();
     let mut acknowledged = String::new();
     for round in 1..=5 {
@@ -203,16 +213,22 @@ fn make_room() -> Result<()> {
     Ok(setrlimit(Resource::RLIMIT_FSIZE, most, most)?)
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn goes_on_after_a_full_disk() -> Result<()> {
     let folder = tempfile::tempdir()?;
     let path = folder.path().join("changes.log");
     // The signal that comes with the limit is ignored, so that the write fails as on a full disk.
-    let script = format!("trap '' XFSZ; ulimit -S -f {FULL_KIB}; exec \"$0\" fill \"$1\"");
-    let spec = Spec::new("filler", "bash").arg("-c").arg(script);
-    let mut filler = Process::spawn(spec.arg(std::env::current_exe()?).arg(&path))?;
+    let script = format!("trap '' XFSZ; ulimit -S -f {FULL_KIB}; exec \"$0\" \"$@\"");
+    let spec = Spec::new("filler", "bash")
+        .arg("-c")
+        .arg(script)
+        .arg(std::env::current_exe()?)
+        .args(child_args("faults::child_that_fills_the_disk"))
+        .env(LOG_PATH, &path);
+    let mut filler = Process::spawn(spec)?;
     let status = filler.wait_exit(LONG).await?;
     let output = filler.log()?;
-    if !status.success() || !output.ends_with("done\n") {
+    if !status.success() || !output.contains("\ndone\n") {
         bail!("{status}: {}", filler.log_tail());
     }
     let log = EmbeddedLog::open(config(&path)).await?;

@@ -1,6 +1,7 @@
 //! Permissions between nodes.
 
-use crate::{support::*, *};
+use super::*;
+use crate::support::*;
 use ax_proto::search::{
     FileRequest, FileResponse, LeafRequest, ListRequest, ListResponse, NavigateResponse,
     SearchRequest, leaf_client::LeafClient, search_client::SearchClient,

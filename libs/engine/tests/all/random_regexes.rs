@@ -4,15 +4,11 @@
 //! The expressions are generated as trees, so that each has two spellings: the one of the query, and the one with the
 //! same meaning for the `regex` crate (in a query, a pattern that does not name the newline cannot match it). Texts
 //! consist of matches of the trees. Everything depends on a seed, which is printed.
-#![allow(clippy::unwrap_used)] // test support: the lint knows test functions only
 
-#[path = "all/common/mod.rs"]
-mod common;
-
+use crate::common::{search, search_with, snapshot_of};
 use ax_engine::{FileHit, SearchOptions, Snapshot};
 use ax_query::grams::{GramLimits, plan};
 use ax_query::{Atom, Expr, Limits};
-use common::{search, search_with, snapshot_of};
 use regex::bytes::{Regex, RegexBuilder};
 use std::collections::{BTreeMap, HashSet};
 

@@ -1,7 +1,8 @@
 //! Random repositories, grants and questions. All repositories draw on the same few words, so that hidden ones would
 //! change counts, statistics and suggestions if they could.
 
-use crate::{Site, support::*};
+use super::Site;
+use crate::support::*;
 use ax_cluster::{IngestProgress, Registration, RepositoryFacts};
 use ax_model::{BranchHead, Code, Fault, SkipReason};
 use ax_proto::{

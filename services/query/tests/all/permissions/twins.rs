@@ -1,11 +1,11 @@
 //! Every answer is byte for byte that of a cluster without the forbidden repositories, apart from times.
 //! `AX_CASES=1000000` makes a measurement of it, and `AX_SEED` draws other cases.
 
-use crate::{
+use super::{
     ADMIN, Site, Who, ask, ready, size,
-    support::{eventually, text},
     world::{Dice, HOST, Past, Reader, Repo, World, site_of},
 };
+use crate::support::{eventually, text};
 use ax_cluster::Member;
 use ax_proto::access::{ApiKey, HostAccount, Person};
 use ax_query_node::{Deps, QueryNode, access::CodeHostSection, hedge::HedgeRule};
