@@ -22,7 +22,7 @@ fn a_seed_gives_the_same_trace_again() {
 
 /// One for each kind of check, of those that most seeds find. `make planted` has all.
 #[test]
-#[cfg(debug_assertions)]
+#[cfg_attr(not(debug_assertions), ignore = "only debug builds contain the planted bugs")]
 fn planted_bugs_are_found() {
     simulate("planted no-boundary resume-at-end token-ignored results-outlive watch-given-up");
 }

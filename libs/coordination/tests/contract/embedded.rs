@@ -21,7 +21,8 @@ const DIR: &str = "AX_TEST_CRASH_DIR";
 /// Bytes of each value that the child writes; without it, one.
 const VALUE_BYTES: &str = "AX_TEST_CRASH_VALUE_BYTES";
 
-const CHILD_ARGS: [&str; 3] = ["--exact", "embedded::child_that_writes", "--nocapture"];
+const CHILD_ARGS: [&str; 4] =
+    ["--ignored", "--exact", "embedded::child_that_writes", "--nocapture"];
 
 /// Tasks that write in the child.
 const WRITERS: u32 = 8;
@@ -117,10 +118,10 @@ fn read_acknowledged(log: &str, acknowledged: &mut BTreeMap<String, Revision>) {
     }
 }
 
-/// Not a test by itself: the process that the tests above kill or starve.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "child process of the crash test and the full-disk test"]
 async fn child_that_writes() {
-    let Some(dir) = std::env::var_os(DIR) else { return };
+    let dir = std::env::var_os(DIR).expect("the parent test sets the data directory");
     let num_bytes =
         std::env::var_os(VALUE_BYTES).map_or(1, |n| n.to_str().unwrap().parse().unwrap());
     let value = Bytes::from(vec![7; num_bytes]);

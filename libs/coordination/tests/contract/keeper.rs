@@ -100,7 +100,7 @@ async fn a_process_that_is_woken_knows_that_its_lease_is_lost() {
     let server = Etcd::start().await.unwrap();
     let store = EtcdStore::connect(holder_config(server.endpoint())).await.unwrap();
     let spec = Spec::new("lease holder", std::env::current_exe().unwrap())
-        .args(["--exact", "keeper::child_that_holds_a_lease", "--nocapture"])
+        .args(["--ignored", "--exact", "keeper::child_that_holds_a_lease", "--nocapture"])
         .env(ENDPOINT, server.endpoint());
     let mut holder = Process::spawn(spec).unwrap();
     holder.wait_for_log("holding", LONG).await.unwrap();
@@ -126,10 +126,10 @@ fn holder_config(endpoint: &str) -> EtcdConfig {
     }
 }
 
-/// Not a test by itself: the process of the test above.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "child process of a_process_that_is_woken_knows_that_its_lease_is_lost"]
 async fn child_that_holds_a_lease() {
-    let Some(endpoint) = std::env::var_os(ENDPOINT) else { return };
+    let endpoint = std::env::var_os(ENDPOINT).expect("the parent test sets the endpoint");
     let config = holder_config(endpoint.to_str().unwrap());
     let store = Arc::new(EtcdStore::connect(config).await.unwrap());
     let keeper = LeaseKeeper::start(store.clone(), REAL_TTL).await.unwrap();

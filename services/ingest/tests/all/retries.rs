@@ -129,10 +129,9 @@ fn hidden(objects: &Path) -> Vec<(PathBuf, PathBuf)> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs a user other than root, because root can read every file"]
 async fn a_directorys_file_that_becomes_readable() {
-    if nix::unistd::geteuid().is_root() {
-        return read_by_root_too().await;
-    }
+    assert!(!nix::unistd::geteuid().is_root(), "run this test as a user other than root");
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("f");
     std::fs::write(&file, "x").unwrap();
@@ -145,8 +144,9 @@ async fn a_directorys_file_that_becomes_readable() {
     assert_eq!(fixture.fold().only(&fixture.name(), "f").1.unwrap(), "x");
 }
 
-/// Nothing is unreadable to root but what is no file.
-async fn read_by_root_too() {
+/// A named pipe is unreadable for every user, including root.
+#[tokio::test(flavor = "multi_thread")]
+async fn named_pipe_is_indexed_after_it_becomes_a_regular_file() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("f");
     nix::unistd::mkfifo(&file, nix::sys::stat::Mode::S_IRUSR).unwrap();

@@ -44,13 +44,16 @@ pub fn no_unwrap(files: &[File]) -> Complaints {
     })
 }
 
-/// Nothing left to do later: no such words in comments, no such macros, no test that is skipped.
+/// Nothing left to do later: no such words in comments, no such macros, and no test that is ignored without a
+/// reason.
 pub fn no_loose_ends(files: &[File]) -> Complaints {
     let what = "a loose end; finish it, or write down as an issue what is left";
     let mut complaints = complain(files, what, |_, line| {
         has_word(&line.comment, &["TODO", "FIXME", "XXX", "HACK"])
-            || ["todo!", "unimplemented!", "#[ignore"].iter().any(|end| line.code.contains(end))
+            || ["todo!", "unimplemented!"].iter().any(|end| line.code.contains(end))
     });
+    let missing_reason = "an ignored test needs a reason; write `ignore = \"reason\"`";
+    complaints.extend(complain(files, missing_reason, |_, line| has_bare_ignore(&line.code)));
     for file in
         files.iter().filter(|file| file.is_source() && file.ending() != "rs" && !is_own(file))
     {
@@ -62,6 +65,12 @@ pub fn no_loose_ends(files: &[File]) -> Complaints {
         }
     }
     complaints
+}
+
+/// Whether the code has `#[ignore]` or `#[cfg_attr(condition, ignore)]`.
+fn has_bare_ignore(code: &str) -> bool {
+    let code = code.replace(' ', "");
+    code.contains("#[ignore]") || (code.contains("#[cfg_attr(") && code.contains(",ignore)"))
 }
 
 /// No test waits by sleeping. What sleeps for another reason says `tidy: sleep` and why, on its line or

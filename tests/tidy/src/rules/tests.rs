@@ -33,9 +33,16 @@ fn unwraps() {
 
 #[test]
 fn loose_ends() {
-    let text = "// TODO: later\nf(\"TODO\");\n/// as in `TODO lang:rust`\ntodo!();\n#[ignore = \"slow\"]\nlet todos = 1;";
+    let text = "// TODO: later\nf(\"TODO\");\n/// as in `TODO lang:rust`\ntodo!();\n#[ignore]\nlet todos = 1;";
     assert_eq!(lines(no_loose_ends, SOURCE, text), [1, 4, 5]);
     assert_eq!(lines(no_loose_ends, "tests/a.sh", "echo TODO\n# FIXME\n"), [2]);
+}
+
+#[test]
+fn ignored_test_needs_a_reason() {
+    let text = "#[ignore]\n#[ignore = \"needs root\"]\n#[cfg_attr(unix, ignore)]\n\
+                #[cfg_attr(unix, ignore = \"needs Windows\")]\n// #[ignore]\n";
+    assert_eq!(lines(no_loose_ends, SOURCE, text), [1, 3]);
 }
 
 #[test]

@@ -1,4 +1,5 @@
-//! What permissions add to the time of a search. `AX_REPOSITORIES=100000` makes a measurement of it.
+//! Searches with large permission sets, and a benchmark of the time that permissions add to a search. Run the
+//! benchmark with `--ignored --nocapture`, and set its size with `AX_REPOSITORIES`.
 
 use super::*;
 use crate::support::*;
@@ -6,6 +7,11 @@ use futures::StreamExt as _;
 use rand::{Rng as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
 use std::time::{Duration, Instant};
+
+/// A user who may read 99 % of the repositories.
+const MOST: Who<'static> = Who::Person("ann", "most");
+/// A user who may read 1 % of the repositories.
+const FEW: Who<'static> = Who::Person("bob", "few");
 
 /// Each with the words for `A` and `B` with which it is repeated.
 const QUERIES: [(&str, [u32; 2]); 10] = [
@@ -86,22 +92,33 @@ async fn compare(sides: [(&QueryNode, Who<'_>); 2], rounds: usize, mut dice: Opt
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_reader_of_nearly_everything_finds_nearly_everything() {
+    let (whole, _site) = node_of(0..200).await;
+    check_file_counts(&whole, 200).await;
+}
+
+/// Checks the number of files that each kind of user finds in a node with `count` repositories.
+async fn check_file_counts(node: &QueryNode, count: usize) {
+    let num_few = count.div_ceil(100);
+    for (who, num) in [(ADMIN, count), (MOST, count - num_few), (FEW, num_few)] {
+        let found = timed((node, who), "repo:.&count").await.1;
+        assert!(found.contains(&format!("\"num_files\":{},", 4 * num)), "{who:?}: {found}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "benchmark: prints timing ratios"]
+async fn benchmark_permission_overhead() {
     let count = size("AX_REPOSITORIES", 200);
     let (whole, _site) = node_of(0..count).await;
     let (small, _site) = node_of((0..count).step_by(100)).await;
-    let (most, few) = (Who::Person("ann", "most"), Who::Person("bob", "few"));
     timed((&whole, ADMIN), "w2x").await;
-    println!("a reader's first search: {:.1?}", timed((&whole, most), "w2x").await.0);
-    let num_few = count.div_ceil(100);
-    for (who, num) in [(ADMIN, count), (most, count - num_few), (few, num_few)] {
-        let found = timed((&whole, who), "repo:.&count").await.1;
-        assert!(found.contains(&format!("\"num_files\":{},", 4 * num)));
-    }
+    println!("a reader's first search: {:.1?}", timed((&whole, MOST), "w2x").await.0);
+    check_file_counts(&whole, count).await;
     let (rounds, dice) = ((count / 500).max(1), || Some(ChaCha8Rng::seed_from_u64(u64::MAX)));
     println!("without a set and with one, the same words again and again");
-    compare([(&whole, ADMIN), (&whole, most)], rounds, None).await;
+    compare([(&whole, ADMIN), (&whole, MOST)], rounds, None).await;
     println!("without a set and with one, words drawn anew");
-    compare([(&whole, ADMIN), (&whole, most)], rounds, dice()).await;
+    compare([(&whole, ADMIN), (&whole, MOST)], rounds, dice()).await;
     println!("a reader of a hundredth, where the others are not and where they are hidden");
-    compare([(&small, few), (&whole, few)], rounds, dice()).await;
+    compare([(&small, FEW), (&whole, FEW)], rounds, dice()).await;
 }
