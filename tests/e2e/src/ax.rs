@@ -10,12 +10,12 @@ use tokio::{process::Command, sync::OnceCell};
 
 static BINARY: OnceCell<PathBuf> = OnceCell::const_new();
 
-/// Path of the binary: the one that `AX_BIN` names, or one built now, in the profile and target folder
-/// of the running test.
+/// Returns the path of the binary: `AX_BIN` if it is set, or else `ax` in the profile and target
+/// directory of the running test.
 ///
-/// `make test` sets `AX_BIN` right after building it together with the tests: on its own, `ax` resolves
-/// other features, and every dependency would be compiled twice. Rejected: an artifact dependency,
-/// which needs a nightly cargo.
+/// Without `AX_BIN`, the first call runs cargo, because `cargo test --test e2e` does not rebuild
+/// `ax` and the tests must not run a stale binary. After `cargo test --workspace` that build has
+/// nothing to do. An artifact dependency would be simpler, but it needs a nightly cargo.
 pub async fn binary() -> anyhow::Result<&'static Path> {
     BINARY.get_or_try_init(build).await.map(PathBuf::as_path)
 }
@@ -30,12 +30,22 @@ async fn build() -> anyhow::Result<PathBuf> {
     let profile_dir = test.ancestors().nth(2).context("a test is at target/PROFILE/deps/test")?;
     let target = profile_dir.parent().context("a profile's folder is in the target folder")?;
     let profile = match profile_dir.file_name().and_then(|name| name.to_str()) {
-        Some("debug") => "dev",
+        Some("debug") => "test",
         Some(other) => other,
         None => bail!("{} is not a profile's folder", profile_dir.display()),
     };
     let mut cargo = Command::new("cargo");
-    cargo.args(["build", "--quiet", "-p", "ax", "--profile", profile, "--target-dir"]);
+    // Selecting the workspace and a test target gives the dependencies the same features as under
+    // `cargo test --workspace`. With `-p ax`, most of them would be compiled a second time.
+    cargo.args(["build", "--quiet", "--workspace", "--bin", "ax", "--test", "e2e"]);
+    // Cargo sets these variables for the running test. Some build scripts watch them, and would run again.
+    for (name, _) in std::env::vars_os() {
+        let text = name.to_string_lossy();
+        if text.starts_with("CARGO_PKG_") || text.starts_with("CARGO_MANIFEST_") {
+            cargo.env_remove(&name);
+        }
+    }
+    cargo.args(["--profile", profile, "--target-dir"]);
     cargo.arg(target).current_dir(env!("CARGO_MANIFEST_DIR"));
     let built = cargo.output().await.context("run cargo")?;
     if !built.status.success() {

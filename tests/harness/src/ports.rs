@@ -2,18 +2,23 @@
 
 use std::fs::{self, File, Permissions};
 use std::hash::{BuildHasher as _, RandomState};
-use std::net::{Ipv4Addr, TcpListener};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::sync::Mutex;
 
 use anyhow::Context as _;
+use nix::sys::resource::{Resource, getrlimit, setrlimit};
+use tokio::net::TcpSocket;
 
 /// Below the range that the kernel gives to outgoing connections, 32768 and up. Rejected: binding
 /// port 0 and letting go of it, since any client's connection may take that port before the server
 /// does, and again each time the server is down between a kill and a restart.
 const FIRST: u16 = 20_000;
 const NUM_PORTS: u16 = 12_000;
+/// Each port holds a lock file open. The end-to-end tests take hundreds of ports in one process,
+/// which leaves too little of the common limit of 1,024 open files.
+const MIN_OPEN_FILES: u64 = 8192;
 
 /// Locks of the ports given out, held until this process ends, however it ends.
 static HELD: Mutex<Vec<File>> = Mutex::new(Vec::new());
@@ -21,6 +26,7 @@ static HELD: Mutex<Vec<File>> = Mutex::new(Vec::new());
 /// A loopback port that nobody listens on, and that no other test process will be given while this one
 /// lives, so that a server can be restarted on it.
 pub fn free_port() -> anyhow::Result<u16> {
+    raise_open_file_limit()?;
     let folder = std::env::temp_dir().join("ax-harness-ports");
     fs::create_dir_all(&folder).with_context(|| format!("create {}", folder.display()))?;
     // Shared with other users of the machine; fails harmlessly when the folder is another's.
@@ -41,8 +47,21 @@ pub fn free_port() -> anyhow::Result<u16> {
 fn claim(folder: &Path, port: u16) -> Option<File> {
     let lock = File::create(folder.join(port.to_string())).ok()?;
     lock.try_lock().ok()?;
-    TcpListener::bind((Ipv4Addr::LOCALHOST, port)).ok()?;
+    // The probe binds but does not listen. A child that another thread is spawning has a copy of
+    // the socket until it calls exec, and a listening copy would make the caller's own bind fail.
+    let probe = TcpSocket::new_v4().ok()?;
+    probe.set_reuseaddr(true).ok()?;
+    probe.bind(SocketAddr::from((Ipv4Addr::LOCALHOST, port))).ok()?;
     Some(lock)
+}
+
+fn raise_open_file_limit() -> anyhow::Result<()> {
+    let (soft, hard) = getrlimit(Resource::RLIMIT_NOFILE)?;
+    let wanted = MIN_OPEN_FILES.min(hard);
+    if soft < wanted {
+        setrlimit(Resource::RLIMIT_NOFILE, wanted, hard).context("raise the open file limit")?;
+    }
+    Ok(())
 }
 
 #[cfg(test)]

@@ -15,10 +15,12 @@ use ax_store::{Backend, S3Config, Secret, Store, StoreConfig};
 use std::{
     collections::BTreeMap,
     fs,
+    num::NonZero,
     path::{Path, PathBuf},
+    sync::LazyLock,
     time::Duration,
 };
-use tokio::sync::OnceCell;
+use tokio::sync::{OnceCell, Semaphore, SemaphorePermit};
 
 /// The names of the processes that are ours, in the order in which they are started.
 pub const ROLES: [&str; 6] =
@@ -33,6 +35,12 @@ const TOPIC: &str = "ax.changes";
 
 /// A cold start of a debug build on a machine that compiles beside it.
 const READY_WITHIN: Duration = Duration::from_secs(60);
+
+/// Limits the clusters that run at the same time to one per core, but allows at least two. A cluster
+/// has ten processes, and with more of them they starve each other until their leases expire.
+static CLUSTER_SLOTS: LazyLock<Semaphore> = LazyLock::new(|| {
+    Semaphore::new(std::thread::available_parallelism().map_or(2, NonZero::get).max(2))
+});
 
 /// How a cluster is set up.
 #[derive(Debug, Clone)]
@@ -71,6 +79,8 @@ pub struct Cluster {
     log: OnceCell<KafkaLog>,
     settings: Settings,
     folder: PathBuf,
+    // Last, so that the next cluster starts only after the processes of this one are gone.
+    _slot: SemaphorePermit<'static>,
 }
 
 struct Node {
@@ -82,6 +92,7 @@ impl Cluster {
     /// Starts a cluster whose files are in a folder of this name under the target folder, and waits
     /// until each process is ready.
     pub async fn start(name: &str, settings: Settings) -> anyhow::Result<Self> {
+        let _slot = CLUSTER_SLOTS.acquire().await?;
         let folder = fresh_folder(name).await?;
         let etcd = Etcd::start_small(settings.etcd_quota);
         let (etcd, kafka, s3) = tokio::try_join!(etcd, Kafka::start(), S3::start())?;
@@ -89,7 +100,8 @@ impl Cluster {
         let target = etcd.endpoint().trim_start_matches("http://").to_owned();
         let etcd_of_one = Proxy::start(target).await?;
         let (nodes, log) = (BTreeMap::new(), OnceCell::new());
-        let mut cluster = Self { nodes, etcd, kafka, s3, etcd_of_one, log, settings, folder };
+        let mut cluster =
+            Self { nodes, etcd, kafka, s3, etcd_of_one, log, settings, folder, _slot };
         cluster.write_config()?;
         for name in ROLES {
             cluster.start_role(name, ax::binary().await?)?;

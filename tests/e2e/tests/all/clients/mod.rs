@@ -1,0 +1,7 @@
+//! What other people's programs rely on: MCP by its official client library, links to the past of files, and the
+//! OpenAPI description.
+
+mod cluster;
+mod drill;
+mod history;
+mod openapi;

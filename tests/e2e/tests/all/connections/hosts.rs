@@ -1,0 +1,238 @@
+//! The client of each host against its double.
+
+use super::double::{Double, Repo, TOKEN, reply};
+use aws_lc_rs::{encoding::AsDer as _, rsa, signature::KeyPair as _};
+use ax_hosts::{Client, KINDS, Settings};
+use ax_model::Code;
+use base64::{Engine as _, engine::general_purpose::STANDARD};
+use serde_json::{Value, json};
+
+fn client(host: &Double, more: Value) -> Option<Client> {
+    let kind = host.state().kind;
+    let mut given = json!({"kind": kind, "url": host.url, "orgs": ["acme"], "user": "ann", "token_file": host.token_file()});
+    given.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
+    let settings = Settings::new(serde_json::from_value(given).unwrap()).ok()?;
+    let authorities = reqwest::Certificate::from_pem_bundle(&std::fs::read(&host.ca_file).unwrap());
+    Some(Client::new(settings, authorities.unwrap()).unwrap())
+}
+
+/// The last parts of the names that a complete listing wants.
+async fn wanted(client: &Client) -> String {
+    let listing = client.list().await;
+    assert_eq!(listing.failure, None);
+    let wanted = listing.repositories.iter().filter(|it| it.excluded_by.is_none());
+    wanted.map(|it| it.name.rsplit('/').next().unwrap()).collect::<Vec<_>>().join(" ")
+}
+
+async fn failure(client: &Client) -> (Code, Option<u64>) {
+    let error = client.list().await.failure.unwrap();
+    assert!(!format!("{error:?}").contains(TOKEN));
+    (error.fault.code, error.wait.map(|it| it.as_secs()))
+}
+
+/// Gives the host an App, and puts its key in the file of the token.
+pub fn install_app(host: &Double) {
+    let key = rsa::KeyPair::generate(rsa::KeySize::Rsa2048).unwrap();
+    host.state().app_key = key.public_key().as_ref().to_vec();
+    // GitHub hands out PKCS #1, which is what follows the header of PKCS #8.
+    let (der, label) = (STANDARD.encode(&key.as_der().unwrap().as_ref()[26..]), "RSA PRIVATE KEY");
+    host.rotate(&format!("-----BEGIN {label}-----\n{der}\n-----END {label}-----"));
+}
+
+#[tokio::test]
+async fn every_host_is_listed_to_its_end_or_says_why_not() {
+    for kind in KINDS.into_iter().filter(|it| *it != "list") {
+        let host = Double::start(kind, 5).await;
+        let client = client(&host, json!({})).unwrap();
+        assert_eq!(wanted(&client).await, "r0 r1 r2 r3 r4", "{kind}");
+        for (answer, expected) in [
+            (reply(502, &[], ""), (Code::HostFailed, None)),
+            (reply(200, &[], "<html>"), (Code::HostFailed, None)),
+            (reply(200, &[], r#"{"message": "maintenance"}"#), (Code::HostFailed, None)),
+            (reply(404, &[], ""), (Code::UnknownOwner, None)),
+            (reply(429, &[("retry-after", "90")], ""), (Code::HostLimited, Some(90))),
+        ] {
+            host.state().script.extend((kind != "azure-devops").then_some(None)); // on the second page
+            host.state().script.push_back(Some(answer));
+            assert_eq!(failure(&client).await, expected, "{kind}");
+        }
+        host.state().revoke_after = Some(0);
+        assert_eq!(failure(&client).await.0, Code::HostRefused, "{kind}");
+        host.rotate("");
+        assert_eq!(failure(&client).await.0, Code::HostRefused, "{kind}");
+        host.rotate("rotated");
+        assert_eq!(wanted(&client).await, "r0 r1 r2 r3 r4", "{kind}");
+    }
+}
+
+#[tokio::test]
+async fn each_exclusion_wins_and_is_named_or_is_refused() {
+    let mut num_refused = 0;
+    for kind in KINDS.into_iter().filter(|it| *it != "list") {
+        let host = Double::start(kind, 2).await;
+        host.change(1, |it| {
+            (it.private, it.archived, it.fork, it.kib, it.topics) =
+                (true, true, true, 2, vec!["old"])
+        });
+        let rules = json!({"forks": true, "archived": true, "private": true, "larger_than_bytes": 2047,
+            "repos": ["**/R1"], "topics": ["old"]});
+        for (rule, value) in rules.as_object().unwrap() {
+            let Some(client) =
+                client(&host, json!({"repos": ["acme/r1"], "exclude": {rule: value}}))
+            else {
+                num_refused += 1;
+                continue;
+            };
+            let listed = client.list().await.repositories;
+            assert_eq!(listed[0].excluded_by, None, "{kind} {rule}");
+            assert!(
+                listed[1].excluded_by.as_ref().unwrap().starts_with(&format!("exclude.{rule}")),
+                "{kind} {rule}"
+            );
+        }
+    }
+    assert_eq!(num_refused, 10, "as in the table of docs/connections.md");
+}
+
+#[tokio::test]
+async fn owners_globs_and_topics_include() {
+    let (github, gitlab) = (Double::start("github", 2).await, Double::start("gitlab", 1).await);
+    github.change(1, |it| it.topics = vec!["rust"]);
+    github.change(2, |it| *it = Repo::named("ann/open"));
+    github.change(3, |it| *it = Repo { private: true, ..Repo::named("ann/closed") });
+    gitlab.change(1, |it| *it = Repo::named("acme/sub/deep/nested"));
+    for (host, given, expected) in [
+        (&github, json!({"orgs": [], "users": ["ann"]}), "open closed"),
+        (&github, json!({"repos": ["ann/o*"]}), "r0 r1 open"),
+        (&github, json!({"orgs": [], "repos": ["*/r0"]}), "r0"),
+        (&github, json!({"topics": ["Rust"]}), "r1"),
+        (&gitlab, json!({}), "r0 nested"),
+        (&gitlab, json!({"orgs": [], "groups": ["acme/sub"]}), "nested"),
+    ] {
+        assert_eq!(wanted(&client(host, given).unwrap()).await, expected);
+    }
+    let listing = client(&github, json!({"orgs": ["misspelt", "acme"]})).unwrap().list().await;
+    assert_eq!(
+        (listing.repositories.len(), listing.failure.unwrap().fault.code),
+        (2, Code::UnknownOwner)
+    );
+}
+
+#[tokio::test]
+async fn rate_limits_are_told_from_refusals() {
+    let host = Double::start("github", 1).await;
+    let client = client(&host, json!({"users": ["ann"]})).unwrap();
+    let far = ("x-ratelimit-reset", "99999999999");
+    for (headers, body, wait) in [
+        (&[("x-ratelimit-remaining", "0"), far][..], "", Some(7200)),
+        (&[("x-ratelimit-remaining", "0"), far, ("retry-after", "30")], "", Some(30)),
+        (&[("retry-after", "Fri, 01 Jan 2100 00:00:00 GMT")], "", Some(7200)),
+        (&[], "You have exceeded a secondary rate limit", Some(60)),
+        (&[("x-ratelimit-remaining", "9"), far], "Resource not accessible", None),
+    ] {
+        host.state().answered.clear();
+        host.state().script.push_back(Some(reply(403, headers, body)));
+        assert_eq!(
+            failure(&client).await,
+            (wait.map_or(Code::HostRefused, |_| Code::HostLimited), wait)
+        );
+        assert_eq!(
+            host.state().answered.len() == 1,
+            wait.is_some(),
+            "nothing is asked while limited"
+        );
+    }
+    host.state().script.push_back(Some(reply(
+        200,
+        &[("x-github-sso", "partial-results; organizations=1")],
+        "[]",
+    )));
+    assert_eq!(failure(&client).await.0, Code::HostRefused);
+}
+
+#[tokio::test]
+async fn a_short_limit_is_waited_for_and_no_request_overtakes() {
+    let host = Double::start("github", 1).await;
+    let client = client(&host, json!({"token_file": "", "token": TOKEN})).unwrap();
+    host.state().script.push_back(Some(reply(429, &[("retry-after", "1")], "")));
+    let (names, hook) =
+        tokio::join!(wanted(&client), client.set_up_webhook("acme", &host.url, "s"));
+    assert_eq!((names.as_str(), hook), ("r0", Ok(true)));
+    assert_eq!(host.state().answered, [429, 200, 200, 201]);
+}
+
+#[tokio::test]
+async fn unchanged_pages_are_not_sent_again_and_a_new_page_is_seen() {
+    let host = Double::start("github", 3).await;
+    let client = client(&host, json!({})).unwrap();
+    assert_eq!(wanted(&client).await, wanted(&client).await);
+    assert_eq!(host.state().answered, [200, 200, 304, 304]);
+    for id in 3..5 {
+        host.change(id, |it| *it = Repo::named(format!("acme/r{id}")));
+        assert!(wanted(&client).await.ends_with(&format!("r{id}")));
+    }
+}
+
+#[tokio::test]
+async fn links_are_followed_within_the_origin_only() {
+    let (host, other) = (Double::start("github", 1).await, Double::start("github", 1).await);
+    let client = client(&host, json!({})).unwrap();
+    for answer in [
+        reply(301, &[("location", &other.url)], ""),
+        reply(301, &[("location", &host.url.replace("https", "http"))], ""),
+        reply(200, &[("link", &format!("<{}>; rel=\"next\"", other.url))], "[]"),
+    ] {
+        host.state().script.push_back(Some(answer));
+        assert!(client.list().await.failure.unwrap().fault.message.contains("another server"));
+    }
+    assert_eq!(client.git_account(&other.url).await, Ok(None));
+    host.state().script.push_back(Some(reply(200, &[("link", "<>; rel=next")], "[]")));
+    assert!(client.list().await.failure.unwrap().fault.message.contains("no end"));
+    host.state().script.push_back(Some(reply(301, &[("location", "/api/v3/user/repos")], "")));
+    assert_eq!(wanted(&client).await, "r0");
+}
+
+#[tokio::test]
+async fn an_app_keeps_its_token_until_it_is_refused_or_old() {
+    let host = Double::start("github", 3).await;
+    install_app(&host);
+    let client = client(&host, json!({"app_id": 7, "installation_id": 9})).unwrap();
+    let token = async || client.git_account(&host.url).await.unwrap().unwrap().1;
+    assert_eq!(wanted(&client).await, "r0 r1 r2");
+    assert_eq!(token().await.len(), 520);
+    assert_eq!(host.state().answered, [201, 200, 200]);
+    host.state().revoke_after = Some(0);
+    assert_eq!(failure(&client).await.0, Code::HostRefused);
+    let soon = jiff::Timestamp::from_millisecond(ax_model::now_ms() + 600_000).unwrap().to_string();
+    host.state().script.push_back(Some(reply(
+        201,
+        &[],
+        &json!({"token": "old", "expires_at": soon}).to_string(),
+    )));
+    assert_eq!(token().await, "old");
+    assert_eq!(wanted(&client).await, "r0 r1 r2");
+}
+
+#[tokio::test]
+async fn a_webhook_is_set_up_once() {
+    for kind in ["github", "gitlab", "gitea", "bitbucket"] {
+        let host = Double::start(kind, 0).await;
+        let client = client(&host, json!({})).unwrap();
+        for is_new in [true, false] {
+            assert_eq!(client.set_up_webhook("acme", &host.url, "s").await, Ok(is_new), "{kind}");
+            assert_eq!(host.state().hooks.len(), 1, "{kind}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn nothing_is_public_at_a_gitea_that_asks_everybody_to_sign_in() {
+    let host = Double::start("gitea", 2).await;
+    let client = client(&host, json!({"exclude": {"private": true}})).unwrap();
+    assert_eq!(wanted(&client).await, "r0 r1");
+    host.state().refuses_strangers = true;
+    assert_eq!(wanted(&client).await, "");
+    let first = client.list().await.repositories.remove(0);
+    assert_eq!(first.facts.public, Some(false));
+    assert!(first.excluded_by.unwrap().ends_with("without a sign-in"));
+}

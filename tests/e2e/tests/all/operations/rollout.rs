@@ -1,0 +1,194 @@
+//! Every role is replaced in turn under load: by itself, by the release before, and by itself again.
+//!
+//! `AX_ROLLS` and `AX_RATE` make a measurement of it: so many rolling restarts, with so many queries a second.
+
+use super::{
+    WITHIN, ax,
+    open_loop::{during, summary},
+    refused, report,
+};
+use crate::support::{EVERGREEN, Rehearsal};
+use ax_cluster::{Assignment, Cluster, Published};
+use ax_coordination::etcd::{EtcdConfig, EtcdStore};
+use ax_e2e::cluster::Settings;
+use nix::sys::signal::Signal;
+use std::{
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+const ORDER: [&str; 7] =
+    ["query-1", "query-2", "indexer-1", "indexer-2", "ingest", "coordinator", "coordinator-2"];
+
+struct Rollout {
+    rehearsal: Rehearsal,
+    records: Cluster,
+    /// From the signal until other indexers have published all of its shards.
+    shards: Vec<Duration>,
+    /// From the signal until another leader has written its term.
+    lead: Vec<Duration>,
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_query_fails_while_every_role_is_replaced() {
+    let number = |name, usual| {
+        std::env::var_os(name).map_or(usual, |it| it.to_string_lossy().parse().unwrap())
+    };
+    let (rolls, rate) = (number("AX_ROLLS", 1), number("AX_RATE", 10));
+    let this = ax_e2e::ax::binary().await.unwrap();
+    let mut rollout = Rollout::start(this).await;
+    let front = &rollout.rehearsal.front.clone();
+    let quiet = during(front, rate, async {
+        for _ in 0..rolls {
+            rollout.rehearsal.probe.answers_more(80).await.unwrap();
+        }
+    })
+    .await;
+    let rolling = during(front, rate, async {
+        for _ in 0..rolls {
+            rollout.replace(&ORDER, this).await;
+        }
+    })
+    .await;
+    for (what, times) in [
+        ("quiet", quiet),
+        ("rolling", rolling),
+        ("shards handed over", rollout.shards.clone()),
+        ("lead handed over", rollout.lead.clone()),
+    ] {
+        report(format!("{what}: {}", summary(times)));
+    }
+    match previous_release() {
+        None => report(
+            "skipped: the rollout beside the release before; tests/cluster/previous.sh builds it",
+        ),
+        Some(previous) => report(format!(
+            "two releases: {}",
+            summary(during(front, rate, rollout.back_and_forth(&previous, this)).await)
+        )),
+    }
+    refused(front, "drain ingest", "AX-A016").await;
+    a_crash_is_no_hand_over(&mut rollout.rehearsal).await;
+    for name in ["query-1", "indexer-2", "coordinator-2"] {
+        assert!(ax(front, &format!("drain {name}")).await.contains("has handed its work over"));
+        assert!(
+            rollout
+                .rehearsal
+                .cluster
+                .process(name)
+                .unwrap()
+                .wait_exit(WITHIN)
+                .await
+                .unwrap()
+                .success()
+        );
+    }
+    let Rollout { mut rehearsal, .. } = rollout;
+    a_node_on_trial_stands_apart(&mut rehearsal, this).await;
+    rehearsal.cluster.restart("query-1").await.unwrap();
+    rehearsal.churn_for(10).await.unwrap();
+    rehearsal.wait_until_consistent().await.unwrap();
+    rehearsal.probe.check().unwrap();
+    rehearsal.no_alarms().unwrap();
+}
+
+/// The process is stopped, so that it hears of no drain and its lease ends, as after a crash.
+async fn a_crash_is_no_hand_over(rehearsal: &mut Rehearsal) {
+    rehearsal.cluster.process("indexer-2").unwrap().signal(Signal::SIGSTOP).unwrap();
+    refused(&rehearsal.front, "drain indexer-2 --timeout 20s", "may have crashed").await;
+    rehearsal.cluster.restart("indexer-2").await.unwrap();
+}
+
+/// While `query-2` is the only query node.
+async fn a_node_on_trial_stands_apart(rehearsal: &mut Rehearsal, program: &Path) {
+    rehearsal.cluster.set_variable("AX_QUERY__LOCAL_ONLY", "true");
+    rehearsal.cluster.start_anew("query-3", program).await.unwrap();
+    for name in ["query-2", "query-3"] {
+        let answer = rehearsal.cluster.api(name).unwrap().search(EVERGREEN, &[]).await.unwrap();
+        let shards = answer["summary"]["shards"].as_array().unwrap();
+        assert!(
+            shards.iter().all(|it| it["node"].as_str().unwrap().starts_with(name)),
+            "{shards:?}"
+        );
+    }
+    refused(&rehearsal.front, "drain query-2", "AX-A016").await;
+}
+
+impl Rollout {
+    async fn start(program: &Path) -> Self {
+        let variables = [
+            ("AX_QUERY__DRAIN_MS", "1500"),
+            ("AX_TELEMETRY__LOG_FILTER", "info,ax_query_node=warn"),
+            ("AX_COORDINATION__PREFIX", "/ax/"),
+        ];
+        let variables = variables.map(|(name, value)| (name, value.to_owned())).to_vec();
+        // So long that the times tell a hand-over from the end of a lease.
+        let settings =
+            Settings { variables, lease_ttl: Duration::from_secs(10), ..Settings::default() };
+        let mut rehearsal = Rehearsal::start("rollout", settings).await.unwrap();
+        rehearsal.cluster.start_anew("coordinator-2", program).await.unwrap();
+        let endpoints = vec![rehearsal.cluster.etcd().endpoint().to_owned()];
+        let etcd = EtcdStore::connect(EtcdConfig {
+            endpoints,
+            namespace: "/ax/".into(),
+            ..EtcdConfig::default()
+        });
+        Self {
+            rehearsal,
+            records: Cluster::new(Arc::new(etcd.await.unwrap())),
+            shards: Vec::new(),
+            lead: Vec::new(),
+        }
+    }
+
+    /// Going back and forth in the same order puts each role of each release beside the others of the other.
+    async fn back_and_forth(&mut self, previous: &Path, this: &Path) {
+        let front = &self.rehearsal.front.clone();
+        self.replace(&ORDER, previous).await;
+        self.replace(&ORDER[..4], this).await;
+        refused(front, "generation start --tokenizer cjk", "AX-G003").await;
+        self.replace(&ORDER[4..], this).await;
+        super::says(front, "snapshot create", "is taken").await;
+    }
+
+    async fn replace(&mut self, names: &[&'static str], program: &Path) {
+        for name in names {
+            tokio::time::timeout(WITHIN, self.end(name)).await.expect(name);
+            self.rehearsal.cluster.start_anew(name, program).await.unwrap();
+            let marker = self.rehearsal.push_marker().await.unwrap();
+            marker.wait(&self.rehearsal.front, WITHIN).await.unwrap();
+        }
+    }
+
+    async fn end(&mut self, name: &str) {
+        let is_it = |id: &str| id.rsplit_once('-').is_some_and(|(node, _)| node == name);
+        let (mut hints, mut assignments) =
+            (self.records.table::<Published>(), self.records.table::<Assignment>());
+        let has_shards = hints.loaded().await.values().any(|hint| is_it(&hint.indexer));
+        let leader = self.records.store().get("election/coordinator").await.unwrap();
+        let term =
+            leader.filter(|it| is_it(&String::from_utf8_lossy(&it.value))).map(|it| it.created.0);
+        let (process, began) = (self.rehearsal.cluster.process(name).unwrap(), Instant::now());
+        process.signal(Signal::SIGTERM).unwrap();
+        if has_shards {
+            while hints.rows().values().any(|hint| is_it(&hint.indexer)) {
+                hints.changed().await;
+            }
+            self.shards.push(began.elapsed());
+        }
+        if let Some(term) = term {
+            while !assignments.rows().values().any(|it| it.term > term) {
+                assignments.changed().await;
+            }
+            self.lead.push(began.elapsed());
+        }
+        assert!(process.wait_exit(WITHIN).await.unwrap().success(), "{}", process.log_tail());
+    }
+}
+
+fn previous_release() -> Option<PathBuf> {
+    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../cluster/previous.sh");
+    let path = std::process::Command::new(script).arg("path").output().unwrap().stdout;
+    Some(PathBuf::from(String::from_utf8(path).unwrap().trim_end())).filter(|path| path.is_file())
+}

@@ -1,0 +1,144 @@
+//! The tools of an author.
+
+use super::{WITHIN, guests, shop};
+use ax_harness::eventually;
+use nix::{
+    sys::signal::{Signal, kill},
+    unistd::Pid,
+};
+use serde_json::{Value, json};
+use std::fs;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_plugin_is_begun_tested_and_profiled() {
+    let (_shop, ann) = shop(&[("a", "")], &[]).await;
+    for (template, language, source) in [
+        ("secrets", "rust", "src/lib.rs"),
+        ("count-by", "python", "app.py"),
+        ("ticket-links", "js", "plugin.js"),
+    ] {
+        ann.ax(&format!("plugin new My_{language} --template {template} --lang {language}")).await;
+        let folder = ann.home.path().join(format!("My_{language}"));
+        assert!(
+            fs::read_to_string(folder.join("plugin.toml"))
+                .unwrap()
+                .starts_with(&format!("name = \"my-{language}\""))
+        );
+        assert!(
+            [source, "wit/host.wit", "tests/example.json"]
+                .iter()
+                .all(|it| folder.join(it).is_file())
+        );
+    }
+    ann.is_refused("plugin new My_rust", "is not empty").await;
+    ann.is_refused("plugin build", "`ax plugin new` makes one").await;
+
+    // As an editor of Windows saves them.
+    let (mut tagger, saved) =
+        (guests::tagger("one"), |text: &str| format!("\u{feff}{}", text.replace('\n', "\r\n")));
+    tagger.manifest = saved(&tagger.manifest);
+    let fixture = ann.write(&tagger).join("tests/two.json");
+    fs::write(
+        &fixture,
+        saved(&format!("{:#}", json!({"input": {"analyse": [{"path": "a"}, {"path": "b"}]}}))),
+    )
+    .unwrap();
+    assert!(ann.try_to("plugin test --in plugin").await.1.contains("nothing is expected yet"));
+    ann.ax("plugin test --in plugin --update").await;
+    let outcome: Value =
+        serde_json::from_str(&ann.ax("plugin test --in plugin --json").await).unwrap();
+    assert!(
+        ["fuel", "seconds", "memory_bytes"]
+            .iter()
+            .all(|it| outcome["fixtures"][0][it].as_f64() > Some(0.0)),
+        "{outcome}"
+    );
+    assert!(ann.ax("plugin profile --in plugin").await.contains("%  main"));
+    assert!(
+        fs::read_to_string(ann.home.path().join("plugin/target/profile.svg"))
+            .unwrap()
+            .contains("fuel")
+    );
+    ann.write(&guests::tagger("other"));
+    let (status, printed) = ann.try_to("plugin test --in plugin").await;
+    assert!(
+        status == 1
+            && printed.contains(r#"expected.findings[0].tags[0] is "one", and the output "other""#),
+        "{printed}"
+    );
+
+    // Its tag is as long as the call has files.
+    let mut moody = guests::tagger("one");
+    moody.text = moody.text.replacen(
+        "(block $done",
+        "(i32.store (i32.const 104) (local.get $num)) (block $done",
+        1,
+    );
+    ann.write(&moody);
+    let (status, printed) = ann.try_to("plugin test --in plugin --update").await;
+    assert!(
+        status == 1 && printed.contains("file 1 gives another output when it is alone"),
+        "{printed}"
+    );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn each_save_is_swapped_in_and_its_calls_can_be_replayed() {
+    let (shop, ann) = shop(&[("a", "needle\n")], &[]).await;
+    ann.finds("needle", "a").await;
+    let prints = async |expected: &str| {
+        let is_live = async || {
+            let (_, printed) = ann.try_to("x guest needle").await;
+            anyhow::ensure!(printed.trim().contains(expected), "{printed}");
+            Ok(())
+        };
+        eventually(WITHIN, expected, is_live).await.unwrap();
+    };
+    ann.write(&guests::echo());
+    let mut dev = ann.command("plugin dev --in plugin").await.spawn().unwrap();
+    prints("default").await;
+    for save in 0..50 {
+        let mut echo = guests::echo();
+        echo.manifest = if save == 20 {
+            "broken".into()
+        } else {
+            echo.manifest.replace("default", &format!("save-{save}"))
+        };
+        ann.write(&echo);
+        ann.ax("x guest").await;
+    }
+    prints("save-49").await;
+    ann.write(&guests::lister());
+    prints("shop").await;
+    let replayed = ann.ax("plugin debug --in plugin --live").await;
+    assert!(
+        ["log \"needle\"", "search {", "\"printed\": \"shop\"", "as expected"]
+            .map(|it| replayed.find(it).unwrap())
+            .is_sorted(),
+        "{replayed}"
+    );
+    ann.sees("guest", |it| it["state"] == "on-trial").await;
+    let kept = fs::read_dir(shop.server.data().join("compiled")).unwrap().flatten();
+    assert_eq!(
+        kept.filter(|it| it.file_name().to_string_lossy().starts_with("functions-guest")).count(),
+        1
+    );
+
+    kill(Pid::from_raw(dev.id().unwrap() as i32), Signal::SIGINT).unwrap();
+    assert!(dev.wait().await.unwrap().success());
+    ann.is_refused("x guest", "there is no such command").await;
+    // A terminal that is closed, also after somebody else has ended the trial.
+    for is_removed in [false, true] {
+        let mut dev = ann.command("plugin dev --in plugin").await.spawn().unwrap();
+        prints("shop").await;
+        if is_removed {
+            ann.ax("plugin remove guest").await;
+        }
+        kill(Pid::from_raw(dev.id().unwrap() as i32), Signal::SIGHUP).unwrap();
+        assert!(dev.wait().await.unwrap().success());
+        ann.is_refused("x guest", "there is no such command").await;
+    }
+    shop.server.no_panics().unwrap();
+    drop(shop);
+    ann.ax("plugin test --in plugin plugin/target/calls/01.json").await;
+}

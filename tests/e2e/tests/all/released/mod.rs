@@ -1,0 +1,104 @@
+//! What a release offered, every later build keeps. Each folder in `tests/released` holds what one release
+//! offered, named by its commit: commands with their flags, a configuration, the contracts, names of metrics and
+//! errors, and a data folder with the answers that it gave. Each broken promise is a line of a failed test.
+//!
+//! `AX_RECORD=COMMIT cargo test --workspace --test e2e released::record` adds the folder of a new release.
+
+mod answers;
+mod commands;
+mod contracts;
+mod names;
+mod record;
+
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
+
+/// Where the releases are.
+fn releases_folder() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../released")
+}
+
+/// The folder of each release, with its name.
+fn releases() -> Vec<(String, PathBuf)> {
+    let folders = fs::read_dir(releases_folder()).unwrap().map(|entry| entry.unwrap().path());
+    let named = |path: PathBuf| (path.file_name().unwrap().to_string_lossy().into_owned(), path);
+    let mut releases: Vec<_> = folders.filter(|path| path.is_dir()).map(named).collect();
+    releases.sort();
+    assert!(!releases.is_empty(), "there is nothing to compare with");
+    releases
+}
+
+/// Fails with a line for each broken promise.
+#[track_caller]
+fn expect_kept(broken: &[String]) {
+    assert!(broken.is_empty(), "{} promises broken:\n{}\n", broken.len(), broken.join("\n"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_command_and_flag_is_there() {
+    let now = commands::offered().await.unwrap();
+    let mut broken = Vec::new();
+    for (release, folder) in releases() {
+        let then = serde_json::from_slice(&fs::read(folder.join("cli.json")).unwrap()).unwrap();
+        broken
+            .extend(commands::gone(&then, &now).into_iter().map(|gap| format!("{release}: {gap}")));
+    }
+    expect_kept(&broken);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_configuration_is_taken() {
+    let mut broken = Vec::new();
+    for (release, folder) in releases() {
+        let config = folder.join("config.toml").display().to_string();
+        let checked = commands::run(&["config", "check", "--config", &config]).await.unwrap();
+        if !checked.status.success() {
+            let said = String::from_utf8_lossy(&checked.stderr).trim().replace('\n', " ");
+            broken.push(format!("{release}: configuration refused: {said}"));
+        }
+    }
+    expect_kept(&broken);
+}
+
+#[test]
+fn every_message_has_its_fields() {
+    let now = contracts::read(&releases_folder().join("../../proto")).unwrap();
+    let mut broken = Vec::new();
+    for (release, folder) in releases() {
+        let then = contracts::read(&folder.join("proto")).unwrap();
+        assert!(!then.is_empty());
+        broken.extend(
+            contracts::gone(&then, &now).into_iter().map(|gap| format!("{release}: {gap}")),
+        );
+    }
+    expect_kept(&broken);
+}
+
+#[test]
+fn every_metric_and_error_code_is_there() {
+    let now = names::documented().unwrap();
+    let mut broken = Vec::new();
+    for (release, folder) in releases() {
+        let then = fs::read_to_string(folder.join("names.txt")).unwrap();
+        assert!(!then.is_empty());
+        let gone = then.lines().filter(|name| !now.contains(*name));
+        broken.extend(gone.map(|name| format!("{release}: gone: {name}")));
+    }
+    expect_kept(&broken);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_data_folder_opens_with_the_same_answers() {
+    let mut broken = Vec::new();
+    for (release, folder) in releases() {
+        let then = serde_json::from_slice(&fs::read(folder.join("http.json")).unwrap()).unwrap();
+        let gaps = match answers::of_data(&folder.join("data.tar.xz")).await {
+            Ok(now) => answers::gone(&then, &now),
+            Err(error) => vec![format!("the data folder does not open: {error:#}")],
+        };
+        broken.extend(gaps.into_iter().map(|gap| format!("{release}: {gap}")));
+    }
+    expect_kept(&broken);
+}

@@ -1,8 +1,0 @@
-//! What other people's programs rely on: MCP by its official client library, links to the past of files, and the
-//! OpenAPI description.
-#![allow(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
-
-mod cluster;
-mod drill;
-mod history;
-mod openapi;
