@@ -6,6 +6,7 @@ use ax_harness::eventually;
 use serde_json::{Value, json};
 use std::{
     fs,
+    os::unix::fs::PermissionsExt as _,
     path::{Path, PathBuf},
     process::{Output, Stdio},
     time::Duration,
@@ -22,7 +23,7 @@ struct Setup {
 }
 
 impl Setup {
-    async fn start() -> anyhow::Result<Self> {
+    async fn start(more_variables: &[(&str, &str)]) -> anyhow::Result<Self> {
         let folder = tempfile::tempdir()?;
         let repo = GitRepo::init(folder.path().join("project"), "project").await?;
         for number in 0..60 {
@@ -35,6 +36,7 @@ impl Setup {
         // The heap of sixty files is small: of an allocation per 4 MiB there is often none to show.
         let sampled = ("MALLOC_CONF", "lg_prof_sample:12");
         let variables = [("AX_QUERY_LOG__PATH", log), ("AX_QUERY_LOG__LIVE", "true"), sampled];
+        let variables = [&variables[..], more_variables].concat();
         let data = folder.path().join("data");
         let mut server = Standalone::spawn(&data, &[repo.path()], &variables).await?;
         server.ready().await?;
@@ -99,7 +101,9 @@ duration = '3s'
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_run_is_measured_shown_compared_and_replayed() {
-    let setup = Setup::start().await.unwrap();
+    let tools = tempfile::tempdir().unwrap();
+    let path = path_with_failing_perf(tools.path()).unwrap();
+    let setup = Setup::start(&[("PATH", path.as_str())]).await.unwrap();
     measured(&setup).await.unwrap();
     open_loop(&setup).await.unwrap();
     compared(&setup).await.unwrap();
@@ -262,28 +266,34 @@ async fn shadowed_live(setup: &Setup, candidate: &str, status: i32) -> anyhow::R
     }
 }
 
-/// Whether `perf` is there and may sample a process of ours.
-async fn may_sample() -> bool {
-    let mut perf = tokio::process::Command::new("perf");
-    let sampled = perf.args(["record", "-e", "cpu-clock:u", "-o", "/dev/null", "true"]).output();
-    sampled.await.is_ok_and(|sampled| sampled.status.success())
+/// Puts a `perf` that always fails into `folder`, and returns a `PATH` that finds it first.
+fn path_with_failing_perf(folder: &Path) -> anyhow::Result<String> {
+    let script = folder.join("perf");
+    fs::write(&script, "#!/bin/sh\necho 'sampling is not allowed' >&2\nexit 1\n")?;
+    fs::set_permissions(&script, fs::Permissions::from_mode(0o755))?;
+    let inherited = std::env::var_os("PATH").context("PATH is not set")?;
+    Ok(format!("{}:{}", folder.display(), inherited.to_string_lossy()))
 }
 
-/// With `perf` on the machine and leave to use it there is a picture; else an error that says why not and
-/// what to do.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Linux perf and permission to sample; run it with --ignored"]
+async fn cpu_profile_is_drawn_as_a_flame_graph() {
+    let setup = Setup::start(&[]).await.unwrap();
+    let args = ["inspect", setup.server.api().base(), "--seconds", "1", "-o", "f.svg"];
+    // If perf cannot run, this prints the error of the command, which names the prerequisites.
+    ended(&setup.perf(&args).await.unwrap(), 0);
+    let picture = fs::read_to_string(setup.path("f.svg")).unwrap();
+    assert!(picture.starts_with("<svg") && picture.contains("samples"), "{picture:.300}");
+}
+
+/// The server's `perf` fails, so a CPU profile is refused with the reason and a hint. A heap profile works.
 async fn inspected(setup: &Setup) -> anyhow::Result<()> {
     let base = setup.server.api().base().to_owned();
     let output = setup.perf(&["inspect", &base, "--seconds", "1", "-o", "f.svg"]).await?;
     let errors = String::from_utf8_lossy(&output.stderr).into_owned();
-    if output.status.success() {
-        let picture = fs::read_to_string(setup.path("f.svg"))?;
-        ensure!(picture.starts_with("<svg") && picture.contains("samples"), "{picture:.300}");
-    } else {
-        ensure!(!may_sample().await, "this machine could: {errors}");
-        ensure!(errors.contains("AX-F007") && errors.contains("perf_event_paranoid"), "{errors}");
-        let why = errors.split_once("did not run here: ").and_then(|(_, why)| why.lines().next());
-        ensure!(why.is_some_and(|why| !why.trim().is_empty()), "no reason: {errors}");
-    }
+    ensure!(!output.status.success(), "{output:?}");
+    ensure!(errors.contains("AX-F007") && errors.contains("perf_event_paranoid"), "{errors}");
+    ensure!(errors.contains("did not run here: sampling is not allowed"), "no reason: {errors}");
     let output =
         setup.perf(&["inspect", &base, "--heap", "-o", "h.svg", "--folded", "h.txt"]).await?;
     ended(&output, 0);
@@ -339,7 +349,7 @@ async fn queries_are_not_logged_unless_asked_for() {
 /// What broke: a server without files passed every load test.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn thresholds_decide_the_exit_status_unless_there_is_nothing_to_search() {
-    let setup = Setup::start().await.unwrap();
+    let setup = Setup::start(&[]).await.unwrap();
     let empty = Standalone::start(&setup.path("empty"), &[]).await.unwrap();
     let workload = "[[queries]]\nclass = 'a'\nlist = ['needle']\n[load]\nwarm_up = '100ms'\nduration = '1s'\n[thresholds]\nerrors = 0";
     fs::write(setup.path("good.toml"), workload).unwrap();

@@ -223,8 +223,13 @@ async fn start_echo() -> String {
     address
 }
 
-/// A server's panic, of a library that repeats what it was given.
-async fn panic_with(message: String) {
+/// Panics as a server does when a library repeats its input in the message. This needs a process of its
+/// own, because it installs a panic hook.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "not a test: the canary test runs it as a child process"]
+async fn child_that_panics() {
+    let message = std::env::var_os(PANIC).expect("only the canary test may run this helper");
+    let message = message.into_string().unwrap();
     ax_telemetry::hide_in_panics([message.split(' ').next().unwrap().to_owned()]);
     let panicked = ax_telemetry::blocking(move || panic!("cannot use {message:?}")).await;
     eprintln!("{}", panicked.map(|()| 0).unwrap_err());
@@ -232,10 +237,6 @@ async fn panic_with(message: String) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_secret_is_in_a_log_a_metric_a_trace_an_error_or_a_dump() {
-    // The test starts itself once more for that.
-    if let Some(message) = std::env::var_os(PANIC) {
-        return panic_with(message.into_string().unwrap()).await;
-    }
     let (folder, canaries, echo) =
         (tempfile::tempdir().unwrap(), Canaries::default(), start_echo().await);
     let [nowhere, ingest] = [(); 2].map(|()| format!("127.0.0.1:{}", free_port().unwrap()));
@@ -298,7 +299,8 @@ async fn no_secret_is_in_a_log_a_metric_a_trace_an_error_or_a_dump() {
         canaries.of("panic-host-token"),
     );
     let mut this = Command::new(std::env::current_exe().unwrap());
-    canaries.run(this.args(["--nocapture", "access::canary::"]).env(PANIC, message)).await;
+    this.args(["--nocapture", "--ignored", "--exact", "access::canary::child_that_panics"]);
+    canaries.run(this.env(PANIC, message)).await;
 
     node.wait_for_log("coordination", WITHIN).await.unwrap();
     server.process().terminate(Duration::from_secs(60)).await.unwrap();

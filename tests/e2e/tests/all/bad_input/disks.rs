@@ -74,12 +74,10 @@ fn flip_all(folder: &Path) -> anyhow::Result<usize> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs permission to mount a tmpfs; run it as root with --ignored"]
 async fn a_full_disk_stops_nothing_but_writing() {
     let folder = tempfile::tempdir().unwrap();
-    let Some(disk) = Disk::mount(folder.path().join("disk")).await.unwrap() else {
-        println!("skipped: this user may not mount a small file system");
-        return;
-    };
+    let disk = Disk::mount(folder.path().join("disk")).await.unwrap();
     let good = good_repo(folder.path()).await.unwrap();
     let mut server = Standalone::start(&disk.path.join("data"), &[good.path()]).await.unwrap();
     server.imported("good").await.unwrap();
@@ -200,12 +198,15 @@ struct Disk {
 }
 
 impl Disk {
-    /// Mounts one of 32 MB; `None` when that is not permitted.
-    async fn mount(path: PathBuf) -> anyhow::Result<Option<Self>> {
+    /// Mounts a tmpfs of 32 MB.
+    async fn mount(path: PathBuf) -> anyhow::Result<Self> {
         fs::create_dir_all(&path)?;
         let mut mount = Command::new("mount");
         mount.args(["-t", "tmpfs", "-o", "size=32m", "tmpfs"]).arg(&path);
-        Ok(mount.output().await.is_ok_and(|done| done.status.success()).then_some(Self { path }))
+        let done = mount.output().await.context("run mount")?;
+        let reason = String::from_utf8_lossy(&done.stderr);
+        ensure!(done.status.success(), "this test needs permission to mount a tmpfs: {reason}");
+        Ok(Self { path })
     }
 
     async fn grow(&self) -> anyhow::Result<()> {

@@ -1,11 +1,11 @@
-//! Every role is replaced in turn under load: by itself, by the release before, and by itself again.
+//! Every role is replaced in turn under load: by the same build, and in a second test by the previous release and back.
 //!
 //! `AX_ROLLS` and `AX_RATE` make a measurement of it: so many rolling restarts, with so many queries a second.
 
 use super::{
     WITHIN, ax,
     open_loop::{during, summary},
-    refused, report,
+    refused, report, shows,
 };
 use crate::support::{EVERGREEN, Rehearsal};
 use ax_cluster::{Assignment, Cluster, Published};
@@ -32,12 +32,9 @@ struct Rollout {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_query_fails_while_every_role_is_replaced() {
-    let number = |name, usual| {
-        std::env::var_os(name).map_or(usual, |it| it.to_string_lossy().parse().unwrap())
-    };
-    let (rolls, rate) = (number("AX_ROLLS", 1), number("AX_RATE", 10));
+    let (rolls, rate) = (number_from_env("AX_ROLLS", 1), number_from_env("AX_RATE", 10));
     let this = ax_e2e::ax::binary().await.unwrap();
-    let mut rollout = Rollout::start(this).await;
+    let mut rollout = Rollout::start("rollout", this).await;
     let front = &rollout.rehearsal.front.clone();
     let quiet = during(front, rate, async {
         for _ in 0..rolls {
@@ -59,15 +56,7 @@ async fn no_query_fails_while_every_role_is_replaced() {
     ] {
         report(format!("{what}: {}", summary(times)));
     }
-    match previous_release() {
-        None => report(
-            "skipped: the rollout beside the release before; tests/cluster/previous.sh builds it",
-        ),
-        Some(previous) => report(format!(
-            "two releases: {}",
-            summary(during(front, rate, rollout.back_and_forth(&previous, this)).await)
-        )),
-    }
+
     refused(front, "drain ingest", "AX-A016").await;
     a_crash_is_no_hand_over(&mut rollout.rehearsal).await;
     for name in ["query-1", "indexer-2", "coordinator-2"] {
@@ -93,6 +82,24 @@ async fn no_query_fails_while_every_role_is_replaced() {
     rehearsal.no_alarms().unwrap();
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs the previous release; build it with tests/cluster/previous.sh, then run with --ignored"]
+async fn no_query_fails_during_a_downgrade_to_the_previous_release_and_back() {
+    let previous = previous_release();
+    let this = ax_e2e::ax::binary().await.unwrap();
+    let mut rollout = Rollout::start("mixed-rollout", this).await;
+    let front = &rollout.rehearsal.front.clone();
+    let rate = number_from_env("AX_RATE", 10);
+    let times = during(front, rate, rollout.back_and_forth(&previous, this)).await;
+    report(format!("two releases: {}", summary(times)));
+    rollout.rehearsal.probe.check().unwrap();
+    rollout.rehearsal.no_alarms().unwrap();
+}
+
+fn number_from_env(name: &str, default: u32) -> u32 {
+    std::env::var_os(name).map_or(default, |value| value.to_string_lossy().parse().unwrap())
+}
+
 /// The process is stopped, so that it hears of no drain and its lease ends, as after a crash.
 async fn a_crash_is_no_hand_over(rehearsal: &mut Rehearsal) {
     rehearsal.cluster.process("indexer-2").unwrap().signal(Signal::SIGSTOP).unwrap();
@@ -116,7 +123,7 @@ async fn a_node_on_trial_stands_apart(rehearsal: &mut Rehearsal, program: &Path)
 }
 
 impl Rollout {
-    async fn start(program: &Path) -> Self {
+    async fn start(name: &str, program: &Path) -> Self {
         let variables = [
             ("AX_QUERY__DRAIN_MS", "1500"),
             ("AX_TELEMETRY__LOG_FILTER", "info,ax_query_node=warn"),
@@ -126,7 +133,7 @@ impl Rollout {
         // So long that the times tell a hand-over from the end of a lease.
         let settings =
             Settings { variables, lease_ttl: Duration::from_secs(10), ..Settings::default() };
-        let mut rehearsal = Rehearsal::start("rollout", settings).await.unwrap();
+        let mut rehearsal = Rehearsal::start(name, settings).await.unwrap();
         rehearsal.cluster.start_anew("coordinator-2", program).await.unwrap();
         let endpoints = vec![rehearsal.cluster.etcd().endpoint().to_owned()];
         let etcd = EtcdStore::connect(EtcdConfig {
@@ -146,10 +153,19 @@ impl Rollout {
     async fn back_and_forth(&mut self, previous: &Path, this: &Path) {
         let front = &self.rehearsal.front.clone();
         self.replace(&ORDER, previous).await;
+        self.rehearsal.wait_until_consistent().await.unwrap();
+
+        // Query nodes and indexers run this build, and ingest and the coordinators the previous
+        // release. That release has feature level 4, so the mixed cluster must accept these jobs.
         self.replace(&ORDER[..4], this).await;
-        refused(front, "generation start --tokenizer cjk", "AX-G003").await;
+        ax(front, "snapshot create mixed").await;
+        ax(front, "generation start --tokenizer cjk").await;
+
+        // This build must be able to continue with the records that the old coordinator wrote.
         self.replace(&ORDER[4..], this).await;
-        super::says(front, "snapshot create", "is taken").await;
+        ax(front, "snapshot verify mixed").await;
+        ax(front, "generation switch").await;
+        shows(front, 2, &self.rehearsal.wanted().await.unwrap()).await;
     }
 
     async fn replace(&mut self, names: &[&'static str], program: &Path) {
@@ -187,8 +203,16 @@ impl Rollout {
     }
 }
 
-fn previous_release() -> Option<PathBuf> {
+/// Returns the path of the previous release's binary, and fails if it has not been built.
+fn previous_release() -> PathBuf {
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../cluster/previous.sh");
-    let path = std::process::Command::new(script).arg("path").output().unwrap().stdout;
-    Some(PathBuf::from(String::from_utf8(path).unwrap().trim_end())).filter(|path| path.is_file())
+    let output = std::process::Command::new(script).arg("path").output().unwrap();
+    assert!(output.status.success(), "tests/cluster/previous.sh failed: {output:?}");
+    let path = PathBuf::from(String::from_utf8(output.stdout).unwrap().trim_end());
+    assert!(
+        path.is_file(),
+        "{} is missing; run tests/cluster/previous.sh to build it",
+        path.display()
+    );
+    path
 }

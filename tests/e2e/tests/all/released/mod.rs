@@ -2,7 +2,7 @@
 //! offered, named by its commit: commands with their flags, a configuration, the contracts, names of metrics and
 //! errors, and a data folder with the answers that it gave. Each broken promise is a line of a failed test.
 //!
-//! `AX_RECORD=COMMIT cargo test --workspace --test e2e released::record` adds the folder of a new release.
+//! `AX_RECORD=COMMIT cargo test --workspace --test e2e released::record -- --ignored` adds the folder of a new release.
 
 mod answers;
 mod commands;

@@ -27,10 +27,10 @@ const FIRST: [(&str, &[u8]); 7] = [
 ];
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "not a test: records a new release; run it with AX_RECORD=COMMIT and --ignored"]
 async fn record() {
-    if let Some(name) = std::env::var_os("AX_RECORD") {
-        record_as(&name.to_string_lossy()).await.unwrap();
-    }
+    let name = std::env::var_os("AX_RECORD").expect("set AX_RECORD to the commit of the release");
+    record_as(&name.to_string_lossy()).await.unwrap();
 }
 
 async fn record_as(name: &str) -> anyhow::Result<()> {
