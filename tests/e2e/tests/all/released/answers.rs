@@ -4,14 +4,25 @@ use anyhow::{Context as _, ensure};
 use ax_e2e::standalone::Standalone;
 use ax_harness::eventually;
 use serde_json::{Map, Value, json};
-use std::{path::Path, process::Command, time::Duration};
+use std::{collections::BTreeSet, path::Path, process::Command, time::Duration};
 
 /// A debug build on a machine that compiles beside it.
 const FOUND_WITHIN: Duration = Duration::from_secs(60);
 const FIRST: &str = "/api/v1/search?q=acquire_lock";
 
-/// What is asked of the data folder of each release.
-const REQUESTS: [&str; 25] = [
+/// The admin token of the servers that these tests start.
+pub const ADMIN_TOKEN: &str = "released-admin-token-0123456789";
+
+/// Lists of stored objects. The names in them must survive an upgrade.
+const STORED: [&str; 4] =
+    ["/api/v1/snapshots", "/api/v1/keys", "/api/v1/grants", "/api/v1/plugins"];
+
+/// Other requests that are sent with the admin token.
+const FOR_ADMINS: [&str; 4] =
+    ["/api/v1/connections", "/api/v1/people", "/api/v1/generations", "/api/v1/snapshots/first"];
+
+/// Requests that are sent without a token.
+const ANONYMOUS: [&str; 26] = [
     "/healthz",
     "/readyz",
     "/metrics",
@@ -37,14 +48,28 @@ const REQUESTS: [&str; 25] = [
     "/api/v1/repos/repo/skipped",
     "/api/v1/file?repo=repo&path=docs/latin1.txt",
     "/api/v1/status",
+    "/api/v1/me",
 ];
 
-/// The answers of a server on the data folder that `archive` holds, by request.
-pub async fn of_data(archive: &Path) -> anyhow::Result<Map<String, Value>> {
+/// The requests to record for a new release. An existing release is checked with the requests in its own `http.json`.
+pub fn requests_to_record() -> Vec<&'static str> {
+    [&ANONYMOUS[..], &FOR_ADMINS[..], &STORED[..]].concat()
+}
+
+/// Starts a server with the admin token on the data directory `data`.
+pub async fn start_server(data: &Path, repos: &[&Path]) -> anyhow::Result<Standalone> {
+    let variables = [("AX_CLUSTER__ADMIN_TOKEN", ADMIN_TOKEN), ("AX_QUERY__DRAIN_MS", "0")];
+    let mut server = Standalone::spawn(data, repos, &variables).await?;
+    server.ready().await?;
+    Ok(server)
+}
+
+/// Starts a server on the data directory in `archive`, and returns its responses by request.
+pub async fn collect(archive: &Path, requests: &[&str]) -> anyhow::Result<Map<String, Value>> {
     let folder = tempfile::tempdir()?;
     let tar = Command::new("tar").arg("-xJf").arg(archive).arg("-C").arg(folder.path()).status();
     ensure!(tar.context("run tar")?.success(), "{} cannot be unpacked", archive.display());
-    let server = Standalone::start(&folder.path().join("data"), &[]).await?;
+    let server = start_server(&folder.path().join("data"), &[]).await?;
     let http = reqwest::Client::builder().no_proxy().timeout(FOUND_WITHIN).build()?;
     let base = server.api().base();
     eventually(FOUND_WITHIN, "the first answer", async || {
@@ -54,7 +79,7 @@ pub async fn of_data(archive: &Path) -> anyhow::Result<Map<String, Value>> {
     })
     .await?;
     let mut answers = Map::new();
-    for request in REQUESTS {
+    for &request in requests {
         answers.insert(request.to_owned(), ask(&http, base, request).await?);
     }
     server.no_panics()?;
@@ -62,18 +87,37 @@ pub async fn of_data(archive: &Path) -> anyhow::Result<Map<String, Value>> {
 }
 
 async fn ask(http: &reqwest::Client, base: &str, request: &str) -> anyhow::Result<Value> {
-    let answer = http.get(format!("{base}{request}")).send().await?;
+    let mut get = http.get(format!("{base}{request}"));
+    if STORED.contains(&request) || FOR_ADMINS.contains(&request) {
+        get = get.bearer_auth(ADMIN_TOKEN);
+    }
+    let answer = get.send().await?;
     let kind = answer.headers().get("content-type").context("it has no type")?.to_str()?;
     let kind = kind.split(';').next().unwrap_or_default().trim().to_owned();
     let mut got = json!({ "status": answer.status().as_u16(), "type": kind });
     if kind == "application/json" {
         let body: Value = answer.json().await?;
         got["shape"] = shape(&body);
+        if STORED.contains(&request) {
+            got["found"] = json!(names(&body));
+        }
         if let Some(files) = body["files"].as_array().filter(|_| request.contains("/search")) {
             got["found"] = found(files);
         }
     }
     Ok(got)
+}
+
+/// Returns the value of every `name` field, at any depth.
+fn names(value: &Value) -> BTreeSet<&str> {
+    match value {
+        Value::Object(fields) => {
+            let own = fields.get("name").and_then(Value::as_str);
+            fields.values().flat_map(names).chain(own).collect()
+        }
+        Value::Array(elements) => elements.iter().flat_map(names).collect(),
+        _ => BTreeSet::new(),
+    }
 }
 
 /// Each file with the numbers of its lines, in the order of their names.
@@ -117,7 +161,10 @@ fn shape(value: &Value) -> Value {
 pub fn gone(then: &Map<String, Value>, now: &Map<String, Value>) -> Vec<String> {
     let mut gone = Vec::new();
     for (request, was) in then {
-        let is = &now[request];
+        let Some(is) = now.get(request) else {
+            gone.push(format!("{request}: recorded, but not requested"));
+            continue;
+        };
         for key in ["status", "type", "found"] {
             if was.get(key) != is.get(key) {
                 gone.push(format!("{request}: {key} was {}, is {}", was[key], is[key]));
@@ -171,4 +218,14 @@ fn what_an_answer_lacks_is_named() {
         "answer.e was {\"f\":\"bool\"}, is []",
     ];
     assert_eq!(of(less), wanted);
+}
+
+#[test]
+fn missing_request_and_lost_object_are_reported() {
+    let by_request = |response: Value| Map::from_iter([("/keys".to_owned(), response)]);
+    let body = json!({ "keys": [{ "name": "b" }, { "owner": { "name": "a" } }] });
+    let then = by_request(json!({ "found": names(&body) }));
+    assert_eq!(gone(&then, &Map::new()), ["/keys: recorded, but not requested"]);
+    let now = by_request(json!({ "found": ["a"] }));
+    assert_eq!(gone(&then, &now), [r#"/keys: found was ["a","b"], is ["a"]"#]);
 }

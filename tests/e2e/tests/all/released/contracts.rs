@@ -1,4 +1,4 @@
-//! Messages, enums and services of `.proto` files, as far as others rely on them.
+//! Messages, enums and services of `.proto` files, and the plugin interface in `.wit` files, as far as others rely on them.
 
 use anyhow::Context as _;
 use regex::Regex;
@@ -7,15 +7,18 @@ use std::{collections::BTreeMap, fs, path::Path};
 /// By full name: a field's number and what it is, an enum's value, a call's name and its messages.
 pub type Contracts = BTreeMap<String, BTreeMap<String, String>>;
 
-/// Everything that the `.proto` files below `folder` declare.
+/// Everything that the `.proto` and `.wit` files below `folder` declare.
 pub fn read(folder: &Path) -> anyhow::Result<Contracts> {
     let mut contracts = Contracts::new();
     for entry in walkdir::WalkDir::new(folder) {
         let entry = entry?;
-        if entry.path().extension().is_some_and(|ending| ending == "proto") {
-            let text = fs::read_to_string(entry.path())?;
-            parse(&text, &mut contracts).with_context(|| entry.path().display().to_string())?;
-        }
+        let parse_file = match entry.path().extension().and_then(|ending| ending.to_str()) {
+            Some("proto") => parse,
+            Some("wit") => parse_wit,
+            _ => continue,
+        };
+        let text = fs::read_to_string(entry.path())?;
+        parse_file(&text, &mut contracts).with_context(|| entry.path().display().to_string())?;
     }
     Ok(contracts)
 }
@@ -44,6 +47,26 @@ fn parse(text: &str, contracts: &mut Contracts) -> anyhow::Result<()> {
             _ => {}
         }
         rest = &rest[end + 1..];
+    }
+    Ok(())
+}
+
+/// Adds the imports, types and functions of each world and interface. Each type is one entry, because a
+/// compiled plugin no longer links if a record or a variant changes in any way.
+fn parse_wit(text: &str, contracts: &mut Contracts) -> anyhow::Result<()> {
+    let text = Regex::new(r"//[^\n]*")?.replace_all(text, "");
+    // Only the major version is part of the name: a later minor version must still offer everything.
+    let package = Regex::new(r"package ([\w:-]+@\d+)")?;
+    let package = package.captures(&text).context("it has no package")?[1].to_owned();
+    let blocks = Regex::new(r"(?s)(?:world|interface) ([\w-]+) \{(.*?)\n\}")?;
+    let items = Regex::new(r"(\w[^:;{}]*)(?:\{[^}]*\}|[^;{}]*;)")?;
+    anyhow::ensure!(blocks.is_match(&text), "it has no world or interface");
+    let normalize = |part: &str| part.split_whitespace().collect::<Vec<_>>().join(" ");
+    for block in blocks.captures_iter(&text) {
+        let members = contracts.entry(format!("{package}/{}", &block[1])).or_default();
+        for item in items.captures_iter(&block[2]) {
+            members.insert(normalize(&item[1]), normalize(&item[0]));
+        }
     }
     Ok(())
 }
@@ -105,4 +128,17 @@ fn contracts_are_read() {
         "a.v1.S Other M -> M",
     ];
     assert_eq!(flat, wanted);
+}
+
+#[test]
+fn wit_imports_types_and_functions_are_read() {
+    let text = "package a:b@1.2.0;\n/// No world here {\nworld w {\n  import log;\n  record r {\n    /// A field.\n    x: u32,\n  }\n\
+                export run: func(r: r) -> string;\n}\n";
+    let mut contracts = Contracts::new();
+    parse_wit(text, &mut contracts).unwrap();
+    let members = &contracts["a:b@1/w"];
+    assert_eq!(members.len(), 3);
+    assert_eq!(members["import log"], "import log;");
+    assert_eq!(members["record r"], "record r { x: u32, }");
+    assert_eq!(members["export run"], "export run: func(r: r) -> string;");
 }

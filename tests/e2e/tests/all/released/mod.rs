@@ -1,5 +1,5 @@
 //! What a release offered, every later build keeps. Each folder in `tests/released` holds what one release
-//! offered, named by its commit: commands with their flags, a configuration, the contracts, names of metrics and
+//! offered, named by its commit: commands with their flags, a configuration, routes, the contracts, names of metrics and
 //! errors, and a data folder with the answers that it gave. Each broken promise is a line of a failed test.
 //!
 //! `AX_RECORD=COMMIT cargo test --workspace --test e2e released::record -- --ignored` adds the folder of a new release.
@@ -9,11 +9,20 @@ mod commands;
 mod contracts;
 mod names;
 mod record;
+mod routes;
 
+use serde_json::{Map, Value};
 use std::{
     fs,
     path::{Path, PathBuf},
 };
+
+/// The entries of a release's directory, in sorted order. Each is read by a test below.
+const RECORDED: [&str; 7] =
+    ["cli.json", "config.toml", "data.tar.xz", "http.json", "names.txt", "proto", "routes.json"];
+
+/// The only release that was recorded without `routes.json`.
+const WITHOUT_ROUTES: &str = "9d89c25";
 
 /// Where the releases are.
 fn releases_folder() -> PathBuf {
@@ -93,12 +102,38 @@ fn every_metric_and_error_code_is_there() {
 async fn every_data_folder_opens_with_the_same_answers() {
     let mut broken = Vec::new();
     for (release, folder) in releases() {
-        let then = serde_json::from_slice(&fs::read(folder.join("http.json")).unwrap()).unwrap();
-        let gaps = match answers::of_data(&folder.join("data.tar.xz")).await {
+        let then: Map<String, Value> =
+            serde_json::from_slice(&fs::read(folder.join("http.json")).unwrap()).unwrap();
+        let requests: Vec<&str> = then.keys().map(String::as_str).collect();
+        let gaps = match answers::collect(&folder.join("data.tar.xz"), &requests).await {
             Ok(now) => answers::gone(&then, &now),
             Err(error) => vec![format!("the data folder does not open: {error:#}")],
         };
         broken.extend(gaps.into_iter().map(|gap| format!("{release}: {gap}")));
     }
     expect_kept(&broken);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_route_parameter_and_mcp_tool_still_exists() {
+    let now = routes::offered().await.unwrap();
+    let mut broken = Vec::new();
+    for (release, folder) in releases().into_iter().filter(|(name, _)| name != WITHOUT_ROUTES) {
+        let then = serde_json::from_slice(&fs::read(folder.join("routes.json")).unwrap()).unwrap();
+        broken.extend(routes::gone(&then, &now).into_iter().map(|gap| format!("{release}: {gap}")));
+    }
+    expect_kept(&broken);
+}
+
+#[test]
+fn releases_contain_exactly_the_files_that_are_checked() {
+    for (release, folder) in releases() {
+        let entries = fs::read_dir(folder).unwrap();
+        let mut found: Vec<String> =
+            entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
+        found.sort();
+        let mut expected = RECORDED.to_vec();
+        expected.retain(|name| *name != "routes.json" || release != WITHOUT_ROUTES);
+        assert_eq!(found, expected, "{release}");
+    }
 }

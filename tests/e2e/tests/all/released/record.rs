@@ -1,8 +1,8 @@
 //! Adding a release: what the build under test offers, and a data folder that it wrote.
 
-use super::{answers, commands, contracts, names, releases_folder};
+use super::{answers, commands, contracts, names, releases_folder, routes};
 use anyhow::{Context as _, ensure};
-use ax_e2e::{GitRepo, standalone::Standalone};
+use ax_e2e::GitRepo;
 use std::{fs, path::Path, process::Command, time::Duration};
 
 const STOPPED_WITHIN: Duration = Duration::from_secs(30);
@@ -43,9 +43,10 @@ async fn record_as(name: &str) -> anyhow::Result<()> {
     let mut tar = Command::new("tar");
     tar.arg("-cJf").arg(&archive).arg("-C").arg(folder.path()).arg("data");
     ensure!(tar.status().context("run tar")?.success(), "the data folder cannot be packed");
-    let answers = answers::of_data(&archive).await?;
+    let answers = answers::collect(&archive, &answers::requests_to_record()).await?;
     fs::write(release.join("http.json"), serde_json::to_vec_pretty(&answers)?)?;
     fs::write(release.join("cli.json"), serde_json::to_vec_pretty(&commands::offered().await?)?)?;
+    fs::write(release.join("routes.json"), serde_json::to_vec_pretty(&routes::offered().await?)?)?;
     let config = commands::run(&["config", "show"]).await?;
     ensure!(config.status.success(), "ax config show failed");
     fs::write(release.join("config.toml"), config.stdout)?;
@@ -54,7 +55,7 @@ async fn record_as(name: &str) -> anyhow::Result<()> {
     copy_contracts(&releases_folder().join("../../proto"), &release.join("proto"))
 }
 
-/// A server's data folder, `data`: an import, and a push after it.
+/// A server's data folder, `data`: an import, a push after it, and a stored object of each kind.
 async fn write_data(folder: &Path) -> anyhow::Result<()> {
     let repo = GitRepo::init(folder.join("repo"), "repo").await?;
     for (path, text) in FIRST {
@@ -65,12 +66,22 @@ async fn write_data(folder: &Path) -> anyhow::Result<()> {
     repo.write("src/feature.rs", "fn only_on_feature() {}\n")?;
     repo.commit("feature").await?;
     repo.checkout("main").await?;
-    let mut server = Standalone::start(&folder.join("data"), &[repo.path()]).await?;
+    let mut server = answers::start_server(&folder.join("data"), &[repo.path()]).await?;
     server.imported("repo").await?;
     repo.remove("gone.txt")?;
     repo.write("lib/config_parse.py", FIRST[1].1)?;
     repo.commit("second").await?;
     server.api().wait_for_count("file:config_parse", 1, SEARCHABLE_WITHIN).await?;
+    let admin = server.api().with_token(answers::ADMIN_TOKEN)?;
+    for command in [
+        "keys create reader --repo repo",
+        "grants add everybody --everybody --repo repo",
+        "snapshot create first",
+        "plugin install secrets",
+    ] {
+        let output = admin.command(&command.split(' ').collect::<Vec<_>>()).await?;
+        ensure!(output.status.success(), "ax {command}: {output:?}");
+    }
     ensure!(server.process().terminate(STOPPED_WITHIN).await?.success(), "it did not end well");
     Ok(())
 }
