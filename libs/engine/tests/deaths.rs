@@ -6,6 +6,8 @@
 
 #[path = "all/common/mod.rs"]
 mod common;
+#[path = "../../../tests/deaths/cpu_time.rs"]
+mod cpu_time;
 #[path = "../../../tests/deaths/queries.rs"]
 mod queries;
 
@@ -15,11 +17,12 @@ use ax_engine::{
 use ax_model::Code;
 use ax_query::{Limits, Query, Sort};
 use common::{build, doc, key, snapshot_of};
+use cpu_time::{cpu_time, runaway_cpu_time};
 use queries::{Death, deaths};
 use std::{
     path::Path,
     sync::{
-        Arc, OnceLock,
+        Arc, Mutex, MutexGuard, OnceLock, PoisonError,
         atomic::{AtomicBool, Ordering},
         mpsc,
     },
@@ -28,13 +31,16 @@ use std::{
 
 /// The time limit of a query.
 const DEADLINE: Duration = Duration::from_millis(50);
-/// A search that takes longer than this hangs. It should end 100 ms after the deadline. Since machines differ, a test
-/// in `search/finder.rs` asserts the work between two checks of the time instead.
-const HANG: Duration = Duration::from_secs(2);
-/// The longest wait for other threads, and for long queries that end by themselves.
-const PATIENCE: Duration = Duration::from_secs(60);
+/// Guards against a hang while a test waits for other threads, or for a long query that ends by itself.
+const PATIENCE: Duration = Duration::from_secs(300);
 /// The most memory that all queries may add to the process. Automata take up to 64 MB per thread.
 const MAX_GROWTH: u64 = 1 << 30;
+
+/// Runs the tests one at a time, because CPU time and peak memory are measured for the whole process.
+fn run_alone() -> MutexGuard<'static, ()> {
+    static RUNNING: Mutex<()> = Mutex::new(());
+    RUNNING.lock().unwrap_or_else(PoisonError::into_inner)
+}
 
 /// Pseudo-random bytes, the same in every run.
 fn noise(num: usize, pick: impl Fn(u8) -> u8) -> Vec<u8> {
@@ -117,7 +123,7 @@ impl End {
     }
 }
 
-/// How the queries of one kind ended.
+/// How the queries of one kind ended, and how much CPU time each used.
 #[derive(Default)]
 struct Ends {
     nums: [usize; 3],
@@ -130,28 +136,28 @@ impl Ends {
         self.slowest.push((took, death.family, death.query.chars().take(60).collect()));
     }
 
-    /// Asserts that there were more than `at_least` queries, and that none hung.
+    /// Asserts that there were more than `at_least` queries, and that none ignored its deadline.
     fn check(&mut self, kind: &str, at_least: usize) {
         let Self { nums, slowest } = self;
         assert!(slowest.len() > at_least, "{kind}: {nums:?}");
         slowest.sort_by(|a, b| b.cmp(a));
         println!("{kind}: whole, cut, refused: {nums:?}; slowest: {:#?}", &slowest[..12]);
-        assert!(slowest[0].0 < HANG, "{kind}: {:?}", slowest[0]);
+        assert!(slowest[0].0 < runaway_cpu_time(), "{kind}: {:?}", slowest[0]);
     }
 }
 
 fn searched(all: &Snapshot, death: &Death, options: &SearchOptions) -> (End, Duration) {
-    let begun = Instant::now();
-    let stop = Stop::at(begun + DEADLINE);
+    let cpu_before = cpu_time();
+    let stop = Stop::at(Instant::now() + DEADLINE);
     let query = match ax_query::parse(&death.query, &Limits::default()) {
         Ok(query) => query,
         Err(error) => {
             assert!(error.code().as_str().starts_with("AX-Q"), "{error:?}");
-            return (End::Refused, begun.elapsed());
+            return (End::Refused, cpu_time() - cpu_before);
         }
     };
     let outcome = all.search(&query, options, &stop);
-    (End::of(outcome.map(|outcome| outcome.timed_out)), begun.elapsed())
+    (End::of(outcome.map(|outcome| outcome.timed_out)), cpu_time() - cpu_before)
 }
 
 /// Runs the query for definitions: unchanged, as filters beside a name, or as the name. `None` if it cannot be read as
@@ -163,9 +169,9 @@ fn named(all: &Snapshot, death: &Death) -> Option<(End, Duration)> {
     let read = |text: String| ax_query::parse(&text, &Limits::default()).ok().filter(is_of_names);
     let query = texts.find_map(read)?;
     let query = SymbolQuery::of(&query)?;
-    let begun = Instant::now();
-    let found = all.symbols(&query, &Origin::default(), 50, &Stop::at(begun + DEADLINE));
-    Some((End::of(found.map(|found| found.timed_out)), begun.elapsed()))
+    let cpu_before = cpu_time();
+    let found = all.symbols(&query, &Origin::default(), 50, &Stop::at(Instant::now() + DEADLINE));
+    Some((End::of(found.map(|found| found.timed_out)), cpu_time() - cpu_before))
 }
 
 /// The largest memory of this process so far.
@@ -178,6 +184,7 @@ fn peak_bytes() -> u64 {
 
 #[test]
 fn every_query_of_death_ends() {
+    let _alone = run_alone();
     let all = nasty();
     let shown = SearchOptions { max_lines_per_file: 100, ..Default::default() };
     let everything = SearchOptions { limit: usize::MAX, count_only: true, ..shown.clone() };
@@ -211,6 +218,7 @@ fn every_query_of_death_ends() {
 fn references_of_a_name_that_a_text_is_made_of_end() {
     const PLACES: usize = 10 << 20;
     const SHOWN: usize = 1_000;
+    let _alone = run_alone();
     let folder = tempfile::tempdir().unwrap();
     let all = snapshot_of(folder.path(), &[("e.c", "e ".repeat(PLACES).as_bytes())]);
     let query = ReferenceQuery {
@@ -222,15 +230,15 @@ fn references_of_a_name_that_a_text_is_made_of_end() {
         max_per_file: SHOWN,
     };
     let ask = |time: Duration| {
-        let begun = Instant::now();
-        let stop = Stop::at(begun + time);
-        (all.references(&query, &Origin::default(), &stop).unwrap(), begun.elapsed())
+        let cpu_before = cpu_time();
+        let stop = Stop::at(Instant::now() + time);
+        (all.references(&query, &Origin::default(), &stop).unwrap(), cpu_time() - cpu_before)
     };
     let (found, took) = ask(DEADLINE);
-    println!("time was up: {}, after {took:?}", found.timed_out);
-    assert!((found.timed_out || found.files.len() == 1) && took < HANG, "{took:?}");
+    println!("time was up: {}, after {took:?} of CPU time", found.timed_out);
+    assert!((found.timed_out || found.files.len() == 1) && took < runaway_cpu_time(), "{took:?}");
     let (found, took) = ask(PATIENCE);
-    println!("all within {took:?}");
+    println!("all within {took:?} of CPU time");
     let [file] = found.files.as_slice() else { panic!("{took:?}") };
     assert_eq!((file.num_occurrences, file.occurrences.len()), (PLACES as u64, SHOWN));
     assert_eq!(file.occurrences[SHOWN - 1].column, 2 * SHOWN as u32 - 1);
@@ -240,6 +248,7 @@ fn references_of_a_name_that_a_text_is_made_of_end() {
 /// Expensive queries without a deadline use both lanes. A quick query still ends, since it need not wait for them.
 #[test]
 fn a_light_query_gets_through_while_deadly_ones_run() {
+    let _alone = run_alone();
     let all = nasty();
     let deadly = ax_query::parse("/[ab].{300}Z/ or /(?s)a.{400}Z/", &Limits::default()).unwrap();
     let light = ax_query::parse("file:rs \"w0007x\"", &Limits::default()).unwrap();
@@ -261,17 +270,17 @@ fn a_light_query_gets_through_while_deadly_ones_run() {
     let on_long = LongSearchCallback::new(move || told.send(()).unwrap());
     let deadline = Some(Instant::now() + 2 * PATIENCE); // also if an assertion fails before
     let stop = Stop { deadline, cancel: Some(cancel.clone()), on_long: Some(on_long) };
-    let beside = std::thread::scope(|scope| {
-        for _ in 0..4 {
-            scope.spawn(|| all.search(&deadly, &options, &stop).unwrap());
-        }
+    let (beside, overtook) = std::thread::scope(|scope| {
+        let searches: Vec<_> =
+            (0..4).map(|_| scope.spawn(|| all.search(&deadly, &options, &stop).unwrap())).collect();
         // until then they count as quick queries
         (0..4).for_each(|_| long.recv_timeout(PATIENCE).unwrap());
         let beside = [median(&light), median(&wide)];
+        let overtook = searches.iter().any(|search| !search.is_finished());
         cancel.store(true, Ordering::Relaxed);
-        beside
+        (beside, overtook)
     });
     println!("alone {alone:?}, beside four deadly ones {beside:?}");
     assert_eq!(alone.map(|(files, _)| files), beside.map(|(files, _)| files));
-    assert!(beside.iter().all(|(_, time)| *time < HANG), "{beside:?}");
+    assert!(overtook, "the expensive searches finished before the light ones: {beside:?}");
 }

@@ -76,13 +76,16 @@ async fn new_certificates_are_taken_and_damaged_ones_are_not() {
     );
     assert!(greet(&other, &node).await.is_err(), "it has no name of a node yet");
     authority.sign("node", &[PEER_NAME]).unwrap();
-    let within = Duration::from_secs(10);
+    let within = Duration::from_secs(60);
     eventually(within, "the new certificate", async || Ok(greet(&other, &node).await?))
         .await
         .unwrap();
     std::fs::write(&identity.certificate, "-----BEGIN CERTIFICATE-----\nhalf").unwrap();
     let later = Instant::now() + Duration::from_millis(1500);
-    while Instant::now() < later {
+    // At least one handshake starts after the reload interval, even if the process stalls.
+    let mut is_last = false;
+    while !is_last {
+        is_last = Instant::now() >= later;
         assert_eq!(greet(&other, &node).await.unwrap(), "hello", "the last good one stays");
     }
 }

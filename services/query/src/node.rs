@@ -339,14 +339,32 @@ async fn serve_grpc(
     let stop = stop.cancelled_owned();
     let served = match certificates {
         Some(peers) => server.serve_with_incoming_shutdown(peers.incoming(listener), stop).await,
-        None => {
-            // An answer consists of several small writes. Without `nodelay`, each waits up to 40 ms for the client to
-            // acknowledge the one before. The builder's own `tcp_nodelay` has no effect on a given listener.
-            let incoming = TcpIncoming::from(listener).with_nodelay(Some(true));
-            server.serve_with_incoming_shutdown(incoming, stop).await
-        }
+        None => server.serve_with_incoming_shutdown(plaintext_incoming(listener), stop).await,
     };
     if let Err(error) = served {
         tracing::error!(%error, "the gRPC server ended");
+    }
+}
+
+/// Accepts gRPC connections without TLS.
+///
+/// A response consists of several small writes. Without `nodelay`, each waits up to 40 ms for the client to
+/// acknowledge the previous write. The server builder's own `tcp_nodelay` has no effect on a given listener.
+fn plaintext_incoming(listener: TcpListener) -> TcpIncoming {
+    TcpIncoming::from(listener).with_nodelay(Some(true))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use futures::StreamExt as _;
+    use tokio::net::TcpStream;
+
+    #[tokio::test]
+    async fn no_answer_over_grpc_waits_for_an_acknowledgement() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let _client = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
+        let accepted = plaintext_incoming(listener).next().await.unwrap().unwrap();
+        assert!(accepted.nodelay().unwrap());
     }
 }

@@ -92,7 +92,7 @@ mod tests {
     use std::time::Duration;
 
     fn soon() -> Instant {
-        Instant::now() + Duration::from_secs(10)
+        Instant::now() + Duration::from_secs(60)
     }
 
     #[tokio::test]
@@ -109,7 +109,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_text_waits_for_its_permit_no_longer_than_the_deadline() {
-        let cores = PARSER.long.available_permits() as u32;
+        // Wait for all permits, including any that other tests hold at the moment.
+        let cores = std::thread::available_parallelism().map_or(2, usize::from) as u32;
         let held = PARSER.long.clone().acquire_many_owned(cores).await.unwrap();
         let text = "word ".repeat(MAX_SHORT_BYTES);
         let fault = parse(&text, Instant::now()).await.unwrap_err();

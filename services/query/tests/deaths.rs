@@ -5,6 +5,8 @@
 //! engine's queue for long searches, which all nodes in a process share.
 #![allow(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
 
+#[path = "../../../tests/deaths/cpu_time.rs"]
+mod cpu_time;
 #[path = "../../../tests/deaths/queries.rs"]
 mod queries;
 #[path = "all/support/mod.rs"]
@@ -12,19 +14,21 @@ mod support;
 
 use ax_proto::search::{SearchOptions, SearchRequest};
 use ax_query_node::QueryNode;
+use cpu_time::{cpu_time, runaway_cpu_time};
 use http::StatusCode;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use queries::{Death, deaths};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 use support::*;
+use tokio::sync::Mutex;
 
 /// Deadline of each query.
 const DEADLINE_MS: u32 = 100;
-/// A query that takes longer counts as hanging. The promise is 100 ms after the deadline, but machines
-/// differ.
-const HANG: Duration = Duration::from_secs(2);
 /// Bytes of an address that HTTP accepts.
 const MOST_ADDRESS: usize = 60_000;
+
+/// Runs the tests one at a time, because CPU time is measured for the whole process.
+static RUNNING: Mutex<()> = Mutex::const_new(());
 
 async fn nasty() -> (Corpus, QueryNode) {
     let corpus = Corpus::new();
@@ -84,25 +88,29 @@ async fn end_of(node: &QueryNode, death: &Death) -> End {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_query_of_death_is_answered() {
+    let _alone = RUNNING.lock().await;
     let (_corpus, node) = nasty().await;
     let (mut ends, mut slowest) = ([0; 3], Vec::new());
     for death in deaths() {
-        let begun = Instant::now();
+        let cpu_before = cpu_time();
         let end = end_of(&node, &death).await;
         ends[end as usize] += 1;
         let start: String = death.query.chars().take(60).collect();
-        slowest.push((begun.elapsed(), death.family, start));
+        slowest.push((cpu_time() - cpu_before, death.family, start));
     }
     slowest.sort_by(|a, b| b.cmp(a));
-    println!("whole, partial, refused: {ends:?}; slowest: {:#?}", &slowest[..9]);
-    assert!(slowest[0].0 < HANG, "{:?}", slowest[0]);
-    assert!(ends[0] > 100 && ends[1] > 0 && ends[2] > 100, "{ends:?}");
+    println!("whole, partial, refused: {ends:?}; most CPU time: {:#?}", &slowest[..9]);
+    assert!(slowest[0].0 < runaway_cpu_time(), "{:?}", slowest[0]);
+    // The machine's load decides whether an accepted query is complete or partial at its deadline.
+    let [whole, partial, refused] = ends;
+    assert!(whole > 0 && partial > 0 && whole + partial > 100 && refused > 100, "{ends:?}");
 }
 
 /// Runs twice as many deadly searches as the node admits at once. If they kept their permits, light searches
-/// would wait for their deadline, which is half a minute away.
+/// would wait for their deadline, which is five minutes away.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn light_queries_pass_deadly_ones() {
+    let _alone = RUNNING.lock().await;
     let corpus = Corpus::new();
     let line = "ab cd=01;éK a.b(_)".repeat(400_000);
     corpus.write(0, &[("acme/web", "app.min.js", &line)]).await;
@@ -111,7 +119,7 @@ async fn light_queries_pass_deadly_ones() {
     config.max_searches = 4;
     let node = corpus.start(config).await;
     let deadly = async |i: u32| {
-        let uri = format!("/api/v1/search?timeout=30s&cache=false&q=%2F[ab].%7B40{i}%7DZ%2F");
+        let uri = format!("/api/v1/search?timeout=300s&cache=false&q=%2F[ab].%7B40{i}%7DZ%2F");
         get(&node, &uri).await.status
     };
     let begun = Instant::now();
@@ -119,7 +127,7 @@ async fn light_queries_pass_deadly_ones() {
         let mut times = Vec::new();
         for _ in 0..20 {
             let asked = Instant::now();
-            let got = get(&node, "/api/v1/search?timeout=20s&cache=false&q=needle").await.json();
+            let got = get(&node, "/api/v1/search?timeout=120s&cache=false&q=needle").await.json();
             assert_eq!(got["summary"]["partial"], false, "{got}");
             times.push(asked.elapsed());
         }

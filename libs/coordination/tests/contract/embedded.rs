@@ -12,9 +12,9 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     path::Path,
     sync::Arc,
-    time::Instant,
+    time::Duration,
 };
-use tokio::{process::Command, task::JoinSet};
+use tokio::{process::Command, task::JoinSet, time::timeout};
 
 const DIR: &str = "AX_TEST_CRASH_DIR";
 
@@ -152,22 +152,20 @@ async fn child_that_writes() {
     writers.join_all().await;
 }
 
+/// Raft's clock ticks once an hour here, so a store that waited for an election timeout would not accept the write.
 #[tokio::test]
-async fn a_store_starts_in_milliseconds() {
-    // Of a first, a second and a third start. A busy machine only adds to a time.
-    let mut least_ms = [u128::MAX; 3];
-    for _ in 0..5 {
-        let dir = tempfile::tempdir().unwrap();
-        for least in &mut least_ms {
-            let began = Instant::now();
-            let store = EmbeddedStore::open(config(dir.path())).await.unwrap();
+async fn a_store_starts_without_waiting_for_an_election_timeout() {
+    let dir = tempfile::tempdir().unwrap();
+    for _first_start_and_restarts in 0..3 {
+        let stopped_clock =
+            EmbeddedConfig { tick: Duration::from_secs(3600), ..config(dir.path()) };
+        let start_and_write = async {
+            let store = EmbeddedStore::open(stopped_clock).await.unwrap();
             put(&store, "k", "v", None).await;
-            *least = began.elapsed().as_millis().min(*least);
             store.close().await;
-        }
+        };
+        timeout(LONG, start_and_write).await.expect("the store waits for a tick");
     }
-    // Two orders above what it takes, and below any election timeout.
-    assert!(least_ms.iter().all(|ms| *ms < 500), "{least_ms:?}");
 }
 
 #[tokio::test]

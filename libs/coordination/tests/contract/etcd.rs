@@ -90,19 +90,23 @@ async fn calls_fail_in_bounded_time_while_etcd_is_away_and_work_once_it_is_back(
             _ => server.kill9().unwrap(),
         }
         let began = Instant::now();
-        let (write, read, list, grant, renew) = tokio::join!(
-            store.put("k", "1".into(), Expect::Any, None),
-            store.get("k"),
-            store.list(""),
-            store.grant(LONG),
-            store.renew(ax_coordination::LeaseId(7))
-        );
+        let calls = async {
+            tokio::join!(
+                store.put("k", "1".into(), Expect::Any, None),
+                store.get("k"),
+                store.list(""),
+                store.grant(LONG),
+                store.renew(ax_coordination::LeaseId(7))
+            )
+        };
+        // `timeout` polls the calls first. If the process stalls past both deadlines, the calls still finish first.
+        let (write, read, list, grant, renew) =
+            timeout(request_timeout * 7 / 4, calls).await.expect("a call outlasted its timeout");
         let took = began.elapsed();
         let errors = [write.err(), read.err(), list.err(), grant.err(), renew.err()];
         for error in errors {
             assert!(matches!(error, Some(CoordinationError::Unavailable(_))), "{round}: {error:?}");
         }
-        assert!(took < request_timeout * 7 / 4, "{round}: {took:?}");
         assert!(round > 0 || took >= request_timeout, "another time-out ended them: {took:?}");
         match round {
             0 => server.resume().unwrap(),

@@ -93,15 +93,20 @@ async fn a_store_that_hangs_is_a_store_that_is_gone() {
 }
 
 const ENDPOINT: &str = "AX_TEST_LEASE_ENDPOINT";
+/// The path of a file that the parent creates while the child is stopped.
+const WOKEN_FILE: &str = "AX_TEST_LEASE_WOKEN_FILE";
 
 /// A process is stopped until its lease has ended in the store, then woken.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_process_that_is_woken_knows_that_its_lease_is_lost() {
     let server = Etcd::start().await.unwrap();
     let store = EtcdStore::connect(holder_config(server.endpoint())).await.unwrap();
+    let dir = tempfile::tempdir().unwrap();
+    let woken_file = dir.path().join("woken");
     let spec = Spec::new("lease holder", std::env::current_exe().unwrap())
         .args(["--ignored", "--exact", "keeper::child_that_holds_a_lease", "--nocapture"])
-        .env(ENDPOINT, server.endpoint());
+        .env(ENDPOINT, server.endpoint())
+        .env(WOKEN_FILE, &woken_file);
     let mut holder = Process::spawn(spec).unwrap();
     holder.wait_for_log("holding", LONG).await.unwrap();
     holder.pause().unwrap();
@@ -112,6 +117,7 @@ async fn a_process_that_is_woken_knows_that_its_lease_is_lost() {
     })
     .await
     .unwrap();
+    std::fs::write(&woken_file, "").unwrap();
     holder.resume().unwrap();
     holder.wait_exit(LONG).await.unwrap();
     let log = holder.log().unwrap();
@@ -130,23 +136,18 @@ fn holder_config(endpoint: &str) -> EtcdConfig {
 #[ignore = "child process of a_process_that_is_woken_knows_that_its_lease_is_lost"]
 async fn child_that_holds_a_lease() {
     let endpoint = std::env::var_os(ENDPOINT).expect("the parent test sets the endpoint");
+    let woken_file = std::env::var_os(WOKEN_FILE).expect("the parent test sets the path");
     let config = holder_config(endpoint.to_str().unwrap());
     let store = Arc::new(EtcdStore::connect(config).await.unwrap());
     let keeper = LeaseKeeper::start(store.clone(), REAL_TTL).await.unwrap();
     put(&*store, "held", "v", Some(keeper.id())).await;
     let watching = tokio::task::spawn_blocking(move || {
-        // One look at the clock a round: with two, nobody would notice a pause between them.
-        let mut last = Instant::now();
-        println!("holding"); // only now would it notice a pause
-        let pause = loop {
-            let (before, now) = (last, Instant::now());
-            last = now;
-            if now - before >= REAL_TTL / 4 {
-                break now - before;
-            }
+        println!("holding");
+        // Spin, so that the check below does not wait for the keeper's own task to run after the process wakes.
+        while !std::path::Path::new(&woken_file).exists() {
             std::thread::yield_now();
-        };
-        println!("woken after {pause:?}, lost: {}", keeper.is_lost());
+        }
+        println!("woken, lost: {}", keeper.is_lost());
     });
     watching.await.unwrap();
 }

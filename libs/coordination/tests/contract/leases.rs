@@ -73,7 +73,7 @@ pub async fn a_renewed_lease_lives_on(backend: &Backend) {
 
 pub async fn a_revoked_lease_is_gone(backend: &Backend) {
     let store = &*backend.store;
-    let lease = store.grant(10 * TTL).await.unwrap();
+    let lease = store.grant(10 * LONG).await.unwrap();
     put(store, "k", "v", Some(lease)).await;
     store.revoke(lease).await.unwrap();
     assert_eq!(backend.value("k").await, None);
@@ -85,7 +85,7 @@ pub async fn a_revoked_lease_is_gone(backend: &Backend) {
 pub async fn a_key_written_anew_leaves_its_lease(backend: &Backend) {
     let store = &*backend.store;
     let (first, second) =
-        (store.grant(10 * TTL).await.unwrap(), store.grant(10 * TTL).await.unwrap());
+        (store.grant(10 * LONG).await.unwrap(), store.grant(10 * LONG).await.unwrap());
     put(store, "freed", "v", Some(first)).await;
     put(store, "freed", "v", None).await;
     put(store, "moved", "v", Some(first)).await;

@@ -156,9 +156,9 @@ pub async fn a_watch_that_is_cut_off_again_and_again_loses_nothing(backend: &Bac
                 fold.add(events.unwrap());
                 patience = patience.min(Duration::from_millis(20));
             }
-            // Opening takes several requests, and begins again each time that it is cut off.
-            Err(_) if fold.revisions.is_empty() => patience = patience * 5 / 4,
-            Err(_) => patience = (patience * 5 / 4).min(Duration::from_millis(20)),
+            // Opening or reopening a watch takes several requests, and starts over after each cancellation. The
+            // timeout therefore grows without a limit until events arrive.
+            Err(_) => patience = patience * 5 / 4,
         }
     }
     assert_eq!(fold.revisions, writers.await.unwrap());

@@ -37,13 +37,15 @@ fn hidden_texts_that_take_long_make_no_search_time_out() {
     let [whole, masked] = snapshots(folder.path(), &format!("{}c\n", "a".repeat(201)), &hidden);
     // No literal rules a text out, and an automaton needs 2^200 states: seconds for the hidden texts.
     let query = ax_query::parse(r"/a[ab]{200}[^ab\n]/", &Default::default()).unwrap();
-    let search = |snapshot: &Snapshot| {
-        let stop = Stop::at(Instant::now() + Duration::from_millis(200));
-        snapshot.search(&query, &SearchOptions::default(), &stop).unwrap()
-    };
-    assert!(search(&whole).timed_out);
-    let complete = (0..100).map(|_| search(&masked)).find(|it| !it.timed_out);
-    assert_eq!(complete.map(|it| it.num_files), Some(1));
+    let search =
+        |snapshot: &Snapshot, stop: Stop| snapshot.search(&query, &SearchOptions::default(), &stop);
+    let deadline = Instant::now() + Duration::from_millis(200);
+    assert!(search(&whole, Stop::at(deadline)).unwrap().timed_out);
+    // The masked search is fast because it reads no hidden text, which is independent of the machine's load.
+    let found = search(&masked, Stop::never()).unwrap();
+    assert_eq!((found.num_files, found.timed_out), (1, false));
+    assert!(found.num_candidates <= 1, "{} documents were read", found.num_candidates);
+    assert!(found.num_bytes_verified < hidden[0].len() as u64, "{}", found.num_bytes_verified);
 }
 
 #[test]

@@ -6,6 +6,8 @@ use tempfile::TempDir;
 use tokio::time::timeout;
 
 const NAME: &str = "r";
+/// Guards against a hang.
+const LONG: Duration = Duration::from_secs(60);
 
 /// A shell's work in `folder`, as somebody who commits.
 fn run(folder: &Path, script: &str) {
@@ -50,7 +52,7 @@ async fn watches_hold_until_something_is_reported() {
     assert!(!watcher.is_watched(NAME));
     assert!(watch(&watcher, &places, "r") && watcher.is_watched(NAME));
     run(places.path(), "git -C r branch new");
-    assert!(is_reported(&watcher, Duration::from_secs(10)).await && !watcher.is_watched(NAME));
+    assert!(is_reported(&watcher, LONG).await && !watcher.is_watched(NAME));
     assert!(watch(&watcher, &places, "r") && watcher.is_watched(NAME));
     watcher.retain(|_| false);
     assert!(!watcher.is_watched(NAME));
@@ -90,7 +92,7 @@ async fn changes_are_reported() {
         let (places, watcher) = (places(), Watcher::new().unwrap());
         assert!(watch(&watcher, &places, path), "{path}");
         run(places.path(), script);
-        assert!(is_reported(&watcher, Duration::from_secs(10)).await, "{path}: {script}");
+        assert!(is_reported(&watcher, LONG).await, "{path}: {script}");
     }
 }
 

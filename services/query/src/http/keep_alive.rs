@@ -141,7 +141,7 @@ mod tests {
         let wait = RULES.headers * 4;
         assert!(tokio::time::timeout(wait, &mut waiting).await.is_err(), "there is room");
         let _taken = slots.free.clone().acquire_many_owned(7).await.unwrap();
-        tokio::time::timeout(Duration::from_secs(10), waiting).await.expect("others need it");
+        tokio::time::timeout(Duration::from_secs(60), waiting).await.expect("others need it");
     }
 
     #[tokio::test]
@@ -151,6 +151,6 @@ mod tests {
         let mut second = timer.sleep_until(Instant::now() + RULES.idle);
         assert!(tokio::time::timeout(RULES.headers * 4, &mut second).await.is_err());
         timer.request_start.note();
-        tokio::time::timeout(Duration::from_secs(10), second).await.expect("it has begun");
+        tokio::time::timeout(Duration::from_secs(60), second).await.expect("it has begun");
     }
 }

@@ -113,22 +113,23 @@ mod tests {
 
     fn with_timeout(
         room: usize,
+        timeout: Duration,
     ) -> (WriteTimeout<tokio::io::DuplexStream>, tokio::io::DuplexStream) {
         let (ours, theirs) = tokio::io::duplex(room);
         let peer = SocketAddr::from(([127, 0, 0, 1], 1));
-        (WriteTimeout::new(ours, peer, Duration::from_millis(50), RequestStart::default()), theirs)
+        (WriteTimeout::new(ours, peer, timeout, RequestStart::default()), theirs)
     }
 
     #[tokio::test]
     async fn who_takes_nothing_is_cut_off() {
-        let (mut ours, _theirs) = with_timeout(4);
+        let (mut ours, _theirs) = with_timeout(4, Duration::from_millis(50));
         let error = ours.write_all(b"more than fits").await.unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::TimedOut);
     }
 
     #[tokio::test]
     async fn who_takes_anything_gets_everything() {
-        let (mut ours, mut theirs) = with_timeout(1);
+        let (mut ours, mut theirs) = with_timeout(1, Duration::from_secs(60));
         let sent = tokio::spawn(async move { ours.write_all(b"byte by byte").await });
         let mut taken = Vec::new();
         theirs.read_to_end(&mut taken).await.unwrap();

@@ -70,24 +70,18 @@ mod tests {
     use super::*;
     use std::time::Duration;
 
-    fn soon() -> Instant {
-        Instant::now() + Duration::from_millis(20)
-    }
-
     #[tokio::test]
     async fn the_queue_is_bounded_in_length_and_time() {
-        let admission = Arc::new(Admission::new(1, 1, metrics::Gauge::noop()));
-        let working = admission.enter(soon()).await.unwrap();
-        let queued = {
-            let admission = admission.clone();
-            tokio::spawn(async move { admission.enter(soon()).await.map(|_| ()) })
-        };
-        while admission.waiting.load(Ordering::Acquire) == 0 {
-            tokio::task::yield_now().await;
-        }
-        assert_eq!(admission.enter(soon()).await.unwrap_err().code, Code::Overloaded);
-        assert_eq!(queued.await.unwrap().unwrap_err().code, Code::QueryDeadline);
+        let later = Instant::now() + Duration::from_secs(60);
+        let admission = Admission::new(1, 1, metrics::Gauge::noop());
+        let working = admission.enter(later).await.unwrap();
+        let mut queued = Box::pin(admission.enter(later));
+        assert!(futures::poll!(&mut queued).is_pending());
+        assert_eq!(admission.enter(later).await.unwrap_err().code, Code::Overloaded);
+        drop(queued);
+        let soon = Instant::now() + Duration::from_millis(5);
+        assert_eq!(admission.enter(soon).await.unwrap_err().code, Code::QueryDeadline);
         drop(working);
-        assert!(admission.enter(soon()).await.is_ok());
+        assert!(admission.enter(later).await.is_ok());
     }
 }

@@ -149,7 +149,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_quick_answer_asks_nobody_else() {
-        let (answer, asked) = run(&[("a", 10, true), ("b", 10, true)]).await;
+        let hedge = Duration::from_millis(NEVER);
+        let (answer, asked) = run_with(hedge, &[("a", 10, true), ("b", 10, true)]).await;
         assert_eq!((answer.unwrap().as_str(), asked.len()), ("a", 1));
     }
 

@@ -152,7 +152,7 @@ async fn until(what: &str, holds: impl Fn() -> bool) {
             tokio::task::yield_now().await;
         }
     };
-    tokio::time::timeout(Duration::from_secs(10), waited).await.expect(what);
+    tokio::time::timeout(Duration::from_secs(60), waited).await.expect(what);
 }
 
 fn request(options: SearchOptions) -> SearchRequest {
@@ -260,7 +260,7 @@ async fn a_reader_who_takes_nothing_for_too_long_is_cut_off_and_told() {
     let cancel = CancellationToken::new();
     let timeout = Some(Duration::from_millis(50));
     let stream = all_of(&root, Reader { cancel: cancel.clone(), timeout }).await;
-    tokio::time::timeout(Duration::from_secs(10), cancel.cancelled()).await.expect("it is cut off");
+    tokio::time::timeout(Duration::from_secs(60), cancel.cancelled()).await.expect("it is cut off");
     let events: Vec<_> = stream.collect().await;
     let last = events.last().unwrap().as_ref().unwrap_err();
     assert_eq!(last.code, Code::Overloaded);
@@ -271,6 +271,8 @@ async fn a_reader_who_takes_nothing_for_too_long_is_cut_off_and_told() {
 #[tokio::test]
 async fn requests_wait_for_a_place_and_only_what_is_beyond_is_refused() {
     let root = root(&["a"], &[("a", Behaviour::Silent), ("me", Behaviour::Silent)]);
+    // Cache the parsed query. Otherwise the first poll of a search stops in the parser, before it takes a permit.
+    query_parsing::parse("needle", Instant::now() + Duration::from_secs(60)).await.unwrap();
     let search = || root.search(request(SearchOptions::default()));
     let mut working = vec![Box::pin(search()), Box::pin(search())];
     for search in &mut working {

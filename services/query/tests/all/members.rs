@@ -9,6 +9,7 @@ use std::sync::Arc;
 async fn member(corpus: &Corpus, cluster: &Cluster, id: &str) -> QueryNode {
     let mut config = corpus.config(id);
     config.grpc = Some("127.0.0.1:0".parse().unwrap());
+    config.member_ttl = std::time::Duration::from_secs(60); // The lease must not expire on a busy machine.
     let deps = Deps { cluster: Some(cluster.clone()), ..corpus.deps() };
     QueryNode::start(config, deps).await.unwrap()
 }

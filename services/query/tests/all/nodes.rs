@@ -133,7 +133,10 @@ async fn a_node_that_says_nothing_is_hedged_then_asked_last() {
         }
     });
     let b = Killable::start(&corpus, "b").await;
-    let root = corpus.start(over_grpc(&corpus, "root")).await;
+    let mut config = over_grpc(&corpus, "root");
+    // The penalty must not expire before the test has checked the order of the candidates.
+    config.penalty = Duration::from_secs(3600);
+    let root = corpus.start(config).await;
     let mute = Peer { id: "mute".into(), grpc: address, weight: 1, draining: false };
     root.peers().set_members(vec![mute.clone(), b.peer()]);
     for _ in 0..12 {

@@ -24,6 +24,8 @@ async fn large(change: impl FnOnce(&mut ax_query_node::RequestLimits)) -> (Corpu
     corpus.write(1, &[("r", "c.txt", &text)]).await;
     let mut config = corpus.config("solo");
     config.http = Some("127.0.0.1:0".parse().unwrap());
+    // Long searches run at a low priority, so they can take longer than the default timeout on a busy machine.
+    config.limits.default_timeout = config.limits.max_timeout;
     change(&mut config.limits);
     let node = corpus.start(config).await;
     (corpus, node)

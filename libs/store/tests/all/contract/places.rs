@@ -99,7 +99,7 @@ pub fn s3_config(server: &S3, endpoint: &str) -> StoreConfig {
         ..S3Config::new("bucket")
     };
     StoreConfig {
-        request_timeout: Duration::from_secs(5),
+        request_timeout: Duration::from_secs(30),
         retry_timeout: Duration::from_secs(2),
         ..StoreConfig::new(Backend::S3(s3))
     }

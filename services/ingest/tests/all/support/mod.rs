@@ -104,6 +104,6 @@ pub async fn eventually(what: &str, mut condition: impl AsyncFnMut() -> bool) {
         true => Ok(()),
         false => Err(anyhow::anyhow!("it does not hold")),
     };
-    let within = std::time::Duration::from_secs(30);
+    let within = std::time::Duration::from_secs(120);
     ax_harness::eventually(within, what, check).await.unwrap();
 }

@@ -92,6 +92,8 @@ impl Corpus {
         let mut config = QueryConfig::new(id, SHARDS, self.dir.path().join("cache").join(id));
         config.poll = Duration::from_millis(50);
         config.drain = Duration::ZERO;
+        // With the default, a node that gets no CPU for half a second is considered unreachable.
+        config.connect_timeout = Duration::from_secs(30);
         config
     }
 
