@@ -5,7 +5,7 @@ import { mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { after, test } from "node:test";
 import axe from "axe-core";
-import { eventually, folder, launch, serve } from "./support.js";
+import { STEP_TIMEOUT_MS, eventually, folder, launch, serve } from "./support.js";
 
 const range = (length) => Array.from({ length }, (_, at) => at);
 const git = (repo, ...args) =>
@@ -41,6 +41,7 @@ function visit(name, path, options, steps) {
   test(name, async (t) => {
     const [page, faults] = [await browser.newPage({ baseURL: server.base, ...options }), []];
     t.after(() => page.close());
+    page.setDefaultTimeout(STEP_TIMEOUT_MS);
     page.on("pageerror", (error) => faults.push(error.message));
     page.on("console", (message) => message.text().includes("Content Security Policy") && faults.push(message.text()));
     page.on("request", (request) => request.url().startsWith(server.base) || faults.push(request.url()));

@@ -7,7 +7,7 @@ import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { after, test } from "node:test";
 import axe from "axe-core";
 import Provider from "oidc-provider";
-import { eventually, folder, freePort, launch, serve } from "./support.js";
+import { STEP_TIMEOUT_MS, eventually, folder, freePort, launch, serve } from "./support.js";
 
 const [port, providerPort] = [await freePort(), await freePort()];
 // Another site than the server's, as a provider is.
@@ -58,6 +58,7 @@ function ax(command, variables = {}) {
 async function signedIn(t, name, path, options = {}) {
   const page = await browser.newPage({ baseURL: base, ...options });
   t.after(() => page.close());
+  page.setDefaultTimeout(STEP_TIMEOUT_MS);
   // The provider's own pages have a font from elsewhere.
   await page.route((url) => ![base, issuer].includes(url.origin), (route) => route.abort());
   await page.goto(path);

@@ -23,12 +23,26 @@ export async function eventually(what, holds) {
   }
 }
 
+/** How long a step in the browser may take. It catches a step that hangs, not one that is slow under load. */
+export const STEP_TIMEOUT_MS = 120_000;
+
+// Below the range that the kernel gives to outgoing connections, which could take the port before the server does.
+// The Rust tests use other ranges.
+let nextPort = 12_000 + Math.floor(Math.random() * 5000);
+
 export async function freePort() {
-  const listener = createServer().listen(0, "127.0.0.1");
-  await once(listener, "listening");
-  const { port } = listener.address();
-  await once(listener.close(), "close");
-  return port;
+  for (;;) {
+    const port = nextPort++;
+    const listener = createServer().listen(port, "127.0.0.1");
+    try {
+      await once(listener, "listening");
+    } catch (error) {
+      if (error.code === "EADDRINUSE") continue;
+      throw error;
+    }
+    await once(listener.close(), "close");
+    return port;
+  }
 }
 
 /**
@@ -40,7 +54,8 @@ export async function serve(repos, port = 0, variables = {}) {
   const args = ["--pdeathsig", "KILL", process.env.AX_BIN, "serve", "--data", `${folder}/data`, "--listen", base.slice(7)];
   const sources = Object.entries(repos).flatMap((repo) => ["--repo", repo.join("=")]);
   const log = openSync(`${folder}/server.log`, "a");
-  const server = spawn("setpriv", [...args, ...sources], { stdio: ["ignore", log, log], env: { ...process.env, ...variables } });
+  const defaults = { AX_QUERY__GRPC_LISTEN: "127.0.0.1:0", AX_QUERY__TIMEOUT_MS: "60000" };
+  const server = spawn("setpriv", [...args, ...sources], { stdio: ["ignore", log, log], env: { ...process.env, ...defaults, ...variables } });
   const ended = once(server, "exit");
   server.unref();
   const headers = { authorization: `Bearer ${variables.AX_CLUSTER__ADMIN_TOKEN}` };

@@ -47,10 +47,10 @@ fn config(care: Care, port: u16, servers: &[(&str, u16)]) -> String {
   maxconn 2000
 defaults
   mode http
-  timeout connect 500ms
+  timeout connect 5s
   timeout client 60s
   timeout server 60s
-  timeout check 2s
+  timeout check 10s
 {again}listen automatosx
   bind 127.0.0.1:{port}
   balance leastconn

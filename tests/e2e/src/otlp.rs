@@ -25,7 +25,7 @@ use tonic::{
 };
 
 /// Longest wait for spans: they are sent once per second.
-const SENT_WITHIN: Duration = Duration::from_secs(60);
+const SENT_WITHIN: Duration = Duration::from_secs(180);
 
 /// A span as it was received.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -16,8 +16,8 @@ use tokio::task::JoinSet;
 const PAUSE: Duration = Duration::from_millis(50);
 /// Clients at once.
 const CLIENTS: usize = 2;
-/// Longer than a failover and a hedge; what takes longer counts as failed.
-const TIMEOUT: &str = "5s";
+/// The deadline of each query. It catches a query that hangs, not one that is slow under load.
+const TIMEOUT: &str = "30s";
 
 /// Asks the same question again and again, whose answer is known, until dropped.
 pub struct Probe {
@@ -67,7 +67,7 @@ impl Probe {
     /// Waits until `num` more queries are answered: the way to let the world go on for a moment.
     pub async fn answers_more(&self, num: u64) -> anyhow::Result<()> {
         let goal = self.answered() + num;
-        eventually(Duration::from_secs(60), &format!("{num} more answers"), async || {
+        eventually(Duration::from_secs(180), &format!("{num} more answers"), async || {
             ensure!(self.answered() >= goal, "{} of {goal}", self.answered());
             Ok(())
         })

@@ -10,9 +10,9 @@ use std::{
 };
 
 /// A cold start of a debug build on a machine that compiles beside it.
-const READY_WITHIN: Duration = Duration::from_secs(60);
+const READY_WITHIN: Duration = Duration::from_secs(180);
 /// An import of a few thousand files on the same machine.
-const IMPORTED_WITHIN: Duration = Duration::from_secs(180);
+const IMPORTED_WITHIN: Duration = Duration::from_secs(360);
 
 /// A standalone server, killed on drop.
 #[derive(Debug)]
@@ -41,6 +41,8 @@ impl Standalone {
         spec = spec.arg("--data").arg(data).args(["--listen", &address]);
         // Its gRPC service needs no fixed port, and tests run beside one another.
         spec = spec.env("AX_QUERY__GRPC_LISTEN", "127.0.0.1:0");
+        // Under load, the default of 10 s could make a result partial.
+        spec = spec.env("AX_QUERY__TIMEOUT_MS", "60000");
         for (name, value) in variables {
             spec = spec.env(name, value);
         }

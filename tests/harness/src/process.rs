@@ -169,7 +169,7 @@ impl Process {
         let status = format!("/proc/{}/status", self.pid().context("it has ended")?);
         let runs = |text: String| !text.contains("(stopped)") && !text.contains("(zombie)");
         let began = std::time::Instant::now();
-        while std::fs::read_to_string(&status).is_ok_and(runs) && began.elapsed().as_secs() < 5 {
+        while std::fs::read_to_string(&status).is_ok_and(runs) && began.elapsed().as_secs() < 30 {
             std::thread::yield_now();
         }
         Ok(())

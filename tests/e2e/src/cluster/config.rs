@@ -32,6 +32,10 @@ keep_seconds = {keep_seconds}
 poll_local_ms = 100
 concurrency = 4
 
+[query]
+# Under load, the default of 10 s could make a result partial.
+timeout_ms = 60000
+
 [coordinator]
 collect_seconds = 2
 

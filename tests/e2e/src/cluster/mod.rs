@@ -34,7 +34,7 @@ const BUCKET: &str = "automatosx";
 const TOPIC: &str = "ax.changes";
 
 /// A cold start of a debug build on a machine that compiles beside it.
-const READY_WITHIN: Duration = Duration::from_secs(60);
+const READY_WITHIN: Duration = Duration::from_secs(180);
 
 /// Limits the clusters that run at the same time to one per core, but allows at least two. A cluster
 /// has ten processes, and with more of them they starve each other until their leases expire.

@@ -14,7 +14,7 @@ use std::{
 
 /// A first start formats Kafka's and etcd's data, on a machine that compiles beside it.
 const DONE_WITHIN: Duration = Duration::from_secs(240);
-const SHOWN_WITHIN: Duration = Duration::from_secs(60);
+const SHOWN_WITHIN: Duration = Duration::from_secs(180);
 /// The ports behind the front start this much after it.
 const BEHIND: u16 = 10_000;
 const NUM_BEHIND: u16 = 13;

@@ -19,7 +19,7 @@ use std::{
     time::Duration,
 };
 
-const NOTICED_WITHIN: Duration = Duration::from_secs(60);
+const NOTICED_WITHIN: Duration = Duration::from_secs(180);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn damage_is_seen_and_never_served() {

@@ -10,9 +10,9 @@ use std::time::Duration;
 
 /// The process that stands still; the one whose way to etcd can be cut.
 const SLEEPER: &str = "indexer-1";
-const MOVED_WITHIN: Duration = Duration::from_secs(60);
+const MOVED_WITHIN: Duration = Duration::from_secs(180);
 /// Restarts of etcd's connection and a lease, with room to spare.
-const NOTICED_WITHIN: Duration = Duration::from_secs(60);
+const NOTICED_WITHIN: Duration = Duration::from_secs(180);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_owner_that_wakes_up_late_is_fenced() {

@@ -12,11 +12,13 @@ use bytes::Bytes;
 use std::{fs::File, process::Stdio, time::Duration};
 use tokio::process::Command;
 
-const WITHIN: Duration = Duration::from_secs(90);
+const WITHIN: Duration = Duration::from_secs(180);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_full_etcd_stops_neither_searches_nor_indexing_and_says_what_to_type() {
-    let settings = Settings { etcd_quota: 16 << 20, ..Settings::default() };
+    // A full etcd grants no new lease, so a process that lost its lease under load could not rejoin.
+    let lease_ttl = Duration::from_secs(10);
+    let settings = Settings { etcd_quota: 16 << 20, lease_ttl, ..Settings::default() };
     let mut cluster = Cluster::start("full-etcd", settings).await.unwrap();
     let front = cluster.front().unwrap();
     let repo = GitRepo::init(cluster.repos().join("one"), "one").await.unwrap();

@@ -12,7 +12,7 @@ use ax_e2e::{
 use ax_harness::eventually;
 use std::{fs, time::Duration};
 
-const WITHIN: Duration = Duration::from_secs(60);
+const WITHIN: Duration = Duration::from_secs(180);
 const FILES: u64 = 40;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -18,7 +18,9 @@ const PUSHES: u64 = 10;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_kafka_lost_is_emitted_and_indexed_again() {
-    let mut cluster = Cluster::start("lost-end", Settings::default()).await.unwrap();
+    // No role is killed here, so no lease needs to expire.
+    let settings = Settings { lease_ttl: Duration::from_secs(60), ..Settings::default() };
+    let mut cluster = Cluster::start("lost-end", settings).await.unwrap();
     let front = cluster.front().unwrap();
     let repo = GitRepo::init(cluster.repos().join("steady"), "steady").await.unwrap();
     for n in 0..FILES {

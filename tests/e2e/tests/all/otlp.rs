@@ -23,8 +23,8 @@ const SECRET: &str = "a secret of the webhook";
 /// The caller's span in every trace that a test begins.
 const CALLER: &str = "00f067aa0ba902b7";
 /// An end that waits for no collector for longer than the flush may take.
-const ENDED_WITHIN: Duration = Duration::from_secs(60);
-const SHOWN_WITHIN: Duration = Duration::from_secs(60);
+const ENDED_WITHIN: Duration = Duration::from_secs(180);
+const SHOWN_WITHIN: Duration = Duration::from_secs(180);
 const SHARDS: u32 = 4;
 
 /// Settings under which only a webhook makes ingest look.
@@ -146,7 +146,9 @@ fn own_webhooks(collector: &Collector) -> Vec<Span> {
 async fn a_trace_goes_from_a_push_to_the_manifest_and_from_a_search_to_its_leaves() {
     let collector = Collector::start(0).await.unwrap();
     let variables = variables(collector.address());
-    let settings = Settings { shards: SHARDS, variables, ..Settings::default() };
+    // The indexers are paused below, and must keep their shards however long that takes.
+    let lease_ttl = Duration::from_secs(60);
+    let settings = Settings { shards: SHARDS, variables, lease_ttl, ..Settings::default() };
     let mut cluster = Cluster::start("otlp", settings).await.unwrap();
     let front = cluster.front().unwrap();
     let [one, other] = two_of_one_shard();

@@ -14,7 +14,7 @@ use std::{
 use tempfile::TempDir;
 
 /// A record of a few queries on a machine that compiles beside it.
-const RECORDED_WITHIN: Duration = Duration::from_secs(60);
+const RECORDED_WITHIN: Duration = Duration::from_secs(180);
 
 struct Setup {
     folder: TempDir,
@@ -72,6 +72,7 @@ fn ended(output: &Output, code: i32) -> String {
     text
 }
 
+/// A report lists the ten slowest queries. With only ten in all, the list does not depend on their times.
 const WORKLOAD: &str = "
 [target]
 url = 'http://127.0.0.1:1'
@@ -79,7 +80,7 @@ url = 'http://127.0.0.1:1'
 label = 'sixty files'
 [[queries]]
 class = 'words'
-words = 10
+words = 4
 weight = 2
 [[queries]]
 class = 'counted'
@@ -88,7 +89,7 @@ kind = 'literal'
 ask = 'count'
 [[queries]]
 class = 'places'
-words = 4
+words = 3
 ask = 'definitions'
 [[queries]]
 class = 'wrong'
@@ -202,7 +203,7 @@ async fn recorded_and_replayed(setup: &Setup) -> anyhow::Result<()> {
 async fn record(setup: &Setup, base: &str) -> anyhow::Result<()> {
     let mut command = tokio::process::Command::new(ax::binary().await?);
     let out = setup.path("rec.jsonl");
-    command.args(["perf", "record", "--server", base, "--seconds", "120", "-o"]).arg(&out);
+    command.args(["perf", "record", "--server", base, "--seconds", "600", "-o"]).arg(&out);
     let mut recording = command.stderr(Stdio::null()).kill_on_drop(true).spawn()?;
     eventually(RECORDED_WITHIN, "queries are recorded", async || {
         setup.server.api().search("needle_3 count:all", &[]).await?;

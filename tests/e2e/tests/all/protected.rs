@@ -8,7 +8,7 @@ use std::{path::Path, process::Output, time::Duration};
 use tokio::process::Command;
 
 const TOKEN: &str = "s3cret token";
-const WITHIN: Duration = Duration::from_secs(60);
+const WITHIN: Duration = Duration::from_secs(180);
 
 /// A client that trusts the authority, with a token or without.
 struct Client {

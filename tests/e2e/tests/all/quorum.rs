@@ -8,7 +8,7 @@ use serde_json::Value;
 use std::{collections::BTreeMap, fs, path::Path, process::Output, time::Duration};
 use tokio::process::Command;
 
-const WITHIN: Duration = Duration::from_secs(60);
+const WITHIN: Duration = Duration::from_secs(180);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_cluster_without_etcd_outlives_its_leader_and_the_leaders_disk() -> Result<()> {
@@ -71,6 +71,7 @@ fn address() -> Result<String> {
     Ok(format!("127.0.0.1:{}", free_port()?))
 }
 
+/// The election timeout is longer than the default, so that a starved leader is not replaced.
 fn settings(folder: &Path, addresses: &[String], authority: &Authority) -> Result<String> {
     let node = authority.sign("node", &["coordinator.automatosx", "query.automatosx"])?;
     let (ca, certificate, key, folder) =
@@ -78,7 +79,7 @@ fn settings(folder: &Path, addresses: &[String], authority: &Authority) -> Resul
     Ok(format!(
         r#"
 cluster = {{ shards = 2, ca_file = {ca:?}, certificate_file = {certificate:?}, key_file = {key:?} }}
-coordination = {{ backend = "quorum", endpoints = {addresses:?} }}
+coordination = {{ backend = "quorum", endpoints = {addresses:?}, election_ms = 500 }}
 store = {{ url = "file://{folder}/store" }}
 "#
     ))

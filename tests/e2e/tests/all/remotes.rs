@@ -10,7 +10,7 @@ use std::{fs, path::Path, time::Duration};
 use tempfile::TempDir;
 
 /// Within which a push must be searchable; polling looks every second.
-const FRESH_WITHIN: Duration = Duration::from_secs(30);
+const FRESH_WITHIN: Duration = Duration::from_secs(180);
 const SECRET: &str = "a secret of webhooks";
 
 struct Setup {

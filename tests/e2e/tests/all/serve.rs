@@ -14,7 +14,7 @@ use std::{
 use tempfile::TempDir;
 
 /// Within which a change must be searchable; a debug build needs about one second.
-const FRESH_WITHIN: Duration = Duration::from_secs(30);
+const FRESH_WITHIN: Duration = Duration::from_secs(180);
 
 /// Files of the import that is killed.
 const NUM_FILES: u64 = 6_000;
@@ -28,7 +28,7 @@ struct Setup {
 }
 
 impl Setup {
-    async fn start() -> anyhow::Result<Self> {
+    async fn start(more_variables: &[(&str, &str)]) -> anyhow::Result<Self> {
         let folder = tempfile::tempdir()?;
         let repo = GitRepo::init(folder.path().join("project"), "project").await?;
         repo.write("src/main.rs", "fn main() {\n    needle();\n}\n")?;
@@ -45,7 +45,8 @@ impl Setup {
         let data = folder.path().join("data");
         // Every text is searchable first, and its definitions are looked for afterwards.
         let text_first = [("AX_INDEXER__SYMBOLS_WITHIN_MS", "0")];
-        let mut server = Standalone::spawn(&data, &[repo.path(), &plain], &text_first).await?;
+        let variables = [&text_first[..], more_variables].concat();
+        let mut server = Standalone::spawn(&data, &[repo.path(), &plain], &variables).await?;
         server.ready().await?;
         server.imported("project").await?;
         server.imported("plain").await?;
@@ -73,7 +74,7 @@ fn of_project(mut all: Documents) -> Documents {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn changes_become_searchable_without_a_restart() {
-    let mut setup = Setup::start().await.unwrap();
+    let mut setup = Setup::start(&[]).await.unwrap();
     assert_eq!(setup.api().count("content:needle").await.unwrap(), 3);
     assert_eq!(setup.api().count("only_on_next branch:next").await.unwrap(), 1);
     changes_of_one_branch(&setup).await.unwrap();
@@ -181,7 +182,8 @@ async fn wait_for_files(server: &mut Standalone, least: u64) -> anyhow::Result<u
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_client_says_what_the_api_says() {
-    let setup = Setup::start().await.unwrap();
+    // `ax status` must succeed, so no lease may expire under load.
+    let setup = Setup::start(&[("AX_CLUSTER__LEASE_TTL_MS", "60000")]).await.unwrap();
     exit_statuses(&setup.server).await.unwrap();
     json_and_counts(&setup.server).await.unwrap();
     context(&setup.server).await.unwrap();

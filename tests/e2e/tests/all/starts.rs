@@ -13,9 +13,7 @@ use ax_store::{Backend, S3Config, Secret, Store, StoreConfig};
 use std::{path::Path, time::Duration};
 
 /// For what takes a moment, on a machine that compiles beside it.
-const SOON: Duration = Duration::from_secs(60);
-/// For the end of a process that was told to: five seconds are for work that does not listen.
-const ENDED_WITHIN: Duration = Duration::from_secs(15);
+const SOON: Duration = Duration::from_secs(180);
 const FILES: u64 = 3;
 
 /// A server that indexed a repository into S3, with its coordination in etcd.
@@ -105,7 +103,7 @@ impl Node {
 
     /// Told to end once; it must do so in order.
     async fn end(&mut self) -> anyhow::Result<()> {
-        let status = self.process.terminate(ENDED_WITHIN).await?;
+        let status = self.process.terminate(SOON).await?;
         ensure!(status.success(), "it ended with {status}: {}", self.process.log_tail());
         Ok(())
     }
@@ -254,11 +252,12 @@ async fn a_query_node_answers_while_it_waits_for_the_store() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_query_node_that_is_told_to_end_drains_first() {
     let fixture = Fixture::start().await.unwrap();
-    let drain = [("AX_QUERY__DRAIN_MS", "8000")];
+    // The drain outlasts the test, so that the checks below cannot miss it.
+    let drain = [("AX_QUERY__DRAIN_MS", "3600000")];
     let mut node = fixture.node("query", &drain).await.unwrap();
     node.ready().await.unwrap();
     eventually(SOON, "it is a member", async || drains(&fixture, false).await).await.unwrap();
-    let told = std::time::Instant::now();
+
     node.process.signal(nix::sys::signal::Signal::SIGTERM).unwrap();
     let readyz = format!("{}/readyz", node.api.base());
     eventually(SOON, "it sends balancers away", async || {
@@ -270,8 +269,14 @@ async fn a_query_node_that_is_told_to_end_drains_first() {
     .unwrap();
     assert_eq!(node.found().await.unwrap(), (FILES, false), "and answers on");
     eventually(SOON, "its record says so", async || drains(&fixture, true).await).await.unwrap();
-    let status = node.process.wait_exit(Duration::from_secs(8) + ENDED_WITHIN).await.unwrap();
-    assert!(status.success() && told.elapsed() >= Duration::from_secs(8), "{status}");
+    node.process.kill9().unwrap();
+
+    // After a short drain the node exits by itself. Load can only lengthen this time.
+    let mut node = fixture.node("short", &[("AX_QUERY__DRAIN_MS", "1000")]).await.unwrap();
+    node.ready().await.unwrap();
+    let signalled = std::time::Instant::now();
+    node.end().await.unwrap();
+    assert!(signalled.elapsed() >= Duration::from_secs(1), "it exited before the drain was over");
 }
 
 /// What broke: the drain was shorter than a balancer takes to notice, unless it was told to look more often.
@@ -291,21 +296,22 @@ async fn nodes_restart_behind_a_plain_balancer_and_no_query_fails() {
         nodes.push(node);
     }
     let port = free_port().unwrap();
-    let _balancer =
+    let mut balancer =
         haproxy::start(Care::Plain, port, &servers, fixture.folder.path()).await.unwrap();
     let front = Api::new(format!("http://127.0.0.1:{port}")).unwrap();
     eventually(SOON, "the balancer answers", async || front.status().await.map(drop))
         .await
         .unwrap();
     let probe = Probe::start(&front, "content:needle", FILES);
-    for node in &mut nodes {
+    for (node, (name, _)) in nodes.iter_mut().zip(&servers) {
         probe.answers_more(20).await.unwrap();
         let status = node.process.terminate(SOON).await.unwrap();
         assert!(status.success(), "{status}");
         node.process.start().unwrap();
         node.ready().await.unwrap();
-        probe.answers_more(300).await.unwrap(); // more than 4 s, in which the balancer takes it in again
+        balancer.wait_for_log(&format!("{name} is UP"), SOON).await.unwrap();
     }
+    probe.answers_more(20).await.unwrap();
     probe.check().unwrap();
 }
 

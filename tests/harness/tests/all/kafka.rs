@@ -18,9 +18,7 @@ const TOPIC: &str = "letters";
 fn config(kafka: &Kafka) -> ClientConfig {
     let mut config = ClientConfig::new();
     config.set("bootstrap.servers", kafka.bootstrap()).set("group.id", "test");
-    config.set("message.timeout.ms", "20000");
-    // An unknown topic is an error soon, not after half a minute of hope.
-    config.set("topic.metadata.propagation.max.ms", "500");
+    config.set("message.timeout.ms", SOON.as_millis().to_string());
     config
 }
 
@@ -32,7 +30,11 @@ async fn create_topic(kafka: &Kafka) {
 }
 
 async fn produce(kafka: &Kafka, text: &str) -> Result<i64, KafkaError> {
-    let producer: FutureProducer = config(kafka).create()?;
+    produce_with(&config(kafka), text).await
+}
+
+async fn produce_with(config: &ClientConfig, text: &str) -> Result<i64, KafkaError> {
+    let producer: FutureProducer = config.create()?;
     let record = FutureRecord::to(TOPIC).key("k").partition(0).payload(text);
     let sent = producer.send(record, Timeout::After(SOON)).await;
     sent.map(|delivery| delivery.offset).map_err(|(error, _)| error)
@@ -68,7 +70,11 @@ async fn what_was_acknowledged_survives_a_kill() {
 #[tokio::test]
 async fn a_topic_is_not_made_by_writing_to_it() {
     let kafka = Kafka::start().await.unwrap();
-    let error = produce(&kafka, "a").await.unwrap_err();
+    // Fail soon instead of after 30 s. Other tests must not set this: under load, a topic that was
+    // just created can take longer to appear.
+    let mut impatient = config(&kafka);
+    impatient.set("topic.metadata.propagation.max.ms", "500");
+    let error = produce_with(&impatient, "a").await.unwrap_err();
     let code = error.rdkafka_error_code();
     assert!(
         matches!(

@@ -12,4 +12,4 @@ mod s3;
 use std::time::Duration;
 
 /// For whatever must happen soon, on a machine that compiles beside it.
-const SOON: Duration = Duration::from_secs(30);
+const SOON: Duration = Duration::from_secs(180);

@@ -66,9 +66,11 @@ async fn a_kill_among_writes_loses_nothing_acknowledged() {
         });
         under_way.await.unwrap();
         s3.kill9().unwrap();
+        // Wait before the restart: a starved writer could miss the outage, and would never stop.
+        let results = futures::future::join_all(writers).await;
         s3.restart().await.unwrap();
-        for (writer, acknowledged) in writers.into_iter().enumerate() {
-            let acknowledged = acknowledged.await.unwrap();
+        for (writer, acknowledged) in results.into_iter().enumerate() {
+            let acknowledged = acknowledged.unwrap();
             assert!(round > 0 || writer > 0 || acknowledged >= 10);
             for number in 0..=acknowledged {
                 let stored = store.get(&key(round, writer, number)).await;

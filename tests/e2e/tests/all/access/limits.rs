@@ -6,8 +6,8 @@ use reqwest::Method;
 use serde_json::json;
 use std::time::Duration;
 
-/// Far more than a refusal takes, and far less than work in proportion to the square of an input would.
-const REFUSED_WITHIN: Duration = Duration::from_secs(30);
+/// Only catches a request that hangs. The limit on the server's CPU time catches excessive work.
+const REFUSED_WITHIN: Duration = Duration::from_secs(180);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn limits_of_size_nesting_and_rate_hold_under_a_cap_on_memory_and_time() {

@@ -179,8 +179,10 @@ fn segments_in(folder: &Path) -> anyhow::Result<Files> {
     Ok(files)
 }
 
-/// Text that does not compress.
+/// Random text that compresses to half its size at best. It is all punctuation, because indexing
+/// millions of distinct words takes minutes in a debug build.
 fn noise(seed: u64, len: usize) -> String {
+    const SIGNS: &[u8; 16] = b"!#$%&*+,-./:;<=>";
     let mut state = seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1;
     let mut next = || {
         // xorshift64 (Marsaglia 2003)
@@ -189,7 +191,15 @@ fn noise(seed: u64, len: usize) -> String {
         state ^= state << 17;
         state
     };
-    (0..len / 16).map(|_| format!("{:015x}\n", next() >> 4)).collect()
+    let mut text = String::with_capacity(len);
+    for _ in 0..len / 16 {
+        let bits = next();
+        for digit in 0..15 {
+            text.push(char::from(SIGNS[((bits >> (4 * digit)) & 15) as usize]));
+        }
+        text.push('\n');
+    }
+    text
 }
 
 /// A file system in memory, unmounted on drop.

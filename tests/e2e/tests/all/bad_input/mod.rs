@@ -13,7 +13,7 @@ use serde_json::Value;
 use std::{path::Path, time::Duration};
 
 /// Within which the server must have seen a fault, or have recovered from it.
-const NOTICED_WITHIN: Duration = Duration::from_secs(60);
+const NOTICED_WITHIN: Duration = Duration::from_secs(180);
 
 /// A repository called `good` with three files that have a needle.
 async fn good_repo(folder: &Path) -> anyhow::Result<GitRepo> {

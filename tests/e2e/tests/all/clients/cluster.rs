@@ -14,7 +14,7 @@ use serde_json::json;
 use std::{collections::BTreeSet, process::Stdio, time::Duration};
 use tokio::process::Command;
 
-const WITHIN: Duration = Duration::from_secs(90);
+const WITHIN: Duration = Duration::from_secs(180);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn sessions_and_links_outlive_nodes() {

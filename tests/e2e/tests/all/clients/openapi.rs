@@ -29,11 +29,12 @@ async fn the_server_answers_as_its_description_says() {
     let description = strict_description(&server).await;
     let paths = description["paths"].as_object().unwrap();
     assert!(paths.len() >= 13);
-    let snapshot = eventually(Duration::from_secs(60), "empty shards have manifests", async || {
-        let ran = server.client(&["snapshot", "create", "first"]).await?;
-        anyhow::ensure!(ran.status.success(), "{ran:?}");
-        Ok(())
-    });
+    let snapshot =
+        eventually(Duration::from_secs(180), "empty shards have manifests", async || {
+            let ran = server.client(&["snapshot", "create", "first"]).await?;
+            anyhow::ensure!(ran.status.success(), "{ran:?}");
+            Ok(())
+        });
     snapshot.await.unwrap();
     let http = reqwest::Client::new();
     let settings =
@@ -137,7 +138,7 @@ async fn jobs_tasks_replays_and_drains_answer_as_described() {
             anyhow::ensure!(now["ended_at_ms"].as_i64() > Some(0), "{now}");
             Ok(())
         };
-        eventually(Duration::from_secs(60), route, has_ended).await.unwrap();
+        eventually(Duration::from_secs(180), route, has_ended).await.unwrap();
     };
 
     let member_of = async |role: &str| {
@@ -146,7 +147,7 @@ async fn jobs_tasks_replays_and_drains_answer_as_described() {
             let found = status["members"].as_array().unwrap().iter().find(|it| it["role"] == role);
             Ok(found.context("it is no member")?["id"].as_str().unwrap().to_owned())
         };
-        eventually(Duration::from_secs(60), role, has_joined).await.unwrap()
+        eventually(Duration::from_secs(180), role, has_joined).await.unwrap()
     };
     let (coordinator, _) = (member_of("coordinator").await, member_of("ingest").await);
 

@@ -89,10 +89,7 @@ async fn compare(api: &Api, rg: &Ripgrep<'_>, pattern: &Pattern) -> anyhow::Resu
         true => theirs.append(&mut rg.search_bulk(pattern).await.with_context(what)?),
         false => query += &format!(" -file:^{BULK}"),
     }
-    let ours = match ask(api, &query).await {
-        Err(error) if is_late(&error) => ask(api, &query).await.with_context(what)?,
-        ours => ours.with_context(what)?,
-    };
+    let ours = ask(api, &query).await.with_context(what)?;
     let (ours_only, theirs_only): (Vec<_>, Vec<_>) =
         (ours.difference(&theirs).collect(), theirs.difference(&ours).collect());
     ensure!(
@@ -104,12 +101,6 @@ async fn compare(api: &Api, rg: &Ripgrep<'_>, pattern: &Pattern) -> anyhow::Resu
         &theirs_only[..theirs_only.len().min(SHOWN)],
     );
     Ok(ours.len())
-}
-
-/// Whether a busy machine may have cut the answer by its deadline.
-fn is_late(error: &anyhow::Error) -> bool {
-    let error = format!("{error:#}");
-    error.contains("timed out") || error.contains("incomplete")
 }
 
 #[derive(Deserialize)]
@@ -139,7 +130,7 @@ struct Summary {
 
 /// Asks ax for every line; the counts of the answer must be those of what it lists.
 async fn ask(api: &Api, query: &str) -> anyhow::Result<BTreeSet<Line>> {
-    let options = [("all", "true"), ("lines", "100000"), ("timeout", "60s")];
+    let options = [("all", "true"), ("lines", "100000"), ("timeout", "170s")];
     let asked = [&[("q", query)], &options[..]].concat();
     let (status, text) = api.get_text("/api/v1/search", &asked).await?;
     ensure!(status == 200, "{query}: {status} {text}");

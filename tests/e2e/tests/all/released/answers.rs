@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 use std::{collections::BTreeSet, path::Path, process::Command, time::Duration};
 
 /// A debug build on a machine that compiles beside it.
-const FOUND_WITHIN: Duration = Duration::from_secs(60);
+const FOUND_WITHIN: Duration = Duration::from_secs(180);
 const FIRST: &str = "/api/v1/search?q=acquire_lock";
 
 /// The admin token of the servers that these tests start.

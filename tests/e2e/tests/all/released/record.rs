@@ -5,8 +5,8 @@ use anyhow::{Context as _, ensure};
 use ax_e2e::GitRepo;
 use std::{fs, path::Path, process::Command, time::Duration};
 
-const STOPPED_WITHIN: Duration = Duration::from_secs(30);
-const SEARCHABLE_WITHIN: Duration = Duration::from_secs(60);
+const STOPPED_WITHIN: Duration = Duration::from_secs(180);
+const SEARCHABLE_WITHIN: Duration = Duration::from_secs(180);
 
 /// Text on two branches, in four languages and three encodings; text left out; files that went and came.
 const FIRST: [(&str, &[u8]); 7] = [

@@ -11,7 +11,7 @@ use ax_e2e::{
 use std::{io::Write as _, time::Duration};
 
 /// A generous deadline for everything to be quiet and equal.
-pub const CONSISTENT_WITHIN: Duration = Duration::from_secs(90);
+pub const CONSISTENT_WITHIN: Duration = Duration::from_secs(180);
 
 /// Files of the repository that stays as it is; over all shards.
 pub const EVERGREEN_FILES: u64 = 40;
