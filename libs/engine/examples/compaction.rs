@@ -1,7 +1,7 @@
 //! Prints the costs of compaction by workload and by parameter, as in the tables of `docs/compaction.md`. Shards are
 //! simulated; the policy is the real one.
 //!
-//! `cargo run --release --example compaction`
+//! `cargo run --profile dist --example compaction`
 
 #![allow(clippy::print_stdout)] // its output is for people
 #![allow(dead_code)] // the test of the bounds uses the rest of the simulation

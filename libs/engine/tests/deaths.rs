@@ -193,9 +193,12 @@ fn every_query_of_death_ends() {
     // the peak, with the memory of the build: in the current size, freed pages would hide growth
     let before = peak_bytes();
     let (mut plain, mut in_detail, mut names) = (Ends::default(), Ends::default(), Ends::default());
+    let mut longest = Duration::ZERO;
     for (i, death) in deaths().into_iter().enumerate() {
         let is_even = i % 2 == 0;
+        let started = Instant::now();
         plain.add(&death, searched(all, &death, if is_even { &shown } else { &everything }));
+        longest = longest.max(started.elapsed());
         if i % 3 == 0 {
             let options = if is_even { &explained } else { &by_path };
             in_detail.add(&death, searched(all, &death, options));
@@ -206,6 +209,7 @@ fn every_query_of_death_ends() {
     }
     let grown = peak_bytes() - before;
     println!("grew by {} MB from {} MB", grown >> 20, before >> 20);
+    println!("the slowest search took {longest:?} of elapsed time");
     plain.check("searched", 300);
     in_detail.check("explained, half of them by path", 100);
     names.check("among names", 80);

@@ -1,4 +1,4 @@
-//! Plans, settings and webhooks. The clients are tested against doubles in `tests/e2e/tests/connections`.
+//! Plans, settings and webhooks. The clients are tested against doubles in `tests/e2e/tests/all/connections`.
 
 #![cfg(test)]
 

@@ -1,6 +1,6 @@
 //! What packing costs and saves, on files that are segments: the table of levels in `docs/engine.md`.
 //!
-//! `cargo run --release --example packing -- levels FILE..` packs and unpacks them at several levels on
+//! `cargo run --profile dist --example packing -- levels FILE..` packs and unpacks them at several levels on
 //! one thread; `.. -- folder FOLDER FILE..` sends them to a store and fetches them, raw and packed, and
 //! `.. -- s3 BUCKET ENDPOINT KEY SECRET FILE..` does so over HTTP.
 

@@ -2,7 +2,7 @@
 //! the same search as native code, in turn.
 //!
 //! ```text
-//! cargo run --release -p ax --example analyser_cost -- target/plugin.wasm FOLDER
+//! cargo run --profile dist -p ax --example analyser_cost -- target/plugin.wasm FOLDER
 //! ```
 
 #![allow(clippy::print_stdout)] // it prints its figures

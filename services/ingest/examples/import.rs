@@ -1,5 +1,5 @@
 //! Imports one repository into a stream that keeps nothing, and says how fast it went and how much
-//! memory it took: `cargo run --release -p ax-ingest --example import -- PATH [SHARDS]`.
+//! memory it took: `cargo run --profile dist -p ax-ingest --example import -- PATH [SHARDS]`.
 #![allow(clippy::print_stdout)] // it is a program for people
 
 use anyhow::{Context, Result};

@@ -3,6 +3,7 @@
 use crate::{
     Deps, QueryConfig,
     http::HttpFault,
+    peers::GENERATION_HEADER,
     quarantine,
     serving::{Serving, Shared},
 };
@@ -18,9 +19,6 @@ use futures::FutureExt as _;
 use std::{convert::Infallible, path::PathBuf, sync::Arc, time::Duration};
 use tokio::task::JoinSet;
 use tower::ServiceExt as _;
-
-/// The header of a request, over HTTP or to a leaf, that names a generation.
-pub const GENERATION_HEADER: &str = "ax-generation";
 
 /// How long a start waits to hear of the generations. Any that is not dropped gives right answers meanwhile.
 const HEAR_WITHIN: Duration = Duration::from_millis(500);

@@ -5,7 +5,7 @@ use crate::{
     access::{AuditEntry, Gate},
     generations::Servings,
     grpc_error::to_status,
-    leaf::span_of,
+    leaf_service::span_of,
     response_budget::Reader,
 };
 use ax_model::Code;

@@ -2,44 +2,35 @@
 //! segments, and answers for the whole cluster by asking a replica of every shard. The main type is
 //! [`QueryNode`], which serves HTTP, gRPC and the search page; [`Root`] is the same within a process.
 //! It keeps nothing that cannot be lost, and needs neither coordination nor the change stream to
-//! answer. `ax-engine` matches text, and `ax-store` reads and writes the object store.
+//! answer. The search itself is in `ax-query-node-search`, whose modules are re-exported here.
 
 pub mod access;
 pub mod admin;
-pub mod cluster_view;
 pub mod config;
 mod excerpt;
 mod generations;
 mod grpc;
-pub mod grpc_error;
-pub mod hedge;
 mod history;
 pub mod http;
-pub mod leaf;
+mod leaf_service;
 pub mod mcp;
 mod membership;
-mod navigate_proto;
 mod node;
 mod page;
-pub mod peers;
-pub mod placement;
 mod quarantine;
-pub mod query_log;
-mod query_parsing;
-pub mod ranking;
 pub mod readiness;
-pub mod response_budget;
-pub mod result_cache;
-pub mod root;
-pub mod scrub;
-pub mod segment_cache;
 mod serving;
-pub mod shards;
 mod status;
 
 pub use admin::{Admin, AskedRebuild, NewRepository};
+pub use ax_query_node_search::{
+    cluster_view, grpc_error, hedge, leaf, peers, placement, query_log, ranking, response_budget,
+    result_cache, root, scrub, segment_cache, shards,
+};
 pub use config::QueryConfig;
-pub use generations::GENERATION_HEADER;
 pub use history::History;
 pub use node::{Certificates, Deps, QueryNode, StartError};
+pub use peers::GENERATION_HEADER;
 pub use root::{RequestLimits, Root, Sight};
+
+use ax_query_node_search::{json, query_parsing};

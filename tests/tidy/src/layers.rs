@@ -24,15 +24,16 @@ const LAYERS: &[(&str, u32)] = &[
     ("ax-cluster", 3),
     ("ax-plugins", 3),
     ("ax-snapshots", 4),
-    ("ax-coordinator", 5),
-    ("ax-indexer", 5),
-    ("ax-ingest", 5),
-    ("ax-query-node", 5),
-    ("ax", 6),
-    ("ax-e2e", 7),
-    ("ax-simulation", 7),
-    ("ax-tidy", 7),
-    ("ax-fuzz", 7),
+    ("ax-query-node-search", 5),
+    ("ax-coordinator", 6),
+    ("ax-indexer", 6),
+    ("ax-ingest", 6),
+    ("ax-query-node", 6),
+    ("ax", 7),
+    ("ax-e2e", 8),
+    ("ax-simulation", 8),
+    ("ax-tidy", 8),
+    ("ax-fuzz", 8),
 ];
 
 /// A dev-dependency of anybody, and dependent on nobody of ours.
@@ -63,6 +64,7 @@ const ABSENT: &[(&str, &[&str], &str)] = &[
         &["ax-engine", "wasmtime-wasi"],
         "it does not know who calls it, and a plugin has no files or sockets",
     ),
+    ("ax-query-node-search", &["axum", "rmcp"], "routes and front ends are in ax-query-node"),
     ("ax-store", &["ax-syntax", "tree-sitter", "tantivy"], "the store parses no code"),
 ];
 

@@ -9,6 +9,7 @@ mod catalogue;
 mod crates;
 mod layers;
 mod metrics;
+mod profiles;
 mod proto;
 mod rules;
 mod rust;
@@ -19,6 +20,7 @@ pub use catalogue::{catalogue_and_code_agree, mentioned_codes_exist};
 pub use crates::{Manifest, every_crate_is_described};
 pub use layers::dependencies_point_down;
 pub use metrics::metrics_are_documented;
+pub use profiles::dist_optimises_every_crate;
 pub use proto::contracts_are_commented;
 pub use rules::{
     builds_are_alike_everywhere, commands_do_not_know_their_list, coordination_knows_no_nouns,

@@ -3,9 +3,9 @@
 use ax_tidy::{
     Complaints, Manifest, Tree, builds_are_alike_everywhere, catalogue_and_code_agree,
     commands_do_not_know_their_list, contracts_are_commented, coordination_knows_no_nouns,
-    dependencies_point_down, disabled_targets_have_no_tests, every_crate_is_described,
-    files_are_short, mentioned_codes_exist, metrics_are_documented, modules_are_in_their_folders,
-    no_loose_ends, no_machine_paths, no_sleep_in_tests, no_unwrap,
+    dependencies_point_down, disabled_targets_have_no_tests, dist_optimises_every_crate,
+    every_crate_is_described, files_are_short, mentioned_codes_exist, metrics_are_documented,
+    modules_are_in_their_folders, no_loose_ends, no_machine_paths, no_sleep_in_tests, no_unwrap,
 };
 
 const CODES: &str = "libs/model/src/error.rs";
@@ -55,6 +55,11 @@ fn only_main_uses_the_list_of_commands() {
 #[test]
 fn a_build_is_alike_wherever_it_runs() {
     check(|tree| builds_are_alike_everywhere(&tree.files));
+}
+
+#[test]
+fn the_distribution_build_is_fully_optimised() {
+    check(|tree| dist_optimises_every_crate(&tree.file("Cargo.toml").unwrap().text));
 }
 
 #[test]

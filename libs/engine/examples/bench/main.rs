@@ -1,5 +1,5 @@
 //! Measures the engine beside ripgrep on a folder of text: `make bench`, or
-//! `cargo run --release -p ax-engine --example bench -- DIR [--json FILE]`.
+//! `cargo run --profile dist -p ax-engine --example bench -- DIR [--json FILE]`.
 //!
 //! There are three parts: a build without symbols, a build with them, and searches over the second. Each runs in a
 //! process of its own, so that the memory of one is not counted for the next. Every figure is from one run on one

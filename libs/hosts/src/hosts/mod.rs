@@ -1,7 +1,7 @@
 //! What differs between hosts: where to ask, and how to read the answer. Pure; [`crate::Client`] makes the requests.
 //!
 //! To add a host: implement [`Host`] in a file here, name it in [`KINDS`] and [`of_kind`], and add it to the double in
-//! `tests/e2e/tests/connections`, to `docs/connections.md` and to `helm/automatosx/values.schema.json`.
+//! `tests/e2e/tests/all/connections`, to `docs/connections.md` and to `helm/automatosx/values.schema.json`.
 
 mod azure;
 mod bitbucket;

@@ -13,18 +13,16 @@ mod people;
 mod permissions;
 mod proxy;
 mod rate;
-mod seal;
 mod settings;
 
 pub use settings::{AccessSection, AccessSettings, CodeHostSection, OidcSection, ProxySection};
 
 pub(crate) use accounts::AccountBody;
 pub(crate) use audit::{AuditEntry, Audited};
+pub(crate) use ax_query_node_search::seal::Sealer;
 pub(crate) use caller::{Caller, Credential};
 pub(crate) use keys::{CreatedKey, KeyBody, NewKey};
 pub(crate) use oauth::Flow;
-pub(crate) use permissions::ByBytes;
-pub(crate) use seal::Sealer;
 
 use crate::{cluster_view::ClusterView, http::AdminToken};
 use ax_cluster::{Cluster, Record, Stored, access::AccessWatch};

@@ -2,20 +2,17 @@
 
 use super::{AccessSettings, Caller, Gate};
 use crate::{cluster_view::ClusterView, root::Sight};
-use ax_access::{Catalogue, Digest, Entry, Readable, Rights, Rule, Scope};
+use ax_access::{Catalogue, Entry, Readable, Rights, Rule, Scope};
 use ax_cluster::{Registration, Rows, Table, access::AccessRecords, registered_facts};
 use ax_model::{Code, Fault, now_ms};
 use ax_proto::{
     access::{Grant, Person},
     connections::ConnectionState,
 };
+use ax_query_node_search::readable_cache::{self, ReadableCache};
 use ax_telemetry::blocking;
 use parking_lot::Mutex;
-use quick_cache::{Weighter, sync::Cache};
 use std::sync::{Arc, OnceLock};
-
-/// Most bytes of sets. One of 100,000 repositories has 1.6 MB, and people with the same grants share it.
-const MAX_SET_BYTES: u64 = 256 << 20;
 
 pub(super) struct Permissions {
     declared: Vec<Arc<Rule>>,
@@ -32,24 +29,7 @@ struct Compiled {
     /// Connections whose word counts for what is public.
     current: Vec<String>,
     catalogue: OnceLock<Catalogue>,
-    sets: Cache<Digest, Readable, ByBytes>,
-}
-
-/// Weighs a set in a cache.
-#[derive(Clone)]
-pub(crate) struct ByBytes;
-
-impl Weighter<Digest, Readable> for ByBytes {
-    fn weight(&self, _: &Digest, set: &Readable) -> u64 {
-        set.num_bytes()
-    }
-}
-
-impl ByBytes {
-    /// A cache of sets. It has few parts, since a set has to fit into one.
-    pub(crate) fn cache() -> Cache<Digest, Readable, Self> {
-        Cache::with_weighter(256, MAX_SET_BYTES, Self)
-    }
+    sets: ReadableCache,
 }
 
 impl Permissions {
@@ -91,7 +71,7 @@ impl Permissions {
             registrations,
             current: current().cloned().collect(),
             catalogue: OnceLock::new(),
-            sets: ByBytes::cache(),
+            sets: readable_cache::new(),
         };
         Some(known.get_or_insert_with(|| Arc::new(new())).clone())
     }

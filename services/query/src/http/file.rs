@@ -1,6 +1,6 @@
 //! `/api/v1/file`: the text of one file.
 
-use super::{Call, error::HttpFault, params::Params, search_body::ShardBody, trace::RequestId};
+use super::{Call, ShardBody, error::HttpFault, params::Params, trace::RequestId};
 use crate::root::FoundFile;
 use ax_model::{Code, Fault, RepoName};
 use axum::{

@@ -9,7 +9,6 @@ mod connections;
 mod csrf;
 mod error;
 mod error_body_stream;
-mod explain;
 mod file;
 mod generations;
 mod grants;
@@ -29,8 +28,6 @@ mod pieces;
 mod plugins;
 mod repos;
 mod search;
-mod search_body;
-mod search_json;
 mod security_headers;
 mod serve;
 mod shards;
@@ -39,10 +36,10 @@ mod status;
 mod trace;
 mod write_timeout;
 
+pub use crate::json::{AnswerBody, FileBody, LineBody, MissingBody, ShardBody, SummaryBody};
 pub use admin_token::AdminToken;
 pub use error::{FaultBody, HttpFault, status_of};
 pub use keep_alive::KeepAlive;
-pub use search_body::{AnswerBody, FileBody, LineBody, MissingBody, ShardBody, SummaryBody};
 pub use serve::{Shutdown, Timeouts, serve};
 
 pub(crate) use admin_token::bearer_of;

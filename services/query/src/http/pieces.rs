@@ -30,3 +30,15 @@ impl Body for Pieces {
         SizeHint::with_exact(self.0.iter().map(|piece| piece.len() as u64).sum())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn body_has_its_exact_length_and_keeps_the_order() {
+        let body = axum::body::Body::new(Pieces([b"ab".to_vec(), b"cde".to_vec()].into()));
+        assert_eq!(body.size_hint().exact(), Some(5));
+        assert_eq!(axum::body::to_bytes(body, usize::MAX).await.unwrap(), "abcde");
+    }
+}

@@ -1,8 +1,7 @@
 //! `/api/v1/repos`: registered and indexed repositories, and the files that are left out.
 
 use super::{
-    Call, HttpState, PathParams, error::HttpFault, file::repo_of, params::Params,
-    search_body::MissingBody,
+    Call, HttpState, MissingBody, PathParams, error::HttpFault, file::repo_of, params::Params,
 };
 use crate::{
     access::Audited,

@@ -4,15 +4,18 @@ use super::{
     Call,
     error::{FaultBody, HttpFault},
     params::Params,
-    search_body::SummaryBody,
-    search_json::{json_of, json_of_file},
+    pieces::Pieces,
     trace::RequestId,
 };
-use crate::response_budget::Reader;
+use crate::{
+    json::{SummaryBody, encode_file, encode_response},
+    response_budget::Reader,
+};
 use ax_model::Fault;
 use ax_proto::search::{SearchEvent, SearchOptions, SearchRequest, search_event};
 use axum::{
     Extension,
+    body::Body,
     extract::RawQuery,
     http::header::CONTENT_TYPE,
     response::{
@@ -44,8 +47,8 @@ pub(super) async fn search(
     RawQuery(raw): RawQuery,
 ) -> Result<impl IntoResponse, HttpFault> {
     let request = request_of(&Params::strict(raw.as_deref(), PARAMETERS)?, request_id)?;
-    let json = json_of(state.root.search(packed(request)).await?).await?;
-    Ok(([(CONTENT_TYPE, "application/json")], json))
+    let json = encode_response(state.root.search(packed(request)).await?).await?;
+    Ok(([(CONTENT_TYPE, "application/json")], Body::new(Pieces(json))))
 }
 
 /// Sends files as server-sent events, then a summary. All faults are events, too, even those of the request:
@@ -101,7 +104,7 @@ fn packed(mut request: SearchRequest) -> SearchRequest {
 
 fn to_sse(event: Result<SearchEvent, Fault>) -> Event {
     let made = match event.map(|event| event.event) {
-        Ok(Some(search_event::Event::File(file))) => match json_of_file(&file) {
+        Ok(Some(search_event::Event::File(file))) => match encode_file(&file) {
             Ok(json) => Ok(Event::default().event("file").data(json)),
             Err(fault) => return to_sse(Err(fault)),
         },

@@ -1,7 +1,7 @@
 //! The JSON of the answers.
 
 use crate::{
-    http::search_body::{AdviceBody, MissingBody, ShardBody},
+    json::{AdviceBody, MissingBody, ShardBody},
     root::NavigateAnswer,
 };
 use ax_engine::{FileReferences, NameAtPosition, Origin, Symbol};

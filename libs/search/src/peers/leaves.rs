@@ -34,6 +34,8 @@ pub const REQUEST_ID: &str = "x-request-id";
 
 /// Metadata key of what shows a leaf that the caller is a query node.
 pub const PEER_TOKEN: &str = "ax-peer";
+/// The header of a request, over HTTP or to a leaf, that names a generation.
+pub const GENERATION_HEADER: &str = "ax-generation";
 
 /// Largest gRPC message accepted from a leaf: one file with many long lines, or one file's text.
 pub const MAX_MESSAGE_BYTES: usize = 128 << 20;
@@ -270,7 +272,7 @@ impl ShardReply {
     }
 
     /// The best files that fit into `max_bytes`.
-    pub(crate) fn within(self, max_bytes: usize) -> Self {
+    pub fn within(self, max_bytes: usize) -> Self {
         if self.file_bytes <= max_bytes as u64 {
             return self;
         }
@@ -317,7 +319,7 @@ impl GrpcLeaves {
     /// A gRPC request with the generation, our token, the deadline, the correlation id and the trace.
     fn outgoing<T>(&self, message: T, request_id: &str, deadline: Instant) -> Request<T> {
         let mut request = Request::new(message);
-        request.metadata_mut().insert(crate::GENERATION_HEADER, self.generation.0.into());
+        request.metadata_mut().insert(GENERATION_HEADER, self.generation.0.into());
         request.set_timeout(deadline.saturating_duration_since(Instant::now()));
         let trace = ax_telemetry::propagation::current();
         let headers = [

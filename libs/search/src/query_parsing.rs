@@ -22,9 +22,10 @@ const CACHED: usize = 64;
 
 /// A text as it is searched for.
 #[derive(Debug)]
-pub(crate) struct ParsedText {
+pub struct ParsedText {
     /// What `query` was parsed from: the text itself, or what it was taken for.
     pub text: String,
+    /// The parsed query.
     pub query: Arc<Query>,
     /// The place in a file that the text names, if it was taken for one.
     pub place: Option<Location>,
@@ -46,12 +47,12 @@ static PARSER: LazyLock<Parser> = LazyLock::new(|| {
 });
 
 /// Parses `text` and checks that the names in it exist. `AX-Q006` when the deadline comes first.
-pub(crate) async fn parse(text: &str, deadline: Instant) -> Result<Arc<Query>, Fault> {
+pub async fn parse(text: &str, deadline: Instant) -> Result<Arc<Query>, Fault> {
     interpret(text, deadline).await.map(|parsed| parsed.query.clone())
 }
 
 /// The same, with what else the text may have meant.
-pub(crate) async fn interpret(text: &str, deadline: Instant) -> Result<Arc<ParsedText>, Fault> {
+pub async fn interpret(text: &str, deadline: Instant) -> Result<Arc<ParsedText>, Fault> {
     if let Some(query) = PARSER.cache.get(text) {
         return Ok(query);
     }

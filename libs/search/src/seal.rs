@@ -10,9 +10,10 @@ const SALT_BYTES: usize = 24;
 
 /// A key that all nodes of a cluster have.
 #[derive(Clone, Copy)]
-pub(crate) struct Sealer([u8; 32]);
+pub struct Sealer([u8; 32]);
 
 impl Sealer {
+    /// Uses `key` as the secret from which the keys of all messages are derived.
     pub fn new(key: [u8; 32]) -> Self {
         Self(key)
     }

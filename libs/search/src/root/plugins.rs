@@ -28,13 +28,13 @@ pub(super) struct SearchPlugins {
 
 impl Root {
     /// The plugins of this process.
-    pub(crate) fn plugins(&self) -> Result<&Plugins, Fault> {
+    pub fn plugins(&self) -> Result<&Plugins, Fault> {
         let none = || Fault::new(Code::PluginUnavailable, "this node runs no plugins");
         self.inner.plugins.as_ref().ok_or_else(none)
     }
 
     /// Whether files may have tags and fields.
-    pub(crate) fn has_analysers(&self) -> bool {
+    pub fn has_analysers(&self) -> bool {
         let state = self.inner.plugins.as_ref().and_then(Plugins::now_or_loading);
         state.is_some_and(|it| it.of(World::Analyser).next().is_some())
     }

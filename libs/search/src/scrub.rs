@@ -48,7 +48,7 @@ impl ScrubRules {
 }
 
 /// Runs rounds until dropped.
-pub(crate) async fn run(shards: Arc<Shards>, rules: ScrubRules) {
+pub async fn run(shards: Arc<Shards>, rules: ScrubRules) {
     if rules.every.is_zero() {
         return;
     }

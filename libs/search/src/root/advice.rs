@@ -11,14 +11,20 @@ use ax_query::{Query, Suggestion, conditions, relaxed};
 use futures::{StreamExt, future::join_all};
 use std::time::{Duration, Instant};
 
-/// Time for all variants together.
-const TIME: Duration = Duration::from_millis(700);
-/// Time to look through all branches when something is found, so that it need not wait long.
-const BESIDE_RESULTS: Duration = Duration::from_millis(100);
 /// Variants that are offered.
 const OFFERED: usize = 3;
 
 impl Root {
+    /// Time for all variants together. It grows with `query.timeout_ms`, which operators raise where searches are slow.
+    fn time_for_variants(&self) -> Duration {
+        self.time_for_notes() * 7
+    }
+
+    /// Time for a note that accompanies results, which must not wait long for it: 1 % of `query.timeout_ms`.
+    fn time_for_notes(&self) -> Duration {
+        (self.limits().default_timeout / 100).max(Duration::from_millis(100))
+    }
+
     /// The summary with advice for the person who asked.
     pub(super) async fn advised(&self, summary: Summary, resolved: &ResolvedSearch) -> Summary {
         let is_empty = summary.num_files == 0 && summary.groups.is_empty() && !summary.partial;
@@ -38,10 +44,10 @@ impl Root {
             advice.extend(resolved.plugins.about_labels());
             variants.extend(relaxed(&resolved.typed, &resolved.query));
         }
-        let deadline = resolved.deadline.min(Instant::now() + TIME);
+        let deadline = resolved.deadline.min(Instant::now() + self.time_for_variants());
         let found = tokio::time::timeout_at(deadline.into(), async {
             if is_empty || !resolved.options.count_only {
-                let time = if is_empty { TIME } else { BESIDE_RESULTS };
+                let time = if is_empty { self.time_for_variants() } else { self.time_for_notes() };
                 let about = self.about_branches(&resolved.query, is_empty);
                 advice.extend(tokio::time::timeout(time, about).await.unwrap_or_default());
             }
@@ -54,21 +60,26 @@ impl Root {
         }
         if is_empty {
             let imports = self.about_imports(&resolved.query, &summary.version);
-            advice.splice(..0, tokio::time::timeout(BESIDE_RESULTS, imports).await.ok().flatten());
+            advice.splice(
+                ..0,
+                tokio::time::timeout(self.time_for_notes(), imports).await.ok().flatten(),
+            );
         }
         Summary { advice, ..summary }
     }
 
     /// What to ask when no definition matches `query`, which has a `sym:`.
     pub(super) async fn advise_names(&self, query: &str) -> Vec<Advice> {
-        let deadline = Instant::now() + TIME;
+        let deadline = Instant::now() + self.time_for_variants();
         let mut advice = Vec::new();
         let Ok(parsed) = query_parsing::parse(query, deadline).await else { return advice };
         let variants = relaxed(query, &parsed);
         let found = self.count_variants(variants, None, deadline, &mut advice);
         let is_tried = tokio::time::timeout_at(deadline.into(), found).await.unwrap_or(false);
         match advice.is_empty() {
-            true => self.nothing_helps(&parsed, deadline + TIME, is_tried).await,
+            true => {
+                self.nothing_helps(&parsed, deadline + self.time_for_variants(), is_tried).await
+            }
             false => advice,
         }
     }
@@ -80,7 +91,7 @@ impl Root {
             let text = "You may read no repository yet. An admin can grant some; /account and `ax whoami` say what counts.";
             return vec![Advice { text: text.to_owned(), query: String::new() }];
         }
-        let deadline = deadline.min(Instant::now() + TIME);
+        let deadline = deadline.min(Instant::now() + self.time_for_variants());
         let counted = conditions(query).into_iter().map(async |alone| {
             let count =
                 tokio::time::timeout_at(deadline.into(), self.count(&alone.query, deadline));

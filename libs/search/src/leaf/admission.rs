@@ -26,7 +26,7 @@ impl Admission {
     }
 
     /// The same permits, for which `factor` times as many may wait.
-    pub(crate) fn with_queue_times(&self, factor: usize) -> Self {
+    pub fn with_queue_times(&self, factor: usize) -> Self {
         let (permits, waiting, gauge) =
             (self.permits.clone(), self.waiting.clone(), self.gauge.clone());
         Self { permits, waiting, max_waiting: self.max_waiting.saturating_mul(factor), gauge }

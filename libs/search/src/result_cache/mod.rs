@@ -204,7 +204,7 @@ pub fn is_cacheable(summary: &LeafSummary, origin: &ShardAnswer) -> bool {
 }
 
 /// Sweeps until dropped.
-pub(crate) async fn run(cache: Arc<ResultCache>, shards: Arc<Shards>) {
+pub async fn run(cache: Arc<ResultCache>, shards: Arc<Shards>) {
     let mut ticks = tokio::time::interval(SWEEP_EVERY);
     ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {

@@ -4,8 +4,8 @@ mod health;
 mod leaves;
 
 pub use leaves::{
-    GrpcLeaves, Leaves, MAX_MESSAGE_BYTES, PEER_TOKEN, REQUEST_ID, ReplyBuilder, ShardQuestion,
-    ShardReply, ShardSearch,
+    GENERATION_HEADER, GrpcLeaves, Leaves, MAX_MESSAGE_BYTES, PEER_TOKEN, REQUEST_ID, ReplyBuilder,
+    ShardQuestion, ShardReply, ShardSearch,
 };
 
 use crate::placement::{Candidate, Placement, PlacementRules, place};

@@ -79,7 +79,7 @@ pub(super) fn about_owner(files: &[FileMatch], resolved: &ResolvedSearch) -> Opt
 }
 
 /// Whether two results are versions of one file.
-pub(crate) fn is_same_file(a: &FileMatch, b: &FileMatch) -> bool {
+pub fn is_same_file(a: &FileMatch, b: &FileMatch) -> bool {
     (&a.repo, &a.path) == (&b.repo, &b.path)
 }
 

@@ -1,11 +1,11 @@
 //! The leaf over gRPC.
 
-use super::Leaf;
 use crate::{
     access::Gate,
-    generations::{GENERATION_HEADER, Servings},
+    generations::Servings,
     grpc_error::to_status,
-    peers::{PEER_TOKEN, REQUEST_ID, ShardQuestion, ShardReply},
+    leaf::Leaf,
+    peers::{GENERATION_HEADER, PEER_TOKEN, REQUEST_ID, ShardQuestion, ShardReply},
 };
 use ax_proto::search::{
     FileRequest, FileResponse, LeafEvent, LeafRequest, ListRequest, ListResponse, NavigateRequest,

@@ -203,7 +203,7 @@ fn resolve_options(wanted: SearchOptions, limits: &RequestLimits) -> Result<Sear
 }
 
 /// The wanted value, or the default if that is zero. Above `most` it is refused, with the field's name.
-pub(crate) fn within(field: &str, wanted: u32, default: u32, most: u32) -> Result<u32, Fault> {
+pub fn within(field: &str, wanted: u32, default: u32, most: u32) -> Result<u32, Fault> {
     if wanted > most {
         let message = format!("`{field}` is {wanted}; the most is {most}");
         let fault = Fault::new(Code::QueryBadValue, message).in_field(field);
@@ -246,7 +246,7 @@ pub(super) fn resolve_token(text: &str, cluster: &ClusterLimits) -> Result<Versi
 }
 
 /// The caller's id if it fits into logs and headers, else a new one.
-pub(crate) fn request_id(given: String) -> String {
+pub fn request_id(given: String) -> String {
     let fit = !given.is_empty()
         && given.len() <= MAX_REQUEST_ID_BYTES
         && given.bytes().all(|byte| byte.is_ascii_graphic());

@@ -20,11 +20,11 @@ mod unordered;
 
 pub use audit::coverage_of;
 pub use limits::RequestLimits;
-pub(crate) use listing::unknown_repository;
+pub use listing::unknown_repository;
 pub use listing::{FoundFile, RepositoryPage, SkippedPage};
 pub use navigate::{NameSearch, NavigateAnswer, NavigateOptions};
-pub(crate) use place::is_same_file;
-pub(crate) use request::{request_id, within};
+pub use place::is_same_file;
+pub use request::{request_id, within};
 pub use sight::Sight;
 pub use stream::EventStream;
 
@@ -169,7 +169,7 @@ impl Root {
 
     /// A search on behalf of another one, as for its totals. Nobody typed it: it gets no advice, is not logged, and
     /// does not count towards the objectives.
-    pub(crate) async fn search_aside(
+    pub async fn search_aside(
         &self,
         query: impl ToString,
         options: SearchOptions,
@@ -201,7 +201,7 @@ impl Root {
     }
 
     /// The deadline of a request that begins now and names none.
-    pub(crate) fn deadline(&self) -> Instant {
+    pub fn deadline(&self) -> Instant {
         Instant::now() + self.limits().default_timeout
     }
 

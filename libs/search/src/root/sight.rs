@@ -5,7 +5,7 @@
 //! make their set. Rejected: the names in the set, by which each new repository would end every wait for a push.
 
 use super::Root;
-use crate::access::Sealer;
+use crate::seal::Sealer;
 use ax_access::Readable;
 use ax_model::{Code, Fault, Generation, Offset, ShardId, VersionToken};
 use ax_proto::search::{ShardAnswer, Summary};
@@ -29,16 +29,13 @@ impl Sight {
         Self { readable: Readable::everything(), seal: None, is_concealed: false }
     }
 
-    pub(crate) fn nothing() -> Self {
+    /// For a caller who may read no repository.
+    pub fn nothing() -> Self {
         Self { readable: Readable::nothing(), seal: None, is_concealed: false }
     }
 
-    pub(crate) fn new(
-        readable: Readable,
-        sealer: Sealer,
-        holder: &str,
-        is_concealed: bool,
-    ) -> Self {
+    /// For the caller `holder`, who may read `readable`. With `is_concealed`, its version tokens are encrypted.
+    pub fn new(readable: Readable, sealer: Sealer, holder: &str, is_concealed: bool) -> Self {
         Self { readable, seal: Some((sealer, format!("version of {holder}").into())), is_concealed }
     }
 }
@@ -50,23 +47,23 @@ impl Root {
     }
 
     /// Whether the caller may know that there is a repository of this name.
-    pub(crate) fn may_read(&self, name: &str) -> bool {
+    pub fn may_read(&self, name: &str) -> bool {
         self.sight.readable.has(name)
     }
 
     /// The number of repositories that the caller may read; `None` for all.
-    pub(crate) fn num_readable(&self) -> Option<usize> {
+    pub fn num_readable(&self) -> Option<usize> {
         self.sight.readable.count()
     }
 
     /// What the caller's cursors begin with: a short name of its set, or nothing if it reads everything.
-    pub(crate) fn cursor_prefix(&self) -> String {
+    pub fn cursor_prefix(&self) -> String {
         let short = |digest| format!("{}.", &blake3::Hash::from_bytes(digest).to_hex()[..8]);
         self.sight.readable.digest().map(short).unwrap_or_default()
     }
 
     /// A version token as the caller gets it. Its length does not depend on the positions.
-    pub(crate) fn shown_token(&self, plain: &str) -> String {
+    pub fn shown_token(&self, plain: &str) -> String {
         let Some((sealer, purpose)) = self.sight.seal.as_ref().filter(|_| self.sight.is_concealed)
         else {
             return plain.to_owned();

@@ -110,7 +110,8 @@ pub(crate) fn unpack(file: &mut pb::FileMatch) {
     }
 }
 
-pub(crate) fn line(hit: LineHit<'_>) -> pb::Line {
+/// Converts a matched line to its message.
+pub fn line(hit: LineHit<'_>) -> pb::Line {
     let ranges = hit.ranges.iter().map(|&[start, end]| pb::Span { start, end }).collect();
     pb::Line { number: hit.number, text: hit.text.to_owned(), ranges, cut: hit.cut }
 }

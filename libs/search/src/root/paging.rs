@@ -17,7 +17,7 @@ const TIMES: u32 = 6;
 impl Root {
     /// At least the first `num` files of that order, or groups, as far as there are any. The query must have no
     /// `count:`.
-    pub(crate) async fn first_files(
+    pub async fn first_files(
         &self,
         mut request: SearchRequest,
         num: usize,

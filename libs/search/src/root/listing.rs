@@ -89,7 +89,7 @@ impl Root {
     }
 
     /// All repositories.
-    pub(crate) async fn all_repositories(&self) -> Result<RepositoryPage, Fault> {
+    pub async fn all_repositories(&self) -> Result<RepositoryPage, Fault> {
         let mut all = RepositoryPage { more: true, ..Default::default() };
         while all.more {
             let after = all.repositories.last().map_or("", |last| last.name.as_str());
@@ -233,7 +233,7 @@ impl Root {
 }
 
 /// The fault for a repository that does not exist.
-pub(crate) fn unknown_repository(repo: &RepoName) -> Fault {
+pub fn unknown_repository(repo: &RepoName) -> Fault {
     Fault::new(Code::UnknownRepository, format!("there is no repository `{repo}`"))
         .in_field("repo")
         .hint("GET /api/v1/repos lists those that there are")

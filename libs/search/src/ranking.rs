@@ -48,7 +48,7 @@ impl Ranking {
 }
 
 /// A file whose changes are applied.
-pub(crate) struct RankingFile {
+pub struct RankingFile {
     path: PathBuf,
     /// What it held when it was last read, valid or not.
     last_read: Result<String, Fault>,
@@ -57,7 +57,7 @@ pub(crate) struct RankingFile {
 
 impl RankingFile {
     /// Reads the file for the first time.
-    pub(crate) async fn open(path: PathBuf) -> Result<Self, Fault> {
+    pub async fn open(path: PathBuf) -> Result<Self, Fault> {
         let text = read(path.clone()).await?;
         let ranking = Ranking::default();
         ranking.activate(parse_file(&path, &text)?);
@@ -65,12 +65,12 @@ impl RankingFile {
     }
 
     /// The ranking that follows the file.
-    pub(crate) fn ranking(&self) -> Ranking {
+    pub fn ranking(&self) -> Ranking {
         self.ranking.clone()
     }
 
     /// Applies changes of the file until dropped.
-    pub(crate) async fn follow(mut self) {
+    pub async fn follow(mut self) {
         loop {
             tokio::time::sleep(CHECK_EVERY).await;
             self.reload_if_changed().await;

@@ -12,7 +12,7 @@ const MOST_LOOKED_UP: usize = 16;
 
 impl Root {
     /// A sentence about the repositories of `query` of which the version `read` lacks something.
-    pub(crate) async fn about_imports(&self, query: &Query, read: &str) -> Option<Advice> {
+    pub async fn about_imports(&self, query: &Query, read: &str) -> Option<Advice> {
         let cluster = self.inner.cluster.as_ref()?;
         let read: VersionToken = read.parse().ok().or_else(|| self.opened(read))?;
         let (registrations, progress) = (cluster.registrations.rows(), cluster.progress.rows());

@@ -1,6 +1,6 @@
 //! The sets of repositories that roots have sent, and their masks of segments.
 
-use crate::access::ByBytes;
+use crate::readable_cache::{self, ReadableCache};
 use ax_access::{Digest, Readable};
 use ax_engine::{EngineError, Mask, Segment, Snapshot};
 use ax_model::{Fault, SegmentId};
@@ -15,7 +15,7 @@ const MAX_MASK_BYTES: u64 = 256 << 20;
 type Key = (u32, SegmentId, Digest);
 
 pub(super) struct Masks {
-    sets: Cache<Digest, Readable, ByBytes>,
+    sets: ReadableCache,
     masks: Cache<Key, Arc<Mask>, ByMask>,
 }
 
@@ -30,7 +30,10 @@ impl Weighter<Key, Arc<Mask>> for ByMask {
 
 impl Masks {
     pub fn new() -> Self {
-        Self { sets: ByBytes::cache(), masks: Cache::with_weighter(4096, MAX_MASK_BYTES, ByMask) }
+        Self {
+            sets: readable_cache::new(),
+            masks: Cache::with_weighter(4096, MAX_MASK_BYTES, ByMask),
+        }
     }
 
     /// What the field of a call says.

@@ -2,15 +2,11 @@
 //!
 //! Nearly all of an answer is lines. serde would copy each into a body first, and escape its text byte by byte.
 
-use super::{
-    pieces::Pieces,
-    search_body::{FileBody, SummaryBody},
-};
+use super::{FileBody, SummaryBody};
 use ax_engine::{announced, prefetch, unpack_lines};
 use ax_model::{Code, Fault};
 use ax_proto::search::{FileMatch, PackedLines, SearchResponse};
 use ax_telemetry::blocking_briefly;
-use axum::body::Body;
 use serde::Serialize;
 use std::{
     collections::VecDeque,
@@ -29,8 +25,8 @@ const CHUNK: usize = 64;
 static MAX_THREADS: LazyLock<usize> =
     LazyLock::new(|| std::thread::available_parallelism().map_or(2, usize::from).clamp(2, 4));
 
-/// The JSON of an answer.
-pub(super) async fn json_of(answer: SearchResponse) -> Result<Body, Fault> {
+/// Returns the JSON of a response, in several buffers that are sent one after another.
+pub async fn encode_response(answer: SearchResponse) -> Result<VecDeque<Vec<u8>>, Fault> {
     let mut end = b"],\"summary\":".to_vec();
     end.reserve(1024);
     write_value(&SummaryBody::from(answer.summary.unwrap_or_default()), &mut end)?;
@@ -55,7 +51,7 @@ pub(super) async fn json_of(answer: SearchResponse) -> Result<Body, Fault> {
     } else if files.len() > FILES_FREED_AT_ONCE {
         tokio::spawn(async move { drop(files) }); // it runs when this task has sent the answer
     }
-    Ok(Body::new(Pieces(pieces)))
+    Ok(pieces)
 }
 
 /// The files that one thread writes.
@@ -88,8 +84,8 @@ fn parts_of(files: &[FileMatch]) -> Vec<Part> {
     parts
 }
 
-/// The JSON of one file.
-pub(super) fn json_of_file(file: &FileMatch) -> Result<String, Fault> {
+/// Returns the JSON of one file.
+pub fn encode_file(file: &FileMatch) -> Result<String, Fault> {
     let mut json = Vec::with_capacity(guess(file));
     write_files(std::slice::from_ref(file), &mut json)?;
     String::from_utf8(json).map_err(|error| Fault::new(Code::Internal, error.to_string()))
@@ -285,7 +281,7 @@ fn write_value(value: &impl Serialize, json: &mut Vec<u8>) -> Result<(), Fault> 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::http::AnswerBody;
+    use crate::json::AnswerBody;
     use ax_proto::search::{Line, Span};
     use proptest::{collection::vec, prelude::*};
 
@@ -296,9 +292,7 @@ mod tests {
         let packed =
             SearchResponse { files: answer.files.iter().map(packed).collect(), summary: None };
         for answer in [answer, packed] {
-            let body = runtime.block_on(json_of(answer)).unwrap();
-            assert_eq!(axum::body::HttpBody::size_hint(&body).exact(), Some(expected.len() as u64));
-            let written = runtime.block_on(axum::body::to_bytes(body, usize::MAX)).unwrap();
+            let written = Vec::from(runtime.block_on(encode_response(answer)).unwrap()).concat();
             assert!(written == expected.as_bytes(), "{expected:.999}");
         }
     }

@@ -1,16 +1,13 @@
 //! The leaf: searches single shards that are open on this node.
 
 mod admission;
-pub(crate) mod convert;
+pub mod convert;
 mod explain;
 mod masks;
 mod navigate;
 mod paths;
-mod service;
 
 pub use admission::Admission;
-pub(crate) use service::LeafService;
-pub(crate) use service::span_of;
 
 use crate::{
     grpc_error::LeafError,
@@ -202,7 +199,8 @@ impl Leaf {
             .await?)
     }
 
-    async fn list_shard(&self, request: ListRequest) -> Result<ListResponse, Fault> {
+    /// Lists the repositories, files or skipped files of one shard.
+    pub async fn list_shard(&self, request: ListRequest) -> Result<ListResponse, Fault> {
         let readable = self.masks.readable(request.readable.as_ref())?;
         let view = self.shards.view(ShardId(request.shard)).await?;
         let limit = match request.limit as usize {
@@ -218,7 +216,8 @@ impl Leaf {
         Ok(ListResponse { answer: Some(self.origin(&view, of_set)), ..list })
     }
 
-    async fn get_file(&self, request: FileRequest) -> Result<FileResponse, Fault> {
+    /// Reads one file from the shard that holds it.
+    pub async fn get_file(&self, request: FileRequest) -> Result<FileResponse, Fault> {
         let readable = self.masks.readable(request.readable.as_ref())?;
         let view = self.shards.view(ShardId(request.shard)).await?;
         let key = RepoName::new(request.repo).and_then(|repo| DocKey::new(repo, request.path));
