@@ -1,6 +1,7 @@
 //! `ax serve`: every role in one process, on embedded back ends. The same libraries as in a cluster, over a
 //! change stream, a coordination store and an object store that live in one folder.
 
+mod banner;
 mod compaction;
 mod progress;
 pub mod repos;
@@ -118,8 +119,8 @@ async fn serve(started: Started, args: ServeArgs) -> Result<(), Fault> {
     )
     .await?;
     take_pushes(&config, pushes, &mut work, &shutdown).await?;
-    eprintln!("search page  http://{}/", config.query.listen);
-    eprintln!("data         {}", config.cluster.data.display());
+    let program = std::env::args_os().next().unwrap_or_else(|| "ax".into());
+    eprintln!("{}", banner::text(&config, &program.to_string_lossy()));
     let shown = tokio::spawn(progress::show(shared.cluster.clone(), shutdown.clone()));
     shutdown.cancelled().await;
     query.shutdown().await;
