@@ -129,13 +129,15 @@ impl Churn {
 }
 
 async fn run(mut state: State, mut stopped: watch::Receiver<bool>) -> anyhow::Result<State> {
-    let mut pace = tokio::time::interval(PACE);
-    pace.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+    let mut next = tokio::time::Instant::now();
     loop {
         tokio::select! {
             _ = stopped.wait_for(|stop| *stop) => return Ok(state),
-            _ = pace.tick() => {}
+            () = tokio::time::sleep_until(next) => {}
         }
+        let started = tokio::time::Instant::now();
         state.step().await?;
+        // On a busy machine, commits slow down together with the cluster. Otherwise its backlog would keep growing.
+        next = started + PACE.max(started.elapsed() * 4);
     }
 }

@@ -5,8 +5,10 @@ use std::time::Duration;
 use anyhow::Context as _;
 use tokio::time::{Instant, sleep, timeout_at};
 
-/// Pause between two looks: short beside anything a test waits for, long enough to leave the core to it.
-const PAUSE: Duration = Duration::from_millis(20);
+/// The pause between two checks is a tenth of the time waited so far, within these bounds. Some checks start a process or
+/// read a whole index. On a busy machine, frequent checks would take the CPU from the work that the test waits for.
+const MIN_PAUSE: Duration = Duration::from_millis(20);
+const MAX_PAUSE: Duration = Duration::from_millis(400);
 
 /// Calls `check` until it succeeds and returns what it gave.
 ///
@@ -17,7 +19,8 @@ pub async fn eventually<T>(
     what: &str,
     mut check: impl AsyncFnMut() -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
-    let deadline = Instant::now() + within;
+    let started = Instant::now();
+    let deadline = started + within;
     let mut reason = anyhow::anyhow!("it was never looked at");
     loop {
         match timeout_at(deadline, check()).await {
@@ -28,6 +31,6 @@ pub async fn eventually<T>(
         if Instant::now() >= deadline {
             return Err(reason).with_context(|| format!("not within {within:?}: {what}"));
         }
-        sleep(PAUSE).await;
+        sleep((started.elapsed() / 10).clamp(MIN_PAUSE, MAX_PAUSE)).await;
     }
 }

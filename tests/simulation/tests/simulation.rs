@@ -4,8 +4,7 @@ use std::process::Command;
 
 fn simulate(arguments: &str) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_simulate"));
-    let output =
-        command.args(arguments.split(' ')).args(["--jobs", "1"]).output().expect("it is built");
+    let output = command.args(arguments.split(' ')).output().expect("it is built");
     let [printed, errors] = [&output.stdout, &output.stderr].map(|it| String::from_utf8_lossy(it));
     assert!(output.status.success(), "\n{printed}{errors}");
 }
