@@ -4,7 +4,9 @@ SHELL := /bin/bash
 export PATH := $(HOME)/.cargo/bin:/usr/local/go/bin:$(PATH)
 export PROPTEST_RNG_SEED ?= 1
 TARGET := $(or $(CARGO_TARGET_DIR),target)
+# The everyday build, and the distribution build. CONTRIBUTING.md explains the difference.
 AX := $(TARGET)/release/ax
+DIST := $(TARGET)/dist/ax
 CLUSTER := AX_BIN=$(abspath $(AX)) tests/cluster/cluster.sh
 # Something real that every machine with this project has: the sources it is built from, and itself.
 REPOS ?= $(wildcard $(HOME)/.cargo/registry/src) $(CURDIR)
@@ -13,27 +15,25 @@ LISTEN ?= 127.0.0.1:7080
 # What `make loadtest` asks, and how.
 SERVER ?= http://127.0.0.1:7080
 SCENARIO ?= smoke
-# The linter compiles this project's own crates, for the tests, too. So dependencies are compiled once for both.
-LINTED := RUSTC_WORKSPACE_WRAPPER=clippy-driver CLIPPY_ARGS=-Dwarnings__CLIPPY_HACKERY__
 # The most that the image may have, packed.
 MAX_MB ?= 60
-# What the fuzz targets are built from.
-FUZZED := Cargo.toml proto libs/engine libs/model libs/proto libs/query libs/syntax tests/fuzz
+# jemalloc refuses to start if the kernel's pages are larger than those it was built for. Arm kernels use up to 64 KiB.
+DIST_ENV := $(if $(filter aarch64,$(shell uname -m)),JEMALLOC_SYS_WITH_LG_PAGE=16)
 # How long `make fuzz` takes for each target.
 SECONDS ?= 60
 # How many seeds `make simulate` runs. Its program is built together with its test, so that it shares their dependencies.
 SEEDS ?= 100
 SIMULATE := cargo build --workspace --test simulation && $(TARGET)/debug/simulate
-# With RELEASE=1 it is optimised, shares the dependencies of `make build`, and keeps the switches of planted bugs.
+# RELEASE=1 optimises it, shares the dependencies of `make dist`, and keeps the switches of planted bugs.
 ifdef RELEASE
-SIMULATE := cargo build --release -p ax -p ax-simulation --bin simulate \
-  --config profile.release.package.ax-planted.debug-assertions=true && $(TARGET)/release/simulate
+SIMULATE := cargo build --profile dist -p ax -p ax-simulation --bin simulate \
+  --config profile.dist.package.ax-planted.debug-assertions=true && $(TARGET)/dist/simulate
 endif
 
 .DEFAULT_GOAL := help
-.PHONY: help install build run test precheck check fuzz simulate planted faults lint deny installable deployable guides test-plugins image package reproducible test-kubernetes test-alerts test-rights watch watch-down pictures lighthouse bench bench-server bench-quorum loadtest cluster cluster-down cluster-status clean
+.PHONY: help install build dist build-budget run test release-check advisories precheck check fuzz simulate planted faults lint deny installable deployable guides test-plugins image package reproducible test-kubernetes test-alerts test-rights watch watch-down pictures lighthouse bench bench-server bench-quorum loadtest cluster cluster-down cluster-status clean
 
-help: ## Say what each word does
+help: ## List the available targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 	@echo
 	@echo '  make run REPOS="~/src/linux https://github.com/BurntSushi/ripgrep"   picks the repositories'
@@ -41,27 +41,39 @@ help: ## Say what each word does
 install: ## Install what building and testing need and this machine lacks
 	@tests/servers/install.sh all
 
-# The linker would strip the debug information (Cargo.toml). Here it goes into a file of its own, which debuggers and
-# backtraces find by the link in the binary. A binary that has the link was not built anew.
-build: ## Build ax, optimised; its debug information is in ax.debug beside it
+build: ## Build ax for everyday use: target/release/ax
 	@tests/servers/install.sh build
-	cargo --config 'build.rustc-wrapper="services/ax/package/rustc.sh"' rustc --release -p ax --bin ax -- -C strip=none
-	@if ! readelf --sections --wide $(AX) | grep -q '\.gnu_debuglink'; then \
-	  objcopy --only-keep-debug $(AX) $(AX).debug && \
-	  objcopy --strip-debug --add-gnu-debuglink=$(AX).debug $(AX); fi
+	@tools/build.sh
+
+# The linker would strip the debug information (Cargo.toml). Here it goes into a separate file, which debuggers and
+# backtraces find by the link in the binary. If the binary already has the link, cargo did not rebuild it.
+dist: ## Build ax for distribution and benchmarks, fully optimised: target/dist/ax, with ax.debug
+	@tests/servers/install.sh build
+	$(DIST_ENV) cargo --config 'build.rustc-wrapper="services/ax/package/rustc.sh"' \
+	  rustc --locked --profile dist -p ax --bin ax -- -C strip=none
+	@if ! readelf --sections --wide $(DIST) | grep -q '\.gnu_debuglink'; then \
+	  objcopy --only-keep-debug $(DIST) $(DIST).debug && \
+	  objcopy --strip-debug --add-gnu-debuglink=$(DIST).debug $(DIST); fi
+
+build-budget: ## Measure a first `make run` and a rebuild of the last commit against the build budget
+	@tools/build_budget.py
 
 run: build ## Search real repositories on this machine: REPOS="PATH|URL ..."
-	$(AX) serve --listen $(LISTEN) --data $(DATA) $(foreach repo,$(REPOS),--repo $(repo))
+	@$(AX) serve --listen $(LISTEN) --data $(DATA) $(foreach repo,$(REPOS),--repo $(repo))
 
 test: install ## Run every test, against real Kafka, etcd and S3 servers that the tests start and stop
 	tests/run.sh
 
-check: precheck ## Check format, lints, unit tests and house rules: a minute or two, four after a change of libs/model
-	$(LINTED) cargo test --workspace --lib --bins --test tidy
+check: precheck ## Check format, lints, unit tests and house rules
+	tools/cargo.sh clippy --workspace --all-targets -- -D warnings
+	cargo test --workspace --lib --bins --test tidy
+
+release-check: install $(if $(AX_BIN),,dist) ## Run the slow checks; CHECKS="fuzz image ..." selects some, AX_BIN names a binary
+	@AX_BIN=$(or $(AX_BIN),$(DIST)) tests/release_check.sh $(CHECKS)
 
 fuzz: ## Fuzz what reads bytes from outside, SECONDS=60 for each target, two at a time
 	@tests/servers/install.sh build
-	$(if $(CI),tests/unless_passed.sh fuzz $(FUZZED) --) tests/fuzz/fuzz.sh $(SECONDS)
+	tests/fuzz/fuzz.sh $(SECONDS)
 
 simulate: ## Run a cluster under faults on simulated time: SEEDS=100, or SEED=7 [BUG=NAME] for one with its trace
 	@tests/servers/install.sh build
@@ -74,12 +86,11 @@ planted: ## Plant each bug, or BUG=NAME, and print the first seed of the simulat
 faults: $(if $(AX_BIN),,build) ## Cause faults among real processes and check each answer, as root: FAULTS=100 SEED=1
 	@AX_BIN=$(or $(AX_BIN),$(AX)) tests/cluster/faults.sh "$(FAULTS)" "$(SEED)"
 
-# `cargo install` takes ax out of the target folder, so that `deployable`, which needs it there, comes first.
-lint: precheck deny deployable guides installable ## Check format, lints, documentation, dependencies and house rules
-	$(LINTED) cargo build --workspace --all-targets
-	$(LINTED) cargo test --workspace --test tidy
-	@tests/unless_passed.sh doc Cargo.lock $$(git ls-files '*.rs' '*.proto' '*.wit' '*Cargo.toml') -- \
-	  env RUSTDOCFLAGS='-D warnings' cargo doc --workspace --no-deps
+lint: precheck deny ## Check format, lints, documentation, licences, alerts and dashboards
+	tools/cargo.sh clippy --workspace --all-targets -- -D warnings
+	RUSTDOCFLAGS='-D warnings' cargo doc --workspace --no-deps
+	tests/watch/check.sh
+	python3 tests/kubernetes/settings.py docs/configuration.md helm/automatosx/values.schema.json
 
 precheck: ## Check what needs no compiler: format, lock files, and the lints and types of scripts
 	@tests/servers/install.sh build
@@ -88,33 +99,29 @@ precheck: ## Check what needs no compiler: format, lock files, and the lints and
 	cargo tree --locked --depth 0 --manifest-path tests/fuzz/Cargo.toml >/dev/null
 	tests/lint_scripts.sh
 
-deny: ## Check licences, bans and sources of all dependencies, if they have changed
-	@tests/unless_passed.sh deny Cargo.lock deny.toml $(wildcard Cargo.toml */*/Cargo.toml) -- tests/servers/deny.sh
+deny: ## Check licences, bans and sources of all dependencies
+	tests/servers/deny.sh licenses bans sources
 
-guides: ## Run the commands of the guides to plugins, if they or the templates have changed
-	@tests/unless_passed.sh guides docs/plugins proto/plugin libs/plugins/src services/ax/templates services/ax/src/plugin tests/plugins -- \
-	  tests/plugins/guides.sh $(or $(AX_BIN),$(TARGET)/debug/ax)
+advisories: ## Check all dependencies for known vulnerabilities; downloads the RustSec database
+	tests/servers/deny.sh advisories
+
+guides: $(if $(AX_BIN),,build) ## Run the commands of the plugin guides
+	@AX_BIN=$(or $(AX_BIN),$(AX)) tests/release_check.sh guides
 
 test-plugins: build ## Build each template in each language, and upgrade five of them in a cluster under load
 	AX_BIN=$(abspath $(AX)) tests/plugins/languages.sh
 
-installable: ## Install ax with `cargo install --git`, as the README says, if a manifest has changed
-	@tests/unless_passed.sh installable Cargo.lock $(wildcard Cargo.toml */*/Cargo.toml */*/build.rs) tests/cargo_install.sh -- tests/cargo_install.sh
+installable: ## Install ax with `cargo install --git`, as the README describes
+	tests/cargo_install.sh
 
-deployable: ## Check chart, Terraform modules, alerts, dashboards, image and packages, if they have changed
-	@tests/unless_passed_test.sh
-	@tests/unless_passed.sh chart helm .github tests/kubernetes docs/configuration.md -- tests/kubernetes/chart.sh
-	@tests/unless_passed.sh terraform terraform tests/terraform libs/store/src/layout.rs helm/automatosx -- \
-	  tests/terraform/terraform.sh
-	@tests/unless_passed.sh watch helm/automatosx/alerts helm/automatosx/dashboards docs/runbooks docs/metrics.md tests/watch -- tests/watch/check.sh
-	@tests/unless_passed.sh package services/ax/package tests/image -- tests/image/package.sh
-	@tests/unless_passed.sh image services/ax/package tests/image -- tests/image/image.sh $(TARGET)/debug/ax
+deployable: $(if $(AX_BIN),,build) ## Check the chart, Terraform modules, image and packages
+	@AX_BIN=$(or $(AX_BIN),$(AX)) tests/release_check.sh chart terraform packages image
 
-image: build ## Make the container image, with a list of what is in it: target/package
-	MAX_MB=$(MAX_MB) services/ax/package/image.sh $(AX) $(TARGET)/package
+image: dist ## Make the container image, with a list of what is in it: target/package
+	MAX_MB=$(MAX_MB) services/ax/package/image.sh $(DIST) $(TARGET)/package
 
-package: build ## Make a Debian package and a tarball, in the same folder
-	services/ax/package/package.sh $(AX) $(TARGET)/package
+package: dist ## Make a Debian package and a tarball, in the same folder
+	services/ax/package/package.sh $(DIST) $(TARGET)/package
 
 reproducible: ## Compile the last commit twice from nothing, and compare the images and packages
 	tests/image/reproducible.sh
@@ -138,7 +145,7 @@ bench: ## Measure the engine on Linux 6.1 source beside ripgrep: build, index si
 	@tests/servers/install.sh build tools
 	tests/bench/bench.sh
 
-bench-server: build ## Measure a whole server on Linux 6.1 source, over HTTP: reports in bench/
+bench-server: dist ## Measure a whole server on Linux 6.1 source, over HTTP: reports in bench/
 	@tests/servers/install.sh tools
 	tests/bench/server.sh
 

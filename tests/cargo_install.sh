@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs ax out of the last commit, with the command in the README, and starts it outside of the checkout.
+# Installs ax out of the last commit, as the README describes but without optimisation, and starts it outside of the checkout.
 # Compiles the dependencies anew, since ax alone needs other features of them than the whole workspace does.
 set -euo pipefail
 cd "$(dirname "$0")/.."

@@ -1,44 +1,43 @@
 #!/usr/bin/env bash
-# Builds all tests and runs their programs, two at a time, since many of them wait for servers most of the time.
-# Prints what `cargo test --workspace` would. Fails when one fails, after all have run.
-#   tests/run.sh
+# Runs all tests: `cargo test`, the tests that have a prerequisite, and the browser tests. `make test` calls it.
+# A failure does not stop the run. The last lines list the parts that failed or were skipped.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export RUST_BACKTRACE=${RUST_BACKTRACE:-0}
-export PROPTEST_RNG_SEED=${PROPTEST_RNG_SEED:-1} # the same cases in every run; another number draws others
-logs=$(mktemp -d)
-trap 'rm -rf "$logs"' EXIT
+export PROPTEST_RNG_SEED=${PROPTEST_RNG_SEED:-1} # Every run uses the same cases. Set another seed to try others.
+# Many tests spend most of their time waiting for servers.
+export RUST_TEST_THREADS=${RUST_TEST_THREADS:-$((2 * $(nproc)))}
 
-cargo build --workspace --bins --tests --examples
-AX_BIN=${AX_BIN:-$(realpath "${CARGO_TARGET_DIR:-target}")/debug/ax}
-export AX_BIN
-cargo test --workspace --no-run --message-format=json-render-diagnostics >"$logs/built"
-# One line for each program: the folder of its package, in which cargo starts it, and its path.
-sed -nE 's/.*"manifest_path":"([^"]*)\/Cargo.toml".*"test":true\},"features".*"executable":"([^"]*)".*/\1\t\2/p' \
-  "$logs/built" >"$logs/programs"
-[ -s "$logs/programs" ] || { echo "run.sh: cargo named no test program" >&2; exit 1; }
+tools/cargo.sh test --workspace --tests --no-run
+export AX_BIN=${AX_BIN:-$(realpath "${CARGO_TARGET_DIR:-target}")/debug/ax}
 
-run() {
-  local folder program log status=0
-  IFS=$'\t' read -r folder program <<<"$1"
-  log=$logs/$(basename "$program").log
-  cd "$folder"
-  CARGO_MANIFEST_DIR=$folder "$program" >"$log" 2>&1 || status=$?
-  # One program's lines stay together.
-  flock "$logs/built" sh -c 'printf "\n     Running %s (%s)\n" "$1" "$2"; cat "$3"' - "$program" "${folder##*/}" "$log"
-  [ $status = 0 ] || echo "$program" >>"$logs/failed"
+failed=() skipped=()
+run() { "$@" || failed+=("$*"); }
+
+# Runs a test that is marked `#[ignore]`, if this machine has its prerequisite.
+run_if() { # PROBE PREREQUISITE TEST_PROGRAM TEST
+  if "$1" >/dev/null 2>&1; then run tests/run_ignored.sh "$3" "$4"; else skipped+=("$4 needs $2"); fi
 }
-export -f run
-export logs
-# Tests of whole clusters take longest, then those of a whole crate, then unit tests.
-order='/\/tests\// {print 1 $0; next} /\/deps\/ax_/ {print 3 $0; next} {print 2 $0}'
-awk "$order" "$logs/programs" | sort -s -k 1.1,1.1 | cut -c 2- |
-  xargs -d '\n' -P 2 -n 1 bash -c 'run "$1"' -
 
-tests/browser/run.sh test || echo "the page in a browser" >>"$logs/failed"
-cargo test --workspace --doc || echo "the examples in the documentation" >>"$logs/failed"
-if [ -e "$logs/failed" ]; then
-  printf '\nfailed:\n' && sed 's/^/  /' "$logs/failed"
+can_mount() (
+  folder=$(mktemp -d)
+  trap 'rmdir "$folder"' EXIT
+  mount -t tmpfs -o size=1m tmpfs "$folder" && umount "$folder"
+)
+can_profile() { perf record -e cpu-clock:u -o /dev/null true; }
+is_not_root() { [ "$(id -u)" != 0 ]; }
+
+run cargo test --workspace --tests --no-fail-fast
+run cargo test --workspace --doc
+run_if can_mount 'permission to mount a file system' e2e bad_input::disks::a_full_disk_stops_nothing_but_writing
+run_if can_profile 'a working perf' e2e perf::cpu_profile_is_drawn_as_a_flame_graph
+run_if is_not_root 'a user other than root' all retries::a_directorys_file_that_becomes_readable
+run tests/browser/run.sh test
+
+echo
+[ ${#skipped[@]} = 0 ] || printf 'skipped: %s\n' "${skipped[@]}"
+if [ ${#failed[@]} -gt 0 ]; then
+  printf 'FAILED: %s\n' "${failed[@]}"
   exit 1
 fi
-printf '\nall tests passed\n'
+echo 'All tests that ran have passed.'

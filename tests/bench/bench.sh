@@ -7,5 +7,5 @@ source "$root/tests/servers/common.sh"
 
 source "$root/tests/bench/corpus.sh" "${1:-}"
 cd "$root"
-cargo build --release -p ax-engine --example bench
-"${CARGO_TARGET_DIR:-target}/release/examples/bench" "$corpus" --json "${AX_BENCH_JSON:-bench.json}"
+cargo build --profile dist -p ax-engine --example bench
+"${CARGO_TARGET_DIR:-target}/dist/examples/bench" "$corpus" --json "${AX_BENCH_JSON:-bench.json}"

@@ -9,7 +9,7 @@ root=$(cd "$(dirname "$0")/../.." && pwd)
 source "$root/tests/servers/common.sh"
 source "$root/tests/bench/corpus.sh" "${CORPUS:-}"
 cd "$root"
-ax=${AX_BIN:-${CARGO_TARGET_DIR:-target}/release/ax}
+ax=${AX_BIN:-${CARGO_TARGET_DIR:-target}/dist/ax}
 out=${BENCH_DIR:-bench}
 mkdir -p "$out"
 

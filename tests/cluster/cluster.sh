@@ -137,7 +137,7 @@ ports_are_free() {
 }
 
 up() {
-  [ -x "$ax" ] || die "$ax is missing; build it with 'cargo build --release -p ax'"
+  [ -x "$ax" ] || die "$ax is missing; build it with 'make build'"
   "$servers/install.sh" etcd kafka s3 haproxy
   mkdir -p "$home/logs" "$home/pids" "$home/data"
   ports_are_free

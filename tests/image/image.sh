@@ -7,7 +7,7 @@
 # Needs no root and no engine. Without user namespaces it is not started, and says so.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-ax=$(realpath "${1:-${AX:-target/release/ax}}")
+ax=$(realpath "${1:-${AX:-target/dist/ax}}")
 source tests/servers/common.sh
 
 work=$(mktemp -d)

@@ -1,7 +1,10 @@
 #!/usr/bin/env bash
 # Checks the packages that services/ax/package/package.sh makes of any program: whether two builds are alike, what the
-# Debian package keeps over updates, and its unit, where there is systemd.
+# Debian package keeps over updates, and its unit, where there is systemd. Then packages AX, and runs both copies.
+#
+#   package.sh AX
 set -euo pipefail
+ax=$(realpath "${1:?name the binary to package}")
 cd "$(dirname "$0")/../.."
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -32,3 +35,11 @@ else
   echo "skipped: $unit, without systemd-analyze"
 fi
 echo "packages: two builds alike"
+
+services/ax/package/package.sh "$ax" "$work/real"
+dpkg-deb --extract "$work"/real/*.deb "$work/from-deb"
+tar -xzf "$work"/real/*.tar.gz -C "$work"
+for packaged in "$work/from-deb/usr/bin/ax" "$work"/automatosx-*/ax; do
+  [ "$("$packaged" --version)" = "$("$ax" --version)" ] || fail "$packaged does not print the version of $ax"
+done
+echo "packages: both copies of ax run"

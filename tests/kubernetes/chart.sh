@@ -69,12 +69,14 @@ readme() {
 }
 
 release() {
-  local workflows=$root/.github/workflows
-  if ! { grep -q '^  workflow_call:' "$workflows/ci.yml" && grep -q 'uses: ./.github/workflows/ci.yml' "$workflows/release.yml" &&
-    grep -q 'needs: .*test' "$workflows/release.yml"; }; then
-    echo 'a release does not wait for the tests'
-    return 1
-  fi
+  local workflows=$root/.github/workflows job
+  for job in ci nightly; do
+    if ! { grep -q '^  workflow_call:' "$workflows/$job.yml" && grep -q "uses: ./.github/workflows/$job.yml" "$workflows/release.yml" &&
+      grep -q "needs: .*$job" "$workflows/release.yml"; }; then
+      echo "a release does not wait for $job.yml"
+      return 1
+    fi
+  done
   ! grep 'helm package.* --version' "$workflows/release.yml" || { echo 'a release overrides the version of the chart'; return 1; }
 }
 

@@ -5,7 +5,6 @@ templates=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../../services/ax/templates
 guests=$cache/guests
 # Plugins share what they are built from, and none of this project's settings.
 export CARGO_TARGET_DIR=$guests/target
-unset RUSTC_WORKSPACE_WRAPPER
 
 has_wasm_target() { [ -d "$(rustc --print target-libdir --target wasm32-unknown-unknown 2>/dev/null)" ]; }
 

@@ -10,6 +10,7 @@ kafka_java=17          # the oldest Java that runs it
 versitygw_version=v1.8.0
 versitygw_go=1.25      # the oldest Go that builds it
 cargo_deny_version=0.19.0
+terraform_version=1.15.5
 
 servers_dir=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 cache=${AX_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/automatosx}

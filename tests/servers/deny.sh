@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# Checks licences, bans and sources of all dependencies by the rules in deny.toml.
+# Checks all dependencies against the rules in deny.toml.
+#   deny.sh licenses|bans|sources|advisories...
 set -euo pipefail
 cd "$(dirname "$0")"
 ./install.sh deny
 source ./common.sh
-cd ../.. && "$cargo_deny" check licenses bans sources
+cd ../.. && "$cargo_deny" check "$@"

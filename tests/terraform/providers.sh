@@ -3,8 +3,10 @@
 # with Go once, in a few seconds. Leaves a folder in `work`, which is removed at the end, with all processes that were begun.
 # Without Terraform or Go there is nothing to do: it says so, and ends the script with success.
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-cache=${AX_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/automatosx}
-PATH=$PATH:/usr/local/go/bin:$(printf '%s:' "$cache"/kubernetes-*/bin)
+source "$here/../servers/common.sh"
+terraform_folder=$cache/terraform-$terraform_version
+PATH=$PATH:/usr/local/go/bin:$terraform_folder/bin$(printf ':%s' "$cache"/kubernetes-*/bin)
+command -v terraform >/dev/null || from_conda "$terraform_folder" "terraform=$terraform_version" || true
 
 fail() { echo "terraform: $*" >&2; exit 1; }
 skip() { echo "skipped: terraform, since $*"; exit 0; }

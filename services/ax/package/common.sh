@@ -27,7 +27,7 @@ umask 022
 # `binary FROM TO` copies ax without its debug information, whose checksum depends on the folder of the build. The names
 # of functions stay, for profiles and backtraces.
 binary() {
-  [ -x "$1" ] || die "there is no program $1: \`make build\` makes it"
+  [ -x "$1" ] || die "there is no program $1: \`make dist\` makes it"
   objcopy --strip-debug --remove-section=.gnu_debuglink "$1" "$2"
   # The linker's build id covers the debug information, too. So it becomes a hash of what is left.
   python3 - "$2" "$(readelf --notes "$2" | sed -n 's/.*Build ID: //p')" <<'PYTHON'

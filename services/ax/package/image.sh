@@ -9,7 +9,7 @@
 # With MAX_MB, it fails unless the image is smaller than that.
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
-ax=${1:-${AX:-$root/target/release/ax}}
+ax=${1:-${AX:-$root/target/dist/ax}}
 to=${2:-${CARGO_TARGET_DIR:-$root/target}/package}
 name=automatosx-$version-$architecture.image
 

@@ -9,7 +9,7 @@
 set -euo pipefail
 source "$(dirname "$0")/common.sh"
 command -v dpkg-shlibdeps >/dev/null || die "needs the package dpkg-dev"
-ax=${1:-${AX:-$root/target/release/ax}}
+ax=${1:-${AX:-$root/target/dist/ax}}
 to=${2:-${CARGO_TARGET_DIR:-$root/target}/package}
 name=automatosx-$version-linux-$architecture
 

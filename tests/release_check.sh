@@ -1,0 +1,60 @@
+#!/usr/bin/env bash
+# Runs the checks that are too slow for every change, and prints a summary. `make release-check` calls this script.
+#
+#   AX_BIN=target/dist/ax tests/release_check.sh [CHECK...]
+#
+# Exits with 1 if a check fails. If a tool or a permission is missing, a check prints a line that starts with
+# `skipped:`. The script then reports that check as skipped, and exits with 3 unless another check has failed.
+set -uo pipefail
+cd "$(dirname "$0")/.." || exit
+all=(fuzz install image packages guides terraform chart kubernetes rollout)
+[ $# -gt 0 ] || set -- "${all[@]}"
+
+check_fuzz() { CI=true tests/fuzz/fuzz.sh "${FUZZ_SECONDS:-60}"; }
+check_install() { tests/cargo_install.sh; }
+check_image() { tests/image/image.sh "$AX_BIN"; }
+check_packages() { tests/image/package.sh "$AX_BIN"; }
+check_guides() { tests/plugins/guides.sh "$AX_BIN"; }
+check_terraform() { tests/kubernetes/install.sh chart && tests/terraform/terraform.sh; }
+check_chart() { tests/kubernetes/chart.sh; }
+
+check_kubernetes() {
+  if [ "$(id -u)" = 0 ]; then
+    tests/kubernetes/cluster.sh
+  elif sudo --non-interactive true 2>/dev/null; then
+    sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" tests/kubernetes/cluster.sh
+  else
+    echo 'skipped: the Kubernetes cluster needs root, or sudo without a password'
+  fi
+}
+
+check_rollout() {
+  tests/cluster/previous.sh &&
+    tests/run_ignored.sh e2e operations::rollout::no_query_fails_during_a_downgrade_to_the_previous_release_and_back
+}
+
+for name in "$@"; do
+  declare -F "check_$name" >/dev/null || { echo "unknown check '$name'; choose from: ${all[*]}" >&2; exit 2; }
+done
+[ -x "${AX_BIN:-}" ] || { echo "AX_BIN must name the binary to check; \`make release-check\` builds it" >&2; exit 2; }
+AX_BIN=$(realpath "$AX_BIN")
+export AX_BIN
+
+log=$(mktemp)
+trap 'rm "$log"' EXIT
+summary='' status=0
+for name in "$@"; do
+  printf '\n== %s\n' "$name"
+  started=$SECONDS
+  if ! "check_$name" 2>&1 | tee "$log"; then
+    result=FAILED status=1
+  elif grep -q '^skipped:' "$log"; then
+    result=SKIPPED
+    [ $status = 1 ] || status=3
+  else
+    result=passed
+  fi
+  summary+=$(printf '\n  %-12s %-8s %5d s\n' "$name" $result $((SECONDS - started)); sed -n 's/^skipped:/      &/p' "$log")
+done
+printf '\nRelease checks of %s:%s\n' "$AX_BIN" "$summary"
+exit $status
