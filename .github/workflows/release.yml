@@ -6,14 +6,24 @@ permissions: {}
 concurrency: release
 
 jobs:
-  test:
+  ci:
     uses: ./.github/workflows/ci.yml
+    permissions:
+      contents: read
+
+  nightly:
+    uses: ./.github/workflows/nightly.yml
     permissions:
       contents: read
 
   # Runs the code of all dependencies, and so may write nothing.
   build:
-    runs-on: ubuntu-24.04
+    strategy:
+      matrix:
+        include:
+          - {architecture: amd64, runner: ubuntu-24.04}
+          - {architecture: arm64, runner: ubuntu-24.04-arm}
+    runs-on: ${{ matrix.runner }}
     container: rust:1.95.0-bookworm # the oldest system that the packages are for
     timeout-minutes: 120
     permissions:
@@ -28,9 +38,10 @@ jobs:
           grep -Eqx "appVersion: \"?$version\"?" helm/automatosx/Chart.yaml
       - run: git config --global --add safe.directory "$PWD" # the folder belongs to a user outside of the container
       - run: make image package
+      - run: tests/image/package.sh target/dist/ax
       - id: sbom
         run: echo "file=$(ls target/package/*.image.cdx.json)" >>"$GITHUB_OUTPUT"
-      - name: Refuse known vulnerabilities that have been mended
+      - name: Refuse known vulnerabilities that have a fix
         uses: anchore/scan-action@e1165082ffb1fe366ebaf02d8526e7c4989ea9d2 # v7.4.0
         with:
           sbom: ${{ steps.sbom.outputs.file }}
@@ -39,12 +50,12 @@ jobs:
           output-format: table
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
-          name: package
+          name: package-${{ matrix.architecture }}
           path: target/package
           if-no-files-found: error
 
   publish:
-    needs: [test, build]
+    needs: [ci, nightly, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:
@@ -57,7 +68,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: {persist-credentials: false}
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
-        with: {name: package, path: package}
+        with: {pattern: package-*, merge-multiple: true, path: package}
       - uses: sigstore/cosign-installer@6f9f17788090df1f26f669e9d70d6ae9567deba6 # v4.1.2
       - name: Pack the chart, with the image and the runbooks of this release
         run: |
@@ -81,12 +92,21 @@ jobs:
           fi
 
           image=$registry/automatosx
-          skopeo copy --preserve-digests --digestfile digest \
-            "oci-archive:$(ls package/*.image.tar)" "docker://$image:$version"
-          cosign sign --yes "$image@$(cat digest)"
+          images=()
+          for architecture in amd64 arm64; do
+            skopeo copy --preserve-digests --digestfile digest \
+              "oci-archive:package/automatosx-$version-$architecture.image.tar" "docker://$image:$version-$architecture"
+            images+=("$image@$(cat digest)")
+            echo "$architecture-digest=$(cat digest)" >>"$GITHUB_OUTPUT"
+          done
+          # The version's tag names an index, from which each machine pulls the image for its architecture.
+          docker buildx imagetools create --tag "$image:$version" "${images[@]}"
+          index=sha256:$(skopeo inspect --raw "docker://$image:$version" | sha256sum | cut -d ' ' -f 1)
+          cosign sign --yes --recursive "$image@$index"
+          echo "version=$version" >>"$GITHUB_OUTPUT"
           echo "image=$image" >>"$GITHUB_OUTPUT"
           helm template package/automatosx-*.tgz | grep -F "image: $image:$version"
-          echo "image-digest=$(cat digest)" >>"$GITHUB_OUTPUT"
+          echo "image-digest=$index" >>"$GITHUB_OUTPUT"
 
           helm push package/automatosx-*.tgz "oci://${chart%/*}" 2>&1 | tee pushed
           digest=$(grep -o 'sha256:[0-9a-f]*' pushed)
@@ -113,22 +133,30 @@ jobs:
           subject-digest: ${{ steps.push.outputs.chart-digest }}
           push-to-registry: true
       # What is in them.
-      - id: sbom
-        run: |
-          echo "image=$(ls package/*.image.cdx.json)" >>"$GITHUB_OUTPUT"
-          echo "packages=$(ls package/*-linux-*.cdx.json)" >>"$GITHUB_OUTPUT"
       - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
         with:
           subject-name: ${{ steps.push.outputs.image }}
-          subject-digest: ${{ steps.push.outputs.image-digest }}
-          sbom-path: ${{ steps.sbom.outputs.image }}
+          subject-digest: ${{ steps.push.outputs.amd64-digest }}
+          sbom-path: package/automatosx-${{ steps.push.outputs.version }}-amd64.image.cdx.json
           push-to-registry: true
       - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
         with:
           subject-path: |
-            package/*.deb
-            package/*.tar.gz
-          sbom-path: ${{ steps.sbom.outputs.packages }}
+            package/*_amd64.deb
+            package/*-amd64.tar.gz
+          sbom-path: package/automatosx-${{ steps.push.outputs.version }}-linux-amd64.cdx.json
+      - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        with:
+          subject-name: ${{ steps.push.outputs.image }}
+          subject-digest: ${{ steps.push.outputs.arm64-digest }}
+          sbom-path: package/automatosx-${{ steps.push.outputs.version }}-arm64.image.cdx.json
+          push-to-registry: true
+      - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        with:
+          subject-path: |
+            package/*_arm64.deb
+            package/*-arm64.tar.gz
+          sbom-path: package/automatosx-${{ steps.push.outputs.version }}-linux-arm64.cdx.json
 
       - name: Publish the release
         env:
