@@ -161,14 +161,17 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--tests", action="store_true", help="also build tests, and time the edit of an HTTP handler")
     parser.add_argument("--json", action="store_true", help="print the results as JSON")
+    parser.add_argument("--keep", type=Path, metavar="DIR", help="work in this new directory, and do not delete it")
     options = parser.parse_args()
     # These variables would let the clone reuse earlier builds, or change how it is built.
     for name in ("CARGO_TARGET_DIR", "CARGO_INCREMENTAL", "RUSTC_WRAPPER", "MAKEFLAGS"):
         os.environ.pop(name, None)
     # The budget is for two cores.
     os.sched_setaffinity(0, sorted(os.sched_getaffinity(0))[:2])
-    with tempfile.TemporaryDirectory(prefix="ax-build-budget.") as work:
-        scale, rows = measure_all(Path(work), options.tests)
+    with tempfile.TemporaryDirectory(prefix="ax-build-budget.") as temporary:
+        if options.keep:
+            options.keep.mkdir()
+        scale, rows = measure_all((options.keep or Path(temporary)).resolve(), options.tests)
     if options.json:
         print(json.dumps({"scale": scale, "rows": [asdict(row) for row in rows]}, indent=2))
     else:
