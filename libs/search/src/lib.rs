@@ -3,7 +3,9 @@
 //! `ax-query-node` adds listeners, routes, authentication and the web UI.
 //!
 //! Every search runs through this crate, so the everyday build optimises it, but not the rest of the query node. The
-//! crate's name starts with that of the query node, so that the log filter `ax_query_node=debug` covers both.
+//! entry points of a search return boxed futures, because an `async fn` would be compiled as part of its caller.
+//!
+//! The crate's name starts with that of the query node, so that the log filter `ax_query_node=debug` covers both.
 
 pub mod cluster_view;
 pub mod grpc_error;

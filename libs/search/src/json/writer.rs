@@ -7,6 +7,7 @@ use ax_engine::{announced, prefetch, unpack_lines};
 use ax_model::{Code, Fault};
 use ax_proto::search::{FileMatch, PackedLines, SearchResponse};
 use ax_telemetry::blocking_briefly;
+use futures::future::BoxFuture;
 use serde::Serialize;
 use std::{
     collections::VecDeque,
@@ -26,32 +27,37 @@ static MAX_THREADS: LazyLock<usize> =
     LazyLock::new(|| std::thread::available_parallelism().map_or(2, usize::from).clamp(2, 4));
 
 /// Returns the JSON of a response, in several buffers that are sent one after another.
-pub async fn encode_response(answer: SearchResponse) -> Result<VecDeque<Vec<u8>>, Fault> {
-    let mut end = b"],\"summary\":".to_vec();
-    end.reserve(1024);
-    write_value(&SummaryBody::from(answer.summary.unwrap_or_default()), &mut end)?;
-    end.push(b'}');
-    let files = Arc::new(answer.files);
-    let mut parts = parts_of(&files).into_iter();
-    let is_light = parts.as_slice().iter().map(|it| it.num_bytes).sum::<usize>() <= BYTES_IN_TASK;
-    let own = if is_light { parts.next() } else { None };
-    let start = |part: Part| {
-        let files = files.clone();
-        blocking_briefly(move || part.write(&files))
-    };
-    let others: Vec<_> = parts.map(start).collect();
-    let mut pieces = VecDeque::new();
-    pieces.extend(own.map(|part| part.write(&files)).transpose()?);
-    for other in others {
-        pieces.push_back(other.await??);
-    }
-    pieces.push_back(end);
-    if !is_light {
-        tokio::task::spawn_blocking(move || drop(files));
-    } else if files.len() > FILES_FREED_AT_ONCE {
-        tokio::spawn(async move { drop(files) }); // it runs when this task has sent the answer
-    }
-    Ok(pieces)
+pub fn encode_response(
+    answer: SearchResponse,
+) -> BoxFuture<'static, Result<VecDeque<Vec<u8>>, Fault>> {
+    Box::pin(async move {
+        let mut end = b"],\"summary\":".to_vec();
+        end.reserve(1024);
+        write_value(&SummaryBody::from(answer.summary.unwrap_or_default()), &mut end)?;
+        end.push(b'}');
+        let files = Arc::new(answer.files);
+        let mut parts = parts_of(&files).into_iter();
+        let is_light =
+            parts.as_slice().iter().map(|it| it.num_bytes).sum::<usize>() <= BYTES_IN_TASK;
+        let own = if is_light { parts.next() } else { None };
+        let start = |part: Part| {
+            let files = files.clone();
+            blocking_briefly(move || part.write(&files))
+        };
+        let others: Vec<_> = parts.map(start).collect();
+        let mut pieces = VecDeque::new();
+        pieces.extend(own.map(|part| part.write(&files)).transpose()?);
+        for other in others {
+            pieces.push_back(other.await??);
+        }
+        pieces.push_back(end);
+        if !is_light {
+            tokio::task::spawn_blocking(move || drop(files));
+        } else if files.len() > FILES_FREED_AT_ONCE {
+            tokio::spawn(async move { drop(files) }); // it runs when this task has sent the answer
+        }
+        Ok(pieces)
+    })
 }
 
 /// The files that one thread writes.

@@ -34,7 +34,7 @@ pub const REQUEST_ID: &str = "x-request-id";
 
 /// Metadata key of what shows a leaf that the caller is a query node.
 pub const PEER_TOKEN: &str = "ax-peer";
-/// The header of a request, over HTTP or to a leaf, that names a generation.
+/// The request header that selects a generation, over HTTP and in calls to a leaf.
 pub const GENERATION_HEADER: &str = "ax-generation";
 
 /// Largest gRPC message accepted from a leaf: one file with many long lines, or one file's text.

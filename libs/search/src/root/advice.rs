@@ -22,7 +22,8 @@ impl Root {
 
     /// Time for a note that accompanies results, which must not wait long for it: 1 % of `query.timeout_ms`.
     fn time_for_notes(&self) -> Duration {
-        (self.limits().default_timeout / 100).max(Duration::from_millis(100))
+        (self.limits().default_timeout / 100)
+            .clamp(Duration::from_millis(100), Duration::from_millis(600))
     }
 
     /// The summary with advice for the person who asked.

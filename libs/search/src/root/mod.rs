@@ -158,13 +158,15 @@ impl Root {
     }
 
     /// Searches and returns the whole answer: the best files of all shards, best first.
-    pub async fn search(&self, request: SearchRequest) -> Result<SearchResponse, Fault> {
-        let (resolved, _permit) = self.admit(request).await?;
-        let span = span_of(&resolved);
-        let reservation = self.inner.response_budget.reserve();
-        let answer = self.gather(&resolved, &reservation).instrument(span).await;
-        self.note(&resolved, answer.as_ref().map(|answer| answer.summary.as_ref()));
-        answer.map(|it| SearchResponse { summary: it.summary.map(|it| self.shown(it)), ..it })
+    pub fn search(&self, request: SearchRequest) -> BoxFuture<'_, Result<SearchResponse, Fault>> {
+        Box::pin(async move {
+            let (resolved, _permit) = self.admit(request).await?;
+            let span = span_of(&resolved);
+            let reservation = self.inner.response_budget.reserve();
+            let answer = self.gather(&resolved, &reservation).instrument(span).await;
+            self.note(&resolved, answer.as_ref().map(|answer| answer.summary.as_ref()));
+            answer.map(|it| SearchResponse { summary: it.summary.map(|it| self.shown(it)), ..it })
+        })
     }
 
     /// A search on behalf of another one, as for its totals. Nobody typed it: it gets no advice, is not logged, and

@@ -8,7 +8,7 @@ use super::{ResolvedSearch, Root, check_request_fault, span_of};
 use crate::response_budget::{Reader, Reservation, cut_off};
 use ax_model::{Fault, ShardId};
 use ax_proto::search::{FileMatch, SearchEvent, SearchRequest, Summary, search_event::Event};
-use futures::{Stream, StreamExt};
+use futures::{Stream, StreamExt, future::BoxFuture};
 use prost::Message;
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -65,34 +65,36 @@ impl Root {
     ///
     /// Waits for admission. A faulty request is refused before the stream begins. Dropping the stream
     /// cancels the search.
-    pub async fn search_stream(
+    pub fn search_stream(
         &self,
         request: SearchRequest,
         reader: Reader,
-    ) -> Result<EventStream, Fault> {
-        let (resolved, permit) = self.admit(request).await?;
-        let (events, stream) = mpsc::channel(STREAM_BUFFER);
-        let reservation = Arc::new(self.inner.response_budget.reserve());
-        let cancel = reader.cancel.clone();
-        let stream = EventStream {
-            events: ReceiverStream::new(stream),
-            reservation: reservation.clone(),
-            cancel: cancel.clone(),
-            ended: false,
-        };
-        let (waiting, early, next) = (VecDeque::new(), BTreeMap::new(), ShardId(0));
-        let queue = EventQueue { events, reservation, reader, waiting, early, next };
-        let (root, span) = (self.clone(), span_of(&resolved));
-        let task = async move {
-            let gone = queue.events.clone();
-            tokio::select! {
-                () = gone.closed() => tracing::debug!("the client went away"),
-                () = cancel.cancelled() => {}
-                () = root.feed(&resolved, queue, permit) => {}
-            }
-        };
-        tokio::spawn(task.instrument(span));
-        Ok(stream)
+    ) -> BoxFuture<'_, Result<EventStream, Fault>> {
+        Box::pin(async move {
+            let (resolved, permit) = self.admit(request).await?;
+            let (events, stream) = mpsc::channel(STREAM_BUFFER);
+            let reservation = Arc::new(self.inner.response_budget.reserve());
+            let cancel = reader.cancel.clone();
+            let stream = EventStream {
+                events: ReceiverStream::new(stream),
+                reservation: reservation.clone(),
+                cancel: cancel.clone(),
+                ended: false,
+            };
+            let (waiting, early, next) = (VecDeque::new(), BTreeMap::new(), ShardId(0));
+            let queue = EventQueue { events, reservation, reader, waiting, early, next };
+            let (root, span) = (self.clone(), span_of(&resolved));
+            let task = async move {
+                let gone = queue.events.clone();
+                tokio::select! {
+                    () = gone.closed() => tracing::debug!("the client went away"),
+                    () = cancel.cancelled() => {}
+                    () = root.feed(&resolved, queue, permit) => {}
+                }
+            };
+            tokio::spawn(task.instrument(span));
+            Ok(stream)
+        })
     }
 
     async fn feed(
