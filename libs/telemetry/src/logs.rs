@@ -20,12 +20,22 @@ pub enum LogFormat {
 
 /// Parses filter directives. None of them turns the audit log off.
 pub(crate) fn filter(directives: &str) -> Result<EnvFilter, TelemetryError> {
-    EnvFilter::try_new(directives)
+    EnvFilter::try_new(with_moved_modules(directives))
         .and_then(|it| Ok(it.add_directive("audit=info".parse()?)))
         .map_err(|error| TelemetryError::Filter {
             filter: directives.to_owned(),
             reason: error.to_string(),
         })
+}
+
+/// Repeats each directive for a module of the query node, for the case that the module is in its search crate.
+/// Filters such as `ax_query_node::root=warn` were released, and must keep working.
+fn with_moved_modules(directives: &str) -> String {
+    let aliases = directives.split(',').filter_map(|directive| {
+        let rest = directive.trim().strip_prefix("ax_query_node::")?;
+        Some(format!(",ax_query_node_search::{rest}"))
+    });
+    std::iter::once(directives.to_owned()).chain(aliases).collect()
 }
 
 /// The layer that writes lines.
@@ -55,5 +65,17 @@ mod tests {
     fn a_bad_filter_is_refused_by_name() {
         let error = filter("ax=notalevel").unwrap_err().to_string();
         assert!(error.contains("ax=notalevel"), "{error}");
+    }
+
+    #[test]
+    fn directive_for_a_query_node_module_applies_to_the_search_crate() {
+        use tracing_subscriber::layer::SubscriberExt as _;
+        let filter = filter("warn,ax_query_node::root=debug").unwrap();
+        tracing::subscriber::with_default(tracing_subscriber::registry().with(filter), || {
+            assert!(tracing::enabled!(target: "ax_query_node_search::root", tracing::Level::DEBUG));
+            assert!(
+                !tracing::enabled!(target: "ax_query_node_search::leaf", tracing::Level::DEBUG)
+            );
+        });
     }
 }
