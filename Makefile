@@ -69,7 +69,7 @@ check: precheck ## Check format, lints, unit tests and house rules
 	cargo test --workspace --lib --bins --test tidy
 
 release-check: install $(if $(AX_BIN),,dist) ## Run the slow checks; CHECKS="fuzz image ..." selects some, AX_BIN names a binary
-	@AX_BIN=$(or $(AX_BIN),$(DIST)) tests/release_check.sh $(CHECKS)
+	@$(if $(AX_BIN),AX_BIN=$(AX_BIN),AX_BIN=$(DIST) MAX_MB=$(MAX_MB)) tests/release_check.sh $(CHECKS)
 
 fuzz: ## Fuzz what reads bytes from outside, SECONDS=60 for each target, two at a time
 	@tests/servers/install.sh build
@@ -114,7 +114,8 @@ test-plugins: build ## Build each template in each language, and upgrade five of
 installable: ## Install ax with `cargo install --git`, as the README describes
 	tests/cargo_install.sh
 
-deployable: $(if $(AX_BIN),,build) ## Check the chart, Terraform modules, image and packages
+deployable: $(if $(AX_BIN),,build) ## Check the chart, Terraform modules, alerts, dashboards, image and packages
+	tests/watch/check.sh
 	@AX_BIN=$(or $(AX_BIN),$(AX)) tests/release_check.sh chart terraform packages image
 
 image: dist ## Make the container image, with a list of what is in it: target/package

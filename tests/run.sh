@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 export RUST_BACKTRACE=${RUST_BACKTRACE:-0}
 export PROPTEST_RNG_SEED=${PROPTEST_RNG_SEED:-1} # Every run uses the same cases. Set another seed to try others.
 # Many tests spend most of their time waiting for servers.
-export RUST_TEST_THREADS=${RUST_TEST_THREADS:-$((2 * $(nproc)))}
+export RUST_TEST_THREADS=${RUST_TEST_THREADS:-$(($(nproc) < 4 ? 4 : 8))}
 
 tools/cargo.sh test --workspace --tests --no-run
 export AX_BIN=${AX_BIN:-$(realpath "${CARGO_TARGET_DIR:-target}")/debug/ax}
@@ -15,21 +15,20 @@ failed=() skipped=()
 run() { "$@" || failed+=("$*"); }
 
 # Runs a test that is marked `#[ignore]`, if this machine has its prerequisite.
-run_if() { # PROBE PREREQUISITE TEST_PROGRAM TEST
-  if "$1" >/dev/null 2>&1; then run tests/run_ignored.sh "$3" "$4"; else skipped+=("$4 needs $2"); fi
+run_if() { # PROBE PREREQUISITE TEST_PROGRAM TEST [WRAPPER...]
+  if "$1" >/dev/null 2>&1; then run "${@:5}" tests/run_ignored.sh "$3" "$4"; else skipped+=("$4 needs $2"); fi
 }
 
-can_mount() (
-  folder=$(mktemp -d)
-  trap 'rmdir "$folder"' EXIT
-  mount -t tmpfs -o size=1m tmpfs "$folder" && umount "$folder"
-)
+# In a mount namespace, no mount outlives its test. With a user namespace, mounting does not need root.
+namespace=(unshare --mount)
+[ "$(id -u)" = 0 ] || namespace+=(--user --map-root-user)
+can_mount() { "${namespace[@]}" mount -t tmpfs -o size=1m tmpfs "${TMPDIR:-/tmp}"; }
 can_profile() { perf record -e cpu-clock:u -o /dev/null true; }
 is_not_root() { [ "$(id -u)" != 0 ]; }
 
 run cargo test --workspace --tests --no-fail-fast
 run cargo test --workspace --doc
-run_if can_mount 'permission to mount a file system' e2e bad_input::disks::a_full_disk_stops_nothing_but_writing
+run_if can_mount 'permission to mount a file system' e2e bad_input::disks::a_full_disk_stops_nothing_but_writing "${namespace[@]}"
 run_if can_profile 'a working perf' e2e perf::cpu_profile_is_drawn_as_a_flame_graph
 run_if is_not_root 'a user other than root' all retries::a_directorys_file_that_becomes_readable
 run tests/browser/run.sh test

@@ -35,6 +35,7 @@ CALIBRATION_MANIFEST = """
 [package]
 name = "calibration"
 edition = "2024"
+[workspace]
 [lib]
 path = "lib.rs"
 [dependencies]
@@ -93,8 +94,9 @@ def calibrate(folder: Path) -> float:
 
 
 def has_results(address: str) -> bool:
+    without_proxy = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     try:
-        with urllib.request.urlopen(f"http://{address}/api/v1/search?q=return", timeout=10) as response:
+        with without_proxy.open(f"http://{address}/api/v1/search?q=return", timeout=10) as response:
             return bool(json.load(response)["files"])
     except OSError:
         return False
@@ -164,8 +166,9 @@ def main() -> None:
     parser.add_argument("--keep", type=Path, metavar="DIR", help="work in this new directory, and do not delete it")
     options = parser.parse_args()
     # These variables would let the clone reuse earlier builds, or change how it is built.
-    for name in ("CARGO_TARGET_DIR", "CARGO_INCREMENTAL", "RUSTC_WRAPPER", "MAKEFLAGS"):
-        os.environ.pop(name, None)
+    overrides = ("CARGO_TARGET_DIR", "CARGO_INCREMENTAL", "CARGO_PROFILE_", "RUSTC_WRAPPER", "RUSTFLAGS", "MAKEFLAGS")
+    for name in [name for name in os.environ if name.startswith(overrides)]:
+        del os.environ[name]
     # The budget is for two cores.
     os.sched_setaffinity(0, sorted(os.sched_getaffinity(0))[:2])
     with tempfile.TemporaryDirectory(prefix="ax-build-budget.") as temporary:

@@ -9,7 +9,13 @@ permissions:
 
 jobs:
   release-check:
-    runs-on: ubuntu-24.04
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - {runner: ubuntu-24.04, checks: ""} # all of them
+          - {runner: ubuntu-24.04-arm, checks: image packages}
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 180
     steps:
       # The rollout test builds the previous release from the history.
@@ -17,7 +23,7 @@ jobs:
         with: {persist-credentials: false, fetch-depth: 0}
       - uses: ./.github/actions/setup
         with: {cache: release-check}
-      - run: make release-check
+      - run: make release-check CHECKS="${{ matrix.checks }}"
       # Advisories appear without any change here, so they are checked every night as well.
       - run: make advisories
         if: ${{ !cancelled() }}

@@ -38,7 +38,6 @@ jobs:
           grep -Eqx "appVersion: \"?$version\"?" helm/automatosx/Chart.yaml
       - run: git config --global --add safe.directory "$PWD" # the folder belongs to a user outside of the container
       - run: make image package
-      - run: tests/image/package.sh target/dist/ax
       - id: sbom
         run: echo "file=$(ls target/package/*.image.cdx.json)" >>"$GITHUB_OUTPUT"
       - name: Refuse known vulnerabilities that have a fix

@@ -18,9 +18,9 @@ pub fn cpu_time() -> Duration {
     TICK * times.map(|ticks| ticks.parse::<u32>().unwrap()).sum::<u32>()
 }
 
-/// A query that uses this much CPU time has ignored its deadline: two seconds on every core, where deadlines are
-/// at most 100 ms. A test in the engine's `search/finder.rs` bounds the work between two deadline checks exactly.
+/// A query that uses this much CPU time has ignored its deadline: two seconds on up to four cores, where deadlines
+/// are at most 100 ms. A test in the engine's `search/finder.rs` bounds the work between two deadline checks exactly.
 pub fn runaway_cpu_time() -> Duration {
     let num_cores = std::thread::available_parallelism().map_or(1, usize::from);
-    Duration::from_secs(2 * num_cores as u64)
+    Duration::from_secs(2 * num_cores.min(4) as u64)
 }

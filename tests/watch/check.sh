@@ -32,21 +32,14 @@ for metric in $(grep -ohP '(?<![\w:])(ax|process)_[a-z_]+(?![\w(])' "${alerts[@]
   grep -qE "^\| \`($metric|$(sed -E 's/_(bucket|count|sum)$//' <<<"$metric"))\`" docs/metrics.md || fail "there is no metric $metric"
 done
 
-hash promtool amtool 2>/dev/null || PATH=$PATH:$(tests/watch/watch.sh install || true)
-if command -v promtool >/dev/null; then
-  promtool check rules "${alerts[@]}" >/dev/null
-  promtool test rules tests/watch/alerts_test.yaml
-  tests/watch/panels.py rules >"$dashboards/queries.yaml"
-  promtool check rules "$dashboards/queries.yaml" >/dev/null
-else
-  echo "skipped: alerts and queries, because promtool is missing (Debian package prometheus)"
-fi
-if command -v amtool >/dev/null; then
-  amtool check-config "$runbooks/alertmanager.yaml" >/dev/null
-  for severity in page ticket; do
-    amtool config routes test --config.file="$runbooks/alertmanager.yaml" --verify.receivers="${severity}s" \
-      severity="$severity" >/dev/null 2>&1 || fail "alertmanager.yaml sends no ${severity}s to ${severity}s"
-  done
-else
-  echo "skipped: alertmanager.yaml, because amtool is missing (Debian package prometheus-alertmanager)"
-fi
+hash promtool amtool 2>/dev/null || PATH=$PATH:$(tests/watch/watch.sh install)
+promtool check rules "${alerts[@]}" >/dev/null
+promtool test rules tests/watch/alerts_test.yaml
+tests/watch/panels.py rules >"$dashboards/queries.yaml"
+promtool check rules "$dashboards/queries.yaml" >/dev/null
+
+amtool check-config "$runbooks/alertmanager.yaml" >/dev/null
+for severity in page ticket; do
+  amtool config routes test --config.file="$runbooks/alertmanager.yaml" --verify.receivers="${severity}s" \
+    severity="$severity" >/dev/null 2>&1 || fail "alertmanager.yaml sends no ${severity}s to ${severity}s"
+done

@@ -20,13 +20,14 @@ runs:
     - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
       with: {init-shell: none}
     # Ubuntu restricts user namespaces, in which the tests mount small file systems and start the image.
-    - name: Allow user namespaces
+    # It also restricts perf, which one test uses.
+    - name: Allow user namespaces and profiling
       shell: bash
-      run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0
+      run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0 kernel.perf_event_paranoid=2
     - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: |
           ~/.cargo/registry
           ~/.cache/automatosx
-        key: ${{ inputs.cache }}-${{ env.RUSTUP_TOOLCHAIN }}-${{ hashFiles('Cargo.toml', 'Cargo.lock', 'tests/servers/**', 'tests/cluster/previous.sh') }}
-        restore-keys: ${{ inputs.cache }}-${{ env.RUSTUP_TOOLCHAIN }}-
+        key: ${{ inputs.cache }}-${{ runner.arch }}-${{ env.RUSTUP_TOOLCHAIN }}-${{ hashFiles('Cargo.toml', 'Cargo.lock', 'tests/servers/**', 'tests/cluster/previous.sh') }}
+        restore-keys: ${{ inputs.cache }}-${{ runner.arch }}-${{ env.RUSTUP_TOOLCHAIN }}-

@@ -362,7 +362,7 @@ mod tests {
     use tokio::net::TcpStream;
 
     #[tokio::test]
-    async fn no_answer_over_grpc_waits_for_an_acknowledgement() {
+    async fn plaintext_grpc_connections_set_nodelay() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let _client = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
         let accepted = plaintext_incoming(listener).next().await.unwrap().unwrap();

@@ -7,6 +7,7 @@
 
 mod catalogue;
 mod crates;
+mod ignored;
 mod layers;
 mod metrics;
 mod profiles;
@@ -18,6 +19,7 @@ mod tree;
 
 pub use catalogue::{catalogue_and_code_agree, mentioned_codes_exist};
 pub use crates::{Manifest, every_crate_is_described};
+pub use ignored::tests_with_prerequisites_are_run;
 pub use layers::dependencies_point_down;
 pub use metrics::metrics_are_documented;
 pub use profiles::dist_optimises_every_crate;

@@ -6,6 +6,7 @@ use ax_tidy::{
     dependencies_point_down, disabled_targets_have_no_tests, dist_optimises_every_crate,
     every_crate_is_described, files_are_short, mentioned_codes_exist, metrics_are_documented,
     modules_are_in_their_folders, no_loose_ends, no_machine_paths, no_sleep_in_tests, no_unwrap,
+    tests_with_prerequisites_are_run,
 };
 
 const CODES: &str = "libs/model/src/error.rs";
@@ -30,6 +31,11 @@ fn nothing_unwraps_outside_tests() {
 #[test]
 fn there_are_no_loose_ends() {
     check(|tree| no_loose_ends(&tree.files));
+}
+
+#[test]
+fn no_ignored_test_is_forgotten() {
+    check(|tree| tests_with_prerequisites_are_run(&tree.files));
 }
 
 #[test]

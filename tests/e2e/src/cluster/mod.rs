@@ -36,10 +36,10 @@ const TOPIC: &str = "ax.changes";
 /// A cold start of a debug build on a machine that compiles beside it.
 const READY_WITHIN: Duration = Duration::from_secs(180);
 
-/// Limits the clusters that run at the same time to one per core, but allows at least two. A cluster
+/// Limits the clusters that run at the same time to one per core, from two to four. A cluster
 /// has ten processes, and with more of them they starve each other until their leases expire.
 static CLUSTER_SLOTS: LazyLock<Semaphore> = LazyLock::new(|| {
-    Semaphore::new(std::thread::available_parallelism().map_or(2, NonZero::get).max(2))
+    Semaphore::new(std::thread::available_parallelism().map_or(2, NonZero::get).clamp(2, 4))
 });
 
 /// How a cluster is set up.
