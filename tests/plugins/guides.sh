@@ -3,12 +3,15 @@
 # a command have to be in its output, with `…` for anything. A `toml` block that begins with `# NAME` is written to that file.
 #   tests/plugins/guides.sh AX
 set -uo pipefail
-PATH=$(dirname "$(realpath "$1")"):$PATH
+ax=$(realpath "$1")
 source "$(dirname "$0")/tools.sh"
 guides=$(realpath "$(dirname "$0")/../../docs/plugins")
 need_rust || { echo "skipped: the guides to plugins, without Rust's target wasm32-unknown-unknown"; exit 0; }
 work=$(mktemp -d)
 trap 'jobs -p | xargs -r kill; wait; rm -rf "$work"' EXIT
+# The guides call the binary `ax`, whatever its file is named.
+mkdir "$work/.bin" && ln -s "$ax" "$work/.bin/ax"
+PATH=$work/.bin:$PATH
 cd "$work" || exit
 port=$(python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])')
 export XDG_CONFIG_HOME=$work/config AX_QUERY__LISTEN=127.0.0.1:$port AX_SERVER=http://127.0.0.1:$port
