@@ -142,7 +142,7 @@ def measure_all(work: Path, with_tests: bool) -> tuple[float, list[Row]]:
     rows.append(Row("engine edit, make build", engine, engine.seconds * scale, ENGINE_EDIT_SECONDS, "s"))
 
     if with_tests:
-        test = partial(run, clone, "tools/cargo.sh", "test", "-p", "ax-query-node", "--test", "all", HANDLER_TEST)
+        test = partial(run, clone, "tools/cargo.sh", "test", "--workspace", "--test", "all", HANDLER_TEST)
         test()
         edit(clone, *HANDLER_EDIT)
         handler = measure(test)
