@@ -15,6 +15,7 @@ terraform_version=1.15.5
 servers_dir=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 cache=${AX_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/automatosx}
 kafka_jars=$cache/kafka-$kafka_version
+kafka_archive=$kafka_jars.jsa
 versitygw=$cache/versitygw-$versitygw_version/versitygw
 cargo_deny=$cache/cargo-deny-$cargo_deny_version/bin/cargo-deny
 linters=$cache/linters-$ruff_version-$mypy_version

@@ -106,6 +106,12 @@ install_kafka() {
   mv "$part" "$kafka_jars"
 }
 
+install_kafka_archive() {
+  [ ! -e "$kafka_archive" ] || return 0
+  say "archiving Kafka's classes (about 15 s) to $kafka_archive"
+  "$servers_dir/kafka/archive.sh" || say "Kafka will start more slowly without the archive"
+}
+
 install_clouds() {
   has python3 || packages '10 s' python3
 }
@@ -176,7 +182,7 @@ flock 9
 for what in "$@"; do
   case $what in
     build | browser | headless | linters | deny | etcd | kafka | s3 | clouds | sshd | https | haproxy | network | tools | perf) "install_$what" 9>&- ;;
-    all) for each in build tools perf etcd haproxy git_servers clouds kafka s3; do "install_$each" 9>&-; done ;;
+    all) for each in build tools perf etcd haproxy git_servers clouds kafka kafka_archive s3; do "install_$each" 9>&-; done ;;
     *) die "unknown: $what; known: build browser headless linters deny etcd kafka s3 clouds sshd https haproxy network tools perf all" ;;
   esac
 done

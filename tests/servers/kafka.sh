@@ -32,6 +32,7 @@ echo "$setting" >>"$config"
 # cores to the test.
 java_flags=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xshare:auto -cp "$kafka_jars/*"
   -Dorg.slf4j.simpleLogger.showDateTime=true '-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS')
+[ ! -e "$kafka_archive" ] || java_flags+=("-XX:SharedArchiveFile=$kafka_archive")
 
 if [ ! -e "$data/log/meta.properties" ]; then
   if [ -n "$join" ]; then
