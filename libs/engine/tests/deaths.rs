@@ -280,11 +280,11 @@ fn a_light_query_gets_through_while_deadly_ones_run() {
         // until then they count as quick queries
         (0..4).for_each(|_| long.recv_timeout(PATIENCE).unwrap());
         let beside = [median(&light), median(&wide)];
-        let overtook = searches.iter().any(|search| !search.is_finished());
+        let overtook = searches.iter().all(|search| !search.is_finished());
         cancel.store(true, Ordering::Relaxed);
         (beside, overtook)
     });
     println!("alone {alone:?}, beside four deadly ones {beside:?}");
     assert_eq!(alone.map(|(files, _)| files), beside.map(|(files, _)| files));
-    assert!(overtook, "the expensive searches finished before the light ones: {beside:?}");
+    assert!(overtook, "an expensive search finished before the light ones: {beside:?}");
 }

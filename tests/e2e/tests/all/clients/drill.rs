@@ -45,8 +45,8 @@ async fn a_drill_is_refused_aborted_or_passed() {
     cluster.start_anew("indexer-3", ax::binary().await.unwrap()).await.unwrap();
     watching.wait_for_log("indexer-3", WITHIN).await.unwrap();
 
-    let unhealed = ["ingest", "--hold=1ms", "--within=8s", "--json"];
-    let report = drill(server, TOKEN, &unhealed, 1, "after 8s").await;
+    let unhealed = ["ingest", "--hold=1ms", "--within=20s", "--json"];
+    let report = drill(server, TOKEN, &unhealed, 1, "after 20s").await;
     let report: Value = serde_json::from_str(&report).unwrap();
     assert_eq!(report["left_over"], "1 of 2 processes run");
     let (node, _) = report["member"].as_str().unwrap().rsplit_once('-').unwrap();
