@@ -3,7 +3,7 @@
 //! by themselves (I1: the index equals the fold of the stream again).
 
 use anyhow::{Context as _, ensure};
-use ax_changes::kafka::KafkaLog;
+use ax_changes::{ChangeLog as _, kafka::KafkaLog};
 use ax_e2e::{
     Api, Cluster, GitRepo, ax,
     cluster::{QUERY_NODES, Settings},
@@ -98,10 +98,14 @@ async fn recreate(cluster: &Cluster) -> anyhow::Result<()> {
     let stream = cluster.stream();
     let admin: AdminClient<DefaultClientContext> =
         ClientConfig::new().set("bootstrap.servers", &stream.bootstrap).create()?;
+    let old = KafkaLog::connect(stream.clone()).await?.log_id().await?;
     let deleted = admin.delete_topics(&[stream.topic.as_str()], &AdminOptions::new()).await?;
     ensure!(deleted[0].is_ok(), "{deleted:?}");
-    eventually(WITHIN, "the topic is made anew", async || {
-        Ok(KafkaLog::connect(stream.clone()).await.map(drop)?)
+    // The broker learns of the deletion after the controller. Until then, connecting finds the old topic and creates none.
+    eventually(WITHIN, "the topic is created again", async || {
+        let log = KafkaLog::connect(stream.clone()).await?;
+        ensure!(log.log_id().await? != old, "the broker still has the old topic");
+        Ok(())
     })
     .await
 }

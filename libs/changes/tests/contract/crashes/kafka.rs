@@ -22,10 +22,14 @@ fn admin(bootstrap: &str) -> Result<AdminClient<DefaultClientContext>> {
 async fn recreate(stream: &OnKafka) -> Result<()> {
     let admin = admin(&stream.config.bootstrap)?;
     let topic = [stream.config.topic.as_str()];
+    let old = stream.log().log_id().await?;
     let deleted = admin.delete_topics(&topic, &AdminOptions::new()).await?;
     ensure!(deleted[0].is_ok(), "{deleted:?}");
-    eventually(LONG, "the topic is made anew", async || {
-        Ok(KafkaLog::connect(stream.config.clone()).await.map(drop)?)
+    // The broker learns of the deletion after the controller. Until then, connecting finds the old topic and creates none.
+    eventually(LONG, "the topic is created again", async || {
+        let log = KafkaLog::connect(stream.config.clone()).await?;
+        ensure!(log.log_id().await? != old, "the broker still has the old topic");
+        Ok(())
     })
     .await
 }
