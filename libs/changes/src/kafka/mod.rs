@@ -36,6 +36,7 @@ use rdkafka::error::KafkaResult;
 use reader::{KafkaReader, Opening};
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::mpsc::RecvTimeoutError;
 use std::time::{Duration, Instant};
 
 pub use config::{KafkaConfig, reserved_key};
@@ -253,9 +254,20 @@ async fn blocking<T: Send + 'static>(
 }
 
 /// Drops a client on a thread that may block, if there is a runtime: it waits for the client's threads.
+///
+/// The runtime only waits for a limited time, because those threads can deadlock when a partition's leader dies. In
+/// librdkafka 2.12, `rd_kafka_broker_fail` and `rd_kafka_toppar_handle_OffsetForLeaderEpoch` take two locks in opposite order.
 fn drop_in_background<T: Send + 'static>(value: T) {
+    const PATIENCE: Duration = Duration::from_secs(30);
     if let Ok(runtime) = tokio::runtime::Handle::try_current() {
-        runtime.spawn_blocking(move || drop(value));
+        runtime.spawn_blocking(move || {
+            let (done, finished) = std::sync::mpsc::channel::<()>();
+            let dropping = std::thread::Builder::new().spawn(move || drop((value, done)));
+            if dropping.is_ok() && finished.recv_timeout(PATIENCE) == Err(RecvTimeoutError::Timeout)
+            {
+                tracing::warn!("a Kafka client has not stopped; its threads are abandoned");
+            }
+        });
     }
 }
 
