@@ -61,6 +61,11 @@ impl Store {
         probe::run(&self.objects).await
     }
 
+    /// Whether the store is a directory on this machine.
+    pub fn is_directory(&self) -> bool {
+        self.objects.local.is_some()
+    }
+
     /// One shard of one generation: here, or where that is [mounted](Store::mount).
     pub fn shard(&self, generation: Generation, shard: ShardId) -> ShardStore {
         ShardStore::new(self.objects_of(generation), ShardLayout { generation, shard })

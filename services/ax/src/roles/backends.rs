@@ -18,8 +18,11 @@ use ax_store::{Backend, Compression, Secret, Store, StoreConfig, StoreError};
 use std::{
     path::{Path, PathBuf},
     sync::Arc,
-    time::Duration,
+    time::{Duration, Instant},
 };
+
+/// Time between two probes of an object store that is unavailable.
+const PROBE_AGAIN_AFTER: Duration = Duration::from_secs(1);
 
 /// Where an indexer keeps what it builds and merges.
 pub fn scratch_folder(config: &Config) -> PathBuf {
@@ -125,11 +128,29 @@ pub async fn embedded_changes(
     })?))
 }
 
-/// Opens the object store and probes it: one that does not honour conditional writes is refused.
+/// Opens the object store and probes it: one that does not honour conditional writes is refused. The probe is
+/// repeated for `store.retry_seconds` while the store is unavailable.
 pub async fn store(config: &Config) -> Result<Store, BackendError> {
     let store = unprobed_store(config)?;
-    store.probe().await.map_err(store_failed)?;
-    Ok(store)
+    let until = Instant::now() + Duration::from_secs(config.store.retry_seconds);
+    // Even a first attempt that took the whole time is repeated once.
+    let mut is_first = true;
+    loop {
+        match store.probe().await {
+            Ok(()) => return Ok(store),
+            // A directory is known to honour conditional writes, and searches must work while its disk is full.
+            Err(error @ StoreError::Full { .. }) if store.is_directory() => {
+                tracing::warn!(%error, "the store's disk is full; starting without the probe");
+                return Ok(store);
+            }
+            Err(error) if error.is_retryable() && (is_first || Instant::now() < until) => {
+                tracing::warn!(%error, "the probe of the object store has failed; trying again");
+                tokio::time::sleep(PROBE_AGAIN_AFTER).await;
+            }
+            Err(error) => return Err(store_failed(error)),
+        }
+        is_first = false;
+    }
 }
 
 /// Opens the object store without a request. A process that only reads may have no right to write, so that

@@ -68,3 +68,21 @@ async fn a_client_that_tried_twice_is_no_proof_of_an_unsafe_store() {
     let (_, store) = faulty(Rule::always(Op::Create, "", Fault::RefusedAfter));
     store.probe().await.unwrap();
 }
+
+#[tokio::test]
+async fn unanswered_writes_do_not_fail_a_sound_store() {
+    // These calls are the eight racers, a read, and the attempt to create the name again.
+    for (call, fault) in
+        (0..11).flat_map(|call| [(call, Fault::TimeoutBefore), (call, Fault::TimeoutAfter)])
+    {
+        let (_, store) = faulty(Rule::nth(call, fault));
+        store.probe().await.unwrap_or_else(|error| panic!("call {call}, {fault:?}: {error}"));
+    }
+}
+
+#[tokio::test]
+async fn unanswered_write_does_not_hide_an_ignored_condition() {
+    let (faults, store) = faulty(Rule::next(Op::Create, "", Fault::TimeoutAfter));
+    faults.inject(Rule::always(Op::Create, "", Fault::ConditionIgnored));
+    assert_eq!(store.probe().await.unwrap_err().code(), Code::StoreUnsafe);
+}
