@@ -15,6 +15,7 @@ pub mod keys;
 pub mod login;
 mod logins;
 pub mod mcp;
+mod obstacles;
 pub mod out;
 pub mod people;
 pub mod replay;

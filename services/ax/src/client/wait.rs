@@ -4,6 +4,7 @@ use super::{
     http::{Api, ApiError, segment},
     import_progress::describe_files,
     json::{number, text},
+    obstacles::Obstacles,
     out::visible,
     table::age,
 };
@@ -36,7 +37,7 @@ pub async fn wait_until_known(api: &Api, name: &str) -> Result<Value, ApiError> 
 pub async fn wait_until_searchable(api: &Api, name: &str) -> Result<(), ApiError> {
     let bar = bar();
     let path = format!("/api/v1/repos/{}", segment(name));
-    let mut failures = Failures::default();
+    let (mut failures, mut obstacles) = (Failures::default(), Obstacles::new());
     let mut repo = wait_until_known(api, name).await?;
     loop {
         let progress = &repo["progress"];
@@ -62,10 +63,12 @@ pub async fn wait_until_searchable(api: &Api, name: &str) -> Result<(), ApiError
                 )));
             }
         }
-        if text(progress, "phase") == "done" {
-            wait_for_version(api, &text(progress, "version")).await?;
+        if phase == "done" && has_reached(api, &text(progress, "version")).await? {
             bar.finish_and_clear();
             return Ok(());
+        }
+        for message in obstacles.find_new(api).await {
+            bar.suspend(|| eprintln!("{message}"));
         }
         tokio::time::sleep(POLL_INTERVAL).await;
         repo = api.get(&path, &[]).await?;
@@ -119,19 +122,17 @@ fn is_final(failure: &str) -> bool {
     CODES.iter().any(|code| failure.starts_with(code.as_str()))
 }
 
-/// Waits until searches have reached the version. The server refuses with AX-A007 while it has not.
-async fn wait_for_version(api: &Api, version: &str) -> Result<(), ApiError> {
-    loop {
-        let query = [
-            ("q", "repo:.".to_owned()),
-            ("limit", "1".to_owned()),
-            ("timeout", "10s".to_owned()),
-            ("wait_for", version.to_owned()),
-        ];
-        match api.get("/api/v1/search", &query).await {
-            Err(ApiError::Refused(refusal)) if refusal.code == "AX-A007" => {}
-            answer => return answer.map(drop),
-        }
+/// Waits a few seconds for searches to reach the version, and returns whether they have.
+async fn has_reached(api: &Api, version: &str) -> Result<bool, ApiError> {
+    let query = [
+        ("q", "repo:.".to_owned()),
+        ("limit", "1".to_owned()),
+        ("timeout", "5s".to_owned()),
+        ("wait_for", version.to_owned()),
+    ];
+    match api.get("/api/v1/search", &query).await {
+        Err(error) if error.is(Code::WaitTimedOut) => Ok(false),
+        answer => answer.map(|_| true),
     }
 }
 
@@ -154,6 +155,7 @@ fn bar() -> ProgressBar {
 pub async fn wait_until_gone(api: &Api, name: &str) -> Result<(), ApiError> {
     let path = format!("/api/v1/repos/{}", segment(name));
     let query = [("q", of_repository(name)), ("count", "true".to_owned())];
+    let mut obstacles = Obstacles::new();
     loop {
         match api.get(&path, &[]).await {
             Err(error) if error.is(Code::UnknownRepository) => {
@@ -165,6 +167,7 @@ pub async fn wait_until_gone(api: &Api, name: &str) -> Result<(), ApiError> {
             }
             answer => drop(answer?), // a failure of its import, or a back end that is away
         }
+        obstacles.find_new(api).await.iter().for_each(|message| eprintln!("{message}"));
         tokio::time::sleep(POLL_INTERVAL).await;
     }
 }

@@ -77,17 +77,37 @@ impl QuorumClient {
             unasked = named.filter(|address| !answers.contains_key(address)).collect();
         }
         let best = best_informed(&answers);
+        let is_lost = is_majority_lost(&answers, &best);
         let mut members = Vec::new();
         for (address, answer) in &answers {
             let here = best.members.iter().filter(|member| member.address == *address);
-            let here: Vec<_> = here.map(|member| inside(member, answer, &best)).collect();
+            let here: Vec<_> = here.map(|member| inside(member, answer, &best, is_lost)).collect();
             if here.is_empty() {
                 members.push(outside(address, answer));
             }
             members.extend(here);
         }
-        QuorumStatus { id: (best.quorum != 0).then_some(best.quorum), term: best.term, members }
+        let id = (best.quorum != 0).then_some(best.quorum);
+        let mut status = QuorumStatus { id, term: best.term, members };
+        if id.is_some() && status.leader().is_none() {
+            status.members.iter_mut().for_each(defer_change_of_members);
+        }
+        status
     }
+}
+
+/// Members can only be changed through a leader.
+fn defer_change_of_members(member: &mut MemberStatus) {
+    if let Some(problem) = member.problem.as_mut().filter(|it| it.contains("`ax quorum ")) {
+        *problem += ", but first bring back a majority, because that command needs a leader";
+    }
+}
+
+/// Whether so many voters have lost their logs that the others can never elect a leader again.
+fn is_majority_lost(answers: &Answers, best: &Description) -> bool {
+    let voters = || best.members.iter().filter(|member| member.is_voter);
+    let has_lost_log = |member: &&Member| matches!(answers.get(&member.address), Some(Ok(said)) if said.id != member.id);
+    !best.serves && 2 * voters().filter(has_lost_log).count() >= voters().count()
 }
 
 fn best_informed(answers: &Answers) -> Description {
@@ -99,6 +119,7 @@ fn inside(
     member: &Member,
     answer: &Result<Description, String>,
     best: &Description,
+    is_majority_lost: bool,
 ) -> MemberStatus {
     let role = match member.is_voter {
         true if best.serves && best.id == member.id => MemberRole::Leader,
@@ -107,8 +128,13 @@ fn inside(
     };
     let mut status = MemberStatus { id: Some(member.id), role, ..outside(&member.address, answer) };
     if answer.as_ref().is_ok_and(|said| said.id != member.id) {
-        status.problem =
-            Some(format!("has lost its log; run `ax quorum replace {}`", member.address));
+        status.problem = Some(if is_majority_lost {
+            "has lost its log, and too few logs are left for a majority. Stop all coordinators, delete `coordination/` in \
+             the data directory of each, and start them again. The new quorum is filled from the object store"
+                .to_owned()
+        } else {
+            format!("has lost its log; run `ax quorum replace {}`", member.address)
+        });
     }
     status
 }
@@ -126,5 +152,28 @@ fn outside(address: &str, answer: &Result<Description, String>) -> MemberStatus 
         role: MemberRole::Outside,
         applied,
         problem,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Three voters. Each letter says whether one is `i`ntact, has `l`ost its log, or is `u`nreachable.
+    fn is_lost(states: &str) -> bool {
+        let voter = |id: u64| Member { id, address: id.to_string(), is_voter: true };
+        let best = Description { members: (1..=3).map(voter).collect(), ..Description::default() };
+        let answer = |(id, state): (u64, char)| match state {
+            'u' => (id.to_string(), Err("refused".to_owned())),
+            'i' => (id.to_string(), Ok(Description { id, ..Description::default() })),
+            _ => (id.to_string(), Ok(Description { id: 99, ..Description::default() })),
+        };
+        is_majority_lost(&(1..).zip(states.chars()).map(answer).collect(), &best)
+    }
+
+    #[test]
+    fn majority_is_lost_only_when_too_many_logs_are_gone() {
+        assert!(is_lost("ill"));
+        assert!(!is_lost("iil") && !is_lost("ilu") && !is_lost("iuu"));
     }
 }
