@@ -210,6 +210,29 @@ tests:
           - {labels: '{alertname="AxSearchPartial",namespace="most"}', value: 1}
           - {labels: '{alertname="AxStoreAway",namespace="away"}', value: 1}
 
+  - name: an indexer finds damage once, and a query node cannot load a shard for a moment, and later for good
+    interval: 1m
+    input_series:
+      - {series: 'ax_indexer_store_damage_total{code="AX-S002"}', values: '_x10 1x130'}
+      - {series: 'ax_query_faulty_shards{code="AX-S007"}', values: '0x10 1x2 0x100 1x25'}
+    promql_expr_test:
+      - expr: 'count by (alertname, code) (ALERTS{alertstate="firing"})'
+        eval_time: 13m
+        exp_samples: [{labels: '{alertname="AxStoreDamaged",code="AX-S002"}', value: 1}]
+      - expr: 'count by (alertname, code) (ALERTS{alertstate="firing"})'
+        eval_time: 130m
+        exp_samples: [{labels: '{alertname="AxShardUnloadable",code="AX-S007"}', value: 1}]
+
+  - name: a restore leaves a repository without a registration
+    interval: 1m
+    input_series:
+      - {series: 'ax_query_unregistered_repositories', values: '0x10 1x30'}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 20m, exp_samples: []}
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 30m
+        exp_samples: [{labels: '{alertname="AxRepositoryUnregistered"}', value: 1}]
+
   - name: a voter is restarted, and later stays away
     interval: 1m
     input_series:

@@ -53,6 +53,34 @@ groups:
           summary: The object store does not answer, so that pushes wait
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxStoreAway.md
 
+      # A counter first appears with the value 1, which `increase` does not see.
+      - alert: AxStoreDamaged
+        expr: |
+          sum by (namespace, code) (
+            increase(ax_indexer_store_damage_total[1h]) > 0
+            or ax_indexer_store_damage_total unless ax_indexer_store_damage_total offset 1h
+          )
+        labels: {severity: ticket}
+        annotations:
+          summary: The object store has lost or damaged index data ({{ $labels.code }}), and shards are being rebuilt
+          runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxStoreDamaged.md
+
+      - alert: AxShardUnloadable
+        expr: sum by (namespace, code) (ax_query_faulty_shards) > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: Query nodes cannot load or update shards ({{ $labels.code }})
+          runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxShardUnloadable.md
+
+      - alert: AxRepositoryUnregistered
+        expr: max by (namespace) (ax_query_unregistered_repositories) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: The restored index has repositories that are not registered, and are never updated
+          runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxRepositoryUnregistered.md
+
       - alert: AxShardBlocked
         expr: max by (namespace, shard) (ax_indexer_blocked) == 1 unless on (namespace) ax:shards_without_store:sum
         for: 30s

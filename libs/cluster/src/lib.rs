@@ -33,8 +33,8 @@ pub use table::{Rows, Table};
 pub use ax_coordination::UsageWatch;
 pub use ax_proto::cluster::{
     Assignment, BranchPosition, Cause, DrainRequest, GenerationEntry, GenerationState,
-    IngestCheckpoint, IngestProgress, KeptState, Member, Overtaken, PendingEmission, Published,
-    RebuildProgress, RebuildRequest, Registration, RepositoryFacts, Role, Schema, Shape,
+    IngestCheckpoint, IngestProgress, IngestRequest, KeptState, Member, Overtaken, PendingEmission,
+    Published, RebuildProgress, RebuildRequest, Registration, RepositoryFacts, Role, Schema, Shape,
     StreamMark,
 };
 pub use ax_proto::connections::Connection;

@@ -4,6 +4,7 @@
 use crate::{Cluster, ClusterError};
 use ax_coordination::{CasOutcome, Expect, LeaseKeeper};
 use bytes::Bytes;
+use std::collections::BTreeMap;
 
 /// Prefix of lock keys.
 const PREFIX: &str = "locks/";
@@ -45,6 +46,20 @@ impl Lock {
     /// Whether anybody holds the lock `name`.
     pub async fn is_held(cluster: &Cluster, name: &str) -> Result<bool, ClusterError> {
         Ok(cluster.store().get(&format!("{PREFIX}{name}")).await?.is_some())
+    }
+
+    /// The holders of all locks whose names start with `prefix`, by the rest of the name.
+    pub async fn holders(
+        cluster: &Cluster,
+        prefix: &str,
+    ) -> Result<BTreeMap<String, String>, ClusterError> {
+        let prefix = format!("{PREFIX}{prefix}");
+        let entries = cluster.store().list(&prefix).await?.entries.into_iter();
+        let holders = entries.filter_map(|entry| {
+            let name = entry.key.strip_prefix(&prefix)?.to_owned();
+            Some((name, String::from_utf8_lossy(&entry.value).into_owned()))
+        });
+        Ok(holders.collect())
     }
 
     /// Releases the lock, if it is still ours.

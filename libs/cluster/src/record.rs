@@ -1,8 +1,8 @@
 //! The key of each kind of record in the coordination store.
 
 use ax_proto::cluster::{
-    Assignment, DrainRequest, Generations, IngestCheckpoint, IngestProgress, KeptState, Member,
-    Overtaken, Published, RebuildRequest, Registration, Role, Shape,
+    Assignment, DrainRequest, Generations, IngestCheckpoint, IngestProgress, IngestRequest,
+    KeptState, Member, Overtaken, Published, RebuildRequest, Registration, Role, Shape,
 };
 use ax_proto::{jobs::Job, plugins::PluginReport};
 
@@ -71,6 +71,13 @@ impl Record for IngestProgress {
     const PREFIX: &'static str = "progress/";
     fn id(&self) -> String {
         self.name.clone()
+    }
+}
+
+impl Record for IngestRequest {
+    const PREFIX: &'static str = "ingest-requests/";
+    fn id(&self) -> String {
+        format!("{}/{}", if self.taker.is_empty() { "check" } else { "move" }, self.name)
     }
 }
 

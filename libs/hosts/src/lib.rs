@@ -14,7 +14,7 @@ mod settings;
 mod token;
 
 pub use account::{Account, AccountHost};
-pub use client::{Client, Listed, Listing};
+pub use client::{Client, Identity, Listed, Listing};
 pub use error::HostError;
 pub use event::{Event, PermissionChange};
 pub use hosts::{KINDS, WebhookGuide, webhook_guide};

@@ -80,6 +80,7 @@ codes! {
     SymbolsLag = "AX-S009", 503, "Definitions of some files are not extracted yet.";
     ShardStalled = "AX-S010", 503, "A shard has changes to apply, and applies none.";
     UnknownSet = "AX-S011", 409, "A leaf does not have the set of repositories that the call names.";
+    StoreRolledBack = "AX-S012", 503, "The object store has lost the newest versions of a shard.";
     LogRecreated = "AX-C001", 500, "The change stream was deleted and created again.";
     LogTruncated = "AX-C002", 500, "The change stream no longer holds the position to read from.";
     LogUnavailable = "AX-C003", 503, "The change stream cannot be reached.";
@@ -100,6 +101,10 @@ codes! {
     RepositoryNotGit = "AX-R004", 400, "The path is neither a repository nor a directory of files.";
     RepositoryExists = "AX-R005", 409, "A repository of that name is registered with another source.";
     RepositoryRefused = "AX-R006", 502, "The repository's remote does not let us in.";
+    RepositoryUnconfirmed = "AX-R007", 409, "The code host has not confirmed the repository's identity and visibility.";
+    RepositoryEmptied = "AX-R008", 409, "The source has lost nearly all its files, or is no longer a git repository.";
+    IngestDown = "AX-R009", 503, "No ingest process is running, so recent pushes are missing.";
+    RepositoryUnregistered = "AX-R010", 409, "The repository is in the index but is not registered, so it is never updated.";
     UnknownConnection = "AX-H001", 404, "No such connection.";
     ConnectionDeclared = "AX-H002", 409, "The configuration declares that connection.";
     HostRefused = "AX-H003", 502, "The code host does not accept the token, or the token cannot be read.";

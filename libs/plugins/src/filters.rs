@@ -10,6 +10,7 @@ use bytes::Bytes;
 
 /// A text as it may be indexed, with its former length; or why it may not.
 pub type Filtered = Result<Bytes, SkipReason>;
+use std::collections::BTreeSet;
 
 impl State {
     /// Whether texts have to go through [`State::filter`].
@@ -19,10 +20,11 @@ impl State {
             || self.of(World::Filter).next().is_some()
     }
 
-    /// Whether the catalogue knows that a filter was installed at some time.
-    pub fn has_had_filters(&self) -> bool {
-        let mut releases = self.catalogue.iter().flat_map(|it| &it.releases);
-        releases.any(|it| it.manifest.world == World::Filter && it.installs > 0)
+    /// The names of the filters that were installed at any time, according to the catalogue.
+    pub fn filters_ever_installed(&self) -> BTreeSet<String> {
+        let releases = self.catalogue.iter().flat_map(|it| &it.releases);
+        let filters = releases.filter(|it| it.manifest.world == World::Filter && it.installs > 0);
+        filters.map(|it| it.manifest.name.clone()).collect()
     }
 
     /// Fails unless it is known which filters there are, the required ones are among them, and all can be called.

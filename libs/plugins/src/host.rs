@@ -235,10 +235,10 @@ impl Plugins {
                 return Err(fault);
             }
         };
-        if let Some(known) =
-            sources.catalogue.iter().find(|it| it.number > 0 && catalogue.number == 0)
-        {
-            return Err(registry::damaged(known.number, "is lost, with all before it"));
+        // An older catalogue, as in a bucket that was rolled back, can lack a filter.
+        if let Some(known) = sources.catalogue.iter().find(|it| it.number > catalogue.number) {
+            let how = if catalogue.number == 0 { "is lost, with all before it" } else { "is lost" };
+            return Err(registry::damaged(known.number, how));
         }
         let is_broken = sources.installed.values().any(|it| matches!(it.loaded, Some(Err(_))));
         let is_known = sources.catalogue.as_ref().is_ok_and(|it| *it == catalogue);

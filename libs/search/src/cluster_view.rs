@@ -1,5 +1,6 @@
 //! The last known records of coordination, which stay available while it is not.
 
+use crate::source_freshness::SourceFreshness;
 use ax_cluster::{
     Assignment, Cluster, IngestProgress, KeptState, Member, Published, Registration, Table,
     UsageWatch, jobs::Job,
@@ -28,6 +29,8 @@ pub struct ClusterView {
     pub kept: Table<KeptState>,
     /// How full the coordination store is.
     pub usage: Arc<UsageWatch>,
+    /// Why the index may be older than the repositories.
+    pub sources: Arc<SourceFreshness>,
 }
 
 impl ClusterView {
@@ -43,6 +46,7 @@ impl ClusterView {
             published: cluster.table(),
             kept: cluster.table(),
             usage: Arc::new(cluster.usage()),
+            sources: Arc::default(),
         }
     }
 

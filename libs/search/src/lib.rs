@@ -26,3 +26,4 @@ pub mod scrub;
 pub mod seal;
 pub mod segment_cache;
 pub mod shards;
+pub mod source_freshness;

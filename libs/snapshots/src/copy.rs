@@ -36,6 +36,9 @@ pub(crate) async fn copy(
         .into_iter()
         .filter(|is_new| *is_new)
         .count();
+    if let Some(settings) = &snapshot.settings {
+        crate::settings::copy_components(from, settings, to).await?;
+    }
     if !to.snapshots().create(snapshot).await? {
         return Err(exists(&snapshot.name));
     }

@@ -9,6 +9,7 @@ mod progress;
 pub mod report;
 mod restore;
 pub mod schedule;
+mod settings;
 mod take;
 mod tasks;
 pub mod time;

@@ -5,23 +5,22 @@
 
 use crate::{
     Backups, Progress, at_time, copy, named,
+    settings::{self, write_all},
     take::{not_kept, shape_of},
     time,
 };
 use ax_cluster::{
-    GenerationEntry, GenerationState as State, Generations, IngestCheckpoint, Registration, Shape,
+    Connection, GenerationEntry, GenerationState as State, Generations, IngestCheckpoint,
+    Registration, Shape,
     jobs::{Outcome, Restore},
-    replication::{Replicated, Replicator, read_all, write_to},
+    replication::{Replicator, read_all},
 };
 use ax_model::{Code, Fault, Generation, ShardId, Sharding, now_ms};
 use ax_store::{Snapshot, Store};
-use futures::{TryStreamExt, stream};
 use std::collections::BTreeMap;
 
 /// Most repositories that are named in a summary.
 const NAMED: usize = 20;
-/// Records written at the same time.
-const AT_ONCE: usize = 32;
 
 impl Backups {
     /// Makes a new generation of the cluster, which is not served yet. Unless it is frozen, repositories that were
@@ -94,6 +93,7 @@ impl Backups {
             }
         }
         restore_repositories(&from, &snapshot, wanted, &to).await?;
+        let notes = restore_settings(&from, &snapshot, wanted, &to).await?;
         let restored = Generations::only(partitions, entry_of(&snapshot, state_of(wanted)));
         Generations::update(&to, partitions, |all| {
             all.clone_from(&restored);
@@ -107,6 +107,7 @@ impl Backups {
             "{url} has the index of {}: start a cluster with this `store.url`, `cluster.shards = {partitions}` and empty coordination",
             time::show(snapshot.at_ms)
         );
+        let summary = [summary].into_iter().chain(notes).collect::<Vec<_>>().join("\n");
         Ok(Outcome { summary, snapshot: snapshot.name, generation: generation.0 })
     }
 
@@ -172,15 +173,10 @@ async fn restore_repositories(
     to: &Store,
 ) -> Result<(), Fault> {
     let mut registrations = snapshot.registrations.clone();
-    if !wanted.frozen && shape_of(from).await?.is_some_and(|shape| shape.id == snapshot.cluster) {
+    if !wanted.frozen && is_store_of(from, snapshot).await? {
         registrations.extend(
             read_all::<Registration>(from, u64::MAX).await?.into_iter().filter(|it| !it.removed),
         );
-        if registrations.iter().any(|it| !it.connection.is_empty()) {
-            let mut connections = read_all::<ax_cluster::Connection>(from, u64::MAX).await?;
-            connections.retain(|it| !it.removed && !it.declared);
-            write_all(to, connections).await?;
-        }
     }
     let by_name: BTreeMap<_, _> =
         registrations.into_iter().map(|it| (it.name.clone(), it)).collect();
@@ -193,11 +189,55 @@ async fn restore_repositories(
     write_all(to, by_name.into_values().collect()).await
 }
 
-async fn write_all<R: Replicated>(store: &Store, records: Vec<R>) -> Result<(), Fault> {
-    let write = |record| async move {
-        if write_to(store, R::KIND, &record).await? { Ok(()) } else { Err(taken()) }
+/// Restores the settings, and returns notes for the operator. If `from` is the cluster's own store, its current settings are
+/// used, so that a key that was revoked after the snapshot stays revoked.
+async fn restore_settings(
+    from: &Store,
+    snapshot: &Snapshot,
+    wanted: &Restore,
+    to: &Store,
+) -> Result<Vec<String>, Fault> {
+    let is_own = is_store_of(from, snapshot).await?;
+    let current = if is_own { Some(settings::read(from).await?) } else { None };
+    let Some(restored) = current.as_ref().or(snapshot.settings.as_ref()) else {
+        return Ok(vec![
+            "An older release took this snapshot, so it has no plugins, grants, keys, connections or schedule. Add them \
+             again. If the cluster had filters, ingest waits until you install them."
+                .to_owned(),
+        ]);
     };
-    stream::iter(records.into_iter().map(Ok)).try_for_each_concurrent(AT_ONCE, write).await
+    let mut notes = Vec::new();
+    for plugins in current.iter().chain(&snapshot.settings) {
+        notes.extend(settings::restore_plugins(from, plugins, to).await?);
+    }
+    settings::restore_access(restored, to).await?;
+    if !is_own && (!restored.grants.is_empty() || !restored.keys.is_empty()) {
+        notes.push(
+            "Grants and keys are as of the snapshot. Repeat any later revocations.".to_owned(),
+        );
+    }
+    if is_own && !wanted.frozen {
+        let mut connections = read_all::<Connection>(from, u64::MAX).await?;
+        connections.retain(|it| !it.removed && !it.declared);
+        write_all(to, connections).await?;
+    } else {
+        settings::restore_connections(restored, to).await?;
+        notes.extend(restored.connections_with_token.iter().map(|name| {
+            format!("The connection {name} is paused, because it has no token. Run `ax connections show {name}`, and then \
+                 `ax connections add {name} --replace` with the token and all of the settings shown, including the exclusions.")
+        }));
+    }
+    if !wanted.frozen && settings::restore_schedule(restored, to).await? {
+        notes.push(
+            "Scheduled snapshots continue. For a trial, run `ax snapshot schedule --off`."
+                .to_owned(),
+        );
+    }
+    Ok(notes)
+}
+
+async fn is_store_of(store: &Store, snapshot: &Snapshot) -> Result<bool, Fault> {
+    Ok(shape_of(store).await?.is_some_and(|shape| shape.id == snapshot.cluster))
 }
 
 async fn register_again(
@@ -214,10 +254,8 @@ async fn register_again(
             }
             // A connection that was removed would take it away again.
             if !registration.connection.is_empty()
-                && let Some(owner) = records
-                    .cluster()
-                    .get::<ax_cluster::Connection>(&registration.connection)
-                    .await?
+                && let Some(owner) =
+                    records.cluster().get::<Connection>(&registration.connection).await?
                 && owner.value.removed
             {
                 registration.connection.clear();
@@ -247,7 +285,7 @@ fn state_of(wanted: &Restore) -> State {
     if wanted.frozen { State::Frozen } else { State::Following }
 }
 
-fn taken() -> Fault {
+pub(crate) fn taken() -> Fault {
     Fault::new(Code::RestoreRefused, "that store has a cluster, or a part of another snapshot")
         .hint("restore into an empty prefix, or leave --into out to restore within the cluster that runs")
 }

@@ -1,5 +1,5 @@
-//! The schedule of snapshots, a record in the object store. A restore leaves it behind: a cluster that is restored for a
-//! trial must not write to the backups of the real one.
+//! The schedule of snapshots, a record in the object store. A frozen restore leaves it behind, because a cluster that is
+//! restored for a trial must not write to the backups of the real one.
 
 use ax_cluster::jobs::Schedule;
 use ax_model::{Code, Fault};

@@ -59,6 +59,9 @@ pub(crate) async fn take(
                 true,
             ),
         };
+        if is_new {
+            refuse_known_damage(&snapshot)?;
+        }
         if is_new && !snapshots.create(&snapshot).await? {
             continue;
         }
@@ -75,6 +78,21 @@ pub(crate) async fn take(
             .hint("restore an earlier snapshot, or use `ax shards rebuild --all`"));
         }
     }
+}
+
+/// Fails while a shard is being rebuilt because one of the segments that it serves is damaged.
+fn refuse_known_damage(snapshot: &Snapshot) -> Result<(), Fault> {
+    for Manifest { shard, rebuild, .. } in &snapshot.manifests {
+        let reason = rebuild.as_ref().map_or("", |rebuild| &rebuild.reason);
+        if reason.starts_with(Code::SegmentCorrupt.as_str()) {
+            return Err(Fault::new(
+                Code::SegmentCorrupt,
+                format!("shard {shard} is damaged ({reason})"),
+            )
+            .hint("take the snapshot when `ax status` no longer shows the shard's rebuild"));
+        }
+    }
+    Ok(())
 }
 
 /// Whether no collector can have passed a manifest of a snapshot that was just stored, without seeing it.
@@ -117,6 +135,7 @@ async fn gather(store: &Store, at_ms: Option<i64>) -> Result<Snapshot, Fault> {
         // The number of a registration is its time.
         registrations: read_all::<Registration>(store, latest_ms.cast_unsigned()).await?,
         checkpoints: read_all(store, u64::MAX).await?,
+        settings: Some(crate::settings::read(store).await?),
     })
 }
 

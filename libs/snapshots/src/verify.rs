@@ -33,7 +33,8 @@ pub(crate) async fn verify(
     let damaged: Vec<_> =
         progress.each_segment(snapshot, AT_ONCE, damage).await?.into_iter().flatten().collect();
     if damaged.is_empty() {
-        return Ok(());
+        let Some(settings) = &snapshot.settings else { return Ok(()) };
+        return crate::settings::verify(store, settings).await;
     }
     let (num, all) = (damaged.len(), snapshot.segments().count());
     let message = format!(

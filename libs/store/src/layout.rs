@@ -202,8 +202,12 @@ pub(crate) fn catalogue(number: u64) -> Path {
     catalogues().join(format!("{number:020}.json"))
 }
 
+pub(crate) fn components() -> Path {
+    Path::from("plugins/components")
+}
+
 pub(crate) fn component(sha256: &str) -> Path {
-    Path::from("plugins/components").join(format!("{sha256}.wasm"))
+    components().join(format!("{sha256}.wasm"))
 }
 
 pub(crate) fn probe(unique: Uuid) -> Path {

@@ -31,6 +31,16 @@ impl Store {
         self.objects.read(&layout::component(sha256), max_bytes).await
     }
 
+    /// The digests of all components, in order.
+    pub async fn component_digests(&self) -> Result<Vec<String>, StoreError> {
+        let found = self.objects.list(&layout::components(), None).await?;
+        let digests =
+            found.iter().filter_map(|meta| meta.location.filename()?.strip_suffix(".wasm"));
+        let mut digests: Vec<_> = digests.map(str::to_owned).collect();
+        digests.sort();
+        Ok(digests)
+    }
+
     /// Stores a component, unless it is there.
     pub async fn put_component(&self, sha256: &str, bytes: Bytes) -> Result<(), StoreError> {
         self.objects.ensure(&layout::component(sha256), bytes).await.map(drop)

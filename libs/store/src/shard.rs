@@ -67,6 +67,25 @@ impl ShardStore {
         Err(StoreError::Unavailable { path: self.layout.manifests().to_string(), source })
     }
 
+    /// Detects that the store has lost the newest link that this process has seen, for example because the bucket was
+    /// restored from a backup. If so, [`Self::head`] returns the store's older link from now on, instead of failing.
+    pub async fn accept_rollback(&self) -> Result<bool, StoreError> {
+        let Some(known) = self.newest.lock().as_ref().map(|link| link.version()) else {
+            return Ok(false);
+        };
+        let unbiased = Self::new(self.objects.clone(), self.layout);
+        let is_lost = unbiased.newest_version().await?.is_none_or(|found| found < known);
+        if is_lost {
+            self.forget_head();
+        }
+        Ok(is_lost)
+    }
+
+    /// Makes the next call of [`Self::head`] read the newest link again, even if its version is unchanged.
+    pub fn forget_head(&self) {
+        *self.newest.lock() = None;
+    }
+
     /// One link. Fails with [`StoreError::Collected`] when it is older than the oldest one kept, even if a stalled
     /// writer has created the name again.
     pub async fn link(&self, version: ManifestVersion) -> Result<Link, StoreError> {

@@ -9,7 +9,7 @@ use crate::{
     objects::Objects,
 };
 use ax_model::{Generation, Manifest, SegmentEntry, SegmentId, Sharding};
-use ax_proto::cluster::{self as wire, IngestCheckpoint, Registration, Schema};
+use ax_proto::cluster::{self as wire, IngestCheckpoint, Registration, Schema, SnapshotSettings};
 use object_store::ObjectMeta;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -40,6 +40,8 @@ pub struct Snapshot {
     pub registrations: Vec<Registration>,
     /// How far each was emitted.
     pub checkpoints: Vec<IngestCheckpoint>,
+    /// Plugins, permissions, connections and the schedule. `None` if an older release took the snapshot.
+    pub settings: Option<SnapshotSettings>,
 }
 
 impl Snapshot {
@@ -91,6 +93,7 @@ impl Snapshots {
             manifests,
             registrations,
             checkpoints,
+            settings,
         } = snapshot.clone();
         let message = wire::Snapshot {
             at_ms,
@@ -104,6 +107,7 @@ impl Snapshots {
             manifests: manifests.iter().map(manifest::encode).collect(),
             registrations,
             checkpoints,
+            settings,
         };
         let bytes = packed::encode(Kind::Snapshot, message).await?;
         Ok(self.objects.ensure(&layout::snapshot(&name), bytes).await?
@@ -131,6 +135,7 @@ impl Snapshots {
             manifests: manifests.map_err(|error| packed::corrupt(&path, error))?,
             registrations: read.registrations,
             checkpoints: read.checkpoints,
+            settings: read.settings,
         }))
     }
 
@@ -176,5 +181,10 @@ impl Snapshots {
 }
 
 fn without_records(snapshot: Snapshot) -> Arc<Snapshot> {
-    Arc::new(Snapshot { registrations: Vec::new(), checkpoints: Vec::new(), ..snapshot })
+    Arc::new(Snapshot {
+        registrations: Vec::new(),
+        checkpoints: Vec::new(),
+        settings: None,
+        ..snapshot
+    })
 }

@@ -16,6 +16,8 @@ pub struct IndexerConfig {
     /// A segment whose definitions would take longer to extract, on all cores, is published without them;
     /// they are added soon afterwards.
     pub symbols_within: Duration,
+    /// Time between two checks that the object store still has a shard's manifest and segments. Zero turns them off.
+    pub check_store_every: Duration,
     /// The analysers that are installed; `None` while that is not known.
     pub analysers: watch::Receiver<Option<Analysers>>,
     /// What they have not seen of a new segment in this time, they see after it is published.
@@ -59,6 +61,7 @@ impl IndexerConfig {
             scratch,
             symbols: true,
             symbols_within: Duration::from_millis(50),
+            check_store_every: Duration::ZERO,
             analysers: watch::channel(Some(Analysers::default())).1,
             analysers_within: Duration::from_millis(200),
             parsing: Arc::new(Semaphore::new(1)),

@@ -23,6 +23,16 @@ pub enum IndexerError {
     /// The object store failed, or another writer has the shard.
     #[error(transparent)]
     Store(#[from] StoreError),
+    /// The object store has an older manifest than it had before.
+    #[error(
+        "the object store has lost the shard's newest manifests, as after a restore from a backup"
+    )]
+    RolledBack,
+    /// The object store has lost the whole shard, and the stream does not hold all of it yet.
+    #[error(
+        "the object store has lost the shard, which is rebuilt once everything is emitted again: {0}"
+    )]
+    RepairWaits(String),
     /// A segment could not be built or read.
     #[error(transparent)]
     Engine(#[from] EngineError),
@@ -56,6 +66,7 @@ impl IndexerError {
         match self {
             Self::Log(error) | Self::Refilling { cause: error, .. } => error.code(),
             Self::Store(error) => error.code(),
+            Self::RolledBack | Self::RepairWaits(_) => Code::StoreRolledBack,
             Self::Engine(error) => error.code(),
             Self::Cluster(error) => error.code(),
             Self::Replication(error) => error.code(),

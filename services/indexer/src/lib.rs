@@ -26,6 +26,7 @@ mod slow_store_calls;
 mod stale_writes;
 mod stall_detector;
 mod status;
+mod store_check;
 mod stream_completeness;
 mod trace;
 mod worker;

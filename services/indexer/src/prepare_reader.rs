@@ -64,10 +64,19 @@ impl Worker {
             let resumed = reading.as_ref().map(|_| ());
             let is_put_off = self.put_off.lock().is_some();
             let wanted = if is_put_off { RebuildNumber(0) } else { self.requested_rebuild() };
-            let before_loss = *self.request_before_loss.lock();
+            // Only an operator can accept that a rebuild loses what the stream lacks.
+            let is_repair = self.reason_of_request(wanted).is_some();
+            let before_loss = self.request_before_loss.lock().filter(|_| !is_repair);
             match rebuild::decide(&link.manifest, wanted, before_loss, resumed) {
                 Decision::Begin { number, reason } => {
                     let log_id = self.deps.log.log_id().await?;
+                    let repair = self.reason_of_request(number);
+                    if repair.is_some()
+                        && let Some(why_not) = self.why_not((&log_id, Needed::WhatWasEmitted)).await
+                    {
+                        return Err(IndexerError::RepairWaits(why_not));
+                    }
+                    let reason = repair.unwrap_or(reason);
                     link = self.begin(store, &link, &log_id, number, reason).await?;
                     just_begun = true;
                 }
@@ -83,7 +92,8 @@ impl Worker {
                         *self.put_off.lock() = Some(PutOff::new(&why_not));
                         continue;
                     }
-                    let reason = rebuild::REQUESTED.to_owned();
+                    let reason = self.reason_of_request(number);
+                    let reason = reason.unwrap_or_else(|| rebuild::REQUESTED.to_owned());
                     link = self.begin(store, &link, &log_id, number, reason).await?;
                     just_begun = true;
                 }
@@ -205,6 +215,13 @@ impl Worker {
         let requests = self.rebuild_requests.rows();
         let request = requests.get(&shard_key(self.shard.0));
         RebuildNumber(request.map_or(0, |request| request.number))
+    }
+
+    /// The damage because of which the rebuild `number` was requested. `None` for an operator's request.
+    fn reason_of_request(&self, number: RebuildNumber) -> Option<String> {
+        let requests = self.rebuild_requests.rows();
+        let request = requests.get(&shard_key(self.shard.0)).filter(|it| it.number == number.0)?;
+        Some(request.reason.clone()).filter(|reason| !reason.is_empty())
     }
 
     /// Access to the records that coordination and the object store both hold.

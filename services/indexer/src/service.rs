@@ -135,6 +135,7 @@ impl Indexer {
             request_before_loss: Default::default(),
             caught_up_at: Default::default(),
             seeding: Default::default(),
+            verified: Default::default(),
         };
         let work = worker.run(stop.clone());
         self.ended.spawn(async move { (shard, epoch, work.await) });

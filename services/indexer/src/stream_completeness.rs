@@ -41,6 +41,8 @@ pub enum Needed {
     Everything,
     /// What the stream lost, as far as that is known.
     WhatWasLost,
+    /// That, and all repositories that were emitted into an earlier stream.
+    WhatWasEmitted,
 }
 
 /// Checks what ingest has emitted, for all shards of a process. Cheap to clone.
@@ -108,6 +110,8 @@ struct EmissionSummary {
     missing: BTreeSet<String>,
     /// Those of which the stream lost changes.
     lost: BTreeSet<String>,
+    /// Those, and those that were last emitted into another stream.
+    lost_or_elsewhere: BTreeSet<String>,
     /// By shard and leader epoch: the first position that the partition held, and the one after the last change.
     reaches: BTreeMap<(u32, Option<u32>), (u64, u64)>,
 }
@@ -127,6 +131,9 @@ impl EmissionSummary {
             if checkpoint.log_id == log_id && checkpoint.lost {
                 summary.lost.insert(checkpoint.name.clone());
             }
+            if checkpoint.log_id != log_id || checkpoint.lost {
+                summary.lost_or_elsewhere.insert(checkpoint.name.clone());
+            }
             // Positions in another stream say nothing about this one.
             let marks = if checkpoint.log_id == log_id { &checkpoint.marks[..] } else { &[] };
             for mark in marks {
@@ -145,6 +152,7 @@ impl EmissionSummary {
             }
             Needed::Everything => &self.missing,
             Needed::WhatWasLost => &self.lost,
+            Needed::WhatWasEmitted => &self.lost_or_elsewhere,
         };
         let (first, missing) = (missing.first()?, missing.len());
         Some(format!(

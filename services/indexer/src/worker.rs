@@ -20,6 +20,7 @@ use crate::{
     seed::Seeding,
     stale_writes::StaleWriteDetector,
     status::{HintWriter, Lag, LagClock, report},
+    store_check::Verified,
     stream_completeness::StreamCompleteness,
     trace::{BatchTrace, RecentCauses},
 };
@@ -71,6 +72,7 @@ pub(crate) struct Worker {
     /// The rebuild that has reached its target, and where the stream ended then.
     pub caught_up_at: Mutex<Option<(RebuildNumber, Offset)>>,
     pub seeding: Seeding,
+    pub verified: Verified,
 }
 
 impl Worker {
@@ -144,6 +146,7 @@ impl Worker {
         let outcome = tokio::select! {
             outcome = self.work(store, &scratch, stop) => outcome,
             never = self.detect_stalls() => match never {},
+            error = self.watch_store(store) => Err(error),
             () = grace_ends(stop) => Ok(()),
         };
         scratch.remove().await;
@@ -157,6 +160,7 @@ impl Worker {
         stop: &CancellationToken,
     ) -> Result<(), IndexerError> {
         self.tokenizer()?; // before anything is written
+        self.check_store_at_start(store).await;
         let mut link = store.take_over(self.epoch, &self.indexer, now_ms()).await?;
         let (shard, epoch, version) = (self.shard, self.epoch, link.manifest.version);
         tracing::info!(%shard, %epoch, %version, position = %link.manifest.position(), "took over");

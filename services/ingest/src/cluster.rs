@@ -2,12 +2,13 @@
 
 use crate::{
     IngestError, PublishedOffsets,
+    filter::was_filtered,
     merge_host_facts::{HostReport, merge_host_facts},
     ports::{BlobSink, Claim, Orphan, Records, StoredCheckpoint},
 };
 use async_trait::async_trait;
 use ax_cluster::{
-    Cluster, ClusterError, Lock, Table,
+    Cluster, ClusterError, IngestRequest, Lock, Record as _, Table,
     replication::{ReplicationError, Replicator},
 };
 use ax_coordination::{CoordinationError, Expect, LeaseKeeper};
@@ -16,11 +17,13 @@ use ax_proto::cluster::{IngestCheckpoint, IngestProgress, Overtaken, Registratio
 use bytes::Bytes;
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::Arc,
+    sync::{Arc, OnceLock},
     time::Duration,
 };
 use tokio::sync::{Mutex, watch};
 
+/// Prefix of the locks by which processes claim repositories.
+pub(crate) const CLAIMS: &str = "ingest/";
 /// Longest wait for the first list of registrations.
 const LOAD_FOR: Duration = Duration::from_secs(2);
 
@@ -68,6 +71,10 @@ pub struct ClusterRecords {
     lease: Mutex<Option<Arc<LeaseKeeper>>>,
     holder: String,
     lease_ttl: Duration,
+    /// Requests between ingest processes. Only a process that runs [`crate::sharing`] follows them.
+    requests: OnceLock<Table<IngestRequest>>,
+    /// Whether any checkpoint showed installed filters when all checkpoints were first read.
+    has_filtered_any: OnceLock<bool>,
 }
 
 impl ClusterRecords {
@@ -89,7 +96,24 @@ impl ClusterRecords {
             lease: Mutex::default(),
             holder: holder.into(),
             lease_ttl,
+            requests: OnceLock::new(),
+            has_filtered_any: OnceLock::new(),
         }
+    }
+
+    pub(crate) fn cluster(&self) -> &Cluster {
+        &self.cluster
+    }
+
+    /// Starts to follow the requests between ingest processes.
+    pub(crate) fn follow_requests(&self) -> Table<IngestRequest> {
+        self.requests.get_or_init(|| self.cluster.table()).clone()
+    }
+
+    /// Sends a request, which ends with this process at the latest.
+    pub(crate) async fn send(&self, request: &IngestRequest) -> Result<(), IngestError> {
+        self.cluster.put(request, Expect::Any, Some(self.lease().await?.id())).await?;
+        Ok(())
     }
 
     async fn lease(&self) -> Result<Arc<LeaseKeeper>, IngestError> {
@@ -130,11 +154,30 @@ impl ClusterRecords {
 struct LockClaim {
     lock: Option<Lock>,
     lease: Arc<LeaseKeeper>,
+    handover: Option<Handover>,
+}
+
+/// Detects that another process has asked for a repository.
+struct Handover {
+    requests: Table<IngestRequest>,
+    /// The request that this process would send for the repository.
+    own: IngestRequest,
+}
+
+impl Handover {
+    fn is_requested(&self) -> bool {
+        let requests = self.requests.rows();
+        requests.get(&self.own.id()).is_some_and(|request| request.taker != self.own.taker)
+    }
 }
 
 impl Claim for LockClaim {
     fn is_lost(&self) -> bool {
         self.lease.is_lost()
+    }
+
+    fn is_requested(&self) -> bool {
+        self.handover.as_ref().is_some_and(Handover::is_requested)
     }
 }
 
@@ -191,10 +234,20 @@ impl Records for ClusterRecords {
     }
 
     async fn claim(&self, name: &RepoName) -> Result<Option<Box<dyn Claim>>, IngestError> {
+        let handover = self.requests.get().map(|requests| {
+            let (name, taker) = (name.to_string(), self.holder.clone());
+            let own = IngestRequest { name, taker, ..IngestRequest::default() };
+            Handover { requests: requests.clone(), own }
+        });
+        if handover.as_ref().is_some_and(Handover::is_requested) {
+            return Ok(None);
+        }
         let lease = self.lease().await?;
-        let key = format!("ingest/{name}");
+        let key = format!("{CLAIMS}{name}");
         let lock = Lock::try_take(&self.cluster, &key, &self.holder, &lease).await?;
-        Ok(lock.map(|lock| Box::new(LockClaim { lock: Some(lock), lease }) as Box<dyn Claim>))
+        Ok(lock.map(|lock| {
+            Box::new(LockClaim { lock: Some(lock), lease, handover }) as Box<dyn Claim>
+        }))
     }
 
     async fn load(&self, name: &RepoName) -> Result<Option<StoredCheckpoint>, IngestError> {
@@ -225,6 +278,7 @@ impl Records for ClusterRecords {
 
     async fn emitted(&self) -> Result<BTreeMap<String, bool>, IngestError> {
         let all = self.replicator.all_checkpoints().await?;
+        self.has_filtered_any.get_or_init(|| all.iter().any(was_filtered));
         Ok(all.into_iter().map(|known| (known.name, known.at_ms != 0)).collect())
     }
 
@@ -252,6 +306,23 @@ impl Records for ClusterRecords {
 
     fn published_offsets(&self) -> Option<watch::Receiver<PublishedOffsets>> {
         Some(crate::published_offsets::follow(&self.cluster))
+    }
+
+    async fn has_filtered_any(&self) -> Result<bool, IngestError> {
+        if self.has_filtered_any.get().is_none() {
+            self.emitted().await?;
+        }
+        Ok(self.has_filtered_any.get() == Some(&true))
+    }
+
+    async fn forward_check(&self, name: &str, cause: Option<String>) -> Result<(), IngestError> {
+        let request = IngestRequest {
+            name: name.to_owned(),
+            taker: String::new(),
+            traceparent: cause.unwrap_or_default(),
+            at_ms: ax_model::now_ms(),
+        };
+        self.send(&request).await
     }
 
     fn holder(&self) -> &str {

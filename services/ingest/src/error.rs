@@ -34,6 +34,20 @@ pub enum IngestError {
         /// Error of the transport.
         reason: String,
     },
+    /// The code host did not confirm which repository the registered address leads to, so nothing was fetched.
+    #[error("new commits are held back: {0}")]
+    Unconfirmed(String),
+    /// The source looks like an empty mount point. The last good state stays searchable.
+    #[error(
+        "`{place}` {change}, so the index keeps its last state. Check that the volume is mounted. If the change is \
+         intended, run `ax repos add` again with `--allow-removals`"
+    )]
+    Emptied {
+        /// The path.
+        place: String,
+        /// How it has changed.
+        change: String,
+    },
     /// The path is neither a repository nor a directory.
     #[error("`{0}` is neither a repository nor a directory of files")]
     NotARepository(String),
@@ -92,6 +106,8 @@ impl IngestError {
             Self::Corrupt(_) => Code::RepositoryCorrupt,
             Self::Unreachable { .. } => Code::RepositoryUnreachable,
             Self::Refused { .. } => Code::RepositoryRefused,
+            Self::Unconfirmed(_) => Code::RepositoryUnconfirmed,
+            Self::Emptied { .. } => Code::RepositoryEmptied,
             Self::NotARepository(_) => Code::RepositoryNotGit,
             Self::BadRegistration(_) => Code::BadRequest,
             Self::Log(error) => error.code(),

@@ -1,8 +1,9 @@
 //! What ingest knows of filters: they see each text before it is stored or sent, and say what is left of it.
 
 use ax_model::{Code, Fault, SkipReason};
+use ax_proto::cluster::IngestCheckpoint;
 use bytes::Bytes;
-use std::{fmt, sync::Arc};
+use std::{collections::BTreeSet, fmt, sync::Arc};
 
 /// A text as it may be indexed, with its former length; or why it may not.
 pub type Filtered = Result<Bytes, SkipReason>;
@@ -25,14 +26,30 @@ pub trait TextFilter: Send + Sync {
 pub struct Filter {
     /// `None` for none.
     pub plugins: Option<Arc<dyn TextFilter>>,
-    /// The catalogue of plugins knows that one was installed at some time.
-    pub was_installed: bool,
+    /// The filters that were installed at any time, according to the plugin catalogue.
+    pub ever_installed: Arc<BTreeSet<String>>,
 }
 
 impl Filter {
-    /// Fails if the filters of the stamp `before` were installed and are gone, though nobody has removed them.
-    pub(crate) fn require_none_lost(&self, before: u64) -> Result<(), Fault> {
-        if self.was_installed || before == 0 || before % 2 == 1 {
+    /// Fails if a repository's checkpoint shows a filter of which the catalogue has no record.
+    pub fn require_none_lost(&self, checkpoint: &IngestCheckpoint) -> Result<(), Fault> {
+        let known = &checkpoint.known_filters;
+        match known.iter().find(|name| !self.ever_installed.contains(*name)) {
+            Some(name) => Err(Fault::new(
+                Code::PluginUnavailable,
+                format!(
+                    "the store has lost the installation of the filter `{name}`; bring `plugins/` back, or install the \
+                     filter again. To go on without it, install it and then remove it"
+                ),
+            )),
+            None if was_filtered(checkpoint) => self.require_catalogue(),
+            None => Ok(()),
+        }
+    }
+
+    /// Fails unless the catalogue has a record of some filter. It applies when any content is known to have been filtered.
+    pub(crate) fn require_catalogue(&self) -> Result<(), Fault> {
+        if !self.ever_installed.is_empty() {
             return Ok(());
         }
         let message = "the store has lost `plugins/`; bring it back, or install the filters again. To go on without \
@@ -56,9 +73,16 @@ impl Filter {
     }
 }
 
+/// Whether a repository's content went through installed filters. Filters that an author only tries out are ignored.
+pub(crate) fn was_filtered(checkpoint: &IngestCheckpoint) -> bool {
+    let pending = checkpoint.pending.iter().map(|pending| pending.limits);
+    let mut limits = pending.chain([checkpoint.limits]).flatten();
+    limits.any(|limits| limits.filters != 0 && limits.filters.is_multiple_of(2))
+}
+
 impl PartialEq for Filter {
     fn eq(&self, other: &Self) -> bool {
-        (self.stamp(), self.was_installed) == (other.stamp(), other.was_installed)
+        (self.stamp(), &self.ever_installed) == (other.stamp(), &other.ever_installed)
     }
 }
 
@@ -67,5 +91,22 @@ impl Eq for Filter {}
 impl fmt::Debug for Filter {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Filter({:x})", self.stamp())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn catalogue_that_lacks_one_of_two_filters_is_refused() {
+        let checkpoint =
+            IngestCheckpoint { known_filters: vec!["a".into(), "b".into()], ..Default::default() };
+        let check = |names: &[&str]| {
+            let ever_installed = Arc::new(names.iter().map(|name| (*name).to_owned()).collect());
+            Filter { plugins: None, ever_installed }.require_none_lost(&checkpoint)
+        };
+        assert!(check(&["a"]).unwrap_err().message.contains("`b`"));
+        assert_eq!(check(&["a", "b", "c"]), Ok(()));
     }
 }

@@ -26,6 +26,7 @@ mod published_offsets;
 mod registration;
 mod scheduler;
 mod service;
+pub mod sharing;
 pub mod snapshot;
 pub mod source;
 mod sync;

@@ -61,6 +61,11 @@ impl From<&IngestCheckpoint> for Orphan {
 pub trait Claim: Send + Sync {
     /// True once the claim counts as lost.
     fn is_lost(&self) -> bool;
+
+    /// True if another process has asked to take the repository over.
+    fn is_requested(&self) -> bool {
+        false
+    }
 }
 
 /// Whether this process still holds its claim on a repository.
@@ -115,6 +120,16 @@ pub trait Records: Send + Sync + 'static {
     /// the stream takes them.
     fn published_offsets(&self) -> Option<watch::Receiver<PublishedOffsets>> {
         None
+    }
+
+    /// Whether the content of any repository went through installed filters.
+    async fn has_filtered_any(&self) -> Result<bool, IngestError> {
+        Ok(false)
+    }
+
+    /// Asks the process that holds a repository to check it now. `cause` is a `traceparent`.
+    async fn forward_check(&self, _name: &str, _cause: Option<String>) -> Result<(), IngestError> {
+        Ok(())
     }
 
     /// Name of this process among all that work on the same repositories.

@@ -189,6 +189,7 @@ impl Progress {
             },
             failure,
             version,
+            failing_since_ms: 0, // the service knows the earlier attempts
         };
         self.shown.send_replace(now.clone());
         now

@@ -19,6 +19,8 @@ pub struct NewRepository {
     pub facts: PartialFacts,
     /// A file declares it.
     pub declared: bool,
+    /// The operator confirms that the source has lost nearly all its files on purpose.
+    pub allow_removals: bool,
     /// Globs of which its name has to match one; empty for no such limit.
     pub within: Vec<String>,
 }
@@ -46,6 +48,15 @@ pub trait Admin: Send + Sync + 'static {
 
     /// Requests the removal of a repository. `AX-A002` when there is none of that name.
     async fn remove(&self, name: &RepoName) -> Result<Registration, Fault>;
+
+    /// Requests the removal of a repository that is only in the index, where it is `spread` over so many shards.
+    async fn remove_unregistered(
+        &self,
+        name: &RepoName,
+        _spread: u32,
+    ) -> Result<Registration, Fault> {
+        self.remove(name).await
+    }
 
     /// Moves a change from quarantine back to the stream. The returned token names its new position.
     async fn replay(

@@ -64,6 +64,8 @@ pub struct QueryConfig {
     /// Answers say that a shard may lack changes once the store has been away, or its indexer has stood still, for
     /// this long. Shorter faults are made up for by the next refresh.
     pub stale_after: Duration,
+    /// How long ingest may be down or failing before responses report it. `None` if the node runs without ingest.
+    pub ingest_grace: Option<Duration>,
     /// Close a shard that is not placed here after it was not requested for this long.
     pub idle: Duration,
     /// Bounds of a request.
@@ -121,6 +123,7 @@ impl QueryConfig {
             scrub: ScrubRules::default(),
             poll: Duration::from_secs(5),
             stale_after: Duration::from_secs(15),
+            ingest_grace: None,
             idle: Duration::from_secs(600),
             limits: RequestLimits::default(),
             max_searches: cores * 2,

@@ -80,8 +80,18 @@ impl Servings {
     /// Those of which the shards that are placed here have been loaded.
     pub fn loaded(&self) -> Vec<u32> {
         let open = self.0.load();
-        let warm = open.all.iter().filter(|it| it.readiness.why_cold().is_none());
+        let warm = open.all.iter().filter(|it| it.readiness.is_loaded());
         warm.map(|it| it.root.sharding().generation.0).collect()
+    }
+
+    /// Why this node cannot load one of its shards. Empty if it can load all of them.
+    pub fn load_failure(&self) -> String {
+        let open = self.0.load();
+        let mut faults = open.all.iter().flat_map(|serving| serving.shards.load_faults());
+        // The message is left out, because it names a temporary file, and each change is a write to coordination.
+        faults.next().map_or_else(String::new, |(shard, fault)| {
+            format!("{}: shard {shard} cannot be loaded. {}", fault.code, fault.code.meaning())
+        })
     }
 
     /// The routes of the generation that a request names, or of the one that is served.

@@ -21,6 +21,7 @@ mod quarantine;
 pub mod readiness;
 mod serving;
 mod status;
+mod unregistered;
 
 pub use admin::{Admin, AskedRebuild, NewRepository};
 pub use ax_query_node_search::{

@@ -48,6 +48,7 @@ pub(crate) fn member_of(
         draining: false,
         level: ax_cluster::LEVEL,
         generations: Vec::new(),
+        failure: String::new(),
     }
 }
 
@@ -96,7 +97,12 @@ async fn stay(mut membership: Membership, servings: &Servings, leaving: &Cancell
 }
 
 fn as_of_now(member: &Member, servings: &Servings, leaving: &CancellationToken) -> Member {
-    Member { draining: leaving.is_cancelled(), generations: servings.loaded(), ..member.clone() }
+    Member {
+        draining: leaving.is_cancelled(),
+        generations: servings.loaded(),
+        failure: servings.load_failure(),
+        ..member.clone()
+    }
 }
 
 /// Updates the peers when members change. While coordination is unavailable, the last known ones stay.

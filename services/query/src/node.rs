@@ -164,6 +164,9 @@ impl QueryNode {
         let (generations, leaving) =
             (generations::watch(&config, &deps).await, CancellationToken::new());
         let view = cluster.as_ref().map(ClusterView::follow);
+        if let Some((view, grace)) = view.clone().zip(config.ingest_grace) {
+            background.spawn(ax_query_node_search::source_freshness::follow(view, grace));
+        }
         let gate = Gate::new(&config.access, deps.admin_token.clone(), view.as_ref())
             .map_err(StartError::Setting)?;
         background.spawn(gate.clone().follow_accounts());

@@ -145,8 +145,12 @@ impl Shared {
         let generation = root.sharding().generation;
         let members = cluster.as_ref().map(|view| view.members.clone()).filter(|_| !local_only);
         let rules = RefreshRules { generation, poll, stale_after, idle };
-        let refresher = ShardRefresher::new(shards.clone(), peers.clone(), cluster, rules);
         let mut tasks = JoinSet::new();
+        if let Some(view) = cluster.clone().filter(|_| self.config.ingest_grace.is_some()) {
+            let root = root.with_sight(crate::root::Sight::everything());
+            tasks.spawn(crate::unregistered::watch(root, view));
+        }
+        let refresher = ShardRefresher::new(shards.clone(), peers.clone(), cluster, rules);
         tasks.spawn(scrub::run(shards.clone(), self.config.scrub));
         let placed = members.map(|members| {
             let placed = peers.changes();

@@ -59,6 +59,8 @@ pub struct StatusBody {
     num_quarantined: usize,
     /// Shards whose quarantine could not be listed.
     quarantine_unknown: Vec<u32>,
+    /// Repositories that are in the index but are not registered, so they are never updated.
+    unregistered: Vec<String>,
 }
 
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -164,6 +166,8 @@ struct MemberBody {
     draining: bool,
     /// What its release can do; see docs/upgrade.md.
     level: u32,
+    /// Why a query node cannot load one of its shards. Empty if it can load all of them.
+    failure: String,
 }
 
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -174,6 +178,8 @@ struct ShardStatusBody {
     term: u64,
     published: Option<PublishedBody>,
     here: Option<HereBody>,
+    /// Why this node cannot load the shard's newest version. Empty if it can.
+    load_failure: String,
     replicas: Vec<String>,
 }
 
@@ -273,6 +279,11 @@ impl Status {
             quarantined: changes.iter().map(QuarantinedBody::from).collect(),
             num_quarantined: total,
             quarantine_unknown: unknown,
+            unregistered: self
+                .cluster
+                .iter()
+                .flat_map(|view| view.sources.unregistered())
+                .collect(),
         }
     }
 
@@ -301,6 +312,7 @@ impl Status {
             weight: member.weight,
             draining: member.draining,
             level: member.level,
+            failure: member.failure.clone(),
         };
         rows.values().map(member).collect()
     }
@@ -327,6 +339,11 @@ impl Status {
                 rebuild: hint.rebuild.map(RebuildBody::from),
             }),
             here: self.here(shard),
+            load_failure: self
+                .shards
+                .load_fault(shard)
+                .map(|it| it.to_string())
+                .unwrap_or_default(),
             replicas: self.peers.candidates(shard).into_iter().map(|peer| peer.id).collect(),
         }
     }

@@ -215,11 +215,11 @@ fn documents_of(answer: &Value) -> anyhow::Result<Documents> {
 }
 
 /// Whether all that the answer lacks are changes that cannot be read, since the stream is away. Answers say so after
-/// 15 s, and on a busy machine Kafka takes longer to start again.
+/// 15 s, and on a busy machine Kafka takes longer to start again. The same applies to ingest, after 30 s.
 pub(crate) fn stream_is_away(summary: &Value) -> bool {
     let says_so = |missing: &Value| {
         let reason = missing["reason"].as_str().unwrap_or_default();
-        missing["code"] == "AX-S010" && reason.contains("AX-C003")
+        missing["code"] == "AX-S010" && reason.contains("AX-C003") || missing["code"] == "AX-R009"
     };
     summary["missing"].as_array().is_some_and(|all| !all.is_empty() && all.iter().all(says_so))
 }

@@ -162,7 +162,8 @@ async fn request_rebuild(shard: ShardId) -> Result<()> {
     let head = operator().store().shard(Generation::FIRST, shard).head().await?;
     let number = head.map_or(0, |head| head.manifest.last_rebuild().0) + 1;
     trace::note(format_args!("OPERATOR requests rebuild {number} of shard {shard}"));
-    let request = RebuildRequest { shard: shard.0, number, at_ms: ax_model::now_ms() };
+    let request =
+        RebuildRequest { shard: shard.0, number, at_ms: ax_model::now_ms(), reason: String::new() };
     operator().cluster().put(&request, Expect::Any, None).await?;
     Ok(())
 }

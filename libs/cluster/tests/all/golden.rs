@@ -56,6 +56,7 @@ fn a_registration() {
     check(
         include_bytes!("../../testdata/registration-v1.pb"),
         Registration {
+            removals_allowed_at_ms: 0,
             in_doubt: false,
             name: "acme/api".into(),
             source: "https://github.com/acme/api.git".into(),
@@ -77,7 +78,7 @@ fn a_registration() {
 fn a_request_for_a_rebuild() {
     check(
         include_bytes!("../../testdata/rebuild-request-v1.pb"),
-        RebuildRequest { shard: 7, number: 2, at_ms: 1_700_000_000_000 },
+        RebuildRequest { shard: 7, number: 2, at_ms: 1_700_000_000_000, ..Default::default() },
     );
 }
 

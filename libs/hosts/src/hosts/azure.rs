@@ -5,7 +5,7 @@ use super::{FirstPage, Host, Page, Repository, Scope, basic, escape, escape_path
 use crate::Settings;
 use ax_model::PartialFacts;
 use reqwest::Url;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 pub(super) struct Azure;
 
@@ -33,6 +33,16 @@ impl Host for Azure {
     fn listings(&self, _: &Settings, scope: &Scope) -> Vec<FirstPage> {
         let of = |owner| format!("{}/_apis/git/repositories?api-version=6.0", escape_path(owner));
         Vec::from_iter(scope.owner().map(of).map(FirstPage::Exact))
+    }
+
+    fn repository_path(&self, path: &str) -> Option<String> {
+        let (project, name) = path.rsplit_once('/')?;
+        let (project, name) = (escape_path(project), escape(name));
+        Some(format!("{project}/_apis/git/repositories/{name}?api-version=6.0"))
+    }
+
+    fn as_page(&self, repository: Value) -> Value {
+        json!({"value": [repository]})
     }
 
     fn page(&self, scope: &Scope, _: &Url, body: &Value) -> Option<Page> {

@@ -1,6 +1,8 @@
 //! Bitbucket Cloud. With `user`, an email address, the token is an API token; without, an access token of a workspace.
 
-use super::{FirstPage, Hook, Host, Page, Repository, Scope, WebhookGuide, basic, escape, text};
+use super::{
+    FirstPage, Hook, Host, Page, Repository, Scope, WebhookGuide, basic, escape, escape_path, text,
+};
 use crate::Settings;
 use ax_model::PartialFacts;
 use reqwest::{Method, Url};
@@ -36,6 +38,14 @@ impl Host for Bitbucket {
         let of =
             |workspace| FirstPage::Exact(format!("repositories/{}?pagelen=100", escape(workspace)));
         Vec::from_iter(scope.owner().map(of))
+    }
+
+    fn repository_path(&self, path: &str) -> Option<String> {
+        Some(format!("repositories/{}", escape_path(path)))
+    }
+
+    fn as_page(&self, repository: Value) -> Value {
+        json!({"values": [repository]})
     }
 
     fn page(&self, _: &Scope, _: &Url, body: &Value) -> Option<Page> {

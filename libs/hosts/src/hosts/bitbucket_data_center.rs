@@ -7,7 +7,7 @@ use super::{
 use crate::Settings;
 use ax_model::PartialFacts;
 use reqwest::Url;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 pub(super) struct DataCenter;
 
@@ -30,6 +30,15 @@ impl Host for DataCenter {
             Scope::User(user) => format!("projects/~{}/repos?limit=100", escape(user)),
             Scope::All => "repos?archived=ALL&limit=100".to_owned(),
         })]
+    }
+
+    fn repository_path(&self, path: &str) -> Option<String> {
+        let (project, slug) = path.split_once('/')?;
+        Some(format!("projects/{}/repos/{}", escape(project), escape(slug)))
+    }
+
+    fn as_page(&self, repository: Value) -> Value {
+        json!({"values": [repository], "isLastPage": true})
     }
 
     fn page(&self, _: &Scope, url: &Url, body: &Value) -> Option<Page> {

@@ -1,6 +1,9 @@
 //! Gitea and Forgejo. Their pages may be shorter than asked for, so that only `Link` tells the end.
 
-use super::{AccountApi, FirstPage, Hook, Host, Page, Scope, WebhookGuide, escape, github, stars};
+use super::{
+    AccountApi, FirstPage, Hook, Host, Page, Scope, WebhookGuide, escape, escape_path, github,
+    stars,
+};
 use crate::Settings;
 use reqwest::{Method, Url};
 use serde_json::{Value, json};
@@ -33,6 +36,10 @@ impl Host for Gitea {
             Scope::All => "user".to_owned(),
         };
         vec![FirstPage::Exact(format!("{owner}/repos?limit=50"))]
+    }
+
+    fn repository_path(&self, path: &str) -> Option<String> {
+        Some(format!("repos/{}", escape_path(path)))
     }
 
     fn page(&self, _: &Scope, _: &Url, body: &Value) -> Option<Page> {

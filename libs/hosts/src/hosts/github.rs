@@ -3,7 +3,8 @@
 use super::{
     AccountApi,
     FirstPage::{self, Exact, Wider},
-    Hook, Host, Page, Repository, Scope, WebhookGuide, escape, id_of, stars, text, texts,
+    Hook, Host, Page, Repository, Scope, WebhookGuide, escape, escape_path, id_of, stars, text,
+    texts,
 };
 use crate::Settings;
 use ax_model::PartialFacts;
@@ -46,6 +47,10 @@ impl Host for GitHub {
             }
             Scope::All => vec![of_token],
         }
+    }
+
+    fn repository_path(&self, path: &str) -> Option<String> {
+        Some(format!("repos/{}", escape_path(path)))
     }
 
     fn page(&self, _: &Scope, _: &Url, body: &Value) -> Option<Page> {

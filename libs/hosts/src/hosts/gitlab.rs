@@ -39,6 +39,10 @@ impl Host for GitLab {
         ))]
     }
 
+    fn repository_path(&self, path: &str) -> Option<String> {
+        Some(format!("projects/{}", escape(path)))
+    }
+
     fn page(&self, _: &Scope, _: &Url, body: &Value) -> Option<Page> {
         Page::of(body, |project| {
             Some(Repository {

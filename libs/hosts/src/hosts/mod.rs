@@ -74,6 +74,16 @@ pub(crate) trait Host: Sync {
     /// Reads the answer to `url`; `None` when any of it is not as expected.
     fn page(&self, scope: &Scope, url: &Url, body: &Value) -> Option<Page>;
 
+    /// The address of a single repository, below the API. `None` if the host has no ids to look up.
+    fn repository_path(&self, _path: &str) -> Option<String> {
+        None
+    }
+
+    /// Wraps the response for a single repository so that [`Self::page`] can parse it.
+    fn as_page(&self, repository: Value) -> Value {
+        Value::Array(vec![repository])
+    }
+
     /// A path below the API that answers without a token, with a text of that name. If it does not, the host shows
     /// nothing to strangers, whatever its listings call public.
     fn open_path(&self) -> Option<&'static str> {

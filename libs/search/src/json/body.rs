@@ -83,6 +83,9 @@ pub struct SummaryBody {
     pub partial: bool,
     /// What, and why.
     pub missing: Vec<MissingBody>,
+    /// Repositories whose recent pushes may be missing, and since when. At most ten.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub stale: Vec<StaleBody>,
     /// The one manifest version of each shard.
     pub shards: Vec<ShardBody>,
     /// Microseconds at the root.
@@ -135,6 +138,17 @@ pub struct MissingBody {
     pub code: String,
     /// Why.
     pub reason: String,
+}
+
+/// A repository whose recent pushes may be missing from the index.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct StaleBody {
+    /// The repository. Empty if all repositories are affected.
+    pub repo: String,
+    /// Stable code of the cause. Empty while ingest is trying again.
+    pub code: String,
+    /// When the cause was first observed, in milliseconds since 1970.
+    pub since_ms: i64,
 }
 
 /// Where a shard's answer came from.
@@ -214,6 +228,7 @@ impl From<pb::Summary> for SummaryBody {
             more: summary.more,
             partial: summary.partial,
             missing: summary.missing.into_iter().map(MissingBody::from).collect(),
+            stale: summary.stale.into_iter().map(StaleBody::from).collect(),
             shards: summary.shards.into_iter().map(ShardBody::from).collect(),
             elapsed_us: summary.elapsed_us,
             request_id: summary.request_id,
@@ -230,6 +245,12 @@ impl From<pb::Summary> for SummaryBody {
 impl From<pb::Advice> for AdviceBody {
     fn from(advice: pb::Advice) -> Self {
         Self { text: advice.text, query: advice.query }
+    }
+}
+
+impl From<pb::StaleSource> for StaleBody {
+    fn from(source: pb::StaleSource) -> Self {
+        Self { repo: source.repo, code: source.code, since_ms: source.since_ms }
     }
 }
 

@@ -3,18 +3,54 @@
 use super::unordered::first_done;
 use crate::{
     grpc_error::LeafError,
-    peers::{Peer, Peers},
+    peers::{Peer, Peers, ShardReply},
 };
 use ax_model::{Code, Fault};
+use ax_proto::search::{FileResponse, ListResponse, NavigateResponse, ShardAnswer};
 use futures::future::BoxFuture;
 use std::time::Duration;
+use tokio::time::{Instant, sleep_until};
+
+/// How long to wait for a current replica when an outdated one has already responded.
+const CURRENT_WITHIN: Duration = Duration::from_millis(500);
+
+/// A response of one replica.
+pub(super) trait Reply: 'static {
+    /// The version of the shard that it came from.
+    fn origin(&self) -> Option<&ShardAnswer>;
+
+    /// Whether the replica lacks changes that other replicas may have, because its disk is full.
+    fn is_behind(&self) -> bool {
+        let stale = self.origin().and_then(|origin| origin.stale.as_ref());
+        stale.is_some_and(|stale| stale.code == Code::StoreFull.as_str())
+    }
+}
+
+impl Reply for ShardReply {
+    fn origin(&self) -> Option<&ShardAnswer> {
+        self.summary.answer.as_ref()
+    }
+}
+
+macro_rules! replies {
+    ($($response:ty),+) => {$(
+        impl Reply for $response {
+            fn origin(&self) -> Option<&ShardAnswer> {
+                self.answer.as_ref()
+            }
+        }
+    )+};
+}
+
+replies!(FileResponse, ListResponse, NavigateResponse);
 
 /// Calls the first of `candidates`, and the next one at once when it fails. When no answer has come after
 /// `hedge`, the next one is called beside it, then after twice that time, and so on. The first answer wins;
-/// the other calls are dropped, which cancels them. A fault of the request itself is returned at once.
-pub(super) async fn first_answer<T: 'static>(
+/// the other calls are dropped, which cancels them. A fault of the request itself is returned at once. The
+/// response of a replica that is behind is only used if no other replica has a better one in time.
+pub(super) async fn first_answer<T: Reply>(
     peers: &Peers,
-    candidates: Vec<Peer>,
+    (candidates, deadline): (Vec<Peer>, Instant),
     hedge: impl FnOnce() -> Duration,
     call: impl Fn(Peer) -> BoxFuture<'static, Result<T, LeafError>>,
 ) -> Result<T, Fault> {
@@ -23,11 +59,20 @@ pub(super) async fn first_answer<T: 'static>(
     let mut calls = Vec::new();
     let mut next_hedge = if hedged.waiting.len() > 1 { hedge() } else { Duration::ZERO };
     let mut last = Fault::new(Code::ShardUnavailable, "there is no node to ask");
+    let (mut outdated, mut give_up_at) = (None, deadline);
     calls.extend(hedged.next());
     loop {
         tokio::select! {
+            biased;
             done = first_done(&mut calls) => match done {
-                None => return Err(last),
+                None => return outdated.ok_or(last),
+                Some((peer, Ok(answer))) if answer.is_behind() => {
+                    hedged.running.retain(|running| *running != peer);
+                    let left = deadline.saturating_duration_since(Instant::now());
+                    give_up_at = give_up_at.min(Instant::now() + CURRENT_WITHIN.min(left / 2));
+                    outdated.get_or_insert(answer);
+                    calls.extend(hedged.next());
+                }
                 Some((peer, Ok(answer))) => {
                     hedged.won(&peer);
                     return Ok(answer);
@@ -39,6 +84,7 @@ pub(super) async fn first_answer<T: 'static>(
                     calls.extend(hedged.next());
                 }
             },
+            () = async { sleep_until(give_up_at).await }, if outdated.is_some() => return outdated.ok_or(last),
             () = tokio::time::sleep(next_hedge), if hedged.has_more() => {
                 metrics::counter!("ax_query_hedges_total").increment(1);
                 next_hedge *= 2;
@@ -96,6 +142,21 @@ mod tests {
     use crate::placement::PlacementRules;
     use std::sync::{Arc, Mutex};
 
+    /// A node's response is its name. Nodes whose name starts with `full` are behind.
+    impl Reply for String {
+        fn origin(&self) -> Option<&ShardAnswer> {
+            None
+        }
+
+        fn is_behind(&self) -> bool {
+            self.starts_with("full")
+        }
+    }
+
+    fn never() -> Instant {
+        Instant::now() + Duration::from_millis(NEVER)
+    }
+
     const HEDGE: Duration = Duration::from_millis(50);
 
     fn peer(id: &str) -> Peer {
@@ -130,7 +191,7 @@ mod tests {
         let peers = peers();
         let answer = first_answer(
             &peers,
-            candidates,
+            (candidates, never()),
             || hedge,
             move |peer| {
                 log.lock().unwrap().push(peer.id.clone());
@@ -162,6 +223,16 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn replica_that_is_behind_is_the_last_resort() {
+        let (answer, _) = run(&[("full", 0, true), ("b", 10, true)]).await;
+        assert_eq!(answer.unwrap(), "b");
+        let (answer, _) = run(&[("full", 0, true), ("b", 0, false)]).await;
+        assert_eq!(answer.unwrap(), "full");
+        let (answer, _) = run(&[("full", 0, true), ("b", NEVER, true)]).await;
+        assert_eq!(answer.unwrap(), "full");
+    }
+
+    #[tokio::test]
     async fn a_slow_one_is_hedged() {
         let (answer, _) = run(&[("a", NEVER, true), ("b", 10, true)]).await;
         assert_eq!(answer.unwrap(), "b");
@@ -182,9 +253,9 @@ mod tests {
 
     #[tokio::test]
     async fn a_fault_of_the_request_is_not_retried() {
-        let answer: Result<(), _> = first_answer(
+        let answer: Result<String, _> = first_answer(
             &peers(),
-            vec![peer("a"), peer("b")],
+            (vec![peer("a"), peer("b")], never()),
             || HEDGE,
             |peer| {
                 assert_eq!(peer.id, "a");

@@ -15,6 +15,7 @@ mod place;
 mod plugins;
 mod request;
 mod sight;
+mod stale;
 mod stream;
 mod unordered;
 
@@ -26,6 +27,7 @@ pub use navigate::{NameSearch, NavigateAnswer, NavigateOptions};
 pub use place::is_same_file;
 pub use request::{request_id, within};
 pub use sight::Sight;
+pub use stale::describe_stale;
 pub use stream::EventStream;
 
 use crate::{
@@ -197,6 +199,7 @@ impl Root {
         if resolved.query.shape.select == ax_query::Select::Repo {
             checked::check_groups(&self.sight.readable, &summary)?;
         }
+        self.add_stale_sources(&mut summary, Some(&resolved.query));
         let elapsed = resolved.started.elapsed().as_micros();
         summary.elapsed_us = u64::try_from(elapsed).unwrap_or(u64::MAX);
         Ok(summary)
@@ -346,7 +349,7 @@ impl Root {
     }
 
     /// Makes one call to the candidates of `shard`, until `deadline`.
-    async fn ask<T: 'static>(
+    async fn ask<T: hedged_call::Reply>(
         &self,
         shard: ShardId,
         deadline: Instant,
@@ -354,7 +357,8 @@ impl Root {
     ) -> Result<T, Fault> {
         let peers = &*self.inner.peers;
         let hedge = || self.inner.times.lock().delay(self.inner.hedge);
-        let answer = hedged_call::first_answer(peers, peers.candidates(shard), hedge, |peer| {
+        let candidates = (peers.candidates(shard), deadline.into());
+        let answer = hedged_call::first_answer(peers, candidates, hedge, |peer| {
             call(self.leaves_of(&peer), peer)
         });
         match tokio::time::timeout_at(deadline.into(), answer).await {

@@ -177,7 +177,7 @@ impl Root {
             ResolvedOptions { query: Some(query.clone()), ..self.resolve_options(options)? };
         let mut answer = self.find_symbols(question, &Origin::default(), resolved).await?;
         if answer.found.is_empty() && options.offset == 0 && !answer.summary.partial {
-            answer.summary.advice = self.advise_names(&text).await;
+            answer.summary.advice.splice(..0, self.advise_names(&text).await);
             let imports = self.about_imports(&query, &answer.summary.version).await;
             answer.summary.advice.splice(..0, imports);
         }
@@ -268,6 +268,7 @@ impl Root {
             found.extend(result);
         }
         let mut summary = builder.finish(usize::MAX)?;
+        self.add_stale_sources(&mut summary, resolved.query.as_deref());
         let elapsed = resolved.started.elapsed();
         summary.elapsed_us = u64::try_from(elapsed.as_micros()).unwrap_or(u64::MAX);
         metrics::histogram!("ax_query_root_navigate_seconds").record(elapsed);

@@ -8,7 +8,7 @@ use super::Root;
 use crate::seal::Sealer;
 use ax_access::Readable;
 use ax_model::{Code, Fault, Generation, Offset, ShardId, VersionToken};
-use ax_proto::search::{ShardAnswer, Summary};
+use ax_proto::search::{Advice, ShardAnswer, Summary};
 use std::sync::Arc;
 
 /// What an encrypted token begins with.
@@ -107,6 +107,8 @@ impl Root {
     /// The summary as the caller gets it.
     pub(super) fn shown(&self, mut summary: Summary) -> Summary {
         summary.version = self.shown_token(&summary.version);
+        let text = super::describe_stale(&summary.stale);
+        summary.advice.extend(text.map(|text| Advice { text, query: String::new() }));
         summary.shards.iter_mut().for_each(|answer| self.conceal(answer));
         summary
     }

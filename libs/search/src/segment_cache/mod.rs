@@ -54,7 +54,10 @@ impl CacheError {
         match self {
             Self::Store(error) => error.code(),
             Self::Engine(error) => error.code(),
-            Self::Disk { .. } => Code::Internal,
+            Self::Disk { source, .. } => match source.kind() {
+                io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => Code::StoreFull,
+                _ => Code::Internal,
+            },
             Self::Panicked(fault) => fault.code,
         }
     }

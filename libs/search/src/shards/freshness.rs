@@ -3,6 +3,7 @@
 //! | known of the shard                                            | answers say so        |
 //! |---------------------------------------------------------------|-----------------------|
 //! | its change stream was created again, and it waits for that    | at once               |
+//! | this node cannot load newer changes: a full disk, or damage   | at once               |
 //! | its indexer has reported a failure for some time              | after [`RefreshRules::stale_after`] |
 //! | its indexer has ended, and no other has taken it over         | the same              |
 //! | the object store has not confirmed its version for some time  | after that and two polls |
@@ -11,7 +12,7 @@
 
 use super::RefreshRules;
 use ax_cluster::Published;
-use ax_model::{Code, Offset};
+use ax_model::{Code, Fault, Offset};
 use parking_lot::Mutex;
 use std::time::{Duration, Instant};
 
@@ -30,6 +31,10 @@ struct State {
     failure: Option<Failure>,
     /// Since when no living indexer has the shard.
     abandoned_at: Option<Instant>,
+    /// A fault that does not pass by itself, and that keeps this node from loading the newest version.
+    load_fault: Option<Fault>,
+    /// The view has all changes in spite of `load_fault`, because the newest version only merged segments.
+    has_all_changes: bool,
 }
 
 /// What the shard's indexer reports.
@@ -58,6 +63,17 @@ impl Freshness {
         }
     }
 
+    /// Records the result of a refresh.
+    pub fn update_load_fault(&self, fault: Option<Fault>, has_all_changes: bool) {
+        let mut state = self.0.lock();
+        (state.load_fault, state.has_all_changes) = (fault, has_all_changes);
+    }
+
+    /// The fault that keeps this node from loading the newest version, if there is one.
+    pub fn load_fault(&self) -> Option<Fault> {
+        self.0.lock().load_fault.clone()
+    }
+
     /// Takes the failure, or its end, from the indexer's hint.
     pub fn update(&self, hint: &Published) {
         let mut state = self.0.lock();
@@ -81,6 +97,9 @@ impl Freshness {
 
     fn why_stale_at(&self, position: Offset, now: Instant) -> Option<(Code, String)> {
         let state = self.0.lock();
+        if let Some(fault) = state.load_fault.as_ref().filter(|_| !state.has_all_changes) {
+            return Some((fault.code, format!("it cannot be updated: {}", fault.message)));
+        }
         if let Some(Failure { since, text, position: at }) = &state.failure
             && position <= *at
         {
@@ -88,6 +107,11 @@ impl Freshness {
                 let reason =
                     "its change stream was created again, and it will be rebuilt from that";
                 return Some((Code::ShardRebuilding, reason.to_owned()));
+            }
+            if text.starts_with(Code::StoreRolledBack.as_str()) {
+                let reason =
+                    "the object store has lost its newest versions, and it will be rebuilt";
+                return Some((Code::StoreRolledBack, reason.to_owned()));
             }
             if now.duration_since(*since) > state.stale_after {
                 return Some((Code::ShardStalled, format!("its indexer stands still ({text})")));

@@ -1,23 +1,27 @@
 //! Opens the shards on this node for searching, each as its newest known manifest describes it.
 
+mod error;
 mod freshness;
 mod local_manifests;
 mod open_spans;
 mod refresh;
+mod rollback;
 mod view;
 
+pub use error::ShardError;
 pub use refresh::{RefreshRules, ShardRefresher};
 pub use view::{ShardView, ViewId};
 
 use crate::segment_cache::{CacheError, OpenSegment, SegmentCache};
 use arc_swap::ArcSwapOption;
 use ax_cluster::Published;
-use ax_model::{Code, Fault, Generation, ManifestVersion, Offset, ShardId};
+use ax_model::{Fault, Generation, ManifestVersion, Offset, ShardId};
 use ax_store::{Link, ShardStore, Store, StoreError};
 use ax_telemetry::{Panicked, blocking};
 use freshness::Freshness;
 use futures::{FutureExt, StreamExt, TryStreamExt, stream};
 use local_manifests::LocalManifests;
+use rollback::RollbackDetector;
 use std::{
     path::PathBuf,
     sync::Arc,
@@ -39,79 +43,6 @@ const RETRY_AFTER: Duration = Duration::from_secs(1);
 /// store takes, shorter than a query waits.
 const STORE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Why a shard cannot be searched here.
-#[derive(Debug, thiserror::Error)]
-pub enum ShardError {
-    /// There is no such shard.
-    #[error("there is no shard {0}")]
-    NoSuchShard(ShardId),
-    /// Its manifest cannot be read.
-    #[error(transparent)]
-    Store(#[from] StoreError),
-    /// One of its segments cannot be opened.
-    #[error(transparent)]
-    Cache(#[from] CacheError),
-    /// Its segments do not fit together.
-    #[error(transparent)]
-    Engine(#[from] ax_engine::EngineError),
-    /// The requested position was not reached in time.
-    #[error("shard {shard} is at position {position}; {wanted} was not reached in time")]
-    Behind {
-        /// The shard.
-        shard: ShardId,
-        /// Where it is.
-        position: Offset,
-        /// The requested position.
-        wanted: Offset,
-    },
-    /// Opening it failed a moment ago, and is not tried again for each query.
-    #[error("{0}")]
-    FailedLately(Fault),
-    /// The store returns an older manifest than it did before.
-    #[error("shard {shard} was at version {shown} and the store now says {found}")]
-    Backwards {
-        /// The shard.
-        shard: ShardId,
-        /// The newest version that was open here.
-        shown: ManifestVersion,
-        /// The version that the store returns.
-        found: ManifestVersion,
-    },
-}
-
-impl ShardError {
-    /// The stable code.
-    pub fn code(&self) -> Code {
-        match self {
-            Self::NoSuchShard(_) => Code::BadRequest,
-            Self::Store(error) => error.code(),
-            Self::Cache(error) => error.code(),
-            Self::Engine(error) => error.code(),
-            Self::Behind { .. } => Code::WaitTimedOut,
-            Self::FailedLately(fault) => fault.code,
-            Self::Backwards { .. } => Code::ManifestCorrupt,
-        }
-    }
-
-    /// True when the store is unavailable, or its data is damaged. False when the store refuses this node: a
-    /// node with wrong credentials must not seem healthy.
-    fn is_of_store(&self) -> bool {
-        let (Self::Store(error) | Self::Cache(CacheError::Store(error))) = self else {
-            return false;
-        };
-        !matches!(error, StoreError::Refused { .. } | StoreError::Config { .. })
-    }
-}
-
-impl From<ShardError> for Fault {
-    fn from(error: ShardError) -> Self {
-        match error {
-            ShardError::FailedLately(fault) => fault,
-            error => Self::new(error.code(), error.to_string()),
-        }
-    }
-}
-
 /// All shards of a generation. Each is opened when it is first requested.
 pub struct Shards {
     slots: Vec<Slot>,
@@ -132,6 +63,7 @@ struct Slot {
     /// When it was last requested, in milliseconds after the start.
     asked_at: AtomicU64,
     freshness: Arc<Freshness>,
+    rollback: RollbackDetector,
 }
 
 impl Shards {
@@ -227,7 +159,17 @@ impl Shards {
         slot: &Slot,
         failure: &mut Option<(Instant, Fault)>,
     ) -> Result<Arc<ShardView>, ShardError> {
-        let result = match self.read_and_show(slot).await {
+        let mut has_all_changes = false;
+        let result = self.read_and_show(slot, &mut has_all_changes).await;
+        match &result {
+            Ok(_) => slot.freshness.update_load_fault(None, true),
+            Err(error) if error.is_lasting() => {
+                let fault = Fault::new(error.code(), error.to_string());
+                slot.freshness.update_load_fault(Some(fault), has_all_changes);
+            }
+            Err(_) => {}
+        }
+        let result = match result {
             Err(error) if error.is_of_store() && slot.view.load().is_none() => {
                 self.open_from_disk(slot, &error).await.ok_or(error)
             }
@@ -240,11 +182,17 @@ impl Shards {
         result
     }
 
-    async fn read_and_show(&self, slot: &Slot) -> Result<Arc<ShardView>, ShardError> {
+    async fn read_and_show(
+        &self,
+        slot: &Slot,
+        has_all_changes: &mut bool,
+    ) -> Result<Arc<ShardView>, ShardError> {
         for round in 1.. {
-            let head = self.head(slot).await?;
-            let current = slot.view.load_full();
-            if current.as_ref().is_some_and(|view| view.has_all_of(head.as_deref())) {
+            let (head, is_replaced) = self.checked_head(slot).await?;
+            let current = slot.view.load_full().filter(|_| !is_replaced);
+            *has_all_changes =
+                current.as_ref().is_some_and(|view| view.has_all_of(head.as_deref()));
+            if *has_all_changes {
                 slot.freshness.confirm(); // a newer version may still have to be fetched, but it has no other documents
             }
             if let Some(view) = current.as_ref().filter(|view| view.is_at_least(head.as_deref())) {
@@ -252,7 +200,11 @@ impl Shards {
             }
             match self.open(slot, head, current.as_deref()).await {
                 Ok(view) => {
+                    if is_replaced {
+                        slot.shown.store(0, Ordering::Release);
+                    }
                     let view = slot.show(view)?;
+                    slot.rollback.end();
                     slot.freshness.confirm();
                     if let Some(link) = view.head() {
                         self.manifests.save(link).await;
@@ -362,6 +314,17 @@ impl Shards {
             .find_map(|slot| slot.refreshing.try_lock().ok()?.as_ref().map(|f| f.1.clone()))
     }
 
+    /// The shards that this node cannot load or update because of a full disk or damage in the store.
+    pub fn load_faults(&self) -> Vec<(ShardId, Fault)> {
+        let shards = (0..self.len()).map(ShardId);
+        shards.filter_map(|shard| Some((shard, self.load_fault(shard)?))).collect()
+    }
+
+    /// The same for one shard.
+    pub fn load_fault(&self, shard: ShardId) -> Option<Fault> {
+        self.slot(shard).ok()?.freshness.load_fault()
+    }
+
     /// The open shards are refreshed by these rules from now on. Answers say so when that fails for long.
     fn expect_refreshes(&self, rules: &RefreshRules) {
         self.slots.iter().for_each(|slot| slot.freshness.expect_refreshes(rules));
@@ -371,6 +334,14 @@ impl Shards {
     fn update_freshness(&self, hint: &Published) {
         if let Ok(slot) = self.slot(ShardId(hint.shard)) {
             slot.freshness.update(hint);
+            slot.rollback.note_hint(hint);
+        }
+    }
+
+    /// Forgets the load fault of a shard that this node no longer tries to load.
+    fn forget_load_fault(&self, shard: ShardId) {
+        if let Ok(slot) = self.slot(shard) {
+            slot.freshness.update_load_fault(None, true);
         }
     }
 
@@ -437,6 +408,7 @@ impl Slot {
             refreshing: Mutex::default(),
             asked_at: AtomicU64::new(0),
             freshness: Arc::default(),
+            rollback: RollbackDetector::default(),
         }
     }
 

@@ -47,22 +47,25 @@ struct Hint {
 /// One per shard.
 type Hints = Vec<watch::Sender<Hint>>;
 
-/// Counts a shard whose last refresh did not reach the store, until dropped.
-struct WithoutStore(metrics::Gauge);
+/// Counts a shard in a gauge, until dropped.
+struct CountedShard(metrics::Gauge);
 
-impl WithoutStore {
-    fn gauge() -> metrics::Gauge {
-        metrics::gauge!("ax_query_shards_without_store")
+impl CountedShard {
+    fn without_store() -> Self {
+        Self::new(metrics::gauge!("ax_query_shards_without_store"))
     }
 
-    fn new() -> Self {
-        let gauge = Self::gauge();
+    fn faulty(code: Code) -> Self {
+        Self::new(metrics::gauge!("ax_query_faulty_shards", "code" => code.as_str()))
+    }
+
+    fn new(gauge: metrics::Gauge) -> Self {
         gauge.increment(1);
         Self(gauge)
     }
 }
 
-impl Drop for WithoutStore {
+impl Drop for CountedShard {
     fn drop(&mut self) {
         self.0.decrement(1);
     }
@@ -83,10 +86,11 @@ impl ShardRefresher {
     pub async fn run(self) {
         let mut published = self.cluster.as_ref().map(|cluster| cluster.published.clone());
         self.shards.expect_refreshes(&self.rules);
-        WithoutStore::gauge().increment(0);
+        metrics::gauge!("ax_query_shards_without_store").increment(0);
         let refresher = Arc::new(self);
         let mut tasks = JoinSet::new(); // dropped with this future, and the tasks with it
         let mut hints = Hints::new();
+        refresher.send_hints(published.as_ref(), &hints); // The first refresh needs them to detect a rollback.
         for shard in (0..refresher.shards.len()).map(ShardId) {
             let (sender, receiver) = watch::channel(Hint::default());
             hints.push(sender);
@@ -106,7 +110,7 @@ impl ShardRefresher {
             if let Some(hint) = hints.get(row.shard as usize) {
                 let version = ManifestVersion(row.version);
                 hint.send_if_modified(|newest| {
-                    let is_news = newest.version < version;
+                    let is_news = newest.version != version; // It decreases after a rollback.
                     if is_news {
                         *newest = Hint { version, causes: row.causes.clone() };
                     }
@@ -119,7 +123,7 @@ impl ShardRefresher {
     async fn follow(self: Arc<Self>, shard: ShardId, mut hint: watch::Receiver<Hint>) {
         let mut open_spans = OpenSpans::new(shard);
         let mut placement = self.peers.changes();
-        let mut _without_store = None;
+        let (mut _without_store, mut _faulty) = (None, None);
         loop {
             self.shards.update_owner(shard, self.has_lost_its_indexer(shard));
             let is_placed = self.peers.placed_here().contains(&shard);
@@ -129,11 +133,14 @@ impl ShardRefresher {
             if is_placed || self.shards.is_open(shard) {
                 open_spans.begin(&hint.borrow().causes);
                 let failure = self.refresh(shard, &mut open_spans).await.err();
-                _without_store = (failure == Some(Code::StoreUnavailable)).then(WithoutStore::new);
+                _without_store =
+                    (failure == Some(Code::StoreUnavailable)).then(CountedShard::without_store);
             } else {
                 _without_store = None;
+                self.shards.forget_load_fault(shard);
                 open_spans.skip(&hint.borrow().causes);
             }
+            _faulty = self.shards.load_fault(shard).map(|fault| CountedShard::faulty(fault.code));
             tokio::select! {
                 () = tokio::time::sleep(self.rules.poll) => {}
                 Ok(()) = hint.changed() => {}

@@ -156,7 +156,7 @@ impl ShardView {
 
     /// Why answers from this view may lack recent changes; `None` when they do not.
     fn stale(&self) -> Option<(Code, String)> {
-        if self.is_unconfirmed {
+        if self.is_unconfirmed && self.freshness.load_fault().is_none() {
             let age = since(self.head()?.manifest.created_at_ms).as_secs();
             let version = self.version();
             let reason = format!(

@@ -4,4 +4,5 @@
 
 mod collecting;
 mod copies;
+mod settings;
 mod support;

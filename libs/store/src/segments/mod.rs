@@ -3,6 +3,7 @@
 //! The engine builds and maps raw bytes. The object holds them packed, if the entry in the manifest says
 //! so. Checksums are always of the raw bytes, so that an error in packing is found like any other damage.
 
+mod audit;
 mod check;
 mod copy;
 mod download;

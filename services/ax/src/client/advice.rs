@@ -10,7 +10,13 @@ pub fn tell(summary: &Value) {
     }
 }
 
-/// The same for `ax symbols`, whose queries have no `sym:`.
+/// The entries of a summary's `missing`, except those about ingest being down, which the advice reports once.
+pub fn missing_shards(summary: &Value) -> impl Iterator<Item = &Value> {
+    let missing = summary["missing"].as_array().into_iter().flatten();
+    missing.filter(|missing| missing["code"] != ax_model::Code::IngestDown.as_str())
+}
+
+/// The same as [`tell`] for `ax symbols`, whose queries have no `sym:`.
 pub fn tell_of_names(summary: &Value) {
     for advice in summary["advice"].as_array().into_iter().flatten() {
         let (text, query) = (text(advice, "text"), text(advice, "query"));

@@ -64,7 +64,7 @@ pub fn tell(outcome: &Outcome, as_json: bool) -> ExitCode {
     if as_json {
         line(json!(outcome))
     } else {
-        line(visible(&outcome.summary))
+        outcome.summary.lines().map(visible).for_each(line)
     }
     ExitCode::SUCCESS
 }

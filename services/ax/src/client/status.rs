@@ -113,6 +113,14 @@ pub fn troubles(status: &Value) -> Vec<String> {
     if coordination["seen"] == true {
         troubles.extend(abandoned(status));
     }
+    troubles.extend(load_failures(status));
+    troubles.extend(rows(status, "unregistered").filter_map(Value::as_str).map(|name| {
+        format!(
+            "{name}: {}: it is in the index but is not registered, so it is never updated. Run `ax repos add` to \
+             register it, or `ax repos remove`",
+            ax_model::Code::RepositoryUnregistered
+        )
+    }));
     for shard in rows(status, "shards") {
         let failure = text(&shard["published"], "failure");
         if !failure.is_empty() {
@@ -133,6 +141,19 @@ pub fn troubles(status: &Value) -> Vec<String> {
         _ => {}
     }
     troubles
+}
+
+/// The shards that query nodes cannot load: all those of the node that responded, and the first one of each other node.
+fn load_failures(status: &Value) -> impl Iterator<Item = String> {
+    let node = text(&status["node"], "id");
+    let others = rows(status, "members").filter(|member| member["id"] != status["node"]["id"]);
+    let of_others = others
+        .filter_map(|member| Some(format!("{}: {}", text(member, "id"), failure_of(member)?)));
+    let own = rows(status, "shards").filter_map(move |shard| {
+        let failure = shard["load_failure"].as_str().filter(|failure| !failure.is_empty())?;
+        Some(format!("{node} cannot load shard {}: {failure}", shard["shard"]))
+    });
+    own.chain(of_others)
 }
 
 fn failure_of(body: &Value) -> Option<String> {

@@ -71,7 +71,7 @@ fn print(args: &SymbolsArgs, answer: &Value) -> ExitCode {
         table(symbols).iter().for_each(line);
     }
     let summary = &answer["summary"];
-    for missing in summary["missing"].as_array().into_iter().flatten() {
+    for missing in advice::missing_shards(summary) {
         let (code, reason) = (text(missing, "code"), text(missing, "reason"));
         eprintln!("ax: not searched: shard {}: {code}: {}", missing["shard"], visible(&reason));
     }

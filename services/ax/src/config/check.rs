@@ -20,6 +20,7 @@ pub fn validate(config: &Config) -> Result<(), Fault> {
     within("query.result_cache_bytes", config.query.result_cache_bytes, 0, 1 << 40)?;
     within("query.result_cache_seconds", config.query.result_cache_seconds, 1, 86_400)?;
     within("query.poll_ms", config.query.poll_ms, 50, 3_600_000)?;
+    within("query.ingest_grace_seconds", config.query.ingest_grace_seconds, 0, 86_400)?;
     within("query.scrub_seconds", config.query.scrub_seconds, 0, 30 * 86_400)?;
     within("query_log.max_bytes", config.query_log.max_bytes, 64 << 10, 1 << 40)?;
     within("query_log.keep", config.query_log.keep.into(), 0, 1000)?;
@@ -64,6 +65,7 @@ pub fn validate(config: &Config) -> Result<(), Fault> {
         1 << 20,
         1 << 30,
     )?;
+    within("indexer.check_store_seconds", config.indexer.check_store_seconds, 0, 86_400)?;
     within("indexer.symbols_within_ms", config.indexer.symbols_within_ms, 0, 3_600_000)?;
     for (key, address) in listeners(config) {
         address::normalize(key, address)?;

@@ -238,6 +238,8 @@ pub struct IndexerSection {
     pub symbols_within_ms: u64,
     /// Most bytes of text in a new segment.
     pub max_segment_text_bytes: u64,
+    /// Time between two checks that the object store still has each shard, in seconds. 0 turns them off.
+    pub check_store_seconds: u64,
 }
 
 /// `[coordinator]`
@@ -297,6 +299,8 @@ pub struct QuerySection {
     pub scrub_seconds: u64,
     /// Most bytes that this verification reads per second.
     pub scrub_bytes_per_second: u64,
+    /// How long ingest may be down or failing before responses report it, in seconds.
+    pub ingest_grace_seconds: u64,
     /// Requests worked on at the same time; more wait.
     pub max_requests: u32,
     /// Requests that wait, each at most until its deadline; more are refused with `AX-A008`.
@@ -425,6 +429,7 @@ impl Default for IndexerSection {
             symbols: true,
             symbols_within_ms: 50,
             max_segment_text_bytes: 64 << 20,
+            check_store_seconds: 30,
         }
     }
 }
@@ -460,6 +465,7 @@ impl Default for QuerySection {
             concurrency: 0,
             poll_ms: 5_000,
             scrub_seconds: 3_600,
+            ingest_grace_seconds: 30,
             scrub_bytes_per_second: 64 << 20,
             max_requests: 256,
             max_queued: 4096,

@@ -64,7 +64,8 @@ impl ClusterAdmin {
             }
             let number = RebuildNumber(last.number.0.saturating_add(1));
             let at_ms = ax_model::now_ms();
-            let request = RebuildRequest { shard: shard.0, number: number.0, at_ms };
+            let request =
+                RebuildRequest { shard: shard.0, number: number.0, at_ms, reason: String::new() };
             let expect = there.map_or(Expect::Absent, |there| Expect::At(there.revision));
             if let PutOutcome::Done(_) = cluster.put(&request, expect, None).await? {
                 return Ok((number, false));
@@ -113,6 +114,7 @@ pub async fn register(keeper: &Replicator, wanted: NewRepository) -> Result<Regi
         branches: wanted.branches,
         facts: facts_to_proto(wanted.facts),
         declared: wanted.declared,
+        removals_allowed_at_ms: if wanted.allow_removals { ax_model::now_ms() } else { 0 },
         ..Default::default()
     };
     ax_ingest::check_registration(&registration)?;
@@ -152,6 +154,8 @@ fn renewed(there: &Registration, wanted: &Registration) -> Registration {
         host_id,
         declared,
         connection: there.connection.clone(),
+        in_doubt: there.in_doubt,
+        removals_allowed_at_ms: there.removals_allowed_at_ms.max(wanted.removals_allowed_at_ms),
         ..wanted.clone()
     }
 }
@@ -217,6 +221,23 @@ impl Admin for ClusterAdmin {
             let removed = Registration { removed: true, ..there };
             let put = self.keeper.put_registration(&found, removed).await;
             if let Some(removed) = put? {
+                return Ok(removed);
+            }
+        }
+    }
+
+    async fn remove_unregistered(
+        &self,
+        name: &RepoName,
+        spread: u32,
+    ) -> Result<Registration, Fault> {
+        loop {
+            let found = self.keeper.find_registration(name.as_str()).await?;
+            let unregistered =
+                || Registration { name: name.to_string(), spread, ..Default::default() };
+            let known = found.value.clone().unwrap_or_else(unregistered);
+            let removed = Registration { removed: true, ..known };
+            if let Some(removed) = self.keeper.put_registration(&found, removed).await? {
                 return Ok(removed);
             }
         }

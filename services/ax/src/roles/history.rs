@@ -2,7 +2,7 @@
 
 use crate::config::Config;
 use async_trait::async_trait;
-use ax_cluster::{Cluster, Registration};
+use ax_cluster::{Cluster, IngestCheckpoint, Registration};
 use ax_model::{Code, ContentHash, Fault};
 use ax_plugins::Plugins;
 use ax_proto::search::{HistoryRequest, HistoryResponse};
@@ -93,6 +93,10 @@ impl History for Local {
         let turn = turn.map_err(|_| lacks("too many people ask for history now"))?;
         let state = self.plugins.now().ok_or_else(|| lacks("the filters are not loaded yet"))?;
         let (data_dir, filter) = (self.data_dir.clone(), super::plugins::filter_of(&state));
+        let checkpoint =
+            self.cluster.get::<IngestCheckpoint>(&request.repo).await.map_err(lacks)?;
+        let checkpoint = checkpoint.ok_or_else(|| lacks("the repository is not imported yet"))?;
+        filter.require_none_lost(&checkpoint.value).map_err(|fault| lacks(fault.message))?;
         blocking(move || {
             let _turn = turn;
             ax_ingest::history::read(&data_dir, &source, &request, &filter)

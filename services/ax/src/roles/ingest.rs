@@ -13,7 +13,7 @@ use ax_ingest::{
     Access, Deps, IngestConfig, IngestHandle, IngestService, WebhookSecrets,
     cluster::ClusterRecords,
     connections::{Connections, ConnectionsConfig},
-    webhook,
+    sharing, webhook,
 };
 use ax_model::{Fault, Generation, Router};
 use ax_plugins::{Plugins, World};
@@ -86,11 +86,12 @@ pub async fn start(
     let settings = settings(config);
     let ttl = Duration::from_millis(config.cluster.lease_ttl_ms);
     let holder = member_id(config, "ingest");
-    let records = ClusterRecords::new(cluster.clone(), store.clone(), holder.clone(), ttl);
+    let records =
+        Arc::new(ClusterRecords::new(cluster.clone(), store.clone(), holder.clone(), ttl));
     let deps = Deps {
         log: log.clone(),
         blobs: Arc::new(store.clone()),
-        records: Arc::new(records),
+        records: records.clone(),
         router: Router::new(log.partitions()),
         generation: Generation::FIRST, // whose shards are the partitions
     };
@@ -106,6 +107,8 @@ pub async fn start(
     };
     let replicator = Replicator::new(cluster.clone(), store.clone());
     work.spawn(Connections::start(replicator, connections, handle.clone(), shutdown.clone())?);
+    let sharing = shutdown.clone().run_until_cancelled_owned(sharing::run(records, handle.clone()));
+    work.spawn(async { sharing.await.unwrap_or_default() });
     let stop = shutdown.clone();
     work.spawn(service.with_filters(plugins::filters(plugins)).run(stop));
     let member =
@@ -119,7 +122,7 @@ fn http(config: &Config) -> String {
     format!("http://{}", config.ingest.listen)
 }
 
-/// Keeps this process among the cluster's members, so that `ax status` shows it. Ingest itself needs no membership.
+/// Keeps this process among the cluster's members, for `ax status`, for rebalancing, and for the freshness of responses.
 async fn stay_member(cluster: Cluster, member: Member, ttl: Duration, shutdown: CancellationToken) {
     while !shutdown.is_cancelled() {
         let turn = async {

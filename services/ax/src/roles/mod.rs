@@ -93,5 +93,6 @@ pub fn member(config: &Config, role: Role, name: &str, http: String) -> Member {
         draining: false,
         level: ax_cluster::LEVEL,
         generations: Vec::new(),
+        failure: String::new(),
     }
 }

@@ -1,21 +1,34 @@
-//! The token of a connection, for the fetches of its repositories.
+//! The link between a fetch and the connection that registered the repository.
 
 use super::Connections;
+use ax_proto::cluster::Registration;
 use gix::sec::identity::Account;
 use std::{fmt, sync::Arc};
 use tokio::runtime::Handle;
 
-/// Gives each fetch the token that its connection has at that moment.
+/// Gives each fetch the connection's current token, and confirms the repository's identity.
 #[derive(Clone)]
 pub struct ConnectionAccount {
     connections: Arc<Connections>,
     name: String,
+    registration: Box<Registration>,
     runtime: Handle,
 }
 
 impl ConnectionAccount {
-    pub(crate) fn new(connections: Arc<Connections>, name: String) -> Self {
-        Self { connections, name, runtime: Handle::current() }
+    pub(crate) fn new(connections: Arc<Connections>, registration: Registration) -> Self {
+        let name = registration.connection.clone();
+        Self { connections, name, registration: Box::new(registration), runtime: Handle::current() }
+    }
+
+    /// False for Gerrit and for plain lists, which identify a repository only by its name.
+    pub(crate) fn has_host_id(&self) -> bool {
+        self.registration.host_id != self.registration.name
+    }
+
+    /// Fails with the reason unless the code host confirms the registration. Blocking.
+    pub(crate) fn confirm(&self, lost_anonymous_access: bool) -> Result<(), String> {
+        self.runtime.block_on(self.connections.confirm(&self.registration, lost_anonymous_access))
     }
 
     /// The account for `url`; `None` for another server than the connection's. Blocking.

@@ -76,7 +76,13 @@ impl Connections {
         Ok(())
     }
 
-    async fn note(&self, name: &str, event: &Event, host_id: Option<String>) -> Result<(), Fault> {
+    /// Records an event, which causes a listing.
+    pub(super) async fn note(
+        &self,
+        name: &str,
+        event: &Event,
+        host_id: Option<String>,
+    ) -> Result<(), Fault> {
         loop {
             let stored = self.cluster().get::<ConnectionEvents>(name).await?;
             let expect = stored.as_ref().map_or(Expect::Absent, |it| Expect::At(it.revision));

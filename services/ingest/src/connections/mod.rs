@@ -9,6 +9,7 @@
 //! at the start what a process does not declare, by which one restart during a rollout would empty the index.
 
 mod account;
+mod confirm;
 mod events;
 mod follower;
 mod registrations;

@@ -123,7 +123,7 @@ impl Connections {
         }
     }
 
-    async fn register(
+    pub(super) async fn register(
         &self,
         wanted: &Registration,
         expected: Option<&Registration>,

@@ -44,6 +44,6 @@ impl Shared {
     /// Only the repositories that a connection registered get its token.
     pub(super) fn account_of(&self, registration: &Registration) -> Option<ConnectionAccount> {
         let connections = self.connections.get().filter(|_| !registration.connection.is_empty())?;
-        Some(ConnectionAccount::new(connections.clone(), registration.connection.clone()))
+        Some(ConnectionAccount::new(connections.clone(), registration.clone()))
     }
 }

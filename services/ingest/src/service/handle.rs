@@ -23,6 +23,22 @@ impl IngestHandle {
         known && self.kicks.try_send(CheckRequest { name: name.to_owned(), cause }).is_ok()
     }
 
+    /// Whether this process works on a repository.
+    pub(crate) fn holds(&self, name: &str) -> bool {
+        self.shared.progress.borrow().contains_key(name)
+    }
+
+    /// Passes a push on to the process that holds the repository, unless that is this process.
+    pub(crate) async fn forward(&self, name: &str, cause: Option<String>) {
+        if self.holds(name) {
+            return;
+        }
+        let forwarding = self.records.forward_check(name, cause);
+        if !matches!(tokio::time::timeout(RECORDS_TIMEOUT, forwarding).await, Ok(Ok(()))) {
+            tracing::warn!(repo = name, "cannot forward a webhook; the next poll finds the push");
+        }
+    }
+
     /// Saves facts that a code host sent with a push. While coordination is away they are lost, and come again
     /// with the next push.
     pub async fn save_host_facts(&self, name: &str, report: &HostReport) {

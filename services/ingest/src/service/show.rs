@@ -6,7 +6,10 @@
 //! process may have claimed the repository meanwhile.
 
 use super::Shared;
-use crate::{Deps, progress::Progress};
+use crate::{
+    Deps,
+    progress::{Phase, Progress},
+};
 use ax_proto::cluster::IngestProgress;
 use std::time::Duration;
 
@@ -15,14 +18,14 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Publishes progress in this process and in the coordination store.
 pub(super) async fn show(deps: &Deps, shared: &Shared, progress: &Progress) {
-    let now = progress.publish();
+    let now = with_failing_since(deps, shared, progress.publish());
     remember(shared, now.clone());
     write(deps, now).await;
 }
 
 /// The same for the end of a step. Most steps find nothing, and then there is nothing to write.
 pub(super) async fn show_end(deps: &Deps, shared: &Shared, progress: &Progress) {
-    let now = progress.publish();
+    let now = with_failing_since(deps, shared, progress.publish());
     let before = remember(shared, now.clone());
     // The store's answer may be older than what this process wrote during the step.
     if before.is_some_and(|before| !is_same(&before, &now)) || !is_shown(deps, &now) {
@@ -35,6 +38,18 @@ pub(super) fn not_shown(deps: &Deps, shared: &Shared) -> Vec<String> {
     let said = shared.progress.borrow();
     let missing = said.iter().filter(|(_, said)| !is_shown(deps, said));
     missing.map(|(name, _)| name.clone()).collect()
+}
+
+/// Carries the start of a series of failures from one attempt to the next, and from one process to the next.
+fn with_failing_since(deps: &Deps, shared: &Shared, now: IngestProgress) -> IngestProgress {
+    if now.phase == Phase::Done.as_str() {
+        return now;
+    }
+    let own = shared.progress.borrow().get(&now.name).map(|before| before.failing_since_ms);
+    let before = own.or_else(|| Some(deps.records.shown(&now.name)?.failing_since_ms));
+    let first = (now.phase == Phase::Failed.as_str()).then_some(now.started_at_ms);
+    let since = before.filter(|since| *since > 0).or(first);
+    IngestProgress { failing_since_ms: since.unwrap_or_default(), ..now }
 }
 
 fn remember(shared: &Shared, now: IngestProgress) -> Option<IngestProgress> {

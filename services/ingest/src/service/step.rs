@@ -77,6 +77,10 @@ impl Step {
     /// The claim of the last step, or a new one; `None` when another process has claimed the repository.
     async fn claim(&mut self) -> Result<Option<Arc<dyn Claim>>, IngestError> {
         if let Some(held) = self.claim.take().filter(|claim| !claim.is_lost()) {
+            if held.is_requested() {
+                self.worker.hand_over(&self.config).await;
+                return Ok(None);
+            }
             return Ok(Some(held));
         }
         Ok(self.deps.records.claim(self.worker.name()).await?.map(Arc::from))

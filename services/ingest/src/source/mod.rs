@@ -46,7 +46,7 @@ pub enum Source {
 pub struct GitSource {
     repo: GitRepo,
     /// For a remote: its mirror, and how to reach it.
-    mirror: Option<(Mirror, Access)>,
+    mirror: Option<Box<(Mirror, Access)>>,
     submodules: Box<Submodules>,
 }
 
@@ -83,7 +83,7 @@ impl Source {
                     Box::new(Submodules::new(config, name, source, Some(*url.clone())));
                 let mirror = Mirror::open(&config.data_dir, name, source, url)?;
                 let repo = GitRepo::open(mirror.path(), &without_secrets(source))?;
-                let mirror = Some((mirror, config.access.clone()));
+                let mirror = Some(Box::new((mirror, config.access.clone())));
                 Ok(Self::Git(GitSource { repo, mirror, submodules }))
             }
             SourceLocation::Local(path) => Self::open_local(config, name, &path),
@@ -188,7 +188,7 @@ impl GitSource {
         options: &SnapshotOptions<'_>,
         stop: &Arc<AtomicBool>,
     ) -> Result<Snapshot, IngestError> {
-        if let Some((mirror, access)) = &self.mirror
+        if let Some((mirror, access)) = self.mirror.as_deref()
             && mirror.fetch(access, stop)?
         {
             self.repo = GitRepo::open(mirror.path(), self.repo.place())?;

@@ -19,6 +19,7 @@ use crate::{
     watermarks::Watermarks,
 };
 use ax_model::{BranchHead, BranchHistory, RepoName, RepositoryInfo, now_ms, without_secrets};
+use ax_proto::cluster::IngestCheckpoint;
 use ax_telemetry::try_blocking;
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -176,7 +177,13 @@ impl Emission<'_> {
         }
         let before = self.stored.as_ref().map(|stored| stored.value.clone());
         let intent = checkpoint::with_pending(self.name, &self.log_id, before, target);
-        self.deps.records.save(self.takeover.sign(intent), revision).await.map(Some)
+        self.deps.records.save(self.sign(intent), revision).await.map(Some)
+    }
+
+    /// Adds this process's takeover and the filters that it knows.
+    fn sign(&self, checkpoint: IngestCheckpoint) -> IngestCheckpoint {
+        let known_filters = self.config.filter.ever_installed.iter().cloned().collect();
+        self.takeover.sign(IngestCheckpoint { known_filters, ..checkpoint })
     }
 
     async fn emit(
@@ -220,7 +227,7 @@ impl Emission<'_> {
         let target = (&state, &history);
         let reached = (&token, &watermarks);
         let done = checkpoint::complete(name, &self.log_id, target, found, reached, now_ms());
-        self.deps.records.save(self.takeover.sign(done), revision).await?;
+        self.deps.records.save(self.sign(done), revision).await?;
         progress.lacks(incomplete::describe(&self.snapshot, &unreadable));
         progress.enter(Phase::Done, &token.to_string());
         let report = SyncReport {

@@ -30,6 +30,7 @@ mod capacity;
 mod control;
 mod deps;
 mod emission;
+mod emptied;
 mod incomplete;
 mod last_sync;
 mod pending;

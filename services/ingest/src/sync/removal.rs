@@ -147,7 +147,7 @@ async fn delete_paths(
 }
 
 /// Deletes the mirror or the listing, and what is kept for submodules. Logs a failure and leaves the rest.
-async fn drop_folders(config: &IngestConfig, name: &RepoName, source: &str) {
+pub(super) async fn drop_folders(config: &IngestConfig, name: &RepoName, source: &str) {
     let submodules = Submodules::folder(&config.data_dir, name, source);
     for folder in folder(config, name, source).into_iter().chain([submodules]) {
         match tokio::fs::remove_dir_all(&folder).await {

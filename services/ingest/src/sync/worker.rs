@@ -4,9 +4,9 @@ use super::{
     control::Control,
     deps::Deps,
     emission::{Emission, Emitted},
-    incomplete,
+    emptied, incomplete,
     last_sync::{Fingerprint, LastSync, Unchanged, watch},
-    removal::remove,
+    removal::{drop_folders, remove},
     report::{Outcome, SyncReport},
     takeover::Takeover,
 };
@@ -21,7 +21,7 @@ use crate::{
     },
 };
 use ax_model::{RepoName, VersionToken, now_ms};
-use ax_proto::cluster::Registration;
+use ax_proto::cluster::{IngestCheckpoint, Registration};
 use ax_telemetry::try_blocking;
 use parking_lot::Mutex;
 use std::{
@@ -259,8 +259,8 @@ impl Worker {
         control.progress.stands_at(&version);
         let log_id = deps.log.log_id().await?;
         let known = checkpoint::read(stored.as_ref().map(|stored| &stored.value), &log_id);
-        let filters = known.complete.as_ref().map_or(0, |(state, _)| state.limits.filters);
-        config.filter.require_none_lost(filters).map_err(IngestError::Filter)?;
+        let before = stored.as_ref().map(|stored| &stored.value);
+        self.check_safe_to_emit(deps, config, &snapshot, before).await?;
         let step = match plan::plan(&known, &snapshot.target, now_ms()) {
             Step::Emit(step) => step,
             Step::Nothing if known.unreadable.listed.is_empty() => {
@@ -275,7 +275,6 @@ impl Worker {
                 }
             },
         };
-        let before = stored.as_ref().map(|stored| &stored.value);
         let takeover = Takeover::of(deps.records.holder(), before, now_ms());
         let repo = snapshot.repo.clone();
         let emission = Emission {
@@ -301,6 +300,34 @@ impl Worker {
             false => self.last_sync = None, // the next step tries the unreadable files again
         }
         Ok(report)
+    }
+
+    /// Fails if a filter was lost, or if the source looks like an empty mount point. It uses the checkpoint even if that
+    /// belongs to an earlier change stream, because the index still has that content.
+    async fn check_safe_to_emit(
+        &self,
+        deps: &Deps,
+        config: &IngestConfig,
+        snapshot: &Snapshot,
+        before: Option<&IngestCheckpoint>,
+    ) -> Result<(), IngestError> {
+        let filter = &config.filter;
+        before.map_or(Ok(()), |it| filter.require_none_lost(it)).map_err(IngestError::Filter)?;
+        if filter.ever_installed.is_empty() && deps.records.has_filtered_any().await? {
+            filter.require_catalogue().map_err(IngestError::Filter)?;
+        }
+        match (before, snapshot.totals) {
+            (Some(before), Some(folder)) => {
+                emptied::check_folder(&self.registration, before, folder.num_files, now_ms())
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Forgets the repository's state and deletes its mirror, because another process takes the repository over.
+    pub(crate) async fn hand_over(&mut self, config: &IngestConfig) {
+        (self.source, self.last_sync, self.has_scanned) = (Arc::default(), None, false);
+        drop_folders(config, &self.name, &self.registration.source).await;
     }
 
     /// Whether any file that could not be read can be read now. Objects come back: a repository that was being deleted

@@ -103,6 +103,7 @@ async fn receive(
     let mut kicked: Vec<String> = matching.map(|registration| registration.name.clone()).collect();
     for name in &kicked {
         webhooks.ingest.save_host_facts(name, &repository.report).await;
+        webhooks.ingest.forward(name, propagation::current()).await;
     }
     kicked.retain(|name| webhooks.ingest.kick(name, propagation::current()));
     Span::current().record("kicked", kicked.join(" "));

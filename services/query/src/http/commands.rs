@@ -1,6 +1,6 @@
 //! `/api/v1/x/NAME`: runs the command of a plugin. Its searches are the caller's, and find what the caller may read.
 
-use super::{Call, HttpFault, PathParams, repos::json_of, shards::text_of};
+use super::{Call, HttpFault, PathParams, request_body::json_of, shards::text_of};
 use crate::root::Root;
 use ax_model::{Code, Fault};
 use ax_plugins::{

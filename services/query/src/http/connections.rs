@@ -1,8 +1,7 @@
 //! `/api/v1/connections`: code hosts whose repositories are indexed. Only ingest asks a host.
 
 use super::{
-    Call, HttpFault, HttpState, PathParams,
-    repos::{cluster_of, json_of},
+    Call, HttpFault, HttpState, PathParams, repos::cluster_of, request_body::json_of,
     shards::text_of,
 };
 use crate::access::Audited;

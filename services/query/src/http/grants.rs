@@ -1,6 +1,6 @@
 //! `/api/v1/grants`.
 
-use super::{Call, HttpFault, PathParams, repos::json_of, shards::text_of};
+use super::{Call, HttpFault, PathParams, request_body::json_of, shards::text_of};
 use crate::access::Audited;
 use ax_access::{Rule, Scope, check_name};
 use ax_cluster::replication::next_number;

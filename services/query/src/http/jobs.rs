@@ -1,9 +1,7 @@
 //! `/api/v1/jobs`: what the leading coordinator is asked to do about snapshots and generations.
 
 use super::{
-    Call, HttpFault, PathParams,
-    repos::{cluster_of, json_of},
-    shards::text_of,
+    Call, HttpFault, PathParams, repos::cluster_of, request_body::json_of, shards::text_of,
 };
 use crate::access::Audited;
 use ax_cluster::jobs::{Job, job::Task};

@@ -1,6 +1,6 @@
 //! `/api/v1/keys`.
 
-use super::{Call, HttpFault, PathParams, repos::json_of, shards::text_of};
+use super::{Call, HttpFault, PathParams, request_body::json_of, shards::text_of};
 use crate::access::{Audited, KeyBody};
 use axum::{Json, extract::Request, response::IntoResponse};
 use schemars::JsonSchema;

@@ -1,9 +1,7 @@
 //! `/api/v1/members`: asks processes to drain.
 
 use super::{
-    Call, HttpFault, PathParams,
-    repos::{cluster_of, json_of},
-    shards::text_of,
+    Call, HttpFault, PathParams, repos::cluster_of, request_body::json_of, shards::text_of,
 };
 use crate::access::Audited;
 use ax_cluster::{DrainRequest, confirms_drains};

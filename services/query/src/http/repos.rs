@@ -2,11 +2,12 @@
 
 use super::{
     Call, HttpState, MissingBody, PathParams, error::HttpFault, file::repo_of, params::Params,
+    request_body::body_of,
 };
 use crate::{
     access::Audited,
     admin::{Admin, NewRepository},
-    root::{RepositoryPage, Root},
+    root::{RepositoryPage, Root, Sight},
 };
 use ax_access::{Globs, Scope};
 use ax_model::{Code, Fault, PartialFacts, RepoName, RepositoryFacts, copy_facts};
@@ -16,7 +17,6 @@ use ax_proto::{
 };
 use axum::{
     Json,
-    body::{Body, Bytes},
     extract::{RawQuery, Request},
     response::{IntoResponse, Response},
 };
@@ -24,23 +24,19 @@ use http::StatusCode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, sync::Arc};
 
 pub(super) const PARAMETERS: &[&str] = &["after", "limit"];
 
 const DEFAULT_PAGE: u32 = 1_000;
 pub(super) const MAX_PAGE: u32 = 10_000;
-/// Largest body of a registration: a source and some branch patterns.
-const MAX_BODY_BYTES: usize = 64 << 10;
-/// Most time that a client may take to send it.
-const BODY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A repository as the API shows it.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]
 pub(crate) struct KnownRepository {
     pub(crate) name: String,
     pub(crate) source: String,
-    /// `registered`, `indexed` or `removing`.
+    /// `registered`, `indexed`, `removing` or `unregistered`.
     pub(crate) state: &'static str,
     /// The last import failed, or lacks files.
     pub(crate) failing: bool,
@@ -128,6 +124,8 @@ pub(super) struct RegisterBody {
     branches: Vec<String>,
     #[serde(default)]
     declared: bool,
+    #[serde(default)]
+    allow_removals: bool,
     archived: Option<bool>,
     fork: Option<bool>,
     public: Option<bool>,
@@ -171,6 +169,9 @@ pub(crate) async fn known_repositories(
             }
         }
     }
+    for name in state.cluster.iter().flat_map(|view| view.sources.unregistered()) {
+        known.entry(name).and_modify(|repo| repo.state = "unregistered");
+    }
     page.more |= known.len() > limit as usize;
     Ok((known.into_values().take(limit as usize).collect(), page))
 }
@@ -189,6 +190,11 @@ pub(super) async fn show(
     {
         let entry = known.get_or_insert_with(|| registered(registration));
         annotate(entry, registration, cluster.progress.rows().get(repo.as_str()), &state.root);
+    }
+    if let Some((known, view)) = known.as_mut().zip(state.cluster.as_ref())
+        && view.sources.unregistered().contains(&known.name)
+    {
+        known.state = "unregistered";
     }
     known.map(Json).ok_or_else(|| crate::root::unknown_repository(&repo).into())
 }
@@ -265,7 +271,16 @@ pub(super) async fn remove(state: Call, path: PathParams) -> Result<Response, Ht
             Fault::new(Code::OutOfScope, "the key's `repositories` do not have this name").into()
         );
     }
-    Ok(accepted(&admin_of(&state)?.remove(&repo).await?))
+    let admin = admin_of(&state)?;
+    match admin.remove(&repo).await {
+        Err(fault) if fault.code == Code::UnknownRepository => {
+            // The index can have a repository whose registration was lost in a restore.
+            let everything = state.root.with_sight(Sight::everything());
+            let indexed = everything.repository(&repo).await.ok().flatten().ok_or(fault)?;
+            Ok(accepted(&admin.remove_unregistered(&repo, indexed.spread).await?))
+        }
+        removed => Ok(accepted(&removed?)),
+    }
 }
 
 fn accepted(registration: &Registration) -> Response {
@@ -288,51 +303,6 @@ fn without_coordination() -> Fault {
     Fault::new(Code::CoordinationUnavailable, "this node runs without coordination")
 }
 
-/// The JSON of a request; `example` is shown to who sends something else.
-pub(super) async fn json_of<T: serde::de::DeserializeOwned>(
-    request: Request,
-    example: &str,
-) -> Result<T, Fault> {
-    json_in(&body_of(request).await?, example)
-}
-
-/// The JSON of a body.
-pub(super) fn json_in<T: serde::de::DeserializeOwned>(
-    body: &[u8],
-    example: &str,
-) -> Result<T, Fault> {
-    serde_json::from_slice(body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body)).map_err(
-        |error| {
-            Fault::new(Code::BadRequest, format!("the body cannot be read: {error}"))
-                .hint(format!("expected something like {example}"))
-        },
-    )
-}
-
-/// The body of a request that changes something.
-pub(crate) async fn body_of(request: Request) -> Result<Bytes, Fault> {
-    read_body(request.into_body(), MAX_BODY_BYTES, BODY_TIMEOUT).await
-}
-
-/// Reads the whole body. Fails when it is too large, too slow or incomplete.
-pub(super) async fn read_body(
-    body: Body,
-    max_bytes: usize,
-    timeout: Duration,
-) -> Result<Bytes, Fault> {
-    match tokio::time::timeout(timeout, axum::body::to_bytes(body, max_bytes)).await {
-        Ok(Ok(body)) => Ok(body),
-        Ok(Err(error)) => {
-            let message = format!("the body is over {max_bytes} bytes, or broke off: {error}");
-            Err(Fault::new(Code::TooLarge, message))
-        }
-        Err(_) => {
-            let message = format!("the body did not come within {timeout:?}");
-            Err(Fault::new(Code::BadRequest, message))
-        }
-    }
-}
-
 fn read_registration(body: &[u8]) -> Result<NewRepository, Fault> {
     let body: RegisterBody = serde_json::from_slice(body).map_err(|error| {
         Fault::new(Code::BadRequest, format!("the body is not a registration: {error}"))
@@ -348,8 +318,16 @@ fn read_registration(body: &[u8]) -> Result<NewRepository, Fault> {
         .map_err(|error| Fault::new(Code::BadRequest, error.to_string()).in_field("name"))?;
     let mut facts = PartialFacts::default();
     copy_facts!(body => facts);
-    let (source, branches, declared) = (body.source, body.branches, body.declared);
-    Ok(NewRepository { source, name, branches, facts, declared, within: Vec::new() })
+    let RegisterBody { source, branches, declared, allow_removals, .. } = body;
+    Ok(NewRepository {
+        source,
+        name,
+        branches,
+        facts,
+        declared,
+        allow_removals,
+        within: Vec::new(),
+    })
 }
 
 fn page_limit(params: &Params) -> Result<u32, Fault> {
@@ -447,26 +425,5 @@ impl From<SkippedFile> for SkippedFileBody {
             reason: file.reason,
             num_bytes: file.num_bytes,
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use futures::{StreamExt, stream};
-    use std::convert::Infallible;
-
-    #[tokio::test]
-    async fn a_body_that_does_not_end_is_not_waited_for() {
-        let begun = stream::iter([Ok::<_, Infallible>(Bytes::from_static(b"{"))]);
-        let endless = Body::from_stream(begun.chain(stream::pending()));
-        let fault =
-            read_body(endless, MAX_BODY_BYTES, Duration::from_millis(50)).await.unwrap_err();
-        assert_eq!(fault.code, Code::BadRequest);
-        let large = Body::from(vec![b' '; MAX_BODY_BYTES + 1]);
-        assert_eq!(
-            read_body(large, MAX_BODY_BYTES, BODY_TIMEOUT).await.unwrap_err().code,
-            Code::TooLarge
-        );
     }
 }

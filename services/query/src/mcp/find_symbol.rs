@@ -4,6 +4,7 @@ use super::{
     answer::{Answer, Cursor, Entry, counted, cut, limit_or},
     scope::{Scope, why_nothing},
 };
+use crate::root::describe_stale;
 use crate::{
     http::HttpState,
     root::{NameSearch, NavigateOptions, Root},
@@ -130,7 +131,7 @@ async fn definitions(
         entries: found.iter().map(entry).collect(),
         more,
         missing: answer.summary.missing,
-        notes,
+        notes: notes.into_iter().chain(describe_stale(&answer.summary.stale)).collect(),
         ..Answer::default()
     };
     Ok((told, answer.summary.version))
@@ -181,6 +182,7 @@ async fn uses(
         more: summary.more,
         is_excerpt: files.iter().any(|it| it.num_occurrences > u64::from(USES)),
         missing: summary.missing,
+        notes: Vec::from_iter(describe_stale(&summary.stale)),
         ..Answer::default()
     };
     Ok((told, summary.version))

@@ -5,6 +5,7 @@ use super::{
     scope::{Scope, from_root},
 };
 use crate::http::HttpState;
+use crate::root::describe_stale;
 use ax_model::Fault;
 use ax_proto::search::PathQuestion;
 use schemars::JsonSchema;
@@ -53,6 +54,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fa
         entries: paths.iter().map(|it| Entry::plain(it.path.clone())).collect(),
         more: summary.more,
         missing: summary.missing,
+        notes: Vec::from_iter(describe_stale(&summary.stale)),
         ..Answer::default()
     };
     if paths.is_empty() && before == 0 && !summary.partial {

@@ -1,7 +1,9 @@
 //! What an answer lacks, and what else could be asked, each with a link that asks it.
 
 use super::html::{Html, plural};
-use ax_proto::search::{Advice, Summary};
+use crate::root::describe_stale;
+use ax_model::Code;
+use ax_proto::search::{Advice, Missing, Summary};
 
 /// Most missing shards that are listed one by one.
 const SHOWN_MISSING: usize = 5;
@@ -33,20 +35,33 @@ fn list_with(html: &mut Html, advice: &[Advice], target: impl Fn(&str) -> &'stat
     html.raw("</div>");
 }
 
-/// A warning, if a part of the answer is missing.
+/// A summary's advice without the notice about staleness, which [`partial`] shows as a warning.
+pub(super) fn suggestions(summary: &Summary) -> Vec<Advice> {
+    let notice = describe_stale(&summary.stale);
+    summary.advice.iter().filter(|advice| Some(&advice.text) != notice.as_ref()).cloned().collect()
+}
+
+/// Warnings if the results are out of date, or if a part of them is missing.
 pub(super) fn partial(html: &mut Html, summary: &Summary) {
-    if !summary.partial {
+    if let Some(notice) = describe_stale(&summary.stale) {
+        html.raw("<div class=\"box warn\" role=\"status\"><p><b>Results may be out of date.</b> ");
+        html.name(&notice).raw("</p></div>");
+    }
+    // Ingest being down affects every shard, and has its own notice.
+    let is_of_shard = |missing: &&Missing| missing.code != Code::IngestDown.as_str();
+    let missing: Vec<_> = summary.missing.iter().filter(is_of_shard).collect();
+    if missing.is_empty() {
         return;
     }
     html.raw("<div class=\"box warn\" role=\"status\"><p><b>This answer is not complete.</b> ");
-    html.number(summary.missing.len() as u64);
-    html.raw(plural(summary.missing.len() as u64, " shard is", " shards are"));
+    html.number(missing.len() as u64);
+    html.raw(plural(missing.len() as u64, " shard is", " shards are"));
     html.raw(" missing or cut short:</p>");
-    for missing in summary.missing.iter().take(SHOWN_MISSING) {
+    for missing in missing.iter().take(SHOWN_MISSING) {
         html.raw("<p>Shard ").plain_number(missing.shard.into()).raw(": ");
         html.text(&missing.code).raw(" ").text(&missing.reason).raw("</p>");
     }
-    if summary.missing.len() > SHOWN_MISSING {
+    if missing.len() > SHOWN_MISSING {
         html.raw("<p>…</p>");
     }
     html.raw("</div>");

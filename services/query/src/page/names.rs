@@ -143,7 +143,7 @@ fn definitions(html: &mut Html, found: &NavigateAnswer<Symbol>) {
     html.raw(plural(count, "</b> definition", "</b> definitions")).raw("</p>");
     if found.found.is_empty() {
         html.raw("<div class=\"box\"><p>Nothing of that name is defined here.</p></div>");
-        advice::list_names(html, &found.summary.advice);
+        advice::list_names(html, &advice::suggestions(&found.summary));
         return;
     }
     html.raw("<ul class=\"box lines names\">");

@@ -48,7 +48,7 @@ impl Results {
         if files.is_empty() && summary.groups.is_empty() {
             nothing(&mut html, summary);
         }
-        advice::list(&mut html, &summary.advice, "/");
+        advice::list(&mut html, &advice::suggestions(summary), "/");
         if !summary.groups.is_empty() {
             groups::list(
                 &mut html,

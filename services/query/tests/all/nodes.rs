@@ -164,7 +164,8 @@ async fn a_shard_that_cannot_be_read_is_named() {
     let missing: Vec<_> = summary.missing.iter().map(|m| (m.shard, m.code.as_str())).collect();
     assert_eq!(missing, [(2, "AX-S003")]);
     assert_eq!(summary.num_files, u64::from(SHARDS) - 1);
-    assert!(node.readiness().why_not().is_some(), "it never became ready");
+    eventually("it serves the other shards", || async { node.readiness().why_not().is_none() })
+        .await;
     eventually("a failure is remembered, not tried again for each query", || async {
         let view = node.shards().view(ax_model::ShardId(2)).await;
         matches!(view, Err(ShardError::FailedLately(_)))

@@ -23,7 +23,10 @@ const NOTICED_WITHIN: Duration = Duration::from_secs(180);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn damage_is_seen_and_never_served() {
-    let mut rehearsal = Rehearsal::start("damage", Settings::default()).await.unwrap();
+    // The damage must stay until the test has seen it. `store_damage.rs` tests the repair.
+    let variables = vec![("AX_INDEXER__CHECK_STORE_SECONDS", "0".to_owned())];
+    let settings = Settings { variables, ..Settings::default() };
+    let mut rehearsal = Rehearsal::start("damage", settings).await.unwrap();
     poison_is_set_aside(&mut rehearsal).await.unwrap();
     a_damaged_cache_is_fetched_again(&mut rehearsal).await.unwrap();
     rehearsal.probe.check().unwrap();

@@ -46,6 +46,10 @@ pub enum ReposAction {
         /// What is known of it.
         #[command(flatten)]
         facts: FactArgs,
+        /// Confirm that a registered folder has lost nearly all its files, or is no longer a git repository. Without
+        /// this flag, the index keeps the folder's last state.
+        #[arg(long)]
+        allow_removals: bool,
         /// Wait until everything in it is searchable.
         #[arg(long)]
         wait: bool,
@@ -104,11 +108,14 @@ pub async fn run(args: ReposArgs) -> ExitCode {
             Some(ReposAction::Show { name }) => show::run(&api, name, args.json).await,
             Some(ReposAction::Apply { file }) => apply::run(&api, file, args.json).await,
             Some(ReposAction::Remove { name, wait }) => remove(&api, name, *wait, args.json).await,
-            Some(ReposAction::Add { source, name, branches, facts, wait }) => {
+            Some(ReposAction::Add { source, name, branches, facts, allow_removals, wait }) => {
                 let mut body = json!(facts);
                 body["source"] = json!(absolute_source(source));
                 body["name"] = json!(name);
                 body["branches"] = json!(branches);
+                if *allow_removals {
+                    body["allow_removals"] = json!(true); // Older servers reject unknown fields.
+                }
                 add(&api, &body, *wait, args.json).await
             }
         }

@@ -145,7 +145,7 @@ impl Printer {
         if !self.count {
             self.tell_of_more(more);
         }
-        for missing in summary["missing"].as_array().into_iter().flatten() {
+        for missing in advice::missing_shards(summary) {
             let (shard, code) = (&missing["shard"], text(missing, "code"));
             let reason = text(missing, "reason");
             eprintln!("ax: not searched: shard {shard}: {code}: {}", visible(&reason));

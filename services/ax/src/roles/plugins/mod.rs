@@ -40,14 +40,16 @@ pub fn filters(plugins: &Plugins) -> watch::Receiver<Option<Filter>> {
     follow(
         plugins,
         |state| Some(filter_of(state)),
-        |state| (state.stamp(World::Filter), state.require_filters(), state.has_had_filters()),
+        |state| {
+            (state.stamp(World::Filter), state.require_filters(), state.filters_ever_installed())
+        },
     )
 }
 
 /// The filters of one moment.
 pub fn filter_of(state: &Arc<State>) -> Filter {
     let plugins = state.has_filters().then(|| Arc::new(Filters(state.clone())) as _);
-    Filter { plugins, was_installed: state.has_had_filters() }
+    Filter { plugins, ever_installed: Arc::new(state.filters_ever_installed()) }
 }
 
 /// Sends what `of` makes of the first state, and of each whose `key` is another.

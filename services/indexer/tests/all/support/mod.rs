@@ -152,7 +152,7 @@ impl Fixture {
 
     /// Requests a rebuild, as an operator does.
     pub async fn request_rebuild(&self, number: u64) -> Result<()> {
-        let request = RebuildRequest { shard: 0, number, at_ms: 1 };
+        let request = RebuildRequest { shard: 0, number, at_ms: 1, ..Default::default() };
         self.cluster.put(&request, Expect::Any, None).await?;
         Ok(())
     }

@@ -1,7 +1,9 @@
 //! Connects to a remote, and fetches its branches and objects into the mirror.
 
 use super::{
-    Access, credentials, https,
+    Access, credentials,
+    guard::FetchGuard,
+    https,
     idle_timeout::IdleTimeout,
     ssh::{self, Stderr},
     unpack::unpack,
@@ -49,6 +51,8 @@ pub struct Wanted {
     /// The address is not that of the registration, but of a submodule on another server. It gets no header that git's
     /// configuration has for every server.
     pub is_foreign: bool,
+    /// The address is that of the registration itself.
+    pub is_registered: bool,
 }
 
 /// The result of a fetch.
@@ -57,6 +61,8 @@ pub enum Received {
     Refs(Vec<Ref>),
     /// Nothing, since the remote has object names of this kind, and the mirror others.
     OtherNames(gix::hash::Kind),
+    /// Nothing, because the code host did not confirm the registration. Contains the reason.
+    Held(String),
 }
 
 /// A fetch that failed.
@@ -124,24 +130,32 @@ fn receive_from(
         .with_refspecs(["+refs/heads/*:refs/heads/*"], Direction::Fetch)?;
     // Configuration may rewrite the URL, even its scheme.
     let (real, version) = remote.sanitized_url_and_version(Direction::Fetch)?;
+    let connection =
+        access.connection.as_deref().filter(|it| wanted.is_registered && it.has_host_id());
+    let guard = connection.map(|connection| FetchGuard::new(connection, repo));
+    let wanted_and_guard = (wanted, guard.as_ref());
     match real.scheme {
         Scheme::Ssh => {
             let (ssh, stderr) =
                 ssh::connect(repo, &real, version, access, stop).map_err(gix::Error::from_error)?;
-            let received = fetch(repo, remote.to_connection_with_transport(ssh), wanted, stop);
+            let received =
+                fetch(repo, remote.to_connection_with_transport(ssh), wanted_and_guard, stop);
             received.map_err(|error| with_stderr(error, &stderr))
         }
         Scheme::Git => {
             let daemon = daemon(&real, version, access, stop).map_err(gix::Error::from_error)?;
-            Ok(fetch(repo, remote.to_connection_with_transport(daemon), wanted, stop)?)
+            Ok(fetch(repo, remote.to_connection_with_transport(daemon), wanted_and_guard, stop)?)
         }
         Scheme::Http | Scheme::Https => {
             let options = https::options(repo, &real, access, wanted.is_foreign)?;
+            let is_anonymous = account.is_none() && options.extra_headers.is_empty();
+            let guard = guard.map(|guard| guard.anonymous(is_anonymous));
             let connection =
                 remote.connect(Direction::Fetch)?.with_transport_options(Box::new(options.clone()));
             let mut helpers = connection.configured_credentials_for_current_url();
             let used = Mutex::new(None);
             let connection = connection.with_credentials(|action| {
+                guard.iter().for_each(FetchGuard::note_challenge);
                 let own = account.as_ref().map(|account| (&url, account));
                 let file = access.credentials_file.as_deref();
                 let answer = credentials::answer(action, own, file, &mut helpers)?;
@@ -150,21 +164,24 @@ fn receive_from(
                 }
                 Ok(answer)
             });
-            fetch(repo, connection, wanted, stop).map_err(|error| {
+            fetch(repo, connection, (wanted, guard.as_ref()), stop).or_else(|error| {
+                if let Some(Err(reason)) = guard.as_ref().map(FetchGuard::check_failed) {
+                    return Ok(Received::Held(reason));
+                }
                 let has_headers = !options.extra_headers.is_empty();
                 let moved_to =
                     has_headers.then(|| https::moved(&real, &options, used.lock().take()));
-                Failure { moved_to: moved_to.flatten().map(Box::new), ..Failure::from(error) }
+                Err(Failure { moved_to: moved_to.flatten().map(Box::new), ..Failure::from(error) })
             })
         }
-        _ => Ok(fetch(repo, remote.connect(Direction::Fetch)?, wanted, stop)?),
+        _ => Ok(fetch(repo, remote.connect(Direction::Fetch)?, wanted_and_guard, stop)?),
     }
 }
 
 fn fetch<T: Transport>(
     repo: &gix::Repository,
     connection: gix::remote::Connection<'_, '_, '_, T>,
-    wanted: Wanted,
+    (wanted, guard): (Wanted, Option<&FetchGuard<'_>>),
     stop: &AtomicBool,
 ) -> gix::Result<Received> {
     let also = ["HEAD".to_owned()].into_iter(); // only to learn where it points there
@@ -178,6 +195,9 @@ fn fetch<T: Transport>(
         ..Default::default()
     };
     let fetch = connection.prepare_fetch(gix::progress::Discard, options)?;
+    if let Some(Err(reason)) = guard.map(|guard| guard.check(repo, &fetch.ref_map().remote_refs)) {
+        return Ok(Received::Held(reason));
+    }
     let hash = fetch.ref_map().object_hash;
     if hash != repo.object_hash() {
         return Ok(Received::OtherNames(hash));

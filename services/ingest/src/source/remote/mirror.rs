@@ -26,7 +26,7 @@ pub struct Mirror {
     path: PathBuf,
     url: Box<gix::Url>,
     shown: String,
-    is_foreign: bool,
+    wanted: Wanted,
 }
 
 impl Mirror {
@@ -43,12 +43,13 @@ impl Mirror {
         if !path.join("HEAD").is_file() {
             init(&path, gix::hash::Kind::Sha1)?; // until the remote says otherwise
         }
-        Ok(Self { path, url, shown: without_secrets(source), is_foreign: false })
+        let wanted = Wanted { is_registered: true, ..Wanted::default() };
+        Ok(Self { path, url, shown: without_secrets(source), wanted })
     }
 
-    /// The mirror of an address on another server than the registration names.
-    pub fn of_stranger(self, is_foreign: bool) -> Self {
-        Self { is_foreign, ..self }
+    /// Marks this as the mirror of a submodule. `is_foreign` means that it is on another server than its parent.
+    pub fn of_submodule(self, is_foreign: bool) -> Self {
+        Self { wanted: Wanted { is_foreign, ..Wanted::default() }, ..self }
     }
 
     /// The folder with the mirror of a source.
@@ -73,7 +74,7 @@ impl Mirror {
     /// on the terminal. Returns whether the mirror was made anew, since the remote has object names of another kind:
     /// then it has to be opened again. Blocking.
     pub fn fetch(&self, access: &Access, stop: &Arc<AtomicBool>) -> Result<bool, IngestError> {
-        let wanted = Wanted { is_foreign: self.is_foreign, commit: None };
+        let wanted = self.wanted;
         let mut repo = self.open_for_network()?;
         let mut received = self.receive(&repo, access, wanted, stop)?;
         let is_new = if let Received::OtherNames(hash) = received {
@@ -105,7 +106,7 @@ impl Mirror {
         if commit.kind() != repo.object_hash() || repo.find_header(commit).is_ok() {
             return Ok(());
         }
-        let wanted = Wanted { is_foreign: self.is_foreign, commit: Some(commit) };
+        let wanted = Wanted { commit: Some(commit), ..self.wanted };
         self.receive(&repo, access, wanted, stop).map(drop)
     }
 
@@ -116,8 +117,10 @@ impl Mirror {
         wanted: Wanted,
         stop: &Arc<AtomicBool>,
     ) -> Result<Received, IngestError> {
-        connect::receive(repo, &self.url, access, wanted, stop)
-            .map_err(|failure| self.failed(failure))
+        match connect::receive(repo, &self.url, access, wanted, stop) {
+            Ok(Received::Held(reason)) => Err(IngestError::Unconfirmed(reason)),
+            received => received.map_err(|failure| self.failed(failure)),
+        }
     }
 
     /// Opens the mirror with the user's configuration, which has credential helpers, proxies and ssh keys.

@@ -6,6 +6,7 @@
 
 mod connect;
 mod credentials;
+mod guard;
 mod http_config;
 mod https;
 mod idle_timeout;

@@ -93,6 +93,8 @@ pub(super) struct NamesBody {
     more: bool,
     partial: bool,
     missing: Vec<MissingBody>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    stale: Vec<crate::json::StaleBody>,
     shards: Vec<ShardBody>,
     elapsed_us: u64,
     request_id: String,
@@ -162,6 +164,7 @@ impl From<Summary> for NamesBody {
             more: summary.more,
             partial: summary.partial,
             missing: summary.missing.into_iter().map(MissingBody::from).collect(),
+            stale: summary.stale.into_iter().map(Into::into).collect(),
             shards: summary.shards.into_iter().map(ShardBody::from).collect(),
             elapsed_us: summary.elapsed_us,
             request_id: summary.request_id,

@@ -4,7 +4,8 @@ pub(super) mod list;
 
 use super::{
     Call, HttpFault, PathParams,
-    repos::{cluster_of, json_in, json_of, read_body},
+    repos::cluster_of,
+    request_body::{json_in, json_of, read_body},
     shards::text_of,
 };
 use crate::access::Audited;

@@ -18,7 +18,10 @@ async fn flipped_bits_are_never_served() {
     let folder = tempfile::tempdir().unwrap();
     let repo = good_repo(folder.path()).await.unwrap();
     let data = folder.path().join("data");
-    let mut server = Standalone::start(&data, &[repo.path()]).await.unwrap();
+    // The damage must stay until the test has seen it. `store_damage.rs` tests the repair.
+    let variables = [("AX_INDEXER__CHECK_STORE_SECONDS", "0")];
+    let mut server = Standalone::spawn(&data, &[repo.path()], &variables).await.unwrap();
+    server.ready().await.unwrap();
     server.imported("good").await.unwrap();
     goes_on(&server).await.unwrap();
 
@@ -91,6 +94,15 @@ async fn a_full_disk_stops_nothing_but_writing() {
     server.api().register(&large.path().display().to_string(), "large").await.unwrap();
     server.process().wait_for_log("AX-S007", NOTICED_WITHIN).await.unwrap();
     goes_on(&server).await.unwrap();
+
+    // Not a single block is left for the restart.
+    let filler = disk.path.join("filler");
+    fs::write(&filler, vec![0; 64 << 20]).unwrap_err();
+    server.kill_and_restart().await.unwrap();
+    eventually(NOTICED_WITHIN, "it serves from a full disk", async || goes_on(&server).await)
+        .await
+        .unwrap();
+    fs::remove_file(filler).unwrap();
 
     disk.grow().await.unwrap();
     server.api().wait_for_count("repo:large", 160, 2 * NOTICED_WITHIN).await.unwrap();

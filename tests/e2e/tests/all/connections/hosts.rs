@@ -236,3 +236,34 @@ async fn nothing_is_public_at_a_gitea_that_asks_everybody_to_sign_in() {
     assert_eq!(first.facts.public, Some(false));
     assert!(first.excluded_by.unwrap().ends_with("without a sign-in"));
 }
+
+#[tokio::test]
+async fn lookup_agrees_with_the_listing_and_respects_rate_limits() {
+    for kind in KINDS.into_iter().filter(|kind| !["list", "gerrit"].contains(kind)) {
+        let host = Double::start(kind, 3).await;
+        host.change(1, |repo| repo.private = true);
+        let client = client(&host, json!({})).unwrap();
+        let listed = client.list().await.repositories;
+        host.state().answered.clear();
+        for listed in &listed {
+            let found = client.look_up(&listed.name).await.unwrap().unwrap();
+            assert_eq!(
+                (&found.host_id, Some(found.is_public)),
+                (&listed.host_id, listed.facts.public)
+            );
+        }
+        assert_eq!(host.state().answered, [200; 3], "{kind} needs one request for each");
+        host.state().repos.remove(&2);
+        assert_eq!(client.look_up(&listed[2].name).await, Ok(None), "{kind}");
+
+        host.state().answered.clear();
+        host.state().script.push_back(Some(reply(429, &[("retry-after", "900")], "")));
+        for _ in 0..2 {
+            assert_eq!(
+                client.look_up(&listed[0].name).await.unwrap_err().fault.code,
+                Code::HostLimited
+            );
+        }
+        assert_eq!(host.state().answered, [429], "{kind}");
+    }
+}

@@ -5,6 +5,7 @@ mod cluster;
 mod commands;
 mod double;
 mod hosts;
+mod leaks;
 mod lifecycle;
 
 use anyhow::ensure;

@@ -71,6 +71,24 @@ impl State {
         })
     }
 
+    /// The response to a request for a single repository.
+    pub(super) fn look_up(&self, path: &str) -> Option<Response> {
+        let address = |repo: &Repo| match self.kind {
+            "github" => format!("/api/v3/repos/{}", repo.path),
+            "gitlab" => format!("/api/v4/projects/{}", repo.path.replace('/', "%2F")),
+            "bitbucket" => format!("/2.0/repositories/{}", repo.path),
+            "bitbucket-data-center" => {
+                format!("/rest/api/1.0/projects/{}", repo.path.replace('/', "/repos/"))
+            }
+            "azure-devops" => {
+                format!("/{}", repo.path.replace('/', "/Big%20Shop/_apis/git/repositories/"))
+            }
+            _ => format!("/api/v1/repos/{}", repo.path),
+        };
+        let (id, repo) = self.repos.iter().find(|(_, repo)| address(repo) == path)?;
+        Some(reply(200, &[], &self.item(*id, repo).to_string()))
+    }
+
     pub(super) fn list(&self, url: &Url, known_tag: &str) -> Response {
         let query: Query = url.query_pairs().into_owned().collect();
         if self.has(url.path(), &query, &Repo::default()).is_none() {
@@ -121,7 +139,11 @@ impl State {
         }
     }
 
-    fn item(&self, id: usize, Repo { path, private, archived, fork, kib, topics }: &Repo) -> Value {
+    fn item(
+        &self,
+        id: usize,
+        Repo { path, private, archived, fork, kib, topics, .. }: &Repo,
+    ) -> Value {
         let ((owner, name), parent) = (path.split_once('/').unwrap(), fork.then(|| json!({})));
         let visibility = if *private { "private" } else { "public" };
         match self.kind {

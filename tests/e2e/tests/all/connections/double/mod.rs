@@ -55,6 +55,8 @@ pub struct Repo {
     pub fork: bool,
     pub kib: u64,
     pub topics: Vec<&'static str>,
+    /// Its git repository. By default, all repositories share one.
+    pub git: Option<PathBuf>,
 }
 
 #[derive(Default)]
@@ -72,6 +74,10 @@ pub struct State {
     pub refuses_strangers: bool,
     /// Every fetch fails.
     pub refuses_git: bool,
+    /// Public repositories can be fetched without the token.
+    pub allows_anonymous_git: bool,
+    /// How often git has been sent the branches of a repository.
+    pub num_fetches: usize,
     /// The status of each answer of the API.
     pub answered: Vec<u16>,
     /// The header `Authorization` of each request, git's included.
@@ -111,7 +117,13 @@ impl Double {
         let router = axum::Router::new().fallback(
             move |method: Method, uri: Uri, headers: HeaderMap, body: Bytes| async move {
                 let url = Url::parse(&format!("{base}{}", uri.path_and_query().unwrap())).unwrap();
-                let answer = shared.lock().unwrap().answer(&method, &url, &headers, &body);
+                let (answer, own_git) = {
+                    let mut state = shared.lock().unwrap();
+                    let answer = state.answer(&method, &url, &headers, &body);
+                    state.num_fetches += usize::from(answer.is_none() && method == Method::GET);
+                    (answer, state.fetched(url.path()).and_then(|repo| repo.git.clone()))
+                };
+                let git = own_git.unwrap_or(git);
                 match answer {
                     Some(answer) => answer,
                     None => upload_pack(&git, method == Method::GET, &body).await,
@@ -163,6 +175,10 @@ pub fn reply(status: u16, headers: &[(&str, &str)], body: &str) -> Response {
     builder.status(status).body(body.to_owned().into()).unwrap()
 }
 
+fn without_git_suffix(path: &str) -> Option<&str> {
+    path.strip_suffix("/info/refs").or(path.strip_suffix("/git-upload-pack"))
+}
+
 fn basic(user: &str, token: &str) -> String {
     format!("Basic {}", STANDARD.encode(format!("{user}:{token}")))
 }
@@ -186,13 +202,11 @@ impl State {
             ));
         }
         self.credentials.push(given.to_owned());
-        if let Some(repo) =
-            path.strip_suffix("/info/refs").or(path.strip_suffix("/git-upload-pack"))
-        {
+        if without_git_suffix(path).is_some() {
             return if self.refuses_git {
                 Some(reply(503, &[], ""))
             } else {
-                self.refuse_git(repo, url, given)
+                self.refuse_git(url, given)
             };
         }
         if let Some(answer) = self.of_account(url, given, body) {
@@ -211,14 +225,22 @@ impl State {
             }
             None if given != self.authorization() => self.refusal(),
             None if path.contains("/acme/hooks") => self.hook(method, path, body),
-            None => self.list(url, header("if-none-match")),
+            None => self.look_up(path).unwrap_or_else(|| self.list(url, header("if-none-match"))),
         };
         self.answered.push(answer.status().as_u16());
         Some(answer)
     }
 
-    fn refuse_git(&self, repo: &str, url: &Url, given: &str) -> Option<Response> {
-        if given != basic(self.git_user(), &self.token) {
+    /// The repository that a request of git is for.
+    fn fetched(&self, path: &str) -> Option<&Repo> {
+        let path = without_git_suffix(path)?;
+        self.repos.values().find(|repo| self.clone_path(&repo.path) == path)
+    }
+
+    fn refuse_git(&self, url: &Url, given: &str) -> Option<Response> {
+        let repo = self.fetched(url.path());
+        let is_open = self.allows_anonymous_git && repo.is_some_and(|repo| !repo.private);
+        if !is_open && given != basic(self.git_user(), &self.token) {
             return Some(reply(401, &[("www-authenticate", "Basic realm=\"git\"")], ""));
         }
         if let Some(other) = &self.moved_to {
@@ -228,7 +250,7 @@ impl State {
                 "",
             ));
         }
-        self.repos.values().all(|it| self.clone_path(&it.path) != repo).then(|| reply(404, &[], ""))
+        repo.is_none().then(|| reply(404, &[], ""))
     }
 
     fn issue(&mut self, given: &str) -> Response {

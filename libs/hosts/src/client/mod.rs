@@ -1,5 +1,9 @@
 //! Asks the host of one connection.
 
+mod lookup;
+
+pub use lookup::Identity;
+
 use crate::{
     HostError, Settings,
     hosts::{self, FirstPage, Hook, Host, Page, Repository, Scope},
@@ -10,7 +14,7 @@ use crate::{
 use ax_model::{Code, ContentHash, Fault, PartialFacts, RepoName};
 use reqwest::{Certificate, Method, StatusCode, Url};
 use std::collections::{HashMap, HashSet};
-use tokio::sync::Mutex;
+use tokio::{sync::Mutex, time::Instant};
 
 /// Most pages of one listing.
 pub(crate) const MAX_PAGES: usize = 20_000;
@@ -27,6 +31,8 @@ pub struct Client {
     installation: InstallationToken,
     /// The pages of the last listing with their tags, for conditional requests.
     pages: Mutex<Pages>,
+    /// The end of the rate limit that a lookup ran into last.
+    lookups_limited_until: Mutex<Option<Instant>>,
 }
 
 struct Remote {
@@ -83,6 +89,7 @@ impl Client {
             remote,
             installation: InstallationToken::default(),
             pages: Mutex::default(),
+            lookups_limited_until: Mutex::default(),
         })
     }
 
@@ -205,10 +212,22 @@ impl Client {
     }
 }
 
+impl Remote {
+    async fn is_open_to_strangers(&self) -> Result<bool, HostError> {
+        let Self { host, http } = self;
+        let Some(path) = host.open_path() else { return Ok(true) };
+        match http.send(&http.url(path)?, Request::default()).await {
+            Err(error) if error.fault.code == Code::HostRefused => Ok(false),
+            answer => Ok(answer?.json()[path].is_string()),
+        }
+    }
+}
+
 impl Walk<'_> {
     /// An owner that fails does not keep the others from being listed, unless the rate limit is reached.
     async fn run(mut self) -> Listing {
-        self.is_closed = !self.is_open_to_strangers().await;
+        // An error counts as closed: a page for signing in may come with any status, or from elsewhere.
+        self.is_closed = self.remote.is_open_to_strangers().await != Ok(true);
         for source in &self.client.settings.rules.sources {
             let Err(error) = self.source(source).await else { continue };
             if self.listing.failure.insert(error).wait.is_some() {
@@ -219,14 +238,6 @@ impl Walk<'_> {
             self.pages.retain(|url, _| self.asked.contains(url));
         }
         self.listing
-    }
-
-    /// False in doubt: a page for signing in may come with any status, or from elsewhere.
-    async fn is_open_to_strangers(&self) -> bool {
-        let Remote { host, http } = self.remote;
-        let Some(path) = host.open_path() else { return true };
-        let answer = async { http.send(&http.url(path)?, Request::default()).await };
-        answer.await.is_ok_and(|it| it.json()[path].is_string())
     }
 
     async fn source(&mut self, Source { scope, is_whole }: &Source) -> Result<(), HostError> {

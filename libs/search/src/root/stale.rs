@@ -1,0 +1,69 @@
+//! Reports in a response since when the searched repositories have not been updated.
+
+use super::{Root, branches::may_search};
+use ax_model::Code;
+use ax_proto::search::{Missing, StaleSource, Summary};
+use ax_query::Query;
+use ax_snapshots::time;
+
+/// Maximum number of stale sources in a response.
+const MAX_LISTED: usize = 10;
+
+impl Root {
+    /// Adds the stale sources that the caller may read and that the query can match.
+    ///
+    /// The response is marked as partial only if no ingest is running. One broken repository among thousands must not change the
+    /// exit status of every search, or fire the alert for partial responses.
+    pub(super) fn add_stale_sources(&self, summary: &mut Summary, query: Option<&Query>) {
+        let Some(cluster) = &self.inner.cluster else { return };
+        let sources = cluster.sources.stale();
+        // A frozen index is not meant to be current, and has its own notice.
+        if sources.is_empty()
+            || self.generations().frozen_as_of_ms(self.sharding().generation).is_some()
+        {
+            return;
+        }
+        let is_searched = |name: &str| {
+            name.is_empty()
+                || self.may_read(name) && query.is_none_or(|it| may_search(&it.expr, name))
+        };
+        let searched = sources.iter().filter(|source| is_searched(&source.repo));
+        summary.stale = searched.take(MAX_LISTED).cloned().collect();
+        let Some(down) = summary.stale.iter().find(|it| it.code == Code::IngestDown.as_str())
+        else {
+            return;
+        };
+        let reason = format!("no ingest has been running since {}", time::show(down.since_ms));
+        let shards = summary.shards.iter().map(|answer| answer.shard);
+        summary.missing.extend(shards.map(|shard| Missing {
+            shard,
+            code: down.code.clone(),
+            reason: reason.clone(),
+        }));
+        summary.missing.sort_by_key(|missing| missing.shard);
+        summary.partial = true;
+    }
+}
+
+/// A notice for users about the stale sources of a response. `None` if there are none.
+pub fn describe_stale(sources: &[StaleSource]) -> Option<String> {
+    let StaleSource { repo, code, since_ms } = sources.first()?;
+    let since = time::show(*since_ms);
+    if repo.is_empty() {
+        let is_down = code == Code::IngestDown.as_str();
+        let cause = if is_down { "no ingest is running" } else { "coordination is unavailable" };
+        return Some(format!("Pushes since {since} may be missing, because {cause} ({code})."));
+    }
+    let code = if code.is_empty() { String::new() } else { format!(" ({code})") };
+    let others = match sources.len() {
+        1 => String::new(),
+        2 => " Another repository is also out of date.".to_owned(),
+        MAX_LISTED => {
+            format!(" At least {} other repositories are also out of date.", MAX_LISTED - 1)
+        }
+        count => format!(" {} other repositories are also out of date.", count - 1),
+    };
+    Some(format!(
+        "{repo} has not been updated since {since}{code}.{others} Run `ax repos` for details."
+    ))
+}

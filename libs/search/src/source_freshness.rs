@@ -1,0 +1,93 @@
+//! Tracks why the index may be older than the repositories: ingest is down, blocked, or failing for a repository.
+//!
+//! A background task keeps the list up to date, so a search only reads it. The list is usually empty.
+
+use crate::cluster_view::ClusterView;
+use arc_swap::ArcSwap;
+use ax_cluster::{IngestProgress, Role};
+use ax_model::{Code, now_ms};
+use ax_proto::search::StaleSource;
+use parking_lot::Mutex;
+use std::{sync::Arc, time::Duration};
+
+/// Time between two updates of the list.
+const UPDATE_EVERY: Duration = Duration::from_secs(1);
+
+/// The current causes of staleness.
+#[derive(Default)]
+pub struct SourceFreshness {
+    stale: ArcSwap<Vec<StaleSource>>,
+    unregistered: Mutex<Vec<StaleSource>>,
+}
+
+impl SourceFreshness {
+    /// The causes that affect all repositories, and then those of single repositories, oldest first.
+    pub fn stale(&self) -> arc_swap::Guard<Arc<Vec<StaleSource>>> {
+        self.stale.load()
+    }
+
+    /// The names of the repositories that are in the index but are not registered.
+    pub fn unregistered(&self) -> Vec<String> {
+        self.unregistered.lock().iter().map(|source| source.repo.clone()).collect()
+    }
+
+    /// Replaces those repositories. Each comes with the time of its last update, in milliseconds since 1970.
+    pub fn set_unregistered(&self, repositories: Vec<(String, i64)>) {
+        let code = Code::RepositoryUnregistered;
+        let sources =
+            repositories.into_iter().map(|(name, at_ms)| stale(name, code.as_str(), at_ms));
+        *self.unregistered.lock() = sources.collect();
+    }
+}
+
+/// Updates the list of `view` until it is dropped. A cause is only listed when it has lasted for `grace`.
+pub async fn follow(view: ClusterView, grace: Duration) {
+    let mut without_ingest_since = None;
+    loop {
+        let (now, registrations) = (now_ms(), view.registrations.rows());
+        let has_ingest = view.members.rows().values().any(|member| member.role() == Role::Ingest);
+        let is_down = view.members.is_loaded() && !has_ingest && !registrations.is_empty();
+        without_ingest_since = is_down.then(|| without_ingest_since.unwrap_or(now));
+        let mut sources = Vec::new();
+        sources.extend(
+            without_ingest_since.map(|at| stale(String::new(), Code::IngestDown.as_str(), at)),
+        );
+        // Ingest cannot write its checkpoints without coordination.
+        if let Some(lost_for) = view.members.lost_for().filter(|time| !time.is_zero()) {
+            let code = Code::CoordinationUnavailable.as_str();
+            sources.push(stale(String::new(), code, now - to_ms(lost_for)));
+        }
+        let progress = view.progress.rows();
+        let failing = progress.values().filter_map(failing);
+        sources.extend(failing.filter(|source| registrations.contains_key(&source.repo)));
+        sources.retain(|source| now - source.since_ms >= to_ms(grace));
+        {
+            let mut unregistered = view.sources.unregistered.lock();
+            unregistered.retain(|source| !registrations.contains_key(&source.repo));
+            metrics::gauge!("ax_query_unregistered_repositories").set(unregistered.len() as f64);
+            sources.extend(unregistered.iter().cloned());
+        }
+        sources.sort_by_key(|source| (!source.repo.is_empty(), source.since_ms));
+        view.sources.stale.store(Arc::new(sources));
+        tokio::time::sleep(UPDATE_EVERY).await;
+    }
+}
+
+fn failing(progress: &IngestProgress) -> Option<StaleSource> {
+    let since_ms = match progress.failing_since_ms {
+        0 if progress.phase == "failed" => progress.started_at_ms, // An older release wrote it.
+        0 => return None,
+        since_ms => since_ms,
+    };
+    // The failure is empty while ingest tries again. The message is left out, because it can name paths and servers.
+    let code = progress.failure.split(':').next().filter(|code| code.starts_with("AX-"));
+    Some(stale(progress.name.clone(), code.unwrap_or_default(), since_ms))
+}
+
+fn stale(repo: String, code: &str, since_ms: i64) -> StaleSource {
+    StaleSource { repo, code: code.to_owned(), since_ms }
+}
+
+fn to_ms(time: Duration) -> i64 {
+    i64::try_from(time.as_millis()).unwrap_or(i64::MAX)
+}

@@ -1,0 +1,169 @@
+//! The part of a snapshot that decides what is indexed and who may read it: plugins, grants, keys, people, connections and
+//! the schedule of snapshots.
+//!
+//! A snapshot never contains a code host's token. A connection that had one is restored as paused, because a listing without
+//! the token would lack the private repositories and remove them.
+
+use crate::schedule;
+use ax_cluster::{
+    Connection,
+    jobs::Schedule,
+    replication::{Replicated, read_all, write_to},
+};
+use ax_model::{Code, Fault};
+use ax_proto::{
+    access::{ApiKey, NamedGrant, Person},
+    cluster::SnapshotSettings,
+};
+use ax_store::Store;
+use bytes::Bytes;
+use futures::{TryStreamExt, stream};
+use prost::Message;
+use sha2::{Digest, Sha256};
+
+/// Maximum size of a plugin's component that is copied. It is above the limit for publishing one.
+const MAX_COMPONENT_BYTES: u64 = 256 << 20;
+/// Records written at the same time.
+const AT_ONCE: usize = 32;
+
+/// Reads the current settings of the cluster in `store`.
+pub(crate) async fn read(store: &Store) -> Result<SnapshotSettings, Fault> {
+    let catalogue_number = store.newest_catalogue().await?;
+    let catalogue = match catalogue_number {
+        0 => Bytes::new(),
+        number => store.catalogue(number).await?.ok_or_else(|| lost("the plugin catalogue"))?,
+    };
+    let mut connections = read_all::<Connection>(store, u64::MAX).await?;
+    connections.retain(|connection| !connection.removed && !connection.declared);
+    let mut connections_with_token = Vec::new();
+    for Connection { name, settings, .. } in &mut connections {
+        if settings.as_mut().is_some_and(|it| !std::mem::take(&mut it.token).is_empty()) {
+            connections_with_token.push(name.clone());
+        }
+    }
+    // A component is stored before the catalogue that names it, so this later listing has all of them.
+    let mut components = store.component_digests().await?;
+    let named = String::from_utf8_lossy(&catalogue);
+    components.retain(|digest| named.contains(digest));
+    Ok(SnapshotSettings {
+        catalogue_number,
+        catalogue,
+        components,
+        grants: encode(&read_all::<NamedGrant>(store, u64::MAX).await?),
+        keys: encode(&read_all::<ApiKey>(store, u64::MAX).await?),
+        people: encode(&read_all::<Person>(store, u64::MAX).await?),
+        connections: encode(&connections),
+        connections_with_token,
+        schedule: schedule::read(store).await?.unwrap_or_default().encode_to_vec().into(),
+    })
+}
+
+/// Copies the plugins' components that `to` lacks.
+pub(crate) async fn copy_components(
+    from: &Store,
+    settings: &SnapshotSettings,
+    to: &Store,
+) -> Result<(), Fault> {
+    let present = to.component_digests().await?;
+    for digest in settings.components.iter().filter(|digest| !present.contains(digest)) {
+        to.put_component(digest, read_component(from, digest).await?).await?;
+    }
+    Ok(())
+}
+
+/// Fails if a plugin's component is missing or damaged.
+pub(crate) async fn verify(store: &Store, settings: &SnapshotSettings) -> Result<(), Fault> {
+    for digest in &settings.components {
+        read_component(store, digest).await?;
+    }
+    Ok(())
+}
+
+/// Restores the plugins, unless `to` already has a catalogue. Returns a note for each damaged component. Such a component must not
+/// prevent the recovery, and if it is a filter, ingest waits for it.
+pub(crate) async fn restore_plugins(
+    from: &Store,
+    settings: &SnapshotSettings,
+    to: &Store,
+) -> Result<Vec<String>, Fault> {
+    let mut notes = Vec::new();
+    if settings.catalogue_number > 0 && to.newest_catalogue().await? == 0 {
+        for digest in &settings.components {
+            match read_component(from, digest).await {
+                Err(fault) if fault.code == Code::PluginUnavailable => {
+                    notes.push(format!(
+                        "{}. Run `ax plugin` to see whether it is in use.",
+                        fault.message
+                    ));
+                }
+                component => to.put_component(digest, component?).await?,
+            }
+        }
+        to.create_catalogue(settings.catalogue_number, settings.catalogue.clone()).await?;
+    }
+    Ok(notes)
+}
+
+/// Restores the grants, keys and people.
+pub(crate) async fn restore_access(settings: &SnapshotSettings, to: &Store) -> Result<(), Fault> {
+    write_all(to, decode::<NamedGrant>(&settings.grants)?).await?;
+    write_all(to, decode::<ApiKey>(&settings.keys)?).await?;
+    write_all(to, decode::<Person>(&settings.people)?).await
+}
+
+/// Restores the connections without their tokens.
+pub(crate) async fn restore_connections(
+    settings: &SnapshotSettings,
+    to: &Store,
+) -> Result<(), Fault> {
+    let mut connections = decode::<Connection>(&settings.connections)?;
+    for connection in &mut connections {
+        if let Some(restored) = &mut connection.settings {
+            restored.paused |= settings.connections_with_token.contains(&connection.name);
+        }
+    }
+    write_all(to, connections).await
+}
+
+/// Restores the schedule of snapshots. Returns false if there is none.
+pub(crate) async fn restore_schedule(
+    settings: &SnapshotSettings,
+    to: &Store,
+) -> Result<bool, Fault> {
+    let restored = Schedule::decode(settings.schedule.clone()).map_err(undecodable)?;
+    if restored.every_seconds > 0 {
+        schedule::write(to, &restored).await?;
+    }
+    Ok(restored.every_seconds > 0)
+}
+
+/// Writes records to the store of a new cluster. Fails if another record has the same name and number.
+pub(crate) async fn write_all<R: Replicated>(store: &Store, records: Vec<R>) -> Result<(), Fault> {
+    let write = |record| async move {
+        if write_to(store, R::KIND, &record).await? { Ok(()) } else { Err(crate::restore::taken()) }
+    };
+    stream::iter(records.into_iter().map(Ok)).try_for_each_concurrent(AT_ONCE, write).await
+}
+
+async fn read_component(store: &Store, digest: &str) -> Result<Bytes, Fault> {
+    let found = store.component(digest, MAX_COMPONENT_BYTES).await?;
+    let intact = found.filter(|bytes| hex::encode(Sha256::digest(bytes)) == digest);
+    intact.ok_or_else(|| lost(&format!("plugins/components/{digest}.wasm")))
+}
+
+fn encode<R: Message>(records: &[R]) -> Vec<Bytes> {
+    records.iter().map(|record| record.encode_to_vec().into()).collect()
+}
+
+fn decode<R: Message + Default>(encoded: &[Bytes]) -> Result<Vec<R>, Fault> {
+    encoded.iter().map(|bytes| R::decode(bytes.clone()).map_err(undecodable)).collect()
+}
+
+fn undecodable(error: prost::DecodeError) -> Fault {
+    Fault::new(Code::ManifestCorrupt, format!("the snapshot's settings cannot be decoded: {error}"))
+}
+
+fn lost(object: &str) -> Fault {
+    Fault::new(Code::PluginUnavailable, format!("{object} is missing or damaged in the store"))
+        .hint("copy it from another backup; if the plugin is not installed, delete the object and take a new snapshot")
+}

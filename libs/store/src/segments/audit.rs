@@ -1,0 +1,36 @@
+//! Checks that the segments of a manifest are still in the store, and intact.
+
+use crate::{ShardStore, StoreError};
+use ax_model::SegmentEntry;
+use std::collections::HashMap;
+
+impl ShardStore {
+    /// Returns the first entry whose object is missing or has the wrong size. It costs one listing.
+    pub async fn find_missing<'a>(
+        &self,
+        entries: &[&'a SegmentEntry],
+    ) -> Result<Option<&'a SegmentEntry>, StoreError> {
+        let listed = self.objects.list(&self.layout.segments(), None).await?;
+        let sizes: HashMap<_, _> = listed.into_iter().map(|it| (it.location, it.size)).collect();
+        for entry in entries {
+            let is_listed =
+                sizes.get(&self.layout.segment(&entry.id)) == Some(&entry.stored_bytes());
+            if !is_listed && !self.has_segment(entry).await? {
+                return Ok(Some(entry));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Downloads a segment without keeping it, and compares it with its checksum. A mismatch is confirmed by reading
+    /// again, because the damage may have happened in transit.
+    pub async fn is_intact(&self, entry: &SegmentEntry) -> Result<bool, StoreError> {
+        for _ in self.objects.retry_policy.tries() {
+            match self.download(&self.layout.segment(&entry.id), entry, None).await {
+                Err(StoreError::SegmentCorrupt { .. } | StoreError::NotFound { .. }) => {}
+                read => return read.map(|()| true),
+            }
+        }
+        Ok(false)
+    }
+}

@@ -1,0 +1,101 @@
+//! Two ingest processes share the repositories and forward webhooks. Responses report it when ingest fails or is down.
+
+use anyhow::ensure;
+use ax_e2e::{Api, Cluster, GitRepo, ax, cluster::Settings};
+use ax_harness::eventually;
+use hmac::{Hmac, KeyInit as _, Mac as _};
+use serde_json::{Value, json};
+use std::{fs, time::Duration};
+
+const WITHIN: Duration = Duration::from_secs(180);
+const SECRET: &str = "secret-of-webhooks";
+const NAMES: [&str; 4] = ["a", "b", "c", "d"];
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn second_ingest_takes_its_share_and_staleness_is_reported() {
+    let variables = vec![
+        ("AX_INGEST__WEBHOOK_SECRET", SECRET.to_owned()),
+        // Only webhooks can start a fetch.
+        ("AX_INGEST__POLL_REMOTE_SECONDS", "3600".to_owned()),
+        ("AX_QUERY__INGEST_GRACE_SECONDS", "1".to_owned()),
+    ];
+    let lease_ttl = Duration::from_secs(10);
+    let settings = Settings { variables, lease_ttl, shards: 1, ..Settings::default() };
+    let mut cluster = Cluster::start("sharing", settings).await.unwrap();
+    let api = &cluster.api("query-1").unwrap();
+    let repo = GitRepo::init(cluster.repos().join("repo"), "repo").await.unwrap();
+    repo.write("file", "first\n").unwrap();
+    repo.commit("first").await.unwrap();
+    for name in NAMES {
+        api.register(&format!("file://{}", repo.path().display()), name).await.unwrap();
+    }
+    api.wait_for_count("content:first", 4, WITHIN).await.unwrap();
+
+    cluster.start_anew("ingest-2", ax::binary().await.unwrap()).await.unwrap();
+    let has_half_each = async || {
+        let num_mirrors = |name| {
+            let mirrors = fs::read_dir(cluster.data_of(name).join("ingest/mirrors"));
+            mirrors
+                .into_iter()
+                .flatten()
+                .flatten()
+                .filter(|it| it.path().join("packed-refs").exists())
+                .count()
+        };
+        let counts = ["ingest", "ingest-2"].map(num_mirrors);
+        ensure!(counts == [2, 2], "{counts:?}");
+        Ok(())
+    };
+    eventually(WITHIN, "each process has two repositories", has_half_each).await.unwrap();
+
+    // Half of these webhooks reach the process that does not hold the repository.
+    let second = cluster.api("ingest-2").unwrap();
+    repo.write("file", "second\n").unwrap();
+    repo.commit("second").await.unwrap();
+    for name in NAMES {
+        send_webhook(&second, name).await;
+    }
+    api.wait_for_count("content:second", 4, WITHIN).await.unwrap();
+
+    let before_ms = ax_model::now_ms();
+    fs::rename(repo.path(), cluster.repos().join("elsewhere")).unwrap();
+    send_webhook(&second, "a").await;
+    let summary = wait_until_stale(api, "a", "AX-R003").await;
+    assert_eq!(summary["partial"], false);
+    assert!(summary["stale"][0]["since_ms"].as_i64().unwrap() >= before_ms, "{summary}");
+    let other = api.search("second repo:b", &[]).await.unwrap();
+    assert!(other["summary"]["stale"].is_null(), "{other}");
+
+    cluster.kill9("ingest").unwrap();
+    cluster.kill9("ingest-2").unwrap();
+    assert_eq!(wait_until_stale(api, "", "AX-R009").await["partial"], true);
+    let notice = "may be missing, because no ingest is running";
+    let printed = api.command(&["search", "second"]).await.unwrap();
+    assert!(String::from_utf8_lossy(&printed.stderr).contains(notice), "{printed:?}");
+    for page in ["/", "/symbols"] {
+        let (_, html) = api.get_text(page, &[("q", "second")]).await.unwrap();
+        assert_eq!(html.matches(notice).count(), 1, "{page}");
+    }
+}
+
+async fn wait_until_stale(api: &Api, repo: &str, code: &str) -> Value {
+    let is_stale = async || {
+        let summary = api.search("second", &[]).await?["summary"].take();
+        ensure!(
+            summary["stale"][0]["repo"] == repo && summary["stale"][0]["code"] == code,
+            "{summary}"
+        );
+        Ok(summary)
+    };
+    eventually(WITHIN, code, is_stale).await.unwrap()
+}
+
+async fn send_webhook(ingest: &Api, name: &str) {
+    let body = json!({"repository": {"full_name": name}}).to_string();
+    let mac = Hmac::<sha2::Sha256>::new_from_slice(SECRET.as_bytes()).unwrap().chain_update(&body);
+    let signature = format!("sha256={}", hex::encode(mac.finalize().into_bytes()));
+    let request = ingest.request(reqwest::Method::POST, "/webhooks/github");
+    let response =
+        request.header("x-hub-signature-256", signature).body(body).send().await.unwrap();
+    assert_eq!(response.status(), 202);
+}
