@@ -147,7 +147,9 @@ up() {
   await s3 'health' http "$(port_of s3)" /health
   await kafka 'its port' tcp "$(port_of kafka)"
   for name in coordinator indexer-1 indexer-2 ingest query-1 query-2; do start "$name"; done
-  for name in query-1 query-2; do await "$name" 'readiness' http "$(port_of "$name")" /readyz; done
+  for name in coordinator indexer-1 indexer-2 ingest query-1 query-2; do
+    await "$name" 'readiness' http "$(port_of "$name")" /readyz
+  done
   start haproxy
   await haproxy 'the front' http "$front" /readyz
   status
