@@ -4,5 +4,6 @@
 
 mod collecting;
 mod copies;
+mod damage;
 mod settings;
 mod support;

@@ -4,7 +4,8 @@
 use crate::support::{DEADLINE, Fixture, delete, faulty_world, open_log, put, set};
 use anyhow::{Context, Result, ensure};
 use ax_changes::embedded::EmbeddedLog;
-use ax_cluster::{IngestCheckpoint, Published, replication::Replicator};
+use ax_cluster::{IngestCheckpoint, Published, RebuildRequest, replication::Replicator};
+use ax_coordination::Expect;
 use ax_harness::eventually;
 use ax_model::{Manifest, Offset, RebuildNumber, now_ms};
 use ax_store::{
@@ -86,6 +87,31 @@ async fn a_request_waits_for_what_the_stream_lost() -> Result<()> {
     let _second = fixture.start("b"); // looks at once
     ensure!(fixture.paths_rebuilt(1, at).await? == set(&["x", "y"]));
     fixture.until_hint("all is well", |hint| hint.warning.is_empty()).await.map(drop)
+}
+
+/// A shard that the store has lost must not look complete while the stream lacks a repository.
+#[tokio::test(flavor = "multi_thread")]
+async fn repair_of_a_lost_shard_waits_for_a_repository_of_an_earlier_stream() -> Result<()> {
+    let fixture = Fixture::new().await?;
+    let replicator = Replicator::new(fixture.cluster.clone(), fixture.store.clone());
+    let at = fixture.append(vec![put("x", "one")]).await?;
+    let log_id = fixture.log.log_id().await?;
+    let emitted = IngestCheckpoint { name: "r".into(), log_id, at_ms: 1, ..Default::default() };
+    let earlier = IngestCheckpoint { log_id: "earlier".into(), ..emitted.clone() };
+    let revision = replicator.save_checkpoint(earlier, None).await?;
+    let reason = "AX-S012: the store was rolled back".to_owned();
+    let repair = RebuildRequest { shard: 0, number: 1, at_ms: 1, reason };
+    fixture.cluster.put(&repair, Expect::Any, None).await?;
+    fixture.assign("a", 1).await?;
+    let _indexer = fixture.start("a");
+
+    fixture.until_hint("the repair waits", |hint| hint.failure.contains("among them `r`")).await?;
+    let head = fixture.shard().head().await?.context("a head")?;
+    ensure!(head.manifest.last_rebuild() == RebuildNumber(0), "{head:?}");
+
+    replicator.save_checkpoint(emitted, revision).await?;
+    ensure!(fixture.paths_rebuilt(1, at).await? == set(&["x"]));
+    Ok(())
 }
 
 /// What broke: it waited for the lost records, and what was served stood still.

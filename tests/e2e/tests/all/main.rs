@@ -36,3 +36,4 @@ mod store_damage;
 mod support;
 mod two_ingests;
 mod typed;
+mod waiting;

@@ -23,13 +23,7 @@ async fn second_ingest_takes_its_share_and_staleness_is_reported() {
     let settings = Settings { variables, lease_ttl, shards: 1, ..Settings::default() };
     let mut cluster = Cluster::start("sharing", settings).await.unwrap();
     let api = &cluster.api("query-1").unwrap();
-    let repo = GitRepo::init(cluster.repos().join("repo"), "repo").await.unwrap();
-    repo.write("file", "first\n").unwrap();
-    repo.commit("first").await.unwrap();
-    for name in NAMES {
-        api.register(&format!("file://{}", repo.path().display()), name).await.unwrap();
-    }
-    api.wait_for_count("content:first", 4, WITHIN).await.unwrap();
+    let repo = import_under_all_names(&cluster, api).await;
 
     cluster.start_anew("ingest-2", ax::binary().await.unwrap()).await.unwrap();
     let has_half_each = async || {
@@ -76,6 +70,38 @@ async fn second_ingest_takes_its_share_and_staleness_is_reported() {
         let (_, html) = api.get_text(page, &[("q", "second")]).await.unwrap();
         assert_eq!(html.matches(notice).count(), 1, "{page}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn ingest_that_cannot_clone_hands_repositories_back() {
+    let lease_ttl = Duration::from_secs(10);
+    let variables = vec![("AX_INGEST__POLL_REMOTE_SECONDS", "1".to_owned())];
+    let settings = Settings { variables, lease_ttl, shards: 1, ..Settings::default() };
+    let mut cluster = Cluster::start("handing-back", settings).await.unwrap();
+    let api = &cluster.api("query-1").unwrap();
+    let repo = import_under_all_names(&cluster, api).await;
+
+    // A file takes the place of the directory for clones.
+    let data = cluster.data_of("ingest-2").join("ingest");
+    fs::create_dir_all(&data).unwrap();
+    fs::write(data.join("mirrors"), "").unwrap();
+    cluster.start_anew("ingest-2", ax::binary().await.unwrap()).await.unwrap();
+    cluster.process("ingest-2").unwrap().wait_for_log("handing them back", WITHIN).await.unwrap();
+
+    repo.write("file", "second\n").unwrap();
+    repo.commit("second").await.unwrap();
+    api.wait_for_count("content:second", 4, WITHIN).await.unwrap();
+}
+
+async fn import_under_all_names(cluster: &Cluster, api: &Api) -> GitRepo {
+    let repo = GitRepo::init(cluster.repos().join("repo"), "repo").await.unwrap();
+    repo.write("file", "first\n").unwrap();
+    repo.commit("first").await.unwrap();
+    for name in NAMES {
+        api.register(&format!("file://{}", repo.path().display()), name).await.unwrap();
+    }
+    api.wait_for_count("content:first", 4, WITHIN).await.unwrap();
+    repo
 }
 
 async fn wait_until_stale(api: &Api, repo: &str, code: &str) -> Value {
