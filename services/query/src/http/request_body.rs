@@ -9,7 +9,7 @@ use std::time::Duration;
 
 /// Largest body of a registration: a source and some branch patterns.
 const MAX_BODY_BYTES: usize = 64 << 10;
-/// Most time that a client may take to send it.
+/// Maximum time that a client may take to send the body.
 const BODY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The JSON of a request; `example` is shown to who sends something else.
