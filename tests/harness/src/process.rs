@@ -240,10 +240,12 @@ impl Process {
         outcome.with_context(|| self.log_tail())
     }
 
-    /// The last lines of the present run's log, headed by the program's name.
+    /// The last lines of the present run's log, headed by the program's name. Searches are left out, because a test that
+    /// waits for a result would fill the lines with them.
     pub fn log_tail(&self) -> String {
         let log = self.log().unwrap_or_else(|error| format!("(no log: {error})"));
-        let lines: Vec<&str> = log.lines().collect();
+        let is_search = |line: &&str| line.contains(r#""message":"searched""#);
+        let lines: Vec<&str> = log.lines().filter(|line| !is_search(line)).collect();
         let tail = &lines[lines.len().saturating_sub(TAIL_LINES)..];
         format!("the log of {} ends:\n{}\n", self.spec.name, tail.join("\n"))
     }

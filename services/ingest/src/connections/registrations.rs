@@ -128,11 +128,17 @@ impl Connections {
         wanted: &Registration,
         expected: Option<&Registration>,
     ) -> Result<(), Fault> {
-        let found = self.records.find_registration(&wanted.name).await?;
-        if found.value.as_ref().filter(|it| !it.removed) == expected && expected != Some(wanted) {
-            self.records.put_registration(&found, wanted.clone()).await?;
+        // A conflict need not be somebody else's change: a removal that ends deletes its registration.
+        loop {
+            let found = self.records.find_registration(&wanted.name).await?;
+            let is_as_expected = found.value.as_ref().filter(|it| !it.removed) == expected;
+            if !is_as_expected
+                || expected == Some(wanted)
+                || self.records.put_registration(&found, wanted.clone()).await?.is_some()
+            {
+                return Ok(());
+            }
         }
-        Ok(())
     }
 
     /// Asks for the removal of a repository, unless its name is another one's by now.
