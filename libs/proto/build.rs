@@ -37,6 +37,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         // A server of the release before refuses fields that it does not know.
         .field_attribute("StartGeneration.tokenizer", unless("String::is_empty"))
         .field_attribute("StartGeneration.from_segments", unless("std::ops::Not::not"))
+        .field_attribute("Outcome.purge", unless("Option::is_none"))
         .btree_map(".ax.connections")
         .message_attribute(".ax.connections", AS_JSON)
         .message_attribute(".ax.access.v1.Grant", AS_JSON)

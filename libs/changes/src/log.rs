@@ -3,7 +3,7 @@
 use ax_model::{Offset, ShardId};
 use ax_telemetry::Panicked;
 use bytes::Bytes;
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 /// Name and value of a record header, as in `traceparent`.
 pub type Header = (String, Bytes);
@@ -290,6 +290,12 @@ pub trait ChangeLog: Send + Sync + 'static {
         _complete_at_ms: i64,
     ) -> Result<(), LogError> {
         Ok(())
+    }
+
+    /// Erases replaced records from the disks now, and does not wait for the next regular compaction. `last` has the last
+    /// record of each partition that must go. A later record of the same key must have replaced it.
+    async fn erase_replaced(&self, _last: &BTreeMap<ShardId, Offset>) -> Result<(), LogError> {
+        Err(LogError::Misconfigured("this back end cannot erase records".to_owned()))
     }
 }
 

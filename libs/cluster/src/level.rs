@@ -7,7 +7,7 @@ use crate::{Cluster, Generations, Member, Role, jobs::job::Task};
 use ax_model::{Code, Fault, Generation, Tokenizer};
 
 /// The level of this release. `ax.cluster.v1.Member` says what each means.
-pub const LEVEL: u32 = 4;
+pub const LEVEL: u32 = 5;
 /// The level that jobs and drains need.
 const JOBS: u32 = 1;
 /// The level that connections to code hosts need.
@@ -17,7 +17,9 @@ const SCHEMAS: u32 = 3;
 /// The level from which a process confirms that it has drained.
 pub(crate) const CONFIRMED_DRAINS: u32 = 3;
 /// The level that plugins need: an older ingest would pass filters by.
-const PLUGINS: u32 = 4;
+pub const PLUGINS: u32 = 4;
+/// The level that purges need: older processes would keep their copies, and index the content again.
+const PURGES: u32 = 5;
 
 impl Cluster {
     /// Fails while a member is too old for plugins.
@@ -34,6 +36,7 @@ impl Cluster {
             Some(Task::StartGeneration(it)) if it.from_segments || !is_old(&it.tokenizer) => {
                 SCHEMAS
             }
+            Some(Task::Purge(_)) => PURGES,
             _ => JOBS,
         };
         members

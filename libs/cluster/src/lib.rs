@@ -13,6 +13,7 @@ mod generations;
 mod level;
 mod lock;
 mod membership;
+mod purge;
 mod record;
 pub mod replication;
 mod submit;
@@ -24,9 +25,10 @@ pub use drain::confirms_drains;
 pub use facts_proto::{facts_from_proto, facts_to_proto, registered_facts};
 pub use generation_watch::GenerationWatch;
 pub use generations::{Generations, state_name};
-pub use level::LEVEL;
+pub use level::{LEVEL, PLUGINS as PLUGINS_LEVEL};
 pub use lock::Lock;
 pub use membership::Membership;
+pub use purge::{MAX_PURGED, is_within, normalize_purge, purged_blobs};
 pub use record::{ELECTION_KEY, Record, SCHEDULED_JOB, role_name, shard_key};
 pub use table::{Rows, Table};
 
@@ -34,8 +36,8 @@ pub use ax_coordination::UsageWatch;
 pub use ax_proto::cluster::{
     Assignment, BranchPosition, Cause, DrainRequest, GenerationEntry, GenerationState,
     IngestCheckpoint, IngestProgress, IngestRequest, KeptState, Member, Overtaken, PendingEmission,
-    Published, RebuildProgress, RebuildRequest, Registration, RepositoryFacts, Role, Schema, Shape,
-    StreamMark,
+    Published, PurgeOrder, PurgeReceipt, PurgedContent, PurgedPath, RebuildProgress,
+    RebuildRequest, Registration, RepositoryFacts, Role, Schema, Shape, StreamMark,
 };
 pub use ax_proto::connections::Connection;
 pub use ax_proto::jobs;

@@ -2,7 +2,8 @@
 
 use ax_proto::cluster::{
     Assignment, DrainRequest, Generations, IngestCheckpoint, IngestProgress, IngestRequest,
-    KeptState, Member, Overtaken, Published, RebuildRequest, Registration, Role, Shape,
+    KeptState, Member, Overtaken, Published, PurgeOrder, PurgeReceipt, RebuildRequest,
+    Registration, Role, Shape,
 };
 use ax_proto::{jobs::Job, plugins::PluginReport};
 
@@ -135,6 +136,20 @@ impl Record for DrainRequest {
     }
 }
 
+impl Record for PurgeOrder {
+    const PREFIX: &'static str = "purges/";
+    fn id(&self) -> String {
+        self.repository.clone()
+    }
+}
+
+impl Record for PurgeReceipt {
+    const PREFIX: &'static str = "purge-receipts/";
+    fn id(&self) -> String {
+        self.member.clone()
+    }
+}
+
 impl Record for PluginReport {
     const PREFIX: &'static str = "plugins/";
     fn id(&self) -> String {
@@ -174,6 +189,8 @@ mod tests {
             Job::PREFIX,
             DrainRequest::PREFIX,
             PluginReport::PREFIX,
+            PurgeOrder::PREFIX,
+            PurgeReceipt::PREFIX,
         ];
         for (i, a) in prefixes.iter().enumerate() {
             for b in &prefixes[i + 1..] {

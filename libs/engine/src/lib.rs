@@ -67,7 +67,7 @@ pub use ranking_parameters::{Parameter, ParameterError, RankingParameters};
 pub use repositories::repository_to_proto;
 pub use reuse::KnownSegment;
 pub use search::unindexed::matching_lines;
-pub use segment::Segment;
+pub use segment::{Segment, StoredText};
 pub use snapshot::Snapshot;
 pub use types::{
     BuildOptions, BuiltSegment, Doc, Extraction, FileHit, FileView, GroupBy, GroupCount, LiveDoc,

@@ -30,6 +30,19 @@ use tantivy::directory::OwnedBytes;
 /// The most postings that are joined. Meanwhile a search does not check its deadline.
 const MAX_POSTINGS_OUTSIDE_ASCII: usize = 4 << 20;
 
+/// The version of a file whose text is in a segment.
+#[derive(Debug, Clone, Copy)]
+pub struct StoredText<'a> {
+    /// The repository's name.
+    pub repo: &'a str,
+    /// The file's path.
+    pub path: &'a [u8],
+    /// Git's id of the blob.
+    pub blob: &'a [u8],
+    /// See [`ax_model::FileVersion::as_of`].
+    pub as_of: u32,
+}
+
 /// A mapped segment. Opening it verifies every section but the content, and the structure of each.
 #[derive(Debug)]
 pub struct Segment {
@@ -177,6 +190,17 @@ impl Segment {
     pub fn section_sizes(&self) -> Vec<(String, u64)> {
         let sections = &self.sections.footer().sections;
         sections.iter().map(|section| (section.name.clone(), section.num_bytes)).collect()
+    }
+
+    /// Every document that has text, including the dead ones.
+    pub fn stored_texts(&self) -> impl Iterator<Item = StoredText<'_>> {
+        let docs = &self.docs;
+        (0..docs.num()).filter(|doc| !docs.text(*doc).is_empty()).map(|doc| StoredText {
+            repo: &docs.strings.repos[docs.repo(doc) as usize],
+            path: self.keys.path(docs.key(doc)),
+            blob: docs.blob(doc),
+            as_of: docs.as_of(doc),
+        })
     }
 
     /// The text of a document, as stored.

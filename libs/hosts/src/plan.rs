@@ -178,8 +178,9 @@ impl Situation<'_> {
             return step(Action::Hide, PRIVATE);
         }
         if let Some(new) = of_id.filter(|it| it.wanted.is_some()) {
+            let purged = known.purged.clone();
             return Step {
-                wanted: new.wanted.clone(),
+                wanted: new.wanted.clone().map(|wanted| Registration { purged, ..wanted }),
                 ..step(Action::Rename, &format!("to {}", new.name))
             };
         }

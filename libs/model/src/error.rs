@@ -66,6 +66,7 @@ codes! {
     UnknownSnapshot = "AX-B001", 404, "No such snapshot, or nothing is kept of that time.";
     SnapshotExists = "AX-B002", 409, "Another snapshot has that name.";
     RestoreRefused = "AX-B003", 409, "The snapshot cannot be restored into that place.";
+    PurgeIncomplete = "AX-B004", 503, "The purge has stopped before all copies were erased.";
     GenerationRefused = "AX-G001", 409, "There is no such generation, or that cannot be done with it.";
     GenerationNotReady = "AX-G002", 409, "The generation cannot be served yet.";
     OlderRelease = "AX-G003", 409, "A process of a release that cannot do this is still running.";

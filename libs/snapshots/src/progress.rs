@@ -3,22 +3,41 @@
 use ax_model::{Fault, SegmentEntry, ShardId};
 use ax_store::Snapshot;
 use futures::{StreamExt, TryStreamExt, stream};
+use parking_lot::Mutex;
 use std::{
     cmp::Reverse,
     sync::atomic::{AtomicU64, Ordering::Relaxed},
 };
 
-/// How many stored bytes are done, and how many there are.
+/// How many stored bytes are done and how many there are, and the step of a job that has several.
 #[derive(Debug, Default)]
 pub struct Progress {
     done: AtomicU64,
     total: AtomicU64,
+    step: Mutex<String>,
 }
 
 impl Progress {
     /// Bytes done, and bytes in all.
     pub fn bytes(&self) -> (u64, u64) {
         (self.done.load(Relaxed), self.total.load(Relaxed))
+    }
+
+    /// The current step. Empty for a job without steps.
+    pub fn step(&self) -> String {
+        self.step.lock().clone()
+    }
+
+    /// Begins a step of `total` bytes, or of an unknown size if that is zero.
+    pub fn begin(&self, step: impl Into<String>, total: u64) {
+        *self.step.lock() = step.into();
+        self.done.store(0, Relaxed);
+        self.total.store(total, Relaxed);
+    }
+
+    /// Counts bytes of the current step as done.
+    pub fn advance(&self, num_bytes: u64) {
+        self.done.fetch_add(num_bytes, Relaxed);
     }
 
     /// Calls `work` for each segment, `at_once` of them at a time. The largest come first, so that none is left to run alone.

@@ -70,7 +70,7 @@ impl Backups {
             let names = again[..again.len().min(NAMED)].join(", ");
             summary += &format!("; removed since, and registered again ({}): {names}", again.len());
         }
-        Ok(Outcome { summary, snapshot: snapshot.name, generation: generation.0 })
+        Ok(Outcome { summary, snapshot: snapshot.name, generation: generation.0, purge: None })
     }
 
     /// Makes the store at `url` that of a new cluster. The shape is written last: until then this can be repeated.
@@ -108,7 +108,7 @@ impl Backups {
             time::show(snapshot.at_ms)
         );
         let summary = [summary].into_iter().chain(notes).collect::<Vec<_>>().join("\n");
-        Ok(Outcome { summary, snapshot: snapshot.name, generation: generation.0 })
+        Ok(Outcome { summary, snapshot: snapshot.name, generation: generation.0, purge: None })
     }
 
     /// Where the served generation is; but the cluster's own store if that has nothing, which may be why somebody restores.

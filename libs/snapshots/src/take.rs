@@ -174,5 +174,5 @@ pub(crate) fn exists(name: &str) -> Fault {
 
 pub(crate) fn not_kept(at_ms: i64) -> Fault {
     Fault::new(Code::UnknownSnapshot, format!("nothing is kept of {}", time::show(at_ms)))
-        .hint("that is before the cluster began, or longer ago than `store.retention_seconds`; `ax snapshot list` may have a snapshot")
+        .hint("that is before the cluster began, longer ago than `store.retention_seconds`, or was purged; `ax snapshot list` may have a snapshot")
 }

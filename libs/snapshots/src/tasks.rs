@@ -74,7 +74,7 @@ impl Backups {
             }
             _ => return Err(Fault::new(Code::OlderRelease, "this release does not know the task")),
         };
-        Ok(Outcome { summary, snapshot, generation: 0 })
+        Ok(Outcome { summary, snapshot, ..Outcome::default() })
     }
 
     /// Returns the snapshot's name, and what was done.

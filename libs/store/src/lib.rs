@@ -40,6 +40,7 @@ pub use other_stores::OpenStore;
 pub use packing::Compression;
 pub use quarantine::Quarantined;
 pub use records::{RecordId, RecordVersion, StoredRecord};
+pub use segments::ListedSegment;
 pub use shard::ShardStore;
 pub use snapshots::{Snapshot, Snapshots, is_snapshot_name};
 pub use store::Store;

@@ -4,9 +4,9 @@ use crate::{
     client::{
         ServerArgs, connections::ConnectionsArgs, drain::DrainArgs, drill::DrillArgs,
         generation::GenerationArgs, grants::GrantsArgs, keys::KeysArgs, login::WhoamiArgs,
-        people::PeopleArgs, replay::ReplayArgs, repos::ReposArgs, restore::RestoreCommand,
-        search::SearchArgs, shards::ShardsArgs, snapshot::SnapshotArgs, status::StatusArgs,
-        symbols::SymbolsArgs,
+        people::PeopleArgs, purge::PurgeArgs, replay::ReplayArgs, repos::ReposArgs,
+        restore::RestoreCommand, search::SearchArgs, shards::ShardsArgs, snapshot::SnapshotArgs,
+        status::StatusArgs, symbols::SymbolsArgs,
     },
     config_command::ConfigArgs,
     perf::{PerfArgs, shadow::ShadowArgs},
@@ -53,6 +53,8 @@ pub enum Command {
     Snapshot(SnapshotArgs),
     /// Go back to a snapshot or a point in time, within the cluster or into another store.
     Restore(RestoreCommand),
+    /// Erase a leaked secret from the whole cluster. Exit status: 0 complete, 1 copies remain, 2 error. See docs/purge.md.
+    Purge(PurgeArgs),
     /// Build the index anew beside the one that is served, as with more shards, and switch to it.
     Generation(GenerationArgs),
     /// Have a process hand its work over and end, and wait for that.

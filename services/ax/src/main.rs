@@ -31,6 +31,7 @@ fn main() -> ExitCode {
         Command::Status(args) => client::run(client::status::run(args)),
         Command::Shards(args) => client::run(client::shards::run(args)),
         Command::Snapshot(args) => client::run_or_fail(client::snapshot::run(args)),
+        Command::Purge(args) => client::run_or_fail(client::purge::run(args)),
         Command::Restore(args) => client::run_or_fail(client::restore::run(args)),
         Command::Generation(args) => client::run_or_fail(client::generation::run(args)),
         Command::Drain(args) => client::run_or_fail(client::drain::run(args)),

@@ -9,7 +9,7 @@ use crate::CoordinatorConfig;
 use ax_changes::{ChangeLog, LogError, ReadLimits};
 use ax_cluster::{Cluster, Generations, replication::ReplicationError};
 use ax_model::{Code, Fault, Offset, ShardId};
-use ax_store::{BlobSweep, ShardStore, Store, StoreError};
+use ax_store::{BlobSweep, ShardStore, Store, StoreError, SweptBlobs};
 use futures::future::BoxFuture;
 use std::{sync::Arc, time::Duration};
 
@@ -21,7 +21,7 @@ pub type OpenLog =
 const RETRY_AFTER: Duration = Duration::from_secs(10 * 60);
 /// Longest time between two checks whether a sweep is due.
 const CHECK_EVERY: Duration = Duration::from_secs(3600);
-const LIMITS: ReadLimits =
+pub(crate) const LIMITS: ReadLimits =
     ReadLimits { max_records: 1_000, max_bytes: 8 << 20, max_wait: Duration::from_secs(10) };
 
 /// Settings of the sweeps.
@@ -93,7 +93,7 @@ async fn sweep_if_due(
         return Ok(());
     }
     // The era has begun. The sweep is repeated within it until it succeeds, so that no retry begins another era.
-    while let Err(error) = finish(store, config, &mut sweep, &sweeps.open).await {
+    while let Err(error) = finish(store, config.partitions, &mut sweep, &sweeps.open).await {
         metrics::counter!("ax_coordinator_collect_errors_total").increment(1);
         tracing::warn!(%error, "no large text is collected; trying again later");
         tokio::time::sleep(RETRY_AFTER.min(sweeps.every)).await;
@@ -101,13 +101,30 @@ async fn sweep_if_due(
     Ok(())
 }
 
+/// Deletes every large text that no change names, however young it is. An emission that is uploading one starts again.
+pub(crate) async fn sweep_now(
+    store: &Store,
+    partitions: u32,
+    open: &OpenLog,
+) -> Result<SweptBlobs, Fault> {
+    // A sweep spares the two newest eras. If there was no era yet, the first sweep only begins era zero.
+    store.sweep_blobs().await?;
+    store.sweep_blobs().await?;
+    let mut sweep = store.sweep_blobs().await?;
+    if sweep.is_empty() {
+        return Ok(SweptBlobs::default());
+    }
+    let swept = finish(store, partitions, &mut sweep, open).await;
+    swept.map_err(|error| Fault::new(Code::PurgeIncomplete, error.to_string()))
+}
+
 async fn finish(
     store: &Store,
-    config: &CoordinatorConfig,
+    partitions: u32,
     sweep: &mut BlobSweep,
     open: &OpenLog,
-) -> Result<(), SweepError> {
-    let generations = Generations::read(store, config.partitions).await?;
+) -> Result<SweptBlobs, SweepError> {
+    let generations = Generations::read(store, partitions).await?;
     let shards: Vec<_> = generations
         .searchable()
         .into_iter()
@@ -122,13 +139,13 @@ async fn finish(
         }
     }
     let log = open().await.map_err(SweepError::Closed)?;
-    for partition in 0..config.partitions {
+    for partition in 0..partitions {
         read(&*log, &store.shard(generations.served().generation, ShardId(partition)), sweep)
             .await?;
     }
     let swept = sweep.finish().await?;
     tracing::info!(?swept, "collected large texts that no change names");
-    Ok(())
+    Ok(swept)
 }
 
 /// Notes the texts that the records of one partition name, from its start to its current end.

@@ -1,8 +1,10 @@
 //! Carries out what operators ask for: the leader's work, since query nodes may only read the object store.
 //!
 //! A job is a record in coordination. Each can be repeated, so that the next leader begins an unfinished one again. Jobs
-//! wait in three queues, so that neither a switch nor a restore waits for a copy.
+//! wait in three queues, so that neither a switch nor a restore waits for a copy. A purge shares the queue of
+//! snapshots, so that no snapshot is taken of segments that it is about to delete.
 
+use crate::{OpenLog, purge};
 use ax_cluster::{
     Cluster, ClusterError, Registration, SCHEDULED_JOB, Shape,
     jobs::{Failure, Job, Outcome, job::Task},
@@ -29,6 +31,8 @@ pub(crate) struct Jobs {
     pub partitions: u32,
     /// Prevents every write to a job once another one leads.
     pub guard: Guard,
+    /// Only a purge needs the change stream.
+    pub open_log: Option<OpenLog>,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -109,7 +113,7 @@ impl Jobs {
             sleep(PAUSE).await;
             if let Ok(Some(stored)) = self.cluster().get::<Job>(&job.id).await {
                 let (bytes_done, bytes_total) = progress.bytes();
-                let job = Job { bytes_done, bytes_total, ..stored.value };
+                let job = Job { bytes_done, bytes_total, step: progress.step(), ..stored.value };
                 // It only informs.
                 let _ = self
                     .cluster()
@@ -131,6 +135,7 @@ impl Jobs {
             Some(Task::SwitchGeneration(switch)) => self.switch_generation(switch).await,
             Some(Task::ResumeGeneration(named)) => self.resume_generation(named.generation).await,
             Some(Task::DropGeneration(named)) => self.drop_generation(named.generation).await,
+            Some(Task::Purge(wanted)) => Box::pin(purge::run(self, wanted, progress)).await,
             Some(Task::Restore(restore)) => {
                 self.back_up_records().await?;
                 self.backups.restore_in_place(restore, &job.id, &self.records, progress).await

@@ -1,6 +1,6 @@
 //! The coordinator. One process leads: it assigns every shard to a live indexer, replicates coordination's records to
-//! the object store, deletes from there what nobody needs, and carries out jobs about snapshots and generations. The
-//! main types are [`Coordinator`], the process, and
+//! the object store, deletes from there what nobody needs, and carries out jobs for snapshots, generations and purges.
+//! The main types are [`Coordinator`], the process, and
 //! [`assign::plan`], the pure function that decides. No query waits for the coordinator. It only avoids double work;
 //! the manifest chains keep the data safe.
 
@@ -12,6 +12,7 @@ mod compact;
 mod config;
 mod generations;
 mod jobs;
+mod purge;
 mod reconcile;
 mod schedule;
 mod service;

@@ -128,6 +128,7 @@ impl Coordinator {
             backups: self.backups.clone(),
             partitions: self.config.partitions,
             guard: leadership.guard(),
+            open_log: self.sweeps.as_ref().map(|sweeps| sweeps.open.clone()),
         };
         let generations = || self.generations.clone();
         let result = tokio::select! {

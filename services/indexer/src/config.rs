@@ -2,8 +2,9 @@
 
 use crate::{Health, batch_collector::BatchLimits};
 use ax_engine::{Analysers, MergePolicy};
+use ax_model::SegmentId;
 use ax_store::LocalSegmentSources;
-use std::{path::PathBuf, sync::Arc, time::Duration};
+use std::{collections::BTreeSet, path::PathBuf, sync::Arc, time::Duration};
 use tokio::sync::{Semaphore, watch};
 
 /// How an indexer works.
@@ -22,6 +23,8 @@ pub struct IndexerConfig {
     pub analysers: watch::Receiver<Option<Analysers>>,
     /// What they have not seen of a new segment in this time, they see after it is published.
     pub analysers_within: Duration,
+    /// Segments that contain purged text. They are rewritten without their dead documents before any other compaction.
+    pub purged_segments: watch::Receiver<BTreeSet<SegmentId>>,
     /// Permits to extract such definitions: as many shards do so at the same time. Shared by all shards of a process,
     /// since each takes as much memory as a merge.
     pub parsing: Arc<Semaphore>,
@@ -64,6 +67,7 @@ impl IndexerConfig {
             check_store_every: Duration::ZERO,
             analysers: watch::channel(Some(Analysers::default())).1,
             analysers_within: Duration::from_millis(200),
+            purged_segments: watch::channel(BTreeSet::new()).1,
             parsing: Arc::new(Semaphore::new(1)),
             seeding: Arc::new(Semaphore::new(1)),
             lease_ttl: Duration::from_secs(3),

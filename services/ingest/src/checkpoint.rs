@@ -137,8 +137,8 @@ fn branches(state: &RepositoryState) -> Vec<BranchPosition> {
 }
 
 fn limits(state: &RepositoryState) -> EmissionLimits {
-    let Limits { max_file_bytes, rules, filters } = state.limits;
-    EmissionLimits { max_file_bytes, rules, filters }
+    let Limits { max_file_bytes, rules, filters, purged_at_ms } = state.limits;
+    EmissionLimits { max_file_bytes, rules, filters, purged_at_ms }
 }
 
 fn addition(origin: &BranchOrigin) -> BranchAddition {
@@ -180,12 +180,13 @@ fn read_state(
         Some(BranchAt { name: at.name.clone(), commit: at.commit.clone(), tree })
     };
     let branches = branches.iter().map(branch).collect::<Option<Vec<_>>>()?;
-    let EmissionLimits { max_file_bytes, rules, filters } = limits.unwrap_or_default();
+    let EmissionLimits { max_file_bytes, rules, filters, purged_at_ms } =
+        limits.unwrap_or_default();
     let facts = facts_from_proto(facts.as_ref()).with_defaults();
     Some(RepositoryState {
         branches,
         spread,
-        limits: Limits { max_file_bytes, rules, filters },
+        limits: Limits { max_file_bytes, rules, filters, purged_at_ms },
         facts,
     })
 }

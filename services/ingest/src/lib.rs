@@ -23,6 +23,7 @@ pub mod plan;
 pub mod ports;
 mod progress;
 mod published_offsets;
+pub mod purge;
 mod registration;
 mod scheduler;
 mod service;

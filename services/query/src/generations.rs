@@ -84,6 +84,21 @@ impl Servings {
         warm.map(|it| it.root.sharding().generation.0).collect()
     }
 
+    /// Deletes the cached segments that the newest manifests do not name.
+    pub async fn erase_old_segments(&self) -> Result<(), Fault> {
+        let all = self.0.load().all.clone();
+        // Until then, the cache has no way to tell which segments are needed.
+        if !self.served().readiness.is_loaded() {
+            return Err(Fault::new(Code::NotReady, "the node is still loading its shards"));
+        }
+        let shards: Vec<_> = all.iter().map(|serving| serving.shards.clone()).collect();
+        match crate::shards::erase_old_segments(&shards).await {
+            Ok(true) => Ok(()),
+            Ok(false) => Err(Fault::new(Code::NotReady, "a search still uses an older segment")),
+            Err(error) => Err(Fault::new(error.code(), error.to_string())),
+        }
+    }
+
     /// Why this node cannot load one of its shards. Empty if it can load all of them.
     pub fn load_failure(&self) -> String {
         let open = self.0.load();

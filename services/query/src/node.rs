@@ -29,6 +29,7 @@ use ax_store::Store;
 use ax_telemetry::blocking;
 use ax_tls::{PeerCertificates, ServerCertificates};
 use axum::Router;
+use futures::future::BoxFuture;
 use std::{io, net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 use tokio::{net::TcpListener, task::JoinSet};
 use tokio_util::sync::CancellationToken;
@@ -232,6 +233,15 @@ impl QueryNode {
     /// The shards that this node can search.
     pub fn shards(&self) -> Arc<Shards> {
         self.servings.served().shards.clone()
+    }
+
+    /// Returns a function that cleans this node's disk after a purge.
+    pub fn cleaner(&self) -> impl Fn() -> BoxFuture<'static, Result<(), Fault>> + use<> {
+        let servings = self.servings.clone();
+        move || {
+            let servings = servings.clone();
+            Box::pin(async move { servings.erase_old_segments().await })
+        }
     }
 
     /// Members and placement.

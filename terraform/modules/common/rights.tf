@@ -32,7 +32,7 @@ locals {
       # Manifests and segments for a restore.
       create  = ["archive", "boundary", "eras", "manifests", "probe", "records", "segments", "snapshots"]
       replace = []
-      delete  = ["archive", "blobs", "boundary", "copies", "eras", "manifests", "probe", "records", "segments", "snapshots"]
+      delete  = ["archive", "blobs", "boundary", "copies", "eras", "manifests", "probe", "quarantine", "records", "segments", "snapshots"]
     }
   }
 }

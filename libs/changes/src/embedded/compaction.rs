@@ -15,6 +15,7 @@ use crate::LogError;
 use bytes::Bytes;
 use redb::ReadTransaction;
 use std::collections::HashMap;
+use std::sync::PoisonError;
 
 /// Bytes of keys noted in one pass; with the map's own overhead some 100 MiB at most.
 const MAX_NOTED_BYTES: usize = 32 << 20;
@@ -39,6 +40,7 @@ pub(super) fn compact(
     upto: u64,
     now_ms: i64,
 ) -> Result<Compacted, LogError> {
+    let _alone = shared.compacting.lock().unwrap_or_else(PoisonError::into_inner);
     let retention_ms = i64::try_from(shared.config.tombstone_retention.as_millis());
     let expired_before_ms = now_ms.saturating_sub(retention_ms.unwrap_or(i64::MAX));
     let upto = upto.min(*shared.ends[partition as usize].borrow());

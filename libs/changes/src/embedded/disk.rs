@@ -14,8 +14,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 pub(super) struct Disk {
     path: PathBuf,
     cache_bytes: usize,
-    /// Device and inode, to check that the file at `path` is still the one that was opened.
-    inode: (u64, u64),
+    /// Device and inode, to check that the file at `path` is still the one that was opened. It is locked during
+    /// each write, so that none goes to a file that is being replaced.
+    inode: Mutex<(u64, u64)>,
     state: Mutex<State>,
 }
 
@@ -31,15 +32,12 @@ enum State {
 impl Disk {
     /// Opens the file at `path`, or creates it and its folder durably.
     pub fn open(path: &Path, cache_bytes: usize) -> Result<Self, LogError> {
-        let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
-        let folder = folder.unwrap_or(Path::new("."));
+        let folder = folder_of(path);
         fs::create_dir_all(folder).map_err(|error| io_error(folder, &error))?;
         let database =
             builder(cache_bytes).create(path).map_err(|error| cannot_open(path, error))?;
-        // The file's name must survive a power cut, too.
-        let synced = File::open(folder).and_then(|folder| folder.sync_all());
-        synced.map_err(|error| io_error(folder, &error))?;
-        let inode = inode(path).map_err(|error| io_error(path, &error))?;
+        let _ = fs::remove_file(copy_of(path)); // A crash during `rewrite` may have left one.
+        let inode = Mutex::new(sync_name(path)?);
         let state = Mutex::new(State::Open(Arc::new(database)));
         Ok(Self { path: path.to_owned(), cache_bytes, inode, state })
     }
@@ -59,11 +57,39 @@ impl Disk {
         &self,
         work: impl FnOnce(&WriteTransaction) -> Result<T, redb::Error>,
     ) -> Result<T, LogError> {
+        let inode = self.inode.lock().unwrap_or_else(PoisonError::into_inner);
         let database = self.database()?;
         match transact(&database, work) {
-            Ok(value) => self.check_in_place().map(|()| value),
+            Ok(value) => self.check_in_place(*inode).map(|()| value),
             Err(error) => Err(self.failed(&database, &error, true)),
         }
+    }
+
+    /// Replaces the file with a new one that `copy` fills. Writes wait meanwhile. If the copy fails or the process dies,
+    /// the old file stays in use.
+    pub fn rewrite(
+        &self,
+        copy: impl FnOnce(&ReadTransaction, &WriteTransaction) -> Result<(), redb::Error>,
+    ) -> Result<(), LogError> {
+        let mut inode = self.inode.lock().unwrap_or_else(PoisonError::into_inner);
+        self.check_in_place(*inode)?;
+        let (old, path) = (self.database()?, copy_of(&self.path));
+        let replace = || -> Result<Database, redb::Error> {
+            let (from, new) = (old.begin_read()?, builder(self.cache_bytes).create(&path)?);
+            transact(&new, |to| copy(&from, to))?;
+            fs::set_permissions(&path, fs::metadata(&self.path)?.permissions())?;
+            fs::rename(&path, &self.path)?;
+            Ok(new)
+        };
+        let new = replace().map_err(|error| {
+            let _ = fs::remove_file(&path);
+            LogError::Storage(format!("{}: {error}", path.display()))
+        })?;
+        *inode = sync_name(&self.path).inspect_err(|error| {
+            *self.lock() = State::Dead(error.to_string());
+        })?;
+        *self.lock() = State::Open(Arc::new(new));
+        Ok(())
     }
 
     fn database(&self) -> Result<Arc<Database>, LogError> {
@@ -110,8 +136,8 @@ impl Disk {
     }
 
     /// Fails when the file was removed or replaced: nobody would find again what is written to it.
-    fn check_in_place(&self) -> Result<(), LogError> {
-        if inode(&self.path).is_ok_and(|found| found == self.inode) {
+    fn check_in_place(&self, expected: (u64, u64)) -> Result<(), LogError> {
+        if inode(&self.path).is_ok_and(|found| found == expected) {
             return Ok(());
         }
         let why = format!("{} was removed or replaced while in use", self.path.display());
@@ -146,6 +172,23 @@ fn builder(cache_bytes: usize) -> redb::Builder {
 
 fn is_full(kind: ErrorKind) -> bool {
     matches!(kind, ErrorKind::StorageFull | ErrorKind::QuotaExceeded | ErrorKind::FileTooLarge)
+}
+
+fn folder_of(path: &Path) -> &Path {
+    path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."))
+}
+
+/// Where [`Disk::rewrite`] builds the new file.
+fn copy_of(path: &Path) -> PathBuf {
+    path.with_extension("rewriting")
+}
+
+/// Makes the file's name survive a power cut, and returns its device and inode.
+fn sync_name(path: &Path) -> Result<(u64, u64), LogError> {
+    let folder = folder_of(path);
+    let synced = File::open(folder).and_then(|folder| folder.sync_all());
+    synced.map_err(|error| io_error(folder, &error))?;
+    inode(path).map_err(|error| io_error(path, &error))
 }
 
 fn inode(path: &Path) -> std::io::Result<(u64, u64)> {

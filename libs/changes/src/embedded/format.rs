@@ -85,6 +85,32 @@ pub(super) fn identify(
     Ok(Ok(log_id))
 }
 
+/// Copies the tables of this module to another file.
+pub(super) fn copy_tables(
+    from: &ReadTransaction,
+    to: &WriteTransaction,
+) -> Result<(), redb::Error> {
+    copy_table(from, to, META)?;
+    copy_table(from, to, ENDS)?;
+    copy_table(from, to, CLEANING)?;
+    copy_table(from, to, HEADS)?;
+    copy_table(from, to, BODIES)
+}
+
+/// Copies one table to another file.
+pub(super) fn copy_table<K: redb::Key, V: redb::Value>(
+    from: &ReadTransaction,
+    to: &WriteTransaction,
+    table: TableDefinition<'_, K, V>,
+) -> Result<(), redb::Error> {
+    let mut copy = to.open_table(table)?;
+    for entry in from.open_table(table)?.iter()? {
+        let (key, value) = entry?;
+        copy.insert(key.value(), value.value())?;
+    }
+    Ok(())
+}
+
 struct Identity {
     format: Option<u32>,
     partitions: Option<u32>,

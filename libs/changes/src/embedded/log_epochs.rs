@@ -11,7 +11,7 @@
 
 use super::format;
 use ax_model::Offset;
-use redb::{ReadableTable, TableDefinition, WriteTransaction};
+use redb::{ReadTransaction, ReadableTable, TableDefinition, WriteTransaction};
 use std::collections::BTreeMap;
 
 const OPENINGS: TableDefinition<'_, (u32, u32), u64> = TableDefinition::new("openings");
@@ -24,6 +24,11 @@ pub(super) struct LogEpochs {
 }
 
 impl LogEpochs {
+    /// Copies the openings to another file.
+    pub fn copy_table(from: &ReadTransaction, to: &WriteTransaction) -> Result<(), redb::Error> {
+        format::copy_table(from, to, OPENINGS)
+    }
+
     /// Adds the opening at `now_ms` to the file. Openings that wrote nothing are dropped: later ones stand for them.
     pub fn begin(
         txn: &WriteTransaction,

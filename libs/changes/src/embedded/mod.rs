@@ -25,8 +25,9 @@ use ax_telemetry::try_blocking;
 use disk::Disk;
 use log_epochs::LogEpochs;
 use reader::EmbeddedReader;
+use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::watch;
 use writer::Writer;
@@ -76,6 +77,8 @@ struct Shared {
     log_id: String,
     disk: Disk,
     epochs: LogEpochs,
+    /// Held during a compaction. Two at the same time would overwrite each other's progress.
+    compacting: Mutex<()>,
     /// Per partition, the position after the last durable record; readers wait for it to grow.
     ends: Vec<watch::Sender<u64>>,
 }
@@ -98,7 +101,8 @@ impl EmbeddedLog {
         let log_id = disk.write(|txn| format::identify(txn, config.partitions))??;
         let epochs = disk.write(|txn| LogEpochs::begin(txn, config.partitions, now_ms))?;
         let ends = epochs.ends().iter().map(|&end| watch::channel(end).0).collect();
-        let shared = Arc::new(Shared { config, log_id, disk, epochs, ends });
+        let compacting = Mutex::default();
+        let shared = Arc::new(Shared { config, log_id, disk, epochs, compacting, ends });
         let writer = Writer::start(&shared)?;
         Ok(Self { shared, writer })
     }
@@ -179,6 +183,22 @@ impl ChangeLog for EmbeddedLog {
         }
         let forgotten = self.check_remembered(partition, from).await?;
         Ok(Box::new(EmbeddedReader::new(self.shared.clone(), partition, from, forgotten.0)))
+    }
+
+    /// Compacts every partition, and then copies the log to a new file, because free pages keep their old bytes.
+    async fn erase_replaced(&self, _last: &BTreeMap<ShardId, Offset>) -> Result<(), LogError> {
+        let shared = self.shared.clone();
+        try_blocking(move || {
+            for partition in 0..shared.config.partitions {
+                // At this time no tombstone has expired, so that readers that lag can go on.
+                compaction::compact(&shared, partition, u64::MAX, i64::MIN)?;
+            }
+            shared.disk.rewrite(|from, to| {
+                format::copy_tables(from, to)?;
+                LogEpochs::copy_table(from, to)
+            })
+        })
+        .await
     }
 }
 

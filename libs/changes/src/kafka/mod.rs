@@ -16,6 +16,7 @@ mod client;
 mod config;
 mod connection_errors;
 mod copies;
+mod erase;
 mod errors;
 mod identity;
 mod native;
@@ -171,6 +172,10 @@ impl ChangeLog for KafkaLog {
         complete_at_ms: i64,
     ) -> Result<(), LogError> {
         self.check_age(partition, position, complete_at_ms).await
+    }
+
+    async fn erase_replaced(&self, last: &BTreeMap<ShardId, Offset>) -> Result<(), LogError> {
+        self.compact_now(last).await
     }
 }
 

@@ -6,10 +6,12 @@ use super::native::topic_id::Description;
 use super::{PAUSE, drop_in_background, errors};
 use crate::LogError;
 use rdkafka::admin::{
-    AdminClient, AdminOptions, ConfigResource, NewTopic, ResourceSpecifier, TopicReplication,
+    AdminClient, AdminOptions, AlterConfig, ConfigResource, ConfigSource, NewTopic,
+    ResourceSpecifier, TopicReplication,
 };
 use rdkafka::config::FromClientConfigAndContext;
 use rdkafka::error::RDKafkaErrorCode;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -202,6 +204,39 @@ pub(super) async fn tombstone_retention(config: &KafkaConfig) -> Result<Duration
 /// How many brokers must have an append before it is acknowledged; `None` when the cluster hides it from us.
 pub(super) async fn in_sync(config: &KafkaConfig) -> Result<Option<u64>, LogError> {
     number_now(config, "min.insync.replicas").await
+}
+
+/// The settings that are set on the topic itself, without the brokers' defaults.
+pub(super) async fn overrides(config: &KafkaConfig) -> Result<BTreeMap<String, String>, LogError> {
+    let admin = admin(config)?;
+    let settings = read_settings(&admin, config).await;
+    drop_in_background(admin);
+    let hidden = || LogError::Forbidden(format!("DESCRIBE_CONFIGS on `{}`", config.topic));
+    let entries = settings?.ok_or_else(hidden)?.entries.into_iter();
+    let own = entries.filter(|entry| entry.source == ConfigSource::DynamicTopic);
+    Ok(own.filter_map(|entry| Some((entry.name, entry.value?))).collect())
+}
+
+/// Replaces all [`overrides`], and checks that the brokers report the new ones.
+pub(super) async fn set_overrides(
+    config: &KafkaConfig,
+    settings: &BTreeMap<String, String>,
+) -> Result<(), LogError> {
+    let topic = AlterConfig::new(ResourceSpecifier::Topic(&config.topic));
+    let change = settings.iter().fold(topic, |change, (name, value)| change.set(name, value));
+    let admin = admin(config)?;
+    let altered = admin.alter_configs(&[change], &options(config)).await;
+    drop_in_background(admin);
+    altered.map_err(|error| errors::of_request(config, &error))?;
+    // The library's wrapper drops the error of a refused change.
+    let deadline = Instant::now() + config.request_timeout;
+    while overrides(config).await? != *settings {
+        if Instant::now() >= deadline {
+            return Err(LogError::Forbidden(format!("ALTER_CONFIGS on `{}`", config.topic)));
+        }
+        tokio::time::sleep(PAUSE * 5).await;
+    }
+    Ok(())
 }
 
 /// One of the topic's settings.

@@ -57,6 +57,7 @@ fn a_registration() {
         include_bytes!("../../testdata/registration-v1.pb"),
         Registration {
             removals_allowed_at_ms: 0,
+            purged: None,
             in_doubt: false,
             name: "acme/api".into(),
             source: "https://github.com/acme/api.git".into(),

@@ -180,6 +180,22 @@ impl SegmentCache {
         self.state.lock().cached.values().map(|cached| cached.num_bytes).sum()
     }
 
+    /// Deletes every cached segment that is not in use, and returns the files that stay. Blocks.
+    pub fn erase_unused(&self) -> Result<Vec<PathBuf>, CacheError> {
+        let mut state = self.state.lock();
+        let unused = state.cached.iter().filter(|(_, cached)| cached.open.strong_count() == 0);
+        for key in unused.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
+            let path = self.path_of(&key);
+            match fs::remove_file(&path) {
+                Err(error) if error.kind() != io::ErrorKind::NotFound => {
+                    return Err(disk(&path)(error));
+                }
+                _ => state.cached.remove(&key),
+            };
+        }
+        Ok(state.cached.keys().map(|key| self.path_of(key)).collect())
+    }
+
     fn find_open(&self, key: &Key) -> Option<Arc<OpenSegment>> {
         let mut state = self.state.lock();
         state.num_openings += 1;

@@ -4,11 +4,13 @@ mod error;
 mod freshness;
 mod local_manifests;
 mod open_spans;
+mod purge;
 mod refresh;
 mod rollback;
 mod view;
 
 pub use error::ShardError;
+pub use purge::erase_old_segments;
 pub use refresh::{RefreshRules, ShardRefresher};
 pub use view::{ShardView, ViewId};
 

@@ -200,11 +200,8 @@ impl Collector {
     }
 
     async fn segments(&self) -> Result<BTreeMap<SegmentId, i64>, StoreError> {
-        let found = self.shard.objects.list(&self.shard.layout.segments(), None).await?;
-        let segments = found.iter().filter_map(|meta| {
-            Some((layout::segment_of(&meta.location)?, meta.last_modified.timestamp_millis()))
-        });
-        Ok(segments.collect())
+        let listed = self.shard.list_segments().await?;
+        Ok(listed.into_iter().map(|segment| (segment.id, segment.stored_at_ms)).collect())
     }
 
     /// Follows the order of the plan: what a later step deletes, an earlier one has made unreachable.

@@ -7,7 +7,10 @@ mod audit;
 mod check;
 mod copy;
 mod download;
+mod listing;
 mod upload;
+
+pub use listing::ListedSegment;
 
 use crate::{Compression, ShardStore, StoreError, objects::exists_but_missing};
 use ax_model::{SegmentEntry, SegmentId, Stored};

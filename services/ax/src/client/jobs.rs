@@ -17,18 +17,25 @@ use tokio::time::{Instant, sleep};
 pub const POLL: Duration = Duration::from_millis(100);
 /// How long a server may fail while something is waited for: the work goes on, and nodes restart.
 const PATIENCE: Duration = Duration::from_secs(60);
+/// How a bar shows bytes.
+const BYTES: &str = "{decimal_bytes} of {decimal_total_bytes}, {decimal_bytes_per_sec}";
 
 /// Has the leader do a task.
 pub async fn ask(api: &Api, task: Task) -> Result<Outcome, ApiError> {
     let mut job = api.post("/api/v1/jobs", &json!(task)).await?;
     let (path, bar) = (format!("/api/v1/jobs/{}", segment(&text(&job, "id"))), bytes_bar());
+    let mut last_step = String::new();
     while number(&job, "ended_at_ms") == 0 {
-        bar.set_message(if number(&job, "began_at_ms") == 0 {
-            "waiting for the coordinator"
-        } else {
-            ""
-        });
-        advance(&bar, (number(&job, "bytes_done"), number(&job, "bytes_total")));
+        let (step, total) =
+            (visible(&text(&job, "step")).into_owned(), number(&job, "bytes_total"));
+        if !step.is_empty() && step != last_step {
+            bar.suspend(|| eprintln!("{step}"));
+            bar.set_style(if total == 0 { ProgressStyle::default_spinner() } else { style(BYTES) });
+            last_step = step;
+        }
+        let is_waiting = number(&job, "began_at_ms") == 0;
+        bar.set_message(if is_waiting { "waiting for the coordinator" } else { "" });
+        advance(&bar, (number(&job, "bytes_done"), total));
         sleep(POLL).await;
         job = get_patiently(api, &path).await?;
     }
@@ -42,6 +49,7 @@ pub async fn ask(api: &Api, task: Task) -> Result<Outcome, ApiError> {
         summary: text(outcome, "summary"),
         snapshot: text(outcome, "snapshot"),
         generation,
+        purge: serde_json::from_value(outcome["purge"].clone()).ok(),
     })
 }
 
@@ -84,11 +92,12 @@ pub async fn get_patiently(api: &Api, path: &str) -> Result<Value, ApiError> {
 
 /// A bar on standard error that says `how_far` in the words of `indicatif`, and goes when it is dropped.
 pub fn bar(how_far: &str) -> ProgressBar {
-    let style =
-        ProgressStyle::with_template(&format!("{{bar:30}} {how_far}, about {{eta}} left  {{msg}}"));
-    ProgressBar::new(1)
-        .with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()))
-        .with_finish(ProgressFinish::AndClear)
+    ProgressBar::new(1).with_style(style(how_far)).with_finish(ProgressFinish::AndClear)
+}
+
+fn style(how_far: &str) -> ProgressStyle {
+    ProgressStyle::with_template(&format!("{{bar:30}} {how_far}, about {{eta}} left  {{msg}}"))
+        .unwrap_or_else(|_| ProgressStyle::default_bar())
 }
 
 /// Shows so much of so much as done.
@@ -98,5 +107,5 @@ pub fn advance(bar: &ProgressBar, (done, total): (u64, u64)) {
 }
 
 fn bytes_bar() -> ProgressBar {
-    bar("{decimal_bytes} of {decimal_total_bytes}, {decimal_bytes_per_sec}")
+    bar(BYTES)
 }

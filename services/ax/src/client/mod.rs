@@ -18,6 +18,7 @@ pub mod mcp;
 mod obstacles;
 pub mod out;
 pub mod people;
+pub mod purge;
 pub mod replay;
 pub mod repos;
 pub mod restore;

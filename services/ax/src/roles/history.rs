@@ -88,7 +88,7 @@ impl History for Local {
     async fn ask(&self, request: HistoryRequest) -> Result<HistoryResponse, Fault> {
         let found = self.cluster.get::<Registration>(&request.repo).await.map_err(lacks)?;
         let found = found.map(|found| found.value).filter(|found| !found.removed);
-        let source = found.ok_or_else(|| lacks("the repository is not registered"))?.source;
+        let registration = found.ok_or_else(|| lacks("the repository is not registered"))?;
         let turn = tokio::time::timeout(TIMEOUT, self.turns.clone().acquire_owned()).await;
         let turn = turn.map_err(|_| lacks("too many people ask for history now"))?;
         let state = self.plugins.now().ok_or_else(|| lacks("the filters are not loaded yet"))?;
@@ -99,7 +99,7 @@ impl History for Local {
         filter.require_none_lost(&checkpoint.value).map_err(|fault| lacks(fault.message))?;
         blocking(move || {
             let _turn = turn;
-            ax_ingest::history::read(&data_dir, &source, &request, &filter)
+            ax_ingest::history::read(&data_dir, &registration, &request, &filter)
         })
         .await?
     }

@@ -41,10 +41,12 @@ pub async fn run(started: Started) -> Result<(), Fault> {
     let Some((connected, log)) = opened else { return Ok(()) };
     let Backends { cluster, store, .. } = connected;
     let plugins = plugins::start(&config, &store, &cluster, &[World::Analyser]);
-    let settings = IndexerConfig { analysers: plugins::analysers(&plugins), ..settings };
     let http = format!("http://{}", config.indexer.listen);
     let member = member(&config, Role::Indexer, "indexer", http);
     let drain = on_drain(&cluster, &member.id, &shutdown);
+    let purged_segments = super::purge::start_for_indexer(&config, &cluster, &member.id);
+    let analysers = plugins::analysers(&plugins);
+    let settings = IndexerConfig { analysers, purged_segments, ..settings };
     Indexer::new(IndexerDeps { cluster, log, store }, settings, member)
         .run(shutdown)
         .await

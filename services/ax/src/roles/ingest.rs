@@ -109,6 +109,7 @@ pub async fn start(
     work.spawn(Connections::start(replicator, connections, handle.clone(), shutdown.clone())?);
     let sharing = shutdown.clone().run_until_cancelled_owned(sharing::run(records, handle.clone()));
     work.spawn(async { sharing.await.unwrap_or_default() });
+    super::purge::start_for_ingest(config, cluster, &holder, handle.clone());
     let stop = shutdown.clone();
     work.spawn(service.with_filters(plugins::filters(plugins)).run(stop));
     let member =

@@ -17,6 +17,7 @@ pub mod plugins;
 pub mod process;
 pub mod profile;
 pub mod protection;
+pub mod purge;
 pub mod query;
 pub mod quorum;
 mod shape_cache;

@@ -179,7 +179,10 @@ async fn start(
         admin_token: protection::admin_token(config),
         certificates: protection::certificates(config)?,
     };
-    QueryNode::start(settings, deps).await.map_err(|error| fault(&error))
+    let member = settings.node_id.clone();
+    let node = QueryNode::start(settings, deps).await.map_err(|error| fault(&error))?;
+    super::purge::start_for_query(config, cluster, &member, &node);
+    Ok(node)
 }
 
 fn fault(error: &StartError) -> Fault {

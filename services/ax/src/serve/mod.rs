@@ -206,8 +206,9 @@ fn start_indexer(
     let member = roles::member(config, Role::Indexer, "indexer", String::new());
     roles::shutdown::on_drain(&shared.cluster, &member.id, shutdown);
     let analysers = roles::plugins::analysers(plugins);
-    let indexer =
-        Indexer::new(deps, IndexerConfig { analysers, ..roles::indexer::settings(config) }, member);
+    let purged_segments = roles::purge::start_for_indexer(config, &shared.cluster, &member.id);
+    let settings = IndexerConfig { analysers, purged_segments, ..roles::indexer::settings(config) };
+    let indexer = Indexer::new(deps, settings, member);
     let shutdown = shutdown.clone();
     work.spawn(async move {
         if let Err(error) = indexer.run(shutdown).await {

@@ -14,9 +14,9 @@ use ax_engine::MergePolicy;
 use ax_model::{Manifest, Offset, SegmentEntry, SegmentId, ShardId};
 use ax_store::ShardStore;
 use ax_telemetry::Panicked;
-use std::{future::pending, pin::Pin, sync::Arc, time::Duration};
+use std::{collections::BTreeSet, future::pending, pin::Pin, sync::Arc, time::Duration};
 use tokio::{
-    sync::{AcquireError, OwnedSemaphorePermit, Semaphore},
+    sync::{AcquireError, OwnedSemaphorePermit, Semaphore, watch},
     task::JoinHandle,
     time::Instant,
 };
@@ -30,6 +30,7 @@ pub(crate) struct Scheduler {
     policy: MergePolicy,
     symbols: bool,
     analysers: AnalyserWatch,
+    purged: watch::Receiver<BTreeSet<SegmentId>>,
     /// Permits to parse or to settle, shared by all shards of the process.
     permits: Arc<Semaphore>,
     /// Our place in the queue for a permit. It is kept while anything is unparsed: a busy shard would else go to the
@@ -73,6 +74,7 @@ impl Scheduler {
             policy: config.merge.clone(),
             symbols: config.symbols,
             analysers: AnalyserWatch::new(config.analysers.clone()),
+            purged: config.purged_segments.clone(),
             permits: Arc::clone(&config.parsing),
             queued: None,
             permit: None,
@@ -89,7 +91,7 @@ impl Scheduler {
         self.works().iter().any(|work| work.running.is_some())
     }
 
-    /// Starts what is due and does not run yet: the best merge, or else an expunging; and parsing, if we have a permit;
+    /// Starts what is due and does not run yet: a purge, the best merge, or else an expunging; and parsing, if we have a permit;
     /// or else settling.
     /// While a shard is rebuilt, only the segments of the rebuild are worth it.
     pub fn start_due(&mut self, manifest: &Manifest) {
@@ -97,6 +99,9 @@ impl Scheduler {
         let entries = manifest.growing();
         for work in [&mut self.merging, &mut self.expunging, &mut self.parsing] {
             work.backoff.keep_only(entries);
+        }
+        if self.merging.running.is_none() && self.expunging.running.is_none() {
+            self.expunging.running = self.start_purging(manifest, now);
         }
         if self.merging.running.is_none() && self.expunging.running.is_none() {
             self.merging.running = self.start_merge(manifest, now);
@@ -177,6 +182,19 @@ impl Scheduler {
         Some(self.start(manifest, Job { range, parse: false, analysers: None }, None))
     }
 
+    /// Rewrites the first segment that contains purged text, however few of its documents are dead.
+    fn start_purging(&self, manifest: &Manifest, now: Instant) -> Option<Running> {
+        let is_due = |entry: &SegmentEntry| {
+            self.purged.borrow().contains(&entry.id)
+                && !self.parsing.has(&entry.id)
+                && !self.expunging.is_waiting(&entry.id, now)
+        };
+        let place = manifest.growing().iter().position(is_due)?;
+        let parts = ids(&manifest.growing()[place..=place]);
+        let expunging = expunge(self.rewriter.clone(), manifest.clone(), vec![place], 0);
+        Some(Running { parts, task: tokio::spawn(expunging) })
+    }
+
     fn start_expunging(&self, manifest: &Manifest, now: Instant) -> Option<Running> {
         let entries = manifest.growing();
         let due = ax_engine::plan_expunging(entries, &self.policy);
@@ -203,8 +221,8 @@ impl Scheduler {
     }
 
     /// Waits for work under way, and returns what it wrote. `None` says that [`Scheduler::start_due`] is to be called
-    /// again: work failed, a permit to parse came, a retry or settling is due, or the analysers have changed. Never returns
-    /// while nothing runs and nothing waits. Cancel-safe.
+    /// again: work failed, a permit to parse came, a retry or settling is due, or the analysers or the purged
+    /// segments have changed. Never returns while nothing runs and nothing waits. Cancel-safe.
     ///
     /// # Errors
     /// Only when another writer has the shard.
@@ -217,7 +235,7 @@ impl Scheduler {
                 self.permit = Some(permit);
                 Ok(None)
             }
-            () = until_due(self.retry_at, &mut self.analysers) => {
+            () = until_due(self.retry_at, &mut self.analysers, &mut self.purged) => {
                 self.retry_at = None;
                 Ok(None)
             }
@@ -282,11 +300,22 @@ async fn next_permit(queued: &mut Option<Queued>) -> OwnedSemaphorePermit {
     }
 }
 
-/// Returns at `at`, or once other analysers are installed.
-async fn until_due(at: Option<Instant>, analysers: &mut AnalyserWatch) {
+/// Returns at `at`, once other analysers are installed, or once other segments have to be purged.
+async fn until_due(
+    at: Option<Instant>,
+    analysers: &mut AnalyserWatch,
+    purged: &mut watch::Receiver<BTreeSet<SegmentId>>,
+) {
+    let changed = async {
+        tokio::select! {
+            biased;
+            () = analysers.settled() => {}
+            Ok(()) = purged.changed() => {}
+        }
+    };
     match at {
-        Some(at) => drop(tokio::time::timeout_at(at, analysers.settled()).await),
-        None => analysers.settled().await,
+        Some(at) => drop(tokio::time::timeout_at(at, changed).await),
+        None => changed.await,
     }
 }
 

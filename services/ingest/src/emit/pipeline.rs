@@ -64,6 +64,8 @@ pub struct Job {
     pub old_max_file_bytes: u64,
     /// Files of the first old state that counted as unreadable.
     pub unreadable: BTreeSet<Unreadable>,
+    /// Blobs whose text is left out.
+    pub purged: BTreeSet<ObjectId>,
     /// Makes the records.
     pub records: RecordMaker,
     /// The store of large texts.
@@ -278,6 +280,7 @@ fn read(
         as_of: job.as_of,
         old_max_file_bytes: job.old_max_file_bytes,
         unreadable: &job.unreadable,
+        purged: &job.purged,
         inline_limit_bytes: job.config.inline_limit_bytes,
         put_blob: &put_blob,
         repo: job.records.repo.as_str(),

@@ -38,6 +38,8 @@ pub struct VersionMaker<'a> {
     pub old_max_file_bytes: u64,
     /// Files that counted as unreadable in the old state.
     pub unreadable: &'a BTreeSet<Unreadable>,
+    /// Blobs whose text is left out.
+    pub purged: &'a BTreeSet<ObjectId>,
     /// Most bytes of text in one change.
     pub inline_limit_bytes: usize,
     /// Stores the texts that do not fit.
@@ -111,6 +113,7 @@ impl VersionMaker<'_> {
                 continue;
             }
             match self.contents.read_up_to(path, &item, self.old_max_file_bytes) {
+                Raw::Bytes { id, .. } if self.purged.contains(&id) => weight.num_skipped += 1,
                 Raw::Bytes { bytes, .. } => match content::classify(bytes, item.flags.encoding) {
                     Ok(text) => match self.filtered(path, text.bytes)? {
                         Ok(text) => weight.text_bytes += text.len() as u64,
@@ -141,6 +144,10 @@ impl VersionMaker<'_> {
                 return Err(IngestError::Vanished { place, reason });
             }
             Raw::Skipped { id, reason, num_bytes } => (id, num_bytes, Content::Skipped(reason), ""),
+            // It has no reason of its own, because earlier releases could not open a segment with one.
+            Raw::Bytes { id, bytes } if self.purged.contains(&id) => {
+                (id, bytes.len() as u64, Content::Skipped(SkipReason::Filtered), "")
+            }
             Raw::Bytes { id, bytes } => {
                 let num_bytes = bytes.len() as u64;
                 let (content, encoding) =

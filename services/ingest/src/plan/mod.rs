@@ -11,7 +11,7 @@
 //! | complete and pending states | their differences from the target |
 //! | the same, with other facts of the repository | the repository's record |
 //! | the same, with another limit on sizes | also the files of sizes between the limits |
-//! | the same, with another spread, by other rules or through other filters | all paths |
+//! | the same, with another spread, by other rules, through other filters or after a purge | all paths |
 //! | a branch that the complete state does not show | its differences from another one (`branches.rs`) |
 //! | complete = target, and an unreadable file can be read | the unreadable files |
 //! | nothing, no complete state, or what the stream holds is not known | all paths, and that older ones are gone |
@@ -56,12 +56,14 @@ pub struct Limits {
     pub rules: u32,
     /// The stamp of the filters; 0 for none.
     pub filters: u64,
+    /// When content was last purged, in milliseconds since 1970; 0 for never.
+    pub purged_at_ms: i64,
 }
 
 impl Limits {
     /// Limits with the current rules.
     pub fn new(max_file_bytes: u64) -> Self {
-        Self { max_file_bytes, rules: RULES, filters: 0 }
+        Self { max_file_bytes, rules: RULES, filters: 0, purged_at_ms: 0 }
     }
 }
 
@@ -222,7 +224,7 @@ pub fn plan(known: &Known, target: &RepositoryState, now_ms: i64) -> Step {
     let olds = written(known);
     let states = || olds.iter().map(|old| &old.state);
     // Under other rules nobody knows any more how a file was counted.
-    let rules = |state: &RepositoryState| (state.limits.rules, state.limits.filters);
+    let rules = |state: &RepositoryState| Limits { max_file_bytes: 0, ..state.limits };
     let recount = states().any(|old| rules(old) != rules(target));
     let everything = recount
         || states().any(|old| old.spread != target.spread)

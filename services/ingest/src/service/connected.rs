@@ -33,7 +33,9 @@ impl IngestHandle {
         for Registration { name, .. } in self.registered(|it| it.connection == connection) {
             let has_failed =
                 self.shared.progress.borrow().get(&name).is_some_and(|it| !it.failure.is_empty());
-            if has_failed && self.kicks.send(CheckRequest { name, cause: None }).await.is_err() {
+            if has_failed
+                && self.kicks.send(CheckRequest { name, cause: None, discard: None }).await.is_err()
+            {
                 return; // the service has ended
             }
         }

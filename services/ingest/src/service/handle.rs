@@ -1,10 +1,10 @@
 //! How the rest of the process reaches the ingest role.
 
 use super::{CheckRequest, RECORDS_TIMEOUT, Shared};
-use crate::{HostReport, ports::Records};
+use crate::{HostReport, IngestError, ports::Records};
 use ax_proto::cluster::{IngestProgress, Registration};
 use std::{collections::BTreeMap, sync::Arc};
-use tokio::sync::{mpsc, watch};
+use tokio::sync::{mpsc, oneshot, watch};
 
 /// A client of the ingest role in the same process. Cheap to clone.
 #[derive(Clone)]
@@ -19,8 +19,24 @@ impl IngestHandle {
     /// registered.
     pub fn kick(&self, name: &str, cause: Option<String>) -> bool {
         let known = self.shared.registrations.lock().contains_key(name);
+        let request = CheckRequest { name: name.to_owned(), cause, discard: None };
         // When the queue is full, the next poll finds the change.
-        known && self.kicks.try_send(CheckRequest { name: name.to_owned(), cause }).is_ok()
+        known && self.kicks.try_send(request).is_ok()
+    }
+
+    /// Deletes this process's mirror of a repository. If the process holds the repository, it waits for the new clone.
+    pub(crate) async fn discard_copies(&self, name: &str) -> Result<(), IngestError> {
+        let (reply, result) = oneshot::channel();
+        let request = CheckRequest { name: name.to_owned(), cause: None, discard: Some(reply) };
+        self.kicks.send(request).await.map_err(|_| IngestError::Stopped)?;
+        result.await.map_err(|_| IngestError::Stopped)?
+    }
+
+    /// Reads the registrations. Unlike [`Self::registrations`], it fails while they are unknown.
+    pub(crate) async fn read_registrations(
+        &self,
+    ) -> Result<BTreeMap<String, Registration>, IngestError> {
+        self.records.registrations().await
     }
 
     /// Whether this process works on a repository.

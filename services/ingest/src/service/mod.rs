@@ -1,6 +1,7 @@
 //! Follows the registered repositories: the [`Scheduler`] says when, and a [`Worker`] for each makes the steps.
 
 mod connected;
+mod ended;
 mod handle;
 mod log_outcome;
 mod losses;
@@ -12,20 +13,18 @@ mod trace;
 pub use handle::IngestHandle;
 
 use crate::{
-    Deps, Filter, IngestConfig, IngestError, Outcome,
+    Deps, Filter, IngestConfig, IngestError,
     ports::Claim,
-    progress::Progress,
-    scheduler::{Backoff, Check, Ended, Lane, Lanes, Scheduler},
+    scheduler::{Backoff, Ended, Lane, Lanes, Scheduler},
     source::{Mirror, SourceLocation},
     sync::{Capacity, Worker},
     watcher::Watcher,
 };
-use ax_model::{RepoName, now_ms};
+use ax_model::RepoName;
 use ax_proto::cluster::{IngestProgress, Registration};
 use ax_telemetry::Causes;
-use log_outcome::log_outcome;
 use parking_lot::Mutex;
-use show::{not_shown, show, show_end};
+use show::not_shown;
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     hash::{BuildHasher, Hasher, RandomState},
@@ -37,8 +36,8 @@ use std::{
 };
 use step::{Finished, Step};
 use tokio::{
-    sync::{mpsc, watch},
-    task::{Id, JoinError, JoinSet},
+    sync::{mpsc, oneshot, watch},
+    task::{Id, JoinSet},
 };
 use tokio_util::sync::CancellationToken;
 use trace::StepTrace;
@@ -88,7 +87,12 @@ struct CheckRequest {
     name: String,
     /// Trace context of the cause.
     cause: Option<String>,
+    /// Set if the mirror has to be deleted first.
+    discard: Option<Discard>,
 }
+
+/// Tells a purge whether the mirror was deleted, once the step after that has ended.
+type Discard = oneshot::Sender<Result<(), IngestError>>;
 
 /// A repository. During a step `worker` is `None`, since the step has it.
 struct Slot {
@@ -101,6 +105,8 @@ struct Slot {
     causes: Causes,
     /// Trace context of the last emission.
     last_emission: Option<String>,
+    /// Set if the next step has to delete the mirror first.
+    discard: Option<Discard>,
 }
 
 impl IngestService {
@@ -165,7 +171,7 @@ impl IngestService {
                     let names = not_shown(&self.deps, &self.shared);
                     names.iter().for_each(|name| self.scheduler.changed(name, now));
                 }
-                Some(kick) = self.kicks.recv() => self.kicked(&kick),
+                Some(kick) = self.kicks.recv() => self.kicked(kick),
                 names = changed(&watcher) => {
                     let now = self.begun.elapsed();
                     names.iter().for_each(|name| self.scheduler.changed(name, now));
@@ -195,11 +201,13 @@ impl IngestService {
         self.scheduler.kick(name, self.begun.elapsed());
     }
 
-    fn kicked(&mut self, CheckRequest { name, cause }: &CheckRequest) {
-        self.scheduler.kick(name, self.begun.elapsed());
-        if let (Some(slot), Some(cause)) = (self.slots.get_mut(name), cause) {
-            slot.causes.note(cause);
+    fn kicked(&mut self, CheckRequest { name, cause, discard }: CheckRequest) {
+        self.scheduler.kick(&name, self.begun.elapsed());
+        let Some(slot) = self.slots.get_mut(&name) else { return };
+        if let Some(cause) = cause {
+            slot.causes.note(&cause);
         }
+        slot.discard = discard.or(slot.discard.take());
     }
 
     async fn stop(&mut self) {
@@ -323,6 +331,7 @@ impl IngestService {
                     failed: false,
                     causes: Causes::default(),
                     last_emission: None,
+                    discard: None,
                 };
                 self.slots.insert(registration.name.clone(), slot);
             }
@@ -354,6 +363,11 @@ impl IngestService {
 
     /// Starts a step. False when there is no worker, because the registration is not valid.
     fn start(&mut self, name: &str) -> bool {
+        // The repository was removed and registered again, and a step for the old registration is still running. That step
+        // may be deleting the mirror, so this one follows it.
+        if self.running.values().any(|running| running == name) {
+            return self.scheduler.kick(name, self.begun.elapsed());
+        }
         let Some(slot) = self.slots.get_mut(name) else { return false };
         let Some(worker) = slot.worker.take() else { return false };
         slot.stop = Arc::default();
@@ -369,104 +383,13 @@ impl IngestService {
             watcher: self.watcher.clone(),
             stop: slot.stop.clone(),
             claim: slot.claim.take(),
+            discard: slot.discard.take(),
             worker,
             trace,
         };
         let task = self.steps.spawn(step.run().instrument(span));
         self.running.insert(task.id(), name.to_owned());
         true
-    }
-
-    async fn ended(&mut self, done: Result<(Id, Finished), JoinError>) {
-        match done {
-            Ok((task, finished)) => {
-                self.running.remove(&task);
-                self.finished(finished).await;
-            }
-            Err(error) => {
-                if let Some(name) = self.running.remove(&error.id()) {
-                    self.panicked(&name, error).await;
-                }
-            }
-        }
-    }
-
-    /// Handles a panic in a step. The worker and the claim are lost, so that the repository gets new ones after a wait.
-    /// The other repositories go on.
-    async fn panicked(&mut self, name: &str, panic: JoinError) {
-        let error = IngestError::Internal(format!("a step of ingest panicked: {panic}"));
-        tracing::error!(repo = name, %error, "a fault of ours");
-        self.scheduler.finished(name, Ended::Failed, self.begun.elapsed(), chance());
-        let Some(slot) = self.slots.get_mut(name) else { return };
-        let Ok(worker) = Worker::new(slot.registration.clone()) else { return };
-        let progress = Progress::new(worker.name().clone(), now_ms());
-        progress.fail(&error.fault());
-        slot.worker = Some(worker);
-        log_outcome(name, &Err(error), std::mem::replace(&mut slot.failed, true));
-        show(&self.deps, &self.shared, &progress).await;
-    }
-
-    async fn finished(&mut self, finished: Finished) {
-        let Finished { name, worker, claim, result, progress, took, causes } = finished;
-        let Some(result) = result else { return self.claimed_elsewhere(&name, worker) };
-        let changed = |slot: &Slot| slot.registration != *worker.registration();
-        let superseded = result.is_err() && self.slots.get(&name).is_some_and(changed);
-        let found_changes = matches!(&result, Ok(report) if report.outcome != Outcome::UpToDate);
-        let (took_check, is_watched) = (worker.scan_duration(), worker.is_watched());
-        let check = Check { took: took_check, found_changes, is_watched };
-        let ended =
-            if result.is_ok() || superseded { Ended::Succeeded(check) } else { Ended::Failed };
-        self.scheduler.finished(&name, ended, self.begun.elapsed(), chance());
-        metrics::histogram!("ax_ingest_step_seconds").record(took.as_secs_f64());
-        let removed = matches!(&result, Ok(report) if report.outcome == Outcome::Removed);
-        let Some(slot) = self.slots.get_mut(&name) else { return };
-        slot.claim = claim;
-        slot.take_back(worker);
-        match &result {
-            Ok(report) => {
-                slot.last_emission = report.traceparent.clone().or(slot.last_emission.take())
-            }
-            // The step is repeated with the same causes.
-            Err(_) => causes.contexts().iter().for_each(|cause| slot.causes.note(cause)),
-        }
-        if superseded {
-            let is_new = self.slots.get(&name).is_some_and(|slot| self.is_new(&slot.registration));
-            self.scheduler.set_new(&name, is_new);
-            return; // no failure: it was stopped because its registration changed, and the next step is due
-        }
-        let was_failed = std::mem::replace(&mut slot.failed, result.is_err());
-        log_outcome(&name, &result, was_failed);
-        if removed {
-            self.slots.remove(&name);
-            self.orphans.retain(|known| *known != name);
-            self.scheduler.retain(|known| known != name);
-            self.shared.progress.send_modify(|all| drop(all.remove(&name)));
-            self.shared.registrations.lock().remove(&name); // so that a new registration counts as a change
-            return self.refresh().await;
-        }
-        if matches!(&result, Ok(report) if report.outcome == Outcome::UpToDate) {
-            progress.rest();
-        }
-        show_end(&self.deps, &self.shared, &progress).await;
-    }
-
-    fn claimed_elsewhere(&mut self, name: &str, worker: Worker) {
-        self.shared.progress.send_if_modified(|all| all.remove(name).is_some());
-        let now = self.begun.elapsed();
-        self.scheduler.finished(name, Ended::ClaimedElsewhere, now, chance());
-        if let Some(slot) = self.slots.get_mut(name) {
-            slot.take_back(worker);
-        }
-    }
-}
-
-impl Slot {
-    /// Takes back the worker of an ended step, or makes a new one when the registration changed meanwhile.
-    fn take_back(&mut self, worker: Worker) {
-        self.worker = match *worker.registration() == self.registration {
-            true => Some(worker),
-            false => Worker::new(self.registration.clone()).ok(),
-        };
     }
 }
 

@@ -1,6 +1,6 @@
 //! One step in a task of its own: claims the repository, and publishes progress meanwhile.
 
-use super::{Shared, show::show, trace::StepTrace};
+use super::{Discard, Shared, show::show, trace::StepTrace};
 use crate::{
     Deps, IngestConfig, IngestError, SyncReport,
     ports::Claim,
@@ -33,6 +33,7 @@ pub(super) struct Step {
     pub(super) watcher: Option<Arc<Watcher>>,
     pub(super) stop: Arc<AtomicBool>,
     pub(super) claim: Option<Arc<dyn Claim>>,
+    pub(super) discard: Option<Discard>,
     pub(super) worker: Worker,
     pub(super) trace: StepTrace,
 }
@@ -56,6 +57,10 @@ impl Step {
         let started = Instant::now();
         let name = self.worker.name().clone();
         let progress = Arc::new(Progress::new(name.clone(), now_ms()));
+        let discarded = match self.discard.take() {
+            Some(reply) => Some((reply, self.worker.discard_copies(&self.config).await)),
+            None => None,
+        };
         let result = match self.claim().await {
             Ok(Some(claim)) => {
                 self.claim = Some(claim.clone());
@@ -67,6 +72,9 @@ impl Step {
                 Some(Err(error))
             }
         };
+        if let Some((reply, discarded)) = discarded {
+            _ = reply.send(discarded); // The purge may have stopped waiting.
+        }
         let Self { worker, claim, trace, .. } = self;
         let causes = trace.ended(result.as_ref());
         let took = started.elapsed();
@@ -78,7 +86,7 @@ impl Step {
     async fn claim(&mut self) -> Result<Option<Arc<dyn Claim>>, IngestError> {
         if let Some(held) = self.claim.take().filter(|claim| !claim.is_lost()) {
             if held.is_requested() {
-                self.worker.hand_over(&self.config).await;
+                _ = self.worker.discard_copies(&self.config).await; // A failure only wastes space.
                 return Ok(None);
             }
             return Ok(Some(held));

@@ -35,6 +35,8 @@ pub struct Emission<'a> {
     pub name: &'a RepoName,
     /// URL or path of the repository.
     pub source: &'a str,
+    /// Blobs whose text is left out.
+    pub purged: BTreeSet<gix::ObjectId>,
     /// The content to emit.
     pub snapshot: Snapshot,
     /// Identity of the stream.
@@ -133,8 +135,9 @@ impl Emission<'_> {
         }
         let complete = self.known.complete.as_ref().map(|(state, _)| state);
         let times = &self.snapshot.committed_at_ms;
-        // Through other filters, files get the time of the newest commit, as in an import, and not that of the clock.
-        let moved_from = complete.filter(|it| it.limits.filters == target.limits.filters);
+        // With other filters or after a purge, files get the time of the newest commit, as in an import.
+        let withheld = |it: &RepositoryState| (it.limits.filters, it.limits.purged_at_ms);
+        let moved_from = complete.filter(|it| withheld(it) == withheld(target));
         let now_ms = now_ms();
         let mut old_spreads = self.known.spreads();
         old_spreads.remove(&target.spread);
@@ -150,6 +153,7 @@ impl Emission<'_> {
             recount: step.recount,
             old_max_file_bytes: complete.map_or(0, |state| state.limits.max_file_bytes),
             unreadable: listed.clone(),
+            purged: self.purged.clone(),
             records: RecordMaker {
                 repo: self.name.clone(),
                 router: self.deps.router,

@@ -71,7 +71,7 @@ pub async fn remove(
         deps.records.save(takeover.sign(done), Some(stored.revision)).await?;
     }
     deps.records.forget(name).await?;
-    drop_folders(config, name, &registration.source).await;
+    _ = drop_folders(config, name, &registration.source).await; // The removal is complete regardless.
     let token = appender.token();
     control.progress.enter(Phase::Done, &token.to_string());
     Ok(SyncReport { files_emitted, ..SyncReport::new(Outcome::Removed, token) })
@@ -131,6 +131,7 @@ async fn delete_paths(
         recount: true, // nobody needs the totals
         old_max_file_bytes: 0,
         unreadable: Default::default(),
+        purged: Default::default(),
         records: records.clone(),
         blobs: deps.blobs.clone(),
         config,
@@ -146,17 +147,18 @@ async fn delete_paths(
         .emitted())
 }
 
-/// Deletes the mirror or the listing, and what is kept for submodules. Logs a failure and leaves the rest.
-pub(super) async fn drop_folders(config: &IngestConfig, name: &RepoName, source: &str) {
+/// Deletes the mirror or the listing, and what is kept for submodules. Logs failures, and returns the last one.
+pub(super) async fn drop_folders(
+    config: &IngestConfig,
+    name: &RepoName,
+    source: &str,
+) -> Result<(), IngestError> {
     let submodules = Submodules::folder(&config.data_dir, name, source);
+    let mut result = Ok(());
     for folder in folder(config, name, source).into_iter().chain([submodules]) {
-        match tokio::fs::remove_dir_all(&folder).await {
-            Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-                tracing::warn!(folder = %folder.display(), %error, "not deleted");
-            }
-            _ => {}
-        }
+        result = crate::purge::delete_folder(&folder).await.and(result);
     }
+    result
 }
 
 fn folder(config: &IngestConfig, name: &RepoName, source: &str) -> Option<PathBuf> {

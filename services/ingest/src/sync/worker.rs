@@ -14,6 +14,7 @@ use crate::{
     IngestConfig, IngestError, checkpoint,
     plan::{self, Known, RepositoryState, Step},
     progress::Phase,
+    purge,
     snapshot::read_verified,
     source::{
         GitRepo, Mirror, Snapshot, SnapshotOptions, Source, SourceLocation,
@@ -212,6 +213,7 @@ impl Worker {
             let max_branches = config.max_branches;
             let limits = plan::Limits {
                 filters: config.filter.stamp(),
+                purged_at_ms: registration.purged.as_ref().map_or(0, |purged| purged.at_ms),
                 ..plan::Limits::new(config.max_file_bytes)
             };
             let patterns = &registration.branches;
@@ -284,6 +286,7 @@ impl Worker {
             control,
             name: &self.name,
             source: &self.registration.source,
+            purged: purge::blobs_of(&self.registration),
             snapshot,
             log_id,
             known,
@@ -324,10 +327,13 @@ impl Worker {
         }
     }
 
-    /// Forgets the repository's state and deletes its mirror, because another process takes the repository over.
-    pub(crate) async fn hand_over(&mut self, config: &IngestConfig) {
+    /// Forgets the repository's state and deletes its mirror, for a purge or because another process takes it over.
+    pub(crate) async fn discard_copies(
+        &mut self,
+        config: &IngestConfig,
+    ) -> Result<(), IngestError> {
         (self.source, self.last_sync, self.has_scanned) = (Arc::default(), None, false);
-        drop_folders(config, &self.name, &self.registration.source).await;
+        drop_folders(config, &self.name, &self.registration.source).await
     }
 
     /// Whether any file that could not be read can be read now. Objects come back: a repository that was being deleted

@@ -14,6 +14,7 @@ mod git;
 mod idle;
 mod kills;
 mod places;
+mod registered_again;
 mod remotes;
 mod retries;
 mod service;

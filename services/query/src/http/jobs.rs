@@ -1,9 +1,10 @@
-//! `/api/v1/jobs`: what the leading coordinator is asked to do about snapshots and generations.
+//! `/api/v1/jobs`: what the leading coordinator is asked to do about snapshots, generations and purges.
 
 use super::{
     Call, HttpFault, PathParams, repos::cluster_of, request_body::json_of, shards::text_of,
 };
 use crate::access::Audited;
+use ax_access::Scope;
 use ax_cluster::jobs::{Job, job::Task};
 use ax_model::{Code, Fault};
 use axum::{Json, extract::Request, response::IntoResponse};
@@ -11,8 +12,12 @@ use http::StatusCode;
 use serde_json::json;
 
 pub(super) async fn submit(state: Call, request: Request) -> Result<impl IntoResponse, HttpFault> {
-    let task: Task = json_of(request, r#"{"create_snapshot": {"name": "monday"}}"#).await?;
+    let mut task: Task = json_of(request, r#"{"create_snapshot": {"name": "monday"}}"#).await?;
     ax_snapshots::check_task(&task)?;
+    if let Task::Purge(purge) = &mut task {
+        state.caller.require(Scope::Admin)?;
+        *purge = ax_cluster::normalize_purge(purge)?;
+    }
     let details = json!(task);
     let job = cluster_of(&state)?.submit(task).await?;
     Ok((StatusCode::ACCEPTED, Audited::with(details), Json(job)))

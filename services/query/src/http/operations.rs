@@ -226,7 +226,7 @@ fn of_index() -> Vec<Operation> {
             .named("listGenerations", "The generations of the index")
             .needs(Scope::Operator),
         answers::<Job>("post /api/v1/jobs", post(jobs::submit))
-            .named("submitJob", "Ask for something about snapshots or generations")
+            .named("submitJob", "Start a job for snapshots, generations or a purge")
             .needs(Scope::Operator)
             .reads::<Task>()
             .accepted(),

@@ -81,8 +81,8 @@ run "each_role_has_its_own_rights" {
         Read  = ["/*"]
         Write = ["/g*/s*/archive/*", "/g*/s*/boundary/*", "/eras/*", "/g*/s*/manifests/*", "/probe/*", "/records/*", "/g*/s*/segments/*", "/snapshots/*"]
         Delete = [
-          "/g*/s*/archive/*", "/blobs/*", "/g*/s*/boundary/*", "/copies/*", "/eras/*", "/g*/s*/manifests/*", "/probe/*", "/records/*",
-          "/g*/s*/segments/*", "/snapshots/*",
+          "/g*/s*/archive/*", "/blobs/*", "/g*/s*/boundary/*", "/copies/*", "/eras/*", "/g*/s*/manifests/*", "/probe/*",
+          "/g*/s*/quarantine/*", "/records/*", "/g*/s*/segments/*", "/snapshots/*",
         ]
       }
     }

@@ -53,8 +53,8 @@ run "each_role_has_its_own_rights" {
       } == {
       coordinator-write = ["g*/s*/archive/*", "g*/s*/boundary/*", "eras/*", "g*/s*/manifests/*", "probe/*", "records/*", "g*/s*/segments/*", "snapshots/*"]
       coordinator-delete = [
-        "g*/s*/archive/*", "blobs/*", "g*/s*/boundary/*", "copies/*", "eras/*", "g*/s*/manifests/*", "probe/*", "records/*",
-        "g*/s*/segments/*", "snapshots/*",
+        "g*/s*/archive/*", "blobs/*", "g*/s*/boundary/*", "copies/*", "eras/*", "g*/s*/manifests/*", "probe/*",
+        "g*/s*/quarantine/*", "records/*", "g*/s*/segments/*", "snapshots/*",
       ]
       indexer-write  = ["g*/s*/manifests/*", "probe/*", "g*/s*/quarantine/*", "records/*", "g*/s*/segments/*"]
       indexer-delete = ["g*/s*/manifests/*", "probe/*", "g*/s*/segments/*"]

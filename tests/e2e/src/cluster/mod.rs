@@ -199,6 +199,11 @@ impl Cluster {
         self.s3.bucket_folder(BUCKET)
     }
 
+    /// Where the Kafka broker keeps the topic's files.
+    pub fn topic_files(&self) -> PathBuf {
+        self.kafka.logs()
+    }
+
     /// Where a role keeps what it has on its own disk.
     pub fn data_of(&self, name: &str) -> PathBuf {
         self.folder.join("data").join(name)

@@ -24,6 +24,7 @@ mod otlp;
 mod perf;
 mod plugins;
 mod protected;
+mod purge;
 mod quorum;
 mod recreated;
 mod released;

@@ -5,6 +5,7 @@ mod cut;
 pub use cut::cut;
 
 use std::fs;
+use std::path::PathBuf;
 use tempfile::TempDir;
 
 use crate::scripts::{self, READY_WITHIN};
@@ -152,19 +153,22 @@ impl Kafka {
         scripts::run("kafka-allow", &flags).await
     }
 
+    /// The folder with the files of all partitions.
+    pub fn logs(&self) -> PathBuf {
+        self.setup.data.path().join("kafka/log")
+    }
+
     /// Kills it, and takes from a partition every record from position `end` on, as a power failure does before
     /// they are flushed. Batches stay whole: of one that reaches beyond `end` nothing stays.
     pub fn lose_end(&mut self, topic: &str, partition: u32, end: u64) -> anyhow::Result<()> {
         self.kill9()?;
-        let logs = self.setup.data.path().join("kafka/log");
-        cut::cut(&logs.join(format!("{topic}-{partition}")), end)
+        cut::cut(&self.logs().join(format!("{topic}-{partition}")), end)
     }
 
     /// Stops it, and flips a bit in the last record of a partition. After an orderly end it does not look at what
     /// it wrote before.
     pub async fn damage_last(&mut self, topic: &str, partition: u32) -> anyhow::Result<()> {
         self.process().terminate(READY_WITHIN).await?;
-        let logs = self.setup.data.path().join("kafka/log");
-        cut::damage_last(&logs.join(format!("{topic}-{partition}")))
+        cut::damage_last(&self.logs().join(format!("{topic}-{partition}")))
     }
 }

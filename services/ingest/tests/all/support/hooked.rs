@@ -21,7 +21,8 @@ pub enum Call {
     SaveCheckpoint,
     /// Writes something else than changes and checkpoints.
     Write,
-    /// Reads, claims a repository or shows progress.
+    Claim,
+    /// Reads or shows progress.
     Other,
 }
 
@@ -105,7 +106,7 @@ impl<H: Hook<IngestError>> Records for HookedRecords<H> {
     }
 
     async fn claim(&self, name: &RepoName) -> Result<Option<Box<dyn Claim>>, IngestError> {
-        self.hook.around(Call::Other, self.inner.claim(name)).await
+        self.hook.around(Call::Claim, self.inner.claim(name)).await
     }
 
     async fn load(&self, name: &RepoName) -> Result<Option<StoredCheckpoint>, IngestError> {

@@ -11,7 +11,7 @@ mod repo;
 
 pub use flaky::{Faults, Gate};
 pub use fold::{Fold, Shown};
-pub use hooked::{Call, Hook, HookedLog};
+pub use hooked::{Call, Hook, HookedLog, HookedRecords};
 pub use log::MemoryLog;
 pub use mortal::killed;
 pub use relay::{silent, stalling};

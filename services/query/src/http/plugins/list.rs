@@ -1,7 +1,7 @@
 //! `GET /api/v1/plugins`: the registry, with what the processes say of how each plugin fares.
 
 use crate::http::{Call, HttpFault, Params};
-use ax_cluster::{LEVEL, Member, Role};
+use ax_cluster::{Member, PLUGINS_LEVEL, Role};
 use ax_model::{Code, Fault};
 use ax_plugins::{Capability, Catalogue, Installation, Manifest, Release, Review};
 use ax_proto::plugins::{PluginReport, PluginUse};
@@ -218,7 +218,7 @@ async fn hear(call: &Call, number: u64) -> Option<(Vec<PluginReport>, Vec<String
     let has_loaded =
         |member: &Member| reports.iter().any(|it| is_of(it, member) && it.catalogue >= number);
     let waiting = members.iter().filter(|it| {
-        number > 0 && it.level >= LEVEL && it.role() != Role::Coordinator && !has_loaded(it)
+        number > 0 && it.level >= PLUGINS_LEVEL && it.role() != Role::Coordinator && !has_loaded(it)
     });
     let waiting = waiting.map(|it| it.id.clone()).collect();
     Some((reports, waiting))

@@ -1,14 +1,21 @@
 //! Reads the past of a file from the repository or its mirror: an earlier text, the log, the blame.
 //!
-//! Objects are named by their whole ids only, so that nobody reaches branches that are not indexed, or a stash, by a
-//! name or by guessing.
+//! Objects are named by their whole ids only, so that nobody reaches branches that are not indexed by a name or by
+//! guessing. An object that a force push has dropped is not served, although git still stores it.
+
+mod reachable;
+
+pub(crate) use reachable::find_path;
 
 use crate::{
-    Filter, content,
+    Filter, content, purge,
     source::{GitRepo, Mirror, SourceLocation, thread_handle},
 };
 use ax_model::{Code, Fault, RepoName};
-use ax_proto::search::{Commit, HistoryPart, HistoryRequest, HistoryResponse};
+use ax_proto::{
+    cluster::Registration,
+    search::{Commit, HistoryPart, HistoryRequest, HistoryResponse},
+};
 use gix::{ObjectId, Repository, objs};
 use std::{
     collections::{BinaryHeap, HashSet},
@@ -27,18 +34,19 @@ const MAX_BYTES: u64 = 4 << 20;
 /// Memory for trees, which neighbouring commits share.
 const OBJECT_CACHE_BYTES: usize = 16 << 20;
 
-/// Answers a question about the repository that is registered with `source`. Blocking.
+/// Answers a question about a registered repository. Blocking.
 ///
 /// # Errors
 ///
-/// AX-A015 when the repository or an object is not on this machine, is over a limit, or is left out by a filter.
+/// AX-A015 when the repository or an object is not on this machine, is on no branch or tag, is over a limit, was
+/// purged, or is left out by a filter.
 pub fn read(
     data_dir: &Path,
-    source: &str,
+    registration: &Registration,
     request: &HistoryRequest,
     filter: &Filter,
 ) -> Result<HistoryResponse, Fault> {
-    let repo = open(data_dir, &request.repo, source)
+    let repo = open(data_dir, &request.repo, &registration.source)
         .ok_or_else(|| lacks("there is no git repository at hand"))?;
     let id = |hex: &str| {
         ObjectId::from_hex(hex.as_bytes()).ok().filter(|id| id.kind() == repo.object_hash())
@@ -48,22 +56,28 @@ pub fn read(
     if commit.or(id(&request.blob)).is_none() {
         return Err(lacks("a version is named by its whole id"));
     }
-    let gone = || lacks("that version of the file is not kept");
-    let blob = || {
-        // Filters go by paths, so that a blob must not be asked for under another one's.
-        let named = id(&request.blob).filter(|_| filter.plugins.is_none());
-        let blob = named.or_else(|| blob_at(&repo, commit?, path)).ok_or_else(gone)?;
-        let size = repo.find_header(blob).map_err(|_| gone())?.size();
-        if size > MAX_BYTES { Err(lacks("the file is over 4 MiB")) } else { Ok(blob) }
+    let within_limit = |blob: ObjectId| match repo.find_header(blob).map_err(|_| gone())?.size() {
+        ..=MAX_BYTES => Ok(blob),
+        _ => Err(lacks("the file is over 4 MiB")),
     };
-    let commit = commit.filter(|id| repo.has_object(id)).ok_or_else(gone);
+    let commit = || reachable::require_commits(&repo, commits()).and(commit.ok_or_else(gone));
     Ok(match request.part() {
-        HistoryPart::Log => commit.map(|_| log(&repo, commits(), path))?,
+        HistoryPart::Log => commit().map(|_| log(&repo, commits(), path))?,
         HistoryPart::Blame => {
-            HistoryResponse { blob: blob()?.to_string(), ..blame(&repo, commit?, path)? }
+            let commit = commit()?;
+            let blob = within_limit(blob_at(&repo, commit, path).ok_or_else(gone)?)?;
+            HistoryResponse { blob: blob.to_string(), ..blame(&repo, commit, path)? }
         }
         HistoryPart::Text => {
-            let mut blob = repo.find_blob(blob()?).map_err(|_| gone())?;
+            let of_commit = commit().and_then(|it| blob_at(&repo, it, path).ok_or_else(gone));
+            let blob = match id(&request.blob) {
+                Some(blob) if of_commit != Ok(blob) => reachable::require_blob(&repo, blob, path)?,
+                _ => of_commit?,
+            };
+            if is_purged(registration, path, blob) {
+                return Err(lacks("that version of the file was purged"));
+            }
+            let mut blob = repo.find_blob(within_limit(blob)?).map_err(|_| gone())?;
             let text = content::classify(blob.take_data(), None)
                 .map_err(|_| lacks("that version is no text"))?;
             let filtered = filter
@@ -75,7 +89,14 @@ pub fn read(
     })
 }
 
-fn open(data_dir: &Path, name: &str, source: &str) -> Option<Repository> {
+fn is_purged(registration: &Registration, path: &str, blob: ObjectId) -> bool {
+    let mut paths = registration.purged.iter().flat_map(|purged| &purged.paths);
+    paths.any(|purged| ax_cluster::is_within(path, &purged.path))
+        || purge::blobs_of(registration).contains(&blob)
+}
+
+/// Opens a local repository, or the mirror of a remote.
+pub(crate) fn open(data_dir: &Path, name: &str, source: &str) -> Option<Repository> {
     let path = match SourceLocation::parse(source).ok()? {
         SourceLocation::Local(path) => path,
         SourceLocation::Remote(_) => Mirror::folder(data_dir, &RepoName::new(name).ok()?, source),
@@ -180,6 +201,10 @@ fn described(repo: &Repository, id: ObjectId, path: &str) -> Commit {
         told.date = date.unwrap_or_default();
     }
     told
+}
+
+fn gone() -> Fault {
+    lacks("that version of the file is not kept")
 }
 
 fn lacks(why: &str) -> Fault {

@@ -1,0 +1,142 @@
+//! Erases content from every place that the cluster controls.
+//!
+//! 1. [`registration`] tells ingest to leave the content out, or to remove the repository. When ingest has done that,
+//!    searches and the file view no longer show it.
+//! 2. [`stream`] replaces the remaining records that contain it, and has the stream compacted.
+//! 3. [`segments`] has the indexers rewrite the segments in use, and deletes all others that contain it.
+//! 4. Quarantined changes and large texts are deleted from the store.
+//! 5. [`processes`] has every process clean its disk.
+//!
+//! The purge keeps no state of its own. Each step looks at what is there, so the next leader or the operator can repeat it.
+
+mod contents;
+mod patience;
+mod processes;
+mod registration;
+mod report;
+mod segments;
+mod stream;
+mod target;
+
+use crate::{OpenLog, blobs, jobs::Jobs};
+use ax_changes::ChangeLog;
+use ax_cluster::{
+    Generations,
+    jobs::{Outcome, Purge},
+};
+use ax_model::{BlobId, Code, Fault, Offset};
+use ax_snapshots::Progress;
+use ax_store::Store;
+use report::Report;
+use segments::Inventory;
+use std::sync::Arc;
+use target::Target;
+
+/// One run of a purge.
+struct Run<'a> {
+    jobs: &'a Jobs,
+    wanted: &'a Purge,
+    progress: &'a Progress,
+    log: Arc<dyn ChangeLog>,
+    target: Target,
+    report: Report,
+    inventory: Inventory,
+}
+
+/// Carries out a purge or its dry run.
+pub(crate) async fn run(
+    jobs: &Jobs,
+    wanted: &Purge,
+    progress: &Progress,
+) -> Result<Outcome, Fault> {
+    let wanted = &ax_cluster::normalize_purge(wanted)?;
+    let unavailable = |why| Fault::new(Code::LogUnavailable, why);
+    let open = jobs.open_log.as_ref();
+    let open = open.ok_or_else(|| unavailable("this coordinator has no change stream".into()))?;
+    progress.begin("opening the change stream", 0);
+    let log = open().await.map_err(unavailable)?;
+    let target = Target::new(wanted, registration::check(jobs, wanted).await?.as_ref())?;
+    let (report, inventory) = Default::default();
+    let mut run = Run { jobs, wanted, progress, log, target, report, inventory };
+    if !wanted.paths.is_empty() {
+        run.learn_from_stream().await?;
+    }
+    if wanted.dry_run {
+        run.survey().await?;
+        return Ok(run.report.finish(wanted));
+    }
+    let erased = run.erase(open).await;
+    run.close_order().await;
+    erased.map_err(|fault| match fault.hint.is_empty() {
+        true => fault.hint("Copies may remain. Run the same purge again when the cause is fixed."),
+        false => fault,
+    })?;
+    let outcome = run.report.finish(wanted);
+    let Purge { repository, everything, paths, blobs, .. } = wanted;
+    tracing::info!(target: "audit", repository, everything, ?paths, ?blobs, "{}", outcome.summary);
+    Ok(outcome)
+}
+
+impl Run<'_> {
+    fn store(&self) -> &Store {
+        &self.jobs.backups.store
+    }
+
+    async fn generations(&self) -> Result<Generations, Fault> {
+        Ok(Generations::read(self.store(), self.jobs.partitions).await?)
+    }
+
+    /// Records a version that has to be erased.
+    fn note_version(&mut self, path: &str, blob: &BlobId) -> Result<(), Fault> {
+        if self.wanted.everything {
+            return Ok(());
+        }
+        self.report.version(path, blob.to_string());
+        self.target.learn(path, &blob.to_string())
+    }
+
+    /// Reports what a purge would erase, and changes nothing.
+    async fn survey(&mut self) -> Result<(), Fault> {
+        self.learn_from_segments().await?;
+        self.survey_stream().await?;
+        self.survey_segments().await?;
+        self.clean_quarantine().await
+    }
+
+    async fn erase(&mut self, open: &OpenLog) -> Result<(), Fault> {
+        self.withhold().await?;
+        // This takes long, so the content that is searchable now has been withheld first.
+        if self.learn_from_segments().await? {
+            self.withhold().await?;
+        }
+        self.target.is_final = true;
+        let ends = self.erase_records().await?;
+        let segments = self.erase_segments(&ends).await?;
+        self.clean_quarantine().await?;
+        self.progress.begin("deleting large texts", 0);
+        let swept = blobs::sweep_now(self.store(), self.jobs.partitions, open).await?;
+        let detail = "texts over 512 KiB that no change needs any more, in any repository";
+        self.report.place("large-texts", swept.num_copies, detail);
+        self.clean_disks(segments).await
+    }
+
+    /// Deletes the repository's quarantined changes. They may be unreadable, and ingest has emitted all files again.
+    async fn clean_quarantine(&mut self) -> Result<(), Fault> {
+        self.progress.begin("checking quarantined changes", 0);
+        let (all, mut count) = (self.generations().await?, 0);
+        for shard in self.shards_in_reach(&all).into_iter().map(|it| it.store) {
+            let offsets: Vec<Offset> = shard.quarantined_offsets(usize::MAX).await?.0;
+            for offset in offsets {
+                let change = shard.quarantined(offset).await?;
+                if change.is_some_and(|change| self.target.is_of_repository(&change.key)) {
+                    count += 1;
+                    if !self.wanted.dry_run {
+                        shard.remove_quarantined(offset).await?;
+                    }
+                }
+            }
+        }
+        self.report.place("quarantine", count, "quarantined changes of the repository");
+        Ok(())
+    }
+}

@@ -1,0 +1,108 @@
+//! Tells the other processes their part of a purge, through a [`PurgeOrder`], and collects their receipts.
+
+use super::{Run, patience::Patience};
+use ax_cluster::{Member, PurgeOrder, PurgeReceipt, Role};
+use ax_coordination::Expect;
+use ax_model::{Fault, now_ms};
+
+/// Maximum number of segments in an order, which has to fit into one value of coordination. Indexers get the rest in later rounds.
+const MAX_SEGMENTS: usize = 5000;
+
+impl Run<'_> {
+    /// Has the indexers rewrite these segments without their dead documents.
+    pub(super) async fn order_rewrites(&self, segments: Vec<String>) -> Result<(), Fault> {
+        self.update_order(|order| PurgeOrder { segments, ..order }).await
+    }
+
+    /// Has every process clean its disk, and waits for all that are running. `segments` are those that were erased.
+    pub(super) async fn clean_disks(&mut self, mut segments: Vec<String>) -> Result<(), Fault> {
+        let cluster = self.jobs.cluster();
+        let earlier = cluster.list::<PurgeOrder>().await?.into_iter().map(|it| it.value.number);
+        let number = earlier.map(|it| it + 1).fold(now_ms().cast_unsigned(), u64::max);
+        segments.sort_by(|a, b| b.cmp(a)); // Names sort by age, and only recent segments are in scratch folders.
+        let (paths, blobs) = (self.wanted.paths.clone(), Vec::from_iter(self.target.blobs.clone()));
+        self.update_order(|order| PurgeOrder {
+            segments,
+            number,
+            wants_receipts: true,
+            paths,
+            blobs,
+            ..order
+        })
+        .await?;
+        let mut patience = Patience::new(self.progress);
+        let receipts = loop {
+            let mut receipts = cluster.list::<PurgeReceipt>().await?;
+            receipts.retain(|receipt| receipt.value.number == number);
+            let failure_of = |member: &Member| {
+                let receipt = receipts.iter().find(|receipt| receipt.value.member == member.id);
+                receipt.map(|receipt| receipt.value.failure.clone())
+            };
+            let mut members = self.members().await?;
+            members.retain(|member| member.role() != Role::Coordinator);
+            let Some(late) = members.iter().find(|it| failure_of(it) != Some(String::new())) else {
+                break receipts;
+            };
+            let what = format!("{} to clean its disk", late.id);
+            patience.wait(&what, &failure_of(late).unwrap_or_default()).await?;
+        };
+        let mut count = 0;
+        for PurgeReceipt { member, failure, remaining, .. } in
+            receipts.into_iter().map(|it| it.value)
+        {
+            remaining.into_iter().for_each(|message| self.report.remains(message));
+            match failure.is_empty() {
+                true => count += 1,
+                false => self.report.remains(format!(
+                    "{member} has left before its disk was clean ({failure}). Start it again, or wipe its disk."
+                )),
+            }
+        }
+        let detail = "running roles cleaned their mirrors, scratch folders and segment caches";
+        self.report.place("disks", count, detail);
+        Ok(())
+    }
+
+    /// Tells the processes that the purge is over. After a failure they only write receipts that nobody reads.
+    pub(super) async fn close_order(&self) {
+        let cluster = self.jobs.cluster();
+        let closing = async {
+            let closed = |PurgeOrder { repository, number, .. }| PurgeOrder {
+                repository,
+                number,
+                ..PurgeOrder::default()
+            };
+            self.update_order(closed).await?;
+            for member in cluster.ids::<PurgeReceipt>().await? {
+                cluster.delete::<PurgeReceipt>(&member, Expect::Any).await?;
+            }
+            Ok::<(), Fault>(())
+        };
+        if let Err(fault) = closing.await {
+            tracing::warn!(%fault, "cannot close the order of a purge");
+        }
+    }
+
+    pub(super) async fn is_running(&self, role: Role) -> Result<bool, Fault> {
+        Ok(self.members().await?.iter().any(|member| member.role() == role))
+    }
+
+    async fn members(&self) -> Result<Vec<Member>, Fault> {
+        Ok(self.jobs.cluster().list::<Member>().await?.into_iter().map(|it| it.value).collect())
+    }
+
+    async fn update_order(
+        &self,
+        change: impl FnOnce(PurgeOrder) -> PurgeOrder,
+    ) -> Result<(), Fault> {
+        let (cluster, repository) = (self.jobs.cluster(), self.wanted.repository.clone());
+        let stored = cluster.get::<PurgeOrder>(&repository).await?.map(|stored| stored.value);
+        let before = stored.unwrap_or(PurgeOrder { repository, ..PurgeOrder::default() });
+        let mut after = change(before.clone());
+        after.segments.truncate(MAX_SEGMENTS);
+        if after != before {
+            cluster.put_guarded(&after, Expect::Any, self.jobs.guard.clone()).await?;
+        }
+        Ok(())
+    }
+}

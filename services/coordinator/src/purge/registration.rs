@@ -1,0 +1,102 @@
+//! Tells ingest to leave purged content out, through the repository's registration, and waits until it has.
+
+use super::{Run, patience::Patience};
+use crate::jobs::Jobs;
+use ax_cluster::{
+    IngestCheckpoint, IngestProgress, PurgedContent, Registration, Role, jobs::Purge,
+};
+use ax_model::{Code, Fault, now_ms};
+
+/// Refuses a purge that could not last, or that ingest could not carry out. Returns the content that was purged before.
+pub(super) async fn check(jobs: &Jobs, wanted: &Purge) -> Result<Option<PurgedContent>, Fault> {
+    let name = &wanted.repository;
+    let found = jobs.records.find_registration(name).await?.value;
+    match found.filter(|registration| !registration.removed) {
+        None if !wanted.everything => Err(not_registered(name)),
+        Some(Registration { connection, .. }) if wanted.everything && !connection.is_empty() => {
+            let message = format!("the connection {connection} would import `{name}` again");
+            Err(Fault::new(Code::BadRequest, message).hint(
+                "Exclude the repository in the connection's settings, wait until it is removed, and purge it then.",
+            ))
+        }
+        found => Ok(found.and_then(|registration| registration.purged)),
+    }
+}
+
+impl Run<'_> {
+    /// Returns when the last record of each file that ingest knows is free of the content.
+    pub(super) async fn withhold(&mut self) -> Result<(), Fault> {
+        let written = self.update_registration().await?;
+        let mut patience = Patience::new(self.progress);
+        let (cluster, name) = (self.jobs.cluster(), &self.wanted.repository);
+        loop {
+            let now = self.jobs.records.find_registration(name).await?.value;
+            let checkpoint = cluster.get::<IngestCheckpoint>(name).await?.map(|it| it.value);
+            match (now, checkpoint) {
+                (None, _) if written.removed => return Ok(()),
+                (Some(now), Some(checkpoint)) if has_emitted(&now, &checkpoint, &written) => {
+                    self.target.before = self.target.before.min(checkpoint.num_additions);
+                    return Ok(());
+                }
+                (Some(now), _)
+                    if (now.removed, &now.purged) == (written.removed, &written.purged) => {}
+                _ => {
+                    let message = format!("`{name}` was removed or added during the purge");
+                    return Err(Fault::new(Code::PurgeIncomplete, message));
+                }
+            }
+            let what = match written.removed {
+                true => "ingest to remove the repository",
+                false => "ingest to emit the repository without the content",
+            };
+            patience.wait(what, &self.ingest_failure().await?).await?;
+        }
+    }
+
+    async fn update_registration(&self) -> Result<Registration, Fault> {
+        let (records, name) = (&self.jobs.records, &self.wanted.repository);
+        loop {
+            let found = records.find_registration(name).await?;
+            let changed = match found.value.clone() {
+                // A repository without a registration may still be in the index, as after a restore.
+                there if self.wanted.everything => {
+                    Registration { name: name.clone(), removed: true, ..there.unwrap_or_default() }
+                }
+                Some(there) if !there.removed => {
+                    let mut purged =
+                        self.target.add_to(there.purged.clone().unwrap_or_default())?;
+                    purged.at_ms = now_ms().max(purged.at_ms + 1);
+                    Registration { purged: Some(purged), ..there }
+                }
+                _ => return Err(not_registered(name)),
+            };
+            if let Some(written) = records.put_registration(&found, changed).await? {
+                records.back_up_registration(name).await?;
+                return Ok(written);
+            }
+        }
+    }
+
+    /// Why ingest does not advance with the repository. Empty if nothing is known to be wrong.
+    async fn ingest_failure(&self) -> Result<String, Fault> {
+        if !self.is_running(Role::Ingest).await? {
+            return Ok("no ingest is running".to_owned());
+        }
+        let progress = self.jobs.cluster().get::<IngestProgress>(&self.wanted.repository).await?;
+        Ok(progress.map(|progress| progress.value.failure).unwrap_or_default())
+    }
+}
+
+fn has_emitted(now: &Registration, checkpoint: &IngestCheckpoint, written: &Registration) -> bool {
+    let emitted_ms = checkpoint.limits.map(|limits| limits.purged_at_ms);
+    !written.removed
+        && !now.removed
+        && written.purged.as_ref().is_some_and(|purged| Some(purged.at_ms) == emitted_ms)
+        && checkpoint.pending.is_empty()
+        && !checkpoint.lost
+}
+
+fn not_registered(name: &str) -> Fault {
+    Fault::new(Code::UnknownRepository, format!("no repository `{name}` is registered"))
+        .hint("`ax repos` lists the names. To erase a repository that was removed, use --all.")
+}

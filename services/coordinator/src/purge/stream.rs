@@ -1,0 +1,143 @@
+//! Finds and erases the records of the change stream that contain purged text.
+
+use super::Run;
+use crate::blobs::LIMITS;
+use ax_changes::{LogError, Record, codec};
+use ax_model::{
+    Change, ChangeBody, Code, Content, DocKey, Fault, FileVersion, Offset, ShardId, now_ms,
+};
+use std::collections::{BTreeMap, HashSet};
+
+/// Tombstones in one append.
+const BATCH: usize = 1000;
+
+/// What one pass over the stream has found.
+#[derive(Default)]
+struct Found {
+    num_records: u64,
+    /// The last record with the content in each partition.
+    last: BTreeMap<ShardId, Offset>,
+    /// Keys whose newest record has the content. Compaction would keep these.
+    unreplaced: HashSet<(ShardId, DocKey)>,
+}
+
+impl Run<'_> {
+    /// Adds the blobs that the stream has at the purged paths to the target.
+    pub(super) async fn learn_from_stream(&mut self) -> Result<(), Fault> {
+        self.scan("finding the versions of the paths").await.map(drop)
+    }
+
+    pub(super) async fn survey_stream(&mut self) -> Result<(), Fault> {
+        let found = self.scan("reading the change stream").await?;
+        self.report_stream(&found);
+        Ok(())
+    }
+
+    /// Erases the records. Returns the end of each partition, from which on no live document has the content.
+    pub(super) async fn erase_records(&mut self) -> Result<Vec<Offset>, Fault> {
+        let found = self.scan("reading the change stream").await?;
+        self.report_stream(&found);
+        if !found.unreplaced.is_empty() {
+            self.append_tombstones(found.unreplaced).await?;
+            // One of the files may have been pushed again just before its tombstone. Emitting all of them repairs that.
+            self.withhold().await?;
+        }
+        let mut ends = Vec::new();
+        for partition in (0..self.log.partitions()).map(ShardId) {
+            ends.push(self.log.bounds(partition).await.map_err(of_log)?.end);
+        }
+        self.progress.begin("compacting the change stream", 0);
+        let failure = self.log.erase_replaced(&found.last).await.err();
+        let left = self.scan("checking the change stream").await?.num_records;
+        if left > 0 || failure.is_some() {
+            let why = failure.map_or("compaction has not reached them".into(), |e| e.to_string());
+            self.report.remains(format!(
+                "The change stream is not clean, with {left} records left: {why}. Fix that, and purge again."
+            ));
+        }
+        Ok(ends)
+    }
+
+    fn report_stream(&mut self, found: &Found) {
+        self.report.place("stream", found.num_records, "records of the change stream");
+    }
+
+    /// Deletes files that ingest no longer knows, because their trees were gone when it compared the repository.
+    async fn append_tombstones(&self, keys: HashSet<(ShardId, DocKey)>) -> Result<(), Fault> {
+        let tombstone = |(partition, key)| {
+            let body = ChangeBody::Delete;
+            let change = Change { key, body, committed_at_ms: 0, emitted_at_ms: now_ms() };
+            codec::encode(&change, partition, None)
+        };
+        let tombstones: Vec<_> = keys.into_iter().map(tombstone).collect();
+        for batch in tombstones.chunks(BATCH) {
+            self.log.append(batch.to_vec()).await.map_err(of_log)?;
+        }
+        Ok(())
+    }
+
+    /// Reads the whole stream.
+    async fn scan(&mut self, step: &str) -> Result<Found, Fault> {
+        let (log, mut found) = (self.log.clone(), Found::default());
+        let log_id = log.log_id().await.map_err(of_log)?;
+        for partition in (0..log.partitions()).map(ShardId) {
+            let step = format!("{step}: partition {} of {}", partition.0 + 1, log.partitions());
+            self.progress.begin(step, 0);
+            let bounds = log.bounds(partition).await.map_err(of_log)?;
+            let mut reader = log.read(partition, bounds.start, &log_id).await.map_err(of_log)?;
+            while reader.position() < bounds.end {
+                let before = reader.position();
+                let batch = reader.next(LIMITS).await.map_err(of_log)?;
+                if batch.next == before {
+                    let message = format!("partition {partition} sends no records at {before}");
+                    return Err(Fault::new(Code::LogUnavailable, message));
+                }
+                batch.records.iter().try_for_each(|it| self.note(partition, it, &mut found))?;
+            }
+        }
+        Ok(found)
+    }
+
+    fn note(
+        &mut self,
+        partition: ShardId,
+        record: &Record,
+        found: &mut Found,
+    ) -> Result<(), Fault> {
+        let is_own = self.target.is_of_repository(&record.key);
+        if !is_own && self.target.blobs.is_empty() {
+            return Ok(());
+        }
+        let Ok(Change { key, body, .. }) = codec::decode(record) else { return Ok(()) };
+        let mut versions = if let ChangeBody::Put(all) = body { all } else { Vec::new() };
+        versions.retain(has_text);
+        if !is_own {
+            if versions.iter().any(|version| self.target.has_blob(&version.blob)) {
+                self.report.other_repository(key.repo.to_string());
+            }
+            return Ok(());
+        }
+        versions.retain(|version| self.target.matches(&key.path, &version.blob, version.as_of));
+        if versions.is_empty() {
+            found.unreplaced.remove(&(partition, key));
+            return Ok(());
+        }
+        versions.iter().try_for_each(|version| self.note_version(&key.path, &version.blob))?;
+        found.num_records += 1;
+        found.last.insert(partition, record.offset);
+        found.unreplaced.insert((partition, key));
+        Ok(())
+    }
+}
+
+fn has_text(version: &FileVersion) -> bool {
+    match &version.content {
+        Content::Inline(text) => !text.is_empty(),
+        Content::Stored(_) => true,
+        Content::Skipped(_) => false,
+    }
+}
+
+fn of_log(error: LogError) -> Fault {
+    Fault::new(error.code(), error.to_string())
+}

@@ -1,0 +1,122 @@
+//! Decides which versions of files a purge erases. Pure.
+
+use ax_cluster::{MAX_PURGED, PurgedContent, PurgedPath, is_within, jobs::Purge, purged_blobs};
+use ax_model::{BlobId, Code, DocKey, Fault, RepoName};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The content to erase.
+#[derive(Debug, Clone)]
+pub(super) struct Target {
+    pub repo: RepoName,
+    wanted: Purge,
+    /// In hex, by the path that was requested: the blobs that were found there.
+    found: BTreeMap<String, BTreeSet<String>>,
+    /// In hex: the requested blobs and the found ones.
+    pub blobs: BTreeSet<String>,
+    /// Versions at the paths count only if their `as_of` is smaller. Later ones were pushed after the purge began.
+    pub before: u32,
+    /// No more blobs are added. Ingest would not withhold them, so a segment in use could keep them for ever.
+    pub is_final: bool,
+}
+
+impl Target {
+    /// `earlier` has the results of earlier purges, which may have erased the only evidence that a blob was at a path.
+    pub fn new(wanted: &Purge, earlier: Option<&PurgedContent>) -> Result<Self, Fault> {
+        let repo = RepoName::new(wanted.repository.as_str());
+        let mut target = Self {
+            repo: repo.map_err(|error| Fault::new(Code::BadRequest, error.to_string()))?,
+            wanted: wanted.clone(),
+            found: wanted.paths.iter().map(|path| (path.clone(), BTreeSet::new())).collect(),
+            blobs: wanted.blobs.iter().cloned().collect(),
+            before: u32::MAX,
+            is_final: false,
+        };
+        for PurgedPath { path, blobs } in earlier.iter().flat_map(|earlier| &earlier.paths) {
+            blobs.iter().try_for_each(|blob| target.learn(path, blob))?;
+        }
+        Ok(target)
+    }
+
+    /// Adds a blob if its path is one of the purged ones. It is then erased at other paths too, and withheld after a revert.
+    pub fn learn(&mut self, path: &str, blob: &str) -> Result<(), Fault> {
+        if !self.is_final
+            && let Some((_, found)) = self.found.iter_mut().find(|it| is_within(path, it.0))
+        {
+            found.insert(blob.to_owned());
+            self.blobs.insert(blob.to_owned());
+        }
+        if self.blobs.len() > MAX_PURGED { Err(too_many()) } else { Ok(()) }
+    }
+
+    /// Adds the paths and blobs to the purged content of a registration.
+    pub fn add_to(&self, mut purged: PurgedContent) -> Result<PurgedContent, Fault> {
+        let mut paths = self.found.clone();
+        for PurgedPath { path, blobs } in purged.paths {
+            paths.entry(path).or_default().extend(blobs);
+        }
+        let entry = |(path, blobs)| PurgedPath { path, blobs: Vec::from_iter(blobs) };
+        purged.paths = paths.into_iter().map(entry).collect();
+        purged.blobs.extend(self.wanted.blobs.iter().cloned());
+        purged.blobs.sort();
+        purged.blobs.dedup();
+        let size = purged.paths.len() + purged_blobs(&purged).count();
+        if size > MAX_PURGED { Err(too_many()) } else { Ok(purged) }
+    }
+
+    /// Whether a record with this key belongs to the repository.
+    pub fn is_of_repository(&self, key: &[u8]) -> bool {
+        key.starts_with(&DocKey::prefix_of(&self.repo))
+    }
+
+    /// Whether a version in the repository has to be erased.
+    pub fn matches(&self, path: &str, blob: &BlobId, as_of: u32) -> bool {
+        self.wanted.everything
+            || as_of < self.before && self.found.keys().any(|target| is_within(path, target))
+            || self.has_blob(blob)
+    }
+
+    pub fn has_blob(&self, blob: &BlobId) -> bool {
+        !self.blobs.is_empty() && self.blobs.contains(&blob.to_string())
+    }
+}
+
+fn too_many() -> Fault {
+    let message = format!("a repository can have at most {MAX_PURGED} purged paths and blobs");
+    Fault::new(Code::BadRequest, message)
+        .hint("Clean the source, purge the whole repository with --all, and add it again.")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn of_path(path: &str, earlier: Option<&PurgedContent>) -> Target {
+        let wanted =
+            Purge { repository: "api".into(), paths: vec![path.into()], ..Purge::default() };
+        Target::new(&wanted, earlier).unwrap()
+    }
+
+    #[test]
+    fn a_later_version_of_a_path_stays_unless_its_blob_was_purged() {
+        let (secret, clean) = (BlobId(vec![1; 20]), BlobId(vec![2; 20]));
+        let mut target = Target { before: 7, ..of_path("keys", None) };
+        target.learn("keys/a", &secret.to_string()).unwrap();
+        target.learn("other", &clean.to_string()).unwrap();
+        assert!(target.matches("keys/a", &clean, 6));
+        assert!(!target.matches("keys/a", &clean, 7) && !target.matches("other", &clean, 6));
+        assert!(target.matches("other", &secret, 9));
+        assert!(target.is_of_repository(b"api\0x") && !target.is_of_repository(b"api2\0x"));
+    }
+
+    #[test]
+    fn a_repeated_purge_knows_the_blobs_of_its_own_paths() {
+        let mut first = of_path("keys/a", None);
+        first.learn("keys/a", "01").unwrap();
+        let purged = first.add_to(PurgedContent::default()).unwrap();
+        let again = of_path("keys/a", Some(&purged));
+        assert_eq!(again.add_to(purged.clone()), Ok(purged.clone()));
+        assert_eq!(again.blobs, first.blobs);
+        assert_eq!(of_path("keys", Some(&purged)).blobs, first.blobs);
+        assert!(of_path("other", Some(&purged)).blobs.is_empty());
+    }
+}

@@ -1,0 +1,87 @@
+//! Checks that an object is still part of the history of a branch or a tag.
+
+use super::{blob_at, gone, lacks};
+use ax_model::Fault;
+use gix::{
+    ObjectId, Repository, revision::walk::Sorting, traverse::commit::simple::CommitTimeOrder,
+};
+use std::{
+    collections::HashSet,
+    time::{Duration, Instant},
+};
+
+/// Time limit of one walk. It starts with the newest commits, so only very old or dropped objects take long.
+const WALK_TIME: Duration = Duration::from_secs(5);
+/// Time limit of the search for a purged path, which has to see the whole history.
+const PURGE_TIME: Duration = Duration::from_secs(20 * 60);
+/// The references that count, besides `HEAD`. Stashes and reflogs do not.
+const PREFIXES: [&str; 3] = ["refs/heads/", "refs/remotes/", "refs/tags/"];
+
+/// Fails unless all `commits` are reachable.
+pub(super) fn require_commits(
+    repo: &Repository,
+    commits: impl Iterator<Item = ObjectId>,
+) -> Result<(), Fault> {
+    let mut left: HashSet<ObjectId> = commits.collect();
+    if left.is_empty() || !left.iter().all(|id| repo.has_object(id)) {
+        return Err(gone());
+    }
+    find(repo, WALK_TIME, |commit| left.remove(&commit) && left.is_empty())?.ok_or_else(gone)?;
+    Ok(())
+}
+
+/// Fails unless a reachable commit has `blob` at `path`. The path matters, because filters and purges go by paths.
+pub(super) fn require_blob(
+    repo: &Repository,
+    blob: ObjectId,
+    path: &str,
+) -> Result<ObjectId, Fault> {
+    if !repo.has_object(blob) {
+        return Err(gone());
+    }
+    let found = find(repo, WALK_TIME, |commit| blob_at(repo, commit, path) == Some(blob))?;
+    found.map(|_| blob).ok_or_else(gone)
+}
+
+/// Finds a reachable commit that has a file or folder at one of `paths`.
+pub(crate) fn find_path(repo: &Repository, paths: &[String]) -> Result<Option<ObjectId>, Fault> {
+    let has = |commit, path: &String| {
+        let tree = repo.find_commit(commit).ok()?.tree().ok()?;
+        tree.lookup_entry(path.split('/').map(str::as_bytes)).ok()?.map(drop)
+    };
+    if paths.is_empty() {
+        return Ok(None);
+    }
+    find(repo, PURGE_TIME, |commit| paths.iter().any(|path| has(commit, path).is_some()))
+}
+
+/// Returns the first reachable commit for which `is_found` returns true.
+fn find(
+    repo: &Repository,
+    limit: Duration,
+    mut is_found: impl FnMut(ObjectId) -> bool,
+) -> Result<Option<ObjectId>, Fault> {
+    let began = Instant::now();
+    let newest_first = Sorting::ByCommitTime(CommitTimeOrder::NewestFirst);
+    let walk = repo.rev_walk(tips(repo)).sorting(newest_first).all();
+    for commit in walk.map_err(|_| lacks("the history cannot be read"))? {
+        if let Some(found) = commit.ok().filter(|commit| is_found(commit.id)) {
+            return Ok(Some(found.id));
+        }
+        if began.elapsed() >= limit {
+            return Err(lacks(&format!("the history is too long to search within {limit:?}")));
+        }
+    }
+    Ok(None)
+}
+
+fn tips(repo: &Repository) -> HashSet<ObjectId> {
+    let mut tips = HashSet::from_iter(repo.head_commit().map(|commit| commit.id));
+    let Ok(references) = repo.references() else { return tips };
+    for prefix in PREFIXES {
+        for mut reference in references.prefixed(prefix).into_iter().flatten().flatten() {
+            tips.extend(reference.peel_to_commit().map(|commit| commit.id));
+        }
+    }
+    tips
+}

@@ -1,0 +1,109 @@
+//! Ingest's part of a purge: it deletes its copies of the repository, and checks whether the source still has the content.
+
+use crate::{
+    IngestError, IngestHandle, history,
+    source::{Mirror, Submodules},
+};
+use ax_model::{Fault, RepoName, without_secrets};
+use ax_proto::cluster::{PurgeOrder, Registration};
+use ax_telemetry::blocking;
+use gix::ObjectId;
+use std::{
+    collections::BTreeSet,
+    io::{self, ErrorKind},
+    path::{Path, PathBuf},
+};
+
+/// Deletes the mirror of the order's repository, and all mirrors that belong to no registration. If this process holds the
+/// repository, it clones it again. Returns a message for the operator if the source still has purged content.
+pub async fn clean(
+    ingest: &IngestHandle,
+    data_dir: &Path,
+    order: PurgeOrder,
+) -> Result<Vec<String>, Fault> {
+    let repository = order.repository.as_str();
+    // Listed before the registrations, so that the mirror of a new repository cannot look abandoned.
+    let mut abandoned = list_mirrors(data_dir).await.map_err(|error| error.fault())?;
+    let mut registrations = ingest.read_registrations().await.map_err(|error| error.fault())?;
+    registrations.retain(|name, registration| !(registration.removed && name == repository));
+    for Registration { name, source, .. } in registrations.values() {
+        let Ok(name) = RepoName::new(name.as_str()) else { continue };
+        let mirror = Mirror::folder(data_dir, &name, source);
+        abandoned.remove(&mirror.with_extension("new"));
+        abandoned.remove(&mirror);
+        abandoned.remove(&Submodules::folder(data_dir, &name, source));
+    }
+    for folder in abandoned {
+        delete_folder(&folder).await.map_err(|error| error.fault())?;
+    }
+    let Some(registration) = registrations.remove(repository) else { return Ok(Vec::new()) };
+    ingest.discard_copies(repository).await.map_err(|error| error.fault())?;
+    let data_dir = data_dir.to_owned();
+    Ok(Vec::from_iter(blocking(move || check_source(&data_dir, &registration, &order)).await?))
+}
+
+/// The blobs that were purged from a repository.
+pub(crate) fn blobs_of(registration: &Registration) -> BTreeSet<ObjectId> {
+    parse_ids(registration.purged.iter().flat_map(ax_cluster::purged_blobs))
+}
+
+fn parse_ids<'a>(ids: impl Iterator<Item = &'a String>) -> BTreeSet<ObjectId> {
+    ids.filter_map(|hex| ObjectId::from_hex(hex.as_bytes()).ok()).collect()
+}
+
+/// Deletes a folder if it exists, and logs a failure.
+pub(crate) async fn delete_folder(folder: &Path) -> Result<(), IngestError> {
+    match tokio::fs::remove_dir_all(folder).await {
+        Err(error) if error.kind() != ErrorKind::NotFound => {
+            tracing::warn!(folder = %folder.display(), %error, "not deleted");
+            Err(disk_error(folder, &error))
+        }
+        _ => Ok(()),
+    }
+}
+
+async fn list_mirrors(data_dir: &Path) -> Result<BTreeSet<PathBuf>, IngestError> {
+    let mut folders = BTreeSet::new();
+    for parent in ["mirrors", "submodules"].map(|name| data_dir.join(name)) {
+        let failed = |error| disk_error(&parent, &error);
+        let mut entries = match tokio::fs::read_dir(&parent).await {
+            Err(error) if error.kind() == ErrorKind::NotFound => continue,
+            entries => entries.map_err(failed)?,
+        };
+        while let Some(entry) = entries.next_entry().await.map_err(failed)? {
+            if entry.file_type().await.map_err(failed)?.is_dir() {
+                folders.insert(entry.path());
+            }
+        }
+    }
+    Ok(folders)
+}
+
+/// Looks for the purged content in a local repository, or in the new mirror of a remote. Blocks.
+fn check_source(
+    data_dir: &Path,
+    registration: &Registration,
+    order: &PurgeOrder,
+) -> Option<String> {
+    let repo = history::open(data_dir, &registration.name, &registration.source)?;
+    let source = without_secrets(&registration.source);
+    let mut blobs = parse_ids(order.blobs.iter()).into_iter();
+    let found = match blobs.find(|blob| blob.kind() == repo.object_hash() && repo.has_object(blob))
+    {
+        Some(blob) => format!("the blob {blob}"),
+        None => match history::find_path(&repo, &order.paths) {
+            Ok(commit) => format!("a purged path in the commit {}", commit?),
+            Err(fault) => {
+                return Some(format!("The source {source} was not checked: {}.", fault.message));
+            }
+        },
+    };
+    Some(format!(
+        "The source {source} still has {found}. If it is a remote, so does ingest's mirror. Remove it from the history \
+         there, run `git gc --prune=now`, and purge again."
+    ))
+}
+
+fn disk_error(path: &Path, error: &io::Error) -> IngestError {
+    IngestError::Disk(format!("{}: {error}", path.display()))
+}
