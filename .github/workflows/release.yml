@@ -16,7 +16,8 @@ jobs:
     permissions:
       contents: read
 
-  # Runs the code of all dependencies, and so may write nothing.
+  # Runs the code of all dependencies, and so may write nothing. It uses no cache, so that a release contains nothing
+  # that another workflow has compiled.
   build:
     strategy:
       matrix:

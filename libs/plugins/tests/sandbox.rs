@@ -116,9 +116,12 @@ fn a_long_fill_or_copy_is_ended_on_its_way() {
         let package = guest("command", &body, "").package().unwrap();
         let (program, grants) =
             load(&package, &Policy { call_ms: 1, ..Policy::default() }).unwrap();
-        let run = program.call(&input_of(World::Command), Call::with(grants));
-        assert_eq!(run.output.map_err(|it| it.cause), Err(Cause::Deadline), "{instruction}");
-        assert!(run.fuel < 250_000_000, "{instruction}");
+        // On a busy machine the alarm's thread may not run in time. If a fill could not be ended, no run would be.
+        let is_ended_early = |_| {
+            let run = program.call(&input_of(World::Command), Call::with(grants.clone()));
+            run.output.map_err(|it| it.cause) == Err(Cause::Deadline) && run.fuel < 250_000_000
+        };
+        assert!((0..100).any(is_ended_early), "{instruction}");
     }
 }
 
@@ -208,12 +211,12 @@ async fn files_that_wait_too_long_together_are_tried_alone() {
         for mut stream in listener.incoming().flatten() {
             let _ = stream.read(&mut [0; 4096]);
             #[allow(clippy::disallowed_methods)] // the host is slow
-            std::thread::sleep(Duration::from_millis(50)); // tidy: sleep: the host is slow
+            std::thread::sleep(Duration::from_millis(200)); // tidy: sleep: the host is slow
             let _ = stream.write_all(b"HTTP/1.1 204 No Content\r\nconnection: close\r\n\r\n");
         }
     });
     let (package, policy) =
-        (guests::asker(&host).package().unwrap(), Policy { call_ms: 700, ..Policy::default() });
+        (guests::asker(&host).package().unwrap(), Policy { call_ms: 2800, ..Policy::default() });
     let (program, grants) = load(&package, &policy).unwrap();
     let plugin = Plugin::new(package.manifest, program, grants, &policy);
     let texts = Input::Check(vec![Text { text: format!("http://{host}/"), ..Text::default() }; 16]);

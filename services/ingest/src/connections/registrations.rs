@@ -225,3 +225,55 @@ impl Connections {
 fn is_public(registration: &Registration) -> bool {
     ax_cluster::registered_facts(registration).public == Some(true)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::connections::ConnectionsConfig;
+    use ax_changes::embedded::{self, EmbeddedLog};
+    use ax_cluster::{Cluster, replication::Replicator};
+    use ax_coordination::{
+        Expect,
+        embedded::{EmbeddedConfig, EmbeddedStore},
+    };
+    use ax_store::{Store, StoreConfig};
+    use std::{path::Path, sync::Arc};
+
+    async fn connections(dir: &Path) -> Connections {
+        let coordination = EmbeddedStore::open(EmbeddedConfig::new(dir.join("raft"))).await;
+        let store = Store::open(&StoreConfig::directory(dir.join("store"))).unwrap();
+        let log = EmbeddedLog::open(embedded::EmbeddedConfig::new(dir.join("log"), 1)).await;
+        let config = ConnectionsConfig {
+            declared: BTreeMap::new(),
+            ca_file: None,
+            webhook_secret: String::new(),
+            has_permissions: false,
+            log: Arc::new(log.unwrap()),
+            holder: "ingest".into(),
+            lease_ttl: Duration::from_secs(600),
+        };
+        let records = Replicator::new(Cluster::new(Arc::new(coordination.unwrap())), store);
+        let (clients, abandoned) = Default::default();
+        Connections { records, config, clients, abandoned }
+    }
+
+    /// The deletion is sent right after the read, and so lands between the read and the write.
+    #[tokio::test]
+    async fn registration_is_written_although_a_removal_ends_at_the_same_time() {
+        let dir = tempfile::tempdir().unwrap();
+        let connections = connections(dir.path()).await;
+        let cluster = connections.cluster();
+        for name in (0..10).map(|number| format!("repo-{number}")) {
+            let wanted = Registration { name: name.clone(), ..Registration::default() };
+            let removed = Registration { removed: true, ..wanted.clone() };
+            cluster.put(&removed, Expect::Absent, None).await.unwrap();
+            let revision = cluster.get::<Registration>(&name).await.unwrap().unwrap().revision;
+            let deleting = cluster.delete::<Registration>(&name, Expect::At(revision));
+            let (registered, deleted) =
+                tokio::join!(biased; connections.register(&wanted, None), deleting);
+            registered.and(deleted.map_err(Fault::from)).unwrap();
+            let stored = cluster.get::<Registration>(&name).await.unwrap();
+            assert!(stored.is_some_and(|stored| !stored.value.removed), "{name}");
+        }
+    }
+}

@@ -36,7 +36,7 @@ async fn ask(stream: &mut TcpStream, path: &str) -> String {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_idle_connection_stays_and_a_request_that_has_begun_must_go_on() {
     let corpus = Corpus::new();
-    let headers = Duration::from_millis(100);
+    let headers = Duration::from_secs(1);
     let rules = KeepAlive { idle: NEVER, headers };
     let node = node(&corpus, |config| config.keep_alive = rules).await;
     let mut kept = TcpStream::connect(node.http_addr().unwrap()).await.unwrap();

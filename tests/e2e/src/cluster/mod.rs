@@ -47,7 +47,7 @@ static CLUSTER_SLOTS: LazyLock<Semaphore> = LazyLock::new(|| {
 pub struct Settings {
     /// Shards.
     pub shards: u32,
-    /// Lease of a member; the dead are noticed after this.
+    /// Lease of a member; the dead are noticed after this. The default is long enough for a busy machine.
     pub lease_ttl: Duration,
     /// How long old manifests are kept. A test that wants whole chains keeps them longer than it runs.
     pub keep: Duration,
@@ -59,9 +59,16 @@ pub struct Settings {
     pub variables: Vec<(&'static str, String)>,
 }
 
+impl Settings {
+    /// For a test that waits for leases to expire. Its assertions must also hold if a slow process loses its lease.
+    pub fn with_short_leases() -> Self {
+        Self { lease_ttl: Duration::from_secs(2), ..Self::default() }
+    }
+}
+
 impl Default for Settings {
     fn default() -> Self {
-        let (lease_ttl, keep) = (Duration::from_secs(2), Duration::from_secs(3600));
+        let (lease_ttl, keep) = (Duration::from_secs(10), Duration::from_secs(3600));
         let (cut_off, variables) = ("indexer-1", Vec::new());
         Self { shards: 4, lease_ttl, keep, etcd_quota: 0, cut_off, variables }
     }

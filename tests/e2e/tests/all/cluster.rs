@@ -35,7 +35,7 @@ async fn nothing_is_lost_and_no_query_fails_whoever_dies() {
     let authority = Authority::new().unwrap();
     let variables = between_nodes(&authority).unwrap();
     let keep = Duration::from_secs(30);
-    let settings = Settings { keep, variables, ..Settings::default() };
+    let settings = Settings { keep, variables, ..Settings::with_short_leases() };
     let mut rehearsal = Rehearsal::start("cluster", settings).await.unwrap();
     let mut drills = Vec::new();
     for (name, is_replaced) in KILLS {

@@ -25,7 +25,7 @@ const FILES: u64 = 24;
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_topic_made_anew_is_indexed_again_by_itself() {
     // The checks expect both indexers to keep their shards, also under load.
-    let settings = Settings { lease_ttl: Duration::from_secs(10), ..Settings::default() };
+    let settings = Settings::default();
     let mut cluster = Cluster::start("recreated", settings).await.unwrap();
     let repo = filled(&cluster).await.unwrap();
     let wanted = repo.documents().await.unwrap();

@@ -19,8 +19,7 @@ async fn second_ingest_takes_its_share_and_staleness_is_reported() {
         ("AX_INGEST__POLL_REMOTE_SECONDS", "3600".to_owned()),
         ("AX_QUERY__INGEST_GRACE_SECONDS", "1".to_owned()),
     ];
-    let lease_ttl = Duration::from_secs(10);
-    let settings = Settings { variables, lease_ttl, shards: 1, ..Settings::default() };
+    let settings = Settings { variables, shards: 1, ..Settings::default() };
     let mut cluster = Cluster::start("sharing", settings).await.unwrap();
     let api = &cluster.api("query-1").unwrap();
     let repo = import_under_all_names(&cluster, api).await;
@@ -74,9 +73,8 @@ async fn second_ingest_takes_its_share_and_staleness_is_reported() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn ingest_that_cannot_clone_hands_repositories_back() {
-    let lease_ttl = Duration::from_secs(10);
     let variables = vec![("AX_INGEST__POLL_REMOTE_SECONDS", "1".to_owned())];
-    let settings = Settings { variables, lease_ttl, shards: 1, ..Settings::default() };
+    let settings = Settings { variables, shards: 1, ..Settings::default() };
     let mut cluster = Cluster::start("handing-back", settings).await.unwrap();
     let api = &cluster.api("query-1").unwrap();
     let repo = import_under_all_names(&cluster, api).await;

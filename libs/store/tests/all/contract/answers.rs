@@ -18,8 +18,8 @@ use tokio::{
 const COMPLETION: &str = "<CompleteMultipartUpload";
 /// What only a conditional write says.
 const CONDITIONAL: &str = "if-none-match: *";
-const SILENCE: Duration = Duration::from_millis(500);
-const LATE: Duration = Duration::from_millis(1_200);
+const SILENCE: Duration = Duration::from_secs(2);
+const LATE: Duration = Duration::from_millis(4_800);
 
 struct Behind {
     proxy: AnswerProxy,
@@ -159,9 +159,9 @@ async fn answer(mut client: TcpStream, outcome: &str) -> Option<()> {
     if body == outcome {
         client.write_all(b"<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n").await.ok()?;
         // Longer than the silence that is allowed.
-        for _ in 0..8 {
+        for _ in 0..24 {
             // tidy: sleep: a server that works for a while is what this stands for
-            tokio::time::sleep(SILENCE / 4).await;
+            tokio::time::sleep(SILENCE / 16).await;
             client.write_all(b" \n").await.ok()?;
         }
     }

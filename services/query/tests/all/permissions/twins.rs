@@ -22,6 +22,8 @@ const PEOPLE: usize = 3;
 const CASES: usize = 2000;
 /// Advice and suggestions have budgets of time, so that an answer which took longer may lack some.
 const LEAST_BUDGET: Duration = Duration::from_millis(90);
+/// How long a pair of requests is repeated while the responses differ and were too slow for those budgets.
+const RETRY_FOR: Duration = Duration::from_secs(120);
 
 /// Times. A version token is one, too; it is encrypted anew for each answer.
 static TIMES: LazyLock<Regex> = LazyLock::new(|| {
@@ -152,12 +154,12 @@ async fn a_reader_cannot_tell_whether_there_are_other_repositories() {
             for case in 0..CASES.min(wanted / PEOPLE / 2) {
                 let question = dice.question(&world);
                 let mut both = answers(nodes, who, &question).await;
-                for _ in 0..20 {
-                    if let ([ours, theirs], false) = &both
-                        && ours != theirs
-                    {
-                        (both, late) = (answers(nodes, who, &question).await, late + 1);
-                    }
+                let deadline = Instant::now() + RETRY_FOR;
+                while let ([ours, theirs], false) = &both
+                    && ours != theirs
+                    && Instant::now() < deadline
+                {
+                    (both, late) = (answers(nodes, who, &question).await, late + 1);
                 }
                 let [ours, theirs] = both.0;
                 let same = ours.bytes().zip(theirs.bytes()).take_while(|(a, b)| a == b).count();

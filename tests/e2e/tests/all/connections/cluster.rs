@@ -23,10 +23,12 @@ async fn connections_outlive_their_ingest_and_coordination() {
         ("AX_COORDINATION__PREFIX", "/ax/".into()),
         ("AX_INGEST__WEBHOOK_SECRET", SECRET.into()),
     ];
-    let mut cluster =
-        Cluster::start("connections", Settings { variables, shards: 2, ..Settings::default() })
-            .await
-            .unwrap();
+    let mut cluster = Cluster::start(
+        "connections",
+        Settings { variables, shards: 2, ..Settings::with_short_leases() },
+    )
+    .await
+    .unwrap();
     let front = &cluster.front().unwrap();
     let count = async |num| front.wait_for_count(WORD, num, WITHIN).await.unwrap();
 

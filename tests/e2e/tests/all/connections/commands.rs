@@ -116,7 +116,7 @@ async fn what_is_declared_is_applied_and_what_is_taken_out_goes() {
     eventually(WITHIN, "the new name has the repositories", is_adopted).await.unwrap();
     drop(server);
     let fewer = renamed("sync_seconds = 1\nexclude.repos = ['*/r[123]']");
-    for (config, left) in [(fewer.as_str(), 1), ("cluster.lease_ttl_ms = 500", 0)] {
+    for (config, left) in [(fewer.as_str(), 1), ("cluster.lease_ttl_ms = 1500", 0)] {
         let (server, _) = serve(&[host], config).await;
         server.api().wait_for_count(WORD, left, WITHIN).await.unwrap();
     }
@@ -126,7 +126,7 @@ async fn what_is_declared_is_applied_and_what_is_taken_out_goes() {
 async fn git_takes_the_token_to_no_other_server() {
     let (host, other) = (&Double::start("github", 1).await, &Double::start("github", 1).await);
     host.state().moved_to = Some(other.url.clone());
-    let (server, _) = serve(&[host, other], &declared(host, "")).await;
+    let (server, _) = serve(&[host, other], &format!("{LONG_LEASE}\n{}", declared(host, ""))).await;
     let has_failed = async || {
         let repo = server.api().repo(&host.name("acme/r0")).await?;
         ensure!(repo["progress"]["phase"] == "failed", "{repo}");

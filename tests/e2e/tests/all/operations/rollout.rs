@@ -131,8 +131,7 @@ impl Rollout {
         ];
         let variables = variables.map(|(name, value)| (name, value.to_owned())).to_vec();
         // So long that the times tell a hand-over from the end of a lease.
-        let settings =
-            Settings { variables, lease_ttl: Duration::from_secs(10), ..Settings::default() };
+        let settings = Settings { variables, ..Settings::default() };
         let mut rehearsal = Rehearsal::start(name, settings).await.unwrap();
         rehearsal.cluster.start_anew("coordinator-2", program).await.unwrap();
         let endpoints = vec![rehearsal.cluster.etcd().endpoint().to_owned()];
