@@ -119,9 +119,16 @@ async fn measured(setup: &Setup) -> anyhow::Result<()> {
     let url = format!("target.url={}", setup.server.api().base());
     let corpus = format!("corpus.path={}", setup.repo.path().display());
     let common = ["run", "w.toml", "--set", &url, "--set", &corpus];
-    let output =
-        setup.perf(&[&common[..], &["--json", "a.json", "--html", "a.html"]].concat()).await?;
-    let table = ended(&output, 0);
+    // In a closed loop the number of requests depends on the machine, so a busy one gets more time.
+    let mut table = String::new();
+    for seconds in [3, 12, 60] {
+        let duration = format!("load.duration={seconds}s");
+        let more = ["--set", &duration, "--json", "a.json", "--html", "a.html"];
+        table = ended(&setup.perf(&[&common[..], &more].concat()).await?, 0);
+        if setup.json("a.json")?["overall"]["asked"].as_u64() >= Some(150) {
+            break;
+        }
+    }
     for word in ["words", "counted", "p95", "AX-Q", "machine", "CPU"] {
         ensure!(table.contains(word), "{word}: {table}");
     }
@@ -158,14 +165,22 @@ async fn open_loop(setup: &Setup) -> anyhow::Result<()> {
 }
 
 async fn compared(setup: &Setup) -> anyhow::Result<()> {
-    // The same run on a quiet machine, and with every time a half longer.
+    // The same run with the many, even samples of a quiet machine, and with every time a half longer.
     for (name, base_us) in [("quick.json", 1000), ("slow.json", 1500)] {
         let mut run = setup.json("a.json")?;
         for class in run["classes"].as_array_mut().context("a list")? {
-            let times = class["samples"]["took_us"].as_array_mut().context("a list")?;
-            for (number, took) in times.iter_mut().enumerate() {
-                *took = (base_us + number % 100).into();
-            }
+            let Some(last_us) = class["samples"]["at_us"]
+                .as_array()
+                .and_then(|all| all.iter().filter_map(Value::as_u64).max())
+            else {
+                continue;
+            };
+            let column = |value: &dyn Fn(u64) -> u64| Vec::from_iter((0..1000).map(value));
+            class["samples"] = json!({
+                "at_us": column(&|number| number * last_us / 1000),
+                "took_us": column(&|number| base_us + number % 100),
+                "query": column(&|_| 0),
+            });
         }
         fs::write(setup.path(name), run.to_string())?;
     }
@@ -352,7 +367,7 @@ async fn queries_are_not_logged_unless_asked_for() {
 async fn thresholds_decide_the_exit_status_unless_there_is_nothing_to_search() {
     let setup = Setup::start(&[]).await.unwrap();
     let empty = Standalone::start(&setup.path("empty"), &[]).await.unwrap();
-    let workload = "[[queries]]\nclass = 'a'\nlist = ['needle']\n[load]\nwarm_up = '100ms'\nduration = '1s'\n[thresholds]\nerrors = 0";
+    let workload = "[[queries]]\nclass = 'a'\nlist = ['needle']\n[load]\nloop = 'open'\nrate = 20\nwarm_up = '100ms'\nduration = '1s'\n[thresholds]\nerrors = 0";
     fs::write(setup.path("good.toml"), workload).unwrap();
     fs::write(setup.path("bad.toml"), workload.replace("needle", "repo:")).unwrap();
     let full = &setup.server;
