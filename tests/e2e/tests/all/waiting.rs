@@ -29,5 +29,8 @@ async fn adding_a_repository_reports_that_no_indexer_is_running() {
     cluster.restart("indexer-1").await.unwrap();
     assert!(client.wait_exit(WITHIN).await.unwrap().success(), "{}", client.log_tail());
     assert_eq!(client.log().unwrap().matches(message).count(), 1);
-    assert_eq!(api.count("content:word").await.unwrap(), 1);
+    // Without a version token, a replica that has not loaded the manifest yet may respond.
+    let token = api.version_of("repo").await.unwrap();
+    let response = api.search("content:word", &[("wait_for", &token)]).await.unwrap();
+    assert_eq!(response["files"].as_array().unwrap().len(), 1, "{response}");
 }
