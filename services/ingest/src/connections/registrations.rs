@@ -257,23 +257,24 @@ mod tests {
         Connections { records, config, clients, abandoned }
     }
 
-    /// The deletion is sent right after the read, and so lands between the read and the write.
     #[tokio::test]
     async fn registration_is_written_although_a_removal_ends_at_the_same_time() {
         let dir = tempfile::tempdir().unwrap();
         let connections = connections(dir.path()).await;
         let cluster = connections.cluster();
-        for name in (0..10).map(|number| format!("repo-{number}")) {
-            let wanted = Registration { name: name.clone(), ..Registration::default() };
-            let removed = Registration { removed: true, ..wanted.clone() };
-            cluster.put(&removed, Expect::Absent, None).await.unwrap();
-            let revision = cluster.get::<Registration>(&name).await.unwrap().unwrap().revision;
-            let deleting = cluster.delete::<Registration>(&name, Expect::At(revision));
-            let (registered, deleted) =
-                tokio::join!(biased; connections.register(&wanted, None), deleting);
-            registered.and(deleted.map_err(Fault::from)).unwrap();
-            let stored = cluster.get::<Registration>(&name).await.unwrap();
-            assert!(stored.is_some_and(|stored| !stored.value.removed), "{name}");
-        }
+        let wanted = Registration { name: "repo".into(), ..Registration::default() };
+        let removed = Registration { removed: true, ..wanted.clone() };
+        cluster.put(&removed, Expect::Absent, None).await.unwrap();
+        let revision = cluster.get::<Registration>("repo").await.unwrap().unwrap().revision;
+
+        // The first poll sends the read. The store has answered it once it has answered a later one.
+        let registering = async { connections.register(&wanted, None).await.unwrap() };
+        let mut registering = std::pin::pin!(futures::future::maybe_done(registering));
+        _ = futures::poll!(&mut registering);
+        cluster.get::<Registration>("repo").await.unwrap();
+        cluster.delete::<Registration>("repo", Expect::At(revision)).await.unwrap();
+        registering.await;
+        let stored = cluster.get::<Registration>("repo").await.unwrap();
+        assert!(stored.is_some_and(|stored| !stored.value.removed));
     }
 }

@@ -1,7 +1,7 @@
 //! A repository that is registered again while its removal is still ending.
 
 use crate::support::{Call, Fixture, Hook, HookedRecords, Repo, eventually};
-use ax_ingest::{IngestError, IngestService};
+use ax_ingest::{IngestError, IngestService, ports::Records as _};
 use ax_proto::cluster::Registration;
 use futures::future::BoxFuture;
 use std::sync::{
@@ -41,20 +41,25 @@ async fn import_waits_for_the_end_of_the_removal() {
     let (mut fixture, stall) = (Fixture::new(repo.path()), Stall::default());
     let records = fixture.records.clone();
     fixture.deps.records = Arc::new(HookedRecords { inner: records.clone(), hook: stall.clone() });
-    let (service, handle) = IngestService::new(fixture.deps.clone(), fixture.config.clone());
+    let (service, _handle) = IngestService::new(fixture.deps.clone(), fixture.config.clone());
     let shutdown = CancellationToken::new();
     let task = tokio::spawn(service.run(shutdown.clone()));
     let is_imported = async || fixture.fold().shown(&fixture.name()) == repo.shown();
     records.register(fixture.registration.clone());
     eventually("the first import", is_imported).await;
     records.register(Registration { removed: true, ..fixture.registration.clone() });
-    eventually("no registration", async || handle.registrations().is_empty()).await;
+    eventually("no registration", async || records.registrations().await.unwrap().is_empty()).await;
+    // When another repository has been imported, the service has seen all earlier changes.
+    let import_another = async |name: &str| {
+        records.register(Registration { name: name.into(), ..fixture.registration.clone() });
+        eventually(name, async || records.progress(name).is_some_and(|it| it.phase == "done"))
+            .await;
+    };
+    import_another("earlier").await;
 
     let before = stall.num_claims.load(Ordering::SeqCst);
     records.register(fixture.registration.clone());
-    records.register(Registration { name: "later".into(), ..fixture.registration.clone() });
-    let is_done = async || records.progress("later").is_some_and(|it| it.phase == "done");
-    eventually("the import of a later repository", is_done).await;
+    import_another("later").await;
     assert_eq!(stall.num_claims.load(Ordering::SeqCst), before + 1);
 
     stall.released.cancel();
