@@ -367,7 +367,7 @@ async fn queries_are_not_logged_unless_asked_for() {
 async fn thresholds_decide_the_exit_status_unless_there_is_nothing_to_search() {
     let setup = Setup::start(&[]).await.unwrap();
     let empty = Standalone::start(&setup.path("empty"), &[]).await.unwrap();
-    let workload = "[[queries]]\nclass = 'a'\nlist = ['needle']\n[load]\nloop = 'open'\nrate = 20\nwarm_up = '100ms'\nduration = '1s'\n[thresholds]\nerrors = 0";
+    let workload = "[[queries]]\nclass = 'a'\nlist = ['needle']\n[load]\nwarm_up = '100ms'\nduration = '3s'\n[thresholds]\nerrors = 0";
     fs::write(setup.path("good.toml"), workload).unwrap();
     fs::write(setup.path("bad.toml"), workload.replace("needle", "repo:")).unwrap();
     let full = &setup.server;
