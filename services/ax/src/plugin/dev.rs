@@ -65,28 +65,48 @@ async fn end_trial(api: &Api, path: &str) -> Result<(), ApiError> {
 
 /// Saves during a build lead to one more build, however many they are.
 async fn watch(args: &DevArgs, api: &Api, tried: &mut Option<String>) {
-    let mut built = String::new();
+    let (mut built, mut live) = (String::new(), None);
     loop {
         let sources = args.project.sources();
-        if sources != built {
+        if sources == built {
+            live = None; // After a later save, even the same package is sent again: the server may have restarted.
+        } else {
             built = sources;
-            if let Err(error) = swap(args, api, tried).await {
-                eprintln!("ax: {error}\nThe server keeps what it had. The next save tries again.");
+            match swap(args, api, live.take(), tried).await {
+                Ok(package) => live = Some(package),
+                Err(error) => {
+                    eprintln!(
+                        "ax: {error}\nThe server keeps what it had. The next save tries again."
+                    );
+                }
             }
         }
         tokio::time::sleep(LOOK_EVERY).await;
     }
 }
 
-/// `tried` is the path of the trial, which changes with the plugin's name.
-async fn swap(args: &DevArgs, api: &Api, tried: &mut Option<String>) -> Result<(), ApiError> {
+/// Builds the plugin, swaps it in and returns its encoded package. `tried` is the path of the trial, which changes with
+/// the plugin's name.
+///
+/// A build may already contain a save that happened while it ran. The next build then equals the `live` package, and
+/// swapping it in would only drop the calls that the server has recorded.
+async fn swap(
+    args: &DevArgs,
+    api: &Api,
+    live: Option<String>,
+    tried: &mut Option<String>,
+) -> Result<String, ApiError> {
     let began = Instant::now();
     let package = args.project.package().await?;
+    let text = encoded(&package);
+    if live.as_ref() == Some(&text) {
+        return Ok(text);
+    }
     let (building, path) = (began.elapsed(), format!("{PATH}/{}/trial", package.manifest.name));
     note_if_long(&package);
     let config: BTreeMap<_, _> = args.settings.iter().cloned().collect();
     tried.get_or_insert_with(|| path.clone()); // a signal may come before the answer
-    api.post(&path, &json!({"package": encoded(&package), "config": config})).await?;
+    api.post(&path, &json!({"package": text, "config": config})).await?;
     line(format!(
         "{} is live: built in {building:.1?}, swapped in {} ms",
         package.manifest.id(),
@@ -95,5 +115,5 @@ async fn swap(args: &DevArgs, api: &Api, tried: &mut Option<String>) -> Result<(
     if let Some(before) = tried.replace(path.clone()).filter(|before| *before != path) {
         end_trial(api, &before).await?;
     }
-    Ok(())
+    Ok(text)
 }
