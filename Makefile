@@ -24,6 +24,8 @@ SECONDS ?= 60
 # How many seeds `make simulate` runs. Its program is built together with its test, so that it shares their dependencies.
 SEEDS ?= 100
 SIMULATE := cargo build --workspace --test simulation && $(TARGET)/debug/simulate
+# DAMAGE=1 selects the scenario in which the bucket loses data and disks fill up.
+SCENARIO_FLAG := $(if $(DAMAGE),--damage)
 # RELEASE=1 optimises it, shares the dependencies of `make dist`, and keeps the switches of planted bugs.
 ifdef RELEASE
 SIMULATE := cargo build --profile dist -p ax -p ax-simulation --bin simulate \
@@ -77,11 +79,11 @@ fuzz: ## Fuzz what reads bytes from outside, SECONDS=60 for each target, two at 
 
 simulate: ## Run a cluster under faults on simulated time: SEEDS=100, or SEED=7 [BUG=NAME] for one with its trace
 	@tests/servers/install.sh build
-	@$(SIMULATE) $(if $(SEED),trace $(SEED) $(BUG),seeds $(SEEDS))
+	@$(SIMULATE) $(SCENARIO_FLAG) $(if $(SEED),trace $(SEED) $(BUG),seeds $(SEEDS))
 
 planted: ## Plant each bug, or BUG=NAME, and print the first seed of the simulation that finds it
 	@tests/servers/install.sh build
-	@$(SIMULATE) planted $(BUG)
+	@$(SIMULATE) $(SCENARIO_FLAG) planted $(BUG)
 
 faults: $(if $(AX_BIN),,build) ## Cause faults among real processes and check each answer, as root: FAULTS=100 SEED=1
 	@AX_BIN=$(or $(AX_BIN),$(AX)) tests/cluster/faults.sh "$(FAULTS)" "$(SEED)"

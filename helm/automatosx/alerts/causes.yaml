@@ -62,7 +62,7 @@ groups:
           )
         labels: {severity: ticket}
         annotations:
-          summary: The object store has lost or damaged index data ({{ $labels.code }}), and shards are being rebuilt
+          summary: The object store has lost or damaged index data ({{ $labels.code }}), and shards are being repaired
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxStoreDamaged.md
 
       - alert: AxShardUnloadable

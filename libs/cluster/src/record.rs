@@ -1,9 +1,9 @@
 //! The key of each kind of record in the coordination store.
 
 use ax_proto::cluster::{
-    Assignment, DrainRequest, Generations, IngestCheckpoint, IngestProgress, IngestRequest,
-    KeptState, Member, Overtaken, Published, PurgeOrder, PurgeReceipt, RebuildRequest,
-    Registration, Role, Shape,
+    Assignment, Deletion, DrainRequest, Generations, IngestCheckpoint, IngestProgress,
+    IngestRequest, KeptState, Member, Overtaken, Published, PurgeOrder, PurgeReceipt,
+    RebuildRequest, Registration, Role, Shape,
 };
 use ax_proto::{jobs::Job, plugins::PluginReport};
 
@@ -87,6 +87,13 @@ impl Record for Published {
     const IS_OF_GENERATION: bool = true;
     fn id(&self) -> String {
         shard_key(self.shard)
+    }
+}
+
+impl Record for Deletion {
+    const PREFIX: &'static str = "deletions/";
+    fn id(&self) -> String {
+        self.id.clone()
     }
 }
 
@@ -185,6 +192,7 @@ mod tests {
             RebuildRequest::PREFIX,
             KeptState::PREFIX,
             Overtaken::PREFIX,
+            Deletion::PREFIX,
             Generations::PREFIX,
             Job::PREFIX,
             DrainRequest::PREFIX,

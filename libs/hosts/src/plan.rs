@@ -178,9 +178,14 @@ impl Situation<'_> {
             return step(Action::Hide, PRIVATE);
         }
         if let Some(new) = of_id.filter(|it| it.wanted.is_some()) {
-            let purged = known.purged.clone();
+            let (purged, is_closed) = (known.purged.clone(), known.is_closed);
             return Step {
-                wanted: new.wanted.clone().map(|wanted| Registration { purged, ..wanted }),
+                wanted: new.wanted.clone().map(|wanted| Registration {
+                    purged,
+                    is_closed,
+                    in_doubt: is_closed,
+                    ..wanted
+                }),
                 ..step(Action::Rename, &format!("to {}", new.name))
             };
         }
@@ -214,6 +219,8 @@ impl Situation<'_> {
         if before.rank.zip(heard.rank).is_some_and(|(old, new)| old.abs_diff(new) <= old / 10) {
             heard.rank = before.rank;
         }
+        let is_closed =
+            known.is_closed && known.host_id == listed.host_id && listed.facts.public == Some(true);
         Registration {
             name: listed.name.clone(),
             source: listed.source.clone(),
@@ -221,7 +228,8 @@ impl Situation<'_> {
             heard: Some(heard).filter(|it| *it != RepositoryFacts::default()).or(known.heard),
             host_id: listed.host_id.clone(),
             connection: self.connection.to_owned(),
-            in_doubt: false,
+            in_doubt: is_closed,
+            is_closed,
             ..known
         }
     }

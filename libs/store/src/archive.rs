@@ -129,7 +129,10 @@ impl ShardStore {
     }
 
     /// A link, unless it is damaged: that moment is lost already, and must not keep later ones from being archived.
-    async fn read_sound_link(&self, version: ManifestVersion) -> Result<Option<Link>, StoreError> {
+    pub(crate) async fn read_sound_link(
+        &self,
+        version: ManifestVersion,
+    ) -> Result<Option<Link>, StoreError> {
         match self.read_link(version).await {
             Err(StoreError::ManifestCorrupt { .. }) => Ok(None),
             link => link,

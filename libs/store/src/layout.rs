@@ -5,6 +5,7 @@
 //! g{generation}/s{shard:05}/boundary/{version:020}        the greatest is the oldest link kept
 //! g{generation}/s{shard:05}/archive/{version:020}-{from}-{until}.pb   links that have left the chain
 //! g{generation}/s{shard:05}/segments/{id}.seg             one segment
+//! g{generation}/s{shard:05}/repairs/{id}.seg              a query node's copy of a damaged segment, uncompressed
 //! g{generation}/s{shard:05}/quarantine/{offset:020}.pb    one quarantined change
 //! blobs/{first two digits}/{blake3 in hex}                one blob too large for the stream, of era zero
 //! copies/{first two digits}/{blake3 in hex}/{era:020}     the same of a later era
@@ -92,6 +93,14 @@ impl ShardLayout {
 
     pub(crate) fn segment(&self, id: &SegmentId) -> Path {
         self.folder("segments").join(format!("{id}.seg"))
+    }
+
+    pub(crate) fn repairs(&self) -> Path {
+        self.folder("repairs")
+    }
+
+    pub(crate) fn repair(&self, id: &SegmentId) -> Path {
+        self.repairs().join(format!("{id}.seg"))
     }
 
     pub(crate) fn quarantine(&self) -> Path {

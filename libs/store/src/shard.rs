@@ -81,6 +81,11 @@ impl ShardStore {
         Ok(is_lost)
     }
 
+    /// The newest link that this process has seen.
+    pub(crate) fn known_head(&self) -> Option<Arc<Link>> {
+        self.newest.lock().clone()
+    }
+
     /// Makes the next call of [`Self::head`] read the newest link again, even if its version is unchanged.
     pub fn forget_head(&self) {
         *self.newest.lock() = None;
@@ -182,7 +187,11 @@ impl ShardStore {
         next: Manifest,
     ) -> Result<Arc<Link>, StoreError> {
         self.check(previous, &next)?;
-        let (link, bytes) = Link::seal(next);
+        self.store_link(next).await
+    }
+
+    pub(crate) async fn store_link(&self, manifest: Manifest) -> Result<Arc<Link>, StoreError> {
+        let (link, bytes) = Link::seal(manifest);
         self.create_link(&link, bytes).await?;
         self.check_not_collected(&link).await?;
         Ok(self.remember(link))
@@ -190,7 +199,7 @@ impl ShardStore {
 
     /// Checks the rules of the chain. A manifest that breaks one about epochs is not wrong but late: its writer was
     /// fenced.
-    fn check(&self, previous: Option<&Link>, next: &Manifest) -> Result<(), StoreError> {
+    pub(crate) fn check(&self, previous: Option<&Link>, next: &Manifest) -> Result<(), StoreError> {
         if (next.shard, next.generation) != (self.shard(), self.generation()) {
             return Err(BrokenChain::Place.into());
         }
@@ -253,7 +262,9 @@ impl ShardStore {
 
     /// The failure of the writer of `ours` when the chain went on to `head` without it.
     fn lost_to(&self, head: &Link, ours: &Manifest) -> StoreError {
-        match (head.manifest.epoch, &head.manifest.writer) == (ours.epoch, &ours.writer) {
+        // After a rollback of the store, a former owner can get ahead with a smaller epoch.
+        let is_ours = (head.manifest.epoch, &head.manifest.writer) == (ours.epoch, &ours.writer);
+        match is_ours || head.manifest.epoch < ours.epoch {
             true => self.conflict(ours.version),
             false => self.fenced_by(head),
         }
@@ -266,16 +277,24 @@ impl ShardStore {
             Some(version) => version,
             None => self.boundary().await?,
         };
-        let after = from.0.checked_sub(1).map(|v| self.layout.manifest(ManifestVersion(v)));
-        let found = self.objects.list(&self.layout.manifests(), after.as_ref()).await?;
-        let numbers = found.iter().filter_map(|meta| layout::number_of(&meta.location, ".pb"));
-        match numbers.max().map(ManifestVersion) {
-            Some(newest) if newest >= from => Ok(Some(newest)),
+        match self.last_version_from(from).await? {
+            Some(newest) => Ok(Some(newest)),
             None if from.0 == 0 => Ok(None),
             _ if from == CLOSED => Err(self.corrupt(from, "its generation was dropped")),
             // The collector never deletes the newest link. To go on with an older one would show old data as new.
             _ => Err(self.corrupt(from, "it was the newest link and is gone, with nothing newer")),
         }
+    }
+
+    /// The greatest version in the store that is at least `from`.
+    pub(crate) async fn last_version_from(
+        &self,
+        from: ManifestVersion,
+    ) -> Result<Option<ManifestVersion>, StoreError> {
+        let after = from.0.checked_sub(1).map(|v| self.layout.manifest(ManifestVersion(v)));
+        let found = self.objects.list(&self.layout.manifests(), after.as_ref()).await?;
+        let numbers = found.iter().filter_map(|meta| layout::number_of(&meta.location, ".pb"));
+        Ok(numbers.map(ManifestVersion).filter(|version| *version >= from).max())
     }
 
     /// Reads and checks one link. Damaged bytes are read again a few times before this fails.
@@ -318,7 +337,11 @@ impl ShardStore {
         let link = Arc::new(link);
         let mut newest = self.newest.lock();
         if newest.as_ref().is_none_or(|known| known.version() < link.version()) {
-            if let Some(known) = newest.as_ref()
+            // The repair of a corrupt manifest continues from an earlier one.
+            let is_repair = |known: &Link| {
+                known.version().0 + 1 == link.version().0 && known.hash != link.manifest.previous
+            };
+            if let Some(known) = newest.as_ref().filter(|known| !is_repair(known))
                 && let Err(violation) = ax_invariants::check_order(&known.manifest, &link.manifest)
             {
                 ax_telemetry::report_violation(violation.invariant.name(), &violation.evidence);

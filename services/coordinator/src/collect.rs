@@ -3,13 +3,16 @@
 use crate::CoordinatorConfig;
 use ax_cluster::{GenerationEntry, GenerationState, GenerationWatch};
 use ax_model::now_ms;
-use ax_store::{CollectPolicy, Collector, Pins, Store};
+use ax_store::{CollectPolicy, Collector, Pins, ShardStore, Store};
 use std::collections::BTreeMap;
 
 /// A dropped generation is collected in one of so many rounds: only the end of an archive or a snapshot frees more of it.
 const DROPPED_ONCE_IN: u64 = 10;
 /// Half-written files are looked for in one of so many rounds: only a kill leaves them, and the look reads every folder.
 const SWEEP_ONCE_IN: u64 = 100;
+
+/// A copy of a segment that no indexer has taken in this time is no longer needed.
+const OFFER_LASTS_MS: i64 = 3_600_000;
 
 /// Collects the garbage of every shard, again and again, until dropped. Logs a failure and tries again in the next
 /// round, since nothing waits for it.
@@ -46,6 +49,9 @@ pub(crate) async fn run(
                     collector.set_dropped();
                 }
                 collect(&label, collector).await;
+                if round % DROPPED_ONCE_IN == 0 {
+                    remove_old_offers(&store.shard(sharding.generation, shard)).await;
+                }
             }
         }
     }
@@ -65,5 +71,12 @@ async fn collect(shard: &str, collector: &mut Collector) {
             metrics::counter!("ax_coordinator_collect_errors_total").increment(1);
             tracing::warn!(shard, %error, "collection failed; the next round tries again");
         }
+    }
+}
+
+/// Deletes the copies that query nodes uploaded too late for a repair.
+async fn remove_old_offers(shard: &ShardStore) {
+    if let Err(error) = shard.remove_offered_copies(now_ms() - OFFER_LASTS_MS).await {
+        tracing::warn!(shard = %shard.shard(), %error, "cannot delete old copies in repairs/");
     }
 }

@@ -6,7 +6,7 @@
 
 use crate::{OpenLog, purge};
 use ax_cluster::{
-    Cluster, ClusterError, Registration, SCHEDULED_JOB, Shape,
+    Cluster, ClusterError, Generations, Published, Registration, SCHEDULED_JOB, Shape,
     jobs::{Failure, Job, Outcome, job::Task},
     replication::Replicator,
 };
@@ -140,11 +140,28 @@ impl Jobs {
                 self.back_up_records().await?;
                 self.backups.restore_in_place(restore, &job.id, &self.records, progress).await
             }
-            _ => {
+            task => {
+                if matches!(task, Some(Task::CreateSnapshot(_))) {
+                    self.refuse_damaged_segments().await?;
+                }
                 self.back_up_records().await?;
                 self.backups.run(job, progress).await
             }
         }
+    }
+
+    /// Fails while an indexer reports a damaged segment in the served generation.
+    async fn refuse_damaged_segments(&self) -> Result<(), Fault> {
+        let served = Generations::read(&self.backups.store, self.partitions).await?.served();
+        for hint in self.cluster().of_generation(served.generation).list::<Published>().await? {
+            let Published { shard, damaged_segments, .. } = hint.value;
+            if let Some(id) = damaged_segments.first() {
+                let message = format!("the segment {id} of shard {shard} is missing or damaged");
+                return Err(Fault::new(Code::SegmentCorrupt, message)
+                    .hint("take the snapshot when `ax status` no longer reports the damage"));
+            }
+        }
+        Ok(())
     }
 
     /// A snapshot is made of what the object store has, which may be a second behind.

@@ -19,6 +19,8 @@ pub struct IndexerConfig {
     pub symbols_within: Duration,
     /// Time between two checks that the object store still has a shard's manifest and segments. Zero turns them off.
     pub check_store_every: Duration,
+    /// Minimum time between two downloads of the same segment by these checks.
+    pub verify_every: Duration,
     /// The analysers that are installed; `None` while that is not known.
     pub analysers: watch::Receiver<Option<Analysers>>,
     /// What they have not seen of a new segment in this time, they see after it is published.
@@ -65,6 +67,7 @@ impl IndexerConfig {
             symbols: true,
             symbols_within: Duration::from_millis(50),
             check_store_every: Duration::ZERO,
+            verify_every: Duration::from_secs(86_400),
             analysers: watch::channel(Some(Analysers::default())).1,
             analysers_within: Duration::from_millis(200),
             purged_segments: watch::channel(BTreeSet::new()).1,

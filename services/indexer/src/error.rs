@@ -33,6 +33,12 @@ pub enum IndexerError {
         "the object store has lost the shard, which is rebuilt once everything is emitted again: {0}"
     )]
     RepairWaits(String),
+    /// The object store has lost large texts, and ingest has not stored them again yet.
+    #[error("the object store has lost large files of {0}; waiting for ingest to store them again")]
+    TextsLost(String),
+    /// The object store has a corrupt manifest at the end of the shard's chain, or none at all.
+    #[error("the shard's newest manifest, version {0}, is corrupt or missing in the object store")]
+    HeadUnreadable(ax_model::ManifestVersion),
     /// A segment could not be built or read.
     #[error(transparent)]
     Engine(#[from] EngineError),
@@ -67,6 +73,8 @@ impl IndexerError {
             Self::Log(error) | Self::Refilling { cause: error, .. } => error.code(),
             Self::Store(error) => error.code(),
             Self::RolledBack | Self::RepairWaits(_) => Code::StoreRolledBack,
+            Self::TextsLost(_) => Code::SegmentCorrupt,
+            Self::HeadUnreadable(_) => Code::ManifestCorrupt,
             Self::Engine(error) => error.code(),
             Self::Cluster(error) => error.code(),
             Self::Replication(error) => error.code(),

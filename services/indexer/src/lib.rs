@@ -9,6 +9,7 @@
 //! Who indexes what is left to the coordinator, the format of segments to `ax-engine`, and the safety of manifests to
 //! `ax-store`.
 
+mod announce;
 mod assignments;
 mod batch_collector;
 mod build;
@@ -18,9 +19,11 @@ mod deps;
 mod error;
 pub mod fold;
 mod grace_period;
+mod lost_texts;
 mod prepare_reader;
 pub mod rebuild;
 mod seed;
+mod segment_repair;
 mod service;
 mod slow_store_calls;
 mod stale_writes;

@@ -136,6 +136,8 @@ impl Indexer {
             caught_up_at: Default::default(),
             seeding: Default::default(),
             verified: Default::default(),
+            damaged: Default::default(),
+            lost_texts: Default::default(),
         };
         let work = worker.run(stop.clone());
         self.ended.spawn(async move { (shard, epoch, work.await) });

@@ -49,7 +49,7 @@ impl Worker {
                 timer = StallTimer::default();
             }
             let waited = timer.observe(position, bounds.end, Instant::now());
-            let mut hint = Published { lag: lag.records, ..last };
+            let mut hint = Published { lag: lag.records, caught_up: lag.records == 0, ..last };
             if waited >= stalled_after && has_no_other_failure(&hint) {
                 hint.failure = failure(waited, lag.records);
                 tracing::warn!(shard = %self.shard, failure = hint.failure, "the shard stands still");

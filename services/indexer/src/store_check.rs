@@ -1,25 +1,24 @@
-//! Checks that the object store still has a shard, and requests a rebuild from the change stream if it does not.
+//! Checks that the object store still has a shard, and repairs the shard if it does not.
 //!
-//! | damage | detected by |
-//! |---|---|
-//! | the newest manifests are lost | a newer version in this process's memory, or in the shard's hint in coordination |
-//! | a segment is missing or truncated | one listing in every check |
-//! | a segment has wrong bytes | downloading a few segments in every check, each at most once a day |
+//! | damage | detected by | repair |
+//! |---|---|---|
+//! | the newest manifests are lost | a newer version in this process's memory, or in the shard's hint | a rebuild |
+//! | the newest manifest is corrupt | reading it in every check | the copy in memory, or else a rebuild |
+//! | a segment is missing or truncated | one listing in every check | a node's copy, or else a rebuild |
+//! | a segment has wrong bytes | downloading a few segments in every check | the same |
 //!
 //! After a rollback, reading on from the older manifest would also restore the content. A rebuild is used instead, because it is
 //! recorded in the manifest, so that every query node marks its responses as partial until the shard is complete.
 
-use crate::{IndexerError, worker::Worker};
+use crate::{IndexerError, segment_repair::DamagedSegments, worker::Worker};
 use ax_cluster::{Published, RebuildRequest, shard_key};
 use ax_coordination::Expect;
-use ax_model::{Code, Fault, Manifest, SegmentEntry, SegmentId, now_ms};
-use ax_store::{ShardStore, StoreError};
+use ax_model::{Code, Epoch, Fault, Manifest, ManifestVersion, SegmentEntry, SegmentId, now_ms};
+use ax_store::{HeadState, Link, ShardStore, StoreError};
 use parking_lot::Mutex;
-use std::{collections::HashMap, time::Duration};
+use std::{collections::HashMap, sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
 
-/// Minimum time between two downloads of the same segment.
-const VERIFY_EVERY: Duration = Duration::from_secs(86_400);
 /// A check stops downloading when it has read this many bytes.
 const BYTES_PER_CHECK: u64 = 32 << 20;
 
@@ -28,16 +27,21 @@ const BYTES_PER_CHECK: u64 = 32 << 20;
 pub(crate) struct Verified(Mutex<HashMap<SegmentId, Instant>>);
 
 impl Verified {
-    /// The segments to download next, starting with those that have waited longest.
-    fn due<'a>(&self, entries: &[&'a SegmentEntry]) -> Vec<&'a SegmentEntry> {
+    /// The segments to download next: those that were damaged in the last check, and those that have waited longest.
+    fn due<'a>(
+        &self,
+        entries: &[&'a SegmentEntry],
+        damaged: &DamagedSegments,
+        every: Duration,
+    ) -> Vec<&'a SegmentEntry> {
         let mut verified = self.0.lock();
-        verified.retain(|id, _| entries.iter().any(|entry| entry.id == *id));
+        verified.retain(|id, _| entries.iter().any(|it| it.id == *id) && !damaged.contains(id));
         let mut due = entries.to_vec();
-        due.retain(|entry| verified.get(&entry.id).is_none_or(|at| at.elapsed() >= VERIFY_EVERY));
+        due.retain(|entry| verified.get(&entry.id).is_none_or(|at| at.elapsed() >= every));
         due.sort_by_key(|entry| verified.get(&entry.id).copied());
         let mut num_bytes = 0;
         due.retain(|entry| {
-            let fits = num_bytes < BYTES_PER_CHECK;
+            let fits = num_bytes < BYTES_PER_CHECK || damaged.contains(&entry.id);
             num_bytes += entry.stored_bytes();
             fits
         });
@@ -46,16 +50,18 @@ impl Verified {
 }
 
 impl Worker {
-    /// Checks the store regularly. Returns when the store was rolled back, because the worker must then start again.
+    /// Checks the store regularly. Returns when manifests are damaged, because the worker must then start again.
     pub(crate) async fn watch_store(&self, store: &ShardStore) -> IndexerError {
         if self.config.check_store_every.is_zero() {
             return std::future::pending().await;
         }
         loop {
             sleep(self.config.check_store_every).await;
-            match self.check_store(store, true).await {
+            match self.check_store(store).await {
                 Ok(()) => {}
-                Err(error @ IndexerError::RolledBack) => return error,
+                Err(error @ (IndexerError::RolledBack | IndexerError::HeadUnreadable(_))) => {
+                    return error;
+                }
                 Err(error) => {
                     tracing::debug!(shard = %self.shard, %error, "cannot check the store")
                 }
@@ -63,74 +69,132 @@ impl Worker {
         }
     }
 
-    /// Checks the store before a takeover, which would overwrite the hint that shows a rollback. This also covers a worker
-    /// that keeps failing before its first regular check.
-    pub(crate) async fn check_store_at_start(&self, store: &ShardStore) {
+    /// Checks and repairs the chain before a takeover, which would overwrite the hint that shows a rollback. A worker that
+    /// has failed also checks its segments, because it may never get as far as a regular check.
+    pub(crate) async fn check_store_at_start(
+        &self,
+        store: &ShardStore,
+    ) -> Result<(), IndexerError> {
+        if self.config.check_store_every.is_zero() {
+            return Ok(());
+        }
         let has_failed = self.last_hint.lock().is_some();
-        if !self.config.check_store_every.is_zero()
-            && let Err(error) = self.check_store(store, has_failed).await
-        {
-            tracing::debug!(shard = %self.shard, %error, "the check of the store did not pass");
+        match self.check_chain(store).await? {
+            HeadState::Intact(Some(head)) if has_failed => {
+                if let Err(error) = self.check_segments(store, &head.manifest).await {
+                    tracing::debug!(shard = %self.shard, %error, "cannot check the segments");
+                }
+            }
+            HeadState::Unreadable { version, copy } => {
+                self.repair_chain(store, version, copy).await?
+            }
+            HeadState::Intact(_) | HeadState::RolledBack(_) => {}
+        }
+        Ok(())
+    }
+
+    async fn check_store(&self, store: &ShardStore) -> Result<(), IndexerError> {
+        match self.check_chain(store).await? {
+            HeadState::Intact(Some(head)) => self.check_segments(store, &head.manifest).await,
+            HeadState::Intact(None) => Ok(()),
+            HeadState::RolledBack(_) => Err(IndexerError::RolledBack),
+            HeadState::Unreadable { version, .. } => Err(IndexerError::HeadUnreadable(version)),
         }
     }
 
-    async fn check_store(&self, store: &ShardStore, download: bool) -> Result<(), IndexerError> {
+    /// Reads the newest manifest, and requests a rebuild if the store was rolled back.
+    async fn check_chain(&self, store: &ShardStore) -> Result<HeadState, IndexerError> {
         // A hint is written after its manifest, so the head that is read after the hint cannot be older.
-        let hinted = self.hinted_version().await;
-        let (head, was_lost) = match store.head().await {
-            Err(StoreError::ManifestCorrupt { .. }) if store.accept_rollback().await? => {
-                (store.head().await?, true)
-            }
-            head => (head?, false),
-        };
-        let manifest = head.as_deref().map(|link| &link.manifest);
-        if was_lost || hinted > manifest.map_or(0, |manifest| manifest.version.0) {
-            let fault = Fault::new(Code::StoreRolledBack, IndexerError::RolledBack.to_string());
-            if let Err(error) = self.request_rebuild(manifest, &fault).await {
-                tracing::warn!(shard = %self.shard, %error, "cannot request a rebuild; reading on instead");
-            }
-            return Err(IndexerError::RolledBack);
+        let hint = self.stored_hint().await.filter(|hint| hint.epoch <= self.epoch.0);
+        let hinted = hint.as_ref().map_or(0, |hint| hint.version);
+        if let Some(hint) = hint.filter(|hint| hint.epoch < self.epoch.0) {
+            self.damaged.inherit(hint.damaged_segments);
         }
-        match manifest {
-            Some(manifest) => self.check_segments(store, manifest, download).await,
-            None => Ok(()),
+        let head = match store.check_head().await? {
+            HeadState::Intact(head) if hinted > head.as_ref().map_or(0, |it| it.version().0) => {
+                head
+            }
+            HeadState::RolledBack(head) => head,
+            state => return Ok(state),
+        };
+        self.report_lost_manifests(head.as_deref(), &IndexerError::RolledBack).await;
+        Ok(HeadState::RolledBack(head))
+    }
+
+    /// Continues the chain after an unreadable manifest. Nothing is lost if this process has a copy of it.
+    async fn repair_chain(
+        &self,
+        store: &ShardStore,
+        version: ManifestVersion,
+        mut base: Option<Arc<Link>>,
+    ) -> Result<(), IndexerError> {
+        let why = IndexerError::HeadUnreadable(version);
+        if ax_planted::bug("head-unrepaired") {
+            return Err(why);
+        }
+        // The unreadable manifest may be a later owner's, and then it can no longer fence this worker.
+        if let Some(later) = self.stored_hint().await.filter(|hint| hint.epoch > self.epoch.0) {
+            let (shard, epoch, writer) = (self.shard, Epoch(later.epoch), later.indexer);
+            return Err(StoreError::Fenced { shard, version, epoch, writer }.into());
+        }
+        if base.is_none() {
+            base = store.last_readable_link().await?.map(Arc::new);
+            self.report_lost_manifests(base.as_deref(), &why).await;
+        } else {
+            count_damage(why.code());
+        }
+        store
+            .continue_after(version, base.as_deref(), (self.epoch, &self.indexer), now_ms())
+            .await?;
+        tracing::error!(shard = %self.shard, code = %why.code(), %why, "published a new manifest");
+        Ok(())
+    }
+
+    /// Tells the query nodes that the shard has gone back to `head`, and requests its rebuild.
+    async fn report_lost_manifests(&self, head: Option<&Link>, why: &IndexerError) {
+        let failure = format!("{}: {}", Code::StoreRolledBack, IndexerError::RolledBack);
+        self.amend_hint(|hint| hint.failure = failure).await;
+        let why = Fault::new(why.code(), why.to_string());
+        if let Err(error) = self.request_rebuild(head.map(|link| &link.manifest), &why).await {
+            tracing::warn!(shard = %self.shard, %error, "cannot request a rebuild; reading on instead");
         }
     }
 
-    /// The version in the shard's hint. Zero if coordination does not respond, or if a later owner wrote the hint.
-    async fn hinted_version(&self) -> u64 {
+    /// The shard's hint, unless coordination does not respond.
+    async fn stored_hint(&self) -> Option<Published> {
         let key = shard_key(self.shard.0);
         let read = self.deps.cluster.get::<Published>(&key);
-        let Ok(Ok(Some(hint))) = tokio::time::timeout(self.config.lease_ttl, read).await else {
-            return 0;
-        };
-        if hint.value.epoch <= self.epoch.0 { hint.value.version } else { 0 }
+        Some(tokio::time::timeout(self.config.lease_ttl, read).await.ok()?.ok()??.value)
     }
 
     async fn check_segments(
         &self,
         store: &ShardStore,
         manifest: &Manifest,
-        download: bool,
     ) -> Result<(), IndexerError> {
         let entries = lasting_segments(manifest);
         let mut damaged = store.find_missing(&entries).await?;
-        for entry in self.verified.due(&entries).into_iter().filter(|_| download) {
-            if damaged.is_none() && store.is_intact(entry).await? {
+        for entry in self.verified.due(&entries, &self.damaged, self.config.verify_every) {
+            if damaged.contains(&entry) {
+                continue;
+            }
+            if store.is_intact(entry).await? {
                 self.verified.0.lock().insert(entry.id.clone(), Instant::now());
             } else {
-                damaged.get_or_insert(entry);
+                damaged.push(entry);
             }
         }
-        let Some(damaged) = damaged else { return Ok(()) };
-        // The collector may have deleted a segment that was merged during this check.
-        let Some(head) = store.head().await? else { return Ok(()) };
-        if lasting_segments(&head.manifest).iter().all(|entry| entry.id != damaged.id) {
-            return Ok(());
+        let damaged = still_needed(store, damaged.into_iter().cloned().collect()).await?;
+        let is_new = damaged.iter().any(|entry| !self.damaged.contains(&entry.id));
+        if is_new {
+            count_damage(Code::SegmentCorrupt);
         }
-        let message =
-            format!("the segment {} is missing or damaged in the object store", damaged.id);
-        self.request_rebuild(Some(&head.manifest), &Fault::new(Code::SegmentCorrupt, message)).await
+        let left = still_needed(store, self.repair_segments(store, damaged).await?).await?;
+        let Some(first) = left.first() else { return Ok(()) };
+        let message = format!("the segment {} is missing or damaged in the object store", first.id);
+        let head = store.head().await?;
+        let why = Fault::new(Code::SegmentCorrupt, message);
+        self.request_rebuild(head.as_ref().map(|link| &link.manifest), &why).await
     }
 
     /// Requests a rebuild in the same way as an operator, so that it survives this process, and waits for a complete stream.
@@ -159,14 +223,32 @@ impl Worker {
         };
         let _ = tokio::time::timeout(self.config.lease_ttl, seen).await;
         tracing::error!(shard = %self.shard, %why, "rebuilding the shard from the change stream");
-        metrics::counter!("ax_indexer_store_damage_total", "code" => why.code.as_str())
-            .increment(1);
+        if why.code != Code::SegmentCorrupt {
+            count_damage(why.code); // A damaged segment was counted before the attempt to repair it.
+        }
         Ok(())
     }
 }
 
+fn count_damage(code: Code) {
+    metrics::counter!("ax_indexer_store_damage_total", "code" => code.as_str()).increment(1);
+}
+
+/// Leaves out the segments that were merged meanwhile, which the collector may have deleted.
+async fn still_needed(
+    store: &ShardStore,
+    mut entries: Vec<SegmentEntry>,
+) -> Result<Vec<SegmentEntry>, IndexerError> {
+    if !entries.is_empty() {
+        let head = store.head().await?;
+        let lasting = head.as_ref().map_or_else(Vec::new, |head| lasting_segments(&head.manifest));
+        entries.retain(|entry| lasting.iter().any(|it| it.id == entry.id));
+    }
+    Ok(entries)
+}
+
 /// The segments that the shard will keep. A rebuild in progress replaces the segments that are being served.
-fn lasting_segments(manifest: &Manifest) -> Vec<&SegmentEntry> {
+pub(crate) fn lasting_segments(manifest: &Manifest) -> Vec<&SegmentEntry> {
     manifest
         .rebuild
         .as_ref()

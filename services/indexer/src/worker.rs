@@ -15,9 +15,11 @@ use crate::{
     compaction::{self, Merged, Scratch},
     fold::{self, Folded, Poison},
     grace_period::grace_ends,
+    lost_texts::LostTexts,
     prepare_reader::PutOff,
     rebuild::{self, Opened},
     seed::Seeding,
+    segment_repair::DamagedSegments,
     stale_writes::StaleWriteDetector,
     status::{HintWriter, Lag, LagClock, report},
     store_check::Verified,
@@ -25,7 +27,7 @@ use crate::{
     trace::{BatchTrace, RecentCauses},
 };
 use ax_changes::{Batch, LogError};
-use ax_cluster::{GenerationWatch, Published, RebuildRequest, Table, shard_key};
+use ax_cluster::{GenerationWatch, Published, RebuildRequest, Table};
 use ax_model::{
     Epoch, Offset, RebuildNumber, SEGMENT_FORMAT, ShardId, Sharding, Tokenizer, now_ms,
 };
@@ -73,6 +75,8 @@ pub(crate) struct Worker {
     pub caught_up_at: Mutex<Option<(RebuildNumber, Offset)>>,
     pub seeding: Seeding,
     pub verified: Verified,
+    pub damaged: DamagedSegments,
+    pub lost_texts: LostTexts,
 }
 
 impl Worker {
@@ -94,6 +98,7 @@ impl Worker {
                     }
                     return End::Fenced;
                 }
+                Err(IndexerError::TextsLost(_)) => wait = BACKOFF.0, // It has waited and reported already.
                 Err(error) => self.report_blocked(&store, &error).await,
             }
             if started.elapsed() > BACKOFF.1 {
@@ -160,7 +165,7 @@ impl Worker {
         stop: &CancellationToken,
     ) -> Result<(), IndexerError> {
         self.tokenizer()?; // before anything is written
-        self.check_store_at_start(store).await;
+        self.check_store_at_start(store).await?;
         let mut link = store.take_over(self.epoch, &self.indexer, now_ms()).await?;
         let (shard, epoch, version) = (self.shard, self.epoch, link.manifest.version);
         tracing::info!(%shard, %epoch, %version, position = %link.manifest.position(), "took over");
@@ -266,6 +271,7 @@ impl Worker {
         let building = tracing::info_span!("build", ops = ops.len());
         let built =
             build::build(&self.deps.store, &plan, ops, max_text).instrument(building).await?;
+        self.wait_for_lost_texts(&built.lost_texts).await?;
         self.quarantine(store, &opened.log_id, built.poison).await?;
         let built = built.segments;
         let mut entries = Vec::with_capacity(built.len());
@@ -338,76 +344,5 @@ impl Worker {
             store.quarantine(&quarantined).await?;
         }
         Ok(())
-    }
-
-    /// Announces a link without a failure. If the shard failed at this very position and has more to read, the failure
-    /// stays: it may come again with the next record.
-    pub(crate) async fn announce_healthy(&self, link: &Link) {
-        let last = self.last_hint.lock().clone();
-        let position = link.manifest.reading_from();
-        let failed_here =
-            |last: &Published| !last.failure.is_empty() && last.position == position.0;
-        if let Some(last) = last.filter(failed_here) {
-            let bounds = self.deps.log.bounds(self.partition()).await;
-            if bounds.is_ok_and(|bounds| bounds.end > position) {
-                return report::publish_hint(&self.hints, last, None);
-            }
-        }
-        self.announce(link, String::new()).await;
-    }
-
-    /// Publishes how far the shard is: as a hint to the other roles, and as metrics. The lag is left out while the
-    /// stream does not answer.
-    pub(crate) async fn announce(&self, link: &Link, failure: String) {
-        let now_ms = now_ms();
-        let bounds = self.deps.log.bounds(self.partition()).await.ok();
-        let position = link.manifest.reading_from();
-        let lag = bounds.map(|bounds| self.lag_at(position, bounds.end));
-        let hint = Published {
-            failure,
-            indexer: self.indexer.clone(),
-            at_ms: now_ms,
-            causes: self.causes.list(),
-            warning: self.put_off.lock().as_ref().map_or_else(String::new, |it| it.warning.clone()),
-            ..report::hint(&link.manifest, lag)
-        };
-        report::set_gauges(&link.manifest);
-        *self.last_hint.lock() = Some(hint.clone());
-        report::publish_hint(&self.hints, hint, lag);
-    }
-
-    async fn report_fenced(&self, store: &ShardStore, error: &IndexerError) {
-        tracing::warn!(shard = %self.shard, epoch = %self.epoch, %error, "fenced: this writer halts");
-        metrics::counter!("ax_indexer_fenced_total").increment(1);
-        self.report_failure(store, error).await;
-    }
-
-    async fn report_blocked(&self, store: &ShardStore, error: &IndexerError) {
-        tracing::warn!(shard = %self.shard, code = %error.code(), %error, "the shard stands still");
-        metrics::counter!("ax_indexer_errors_total", "code" => error.code().as_str()).increment(1);
-        self.report_failure(store, error).await;
-    }
-
-    /// Publishes why the shard stands still, for `ax status`, together with the newest link. While the store does not
-    /// answer, together with the last hint.
-    async fn report_failure(&self, store: &ShardStore, error: &IndexerError) {
-        let failure = format!("{}: {error}", error.code());
-        if let Ok(Some(link)) = store.head().await {
-            return self.announce(&link, failure).await;
-        }
-        let mut last = self.last_hint.lock().clone();
-        if last.is_none() {
-            let stored = self.deps.cluster.get::<Published>(&shard_key(self.shard.0)).await;
-            last = stored.ok().flatten().map(|stored| stored.value);
-        }
-        let last = last.unwrap_or_else(|| Published {
-            shard: self.shard.0,
-            generation: self.sharding.generation.0,
-            epoch: self.epoch.0,
-            ..Published::default()
-        });
-        let hint = Published { failure, indexer: self.indexer.clone(), at_ms: now_ms(), ..last };
-        *self.last_hint.lock() = Some(hint.clone());
-        report::publish_hint(&self.hints, hint, None);
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::{
     IngestError, PublishedOffsets,
-    filter::was_filtered,
+    filter::UsedFilters,
     merge_host_facts::{HostReport, merge_host_facts},
     ports::{BlobSink, Claim, Orphan, Records, StoredCheckpoint},
 };
@@ -73,8 +73,8 @@ pub struct ClusterRecords {
     lease_ttl: Duration,
     /// Requests between ingest processes. Only a process that runs [`crate::sharing`] follows them.
     requests: OnceLock<Table<IngestRequest>>,
-    /// Whether any checkpoint showed installed filters when all checkpoints were first read.
-    has_filtered_any: OnceLock<bool>,
+    /// The filters that the checkpoints showed when all of them were first read.
+    used_filters: OnceLock<UsedFilters>,
 }
 
 impl ClusterRecords {
@@ -97,7 +97,7 @@ impl ClusterRecords {
             holder: holder.into(),
             lease_ttl,
             requests: OnceLock::new(),
-            has_filtered_any: OnceLock::new(),
+            used_filters: OnceLock::new(),
         }
     }
 
@@ -278,7 +278,7 @@ impl Records for ClusterRecords {
 
     async fn emitted(&self) -> Result<BTreeMap<String, bool>, IngestError> {
         let all = self.replicator.all_checkpoints().await?;
-        self.has_filtered_any.get_or_init(|| all.iter().any(was_filtered));
+        self.used_filters.get_or_init(|| UsedFilters::of(&all));
         Ok(all.into_iter().map(|known| (known.name, known.at_ms != 0)).collect())
     }
 
@@ -308,11 +308,11 @@ impl Records for ClusterRecords {
         Some(crate::published_offsets::follow(&self.cluster))
     }
 
-    async fn has_filtered_any(&self) -> Result<bool, IngestError> {
-        if self.has_filtered_any.get().is_none() {
+    async fn used_filters(&self) -> Result<UsedFilters, IngestError> {
+        if self.used_filters.get().is_none() {
             self.emitted().await?;
         }
-        Ok(self.has_filtered_any.get() == Some(&true))
+        Ok(self.used_filters.get().cloned().unwrap_or_default())
     }
 
     async fn forward_check(&self, name: &str, cause: Option<String>) -> Result<(), IngestError> {

@@ -30,11 +30,30 @@ pub struct Filter {
     pub ever_installed: Arc<BTreeSet<String>>,
 }
 
+/// What checkpoints show of the filters that were installed.
+#[derive(Debug, Clone, Default)]
+pub struct UsedFilters {
+    names: BTreeSet<String>,
+    /// Some content went through a filter. Checkpoints of older releases show only this, and no names.
+    has_filtered: bool,
+}
+
+impl UsedFilters {
+    /// Combines the checkpoints.
+    pub fn of<'a>(checkpoints: impl IntoIterator<Item = &'a IngestCheckpoint>) -> Self {
+        let mut used = Self::default();
+        for checkpoint in checkpoints {
+            used.names.extend(checkpoint.known_filters.iter().cloned());
+            used.has_filtered |= was_filtered(checkpoint);
+        }
+        used
+    }
+}
+
 impl Filter {
-    /// Fails if a repository's checkpoint shows a filter of which the catalogue has no record.
-    pub fn require_none_lost(&self, checkpoint: &IngestCheckpoint) -> Result<(), Fault> {
-        let known = &checkpoint.known_filters;
-        match known.iter().find(|name| !self.ever_installed.contains(*name)) {
+    /// Fails if checkpoints show a filter of which the catalogue has no record.
+    pub fn require_none_lost(&self, used: &UsedFilters) -> Result<(), Fault> {
+        match used.names.iter().find(|name| !self.ever_installed.contains(*name)) {
             Some(name) => Err(Fault::new(
                 Code::PluginUnavailable,
                 format!(
@@ -42,13 +61,13 @@ impl Filter {
                      filter again. To go on without it, install it and then remove it"
                 ),
             )),
-            None if was_filtered(checkpoint) => self.require_catalogue(),
+            None if used.has_filtered => self.require_catalogue(),
             None => Ok(()),
         }
     }
 
     /// Fails unless the catalogue has a record of some filter. It applies when any content is known to have been filtered.
-    pub(crate) fn require_catalogue(&self) -> Result<(), Fault> {
+    fn require_catalogue(&self) -> Result<(), Fault> {
         if !self.ever_installed.is_empty() {
             return Ok(());
         }
@@ -74,7 +93,7 @@ impl Filter {
 }
 
 /// Whether a repository's content went through installed filters. Filters that an author only tries out are ignored.
-pub(crate) fn was_filtered(checkpoint: &IngestCheckpoint) -> bool {
+fn was_filtered(checkpoint: &IngestCheckpoint) -> bool {
     let pending = checkpoint.pending.iter().map(|pending| pending.limits);
     let mut limits = pending.chain([checkpoint.limits]).flatten();
     limits.any(|limits| limits.filters != 0 && limits.filters.is_multiple_of(2))
@@ -104,7 +123,8 @@ mod tests {
             IngestCheckpoint { known_filters: vec!["a".into(), "b".into()], ..Default::default() };
         let check = |names: &[&str]| {
             let ever_installed = Arc::new(names.iter().map(|name| (*name).to_owned()).collect());
-            Filter { plugins: None, ever_installed }.require_none_lost(&checkpoint)
+            Filter { plugins: None, ever_installed }
+                .require_none_lost(&UsedFilters::of([&Default::default(), &checkpoint]))
         };
         assert!(check(&["a"]).unwrap_err().message.contains("`b`"));
         assert_eq!(check(&["a", "b", "c"]), Ok(()));

@@ -37,7 +37,7 @@ pub mod webhook;
 
 pub use config::{IngestConfig, WebhookSecrets};
 pub use error::IngestError;
-pub use filter::{Filter, Filtered, TextFilter};
+pub use filter::{Filter, Filtered, TextFilter, UsedFilters};
 pub use merge_host_facts::HostReport;
 pub use ports::PublishedOffsets;
 pub use progress::{Phase, Progress};

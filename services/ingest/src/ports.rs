@@ -122,9 +122,9 @@ pub trait Records: Send + Sync + 'static {
         None
     }
 
-    /// Whether the content of any repository went through installed filters.
-    async fn has_filtered_any(&self) -> Result<bool, IngestError> {
-        Ok(false)
+    /// The filters that the checkpoints of all repositories show.
+    async fn used_filters(&self) -> Result<crate::UsedFilters, IngestError> {
+        Ok(Default::default())
     }
 
     /// Asks the process that holds a repository to check it now. `cause` is a `traceparent`.

@@ -194,6 +194,8 @@ struct PublishedBody {
     failure: String,
     /// What is wrong although it advances.
     warning: String,
+    /// Segments that are missing or corrupt in the object store, and have not been repaired yet.
+    damaged_segments: Vec<String>,
     /// Which rebuild its segments come from; zero for those built first.
     rebuilt: u64,
     rebuild: Option<RebuildBody>,
@@ -335,6 +337,7 @@ impl Status {
                 lag: hint.lag,
                 failure: hint.failure,
                 warning: hint.warning,
+                damaged_segments: hint.damaged_segments,
                 rebuilt: hint.rebuilt,
                 rebuild: hint.rebuild.map(RebuildBody::from),
             }),

@@ -21,7 +21,8 @@ pub(crate) async fn watch(root: Root, view: Arc<ClusterView>) {
         if generations.served() != root.sharding() {
             continue;
         }
-        let is_restored = generations.entry(generation).is_some_and(|it| it.restored_as_of_ms > 0);
+        // A generation that is started after a restore reads the same stream.
+        let is_restored = generations.entries().iter().any(|it| it.restored_as_of_ms > 0);
         let is_following = generations.frozen_as_of_ms(generation).is_none();
         let found =
             if is_restored && is_following { find(&root, &view).await } else { Ok(Vec::new()) };

@@ -4,15 +4,15 @@
 locals {
   # Folders by their patterns. Those of a shard are below its generation and its number.
   folders = merge(
-    { for folder in ["archive", "boundary", "manifests", "quarantine", "segments"] : folder => "g*/s*/${folder}/" },
+    { for folder in ["archive", "boundary", "manifests", "quarantine", "repairs", "segments"] : folder => "g*/s*/${folder}/" },
     { for folder in ["blobs", "copies", "eras", "plugins", "probe", "records", "snapshots"] : folder => "${folder}/" },
   )
 
   # `create` is to write names that are not there, `replace` to write over others.
   rights = {
     query = {
-      # Plugins are published and installed through the API.
-      create  = ["plugins"]
+      # Plugins are published and installed through the API. Indexers verify the copies in `repairs` before they use them.
+      create  = ["plugins", "repairs"]
       replace = []
       # A change that was set aside goes from the list once it is replayed.
       delete = ["quarantine"]
@@ -26,13 +26,13 @@ locals {
     indexer = {
       create  = ["manifests", "probe", "quarantine", "records", "segments"]
       replace = ["quarantine"]
-      delete  = ["manifests", "probe", "segments"]
+      delete  = ["manifests", "probe", "repairs", "segments"]
     }
     coordinator = {
       # Manifests and segments for a restore.
       create  = ["archive", "boundary", "eras", "manifests", "probe", "records", "segments", "snapshots"]
       replace = []
-      delete  = ["archive", "blobs", "boundary", "copies", "eras", "manifests", "probe", "quarantine", "records", "segments", "snapshots"]
+      delete  = ["archive", "blobs", "boundary", "copies", "eras", "manifests", "probe", "quarantine", "records", "repairs", "segments", "snapshots"]
     }
   }
 }

@@ -1,6 +1,7 @@
 //! The faults of a scenario.
 
 use crate::{
+    damage::{self, Damage},
     kernel,
     network::{Harm, Mishap, Outage, Service, Trap},
     process::Machine,
@@ -39,6 +40,7 @@ pub enum Fault {
     /// More is lost than ingest emits again, so that the stream stays shorter than it was.
     StreamMostLost,
     StreamRecreated,
+    Damage(Damage),
 }
 
 /// Each fault, and how often it comes in a scenario that has it.
@@ -91,6 +93,18 @@ impl Fault {
         taken.flat_map(|(fault, weight)| vec![fault; weight]).collect()
     }
 
+    /// The same for the damage scenario, in which etcd and the stream lose no data: they are what it recovers from.
+    pub fn draw_mix_with_damage() -> Vec<Self> {
+        use Fault::{EtcdRestored, EtcdWiped, StreamEndLost, StreamMostLost, StreamRecreated};
+        let losses = [EtcdRestored, EtcdWiped, StreamEndLost, StreamMostLost, StreamRecreated];
+        let mut mix = Self::draw_mix();
+        mix.retain(|fault| !losses.contains(fault));
+        let sure = random::pick(&damage::WEIGHTS).0;
+        let taken = damage::WEIGHTS.into_iter().filter(|it| it.0 == sure || random::chance(50));
+        mix.extend(taken.flat_map(|(damage, weight)| vec![Self::Damage(damage); weight]));
+        mix
+    }
+
     /// `longest` bounds the time that the fault lasts.
     pub fn inject(self, world: &mut World, longest: Duration) -> io::Result<()> {
         trace::note(format_args!("FAULT {self:?}"));
@@ -133,6 +147,7 @@ impl Fault {
             Self::StreamEndLost => world.stream.elect(random::number(1..=8)),
             Self::StreamMostLost => world.stream.elect(random::number(20..=100)),
             Self::StreamRecreated => world.stream.create(world.stream.partitions()),
+            Self::Damage(damage) => damage.inject(world, time),
         }
         Ok(())
     }
@@ -157,7 +172,10 @@ fn set_trap(world: &mut World, harm: Harm) {
     let losses =
         [StreamEndLost, StreamEndLost, StreamEndLost, StreamRecreated, EtcdRestored, EtcdWiped];
     let percent = if matches!(harm, Harm::Delay(_)) { 80 } else { 40 };
-    let meanwhile = random::chance(percent).then(|| random::pick(&losses));
+    let meanwhile = random::chance(percent).then(|| match world.checker.history {
+        Some(_) => Fault::Damage(random::pick(&damage::WEIGHTS).0),
+        None => random::pick(&losses),
+    });
     if ["open", "write assignments/"].contains(&call) {
         // These calls come only when a shard moves.
         pick_machine(world, Role::Indexer).terminate();
@@ -176,6 +194,9 @@ fn begin_outage(
     let (service, until) = (random::pick(&SERVICES), kernel::now() + time);
     let outage = Outage { machine, service, mishaps, percent, until };
     trace::note(format_args!("FAULT {outage:?}"));
+    if let (Service::Etcd, Some(history)) = (service, &mut world.checker.history) {
+        history.note_etcd_outage(until);
+    }
     world.network.outages.push(outage);
 }
 
@@ -193,7 +214,10 @@ fn each_file(path: &Path, harm: &impl Fn(&Path) -> io::Result<()>) -> io::Result
         children.sort();
         return children.iter().try_for_each(|child| each_file(child, harm));
     }
-    if path.exists() { harm(path) } else { Ok(()) }
+    let full_disks = kernel::set_full_disks(0);
+    let harmed = if path.exists() { harm(path) } else { Ok(()) };
+    kernel::set_full_disks(full_disks);
+    harmed
 }
 
 fn tear(path: &Path) -> io::Result<()> {

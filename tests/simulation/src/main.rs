@@ -4,6 +4,7 @@
 #![allow(clippy::print_stdout)] // traces and tables are what this program is for
 
 mod backends;
+mod damage;
 mod faults;
 mod invariants;
 mod kernel;
@@ -20,10 +21,20 @@ mod searcher;
 mod trace;
 mod world;
 
-use clap::Parser;
+use clap::{Parser, Subcommand};
+use scenario::Seed;
 
 /// Simulates a cluster under faults.
 #[derive(Parser)]
+struct Arguments {
+    /// Runs the scenario in which the bucket loses data and disks fill up.
+    #[arg(long, global = true)]
+    damage: bool,
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Subcommand)]
 enum Command {
     /// Runs many seeds, and prints those that fail.
     Seeds {
@@ -67,16 +78,21 @@ enum Command {
 }
 
 fn main() -> anyhow::Result<()> {
-    match Command::parse() {
+    let Arguments { damage, command } = Arguments::parse();
+    match command {
         Command::Seeds { count, from, twice, jobs } => {
-            runner::run_seeds(from..from.saturating_add(count), twice, jobs)
+            runner::run_seeds(from..from.saturating_add(count), damage, twice, jobs)
         }
-        Command::Planted { bugs, from, to, jobs } => planted::find_all(&bugs, from..=to, jobs),
-        Command::Trace { seed, bug } => runner::print_trace(seed, bug.as_deref()),
+        Command::Planted { bugs, from, to, jobs } => {
+            planted::find_all(&bugs, from..=to, damage, jobs)
+        }
+        Command::Trace { seed, bug } => {
+            runner::print_trace(Seed { number: seed, damage }, bug.as_deref())
+        }
         Command::Child { seed, bug, print } => {
             runner::limit_child()?;
-            planted::plant(bug)?;
-            scenario::run(seed, print)
+            planted::plant(bug, damage)?;
+            scenario::run(Seed { number: seed, damage }, print)
         }
     }
 }

@@ -72,6 +72,8 @@ type Effect = Box<dyn FnOnce(&mut World) + Send>;
 pub struct Network {
     pub outages: Vec<Outage>,
     pub traps: Vec<Trap>,
+    /// Services that refuse writes for lack of space, and until when.
+    pub full: Vec<(Service, Duration)>,
     late: Vec<(Duration, Effect)>,
 }
 
@@ -80,6 +82,17 @@ pub struct Network {
 pub struct NoAnswer;
 
 impl Network {
+    /// Whether a write is refused for lack of space. The operator's never is.
+    pub fn is_full(&self, from: &Process, service: Service) -> bool {
+        let is_full =
+            |&(full, until): &(Service, Duration)| full == service && until > kernel::now();
+        let refuses = from.machine.is_some() && self.full.iter().any(is_full);
+        if refuses {
+            trace::count(format_args!("writes refused by a full {service:?}"));
+        }
+        refuses
+    }
+
     /// Draws what happens to a call.
     pub fn mishap(&self, from: &Process, service: Service) -> Option<Mishap> {
         let (machine, now) = (from.machine?, kernel::now());

@@ -19,6 +19,7 @@ use ax_cluster::{
 };
 use ax_coordination::Expect;
 use ax_model::{Generation, ShardId};
+use ax_store::StoreError;
 use std::{collections::BTreeSet, ops::RangeInclusive, time::Duration};
 
 /// The name of a snapshot, or none for a point in time; and between which times it was taken.
@@ -38,7 +39,7 @@ pub async fn run(settings: Settings) -> Result<BTreeSet<&'static str>> {
         let name = REPOSITORIES[1];
         if random::chance(50) {
             request_rebuild(ShardId(random::index(settings.shards as usize) as u32)).await?;
-        } else if registered.contains(name) && random::chance(25) {
+        } else if registered.contains(name) && random::chance(25) && !settings.has_damage {
             renew_after_backup(name).await?;
         } else {
             let removed = !registered.insert(name) && registered.remove(name);
@@ -46,7 +47,7 @@ pub async fn run(settings: Settings) -> Result<BTreeSet<&'static str>> {
         }
     }
     // Last of all, so that no push fills the stream up to the rebuild's target again.
-    if !settings.has_jobs && random::chance(15) {
+    if !settings.has_jobs && !settings.has_damage && random::chance(15) {
         pause(Duration::from_millis(500)).await;
         faults::lose_records_after_manifest(&mut world());
         request_rebuild(ShardId(0)).await?;
@@ -159,7 +160,10 @@ async fn renew_after_backup(name: &str) -> Result<()> {
 }
 
 async fn request_rebuild(shard: ShardId) -> Result<()> {
-    let head = operator().store().shard(Generation::FIRST, shard).head().await?;
+    let head = match operator().store().shard(Generation::FIRST, shard).head().await {
+        Err(StoreError::ManifestCorrupt { .. }) => return Ok(()),
+        head => head?,
+    };
     let number = head.map_or(0, |head| head.manifest.last_rebuild().0) + 1;
     trace::note(format_args!("OPERATOR requests rebuild {number} of shard {shard}"));
     let request =

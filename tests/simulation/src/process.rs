@@ -34,6 +34,7 @@ pub struct Machine {
     thread: Option<ThreadId>,
     start_at: Duration,
     shutdown: CancellationToken,
+    pub disk_full_until: Duration,
     /// Of a query node, for other roots.
     pub node: Option<(Handle, Weak<QueryNode>)>,
 }
@@ -41,7 +42,8 @@ pub struct Machine {
 impl Machine {
     pub fn new(number: usize, role: Role) -> Self {
         let (start_at, shutdown) = (random::millis(0..=500), CancellationToken::new());
-        Self { role, number, num_starts: 0, thread: None, start_at, shutdown, node: None }
+        let (thread, node, disk_full_until) = Default::default();
+        Self { role, number, num_starts: 0, thread, start_at, shutdown, disk_full_until, node }
     }
 
     pub fn disk(&self) -> PathBuf {

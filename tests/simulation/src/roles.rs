@@ -89,6 +89,10 @@ impl Host {
     async fn indexer(&self) -> Result<()> {
         let mut config = IndexerConfig::new(self.disk.clone());
         config.symbols = false;
+        if self.settings.has_damage {
+            config.check_store_every = Duration::from_secs(3);
+            config.verify_every = Duration::from_secs(8);
+        }
         config.max_batch_records = self.settings.batch_records;
         config.merge.fan_in = self.settings.fan_in;
         if self.settings.fan_in < 4 {
@@ -132,7 +136,9 @@ impl Host {
     async fn query(&self) -> Result<()> {
         let mut config = QueryConfig::new(&*self.process.id, self.settings.shards, &self.disk);
         config.advertise_grpc = self.process.id.to_string();
-
+        if let Some(history) = &mut world().checker.history {
+            history.note_start(&self.process.id);
+        }
         let deps = ax_query_node::Deps {
             store: self.process.store(),
             cluster: Some(self.process.cluster()),

@@ -1,6 +1,6 @@
 //! Runs each seed in a process and a folder of its own, so that nothing of one run gets into the next.
 
-use crate::trace::Outcome;
+use crate::{scenario::Seed, trace::Outcome};
 use anyhow::{Result, ensure};
 use nix::sys::{
     resource::{Resource, UsageWho, getrlimit, getrusage, setrlimit},
@@ -25,9 +25,9 @@ const MALLOC: &str = "glibc.malloc.arena_max=1:glibc.malloc.mmap_threshold=10485
                       glibc.malloc.trim_threshold=1073741824";
 
 /// Runs seeds, prints each failure with its command, and then the totals.
-pub fn run_seeds(seeds: Range<u64>, twice: bool, jobs: Option<usize>) -> Result<()> {
+pub fn run_seeds(seeds: Range<u64>, damage: bool, twice: bool, jobs: Option<usize>) -> Result<()> {
     let before = cpu_seconds_of_children()?; // a shell hands its own on, such as the compiler's
-    let outcomes = in_parallel(seeds, jobs, |seed| {
+    let outcomes = in_parallel(seeds.map(|number| Seed { number, damage }), jobs, |seed| {
         let mut outcome = run(seed, None)?;
         if twice && run(seed, None)? != outcome {
             outcome.violation = Some("two runs have different traces".to_owned());
@@ -42,21 +42,19 @@ pub fn run_seeds(seeds: Range<u64>, twice: bool, jobs: Option<usize>) -> Result<
 }
 
 /// Prints the command that repeats a seed, if it has failed.
-pub fn report_failure(seed: u64, outcome: &Outcome) -> bool {
-    outcome
-        .violation
-        .as_ref()
-        .inspect(|why| println!("make simulate SEED={seed}  # {why}"))
-        .is_some()
+pub fn report_failure(seed: Seed, outcome: &Outcome) -> bool {
+    let (number, scenario) = (seed.number, if seed.damage { " DAMAGE=1" } else { "" });
+    let print = |why: &&String| println!("make simulate{scenario} SEED={number}  # {why}");
+    outcome.violation.as_ref().inspect(print).is_some()
 }
 
-pub fn print_trace(seed: u64, bug: Option<&str>) -> Result<()> {
+pub fn print_trace(seed: Seed, bug: Option<&str>) -> Result<()> {
     let (mut command, _folder) = child(seed, bug)?;
-    ensure!(command.arg("--print").status()?.success(), "seed {seed} failed");
+    ensure!(command.arg("--print").status()?.success(), "seed {} failed", seed.number);
     Ok(())
 }
 
-pub fn run(seed: u64, bug: Option<&str>) -> Result<Outcome> {
+pub fn run(seed: Seed, bug: Option<&str>) -> Result<Outcome> {
     let (mut command, _folder) = child(seed, bug)?;
     let output = command.stderr(Stdio::inherit()).output()?;
     Ok(serde_json::from_slice(&output.stdout).unwrap_or_else(|_| Outcome {
@@ -93,10 +91,11 @@ pub fn in_parallel<I, T: Send>(
     results.into_inner().into_iter().collect()
 }
 
-fn child(seed: u64, bug: Option<&str>) -> Result<(Command, TempDir)> {
+fn child(seed: Seed, bug: Option<&str>) -> Result<(Command, TempDir)> {
     let folder = TempDir::new_in("/dev/shm").or_else(|_| TempDir::new())?; // in memory, a sync costs nothing
     let mut command = Command::new(std::env::current_exe()?);
-    command.arg("child").arg(seed.to_string()).args(bug).current_dir(&folder);
+    command.arg("child").arg(seed.number.to_string()).args(bug).current_dir(&folder);
+    command.args(seed.damage.then_some("--damage"));
     command.env_clear().env("HOME", folder.path()).env("GIT_CONFIG_NOSYSTEM", "1");
     command.env("GLIBC_TUNABLES", MALLOC);
     Ok((command, folder))

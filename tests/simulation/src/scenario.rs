@@ -1,6 +1,7 @@
 //! One run: a cluster starts, works under faults for a while, is left alone, and has to become right.
 
 use crate::{
+    damage,
     faults::Fault,
     invariants::{self, Files},
     kernel, network, operator,
@@ -33,16 +34,26 @@ pub struct Settings {
     /// Whether the operator works with snapshots and generations.
     pub has_jobs: bool,
     pub retention: Duration,
+    /// Whether the bucket loses data and disks fill up.
+    pub has_damage: bool,
+}
+
+/// Names a run.
+#[derive(Debug, Clone, Copy)]
+pub struct Seed {
+    pub number: u64,
+    /// It runs the damage scenario.
+    pub damage: bool,
 }
 
 /// Runs a seed in the current folder, and ends the process.
-pub fn run(seed: u64, is_printed: bool) -> ! {
-    kernel::start(seed);
-    random::start(seed);
+pub fn run(seed: Seed, is_printed: bool) -> ! {
+    kernel::start(seed.number);
+    random::start(seed.number);
     trace::start(is_printed);
     // This thread may have drawn the keys of its hash tables already, from the real system.
-    kernel::spawn("scenario", || {
-        let played = process::runtime("scenario").block_on(play());
+    kernel::spawn("scenario", move || {
+        let played = process::runtime("scenario").block_on(play(seed.damage));
         trace::end(played.err().map(|error| format!("scenario: {error:#}")))
     });
     loop {
@@ -50,15 +61,15 @@ pub fn run(seed: u64, is_printed: bool) -> ! {
     }
 }
 
-async fn play() -> Result<()> {
-    let settings = build_cluster();
+async fn play(has_damage: bool) -> Result<()> {
+    let settings = build_cluster(has_damage);
     tokio::spawn(tick(settings));
     let repositories = REPOSITORIES.into_iter().map(Repository::create);
     let mut repositories = repositories.collect::<Result<Vec<_>>>()?;
     let (registered, (), ()) = futures::try_join!(
         operator::run(settings),
         push(&mut repositories, settings.calm_at),
-        inject_faults(settings.calm_at)
+        inject_faults(settings)
     )?;
     repositories.retain(|repository| registered.contains(repository.name.as_str()));
     settle(settings, &repositories).await?;
@@ -67,11 +78,12 @@ async fn play() -> Result<()> {
     settle(settings, &repositories).await
 }
 
-fn build_cluster() -> Settings {
+fn build_cluster(has_damage: bool) -> Settings {
     let settings = Settings {
         shards: random::pick(&[1, 1, 1, 2, 2]),
         batch_records: random::pick(&[3, 1_000, 1_000]),
-        has_jobs: random::chance(30),
+        has_jobs: random::chance(30) && !has_damage,
+        has_damage,
         retention: Duration::from_secs(random::pick(&[0, 0, 20])),
         fan_in: random::pick(&[3, 4, 8]),
         compression: random::pick(&[Compression::None, Compression::default()]),
@@ -84,6 +96,7 @@ fn build_cluster() -> Settings {
     world.machines = roles.enumerate().map(|(number, role)| Machine::new(number, role)).collect();
     world.stream.create(settings.shards);
     world.checker.retention = settings.retention;
+    world.checker.history = has_damage.then(Default::default);
     settings
 }
 
@@ -94,6 +107,12 @@ async fn tick(settings: Settings) {
         world.etcd.expire_leases();
         if random::chance(3) {
             world.etcd.back_up();
+        }
+        if settings.has_damage {
+            damage::update_disks(&world);
+            if random::chance(6) {
+                world.bucket.back_up();
+            }
         }
         network::deliver_late(&mut world);
         world.machines.iter_mut().for_each(|machine| machine.start_if_due(settings));
@@ -107,8 +126,9 @@ async fn push(repositories: &mut [Repository], until: Duration) -> Result<()> {
     Ok(())
 }
 
-async fn inject_faults(until: Duration) -> Result<()> {
-    let (mix, longest_gap_ms) = (Fault::draw_mix(), random::pick(&[1_500, 3_000, 6_000]));
+async fn inject_faults(settings: Settings) -> Result<()> {
+    let mix = if settings.has_damage { Fault::draw_mix_with_damage() } else { Fault::draw_mix() };
+    let (until, longest_gap_ms) = (settings.calm_at, random::pick(&[1_500, 3_000, 6_000]));
     while next_turn(longest_gap_ms, until).await {
         let left = until.saturating_sub(kernel::now());
         random::pick(&mix).inject(&mut world(), left + Duration::from_secs(5))?;

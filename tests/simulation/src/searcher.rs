@@ -2,7 +2,7 @@
 
 use crate::{
     invariants::{self, Question},
-    random,
+    kernel, random,
     repository::WORD,
     roles::Host,
     trace,
@@ -27,7 +27,8 @@ pub async fn run(host: &Host, node: &QueryNode) {
             wait_for: token.as_ref().map(VersionToken::to_string).unwrap_or_default(),
             request_id: "search".to_owned(),
         };
-        let question = Question { root: &host.process.id, sharding: root.sharding(), token };
+        let (sharding, asked_at) = (root.sharding(), kernel::now());
+        let question = Question { root: &host.process.id, sharding, token, asked_at };
         match root.search(request).await {
             Ok(answer) => world().checker.check_answer(&question, &answer),
             Err(_) => trace::count("searches that failed"),

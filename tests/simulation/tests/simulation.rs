@@ -15,8 +15,14 @@ fn a_hundred_seeds_keep_the_invariants() {
 }
 
 #[test]
+fn forty_seeds_with_damage_keep_the_invariants() {
+    simulate("--damage seeds 40");
+}
+
+#[test]
 fn a_seed_gives_the_same_trace_again() {
     simulate("seeds 4 --twice");
+    simulate("--damage seeds 2 --twice");
 }
 
 /// One for each kind of check, of those that most seeds find. `make planted` has all.

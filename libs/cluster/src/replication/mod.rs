@@ -26,7 +26,7 @@
 //!   Coordination has the copy that is read. Where it has none, the object store is read.
 //! - **Registrations** are written by query nodes, which may only read the object store, and by ingest. Their number is
 //!   the time. The coordinator's leader copies them to the object store within a second; until then only coordination
-//!   has them.
+//!   has them. Coordination also records their deletions, so that a bucket that is rolled back does not undo a removal.
 //! - **Connections** are written as registrations are. Ingest copies and restores them; a removed one keeps its record.
 //! - **Grants, keys and people** are written as registrations are. Every coordinator copies and restores them.
 //! - **The generations** are written by the leader, to the object store first.
@@ -80,6 +80,14 @@ pub trait Replicated: Record {
     ) -> impl Future<Output = Result<(), ReplicationError>> + Send {
         async { Ok(()) }
     }
+
+    /// Whether this copy from the object store is older than a deletion that the object store has lost.
+    fn is_deleted(
+        &self,
+        _replicator: &Replicator,
+    ) -> impl Future<Output = Result<bool, ReplicationError>> + Send {
+        async { Ok(false) }
+    }
 }
 
 /// The number of the state that follows a record: the time, or more if a clock is behind.
@@ -97,6 +105,9 @@ impl Replicated for Registration {
         current: &Stored<Self>,
     ) -> Result<(), ReplicationError> {
         replicator.number_registration(current).await
+    }
+    async fn is_deleted(&self, replicator: &Replicator) -> Result<bool, ReplicationError> {
+        replicator.repeat_lost_deletion(self).await
     }
 }
 

@@ -1,4 +1,5 @@
-//! Notes that a repository has to be emitted again, because changes of a process that had lost it came late.
+//! Notes that a repository has to be emitted again, because changes of a process that had lost it came late, or because
+//! the object store has lost one of its large texts.
 //!
 //! An indexer writes such a note before it applies the changes. Nobody reads their positions again, so that a lost note
 //! would leave the index wrong for good. Therefore the note goes to the object store first, which the indexer needs for
@@ -19,23 +20,31 @@ impl Replicated for Overtaken {
 }
 
 impl Replicator {
-    /// Writes a note. `takeover` is the greatest takeover number that the repository's changes had.
-    pub async fn note_overtaken(&self, name: &str, takeover: u64) -> Result<(), ReplicationError> {
+    /// Writes a note. `takeover` is the greatest takeover number that the repository's changes had. Returns whether
+    /// coordination has the note already.
+    pub async fn note_overtaken(
+        &self,
+        name: &str,
+        takeover: u64,
+    ) -> Result<bool, ReplicationError> {
         let note = loop {
-            let newest = self.store.newest_record(Overtaken::KIND, RecordId::of(name)).await?;
+            let newest = self.newest_version::<Overtaken>(RecordId::of(name)).await?;
+            let (previous, pending) = newest.unwrap_or_default();
+            let takeover = takeover.max(pending.map_or(0, |pending| pending.takeover));
             let at_ms = now_ms().cast_unsigned();
             // One number stays free, for the deletion of the previous note.
-            let number = at_ms.max(newest.map_or(0, |newest| newest.number) + 2);
+            let number = at_ms.max(previous + 2);
             let at_ms = i64::try_from(at_ms).unwrap_or(i64::MAX);
             let note = Overtaken { name: name.to_owned(), at_ms, takeover, number };
             if self.write_version(&note).await? {
                 break note;
             }
         };
-        if let Err(error) = self.cluster.put(&note, Expect::Any, None).await {
+        let copied = self.cluster.put(&note, Expect::Any, None).await;
+        if let Err(error) = &copied {
             tracing::debug!(%error, "ingest hears later that a repository was overtaken");
         }
-        Ok(())
+        Ok(copied.is_ok())
     }
 
     /// Deletes the note of a repository, if coordination has one. A later note stays.

@@ -95,7 +95,9 @@ impl Replicator {
                 let expect = current.map_or(Expect::Absent, |current| Expect::At(current.revision));
                 let newest = self.newest_version::<R>(id).await?;
                 let Some((_, Some(record))) = newest else { return Ok(()) }; // deleted meanwhile
-                let _: PutOutcome = self.cluster.put(&record, expect, None).await?;
+                if !record.is_deleted(self).await? {
+                    let _: PutOutcome = self.cluster.put(&record, expect, None).await?;
+                }
                 Ok(())
             }
             _ => Ok(()),

@@ -4,6 +4,7 @@ use super::{Replicated, ReplicationError, Replicator};
 use crate::{ClusterError, PutOutcome, Record, Registration, Stored};
 use ax_coordination::Expect;
 use ax_model::now_ms;
+use ax_proto::cluster::Deletion;
 use ax_store::RecordId;
 
 /// A registration as it was found, and what a write over it has to know.
@@ -32,8 +33,8 @@ impl Replicator {
             let (expect, number) = (Expect::At(current.revision), current.value.number);
             return Ok(Found { value: Some(current.value), expect, number });
         }
-        let (number, value) = match self.newest_version::<Registration>(RecordId::of(name)).await {
-            Ok(newest) => newest.unwrap_or_default(),
+        let (number, value) = match self.registration_backup(name).await {
+            Ok(newest) => newest,
             Err(error) => {
                 tracing::warn!(name, %error, "cannot see whether it was registered before");
                 (0, None)
@@ -58,8 +59,24 @@ impl Replicator {
 
     /// True when the object store has a registration of this name. If coordination has none, it lost it.
     pub async fn has_registration_backup(&self, name: &str) -> Result<bool, ReplicationError> {
-        let newest = self.newest_version::<Registration>(RecordId::of(name)).await?;
-        Ok(newest.is_some_and(|(_, registration)| registration.is_some()))
+        Ok(self.registration_backup(name).await?.1.is_some())
+    }
+
+    /// The newest version in the object store with its number, or a later deletion that the object store has lost.
+    async fn registration_backup(
+        &self,
+        name: &str,
+    ) -> Result<(u64, Option<Registration>), ReplicationError> {
+        let id = RecordId::of(name);
+        let newest = self.newest_version::<Registration>(id).await?.unwrap_or_default();
+        let deleted = self.deletion_number(id).await?;
+        Ok(if deleted > newest.0 { (deleted, None) } else { newest })
+    }
+
+    /// Zero if coordination knows of no deletion.
+    async fn deletion_number(&self, id: RecordId) -> Result<u64, ClusterError> {
+        let deletion = self.cluster.get::<Deletion>(&id.to_string()).await?;
+        Ok(deletion.map_or(0, |deletion| deletion.value.number))
     }
 
     /// Deletes a registration that asks for its removal; one that was renewed meanwhile stays. The object store is
@@ -83,10 +100,26 @@ impl Replicator {
         }
         // One more than the removal has, and less than any renewal gets ([`numbered`]).
         let number = current.value.number.max(newest) + 1;
+        self.cluster.put(&Deletion { id: id.to_string(), number }, Expect::Any, None).await?;
         self.store.create_record_version(kind, id, number, None).await?;
         let expect = Expect::At(current.revision);
         self.cluster.delete::<Registration>(&current.value.id(), expect).await?;
         Ok(())
+    }
+
+    /// Whether a registration from the object store was deleted later. If so, the object store has lost the deletion,
+    /// and this writes it again.
+    pub(super) async fn repeat_lost_deletion(
+        &self,
+        registration: &Registration,
+    ) -> Result<bool, ReplicationError> {
+        let id = registration.object_id();
+        let number = self.deletion_number(id).await?;
+        if number <= registration.number || ax_planted::bug("removal-rolled-back") {
+            return Ok(false);
+        }
+        self.store.create_record_version(Registration::KIND, id, number, None).await?;
+        Ok(true)
     }
 
     /// Copies a registration to the object store at once, without waiting for the leader.

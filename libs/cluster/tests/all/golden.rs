@@ -59,6 +59,7 @@ fn a_registration() {
             removals_allowed_at_ms: 0,
             purged: None,
             in_doubt: false,
+            is_closed: false,
             name: "acme/api".into(),
             source: "https://github.com/acme/api.git".into(),
             branches: vec!["main".into(), "release/*".into()],

@@ -19,10 +19,12 @@ pub(super) trait Reply: 'static {
     /// The version of the shard that it came from.
     fn origin(&self) -> Option<&ShardAnswer>;
 
-    /// Whether the replica lacks changes that other replicas may have, because its disk is full.
+    /// Whether the replica lacks changes that other replicas may have, because it cannot load them.
     fn is_behind(&self) -> bool {
         let stale = self.origin().and_then(|origin| origin.stale.as_ref());
-        stale.is_some_and(|stale| stale.code == Code::StoreFull.as_str())
+        let causes =
+            [Code::StoreFull, Code::SegmentCorrupt, Code::ManifestCorrupt, Code::StoreUnavailable];
+        stale.is_some_and(|stale| causes.iter().any(|code| stale.code == code.as_str()))
     }
 }
 

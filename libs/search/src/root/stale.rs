@@ -15,20 +15,8 @@ impl Root {
     /// The response is marked as partial only if no ingest is running. One broken repository among thousands must not change the
     /// exit status of every search, or fire the alert for partial responses.
     pub(super) fn add_stale_sources(&self, summary: &mut Summary, query: Option<&Query>) {
-        let Some(cluster) = &self.inner.cluster else { return };
-        let sources = cluster.sources.stale();
-        // A frozen index is not meant to be current, and has its own notice.
-        if sources.is_empty()
-            || self.generations().frozen_as_of_ms(self.sharding().generation).is_some()
-        {
-            return;
-        }
-        let is_searched = |name: &str| {
-            name.is_empty()
-                || self.may_read(name) && query.is_none_or(|it| may_search(&it.expr, name))
-        };
-        let searched = sources.iter().filter(|source| is_searched(&source.repo));
-        summary.stale = searched.take(MAX_LISTED).cloned().collect();
+        summary.stale =
+            self.stale_sources(|name| query.is_none_or(|it| may_search(&it.expr, name)));
         let Some(down) = summary.stale.iter().find(|it| it.code == Code::IngestDown.as_str())
         else {
             return;
@@ -42,6 +30,24 @@ impl Root {
         }));
         summary.missing.sort_by_key(|missing| missing.shard);
         summary.partial = true;
+    }
+
+    /// The reasons why one repository may lack recent pushes.
+    pub fn stale_sources_of(&self, repo: &str) -> Vec<StaleSource> {
+        self.stale_sources(|name| name == repo)
+    }
+
+    fn stale_sources(&self, is_wanted: impl Fn(&str) -> bool) -> Vec<StaleSource> {
+        let Some(cluster) = &self.inner.cluster else { return Vec::new() };
+        let sources = cluster.sources.stale();
+        // A frozen index is not meant to be current, and has its own notice.
+        if sources.is_empty()
+            || self.generations().frozen_as_of_ms(self.sharding().generation).is_some()
+        {
+            return Vec::new();
+        }
+        let is_shown = |name: &str| name.is_empty() || self.may_read(name) && is_wanted(name);
+        sources.iter().filter(|source| is_shown(&source.repo)).take(MAX_LISTED).cloned().collect()
     }
 }
 

@@ -159,11 +159,14 @@ impl SegmentCache {
 
     /// True when all of `entries` have files of the right length here. Bytes are not checked.
     pub fn has_all(&self, store: &ShardStore, entries: &[SegmentEntry]) -> bool {
-        entries.iter().all(|entry| {
-            let (generation, shard) = (store.generation(), store.shard());
-            let path = self.path_of(&Key { generation, shard, id: entry.id.clone() });
-            fs::metadata(path).is_ok_and(|facts| facts.len() == entry.num_bytes)
-        })
+        entries.iter().all(|entry| self.file_of(store, entry).is_some())
+    }
+
+    /// The file of a segment, if it is here and has the right length. Bytes are not checked.
+    pub fn file_of(&self, store: &ShardStore, entry: &SegmentEntry) -> Option<PathBuf> {
+        let (generation, shard) = (store.generation(), store.shard());
+        let path = self.path_of(&Key { generation, shard, id: entry.id.clone() });
+        fs::metadata(&path).is_ok_and(|facts| facts.len() == entry.num_bytes).then_some(path)
     }
 
     /// Marks `open` as damaged: the next caller gets the segment opened again, with every byte checked.

@@ -34,7 +34,7 @@ pub enum ShardError {
     FailedLately(Fault),
     /// The store returns an older manifest than it did before.
     #[error(
-        "the object store has lost manifests of shard {shard}: it had version {shown}, and now has {found}"
+        "the object store has lost manifests of shard {shard}: version {found} lacks changes that version {shown} had"
     )]
     Backwards {
         /// The shard.

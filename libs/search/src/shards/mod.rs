@@ -3,6 +3,7 @@
 mod error;
 mod freshness;
 mod local_manifests;
+mod offer_copies;
 mod open_spans;
 mod purge;
 mod refresh;

@@ -1,6 +1,6 @@
 //! Keeps views fresh, by hints of new manifests and by polling the store.
 
-use super::{Shards, open_spans::OpenSpans, view::since};
+use super::{Shards, offer_copies, open_spans::OpenSpans, view::since};
 use crate::{cluster_view::ClusterView, peers::Peers};
 use ax_cluster::{Cause, Published, Table, shard_key};
 use ax_model::{Code, Generation, ManifestVersion, ShardId};
@@ -95,6 +95,10 @@ impl ShardRefresher {
             let (sender, receiver) = watch::channel(Hint::default());
             hints.push(sender);
             tasks.spawn(refresher.clone().follow(shard, receiver));
+        }
+        if let Some(published) = published.clone() {
+            let (shards, generation) = (refresher.shards.clone(), refresher.rules.generation);
+            tasks.spawn(offer_copies::run(shards, generation, published));
         }
         loop {
             changed(&mut published).await;

@@ -1,11 +1,12 @@
 //! Detects that the object store has lost a shard's newest manifests, for example because it was restored from a backup.
 //!
-//! The evidence is a newer version in this process's memory, or in the indexer's hint. The indexer then rebuilds the shard, and
-//! reuses version numbers. Until the rebuild is complete, this node keeps its own view and marks it as stale.
+//! The evidence is a later manifest in this process's memory, on this node's disk, or in the indexer's hint. The indexer then
+//! rebuilds the shard, and may reuse version numbers. Until the rebuild is complete, this node keeps its own view and marks it
+//! as stale.
 
-use super::{ShardError, ShardView, Shards, Slot};
+use super::{ShardError, Shards, Slot};
 use ax_cluster::Published;
-use ax_model::{ManifestVersion, Offset};
+use ax_model::{Manifest, ManifestVersion};
 use ax_store::{Link, StoreError};
 use parking_lot::Mutex;
 use std::sync::Arc;
@@ -17,22 +18,60 @@ pub(super) struct RollbackDetector(Mutex<State>);
 #[derive(Default, Clone, Copy)]
 struct State {
     hinted_version: ManifestVersion,
-    hinted_position: Offset,
+    hinted: Progress,
+    /// The indexer reports that the hinted version has every change of the stream.
+    is_hint_current: bool,
     /// The open view belongs to a chain of manifests that the store has lost.
     is_view_orphaned: bool,
 }
 
+/// How much of the change stream a manifest has.
+#[derive(Default, Clone, Copy)]
+struct Progress {
+    rebuilt: u64,
+    resumptions: u64,
+    position: u64,
+}
+
+impl Progress {
+    fn of(manifest: &Manifest) -> Self {
+        let (rebuilt, resumptions) = (manifest.rebuilt.0, manifest.resumptions);
+        Self { rebuilt, resumptions, position: manifest.position().0 }
+    }
+
+    /// A position may decrease only through a rebuild, or after the stream has lost records.
+    fn is_behind(self, earlier: Self) -> bool {
+        self.position < earlier.position
+            && self.rebuilt <= earlier.rebuilt
+            && self.resumptions <= earlier.resumptions
+    }
+}
+
 impl RollbackDetector {
     pub fn note_hint(&self, hint: &Published) {
+        let Published { rebuilt, resumptions, position, .. } = *hint;
         let mut state = self.0.lock();
         state.hinted_version = ManifestVersion(hint.version);
-        // During a rebuild, the hint has the position of the rebuild.
-        state.hinted_position = Offset(if hint.rebuild.is_none() { hint.position } else { 0 });
+        state.hinted = Progress { rebuilt, resumptions, position };
+        state.is_hint_current = hint.caught_up && hint.failure.is_empty() && hint.rebuild.is_none();
     }
 
     /// Records that a view of the store's current chain is open.
     pub fn end(&self) {
         self.0.lock().is_view_orphaned = false;
+    }
+}
+
+impl State {
+    /// Whether the store's newest manifest lacks changes of a manifest that this node has served.
+    fn lacks_changes_of(&self, head: Option<&Manifest>, served: &Manifest) -> bool {
+        let Some(head) = head else { return served.position().0 > 0 };
+        let is_other_stream = !head.log_id.is_empty() && head.log_id != served.log_id;
+        // If the stream was restored together with the store, the old position may never be reached again.
+        let has_whole_stream = self.is_hint_current
+            && self.hinted_version == head.version
+            && head.created_at_ms > served.created_at_ms;
+        Progress::of(head).is_behind(Progress::of(served)) && !is_other_stream && !has_whole_stream
     }
 }
 
@@ -42,11 +81,17 @@ impl Shards {
         &self,
         slot: &Slot,
     ) -> Result<(Option<Arc<Link>>, bool), ShardError> {
+        let view = slot.view.load_full();
+        let saved = match &view {
+            Some(_) => None,
+            None => self.manifests.load(slot.store.generation(), slot.store.shard()).await,
+        };
+        let served = view.as_ref().map_or(saved.as_deref(), |view| view.head());
         // A hint is written after its manifest, so the head that is read after the hint cannot be older.
         let before = *slot.rollback.0.lock();
-        let view = slot.view.load_full().filter(|view| !view.is_unconfirmed());
-        let is_version_reused = view.as_ref().is_some_and(|view| {
-            view.version() == before.hinted_version && view.position() < before.hinted_position
+        let is_version_reused = served.is_some_and(|served| {
+            served.version() == before.hinted_version
+                && served.manifest.position().0 != before.hinted.position
         });
         if is_version_reused {
             slot.store.forget_head();
@@ -60,24 +105,16 @@ impl Shards {
             }
             head => (head?, before.is_view_orphaned),
         };
-        let found = head.as_ref().map_or_else(ManifestVersion::default, |link| link.version());
-        let shown = match view {
-            Some(view) if is_lost && !has_caught_up(head.as_deref(), &view) => view.version(),
-            _ if found < before.hinted_version => before.hinted_version,
+        let manifest = head.as_ref().map(|link| &link.manifest);
+        let found = manifest.map_or_else(ManifestVersion::default, |manifest| manifest.version);
+        let is_behind_hint = found < before.hinted_version
+            || manifest.is_some_and(|manifest| Progress::of(manifest).is_behind(before.hinted));
+        let shown = match served {
+            _ if ax_planted::bug("rollback-unseen") => return Ok((head, is_lost)),
+            Some(served) if before.lacks_changes_of(manifest, &served.manifest) => served.version(),
+            _ if is_behind_hint => before.hinted_version,
             _ => return Ok((head, is_lost || is_version_reused)),
         };
         Err(ShardError::Backwards { shard: slot.store.shard(), shown, found })
     }
-}
-
-/// Whether a manifest of the new chain has all the changes of a view of the lost chain.
-fn has_caught_up(head: Option<&Link>, view: &ShardView) -> bool {
-    let Some(old) = view.head().map(|link| &link.manifest) else { return true };
-    head.map(|link| &link.manifest).is_some_and(|new| {
-        // Positions cannot be compared if the stream was replaced or has lost records.
-        let is_other_stream =
-            !new.log_id.is_empty() && new.log_id != old.log_id || new.resumptions > old.resumptions;
-        let is_rebuilt = new.rebuilt > old.rebuilt;
-        new.rebuild.is_none() && (is_rebuilt || is_other_stream || new.position() >= old.position())
-    })
 }

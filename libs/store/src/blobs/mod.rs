@@ -53,7 +53,7 @@ pub struct BlobWriter {
 }
 
 impl BlobWriter {
-    /// Stores `bytes` unless they are there. A damaged object of another length is replaced.
+    /// Stores `bytes` unless they are there. A damaged object is replaced.
     pub async fn put(&self, bytes: Bytes) -> Result<StoredBlob, StoreError> {
         let era = *self.era.get_or_try_init(|| self.store.blob_era()).await?;
         self.store.put_copy(era, bytes).await
@@ -105,7 +105,8 @@ impl Store {
         }
         if let Some(found) = found {
             // Another version may have packed it to another length; then it does no harm to replace it.
-            if found.size == num_bytes || found.size == stored_bytes {
+            let has_size = found.size == num_bytes || found.size == stored_bytes;
+            if has_size && self.is_intact_copy(&blob, &path).await? {
                 self.objects.make_durable(&path).await?;
                 return Ok(blob);
             }
@@ -113,6 +114,12 @@ impl Store {
         }
         metrics::counter!("ax_store_sent_bytes_total").increment(stored_bytes);
         Ok(blob)
+    }
+
+    async fn is_intact_copy(&self, blob: &StoredBlob, path: &Path) -> Result<bool, StoreError> {
+        let Some(object) = self.read_blob(blob, path).await? else { return Ok(false) };
+        let (name, wanted) = (path.to_string(), blob.clone());
+        try_blocking(move || Ok(unpack(&name, object, &wanted).is_ok())).await
     }
 
     /// Reads a blob. Damaged bytes are fetched again a few times before this fails with

@@ -13,6 +13,8 @@
 //!   greater one, or missing;
 //! - g. one old link or archive for each segment that only a snapshot needs: it tells later that the segment is dead.
 //!
+//! While a corrupt link is among those that it keeps, it deletes nothing, because that link may name any segment.
+//!
 //! Of a dropped generation it keeps only what archives and snapshots need.
 //!
 //! So a segment that a merge replaced goes with the last link that named it: no writer names a
@@ -72,6 +74,8 @@ pub struct SeenLink {
     pub segments: Vec<SegmentId>,
     /// When the store got it, in milliseconds since 1970.
     pub stored_at_ms: i64,
+    /// It cannot be read, so its epoch and its segments are unknown.
+    pub is_corrupt: bool,
 }
 
 /// A shard as the collector sees it.
@@ -118,6 +122,10 @@ pub fn plan(view: &View, pins: &Pins, policy: &CollectPolicy, now_ms: i64) -> Co
     let (expired, retained): (Vec<_>, Vec<_>) =
         view.archives.iter().partition(|(id, _)| age(id.until_ms, now_ms) >= policy.retention);
     let (old, kept) = (view.links.range(..boundary), view.links.range(boundary..));
+    let moved = (boundary > view.boundary).then_some(boundary);
+    if kept.clone().any(|(_, link)| link.is_corrupt) {
+        return CollectPlan { boundary: moved, ..CollectPlan::default() };
+    }
     let needed: BTreeSet<_> = kept
         .flat_map(|(_, link)| &link.segments)
         .chain(retained.iter().flat_map(|it| it.1))
@@ -140,7 +148,7 @@ pub fn plan(view: &View, pins: &Pins, policy: &CollectPolicy, now_ms: i64) -> Co
     };
     let mut only_pinned = pins.segments.iter().filter(|id| !needed.contains(id)).collect();
     CollectPlan {
-        boundary: (boundary > view.boundary).then_some(boundary),
+        boundary: moved,
         segments: view
             .segments
             .iter()

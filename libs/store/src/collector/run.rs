@@ -109,8 +109,8 @@ impl Collector {
     /// afterwards, with [`ShardStore::link`], that it is still there. `now_ms` is milliseconds since
     /// 1970.
     ///
-    /// A link that cannot be read stops the run before it deletes anything: the segments of that link would look like
-    /// orphans.
+    /// If the newest link is corrupt, the run fails before it changes anything, because the indexer repairs the chain
+    /// from the links before it.
     pub async fn run(&mut self, pins: &Pins, now_ms: i64) -> Result<CollectReport, StoreError> {
         self.see_chain().await?;
         if let Some(boundary) = collector::plan(&self.view, pins, &self.policy, now_ms).boundary {
@@ -139,14 +139,16 @@ impl Collector {
         let segments = self.segments().await?;
         let boundary = self.shard.boundary().await?;
         let versions = self.shard.versions().await?;
-        self.view.links.retain(|version, _| versions.contains_key(version));
+        // After a rollback of the store, another link can have the same version.
+        self.view.links.retain(|version, link| versions.get(version) == Some(&link.stored_at_ms));
+        let newest = versions.keys().last().copied();
         let fresh: Vec<_> = versions
             .into_iter()
             .filter(|(version, _)| !self.view.links.contains_key(version))
             .collect();
         let (shard, is_dropped) = (&self.shard, self.view.is_dropped);
         let links: Vec<_> = stream::iter(fresh)
-            .map(|(version, at)| see(shard, version, at, is_dropped))
+            .map(|(version, at)| see(shard, version, at, is_dropped || Some(version) < newest))
             .buffer_unordered(AT_ONCE)
             .try_collect()
             .await?;
@@ -179,7 +181,7 @@ impl Collector {
         Ok(())
     }
 
-    /// Reads new archives. A damaged one stops the run, as a damaged link does, until it expires.
+    /// Reads new archives. A damaged one stops the run until it expires.
     async fn see_archives(&mut self, now_ms: i64) -> Result<(), StoreError> {
         let (shard, seen) = (&self.shard, &mut self.view.archives);
         let mut ids = shard.archives().await?;
@@ -228,14 +230,18 @@ async fn see(
     shard: &ShardStore,
     version: ManifestVersion,
     stored_at_ms: i64,
-    is_dropped: bool,
+    may_be_corrupt: bool,
 ) -> Result<Option<(ManifestVersion, SeenLink)>, StoreError> {
     let link = match shard.read_link(version).await {
-        Err(StoreError::ManifestCorrupt { .. }) if is_dropped => None, // damage may be why it was dropped
+        Err(StoreError::ManifestCorrupt { .. }) if may_be_corrupt => {
+            let (epoch, segments) = Default::default();
+            let seen = SeenLink { epoch, segments, stored_at_ms, is_corrupt: true };
+            return Ok(Some((version, seen)));
+        }
         link => link?,
     };
     let Some(link) = link else { return Ok(None) };
     let segments = link.manifest.all_segments().map(|entry| entry.id.clone()).collect();
     let epoch = link.manifest.epoch;
-    Ok(Some((version, SeenLink { epoch, segments, stored_at_ms })))
+    Ok(Some((version, SeenLink { epoch, segments, stored_at_ms, is_corrupt: false })))
 }

@@ -27,12 +27,28 @@ fn chain(n: u64) -> View {
     let mut view = View::default();
     for v in 1..=n {
         let segments = vec![id(1, u128::from(v) - 1), id(1, v.into())];
-        let link = SeenLink { epoch: Epoch(1), segments, stored_at_ms: v as i64 * SECOND };
+        let link = SeenLink {
+            epoch: Epoch(1),
+            segments,
+            stored_at_ms: v as i64 * SECOND,
+            is_corrupt: false,
+        };
         view.links.insert(ManifestVersion(v), link);
         view.segments.insert(id(1, v.into()), v as i64 * SECOND);
     }
     view.segments.insert(id(1, 0), 0);
     view
+}
+
+#[test]
+fn a_corrupt_link_stops_deletions_until_it_is_before_the_boundary() {
+    let mut view = chain(5);
+    let corrupt = view.links.get_mut(&ManifestVersion(3)).unwrap();
+    (corrupt.is_corrupt, corrupt.segments) = (true, Vec::new());
+    let kept = plan(&view, &Pins::default(), &policy(3, 0, 0), 100 * SECOND);
+    assert_eq!(kept, CollectPlan { boundary: Some(ManifestVersion(3)), ..Default::default() });
+    let passed = plan(&view, &Pins::default(), &policy(2, 0, 0), 100 * SECOND);
+    assert_eq!(versions(&passed), [1, 2, 3]);
 }
 
 #[test]
@@ -141,7 +157,7 @@ prop_compose! {
                 named.push(id(epoch, n as u128));
                 view.segments.insert(id(epoch, n as u128), at);
             }
-            let link = SeenLink { epoch: Epoch(epoch), segments: named.clone(), stored_at_ms: at };
+            let link = SeenLink { epoch: Epoch(epoch), segments: named.clone(), stored_at_ms: at, is_corrupt: false };
             view.links.insert(ManifestVersion(n as u64 + 1), link);
         }
         for (n, (epoch, at)) in orphans.iter().enumerate() {

@@ -132,6 +132,13 @@ impl Frame {
     }
 }
 
+/// Whether the bytes are an intact manifest in a format that this release cannot read.
+pub(crate) fn is_of_later_release(bytes: &Bytes) -> bool {
+    let is_later = matches!(Frame(Kind::Manifest).unwrap(bytes), Err(Malformed::Version { .. }));
+    let parts = bytes.split_last_chunk::<CHECKSUM>();
+    is_later && parts.is_some_and(|(body, checksum)| ContentHash::of(body).0 == *checksum)
+}
+
 fn too_short(found: u64) -> Malformed {
     Malformed::Length { expected: Frame::NUM_BYTES_AROUND, found }
 }

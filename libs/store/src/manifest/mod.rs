@@ -5,7 +5,7 @@ pub(crate) mod packed;
 mod reader;
 mod writer;
 
-pub(crate) use format::{Frame, Kind};
+pub(crate) use format::{Frame, Kind, is_of_later_release};
 pub use format::{MAX_BYTES, Malformed};
 pub use reader::decode;
 pub use writer::encode;

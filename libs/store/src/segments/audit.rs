@@ -5,21 +5,22 @@ use ax_model::SegmentEntry;
 use std::collections::HashMap;
 
 impl ShardStore {
-    /// Returns the first entry whose object is missing or has the wrong size. It costs one listing.
+    /// Returns the entries whose objects are missing or have the wrong size. It costs one listing.
     pub async fn find_missing<'a>(
         &self,
         entries: &[&'a SegmentEntry],
-    ) -> Result<Option<&'a SegmentEntry>, StoreError> {
+    ) -> Result<Vec<&'a SegmentEntry>, StoreError> {
         let listed = self.objects.list(&self.layout.segments(), None).await?;
         let sizes: HashMap<_, _> = listed.into_iter().map(|it| (it.location, it.size)).collect();
+        let mut missing = Vec::new();
         for entry in entries {
             let is_listed =
                 sizes.get(&self.layout.segment(&entry.id)) == Some(&entry.stored_bytes());
             if !is_listed && !self.has_segment(entry).await? {
-                return Ok(Some(entry));
+                missing.push(*entry);
             }
         }
-        Ok(None)
+        Ok(missing)
     }
 
     /// Downloads a segment without keeping it, and compares it with its checksum. A mismatch is confirmed by reading

@@ -8,6 +8,7 @@ mod check;
 mod copy;
 mod download;
 mod listing;
+mod repair;
 mod upload;
 
 pub use listing::ListedSegment;

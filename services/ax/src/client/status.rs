@@ -127,6 +127,15 @@ pub fn troubles(status: &Value) -> Vec<String> {
             troubles.push(format!("shard {} stands still: {failure}", shard["shard"]));
         }
         troubles.extend(rebuilding(shard));
+        let num_damaged = rows(&shard["published"], "damaged_segments").count();
+        if num_damaged > 0 {
+            troubles.push(format!(
+                "shard {}: {}: the object store has lost or damaged {num_damaged} of its segments. The indexer \
+                 repairs them from a node's copy, or rebuilds the shard",
+                shard["shard"],
+                ax_model::Code::SegmentCorrupt
+            ));
+        }
     }
     let warnings = rows(status, "shards").map(|shard| text(&shard["published"], "warning"));
     troubles.extend(warnings.filter(|warning| !warning.is_empty()).collect::<BTreeSet<_>>());

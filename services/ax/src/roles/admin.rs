@@ -155,6 +155,7 @@ fn renewed(there: &Registration, wanted: &Registration) -> Registration {
         declared,
         connection: there.connection.clone(),
         in_doubt: there.in_doubt,
+        is_closed: there.is_closed,
         purged: there.purged.clone(),
         removals_allowed_at_ms: there.removals_allowed_at_ms.max(wanted.removals_allowed_at_ms),
         ..wanted.clone()

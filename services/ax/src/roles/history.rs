@@ -96,7 +96,9 @@ impl History for Local {
         let checkpoint =
             self.cluster.get::<IngestCheckpoint>(&request.repo).await.map_err(lacks)?;
         let checkpoint = checkpoint.ok_or_else(|| lacks("the repository is not imported yet"))?;
-        filter.require_none_lost(&checkpoint.value).map_err(|fault| lacks(fault.message))?;
+        filter
+            .require_none_lost(&ax_ingest::UsedFilters::of([&checkpoint.value]))
+            .map_err(|fault| lacks(fault.message))?;
         blocking(move || {
             let _turn = turn;
             ax_ingest::history::read(&data_dir, &registration, &request, &filter)

@@ -117,7 +117,12 @@ impl Run<'_> {
         let swept = blobs::sweep_now(self.store(), self.jobs.partitions, open).await?;
         let detail = "texts over 512 KiB that no change needs any more, in any repository";
         self.report.place("large-texts", swept.num_copies, detail);
-        self.clean_disks(segments).await
+        self.clean_disks(segments).await?;
+        // Last, because until now a query node could have uploaded another copy. They are deleted unread.
+        for shard in self.shards_in_reach(&self.generations().await?) {
+            shard.store.remove_offered_copies(i64::MAX).await?;
+        }
+        Ok(())
     }
 
     /// Deletes the repository's quarantined changes. They may be unreadable, and ingest has emitted all files again.

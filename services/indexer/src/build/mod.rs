@@ -12,15 +12,15 @@ use crate::{
 };
 use ax_engine::{Analysers, BuildOptions, BuiltSegment, Doc, KnownSegment, SegmentBuilder};
 use ax_model::{
-    Code, Content, Epoch, FileVersion, Generation, OffsetRange, ShardId, SkipReason, StoredBlob,
-    Tokenizer,
+    Code, Content, Epoch, FileVersion, Generation, Offset, OffsetRange, ShardId, SkipReason,
+    StoredBlob, Tokenizer,
 };
 use ax_store::{Store, StoreError};
 use ax_telemetry::blocking;
 use bytes::Bytes;
 use isolate::Isolated;
 use std::{
-    collections::{HashMap, hash_map::Entry},
+    collections::{BTreeMap, HashMap, hash_map::Entry},
     path::PathBuf,
     sync::Arc,
     time::Duration,
@@ -51,6 +51,8 @@ pub(crate) struct BuildPlan {
 pub(crate) struct Built {
     pub segments: Vec<BuiltSegment>,
     pub poison: Vec<Poison>,
+    /// For each repository with texts that the object store has lost, the offset of the last such change.
+    pub lost_texts: BTreeMap<String, Offset>,
 }
 
 /// Texts of the blobs in the object store, by hash; or why a text is lost.
@@ -69,7 +71,14 @@ pub(crate) async fn build(
     let mut built = Built::default();
     for part in split(ops, max_text_bytes) {
         let fetched = fetch_stored(store, &part).await?;
-        built.poison.extend(part.iter().filter_map(|planned| lost_text(planned, &fetched)));
+        for planned in &part {
+            if let (Op::Put { key, .. }, Some(poison)) = (&planned.op, lost_text(planned, &fetched))
+            {
+                let last = built.lost_texts.entry(key.repo.to_string()).or_default();
+                *last = poison.record.offset.max(*last);
+                built.poison.push(poison);
+            }
+        }
         let plan = plan.clone();
         let work = move || isolate::build(part, &|part| write(&plan, part, &fetched));
         let Isolated { built: segments, poison } = blocking(work).await??;

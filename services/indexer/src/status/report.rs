@@ -13,8 +13,10 @@ pub(crate) fn hint(manifest: &Manifest, lag: Option<Lag>) -> Published {
         position: manifest.position().0,
         epoch: manifest.epoch.0,
         lag: lag.map_or(0, |lag| lag.records),
+        caught_up: lag.is_some_and(|lag| lag.records == 0),
         rebuild: manifest.rebuild.as_ref().map(progress),
         rebuilt: manifest.rebuilt.0,
+        resumptions: manifest.resumptions,
         unparsed_bytes: manifest.unparsed().1,
         ..Published::default()
     }

@@ -6,5 +6,6 @@ mod kafka;
 mod overtaken;
 mod pipeline;
 mod rebuild;
+mod repair;
 mod support;
 mod symbols;

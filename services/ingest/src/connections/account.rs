@@ -31,6 +31,13 @@ impl ConnectionAccount {
         self.runtime.block_on(self.connections.confirm(&self.registration, lost_anonymous_access))
     }
 
+    /// Records that git has served the repository without credentials. Blocking.
+    pub(crate) fn note_anonymous_access(&self) {
+        if self.registration.is_closed {
+            self.runtime.block_on(self.connections.reopen(&self.registration));
+        }
+    }
+
     /// The account for `url`; `None` for another server than the connection's. Blocking.
     pub(crate) fn get(&self, url: &gix::Url) -> Result<Option<Account>, String> {
         let Some(client) = self.connections.client(&self.name) else { return Ok(None) };

@@ -25,6 +25,8 @@ enum Mismatch {
     Private,
     /// The repository is registered as public, but the whole host now requires a sign-in.
     HostClosed,
+    /// The API still calls the repository public, but git has started to require credentials.
+    GitClosed,
 }
 
 impl Connections {
@@ -35,18 +37,34 @@ impl Connections {
         registration: &Registration,
         lost_anonymous_access: bool,
     ) -> Result<(), String> {
-        let Err(mismatch) = self.compare_with_host(registration).await else { return Ok(()) };
+        let mismatch = match self.compare_with_host(registration).await {
+            Ok(()) if lost_anonymous_access && self.shows_as_public(registration) => {
+                Mismatch::GitClosed
+            }
+            Ok(()) => return Ok(()),
+            Err(mismatch) => mismatch,
+        };
         let connection = &registration.connection;
         let (handled, reason) = match &mismatch {
             Mismatch::Unknown(reason) if !lost_anonymous_access => return Err(reason.clone()),
             Mismatch::Unknown(reason) => (self.doubt(registration).await, reason.as_str()),
             Mismatch::Replaced => (
-                self.note(connection, &Event::default(), None).await,
+                match lost_anonymous_access {
+                    true => self.doubt(registration).await,
+                    false => self.note(connection, &Event::default(), None).await,
+                },
                 "its name no longer leads to the registered repository at the code host",
             ),
             Mismatch::Private => (self.hide(registration).await, "it is no longer public"),
             Mismatch::HostClosed => {
                 (self.doubt(registration).await, "the code host now requires a sign-in")
+            }
+            Mismatch::GitClosed => {
+                let closed =
+                    Registration { in_doubt: true, is_closed: true, ..registration.clone() };
+                let registered = self.register(&closed, Some(registration)).await;
+                let listed = self.note(connection, &Event::default(), None).await;
+                (registered.and(listed), "git now requires credentials for it")
             }
         };
         if let Err(fault) = handled {
@@ -56,6 +74,18 @@ impl Connections {
         Err(format!(
             "{reason}; the next listing of the connection {connection} updates the registration"
         ))
+    }
+
+    /// Lets the next listing decide again whether a repository is public, because git serves it without credentials again.
+    pub(super) async fn reopen(&self, registration: &Registration) {
+        let open = Registration { is_closed: false, ..registration.clone() };
+        if let Err(fault) = self.register(&open, Some(registration)).await {
+            tracing::warn!(repo = registration.name, %fault, "cannot mark the repository as open again");
+        }
+    }
+
+    fn shows_as_public(&self, registration: &Registration) -> bool {
+        self.config.has_permissions && is_listed_as_public(registration) && !registration.is_closed
     }
 
     async fn compare_with_host(&self, registration: &Registration) -> Result<(), Mismatch> {

@@ -179,7 +179,7 @@ async fn emit_again(deps: &Deps, found: &Overtaken) -> Result<(), IngestError> {
     let name = RepoName::new(found.name.as_str())
         .map_err(|error| IngestError::BadRegistration(error.to_string()))?;
     if let Some(StoredCheckpoint { value, revision }) = deps.records.load(&name).await? {
-        tracing::warn!(repo = %name, "a process that had lost it went on emitting; it is emitted again");
+        tracing::warn!(repo = %name, "an indexer found late changes or a lost text; the repository is emitted again");
         let takeover = value.takeover.max(found.takeover);
         let value = IngestCheckpoint { lost: true, holder: String::new(), takeover, ..value };
         deps.records.save(value, Some(revision)).await?;

@@ -315,9 +315,9 @@ impl Worker {
         before: Option<&IngestCheckpoint>,
     ) -> Result<(), IngestError> {
         let filter = &config.filter;
-        before.map_or(Ok(()), |it| filter.require_none_lost(it)).map_err(IngestError::Filter)?;
-        if filter.ever_installed.is_empty() && deps.records.has_filtered_any().await? {
-            filter.require_catalogue().map_err(IngestError::Filter)?;
+        // A new repository has no checkpoint, but it needs the filters that the others went through.
+        for used in [crate::UsedFilters::of(before), deps.records.used_filters().await?] {
+            filter.require_none_lost(&used).map_err(IngestError::Filter)?;
         }
         match (before, snapshot.totals) {
             (Some(before), Some(folder)) => {

@@ -1,7 +1,7 @@
 //! `/api/v1/file`: the text of one file.
 
 use super::{Call, ShardBody, error::HttpFault, params::Params, trace::RequestId};
-use crate::root::FoundFile;
+use crate::{json::StaleBody, root::FoundFile};
 use ax_model::{Code, Fault, RepoName};
 use axum::{
     Extension, Json,
@@ -27,6 +27,8 @@ pub(super) struct FileTextBody {
     text: Option<String>,
     skipped: Option<String>,
     shard: Option<ShardBody>,
+    /// Why recent pushes to the repository may be missing.
+    stale: Vec<StaleBody>,
 }
 
 /// The text as JSON, or with `raw` alone, as it is searched: in UTF-8, with line feeds.
@@ -42,7 +44,8 @@ pub(super) async fn file(
     if params.switch("raw")? {
         return raw_text(file);
     }
-    Ok(Json(body_of(&repo, path, file)).into_response())
+    let stale = state.root.stale_sources_of(repo.as_str()).into_iter().map(StaleBody::from);
+    Ok(Json(body_of(&repo, path, file, stale.collect())).into_response())
 }
 
 /// Parses the name of a repository in a parameter.
@@ -63,7 +66,7 @@ fn raw_text(file: FoundFile) -> Result<Response, HttpFault> {
     Ok((headers, file.text).into_response())
 }
 
-fn body_of(repo: &RepoName, path: &str, file: FoundFile) -> FileTextBody {
+fn body_of(repo: &RepoName, path: &str, file: FoundFile, stale: Vec<StaleBody>) -> FileTextBody {
     let has_text = file.skipped.is_empty();
     FileTextBody {
         repo: repo.to_string(),
@@ -76,5 +79,6 @@ fn body_of(repo: &RepoName, path: &str, file: FoundFile) -> FileTextBody {
         text: has_text.then(|| String::from_utf8_lossy(&file.text).into_owned()),
         skipped: (!has_text).then_some(file.skipped),
         shard: file.answer.map(ShardBody::from),
+        stale,
     }
 }

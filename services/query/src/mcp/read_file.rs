@@ -76,13 +76,19 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fa
     let branch = if scope.branch.is_empty() { file.branches.first() } else { Some(&scope.branch) };
     let on = branch.map(|branch| format!(" on {branch}")).unwrap_or_default();
     let asked = if end < total { format!(", asked for up to {end}") } else { String::new() };
+    let stale = crate::root::describe_stale(&state.root.stale_sources_of(&scope.repo));
     let answer = Answer {
         totals: format!("{}{on}{asked}", counted(total as u64, "line", true)),
         unit: "lines",
         before,
         entries,
         missing: file.answer.into_iter().filter_map(|it| it.stale).collect(),
-        notes: notes.iter().filter(|note| note.0).map(|note| note.1.to_owned()).collect(),
+        notes: notes
+            .iter()
+            .filter(|note| note.0)
+            .map(|note| note.1.to_owned())
+            .chain(stale)
+            .collect(),
         ..Answer::default()
     };
     Ok(answer.text(&cursor, usize::MAX, args.max_tokens, |_| mark.to_owned()))

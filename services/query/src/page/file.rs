@@ -142,6 +142,13 @@ impl Shown {
             html.raw("<p class=\"box warn\"><b>This is the present version</b>, ");
             html.fill("whose lines may differ from those of the link: {}.</p>", &[why]);
         }
+        let stale = self.visit.state.root.stale_sources_of(&version.repo.name);
+        if let Some(notice) = crate::root::describe_stale(&stale).filter(|_| version.is_indexed()) {
+            html.fill(
+                "<p class=\"box warn\"><b>This file may be out of date.</b> {}</p>",
+                &[&notice],
+            );
+        }
         if let Some(why) = &self.unsearched {
             html.fill("<p class=\"box warn\">Matches are not marked: {}.</p>", &[&why.message]);
         }

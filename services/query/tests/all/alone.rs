@@ -98,18 +98,24 @@ async fn what_its_disk_lacks_or_has_damaged_is_missing_and_it_is_not_ready() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_store_that_was_set_back_counts_more_than_the_disk() {
+async fn the_disk_shows_that_the_store_has_lost_a_shard() {
     let (corpus, store, switch) = known().await;
     go_away(&switch);
     let node = start(&corpus, &store).await;
     ready(&node).await;
     std::fs::remove_dir_all(corpus.dir.path().join("store/g1/s00002")).unwrap();
     switch.heal();
-    eventually("what the store no longer has is gone", || async {
+    eventually("only the lost shard is stale, and it is still served", || async {
         let summary = search(&node).await;
-        summary["partial"] == false && summary["num_files"] == SHARDS
+        assert_eq!(summary["partial"], true, "{summary}");
+        summary["missing"].as_array().unwrap().len() == 1
+            && summary["missing"][0]["code"] == "AX-S012"
+            && summary["num_files"] == SHARDS + 1
     })
     .await;
+    corpus.write(2, &[("r", "again.txt", "needle\n")]).await;
+    eventually("the store has caught up", || async { search(&node).await["partial"] == false })
+        .await;
 }
 
 /// What broke: answers lacked the changes of the whole outage, and said that they were complete.

@@ -61,7 +61,7 @@ run "each_role_has_its_own_rights" {
       query = {
         List   = [""]
         Read   = ["/*"]
-        Write  = ["/plugins/*"]
+        Write  = ["/plugins/*", "/g*/s*/repairs/*"]
         Delete = ["/g*/s*/quarantine/*"]
       }
       ingest = {
@@ -74,7 +74,7 @@ run "each_role_has_its_own_rights" {
         List   = [""]
         Read   = ["/*"]
         Write  = ["/g*/s*/manifests/*", "/probe/*", "/g*/s*/quarantine/*", "/records/*", "/g*/s*/segments/*"]
-        Delete = ["/g*/s*/manifests/*", "/probe/*", "/g*/s*/segments/*"]
+        Delete = ["/g*/s*/manifests/*", "/probe/*", "/g*/s*/repairs/*", "/g*/s*/segments/*"]
       }
       coordinator = {
         List  = [""]
@@ -82,7 +82,7 @@ run "each_role_has_its_own_rights" {
         Write = ["/g*/s*/archive/*", "/g*/s*/boundary/*", "/eras/*", "/g*/s*/manifests/*", "/probe/*", "/records/*", "/g*/s*/segments/*", "/snapshots/*"]
         Delete = [
           "/g*/s*/archive/*", "/blobs/*", "/g*/s*/boundary/*", "/copies/*", "/eras/*", "/g*/s*/manifests/*", "/probe/*",
-          "/g*/s*/quarantine/*", "/records/*", "/g*/s*/segments/*", "/snapshots/*",
+          "/g*/s*/quarantine/*", "/records/*", "/g*/s*/repairs/*", "/g*/s*/segments/*", "/snapshots/*",
         ]
       }
     }

@@ -54,13 +54,13 @@ run "each_role_has_its_own_rights" {
       coordinator-write = ["g*/s*/archive/*", "g*/s*/boundary/*", "eras/*", "g*/s*/manifests/*", "probe/*", "records/*", "g*/s*/segments/*", "snapshots/*"]
       coordinator-delete = [
         "g*/s*/archive/*", "blobs/*", "g*/s*/boundary/*", "copies/*", "eras/*", "g*/s*/manifests/*", "probe/*",
-        "g*/s*/quarantine/*", "records/*", "g*/s*/segments/*", "snapshots/*",
+        "g*/s*/quarantine/*", "records/*", "g*/s*/repairs/*", "g*/s*/segments/*", "snapshots/*",
       ]
       indexer-write  = ["g*/s*/manifests/*", "probe/*", "g*/s*/quarantine/*", "records/*", "g*/s*/segments/*"]
-      indexer-delete = ["g*/s*/manifests/*", "probe/*", "g*/s*/segments/*"]
+      indexer-delete = ["g*/s*/manifests/*", "probe/*", "g*/s*/repairs/*", "g*/s*/segments/*"]
       ingest-write   = ["blobs/*", "copies/*", "probe/*", "records/*"]
       ingest-delete  = ["probe/*"]
-      query-write    = ["plugins/*"]
+      query-write    = ["plugins/*", "g*/s*/repairs/*"]
       query-delete   = ["g*/s*/quarantine/*"]
     }
     error_message = "Rights have changed: ${jsonencode(azurerm_role_assignment.change)}"

@@ -54,7 +54,8 @@ run "each_role_has_its_own_rights" {
       ingest-delete = join(" || ", [for f in ["blobs", "copies", "probe"] : "resource.name.startsWith('${f}/')"])
       indexer-delete = join(" || ", [
         "resource.name.extract('g{shard}/quarantine/') != ''", "resource.name.extract('g{shard}/manifests/') != ''",
-        "resource.name.startsWith('probe/')", "resource.name.extract('g{shard}/segments/') != ''",
+        "resource.name.startsWith('probe/')", "resource.name.extract('g{shard}/repairs/') != ''",
+        "resource.name.extract('g{shard}/segments/') != ''",
       ])
     }
     error_message = "Rights have changed: ${jsonencode(google_storage_bucket_iam_member.write)}"

@@ -69,6 +69,10 @@ async fn second_ingest_takes_its_share_and_staleness_is_reported() {
         let (_, html) = api.get_text(page, &[("q", "second")]).await.unwrap();
         assert_eq!(html.matches(notice).count(), 1, "{page}");
     }
+    let found = api.search("content:second repo:b", &[]).await.unwrap();
+    let file = [("repo", "b"), ("path", found["files"][0]["path"].as_str().unwrap())];
+    assert_eq!(api.get_ok("/api/v1/file", &file).await.unwrap()["stale"][0]["code"], "AX-R009");
+    assert!(api.get_text("/file", &file).await.unwrap().1.contains(notice));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -62,8 +62,43 @@ impl Site {
         copy
     }
 
-    /// Waits for a rebuild because of `code`. Until then, each response must be partial or have just the `expected` files.
-    async fn wait_for_repair(&mut self, code: &str, expected: &[&str]) {
+    fn newest_manifest(&self) -> PathBuf {
+        let files = fs::read_dir(self.path("data/store/g1/s00000/manifests")).unwrap();
+        let files = files.map(|file| file.unwrap().path());
+        files.filter(|file| file.extension().is_some_and(|it| it == "pb")).max().unwrap()
+    }
+
+    fn kill_and_empty_caches(&mut self) {
+        self.server.process().kill9().unwrap();
+        for cache in ["data/query", "data/indexer"] {
+            fs::remove_dir_all(self.path(cache)).unwrap();
+        }
+    }
+
+    /// Waits for a repair that needs no rebuild, and that the server reports with `message`.
+    async fn wait_for_repair_from_copy(&mut self, message: &str) {
+        let is_logged = async || {
+            ensure!(self.server.log()?.contains(message));
+            Ok(())
+        };
+        eventually(WITHIN, message, is_logged).await.unwrap();
+        self.check_store_alone(2).await;
+        assert_eq!(
+            self.server.api().status().await.unwrap()["shards"][0]["published"]["rebuilt"],
+            0
+        );
+    }
+
+    /// Checks that the index still takes pushes, and that the store has all of it.
+    async fn check_store_alone(&mut self, num_files: u64) {
+        self.push(&["later"], num_files + 1).await;
+        self.kill_and_empty_caches();
+        self.server.kill_and_restart().await.unwrap();
+        self.server.api().wait_for_count("word_", num_files + 1, WITHIN).await.unwrap();
+    }
+
+    /// Waits for a rebuild whose cause is logged. Until then, each response must be partial or have just the `expected` files.
+    async fn wait_for_repair(&mut self, cause: &str, expected: &[&str]) {
         let api = self.server.api().clone();
         let is_repaired = async || {
             let (_, response) = api.get("/api/v1/search", &[("q", "word_ sort:path")]).await?;
@@ -78,15 +113,8 @@ impl Site {
             Ok(())
         };
         eventually(WITHIN, "the shard is rebuilt", is_repaired).await.unwrap();
-        assert!(self.server.log().unwrap().contains(code));
-        self.push(&["later"], expected.len() as u64 + 1).await;
-        // The store alone has everything again.
-        self.server.process().kill9().unwrap();
-        for cache in ["data/query", "data/indexer"] {
-            fs::remove_dir_all(self.path(cache)).unwrap();
-        }
-        self.server.kill_and_restart().await.unwrap();
-        self.server.api().wait_for_count("word_", expected.len() as u64 + 1, WITHIN).await.unwrap();
+        assert!(self.server.log().unwrap().contains(cause));
+        self.check_store_alone(expected.len() as u64).await;
     }
 }
 
@@ -97,6 +125,16 @@ async fn spawn(folder: &Path, check_seconds: &str) -> Standalone {
     let mut server = Standalone::spawn(&data, &[&repo], &variables).await.unwrap();
     server.ready().await.unwrap();
     server
+}
+
+/// Replaces the file in one step, so that other names of it keep their content.
+fn flip_a_bit(file: &Path) {
+    let mut bytes = fs::read(file).unwrap();
+    let middle = bytes.len() / 2;
+    bytes[middle] ^= 0x10;
+    let damaged = file.with_extension("damaged");
+    fs::write(&damaged, bytes).unwrap();
+    fs::rename(damaged, file).unwrap();
 }
 
 fn paths(response: &Value) -> Vec<&str> {
@@ -141,26 +179,39 @@ async fn rollback_while_the_server_is_stopped_is_repaired() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn lost_segment_is_repaired() {
+async fn lost_segment_is_repaired_from_a_copy() {
     let mut site = Site::start("1").await;
     site.stored_segments().into_iter().try_for_each(fs::remove_file).unwrap();
-    site.wait_for_repair("AX-S002", &["one", "two"]).await;
+    site.wait_for_repair_from_copy("repaired a segment from a node's copy").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn corrupt_manifest_without_a_copy_is_repaired() {
+    let mut site = Site::start("1").await;
+    site.kill_and_empty_caches();
+    flip_a_bit(&site.newest_manifest());
+    site.server.kill_and_restart().await.unwrap();
+    site.wait_for_repair("AX-S003", &["one", "two"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn large_file_that_a_rollback_loses_is_indexed_again() {
+    let mut site = Site::start("1").await;
+    site.repo.write("large", format!("word_large\n{}", "filler\n".repeat(100_000))).unwrap();
+    site.push(&[], 3).await;
+    site.server.process().kill9().unwrap();
+    for folder in ["data/store/g1", "data/store/blobs", "data/store/copies"] {
+        let _ = fs::remove_dir_all(site.path(folder)); // The text is in one of the last two.
+    }
+    site.server.kill_and_restart().await.unwrap();
+    site.wait_for_repair("asking ingest for lost texts", &["large", "one", "two"]).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn corrupt_segment_is_reported_by_a_ready_node_and_then_repaired() {
     let mut site = Site::start("0").await;
-    site.server.process().kill9().unwrap();
-    for file in site.stored_segments() {
-        let mut bytes = fs::read(&file).unwrap();
-        let middle = bytes.len() / 2;
-        bytes[middle] ^= 0x10;
-        fs::remove_file(&file).unwrap();
-        fs::write(file, bytes).unwrap();
-    }
-    for cache in ["data/query", "data/indexer"] {
-        fs::remove_dir_all(site.path(cache)).unwrap();
-    }
+    site.kill_and_empty_caches();
+    site.stored_segments().iter().for_each(|file| flip_a_bit(file));
     site.server.kill_and_restart().await.unwrap();
     let status = site.server.client(&["status"]).await.unwrap();
     let printed = String::from_utf8_lossy(&status.stdout);

@@ -5,7 +5,7 @@ use crate::{
     kernel,
     network::{self, Service},
     process::Process,
-    random,
+    random, trace,
     world::{World, world},
 };
 use ax_model::ContentHash;
@@ -20,23 +20,83 @@ use object_store::{
     Result, path::Path,
 };
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     fmt,
     time::{Duration, UNIX_EPOCH},
 };
 
 #[derive(Default)]
-pub struct Bucket(BTreeMap<String, (ObjectMeta, Bytes)>);
+pub struct Bucket {
+    objects: Objects,
+    backup: Objects,
+    /// The names of all objects that a fault has ever deleted, replaced or corrupted.
+    harmed: BTreeSet<String>,
+    /// Whether a fault has ever deleted a manifest.
+    pub has_lost_manifests: bool,
+}
+
+type Objects = BTreeMap<String, Object>;
+
+#[derive(Clone)]
+struct Object {
+    meta: ObjectMeta,
+    bytes: Bytes,
+    is_corrupt: bool,
+}
 
 impl Bucket {
+    /// The bytes of an object, unless it is missing or corrupt.
+    pub fn intact(&self, name: &str) -> Option<&Bytes> {
+        self.objects.get(name).filter(|it| !it.is_corrupt).map(|it| &it.bytes)
+    }
+
+    pub fn was_harmed(&self, name: &str) -> bool {
+        self.harmed.contains(name)
+    }
+
+    pub fn names(&self, prefix: &str) -> Vec<String> {
+        self.list(prefix).iter().map(|meta| meta.location.to_string()).collect()
+    }
+
+    pub fn back_up(&mut self) {
+        self.backup = self.objects.clone();
+    }
+
+    /// Replaces everything below `prefix` with the backup.
+    pub fn roll_back(&mut self, prefix: &str) {
+        let newer = self.names(prefix).into_iter().filter(|name| !self.backup.contains_key(name));
+        newer.collect::<Vec<_>>().iter().for_each(|name| self.lose(name));
+        let restored = self.backup.iter().filter(|(name, _)| name.starts_with(prefix));
+        self.objects.extend(restored.map(|(name, object)| (name.clone(), object.clone())));
+    }
+
+    pub fn lose(&mut self, name: &str) {
+        trace::note(format_args!("LOST {name}"));
+        self.has_lost_manifests |= name.contains("/manifests/");
+        self.harmed.insert(name.to_owned());
+        self.objects.remove(name);
+    }
+
+    pub fn corrupt(&mut self, name: &str) {
+        let Some(object) = self.objects.get_mut(name).filter(|it| !it.is_corrupt) else { return };
+        trace::note(format_args!("CORRUPT {name}"));
+        let mut bytes = object.bytes.to_vec();
+        random::damage(&mut bytes);
+        // A compressed segment has bits that do not affect its content.
+        let unpack = |bytes: &[u8]| zstd::decode_all(bytes).ok();
+        object.is_corrupt = unpack(&bytes).is_none_or(|now| Some(now) != unpack(&object.bytes));
+        (object.meta.size, object.bytes) = (bytes.len() as u64, bytes.into());
+        self.harmed.insert(name.to_owned());
+    }
+
     pub fn has(&self, name: &str) -> bool {
-        self.0.contains_key(name)
+        self.objects.contains_key(name)
     }
 
     /// Whether it has any copy of a large text.
     pub fn has_text(&self, hash: ContentHash) -> bool {
         let hash = hash.to_string();
-        self.0.keys().any(|name| name.contains(&hash))
+        self.objects.keys().any(|name| name.contains(&hash))
     }
 
     fn insert(&mut self, path: &Path, bytes: Bytes) {
@@ -48,12 +108,13 @@ impl Bucket {
             e_tag: None,
             version: None,
         };
-        self.0.insert(path.to_string(), (meta, bytes));
+        self.objects.insert(path.to_string(), Object { meta, bytes, is_corrupt: false });
     }
 
     fn list(&self, prefix: &str) -> Vec<ObjectMeta> {
-        let below = self.0.range(prefix.to_owned()..).take_while(|it| it.0.starts_with(prefix));
-        below.map(|(_, (meta, _))| meta.clone()).collect()
+        let below =
+            self.objects.range(prefix.to_owned()..).take_while(|it| it.0.starts_with(prefix));
+        below.map(|(_, object)| object.meta.clone()).collect()
     }
 }
 
@@ -84,7 +145,11 @@ impl ObjectStore for BucketClient {
         let what = format!("put {path} {:.8}", ContentHash::of(&bytes).to_string());
         let writer =
             Writer { id: self.0.id.clone(), delivered: world().stream.delivered_to_this_task() };
+        let process = self.0.clone();
         let put = move |world: &mut World, is_garbled| {
+            if world.network.is_full(&process, Service::Store) {
+                return Err(generic("507 Insufficient Storage"));
+            }
             if opts.mode == PutMode::Create && (is_garbled || world.bucket.has(path.as_ref())) {
                 return Err(Error::AlreadyExists { path: path.to_string(), source: "412".into() });
             }
@@ -100,7 +165,8 @@ impl ObjectStore for BucketClient {
         let name = path.to_string();
         let get = move |world: &mut World, is_garbled| {
             let missing = || Error::NotFound { path: name.clone(), source: "404".into() };
-            let (meta, bytes) = world.bucket.0.get(&name).cloned().ok_or_else(missing)?;
+            let Object { meta, bytes, .. } =
+                world.bucket.objects.get(&name).cloned().ok_or_else(missing)?;
             let range = match &options.range {
                 Some(range) => range.as_range(meta.size).map_err(|_| generic("416"))?,
                 None => 0..meta.size,
@@ -122,9 +188,10 @@ impl ObjectStore for BucketClient {
     ) -> BoxStream<'static, Result<Path>> {
         let client = self.clone();
         let delete = move |path: Path| {
+            let deleter = client.0.id.clone();
             client.clone().call(format!("delete {path}"), move |world, _| {
-                if world.bucket.0.remove(path.as_ref()).is_some() {
-                    world.checker.check_delete(path.as_ref());
+                if world.bucket.objects.remove(path.as_ref()).is_some() {
+                    world.checker.check_delete(&world.bucket, path.as_ref(), &deleter);
                 }
                 Ok(path.clone())
             })

@@ -180,7 +180,11 @@ impl Coordination for EtcdClient {
     async fn write(&self, write: Write) -> Result<CasOutcome> {
         let verb = if write.op == WriteOp::Delete { "delete" } else { "write" };
         let what = format!("{verb} {}", write.key);
+        let process = self.0.clone();
         let apply = move |world: &mut World| {
+            if write.op != WriteOp::Delete && world.network.is_full(&process, Service::Etcd) {
+                return Err(CoordinationError::Full);
+            }
             let outcome = world.etcd.write(write.clone())?;
             if let CasOutcome::Done(_) = outcome {
                 world.checker.check_record(&world.etcd, &write.key);

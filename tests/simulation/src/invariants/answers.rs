@@ -1,12 +1,12 @@
 //! Compares an answer with the manifests that it names: I1, I2, I6, I7, I8, I13 and I15.
 
-use super::{Checker, Files, or_end};
+use super::{Checker, Files, chain::Link, or_end};
 use crate::trace;
 use ax_invariants::{Coverage, Model, Part, distinct_files};
 use ax_model::{ContentHash, Manifest, ShardId, Sharding, VersionToken};
 use ax_proto::search::{FileMatch, SearchResponse};
 use prost::Message;
-use std::path::Path;
+use std::{path::Path, time::Duration};
 
 /// A search for all files.
 pub struct Question<'a> {
@@ -14,6 +14,7 @@ pub struct Question<'a> {
     /// What the root served when it was asked.
     pub sharding: Sharding,
     pub token: Option<VersionToken>,
+    pub asked_at: Duration,
 }
 
 /// Checks the files of a manifest that a node searches.
@@ -48,6 +49,9 @@ impl Checker {
         for part in &coverage.shards {
             self.check_part(sharding, part, &coverage, &answer.files);
         }
+        if let Some(history) = self.history.as_mut().filter(|_| !summary.partial) {
+            summary.shards.iter().for_each(|part| history.check_current(part, question.asked_at));
+        }
         match summary.partial {
             true => self.answers.remove(root),
             false => self
@@ -74,13 +78,18 @@ impl Checker {
         found: &[FileMatch],
     ) {
         let found = files(found.iter().filter(|file| file.shard == part.shard));
-        let chain = self.chain(sharding.generation.0, part.shard);
-        let link = chain.and_then(|chain| chain.link(part.manifest_version));
-        or_end(coverage.check_origin(part, link.map(|link| &link.manifest)));
-        if !coverage.is_cut_short(part.shard) {
+        let check = |link: Option<&Link>| {
+            coverage.check_origin(part, link.map(|link| &link.manifest))?;
+            if coverage.is_cut_short(part.shard) {
+                return Ok(());
+            }
             let (empty, shard) = (Model::default(), ShardId(part.shard));
             let model = link.map_or(&empty, |link| &link.served.documents);
-            or_end(model.check(&part.to_string(), &found, |key| sharding.keeps(shard, key)));
+            model.check(&part.to_string(), &found, |key| sharding.keeps(shard, key))
+        };
+        let links = self.links(sharding.generation.0, part.shard, part.manifest_version);
+        if !links.iter().any(|link| check(Some(link)).is_ok()) {
+            or_end(check(links.last().copied()));
         }
     }
 }

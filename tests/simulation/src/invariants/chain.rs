@@ -24,7 +24,7 @@ pub struct Chain {
 pub struct Link {
     pub manifest: Manifest,
     pub served: Model,
-    rebuilt: Model,
+    pub rebuilt: Model,
     pub stored_at_ms: i64,
 }
 
@@ -109,7 +109,7 @@ impl Link {
     }
 
     /// What the next manifest serves, and what it has rebuilt so far.
-    fn models_of(&self, next: &Manifest, delivered: &Delivered) -> (Model, Model) {
+    pub fn models_of(&self, next: &Manifest, delivered: &Delivered) -> (Model, Model) {
         let before = &self.manifest;
         if next.rebuilt != before.rebuilt {
             trace::count("rebuilds");

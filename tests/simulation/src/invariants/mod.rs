@@ -14,6 +14,7 @@ macro_rules! require {
 mod answers;
 mod backups;
 mod chain;
+mod history;
 mod model;
 mod settled;
 
@@ -26,7 +27,8 @@ use ax_cluster::{Assignment, Published, Record};
 use ax_invariants::Violation;
 use ax_model::{Generation, Manifest, SegmentEntry, VersionToken};
 use bytes::Bytes;
-use chain::Chain;
+use chain::{Chain, Link};
+use history::History;
 use model::Model;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -48,6 +50,8 @@ pub struct Checker {
     pub lines: BTreeMap<String, String>,
     /// Of the last answer of any node.
     pub last_token: Option<VersionToken>,
+    /// Replaces `chains` in the damage scenario.
+    pub history: Option<History>,
     /// By the shard's folder.
     chains: BTreeMap<String, Chain>,
     /// The last answer of each root, if it was complete.
@@ -59,21 +63,32 @@ pub struct Checker {
 impl Checker {
     /// Checks an object before it is stored.
     pub fn check_put(&mut self, bucket: &Bucket, path: &str, bytes: &Bytes, writer: &Writer) {
-        if let Some((shard, _)) = path.split_once("/manifests/") {
+        if path.contains("/repairs/") {
+            crate::trace::count("copies offered for repairs");
+        } else if let Some((shard, _)) = path.split_once("/manifests/") {
             require!(!bucket.has(path), I4, "{path} is overwritten");
             let manifest = ax_store::manifest::decode(bytes).expect("writes are not damaged");
+            if let Some(history) = &mut self.history {
+                return history.append(bytes, manifest, bucket, writer);
+            }
             let inherited = self.inherited_model(&manifest);
             self.chains
                 .entry(shard.to_owned())
                 .or_default()
                 .append(manifest, inherited, bucket, writer);
-        } else if let Some((shard, version)) = path.split_once("/boundary/") {
+        } else if let Some((shard, version)) = path.split_once("/boundary/")
+            && self.history.is_none()
+        {
             let version = version.parse().expect("a boundary is a number");
             self.chains.entry(shard.to_owned()).or_default().move_boundary(version);
         }
     }
 
-    pub fn check_delete(&self, path: &str) {
+    pub fn check_delete(&self, bucket: &Bucket, path: &str, deleter: &str) {
+        if let Some(history) = self.history.as_ref().filter(|_| deleter.starts_with("coordinator"))
+        {
+            history.check_collected(bucket, path);
+        }
         for (_, chain) in self.chains.iter().filter(|(shard, _)| path.starts_with(*shard)) {
             chain.check_delete(path);
             self.check_not_backed_up(chain, path);
@@ -82,17 +97,21 @@ impl Checker {
     }
 
     /// Checks a key of coordination after it was written.
-    pub fn check_record(&self, etcd: &Etcd, key: &str) {
+    pub fn check_record(&mut self, etcd: &Etcd, key: &str) {
         if let Some(Assignment { term, .. }) = record(etcd, key) {
             let leading = etcd.get("election/coordinator").map(|leader| leader.created.0);
             or_end(ax_invariants::check_term(key, term, leading));
         }
-        if let Some(Published { generation, shard, version, epoch, .. }) = record(etcd, key)
+        if let Some(Published { generation, shard, version, epoch, position, .. }) =
+            record(etcd, key)
             && version > 0
         {
-            let link = self.chain(generation, shard).and_then(|chain| chain.link(version));
+            if let Some(history) = &mut self.history {
+                history.note_hint(shard, position);
+            }
+            let links = self.links(generation, shard, version);
             require!(
-                link.is_some_and(|link| link.manifest.epoch.0 == epoch),
+                links.iter().any(|link| link.manifest.epoch.0 == epoch),
                 I4,
                 "epoch {epoch} announces version {version} of shard {shard}, which it has not published"
             );
@@ -120,6 +139,21 @@ impl Checker {
         let source = links.find(|it| state(&it.manifest) == state(manifest))?;
         crate::trace::count("shards begun with segments");
         Some(source.served.clone())
+    }
+
+    /// The manifests that were stored under a version. Only damage makes that more than one.
+    fn links(&self, generation: u32, shard: u32, version: u64) -> Vec<&Link> {
+        match &self.history {
+            Some(history) => history.with_version(shard, version).collect(),
+            None => Vec::from_iter(self.chain(generation, shard).and_then(|it| it.link(version))),
+        }
+    }
+
+    fn head(&self, bucket: &Bucket, generation: u32, shard: u32) -> Option<&Link> {
+        match &self.history {
+            Some(history) => history.head(bucket, &folder(generation, shard)),
+            None => self.chain(generation, shard)?.head(),
+        }
     }
 
     fn chain(&self, generation: u32, shard: u32) -> Option<&Chain> {

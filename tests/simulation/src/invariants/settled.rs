@@ -1,6 +1,6 @@
 //! What has to hold some time after the faults: I5, I10, I14, and I1 from git to the answer.
 
-use super::{Chain, Files, chain::Link, record};
+use super::{Files, chain::Link, record, segment_path};
 use crate::world::World;
 use ax_cluster::{Assignment, Generations, Record, Role};
 use ax_invariants::{Violation, check_caught_up, check_owned, check_pushed, violation};
@@ -33,7 +33,7 @@ fn check_shard(world: &World, sharding: Sharding, shard: ShardId) -> Result<(), 
     let World { machines, etcd, stream, checker, .. } = world;
     let generation = sharding.generation;
     let name = format!("shard {shard} in generation {generation}");
-    let head = checker.chain(generation.0, shard.0).and_then(Chain::head);
+    let head = checker.head(&world.bucket, generation.0, shard.0);
     let Link { manifest: head, served, .. } =
         head.ok_or(violation!(I14, "{name} has no manifest"))?;
     let key = Assignment { shard: shard.0, ..Default::default() }.key();
@@ -49,7 +49,13 @@ fn check_shard(world: &World, sharding: Sharding, shard: ShardId) -> Result<(), 
     {
         return Err(violation!(I5, "{name} has skipped the record at {}", skipped.offset));
     }
-    if let Some(hash) = served.documents.stored_texts().find(|hash| !world.bucket.has_text(*hash)) {
+    let mut segments = head.segments.iter().map(|entry| segment_path(head, entry));
+    if let Some(path) = segments.find(|path| world.bucket.intact(path).is_none()) {
+        return Err(violation!(I15, "{path} is in use, and missing or corrupt"));
+    }
+    // A text that a fault has destroyed is stored again only when a rebuild needs it.
+    let mut texts = served.documents.stored_texts().filter(|_| checker.history.is_none());
+    if let Some(hash) = texts.find(|hash| !world.bucket.has_text(*hash)) {
         return Err(violation!(I10, "the large text {hash} of {name} is swept"));
     }
     Ok(())

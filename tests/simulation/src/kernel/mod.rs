@@ -7,9 +7,11 @@
 //! Rejected: tokio's paused clock with blocking work run inline. Downloads and emissions have threads that wait for
 //! tasks, which would deadlock; and a task cannot be killed without running its destructors.
 
+mod disks;
 mod scheduler;
 mod system;
 
+pub use disks::{set_full_disks, take_refused_writes};
 use rand::RngCore;
 use scheduler::Scheduler;
 pub use scheduler::ThreadId;

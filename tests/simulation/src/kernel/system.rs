@@ -199,7 +199,7 @@ pub fn keep_to_core(number: usize) {
     }
 }
 
-unsafe fn real_syscall(number: c_long, [a, b, c, d, e, f]: [usize; 6]) -> c_long {
+pub(super) unsafe fn real_syscall(number: c_long, [a, b, c, d, e, f]: [usize; 6]) -> c_long {
     type Syscall = unsafe extern "C" fn(c_long, ...) -> c_long;
     static SYSCALL: AtomicPtr<c_void> = AtomicPtr::new(std::ptr::null_mut());
     unsafe { original::<Syscall>(c"syscall", &SYSCALL)(number, a, b, c, d, e, f) }
@@ -216,7 +216,7 @@ unsafe fn original<F>(name: &CStr, cache: &AtomicPtr<c_void>) -> F {
     unsafe { std::mem::transmute_copy(&found) }
 }
 
-fn fail(errno: Errno) -> c_int {
+pub(super) fn fail(errno: Errno) -> c_int {
     errno.set();
     -1
 }

@@ -46,6 +46,8 @@ pub struct Fixture {
     pub slow_after: Duration,
     /// Shards that have changes to apply, and apply none for longer, are reported.
     pub stalled_after: Duration,
+    /// Time between two checks of the store. Zero turns them off.
+    pub check_store_every: Duration,
     /// Whether the shards of the indexers started make progress.
     pub health: Health,
     pub folder: tempfile::TempDir,
@@ -98,6 +100,7 @@ impl Fixture {
             head_start: Duration::ZERO,
             slow_after: Duration::from_secs(30),
             stalled_after: Duration::from_secs(60),
+            check_store_every: Duration::ZERO,
             folder,
             keep: Vec::new(),
         })
@@ -124,6 +127,7 @@ impl Fixture {
             head_start: self.head_start,
             slow_after: self.slow_after,
             stalled_after: self.stalled_after,
+            check_store_every: self.check_store_every,
             ..IndexerConfig::new(self.folder.path().join(id))
         };
         let stop = CancellationToken::new();

@@ -48,6 +48,9 @@ impl<'a> FetchGuard<'a> {
         if has_changed && !is_public || self.lost_anonymous_access() {
             self.connection.confirm(self.lost_anonymous_access())?;
         }
+        if !self.needs_credentials.load(Ordering::Relaxed) {
+            self.connection.note_anonymous_access();
+        }
         self.update_marker();
         Ok(())
     }

@@ -31,7 +31,7 @@ async fn start(host: &Double, kind: &str, sync_seconds: u32) -> (Standalone, Str
 }
 
 /// `begins` goes to the host and agrees there; `ends` comes back with the code. Returns the status of that.
-async fn link(host: &Double, begins: &Api, ends: &Api) -> u16 {
+pub(super) async fn link(host: &Double, begins: &Api, ends: &Api) -> u16 {
     let away = begins.request(Method::GET, "/auth/link/work").send().await.unwrap();
     let header = |name| away.headers()[name].to_str().unwrap();
     let asked: BTreeMap<_, _> =

@@ -1,9 +1,9 @@
-//! Repositories swap names, change their visibility and get pushes between listings. A reader of public code must never see
-//! content that the host has never shown to the public.
+//! Repositories swap names, change their visibility and get pushes between listings. No reader may ever see
+//! content that the host has never shown to that reader.
 
 use super::{
     ADMIN_TOKEN, WITHIN, declared, deliver,
-    double::{Double, Repo},
+    double::{Account, Double, Repo, TOKEN},
     says, serve, with_sign_in,
 };
 use anyhow::ensure;
@@ -14,6 +14,8 @@ use serde_json::json;
 use std::collections::BTreeSet;
 
 const NUM_REPOS: usize = 4;
+/// The repository that the member may read even while it is private.
+const MEMBERS_REPO: usize = 2;
 
 struct World {
     host: Double,
@@ -23,7 +25,10 @@ struct World {
     /// The files that were in a public repository at any time.
     published: BTreeSet<String>,
     admin: Api,
+    /// Reads public code only.
     reader: Api,
+    /// Also has an account at the host.
+    member: Api,
     ingest: String,
     _server: Standalone,
 }
@@ -42,16 +47,21 @@ impl World {
             repos.push(repo);
         }
         let rules = format!(
-            "sync_seconds = 3600\n[ingest]\npoll_remote_seconds = 1\n{}[grants.open]\neverybody = true\npublic = true",
-            with_sign_in("")
+            "sync_seconds = 3600\n[ingest]\npoll_remote_seconds = 1\n{}[grants.open]\neverybody = true\npublic = true\n\
+             [code_hosts.work]\nkind = 'github'\nurl = '{}'\nclient_id = 'ax'\nclient_secret = '{TOKEN}-of-the-app'",
+            with_sign_in(&format!("ca_file = '{}'", host.ca_file.display())),
+            host.url
         );
         let (server, ingest) = serve(&[&host], &declared(&host, &rules)).await;
         let admin = server.api().with_token(ADMIN_TOKEN).unwrap();
         let (reader, files) =
             (admin.as_person("ann", "").unwrap(), vec![BTreeSet::new(); NUM_REPOS]);
+        let member = admin.as_person("bob", "").unwrap();
+        host.state().account = Account { reads: [MEMBERS_REPO].into(), ..Account::default() };
+        super::accounts::link(&host, &member, &member).await;
         let published = BTreeSet::new();
         let mut world =
-            Self { host, repos, files, published, admin, reader, ingest, _server: server };
+            Self { host, repos, files, published, admin, reader, member, ingest, _server: server };
         for id in 0..NUM_REPOS {
             world.push(id).await;
         }
@@ -96,12 +106,12 @@ impl World {
         public.flat_map(|id| self.files[id].clone()).collect()
     }
 
-    /// The files that the reader finds. Panics if one of them was never public.
+    /// The files that the reader finds. Panics if the reader or the member finds one that was never theirs to read.
     async fn read(&self) -> anyhow::Result<BTreeSet<String>> {
-        let response = self.reader.search_all("content:pushed").await?;
-        let files = response["files"].as_array().unwrap().iter();
-        let found: BTreeSet<_> =
-            files.map(|file| file["path"].as_str().unwrap().to_owned()).collect();
+        let (found, allowed) =
+            (paths(&self.member).await?, &self.published | &self.files[MEMBERS_REPO]);
+        assert_eq!(&found - &allowed, BTreeSet::new(), "private files have leaked to the member");
+        let found = paths(&self.reader).await?;
         assert_eq!(&found - &self.published, BTreeSet::new(), "private files have leaked");
         Ok(found)
     }
@@ -134,10 +144,56 @@ impl World {
         let is_exact = async || {
             let found = self.read().await?;
             ensure!(found == self.public_files(), "{:?} differ", &found ^ &self.public_files());
+            let (found, allowed) = (paths(&self.member).await?, &found | &self.files[MEMBERS_REPO]);
+            ensure!(found == allowed, "{:?} differ for the member", &found ^ &allowed);
             Ok(())
         };
         eventually(WITHIN, "the reader finds all public files", is_exact).await.unwrap();
     }
+}
+
+async fn paths(caller: &Api) -> anyhow::Result<BTreeSet<String>> {
+    let response = caller.search_all("content:pushed").await?;
+    let files = response["files"].as_array().unwrap().iter();
+    Ok(files.map(|file| file["path"].as_str().unwrap().to_owned()).collect())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn private_repository_that_takes_over_a_private_name_is_not_shown_to_its_readers() {
+    let world = World::start().await;
+    world.swap_names(MEMBERS_REPO, 3);
+    let is_relisted = async || {
+        world.read().await?;
+        let found = world.member.search_all("content:pushed file:r2_0").await?;
+        ensure!(found["files"][0]["repo"] == world.host.name("acme/r3"), "{found}");
+        Ok(())
+    };
+    eventually(WITHIN, "the member's repository has its new name", is_relisted).await.unwrap();
+    world.converge().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn repository_that_git_no_longer_serves_openly_is_private_whatever_the_api_says() {
+    let mut world = World::start().await;
+    world.host.state().allows_anonymous_git = false;
+    world.push(0).await;
+    assert!(world.published.remove("r0_1"), "the public cannot fetch this file");
+    let is_indexed_privately = async || {
+        ensure!(world.read().await?.is_empty() && paths(&world.admin).await?.contains("r0_1"));
+        Ok(())
+    };
+    eventually(WITHIN, "only the admin finds the push", is_indexed_privately).await.unwrap();
+    says(&world.admin, "sync acme", "").await;
+    world.let_ingest_poll().await;
+
+    world.published.insert("r0_1".to_owned());
+    world.host.state().allows_anonymous_git = true;
+    let is_public_again = async || {
+        says(&world.admin, "sync acme", "").await;
+        ensure!(world.read().await? == world.public_files());
+        Ok(())
+    };
+    eventually(WITHIN, "the repositories are public again", is_public_again).await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

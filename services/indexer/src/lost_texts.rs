@@ -1,0 +1,108 @@
+//! Asks ingest to emit a repository again when the object store has lost one of its large texts.
+//!
+//! The batch is not published until ingest has finished, so that no response silently lacks the file. Ingest stores only
+//! the files that the repository has now. A text that is still missing afterwards belongs to an old version, and its
+//! change is quarantined.
+
+use crate::{IndexerError, worker::Worker};
+use ax_cluster::Overtaken;
+use ax_model::Offset;
+use parking_lot::Mutex;
+use std::{
+    collections::{BTreeMap, HashMap},
+    time::Duration,
+};
+use tokio::time::{Instant, sleep};
+
+/// How long the shard waits for one repository, which may no longer be readable.
+const TIMEOUT: Duration = Duration::from_secs(120);
+const POLL_EVERY: Duration = Duration::from_secs(1);
+
+/// The last request for each repository.
+#[derive(Default)]
+pub(crate) struct LostTexts(Mutex<HashMap<String, Request>>);
+
+#[derive(Clone)]
+struct Request {
+    at: Instant,
+    /// The stream and its end at that time. The request covers the changes before this position.
+    log_id: String,
+    end: Offset,
+    stage: Stage,
+}
+
+#[derive(Clone, Copy)]
+enum Stage {
+    /// Coordination does not have the request yet.
+    Unsent,
+    Sent,
+    Finished,
+}
+
+impl Worker {
+    /// Succeeds if ingest had its chance to store these texts again before the batch was built. Otherwise it waits for
+    /// ingest and then fails, so that the worker builds the batch again.
+    pub(crate) async fn wait_for_lost_texts(
+        &self,
+        lost: &BTreeMap<String, Offset>,
+    ) -> Result<(), IndexerError> {
+        if self.config.check_store_every.is_zero() || ax_planted::bug("texts-stay-lost") {
+            return Ok(());
+        }
+        let names = self.unfinished_requests(lost).await?;
+        if names.is_empty() {
+            return Ok(());
+        }
+        let error = IndexerError::TextsLost(names.join(", "));
+        self.amend_hint(|hint| hint.failure = format!("{}: {error}", error.code())).await;
+        while !self.unfinished_requests(lost).await?.is_empty() {
+            sleep(POLL_EVERY).await;
+        }
+        Err(error)
+    }
+
+    async fn unfinished_requests<'a>(
+        &self,
+        lost: &'a BTreeMap<String, Offset>,
+    ) -> Result<Vec<&'a str>, IndexerError> {
+        let mut names = Vec::new();
+        for (name, offset) in lost {
+            if !self.advance_request(name, *offset).await? {
+                names.push(name.as_str());
+            }
+        }
+        Ok(names)
+    }
+
+    /// Takes the request for a repository one stage further. Returns whether it had finished before this call.
+    async fn advance_request(&self, name: &str, offset: Offset) -> Result<bool, IndexerError> {
+        let log_id = self.deps.log.log_id().await?;
+        let last = self.lost_texts.0.lock().get(name).cloned();
+        let mut request = match last.filter(|last| last.log_id == log_id && offset < last.end) {
+            Some(last) => last,
+            None => {
+                tracing::warn!(shard = %self.shard, repo = name, "asking ingest for lost texts");
+                let end = self.deps.log.bounds(self.partition()).await?.end;
+                Request { at: Instant::now(), log_id, end, stage: Stage::Unsent }
+            }
+        };
+        request.stage = match request.stage {
+            Stage::Finished => return Ok(true),
+            _ if request.at.elapsed() > TIMEOUT => Stage::Finished,
+            Stage::Unsent if self.replicator().note_overtaken(name, 0).await? => Stage::Sent,
+            Stage::Sent if !self.is_emitting(name).await? => Stage::Finished,
+            stage => stage,
+        };
+        self.lost_texts.0.lock().insert(name.to_owned(), request);
+        Ok(false)
+    }
+
+    /// Ingest marks the checkpoint before it deletes the note, and clears the mark when the emission is complete.
+    async fn is_emitting(&self, name: &str) -> Result<bool, IndexerError> {
+        if self.deps.cluster.get::<Overtaken>(name).await?.is_some() {
+            return Ok(true);
+        }
+        let checkpoint = self.replicator().load_checkpoint(name).await?;
+        Ok(checkpoint.is_some_and(|it| it.lost && it.removed_at_ms == 0))
+    }
+}
