@@ -6,6 +6,7 @@ const FILES: &[&str] = &[
     "ax/access/v1/access.proto",
     "ax/changes/v1/changes.proto",
     "ax/cluster/v1/purge.proto",
+    "ax/cluster/v1/replication.proto",
     "ax/cluster/v1/snapshot.proto",
     "ax/connections/v1/connections.proto",
     "ax/jobs/v1/jobs.proto",

@@ -1,9 +1,9 @@
 //! The key of each kind of record in the coordination store.
 
 use ax_proto::cluster::{
-    Assignment, Deletion, DrainRequest, Generations, IngestCheckpoint, IngestProgress,
-    IngestRequest, KeptState, Member, Overtaken, Published, PurgeOrder, PurgeReceipt,
-    RebuildRequest, Registration, Role, Shape,
+    Assignment, CheckpointMark, Deletion, DrainRequest, Generations, IngestCheckpoint,
+    IngestProgress, IngestRequest, KeptState, Member, Overtaken, Published, PurgeOrder,
+    PurgeReceipt, RebuildRequest, Registration, Role, Shape,
 };
 use ax_proto::{jobs::Job, plugins::PluginReport};
 
@@ -87,6 +87,13 @@ impl Record for Published {
     const IS_OF_GENERATION: bool = true;
     fn id(&self) -> String {
         shard_key(self.shard)
+    }
+}
+
+impl Record for CheckpointMark {
+    const PREFIX: &'static str = "checkpoint-marks/";
+    fn id(&self) -> String {
+        format!("{}/{}", self.kind, self.name)
     }
 }
 
@@ -193,6 +200,7 @@ mod tests {
             KeptState::PREFIX,
             Overtaken::PREFIX,
             Deletion::PREFIX,
+            CheckpointMark::PREFIX,
             Generations::PREFIX,
             Job::PREFIX,
             DrainRequest::PREFIX,

@@ -272,6 +272,7 @@ impl Worker {
             return Err(LogError::Recreated { expected: log_id, found, position }.into());
         }
         let (from, target) = (bounds.start, bounds.end);
+        let reason = self.damaged.add_to_reason(&link.manifest, reason);
         tracing::warn!(
             shard = %self.shard, %number, %from, %target, reason,
             "rebuilding; what is served stands still until that is done"

@@ -4,7 +4,7 @@
 //! and no snapshot is taken meanwhile.
 
 use crate::{IndexerError, store_check::lasting_segments, worker::Worker};
-use ax_model::{Manifest, SegmentEntry, SegmentId};
+use ax_model::{Code, Manifest, SegmentEntry, SegmentId};
 use ax_store::{LocalSegmentSources, ShardStore, has_bytes_of, local_folder};
 use ax_telemetry::blocking;
 use parking_lot::Mutex;
@@ -28,6 +28,20 @@ impl DamagedSegments {
     /// Takes over the previous owner's findings, so that the next check downloads these segments first.
     pub fn inherit(&self, names: Vec<String>) {
         *self.0.lock() = names.into_iter().map(SegmentId).collect();
+    }
+
+    /// Returns the reason of a rebuild that begins after `manifest`. It starts with AX-S002 if a served segment is
+    /// damaged, whoever requested the rebuild, because no snapshot may be taken until it ends.
+    pub fn add_to_reason(&self, manifest: &Manifest, reason: String) -> String {
+        let code = Code::SegmentCorrupt.as_str();
+        let is_damaged = manifest.segments.iter().any(|entry| self.contains(&entry.id))
+            || manifest.rebuild.as_ref().is_some_and(|rebuild| rebuild.reason.starts_with(code));
+        match is_damaged && !reason.starts_with(code) {
+            true => {
+                format!("{code}: a segment is missing or damaged in the object store; {reason}")
+            }
+            false => reason,
+        }
     }
 
     /// The names of those that a manifest will keep.

@@ -251,6 +251,14 @@ impl Records for ClusterRecords {
     }
 
     async fn load(&self, name: &RepoName) -> Result<Option<StoredCheckpoint>, IngestError> {
+        let found = self.replicator.load_checkpoint_to_emit(name.as_str()).await?;
+        Ok(found.map(|value| StoredCheckpoint { revision: value.number, value }))
+    }
+
+    async fn load_as_saved(
+        &self,
+        name: &RepoName,
+    ) -> Result<Option<StoredCheckpoint>, IngestError> {
         let found = self.replicator.load_checkpoint(name.as_str()).await?;
         Ok(found.map(|value| StoredCheckpoint { revision: value.number, value }))
     }

@@ -122,6 +122,14 @@ pub trait Records: Send + Sync + 'static {
         None
     }
 
+    /// Like [`Self::load`], but `lost` is set only if the checkpoint was saved with it.
+    async fn load_as_saved(
+        &self,
+        name: &RepoName,
+    ) -> Result<Option<StoredCheckpoint>, IngestError> {
+        self.load(name).await
+    }
+
     /// The filters that the checkpoints of all repositories show.
     async fn used_filters(&self) -> Result<crate::UsedFilters, IngestError> {
         Ok(Default::default())

@@ -42,10 +42,7 @@ impl Damage {
         let shard = format!("g1/s{:05}/", random::index(world.stream.partitions() as usize));
         let (until, bucket) = (kernel::now() + time, &mut world.bucket);
         let manifests = bucket.names(&format!("{shard}manifests/"));
-        let was_etcd_full = world.network.full.iter().any(|(service, _)| *service == Service::Etcd);
         match self {
-            // A full etcd misses checkpoints, so this rollback could destroy their only copy.
-            Self::BucketRolledBack if was_etcd_full => bucket.roll_back(&shard),
             Self::BucketRolledBack => bucket.roll_back(""),
             Self::ShardRolledBack => bucket.roll_back(&shard),
             Self::ShardDeleted => bucket.names(&shard).iter().for_each(|it| bucket.lose(it)),

@@ -9,7 +9,7 @@
 //! So each writer checks that its own version is the newest.
 //!
 //! While coordination is full, the copy stays behind. So each process reads the chain's end in the object store, until it
-//! has seen that the copy is that end.
+//! has seen that the copy is that end. `gaps.rs` covers a rollback of the object store in that time.
 
 use super::{Replicated, ReplicationError, Replicator};
 use crate::PutOutcome;
@@ -22,6 +22,15 @@ use std::collections::BTreeMap;
 
 /// Checkpoints read from the object store at the same time.
 const CONCURRENCY: usize = 32;
+
+/// The outcome of copying a checkpoint to coordination.
+enum Copied {
+    Yes,
+    /// Coordination has no room.
+    Full,
+    /// Coordination has another checkpoint, which stays.
+    Outdated,
+}
 
 impl Replicator {
     /// The checkpoint of a repository, with its number. When coordination has none, it is read from the object store,
@@ -83,6 +92,11 @@ impl Replicator {
         let later: Vec<_> =
             stream::iter(later).map(read).buffer_unordered(CONCURRENCY).try_collect().await?;
         let later = later.into_iter().filter_map(|newest| newest?.1);
+        let later: Vec<_> = later.collect();
+        // Their copies are behind, for example because coordination was restored from a backup.
+        for checkpoint in &later {
+            self.copied.lock().remove(&checkpoint.name);
+        }
         Ok(copies.into_values().chain(later).collect())
     }
 
@@ -139,11 +153,12 @@ impl Replicator {
         };
         let number = previous + 1;
         let checkpoint = IngestCheckpoint { number, write: rand::random(), ..checkpoint };
-        if self.write_version(&checkpoint).await?
-            && self.is_newest(&checkpoint).await?
-            && self.copy_checkpoint(&checkpoint, 1).await?
-        {
-            return Ok(Some(checkpoint.number));
+        if self.write_version(&checkpoint).await? && self.is_newest(&checkpoint).await? {
+            match self.copy_checkpoint(&checkpoint, 1).await? {
+                Copied::Yes => return self.close_gap(&checkpoint).await.map(|()| Some(number)),
+                Copied::Full => return self.open_gap(&checkpoint).await.map(|()| Some(number)),
+                Copied::Outdated => {}
+            }
         }
         self.copy_newest(&checkpoint.name).await?;
         Ok(None)
@@ -164,6 +179,7 @@ impl Replicator {
             self.copy_newest(name).await?;
             return Ok(false);
         }
+        self.forget_gaps(name).await?;
         loop {
             let copy = self.cluster.get::<IngestCheckpoint>(name).await?;
             let Some(copy) = copy.filter(|copy| copy.value.number < number) else {
@@ -193,19 +209,19 @@ impl Replicator {
         Ok(newest == Some(checkpoint.number))
     }
 
-    /// Copies a checkpoint to coordination, unless that is full. False when coordination has a later one, or one with a
-    /// number below `least`: a process of a release without numbers wrote that.
+    /// Copies a checkpoint to coordination. A copy with a number below `least` stays: a process of a release without
+    /// numbers wrote that.
     async fn copy_checkpoint(
         &self,
         checkpoint: &IngestCheckpoint,
         least: u64,
-    ) -> Result<bool, ReplicationError> {
+    ) -> Result<Copied, ReplicationError> {
         match self.try_copy(checkpoint, least).await {
             Err(ReplicationError::Cluster(error)) if error.code() == Code::CoordinationFull => {
                 self.copied.lock().remove(&checkpoint.name);
-                Ok(true)
+                Ok(Copied::Full)
             }
-            copied => copied,
+            copied => Ok(if copied? { Copied::Yes } else { Copied::Outdated }),
         }
     }
 

@@ -36,6 +36,7 @@
 //! object store confirms it. The leader may be killed at any moment: the next one compares again, and does the rest.
 
 mod checkpoints;
+mod gaps;
 mod generations;
 mod overtaken;
 mod reconcile;
@@ -58,6 +59,7 @@ pub struct Replicator {
     store: Store,
     /// Repositories whose newest checkpoint is known to be in coordination.
     copied: Arc<Mutex<BTreeSet<String>>>,
+    gaps: Arc<gaps::Gaps>,
 }
 
 /// A record that the object store has a copy of.
@@ -222,7 +224,7 @@ pub fn decide(current: Option<u64>, backup: Option<RecordVersion>, is_older: boo
 impl Replicator {
     /// A replicator between a cluster's coordination and its object store.
     pub fn new(cluster: Cluster, store: Store) -> Self {
-        Self { cluster, store, copied: Arc::default() }
+        Self { cluster, store, copied: Arc::default(), gaps: Arc::default() }
     }
 
     /// The records in coordination.

@@ -2,7 +2,7 @@
 
 use crate::support::{DEADLINE, Fixture, put, put_content, set};
 use anyhow::{Context, Result, ensure};
-use ax_cluster::{Overtaken, replication::Replicator};
+use ax_cluster::{Overtaken, Published, replication::Replicator};
 use ax_harness::eventually;
 use ax_model::{Content, ContentHash, Offset, StoredBlob};
 use bytes::Bytes;
@@ -61,6 +61,25 @@ async fn a_wrong_copy_is_not_used() -> Result<()> {
     let _running = fixture.start("b");
     assert_eq!(fixture.paths_rebuilt(1, at).await?, set(&["x"]));
     assert!(!object.exists());
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_requested_rebuild_names_the_damage_that_is_known() -> Result<()> {
+    let (fixture, at) = stopped_shard().await?;
+    let entry = fixture.shard().head().await?.context("a head")?.manifest.segments[0].clone();
+    let object = stored(&fixture, &format!("segments/{}.seg", entry.id));
+    fs::write(&object, vec![0; fs::read(&object)?.len()])?;
+    let _running = fixture.start("b");
+    let is_known = |hint: &Published| !hint.damaged_segments.is_empty() || hint.rebuilt > 0;
+    fixture.until_hint("the damage", is_known).await?;
+    fixture.request_rebuild(1).await?;
+
+    fixture.paths_rebuilt(1, at).await?;
+    let history = fixture.shard().history().await?;
+    let rebuild = history.iter().find_map(|link| link.manifest.rebuild.as_ref());
+    let reason = &rebuild.context("a rebuild")?.reason;
+    assert!(reason.starts_with("AX-S002"), "snapshots are refused by this prefix: {reason}");
     Ok(())
 }
 

@@ -82,7 +82,7 @@ async fn find_lost(deps: &Deps, checks: &mut Checks) -> Result<Vec<String>, Inge
     let names: Vec<String> = checks.unchecked.iter().cloned().collect();
     let load = |name: String| async move {
         let found = match RepoName::new(name.as_str()) {
-            Ok(of) => deps.records.load(&of).await,
+            Ok(of) => deps.records.load_as_saved(&of).await,
             Err(_) => Ok(None), // no step is possible with such a name
         };
         (name, found)

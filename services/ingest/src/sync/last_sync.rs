@@ -56,7 +56,7 @@ impl LastSync {
         let Some(revision) = self.revision else { return Ok(false) };
         let found = deps.records.load(name).await?.filter(|found| found.revision == revision);
         let Some(found) = found else { return Ok(false) };
-        Ok(found.value.log_id == deps.log.log_id().await?)
+        Ok(!found.value.lost && found.value.log_id == deps.log.log_id().await?)
     }
 }
 

@@ -6,7 +6,10 @@ use ax_coordination::{
 };
 use std::{
     collections::BTreeMap,
-    sync::{Mutex, PoisonError},
+    sync::{
+        Mutex, PoisonError,
+        atomic::{AtomicBool, Ordering},
+    },
     time::Duration,
 };
 
@@ -23,6 +26,8 @@ pub struct Memory {
     state: Mutex<Backup>,
     /// What the next listing shows.
     listed: Mutex<Option<Backup>>,
+    /// It refuses every write except deletions.
+    pub is_full: AtomicBool,
 }
 
 impl Memory {
@@ -58,6 +63,9 @@ impl Coordination for Memory {
     }
 
     async fn write(&self, write: Write) -> Result<CasOutcome, CoordinationError> {
+        if write.op != WriteOp::Delete && self.is_full.load(Ordering::Relaxed) {
+            return Err(CoordinationError::Full);
+        }
         let mut state = self.state();
         let there = state.entries.get(&write.key).cloned();
         let modified = there.as_ref().map(|entry| entry.modified);

@@ -318,6 +318,33 @@ async fn all_checkpoints_are_the_newest_wherever_they_stand() {
     assert_eq!(all().await, wanted[..2]);
 }
 
+#[tokio::test]
+async fn a_checkpoint_that_a_full_coordination_store_missed_is_trusted_only_by_its_writer() {
+    let Fixture { memory, replicator: writer } = Fixture::new();
+    let set_full = |is_full| memory.is_full.store(is_full, std::sync::atomic::Ordering::Relaxed);
+    let load = async |by: &Replicator| by.load_checkpoint_to_emit("a").await.unwrap();
+    let restarted = || Replicator::new(writer.cluster.clone(), writer.store.clone());
+    set_full(true);
+    assert!(writer.load_checkpoint_to_emit("a").await.is_err(), "a new repository waits");
+    set_full(false);
+    assert_eq!(load(&writer).await, None);
+    writer.save_checkpoint(checkpoint("a", "1", 1), None).await.unwrap().unwrap();
+    set_full(true);
+    assert!(!load(&restarted()).await.unwrap().lost, "nothing was emitted yet");
+    writer.save_checkpoint(checkpoint("a", "2", 2), Some(1)).await.unwrap().unwrap();
+    assert!(!load(&writer).await.unwrap().lost);
+    assert!(load(&restarted()).await.unwrap().lost);
+
+    // The bucket loses everything, and coordination has only the first checkpoint.
+    set_full(false);
+    let empty = Store::over(Arc::new(InMemory::new()), RetryPolicy::without_waits(4));
+    let after = Replicator::new(writer.cluster.clone(), empty.clone());
+    let old = load(&after).await.unwrap();
+    assert_eq!((old.number, old.lost), (1, true));
+    after.save_checkpoint(checkpoint("a", "3", 3), Some(1)).await.unwrap().unwrap();
+    assert!(!load(&Replicator::new(writer.cluster.clone(), empty)).await.unwrap().lost);
+}
+
 /// What broke: an indexer kept it in memory while coordination refused it, and ended.
 #[tokio::test]
 async fn a_note_that_coordination_refused_comes_later_and_once() {
