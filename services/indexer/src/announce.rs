@@ -77,14 +77,15 @@ impl Worker {
         report::publish_hint(&self.hints, hint, None);
     }
 
-    /// This worker's last hint, or the previous owner's until it has written one.
+    /// This worker's last hint, or the previous owner's until it has announced a version.
     async fn latest_hint(&self) -> Published {
+        let own = || self.last_hint.lock().clone().filter(|hint| hint.version > 0);
         let mut stored = None;
-        if self.last_hint.lock().is_none() {
+        if own().is_none() {
             let read = self.deps.cluster.get::<Published>(&shard_key(self.shard.0)).await;
             stored = read.ok().flatten().map(|stored| stored.value);
         }
-        self.last_hint.lock().clone().or(stored).unwrap_or_else(|| Published {
+        own().or(stored).unwrap_or_else(|| Published {
             shard: self.shard.0,
             generation: self.sharding.generation.0,
             epoch: self.epoch.0,

@@ -106,12 +106,13 @@ impl Worker {
     async fn check_chain(&self, store: &ShardStore) -> Result<HeadState, IndexerError> {
         // A hint is written after its manifest, so the head that is read after the hint cannot be older.
         let hint = self.stored_hint().await.filter(|hint| hint.epoch <= self.epoch.0);
-        let hinted = hint.as_ref().map_or(0, |hint| hint.version);
-        if let Some(hint) = hint.filter(|hint| hint.epoch < self.epoch.0) {
-            self.damaged.inherit(hint.damaged_segments);
+        if let Some(hint) = hint.as_ref().filter(|hint| hint.epoch < self.epoch.0) {
+            self.damaged.inherit(hint.damaged_segments.clone());
         }
         let head = match store.check_head().await? {
-            HeadState::Intact(head) if hinted > head.as_ref().map_or(0, |it| it.version().0) => {
+            HeadState::Intact(head)
+                if hint.is_some_and(|hint| is_behind(head.as_deref(), &hint)) =>
+            {
                 head
             }
             HeadState::RolledBack(head) => head,
@@ -228,6 +229,15 @@ impl Worker {
         }
         Ok(())
     }
+}
+
+/// Whether the store's newest manifest lacks something that was announced. Its version can be greater all the same, if
+/// the backup is from before an earlier repair.
+fn is_behind(head: Option<&Link>, hint: &Published) -> bool {
+    let Some(Link { manifest, .. }) = head else { return hint.version > 0 };
+    let is_comparable =
+        manifest.rebuilt.0 <= hint.rebuilt && manifest.resumptions <= hint.resumptions;
+    manifest.version.0 < hint.version || is_comparable && manifest.position().0 < hint.position
 }
 
 fn count_damage(code: Code) {

@@ -157,10 +157,7 @@ impl Shared {
             tasks.spawn(membership::follow(members, generation, peers.clone(), remote));
             placed
         });
-        tasks.spawn(async move {
-            membership::wait_until_known(placed).await;
-            refresher.run().await;
-        });
+        tasks.spawn(refresher.run(membership::wait_until_known(placed)));
         tasks
     }
 }

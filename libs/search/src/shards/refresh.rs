@@ -82,9 +82,21 @@ impl ShardRefresher {
         Self { shards, peers, cluster, rules, room: Semaphore::new(REFRESHES) }
     }
 
-    /// Works until dropped.
-    pub async fn run(self) {
+    /// Works until dropped. It opens no shard before `placement_known` has completed.
+    pub async fn run(self, placement_known: impl Future<Output = ()>) {
         let mut published = self.cluster.as_ref().map(|cluster| cluster.published.clone());
+        // A query can open a shard meanwhile, and needs the hints to detect a rollback.
+        let note_hints = async {
+            loop {
+                self.send_hints(published.as_ref(), &Hints::new());
+                changed(&mut published).await;
+            }
+        };
+        tokio::select! {
+            biased;
+            () = placement_known => {}
+            () = note_hints => {}
+        }
         self.shards.expect_refreshes(&self.rules);
         metrics::gauge!("ax_query_shards_without_store").increment(0);
         let refresher = Arc::new(self);

@@ -94,12 +94,17 @@ fn join(warnings: [String; 2]) -> String {
 async fn write(cluster: &Cluster, hint: &Published) -> Result<(), ClusterError> {
     loop {
         let stored = cluster.get::<Published>(&shard_key(hint.shard)).await?;
-        let expect = match stored {
+        let (expect, hint) = match stored {
             Some(stored) if stored.value.epoch > hint.epoch => return Ok(()),
-            Some(stored) => Expect::At(stored.revision),
-            None => Expect::Absent,
+            // The worker knows no version yet. The stored one must stay, because it is the evidence of a rollback.
+            Some(stored) if hint.version == 0 && stored.value.version > 0 => {
+                let Published { failure, indexer, at_ms, .. } = hint.clone();
+                (Expect::At(stored.revision), Published { failure, indexer, at_ms, ..stored.value })
+            }
+            Some(stored) => (Expect::At(stored.revision), hint.clone()),
+            None => (Expect::Absent, hint.clone()),
         };
-        if let PutOutcome::Done(_) = cluster.put(hint, expect, None).await? {
+        if let PutOutcome::Done(_) = cluster.put(&hint, expect, None).await? {
             return Ok(());
         }
     }
