@@ -55,7 +55,7 @@ impl Worker {
         self.report_failure(store, error).await;
     }
 
-    /// Publishes why the shard stands still, for `ax status`, together with the newest link. The last hint stays if the
+    /// Publishes why the shard is stalled, for `ax status`, together with the newest link. The last hint stays if the
     /// store does not answer, or if it has a later version, which is the evidence of a rollback.
     async fn report_failure(&self, store: &ShardStore, error: &IndexerError) {
         let failure = format!("{}: {error}", error.code());
