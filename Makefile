@@ -8,25 +8,25 @@ TARGET := $(or $(CARGO_TARGET_DIR),target)
 AX := $(TARGET)/release/ax
 DIST := $(TARGET)/dist/ax
 CLUSTER := AX_BIN=$(abspath $(AX)) tests/cluster/cluster.sh
-# Something real that every machine with this project has: the sources it is built from, and itself.
+# Default repositories, available on every development machine: the sources of the dependencies, and this project.
 REPOS ?= $(wildcard $(HOME)/.cargo/registry/src) $(CURDIR)
 DATA ?= .ax-data
 LISTEN ?= 127.0.0.1:7080
-# What `make loadtest` asks, and how.
+# Target server and scenario for `make loadtest`.
 SERVER ?= http://127.0.0.1:7080
 SCENARIO ?= smoke
-# The most that the image may have, packed.
+# Maximum compressed size of the image.
 MAX_MB ?= 60
 # jemalloc refuses to start if the kernel's pages are larger than those it was built for. Arm kernels use up to 64 KiB.
 DIST_ENV := $(if $(filter aarch64,$(shell uname -m)),JEMALLOC_SYS_WITH_LG_PAGE=16)
-# How long `make fuzz` takes for each target.
+# How long `make fuzz` runs each target.
 SECONDS ?= 60
-# How many seeds `make simulate` runs. Its program is built together with its test, so that it shares their dependencies.
+# Number of seeds for `make simulate`. The binary is built together with its test, so that they share dependencies.
 SEEDS ?= 100
 SIMULATE := cargo build --workspace --test simulation && $(TARGET)/debug/simulate
 # DAMAGE=1 selects the scenario in which the bucket loses data and disks fill up.
 SCENARIO_FLAG := $(if $(DAMAGE),--damage)
-# RELEASE=1 optimises it, shares the dependencies of `make dist`, and keeps the switches of planted bugs.
+# RELEASE=1 optimises the simulator, shares dependencies with `make dist`, and keeps the planted bugs available.
 ifdef RELEASE
 SIMULATE := cargo build --profile dist -p ax -p ax-simulation --bin simulate \
   --config profile.dist.package.ax-planted.debug-assertions=true && $(TARGET)/dist/simulate
@@ -40,7 +40,7 @@ help: ## List the available targets
 	@echo
 	@echo '  make run REPOS="~/src/linux https://github.com/BurntSushi/ripgrep"   picks the repositories'
 
-install: ## Install what building and testing need and this machine lacks
+install: ## Install any missing build and test dependencies
 	@tests/servers/install.sh all
 
 build: ## Build ax for everyday use: target/release/ax
@@ -60,41 +60,41 @@ dist: ## Build ax for distribution and benchmarks, fully optimised: target/dist/
 build-budget: ## Measure a first `make run` and a rebuild of the last commit against the build budget
 	@tools/build_budget.py
 
-run: build ## Search real repositories on this machine: REPOS="PATH|URL ..."
+run: build ## Index and serve real repositories locally: REPOS="PATH|URL ..."
 	@$(AX) serve --listen $(LISTEN) --data $(DATA) $(foreach repo,$(REPOS),--repo $(repo))
 
 test: install ## Run every test, against real Kafka, etcd and S3 servers that the tests start and stop
 	tests/run.sh
 
-check: precheck ## Check format, lints, unit tests and house rules
+check: precheck ## Check formatting, lints, unit tests and repository conventions
 	tools/cargo.sh clippy --workspace --all-targets -- -D warnings
 	cargo test --workspace --lib --bins --test tidy
 
-release-check: install $(if $(AX_BIN),,dist) ## Run the slow checks; CHECKS="fuzz image ..." selects some, AX_BIN names a binary
+release-check: install $(if $(AX_BIN),,dist) ## Run the slow checks; CHECKS="fuzz image ..." selects a subset, AX_BIN sets the binary
 	@$(if $(AX_BIN),AX_BIN=$(AX_BIN),AX_BIN=$(DIST) MAX_MB=$(MAX_MB)) tests/release_check.sh $(CHECKS)
 
-fuzz: ## Fuzz what reads bytes from outside, SECONDS=60 for each target, two at a time
+fuzz: ## Fuzz the parsers of external input, two targets at a time: SECONDS=60 per target
 	@tests/servers/install.sh build
 	tests/fuzz/fuzz.sh $(SECONDS)
 
-simulate: ## Run a cluster under faults on simulated time: SEEDS=100, or SEED=7 [BUG=NAME] for one with its trace
+simulate: ## Simulate a cluster with injected faults: SEEDS=100, or SEED=7 [BUG=NAME] to trace one seed
 	@tests/servers/install.sh build
 	@$(SIMULATE) $(SCENARIO_FLAG) $(if $(SEED),trace $(SEED) $(BUG),seeds $(SEEDS))
 
-planted: ## Plant each bug, or BUG=NAME, and print the first seed of the simulation that finds it
+planted: ## Plant each bug, or BUG=NAME, and print the first simulation seed that finds it
 	@tests/servers/install.sh build
 	@$(SIMULATE) $(SCENARIO_FLAG) planted $(BUG)
 
-faults: $(if $(AX_BIN),,build) ## Cause faults among real processes and check each answer, as root: FAULTS=100 SEED=1
+faults: $(if $(AX_BIN),,build) ## Inject faults into real processes and check every response (needs root): FAULTS=100 SEED=1
 	@AX_BIN=$(or $(AX_BIN),$(AX)) tests/cluster/faults.sh "$(FAULTS)" "$(SEED)"
 
-lint: precheck deny ## Check format, lints, documentation, licences, alerts and dashboards
+lint: precheck deny ## Check formatting, lints, documentation, licences, alerts and dashboards
 	tools/cargo.sh clippy --workspace --all-targets -- -D warnings
 	RUSTDOCFLAGS='-D warnings' cargo doc --workspace --no-deps
 	tests/watch/check.sh
 	python3 tests/kubernetes/settings.py docs/configuration.md helm/automatosx/values.schema.json
 
-precheck: ## Check what needs no compiler: format, lock files, and the lints and types of scripts
+precheck: ## Run the checks that need no compilation: formatting, lock files, and script lints and types
 	@tests/servers/install.sh build
 	cargo fmt --all --check
 	cargo tree --locked --depth 0 >/dev/null
@@ -107,7 +107,7 @@ deny: ## Check licences, bans and sources of all dependencies
 advisories: ## Check all dependencies for known vulnerabilities; downloads the RustSec database
 	tests/servers/deny.sh advisories
 
-guides: $(if $(AX_BIN),,build) ## Run the commands of the plugin guides
+guides: $(if $(AX_BIN),,build) ## Run the commands in the plugin guides
 	@AX_BIN=$(or $(AX_BIN),$(AX)) tests/release_check.sh guides
 
 test-plugins: build ## Build each template in each language, and upgrade five of them in a cluster under load
@@ -120,62 +120,62 @@ deployable: $(if $(AX_BIN),,build) ## Check the chart, Terraform modules, alerts
 	tests/watch/check.sh
 	@AX_BIN=$(or $(AX_BIN),$(AX)) tests/release_check.sh chart terraform packages image
 
-image: dist ## Make the container image, with a list of what is in it: target/package
+image: dist ## Build the container image and its SBOM: target/package
 	MAX_MB=$(MAX_MB) services/ax/package/image.sh $(DIST) $(TARGET)/package
 
-package: dist ## Make a Debian package and a tarball, in the same folder
+package: dist ## Build a Debian package and a tarball: target/package
 	services/ax/package/package.sh $(DIST) $(TARGET)/package
 
-reproducible: ## Compile the last commit twice from nothing, and compare the images and packages
+reproducible: ## Build the last commit twice from scratch, and compare the images and packages
 	tests/image/reproducible.sh
 
-test-alerts: build ## Cause the fault of each alert, and follow its runbook; every panel must have data; as root
+test-alerts: build ## Trigger each alert, follow its runbook, and check that every panel has data (needs root)
 	AX_BIN=$(abspath $(AX)) tests/watch/drill.sh
 
-test-rights: build ## Run a cluster in which each role has only the rights that the module for AWS gives it
+test-rights: build ## Run a cluster in which each role has only the permissions that the AWS module grants it
 	AX_BIN=$(abspath $(AX)) tests/terraform/rights.sh
 
-test-kubernetes: build ## Install the chart in a real Kubernetes, upgrade it under load, kill pods; as root, some minutes
+test-kubernetes: build ## Install the chart on real Kubernetes, upgrade it under load and kill pods (needs root; takes minutes)
 	AX_BIN=$(abspath $(AX)) tests/kubernetes/cluster.sh
 
-pictures: build ## Take the pictures of the search page that the README shows
+pictures: build ## Take the web UI screenshots for the README
 	AX_BIN=$(AX) tests/browser/run.sh pictures
 
 lighthouse: build ## Score the main pages with Lighthouse, and time their first paint
 	AX_BIN=$(AX) tests/browser/run.sh lighthouse
 
-bench: ## Measure the engine on Linux 6.1 source beside ripgrep: build, index size, memory, latencies
+bench: ## Benchmark the engine against ripgrep on the Linux 6.1 source: build, index size, memory, latency
 	@tests/servers/install.sh build tools
 	tests/bench/bench.sh
 
-bench-server: dist ## Measure a whole server on Linux 6.1 source, over HTTP: reports in bench/
+bench-server: dist ## Benchmark a full server over HTTP on the Linux 6.1 source; writes reports to bench/
 	@tests/servers/install.sh tools
 	tests/bench/server.sh
 
-bench-quorum: ## Measure how soon a quorum serves again after kills, pauses and partitions of its leader: FAULTS=200
+bench-quorum: ## Measure quorum failover time when the leader is killed, paused or partitioned: FAULTS=200
 	@tests/servers/install.sh build
 	cargo build --workspace --example quorum_failover
 	$${CARGO_TARGET_DIR:-target}/debug/examples/quorum_failover $(FAULTS)
 
-loadtest: build ## Load a server that runs: SCENARIO=smoke|load|stress|spike|breakpoint|failover|soak SERVER=URL
+loadtest: build ## Load-test a running server: SCENARIO=smoke|load|stress|spike|breakpoint|failover|soak SERVER=URL
 	AX_BIN=$(abspath $(AX)) loadtests/run.sh $(SCENARIO) $(SERVER)
 
-cluster: build ## Start a whole cluster on this machine, each part a real process
+cluster: build ## Start a full local cluster, with each component in its own process
 	@$(CLUSTER) up
 
-watch: build ## The same with Prometheus, the alerts, Alertmanager and Jaeger beside it; `make watch-down` stops both
+watch: build ## Start the local cluster with Prometheus, alerts, Alertmanager and Jaeger; stop with `make watch-down`
 	@AX_BIN=$(abspath $(AX)) tests/watch/watch.sh up
 
-watch-down: ## Stop what watches, and the cluster
+watch-down: ## Stop the monitoring stack and the local cluster
 	@tests/watch/watch.sh down
 	@$(CLUSTER) down
 
-cluster-down: ## Stop that cluster
+cluster-down: ## Stop the local cluster
 	@$(CLUSTER) down
 
-cluster-status: ## Show its processes
+cluster-status: ## Show the local cluster's processes
 	@$(CLUSTER) status
 
-clean: ## Remove what was built and what `make run` and `make cluster` kept
+clean: ## Remove build output and the data of `make run` and `make cluster`
 	cargo clean
 	rm -rf .cluster .ax-data

@@ -1,99 +1,99 @@
-# -- `standalone`: one pod of `ax serve` with a volume, which needs nothing else. `cluster`: the roles apart, on your own
-# Kafka, etcd and object store.
+# -- `standalone`: a single `ax serve` pod with a volume and no dependencies. `cluster`: separate pods for each role, using
+# your own Kafka, etcd and object store.
 mode: standalone
 
-# -- Who gets in. `oidc`: people sign in at a provider. `proxy`: an authenticating proxy says who they are. `keys`: only API
-# keys and the admin token. `none`: whoever reaches the service reads all code. A new cluster needs one; otherwise empty
-# is `none`
+# -- Authentication method. `oidc`: users sign in with an identity provider. `proxy`: an authenticating proxy identifies
+# users. `keys`: only API keys and the admin token. `none`: anyone who can reach the service can read all code. Required for a
+# new cluster; otherwise, empty means `none`
 signIn: ""
 
 image:
-  # -- Where you pushed what `make image` built. The chart of a release names the image of that release
+  # -- The repository that you pushed the `make image` output to. A released chart defaults to that release's image
   repository: ghcr.io/automatosx/automatosx
-  # -- The chart's `appVersion` if empty
+  # -- Defaults to the chart's `appVersion`
   tag: ""
-  # -- As in `sha256:…`; counts instead of the tag
+  # -- For example, `sha256:…`. Overrides the tag
   digest: ""
   pullPolicy: IfNotPresent
-  # -- Names of secrets
+  # -- Names of image pull secrets
   pullSecrets: []
 
-# -- Settings of `ax`, by the sections and keys of `docs/configuration.md`, as in `{query: {timeout_ms: 5000}}`.
-# `mode: cluster` needs `changes.bootstrap`, `coordination.endpoints` and `store.url`. With
-# `coordination.backend: quorum` it needs no etcd and no endpoints.
+# -- `ax` settings, using the sections and keys in `docs/configuration.md`, such as `{query: {timeout_ms: 5000}}`. `mode:
+# cluster` requires `changes.bootstrap`, `coordination.endpoints` and `store.url`. With `coordination.backend: quorum`,
+# neither etcd nor endpoints are needed.
 config: {}
 
-# -- Settings that are secret, by the same sections and keys. Each names a secret of yours, as in
-# `access_key: {existingSecret: bucket, key: AWS_ACCESS_KEY_ID}`, or has the text itself: `access_key: {value: …}`.
+# -- Secret settings, using the same sections and keys. Either reference an existing Secret, as in `access_key:
+# {existingSecret: bucket, key: AWS_ACCESS_KEY_ID}`, or give the value inline: `access_key: {value: …}`.
 secrets:
-  # -- `access_key`, `secret_key`, `session_token`. Without them, the service accounts of the pods say who they are
+  # -- `access_key`, `secret_key`, `session_token`. If unset, pods authenticate with their service accounts
   store: {}
   # -- `password` for Kafka
   changes: {}
   # -- `password` for etcd or the quorum
   coordination: {}
-  # -- `webhook_secret`. With it, pushes may be announced at `/webhooks/`
+  # -- `webhook_secret`. Enables push webhooks at `/webhooks/`
   ingest: {}
-  # -- `client_secret`. Only pods that answer searches get it
+  # -- `client_secret`. Only pods that serve searches receive it
   oidc: {}
 
-# -- What changes something, such as adding repositories, needs this token. With `signIn` it also reads everything,
-# and has at least 20 characters.
+# -- Token required for write operations, such as adding repositories. With `signIn`, it also grants read access to
+# everything, and must have at least 20 characters.
 adminToken:
   enabled: true
-  # -- Name of a secret of yours. If empty the chart makes one, and keeps it over upgrades and `helm uninstall`. Name one
-  # with Argo CD, which would make a new token at each synchronisation
+  # -- Name of an existing Secret. If empty, the chart creates one that survives upgrades and `helm uninstall`. Set this with
+  # Argo CD, which would otherwise generate a new token on every sync
   existingSecret: ""
   key: token
 
-# -- Certificates, each from a secret of yours, as cert-manager makes them. `ca`, `certificate` and `key` are the names of the
-# files in it; an empty one is not used.
+# -- Certificates, each from an existing Secret in cert-manager's format. `ca`, `certificate` and `key` are file names in the
+# Secret. An empty name is ignored.
 certificates:
-  # -- Mutual TLS between query nodes, which share a certificate for the DNS name `query.automatosx`. With a quorum it
-  # needs `coordinator.automatosx`, too
+  # -- Mutual TLS between query nodes, which share a certificate for the DNS name `query.automatosx`. With a quorum, the
+  # certificate must also cover `coordinator.automatosx`
   cluster: {existingSecret: "", ca: ca.crt, certificate: tls.crt, key: tls.key}
-  # -- HTTPS for the search page and the API. The certificate has to be for the service, `NAME.NAMESPACE.svc`; `ca` is for the
-  # chart's jobs and for `kubectl exec … ax`. Pods that answer searches then trust it beside the system's authorities
+  # -- HTTPS for the web UI and the API. The certificate must cover the service, `NAME.NAMESPACE.svc`. The chart's jobs and
+  # `kubectl exec … ax` use `ca`. Pods that serve searches then trust it in addition to the system CAs
   query: {existingSecret: "", ca: "", certificate: tls.crt, key: tls.key}
-  # -- Kafka. `config.changes.tls: true` uses TLS with the system's authorities
+  # -- Kafka. `config.changes.tls: true` enables TLS with the system CAs
   changes: {existingSecret: "", ca: ca.crt, certificate: "", key: ""}
   # -- etcd
   coordination: {existingSecret: "", ca: ca.crt, certificate: "", key: ""}
-  # -- Servers of remote repositories
+  # -- Git servers that host remote repositories
   ingest: {existingSecret: "", ca: ca.crt}
-  # -- The provider of `signIn: oidc`, and `codeHosts`
+  # -- The identity provider for `signIn: oidc`, and `codeHosts`
   access: {existingSecret: "", ca: ca.crt}
-  # -- The collector of traces
+  # -- The trace collector
   telemetry: {existingSecret: "", ca: ca.crt}
 
-# -- API keys for programs, by name, as `ax keys generate NAME` prints them. They have only hashes. What is taken out is refused.
+# -- API keys by name, as printed by `ax keys generate NAME`. Entries contain only hashes. Removing an entry revokes the key.
 keys: {}
 
-# -- Roles, and who reads what, by name, with the keys of docs/configuration.md, as in `{staff: {groups: [engineering],
-# repositories: ["**"]}}`. With `signIn`, people read only what a grant or a code host gives them.
+# -- Roles and read permissions by name, using the keys in docs/configuration.md, such as `{staff: {groups: [engineering],
+# repositories: ["**"]}}`. With `signIn`, users can read only the repositories that a grant or a code host allows.
 grants: {}
 
-# -- Code hosts whose own permissions count, by name, as in `{github: {kind: github, client_id: Iv1.0123, client_secret:
-# {existingSecret: github-app, key: secret}}}`. Only pods that answer searches get the secrets.
+# -- Code hosts whose permissions are enforced, by name, such as `{github: {kind: github, client_id: Iv1.0123, client_secret:
+# {existingSecret: github-app, key: secret}}}`. Only pods that serve searches receive the secrets.
 codeHosts: {}
 
-# -- Repositories to keep, as in `[{source: "https://github.com/BurntSushi/ripgrep", branches: [master]}]`. `name` and
-# `branches` may be left out. What is taken out of the list goes from the index; repositories that people added stay.
+# -- Repositories to index, such as `[{source: "https://github.com/BurntSushi/ripgrep", branches: [master]}]`. `name` and
+# `branches` are optional. Removing an entry removes it from the index. Manually added repositories are not affected.
 repositories: []
 
-# -- The job that registers them after each installation, upgrade and rollback.
+# -- The job that registers `repositories` after each install, upgrade and rollback.
 repositoriesJob:
-  # -- Also with an empty list. It is needed only to take out the last repository with Argo CD, `helm template` or
-  # `helm rollback`, which do not see what was there before
+  # -- Run the job even if the list is empty. Only needed to remove the last repository with Argo CD, `helm template` or `helm
+  # rollback`, which cannot see the previous state
   always: false
   backoffLimit: 10
   activeDeadlineSeconds: 600
 
-# -- Code hosts whose repositories are indexed, by name, with the keys of docs/connections.md, as in `{acme: {kind: github,
-# orgs: [acme], token: {existingSecret: github, key: token}}}`. What is taken out goes, with its repositories.
+# -- Code hosts to index repositories from, by name, using the keys in docs/connections.md, such as `{acme: {kind: github,
+# orgs: [acme], token: {existingSecret: github, key: token}}}`. Removing a connection also removes its repositories.
 connections: {}
 
-# -- Passwords and tokens for repositories over HTTPS: a file with lines `https://user:token@host[/path]`, read at each fetch.
+# -- Credentials for HTTPS repositories: a file of `https://user:token@host[/path]` lines, read on each fetch.
 gitCredentials:
   existingSecret: ""
   key: credentials
@@ -107,12 +107,12 @@ ingress:
   enabled: false
   className: ""
   annotations: {}
-  # -- As in `search.example.org`
+  # -- For example, `search.example.org`
   host: ""
-  # -- Name of the secret with the certificate for `host`
+  # -- Name of the Secret with the certificate for `host`
   tlsSecret: ""
 
-# -- An HTTPRoute of the Gateway API.
+# -- A Gateway API HTTPRoute.
 gateway:
   enabled: false
   # -- Gateways to attach to, as in `[{name: public, namespace: gateways}]`
@@ -120,26 +120,26 @@ gateway:
   hostnames: []
   annotations: {}
 
-# -- All that is not named here is denied, where the cluster's network enforces policies.
+# -- Denies all traffic that is not allowed here, if the cluster's network enforces policies.
 networkPolicy:
   enabled: true
-  # -- Who may search and send webhooks, as in `[{namespaceSelector: {}}]`; everybody if empty. With
-  # `signIn: proxy`, the proxy alone
+  # -- Peers allowed to search and send webhooks, such as `[{namespaceSelector: {}}]`. Empty allows everyone. With `signIn:
+  # proxy`, list only the proxy
   clients: []
-  # -- Who may read metrics; without `signIn` also search, which then has the same port. If empty: nobody with `clients` or
-  # `signIn`, otherwise every pod
+  # -- Peers allowed to read metrics. Without `signIn`, they can also search, because the port is shared. If empty, every pod
+  # is allowed, unless `clients` or `signIn` is set, in which case none is
   monitoring: []
-  # -- Further rules for what pods may reach, in the form of a NetworkPolicy's `egress`
+  # -- Additional egress rules, in the format of a NetworkPolicy's `egress`
   egress: []
 
 metrics:
-  # -- Annotate pods with `prometheus.io/scrape` and the like
+  # -- Add `prometheus.io/scrape` and related annotations to pods
   annotations: false
-  # -- For the Prometheus operator.
+  # -- A ServiceMonitor for the Prometheus operator.
   serviceMonitor:
     enabled: false
     interval: 15s
-    # -- As your Prometheus selects them, often `release: …`
+    # -- Labels that your Prometheus selects on, often `release: …`
     labels: {}
   # -- Alerts for the Prometheus operator. They cover all namespaces: enable them in only one release per Prometheus.
   prometheusRule:
@@ -151,7 +151,7 @@ metrics:
     labels: {grafana_dashboard: "1"}
     annotations: {}
 
-# -- Settings of all pods. Those of a role have the same names, and count instead; lists are joined.
+# -- Settings for all pods. A role's settings of the same name override them, except that lists are concatenated.
 pods:
   labels: {}
   annotations: {}
@@ -159,7 +159,7 @@ pods:
   nodeSelector: {}
   tolerations: []
   affinity: {}
-  # -- Without a `labelSelector`, the pods of the same role are spread
+  # -- `labelSelector` defaults to the pods of the same role
   topologySpreadConstraints:
     - {topologyKey: topology.kubernetes.io/zone, maxSkew: 1, whenUnsatisfiable: ScheduleAnyway}
     - {topologyKey: kubernetes.io/hostname, maxSkew: 1, whenUnsatisfiable: ScheduleAnyway}
@@ -168,9 +168,9 @@ pods:
   volumes: []
   volumeMounts: []
   initContainers: []
-  # -- Further containers
+  # -- Additional containers
   containers: []
-  # -- Fields of `startup`, `readiness` and `liveness` probes, as in `{startup: {failureThreshold: 600}}`
+  # -- Overrides for the `startup`, `readiness` and `liveness` probes, such as `{startup: {failureThreshold: 600}}`
   probes: {}
   securityContext:
     runAsNonRoot: true
@@ -184,32 +184,32 @@ pods:
     readOnlyRootFilesystem: true
     capabilities: {drop: [ALL]}
 
-# -- `mode: standalone`. Also takes what `pods` has.
+# -- The pod for `mode: standalone`. Also accepts all `pods` settings.
 standalone:
   persistence:
     enabled: true
-    # -- About three times the text to be searched
+    # -- About three times the size of the indexed text
     size: 20Gi
     storageClass: ""
-    # -- A claim of yours
+    # -- Name of an existing PersistentVolumeClaim
     existingClaim: ""
   resources:
     requests: {cpu: 250m, memory: 512Mi}
     limits: {memory: 4Gi}
   serviceAccount: {create: true, name: "", annotations: {}}
 
-# -- Query nodes answer searches. Also takes what `pods` has.
+# -- Query nodes serve searches. Also accepts all `pods` settings.
 query:
   replicas: 2
   persistence:
     enabled: true
-    # -- Copies of segments, fetched again when they are lost. Four fifths are used
+    # -- Segment cache, which uses 80% of the volume. Lost segments are downloaded again
     size: 50Gi
     storageClass: ""
   resources:
     requests: {cpu: "1", memory: 1Gi}
     limits: {memory: 8Gi}
-  # -- By CPU.
+  # -- Autoscaling on CPU usage.
   autoscaling:
     enabled: false
     minReplicas: 2
@@ -219,36 +219,36 @@ query:
     # -- `behavior` of the autoscaler
     behavior: {}
   podDisruptionBudget: {enabled: true, maxUnavailable: 1}
-  # -- Needs to read the bucket only. Annotations give it a role of your cloud, as in `eks.amazonaws.com/role-arn`
+  # -- Needs only read access to the bucket. Use annotations such as `eks.amazonaws.com/role-arn` to attach a cloud role
   serviceAccount: {create: true, name: "", annotations: {}}
 
-# -- Indexers turn changes into segments. Also takes what `pods` has.
+# -- Indexers turn changes into segments. Also accepts all `pods` settings.
 indexer:
-  # -- More than `config.cluster.shards` are of no use
+  # -- Replicas beyond `config.cluster.shards` stay idle
   replicas: 2
   persistence:
-    # -- A volume as long as a pod lives; otherwise the disk of its host
+    # -- Use an ephemeral volume with the pod's lifetime, instead of the node's disk
     enabled: false
     size: 50Gi
     storageClass: ""
   resources:
     requests: {cpu: "1", memory: 1Gi}
     limits: {memory: 4Gi}
-  # -- By CPU; also by lag with `prometheus`, which needs KEDA.
+  # -- Autoscaling on CPU usage, and also on lag if `prometheus` is set (requires KEDA).
   autoscaling:
     enabled: false
     minReplicas: 2
     maxReplicas: 8
     cpu: 80
     behavior: {}
-    # -- Address of a Prometheus that has the indexers' metrics, as in `http://prometheus.monitoring:9090`
+    # -- URL of a Prometheus that scrapes the indexers, such as `http://prometheus.monitoring:9090`
     prometheus: ""
-    # -- Changes that wait, for each indexer
+    # -- Target number of pending changes per indexer
     lag: 20000
   podDisruptionBudget: {enabled: true, maxUnavailable: 1}
   serviceAccount: {create: true, name: "", annotations: {}}
 
-# -- Ingest reads repositories. Also takes what `pods` has.
+# -- Ingest reads repositories. Also accepts all `pods` settings.
 ingest:
   replicas: 1
   persistence:
@@ -262,12 +262,12 @@ ingest:
   podDisruptionBudget: {enabled: true, maxUnavailable: 1}
   serviceAccount: {create: true, name: "", annotations: {}}
 
-# -- Coordinators assign shards and collect garbage; one leads. Also takes what `pods` has.
+# -- Coordinators assign shards and collect garbage. One is the leader. Also accepts all `pods` settings.
 coordinator:
   replicas: 2
   persistence:
     enabled: false
-    size: 3Gi # `ax snapshot verify` has two segments on it
+    size: 3Gi # `ax snapshot verify` stores two segments here
     storageClass: ""
   resources:
     requests: {cpu: 100m, memory: 128Mi}
@@ -275,12 +275,12 @@ coordinator:
   podDisruptionBudget: {enabled: true, maxUnavailable: 1}
   serviceAccount: {create: true, name: "", annotations: {}}
 
-# -- Listen on IPv6, for clusters that have nothing else
+# -- Listen on IPv6, for IPv6-only clusters
 ipv6: false
 # -- Labels for all objects
 labels: {}
 fullnameOverride: ""
-# -- Further objects, as YAML or as text with templates
+# -- Additional objects, as YAML or as template strings
 extraObjects: []
-# -- For charts that contain this one: not used here.
+# -- Reserved for parent charts. This chart does not use it.
 global: {}

@@ -1,23 +1,23 @@
-# What does not mend itself. A page is for what people notice, or will as soon as one more thing fails.
-# Outages fire after 30 s, the longest that a push may wait. Alertmanager's `group_wait` keeps a restart from waking anybody.
+# Problems that do not resolve on their own. An alert pages if users are affected, or will be after one more failure. Outage
+# alerts fire after 30 s, the maximum allowed indexing delay. Alertmanager's `group_wait` keeps restarts from paging.
 groups:
   - name: automatosx-causes
     rules:
-      # Processes by role; of query nodes, those that a balancer sends searches to. `ax serve` is one of each: its
-      # three series differ by name only, which a plain `or` does not look at.
+      # Process count by role. Query nodes are counted only if they are ready for searches. `ax serve` counts once for each
+      # role: its three series differ only by name, which a plain `or` ignores.
       - record: ax:processes:count
         expr: |
           count by (namespace, role) (label_replace(
             ax_query_ready == 1 or on (__name__) {__name__=~"ax_indexer_shards|ax_ingest_repositories"}, "role", "$1", "__name__", "ax_([a-z]+)_.+"
           ))
-      # Where a process of ours runs, or Prometheus tries to reach one.
+      # Namespaces in which an AutomatosX process runs, or in which Prometheus tries to scrape one.
       - record: ax:present
         expr: |
           group by (namespace) (
             {__name__=~"ax_query_ready|ax_indexer_shards|ax_ingest_repositories|ax_coordinator_leading"}
               or up{job="automatosx"} or up{container="ax",role=~"standalone|query|indexer|ingest|coordinator"}
           )
-      # When even the targets are gone, an outage looks like an uninstallation. It counts as an outage for a day.
+      # If the scrape targets are gone too, an outage looks like an uninstall. Treat it as an outage for one day.
       - record: ax:expected
         expr: max_over_time(ax:present[1d])
       - alert: AxRoleMissing
@@ -30,19 +30,19 @@ groups:
         for: 30s
         labels: {severity: page}
         annotations:
-          summary: No process of the role {{ $labels.role }} runs and is ready, or Prometheus reaches none
+          summary: No {{ $labels.role }} process is running and ready, or Prometheus cannot reach any
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxRoleMissing.md
 
-      # Without etcd nobody leads, and pushes wait. With etcd, the shards of an indexer that ends go to nobody.
+      # If etcd is down, there is no leader and pushes are delayed. If it is up, a failed indexer's shards are not reassigned.
       - alert: AxNoLeader
         expr: ax:expected unless max by (namespace) (ax_coordinator_leading) == 1
         for: 30s
         labels: {severity: page}
         annotations:
-          summary: No coordinator leads. If etcd is away, pushes wait
+          summary: No coordinator is the leader. If etcd is unavailable, pushes are delayed
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxNoLeader.md
 
-      # Query nodes look for new versions all the time, whether there are pushes or not.
+      # Query nodes poll for new versions continuously, even when there are no pushes.
       - record: ax:shards_without_store:sum
         expr: sum by (namespace) (ax_query_shards_without_store) > 0
       - alert: AxStoreAway
@@ -50,7 +50,7 @@ groups:
         for: 30s
         labels: {severity: page}
         annotations:
-          summary: The object store does not answer, so that pushes wait
+          summary: The object store is not responding, so pushes are delayed
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxStoreAway.md
 
       # A counter first appears with the value 1, which `increase` does not see.
@@ -78,7 +78,7 @@ groups:
         for: 15m
         labels: {severity: ticket}
         annotations:
-          summary: The restored index has repositories that are not registered, and are never updated
+          summary: The restored index contains unregistered repositories, which are never updated
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxRepositoryUnregistered.md
 
       - alert: AxShardBlocked
@@ -86,10 +86,10 @@ groups:
         for: 30s
         labels: {severity: page}
         annotations:
-          summary: Shard {{ $labels.shard }} stands still, so that new changes in it are not found
+          summary: Shard {{ $labels.shard }} is stalled, so its new changes are not searchable
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxShardBlocked.md
 
-      # They count as answered, and may be quick. An outage that pages is cause enough for them.
+      # Partial results count as successful, and may be fast. Suppressed during an outage that pages, which explains them.
       - alert: AxSearchPartial
         expr: |
           sum by (namespace) (rate(ax_query_partial_total[5m])) / sum by (namespace) (rate(ax_query_searches_total[5m])) > 0.25
@@ -97,7 +97,7 @@ groups:
         for: 30m
         labels: {severity: ticket}
         annotations:
-          summary: '{{ $value | humanizePercentage }} of the answers say that something is missing'
+          summary: '{{ $value | humanizePercentage }} of searches return partial results'
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxSearchPartial.md
 
       - alert: AxVoterMissing
@@ -105,17 +105,17 @@ groups:
         for: 15m
         labels: {severity: ticket}
         annotations:
-          summary: The quorum lacks {{ $value }} of its voters, and may not survive the loss of another
+          summary: The quorum is missing {{ $value }} of its voters, and may not survive the loss of another
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxVoterMissing.md
 
-      # Query nodes count them once a minute; indexers know at once.
+      # Query nodes count quarantined changes once a minute. Indexers report them immediately.
       - alert: AxChangesSetAside
         expr: |
           max by (namespace) (ax_query_quarantined_changes) > 0
             or sum by (namespace) (increase(ax_indexer_quarantined_total[5m])) > 0
         labels: {severity: ticket}
         annotations:
-          summary: Changes could not be indexed and are set aside
+          summary: Changes could not be indexed and were quarantined
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxChangesSetAside.md
 
       - alert: AxPluginUnwell
@@ -123,19 +123,19 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: A plugin cannot be loaded, or is throttled or switched off
+          summary: A plugin cannot be loaded, or is throttled or disabled
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxPluginUnwell.md
 
-      # Such pushes are never emitted, so that AxPushesLate does not see them. Ingest tries again within five minutes.
+      # These pushes are never emitted, so AxPushesLate does not see them. Ingest retries within five minutes.
       - alert: AxIngestFailing
         expr: sum by (namespace, code) (increase(ax_ingest_errors_total[15m])) > 0
         for: 30m
         labels: {severity: ticket}
         annotations:
-          summary: Ingest keeps failing with {{ $labels.code }}, so that pushes to a repository are not found
+          summary: Ingest keeps failing with {{ $labels.code }}, so pushes to a repository are not indexed
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxIngestFailing.md
 
-      # A rate limit may last an hour, and mends itself.
+      # A rate limit can last an hour, and clears on its own.
       - alert: AxConnectionStuck
         expr: |
           (
@@ -145,18 +145,18 @@ groups:
         for: 30m
         labels: {severity: ticket}
         annotations:
-          summary: The connection {{ $labels.connection }} cannot list its code host, or holds removals back
+          summary: Connection {{ $labels.connection }} cannot list repositories on its code host, or has removals on hold
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxConnectionStuck.md
 
       - alert: AxInvariantViolated
         expr: sum by (namespace, invariant) (increase(ax_invariant_violations_total[1h])) > 0
         labels: {severity: ticket}
         annotations:
-          summary: An answer or a manifest broke invariant {{ $labels.invariant }}
+          summary: A response or a manifest violated invariant {{ $labels.invariant }}
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxInvariantViolated.md
 
-      # Volumes by the kubelet, and file systems of plain machines by node_exporter. In Kubernetes, the latter is in another
-      # namespace, and does not count.
+      # The kubelet reports volumes, and node_exporter reports file systems outside Kubernetes. In Kubernetes, node_exporter
+      # runs in another namespace, so it is ignored.
       - alert: AxDiskFilling
         expr: |
           (
@@ -167,7 +167,7 @@ groups:
         for: 15m
         labels: {severity: ticket}
         annotations:
-          summary: Only {{ $value | humanizePercentage }} of {{ $labels.persistentvolumeclaim }}{{ $labels.mountpoint }} is free; shards stand still once it is full
+          summary: Only {{ $value | humanizePercentage }} of {{ $labels.persistentvolumeclaim }}{{ $labels.mountpoint }} is free; shards will stall when it is full
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxDiskFilling.md
 
       - alert: AxEtcdFull
@@ -175,7 +175,7 @@ groups:
         for: 30s
         labels: {severity: page}
         annotations:
-          summary: etcd is full and refuses writes, so that new repositories and processes wait
+          summary: etcd is full and rejects writes, so new repositories and processes are blocked
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxEtcdFull.md
       # Three quarters of etcd's default quota of 2 GiB.
       - alert: AxEtcdFull
@@ -183,7 +183,7 @@ groups:
         for: 15m
         labels: {severity: ticket}
         annotations:
-          summary: etcd has grown to {{ $value | humanize1024 }}B, and refuses writes at its quota, 2 GiB by default
+          summary: etcd has grown to {{ $value | humanize1024 }}B, and will reject writes at its quota (2 GiB by default)
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxEtcdFull.md
 
       - alert: AxSnapshotFailing
@@ -191,18 +191,18 @@ groups:
         for: 30m
         labels: {severity: ticket}
         annotations:
-          summary: The scheduled snapshot, or its copy, has failed for half an hour
+          summary: Taking or copying the scheduled snapshot has been failing for 30 minutes
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxSnapshotFailing.md
 
       - alert: AxCertificateEnds
         expr: ax_certificate_expires_seconds - time() < 2 * 86400
         labels: {severity: page}
         annotations:
-          summary: The certificate {{ $labels.file }} of {{ $labels.instance }} ends within two days; then connections fail
+          summary: The certificate {{ $labels.file }} of {{ $labels.instance }} expires within two days, after which connections will fail
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxCertificateEnds.md
       - alert: AxCertificateEnds
         expr: ax_certificate_expires_seconds - time() < 14 * 86400
         labels: {severity: ticket}
         annotations:
-          summary: The certificate {{ $labels.file }} of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}
+          summary: The certificate {{ $labels.file }} of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}
           runbook_url: https://github.com/automatosx/automatosx/blob/main/docs/runbooks/AxCertificateEnds.md

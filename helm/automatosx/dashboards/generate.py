@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Writes the dashboards beside it, or to the folder given. A panel is one line here, and fifty of Grafana's JSON.
+"""Generates the dashboards in this directory, or in the given one. One line here replaces fifty of Grafana's JSON.
 
 Change a panel below, run this file, and commit the JSON with it. `tests/watch/check.sh` fails if they differ, and
-`tests/watch/panels.py` asks the Prometheus of a running cluster for the data of each panel.
+`tests/watch/panels.py` queries the Prometheus of a running cluster for each panel's data.
 """
 
 import json
@@ -16,7 +16,7 @@ SECONDS, SHARE, PER_SECOND, BYTES, BYTES_PER_SECOND, NUMBER = "s", "percentunit"
 
 @dataclass(frozen=True)
 class Panel:
-    """`queries` has an expression for each legend. From `limit` on a panel is red; with `at_least`, below it."""
+    """`queries` maps legends to expressions. A panel is red at or above `limit`, or below it with `at_least`."""
 
     title: str
     unit: str
@@ -28,33 +28,33 @@ class Panel:
 
 
 def stat(title: str, unit: str, query: str, **more: Any) -> Panel:
-    """A single figure, as of now."""
+    """A single current value."""
     return Panel(title, unit, {"": query}, kind="stat", **more)
 
 
 def rate(metric: str, by: str = "") -> str:
-    """What a counter grows by in a second, summed up over processes."""
+    """A counter's per-second rate, summed over processes."""
     return f'sum by ({by}) (rate({metric}{{namespace=~"$namespace"}}[$__rate_interval]))'
 
 
 def gauge(metric: str, by: str = "", how: str = "max") -> str:
-    """A gauge over processes."""
+    """A gauge, aggregated over processes."""
     return f'{how} by ({by}) ({metric}{{namespace=~"$namespace"}})'
 
 
 def quantiles(metric: str, *shares: float) -> dict[str, str]:
-    """Quantiles of a histogram. Moments without an event are left out."""
+    """Quantiles of a histogram. Intervals without events are omitted."""
     buckets = rate(f"{metric}_bucket", "le")
     return {f"p{share * 100:g}": f"histogram_quantile({share}, {buckets}) >= 0" for share in shares}
 
 
 def share(part: str, whole: str) -> str:
-    """How much of one counter is another one, over the time shown."""
+    """The ratio of two counters over the selected time range."""
     return f"sum(increase({part}[$__range])) / sum(increase({whole}[$__range]))"
 
 
 def within(metric: str, bound: str) -> str:
-    """How many of a histogram's events are in its buckets up to a bound, over the time shown. Prometheus 3 spells 2 as 2.0."""
+    """The fraction of a histogram's events up to a bound, in the time range. Prometheus 3 formats 2 as 2.0."""
     here = 'namespace=~"$namespace"'
     return share(f'{metric}_bucket{{{here},le=~"{bound}([.]0)?"}}', f"{metric}_count{{{here}}}")
 
@@ -69,22 +69,22 @@ ALERTS = 'count(ALERTS{alertname=~"Ax.+",alertstate="firing",namespace=~"$namesp
 # A dashboard is rows of panels that share the width.
 DASHBOARDS: dict[str, dict[str, list[Panel]]] = {
     "Overview": {
-        "What is promised, over the time shown": [
-            stat("Searches answered", SHARE, f"1 - {FAILED}", limit=0.999, at_least=True, about="Promised: 99.9 %"),
+        "SLOs over the selected time range": [
+            stat("Search success rate", SHARE, f"1 - {FAILED}", limit=0.999, at_least=True, about="Objective: 99.9 %"),
             stat("Searches within 100 ms", SHARE, within("ax_query_search_seconds", "0.1"),
-                 limit=0.95, at_least=True, about="Promised: 95 %"),
+                 limit=0.95, at_least=True, about="Objective: 95 %"),
             stat("Indexed within 2 s", SHARE, within("ax_indexer_emitted_to_published_seconds", "2"),
-                 limit=0.99, at_least=True, about="Promised: 99 %"),
-            stat("Longest wait now", SECONDS, gauge("ax_indexer_lag_seconds"), limit=30, about="Promised: 30 s"),
-            stat("Shards that stand still", NUMBER, gauge("ax_indexer_blocked", how="sum"), limit=1),
+                 limit=0.99, at_least=True, about="Objective: 99 %"),
+            stat("Current maximum lag", SECONDS, gauge("ax_indexer_lag_seconds"), limit=30, about="Objective: 30 s"),
+            stat("Stalled shards", NUMBER, gauge("ax_indexer_blocked", how="sum"), limit=1),
             stat("Alerts", NUMBER, ALERTS, limit=1),
         ],
         "Searches": [
             Panel("Searches", PER_SECOND, {"searches": rate("ax_query_searches_total")}),
             Panel("Duration", SECONDS, quantiles("ax_query_search_seconds", 0.5, 0.95, 0.99), limit=0.1),
-            Panel("Errors and incomplete answers", PER_SECOND, {
+            Panel("Errors and partial results", PER_SECOND, {
                 "{{code}}": rate("ax_query_http_errors_total", "code"),
-                "incomplete": rate("ax_query_partial_total"),
+                "partial": rate("ax_query_partial_total"),
             }),
         ],
         "Pushes": [
@@ -98,7 +98,7 @@ DASHBOARDS: dict[str, dict[str, list[Panel]]] = {
         "Processes": [
             Panel("Cores in use", NUMBER, {"{{instance}}": rate("process_cpu_seconds_total", "instance")}),
             Panel("Memory", BYTES, {"{{instance}}": gauge("process_anonymous_memory_bytes", "instance")},
-                  about="Without files that are mapped"),
+                  about="Excludes memory-mapped files"),
             Panel("Members", NUMBER, {
                 "query nodes": gauge("ax_query_members"),
                 "indexers": gauge("ax_coordinator_indexers"),
@@ -112,62 +112,62 @@ DASHBOARDS: dict[str, dict[str, list[Panel]]] = {
             Panel("By status", PER_SECOND, {"{{status}}": rate("ax_query_http_requests_total", "status")}),
             Panel("Errors", PER_SECOND, {"{{code}}": rate("ax_query_http_errors_total", "code")}),
         ],
-        "Where the time goes": [
+        "Latency": [
             Panel("Whole search", SECONDS, quantiles("ax_query_search_seconds", 0.5, 0.95, 0.99), limit=0.1),
-            Panel("Search of one shard", SECONDS, quantiles("ax_query_leaf_seconds", 0.5, 0.95, 0.99)),
+            Panel("Shard search", SECONDS, quantiles("ax_query_leaf_seconds", 0.5, 0.95, 0.99)),
             Panel("Waiting", NUMBER, {
                 "requests": gauge("ax_query_root_waiting", how="sum"),
-                "searches of a shard": gauge("ax_query_leaf_waiting", how="sum"),
-            }, about="If something waits all the time, add query nodes"),
+                "shard searches": gauge("ax_query_leaf_waiting", how="sum"),
+            }, about="If the queue is never empty, add query nodes"),
         ],
         "Between nodes": [
-            Panel("Another replica asked", PER_SECOND, {
-                "the first was slow": rate("ax_query_hedges_total"),
-                "the first failed": rate("ax_query_retries_total"),
+            Panel("Requests to a second replica", PER_SECOND, {
+                "hedged (first was slow)": rate("ax_query_hedges_total"),
+                "retried (first failed)": rate("ax_query_retries_total"),
             }),
-            Panel("Failed searches of a shard", PER_SECOND, {"{{code}}": rate("ax_query_leaf_errors_total", "code")}),
-            Panel("Answers not yet taken", BYTES, {"{{instance}}": gauge("ax_query_answer_bytes", "instance")}),
+            Panel("Failed shard searches", PER_SECOND, {"{{code}}": rate("ax_query_leaf_errors_total", "code")}),
+            Panel("Buffered responses", BYTES, {"{{instance}}": gauge("ax_query_answer_bytes", "instance")}),
         ],
         "Caches": [
             Panel("Result cache", PER_SECOND, {
-                "found": rate("ax_query_result_cache_hits_total"),
-                "not found": rate("ax_query_result_cache_misses_total"),
+                "hits": rate("ax_query_result_cache_hits_total"),
+                "misses": rate("ax_query_result_cache_misses_total"),
             }),
             Panel("Segments on disk", BYTES, {"{{instance}}": gauge("ax_query_cache_bytes", "instance")}),
             Panel("Segments fetched", PER_SECOND, {"segments": rate("ax_query_cache_misses_total")}),
         ],
     },
     "Indexing": {
-        "How long a push takes": [
+        "Indexing latency": [
             Panel("From emission to publication", SECONDS,
                   quantiles("ax_indexer_emitted_to_published_seconds", 0.5, 0.95, 0.99), limit=2),
-            Panel("From publication to searches", SECONDS,
+            Panel("From publication to searchable", SECONDS,
                   quantiles("ax_query_publish_to_searchable_seconds", 0.5, 0.95, 0.99)),
-            Panel("From commit to searches", SECONDS,
+            Panel("From commit to searchable", SECONDS,
                   quantiles("ax_query_commit_to_searchable_seconds", 0.5, 0.95, 0.99),
-                  about="Imports of old commits count, too"),
+                  about="Includes imports of old commits"),
         ],
         "Shards": [
-            Panel("Oldest change waits", SECONDS, {"{{shard}}": gauge("ax_indexer_lag_seconds", "shard")}, limit=30),
-            Panel("Changes that wait", NUMBER, {"{{shard}}": gauge("ax_indexer_lag_records", "shard")}),
-            Panel("Standing still, or built anew", NUMBER, {
-                "{{shard}} stands still": gauge("ax_indexer_blocked", "shard"),
-                "{{shard}} is built anew": gauge("ax_indexer_rebuilding", "shard"),
+            Panel("Age of oldest pending change", SECONDS, {"{{shard}}": gauge("ax_indexer_lag_seconds", "shard")}, limit=30),
+            Panel("Pending changes", NUMBER, {"{{shard}}": gauge("ax_indexer_lag_records", "shard")}),
+            Panel("Stalled or rebuilding", NUMBER, {
+                "{{shard}} stalled": gauge("ax_indexer_blocked", "shard"),
+                "{{shard}} rebuilding": gauge("ax_indexer_rebuilding", "shard"),
             }),
         ],
         "Ingest": [
             Panel("Repositories", NUMBER, {"repositories": gauge("ax_ingest_repositories")}),
             Panel("Files emitted", PER_SECOND, {"files": rate("ax_ingest_files_total")}),
-            Panel("Failed looks at repositories", PER_SECOND, {"{{code}}": rate("ax_ingest_errors_total", "code")}),
+            Panel("Failed repository checks", PER_SECOND, {"{{code}}": rate("ax_ingest_errors_total", "code")}),
         ],
         "Indexers": [
             Panel("Failures", PER_SECOND, {
                 "{{code}}": rate("ax_indexer_errors_total", "code"),
-                "{{code}}, tried again": rate("ax_indexer_setbacks_total", "code"),
-                "{{code}}, set aside": rate("ax_indexer_quarantined_total", "code"),
+                "{{code}}, retried": rate("ax_indexer_setbacks_total", "code"),
+                "{{code}}, quarantined": rate("ax_indexer_quarantined_total", "code"),
             }),
             Panel("Segments", NUMBER, {"{{shard}}": gauge("ax_indexer_segments", "shard")}),
-            Panel("Text without definitions yet", BYTES, {"{{shard}}": gauge("ax_indexer_unparsed_bytes", "shard")}),
+            Panel("Text awaiting symbol extraction", BYTES, {"{{shard}}": gauge("ax_indexer_unparsed_bytes", "shard")}),
         ],
     },
     "Dependencies": {
@@ -177,19 +177,19 @@ DASHBOARDS: dict[str, dict[str, list[Panel]]] = {
                 "read": rate("ax_store_received_bytes_total"),
             }),
             Panel("Manifests", PER_SECOND, {"{{outcome}}": rate("ax_store_publish_total", "outcome")}),
-            Panel("Damaged objects, fetched again", PER_SECOND, {"{{kind}}": rate("ax_store_refetch_total", "kind")}),
+            Panel("Corrupt objects refetched", PER_SECOND, {"{{kind}}": rate("ax_store_refetch_total", "kind")}),
         ],
         "Change stream": [
             Panel("Messages appended", PER_SECOND, {"messages": rate("ax_changes_appended_records_total")}),
-            Panel("Duration of an append", SECONDS, quantiles("ax_changes_append_seconds", 0.5, 0.99)),
-            Panel("Brokers that have each change", NUMBER, {"brokers": gauge("ax_changes_copies", how="min")}),
+            Panel("Append duration", SECONDS, quantiles("ax_changes_append_seconds", 0.5, 0.99)),
+            Panel("Replicas per change", NUMBER, {"brokers": gauge("ax_changes_copies", how="min")}),
         ],
         "Coordination": [
-            Panel("Size of etcd", BYTES, {
+            Panel("etcd size", BYTES, {
                 "file": gauge("ax_coordination_etcd_bytes"),
                 "in use": gauge("ax_coordination_etcd_used_bytes"),
-            }, limit=1.5 * 2**30, about="At its quota, 2 GiB by default, it refuses writes"),
-            Panel("Calls of etcd that timed out", PER_SECOND, {"calls": rate("ax_coordination_etcd_timeouts_total")}),
+            }, limit=1.5 * 2**30, about="etcd rejects writes at its quota (2 GiB by default)"),
+            Panel("etcd timeouts", PER_SECOND, {"calls": rate("ax_coordination_etcd_timeouts_total")}),
             Panel("Leader", NUMBER, {"{{instance}}": gauge("ax_coordinator_leading", "instance")}),
         ],
     },
@@ -200,7 +200,7 @@ WIDTH = 24
 
 
 def panel_json(panel: Panel, number: int, place: dict[str, int]) -> dict[str, Any]:
-    """A panel as Grafana wants it."""
+    """A panel in Grafana's format."""
     below, above = ("red", "green") if panel.at_least else ("green", "red")
     steps: list[dict[str, Any]] = [{"color": below, "value": None}]
     if panel.limit is not None:
@@ -248,7 +248,7 @@ def panels_json(rows: dict[str, list[Panel]]) -> list[dict[str, Any]]:
 
 
 def dashboard_json(title: str, rows: dict[str, list[Panel]]) -> dict[str, Any]:
-    """A dashboard as Grafana wants it. Each links to the others."""
+    """A dashboard in Grafana's format. Each links to the others."""
     return {
         "uid": f"automatosx-{title.lower()}",
         "title": f"AutomatosX: {title}",

@@ -1,16 +1,16 @@
-# A cluster for production, on Kafka, etcd and a bucket that are there already:
+# A production cluster that uses an existing Kafka, etcd and bucket:
 #
 #   helm install automatosx helm/automatosx -f helm/automatosx/examples/cluster.yaml --set image.repository=YOURS
 #
-# The secret `code-search-kafka` has the certificate authority and the password of Kafka's user. Access to the bucket comes
-# with the service accounts; with keys instead, see `secrets.store` in values.yaml.
+# The Secret `code-search-kafka` contains the CA certificate and the Kafka user's password. The service accounts provide
+# access to the bucket. To use access keys instead, see `secrets.store` in values.yaml.
 mode: cluster
 signIn: oidc
 
 config:
   access: {url: "https://search.example.org"}
-  oidc: {issuer: "https://id.example.org", client_id: code-search}   # it sends people back to /auth/callback
-  cluster: {shards: 16}   # four times the indexers; keep it, `ax generation start` multiplies it
+  oidc: {issuer: "https://id.example.org", client_id: code-search}   # the redirect URI is /auth/callback
+  cluster: {shards: 16}   # four per indexer; do not change it, use `ax generation start` to multiply it
   changes:
     bootstrap: kafka-1.example.org:9093,kafka-2.example.org:9093,kafka-3.example.org:9093
     tls: true

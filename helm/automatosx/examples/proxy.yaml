@@ -1,14 +1,15 @@
-# One pod behind an authenticating proxy, as oauth2-proxy, whose upstream is the service. The proxy has the ingress.
+# One pod behind an authenticating proxy such as oauth2-proxy, with the service as its upstream. The ingress points to the
+# proxy.
 signIn: proxy
 
 config:
   access: {url: "https://search.example.org"}
   proxy:
-    peers: [10.244.0.0/16]   # the network of pods
+    peers: [10.244.0.0/16]   # the pod network
     user_header: X-Forwarded-Email
     groups_header: X-Forwarded-Groups
 
-# Of all pods in that network, only the proxy reaches the service. The cluster's network has to enforce this.
+# The proxy is the only pod in that network that can reach the service. The cluster's network must enforce this.
 networkPolicy:
   clients:
     - podSelector: {matchLabels: {app.kubernetes.io/name: oauth2-proxy}}

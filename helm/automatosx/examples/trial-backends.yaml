@@ -123,5 +123,5 @@ items:
               securityContext: *container
               volumeMounts:
                 - {name: data, mountPath: /buckets}
-                - {name: data, mountPath: /buckets/code-search, subPath: code-search}   # makes the folder, which is a bucket
+                - {name: data, mountPath: /buckets/code-search, subPath: code-search}   # creates the bucket's directory
       volumeClaimTemplates: *data

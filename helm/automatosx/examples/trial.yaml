@@ -1,6 +1,6 @@
-# `mode: cluster` in small, on the servers of trial-backends.yaml, which says how to install both.
+# A small `mode: cluster` installation that uses the servers in trial-backends.yaml. See that file for instructions.
 mode: cluster
-signIn: none   # whoever reaches the service reads all code
+signIn: none   # anyone who can reach the service can read all code
 
 config:
   changes: {bootstrap: "trial-kafka:9092"}

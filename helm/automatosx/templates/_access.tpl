@@ -1,11 +1,11 @@
-{{/* Sign-in and permissions. `helm upgrade --reuse-values` brings no defaults of a newer chart: any value may be missing. */}}
+{{/* Sign-in and permissions. `helm upgrade --reuse-values` skips a newer chart's defaults, so any value may be missing. */}}
 
-{{/* Not empty when every caller has to say who it is. */}}
+{{/* Not empty if every caller must authenticate. */}}
 {{- define "automatosx.signIn" -}}
 {{ if has .Values.signIn (list "oidc" "proxy" "keys") }}true{{ end }}
 {{- end }}
 
-{{/* Grants and code hosts in ax.toml. Only pods that answer searches act on them, so that only those are rolled. */}}
+{{/* Grants and code hosts in ax.toml. Only pods that serve searches use them, so only those pods restart on a change. */}}
 {{- define "automatosx.permissions" -}}
 {{- range $name, $given := .Values.grants }}{{ if $given }}
 [grants.{{ $name }}]
@@ -22,7 +22,7 @@ client_secret_file = {{ $given.client_secret_file | default (printf "/etc/automa
 {{- end }}{{ end }}
 {{- end }}
 
-{{/* Sources of the volume with the secrets of code hosts. As with connections, a missing one does not stop the pod. */}}
+{{/* Volume sources for code host secrets. As with connections, a missing Secret does not block the pod. */}}
 {{- define "automatosx.codeHostSecrets" -}}
 {{- range $name, $given := .Values.codeHosts }}{{ with and $given $given.client_secret }}
 - secret: {name: {{ quote .existingSecret }}, optional: true, items: [{key: {{ quote .key }}, path: {{ quote $name }}}]}
@@ -30,8 +30,8 @@ client_secret_file = {{ $given.client_secret_file | default (printf "/etc/automa
 {{- end }}
 
 {{/*
-The ports of the provider and the code hosts, as a list in JSON; nothing without any. 443 is always there, since a provider
-may have its keys and tokens at other addresses than its own.
+The ports of the identity provider and the code hosts, as a JSON list; empty if there are none. 443 is always included,
+because a provider may serve its keys and tokens from other URLs.
 */}}
 {{- define "automatosx.signInPorts" -}}
 {{- $urls := compact (list (dig "oidc" "issuer" "" .Values.config)) }}
@@ -41,7 +41,7 @@ may have its keys and tokens at other addresses than its own.
 {{- if $urls }}{{ uniq $ports | toJson }}{{ end }}
 {{- end }}
 
-{{/* Refuses to be open by oversight, and settings that do not go with the choice. */}}
+{{/* Rejects accidentally open installations, and settings that conflict with `signIn`. */}}
 {{- define "automatosx.checkSignIn" -}}
 {{- $choice := .Values.signIn | default "" }}
 {{- $config := .Values.config }}
@@ -49,16 +49,16 @@ may have its keys and tokens at other addresses than its own.
 {{- $peers := dig "proxy" "peers" list $config }}
 {{- if not $choice }}
 {{- $choices := `
-  signIn: oidc     people sign in at your provider of OpenID Connect
-  signIn: proxy    an authenticating proxy says who they are
-  signIn: keys     only API keys and the admin token get in
-  signIn: none     whoever reaches the service reads all code
-"Sign-in" in the README of the chart says what each needs.` }}
+  signIn: oidc     users sign in with your OpenID Connect provider
+  signIn: proxy    an authenticating proxy identifies users
+  signIn: keys     only API keys and the admin token are accepted
+  signIn: none     anyone who can reach the service can read all code
+See "Sign-in" in the chart's README for the settings that each option requires.` }}
 {{- $before := lookup "v1" "ConfigMap" .Release.Namespace (include "automatosx.fullname" .) | default dict }}
 {{- if regexMatch "(?m)^required = true$" (dig "data" "ax.toml" "" $before) }}
-{{- fail (printf "\n\nthis release has sign-in, which values without signIn would turn off. Set one of:%s\n" $choices) }}
+{{- fail (printf "\n\nthis release has sign-in enabled, and upgrading without signIn would disable it. Set one of:%s\n" $choices) }}
 {{- else if and (eq .Values.mode "cluster") .Release.IsInstall }}
-{{- fail (printf "\n\nmode: cluster needs signIn, which says who gets in. Set one of:%s\n" $choices) }}
+{{- fail (printf "\n\nmode: cluster needs signIn, which selects the authentication method. Set one of:%s\n" $choices) }}
 {{- end }}
 {{- end }}
 
@@ -69,11 +69,11 @@ may have its keys and tokens at other addresses than its own.
 {{- fail "\n\nsignIn: oidc needs config.oidc.issuer and config.oidc.client_id\n" }}
 {{- end }}
 {{- if and (eq $choice "proxy") (not $peers) }}
-{{- fail "\n\nsignIn: proxy needs config.proxy.peers: the addresses of the proxy, as in [10.0.3.0/24]\n" }}
+{{- fail "\n\nsignIn: proxy needs config.proxy.peers: the proxy's addresses, such as [10.0.3.0/24]\n" }}
 {{- end }}
 {{- if has $choice (list "oidc" "proxy") }}
 {{- if not (dig "access" "url" "" $config) }}
-{{- fail (printf "\n\nsignIn: %s needs config.access.url: what people open, as in https://search.example.org\n" $choice) }}
+{{- fail (printf "\n\nsignIn: %s needs config.access.url: the public URL of the web UI, such as https://search.example.org\n" $choice) }}
 {{- end }}
 {{- else if or $issuer (dig "oidc" "client_id" "" $config) }}
 {{- fail "\n\nconfig.oidc needs signIn: oidc\n" }}
@@ -83,20 +83,20 @@ may have its keys and tokens at other addresses than its own.
 {{- fail "\n\ncodeHosts needs signIn: oidc or proxy\n" }}
 {{- end }}
 {{- if and (compact (values (.Values.grants | default dict))) (not (include "automatosx.signIn" .)) }}
-{{- fail "\n\ngrants needs signIn: oidc, proxy or keys; without it everybody reads everything\n" }}
+{{- fail "\n\ngrants needs signIn: oidc, proxy or keys; otherwise everyone can read everything\n" }}
 {{- end }}
 {{- range $name, $given := .Values.codeHosts }}
 {{- if and $given (eq (empty $given.client_secret) (empty $given.client_secret_file)) }}
-{{- fail (printf "\n\ncodeHosts.%s needs one of client_secret: {existingSecret, key} and client_secret_file\n" $name) }}
+{{- fail (printf "\n\ncodeHosts.%s needs exactly one of client_secret: {existingSecret, key} and client_secret_file\n" $name) }}
 {{- end }}
 {{- end }}
 
-{{- /* Pods get any address of their network, so a network does not tell the proxy from its neighbours. */}}
+{{- /* A pod can get any address in the pod network, so a CIDR range cannot distinguish the proxy from other pods. */}}
 {{- $policy := .Values.networkPolicy }}
 {{- $narrow := and $policy.enabled $policy.clients (not (has (dict "namespaceSelector" dict) $policy.clients)) }}
 {{- range $peers }}
 {{- if and (not $narrow) (contains "/" .) (not (regexMatch "^127[.]|[.][0-9]+/32$|/128$" (trim .))) }}
-{{- fail (printf "\n\nconfig.proxy.peers: every pod in %s could claim to be anybody. Name the proxy alone in networkPolicy.clients, with networkPolicy.enabled\n" .) }}
+{{- fail (printf "\n\nconfig.proxy.peers: any pod in %s could impersonate any user. List only the proxy in networkPolicy.clients, and set networkPolicy.enabled\n" .) }}
 {{- end }}
 {{- end }}
 {{- end }}

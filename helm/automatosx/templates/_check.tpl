@@ -1,4 +1,4 @@
-{{/* What a schema cannot say. Each message names the value. */}}
+{{/* Validation that the schema cannot express. Each message names the offending value. */}}
 {{- define "automatosx.check" -}}
 {{- $config := .Values.config }}
 {{- $quorum := include "automatosx.quorum" . }}
@@ -10,7 +10,7 @@
 {{- fail "\n\na quorum needs coordinator.replicas: 3 or 5, and coordinator.persistence.enabled: true\n" }}
 {{- end }}
 {{- if dig "coordination" "endpoints" "" $config }}
-{{- fail "\n\nleave out config.coordination.endpoints: the chart names the members of a quorum itself\n" }}
+{{- fail "\n\nremove config.coordination.endpoints: the chart sets the quorum's endpoints automatically\n" }}
 {{- end }}
 {{- if not (or .Values.certificates.cluster.existingSecret .Values.secrets.coordination.password
       (dig "cluster" "ca_file" "" $config) (dig "coordination" "password_file" "" $config)) }}
@@ -20,10 +20,10 @@
 {{- if eq .Values.mode "cluster" }}
 {{- range $section, $key := dict "changes" "bootstrap" "coordination" "endpoints" "store" "url" }}
 {{- if not (or (dig $section $key "" $config) (and $quorum (eq $section "coordination"))) }}
-{{- $what := get (dict "changes" "the Kafka brokers, as in kafka:9092"
-      "coordination" "the addresses of etcd, as in [http://etcd:2379]"
-      "store" "the bucket, as in s3://code-search") $section }}
-{{- fail (printf "\n\nmode: cluster needs config.%s.%s: %s\nexamples/cluster.yaml in the chart has all that it needs.\n" $section $key $what) }}
+{{- $what := get (dict "changes" "the Kafka brokers, such as kafka:9092"
+      "coordination" "the etcd endpoints, such as [http://etcd:2379]"
+      "store" "the bucket, such as s3://code-search") $section }}
+{{- fail (printf "\n\nmode: cluster needs config.%s.%s: %s\nSee examples/cluster.yaml in the chart for a complete example.\n" $section $key $what) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -31,9 +31,9 @@
 {{- $policy := .Values.networkPolicy }}
 {{- if and $policy.enabled (not $policy.monitoring) (or .Values.metrics.serviceMonitor.enabled .Values.metrics.annotations) }}
 {{- if $policy.clients }}
-{{- fail "\n\nnetworkPolicy.clients keeps Prometheus out, too: name it in networkPolicy.monitoring\n" }}
+{{- fail "\n\nnetworkPolicy.clients also blocks Prometheus: add Prometheus to networkPolicy.monitoring\n" }}
 {{- else if include "automatosx.signIn" . }}
-{{- fail "\n\nwith signIn, not every pod may read metrics: name Prometheus in networkPolicy.monitoring\n" }}
+{{- fail "\n\nsignIn restricts access to metrics: add Prometheus to networkPolicy.monitoring\n" }}
 {{- end }}
 {{- end }}
 {{- range $section, $keys := .Values.secrets }}

@@ -1,6 +1,6 @@
 {{/*
-The specification of a pod that runs a command of the client against this release: from a dict with `root`, `args`, and
-maybe a `configMap`, which is then in /etc/automatosx/repositories.
+The spec of a pod that runs a client command against this release. Takes a dict with `root`, `args`, and an optional
+`configMap`, which is mounted at /etc/automatosx/repositories.
 */}}
 {{- define "automatosx.client" -}}
 {{- $root := .root }}{{ $pods := $root.Values.pods }}

@@ -1,19 +1,17 @@
-{{/* The configuration file of `ax`, and what goes with it. */}}
+{{/* The `ax` configuration file and its helpers. */}}
 
-{{/*
-Bytes of a quantity such as 20Gi, as an integer; from a dict with `quantity` and `name`, the value that it stands in.
-*/}}
+{{/* Converts a quantity such as 20Gi to bytes. Takes a dict with `quantity`, and the value's `name` for error messages. */}}
 {{- define "automatosx.bytes" -}}
 {{- $units := dict "" 1 "k" 1000 "M" 1000000 "G" 1000000000 "T" 1000000000000
       "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
 {{- $text := toString .quantity }}
 {{- if not (regexMatch "^[0-9]+([.][0-9]+)?([kMGT]|[KMGT]i)?$" $text) }}
-{{- fail (printf "%s: %q is not a size such as 20Gi" .name $text) }}
+{{- fail (printf "%s: %q is not a valid size; use a value such as 20Gi" .name $text) }}
 {{- end }}
 {{- mulf (regexFind "^[0-9.]+" $text | float64) (get $units (regexFind "[A-Za-z]+$" $text)) | int64 }}
 {{- end }}
 
-{{/* A value as TOML. Numbers of values files are floats, which must not come out as 1e+06. */}}
+{{/* Formats a value as TOML. Numbers in values files are floats, which must not be printed as 1e+06. */}}
 {{- define "automatosx.toml" -}}
 {{- if kindIs "float64" . }}{{ if eq . (floor .) }}{{ int64 . }}{{ else }}{{ . }}{{ end }}
 {{- else if or (kindIs "string" .) (kindIs "slice" .) }}{{ toRawJson . }}
@@ -21,12 +19,12 @@ Bytes of a quantity such as 20Gi, as an integer; from a dict with `quantity` and
 {{- end }}
 {{- end }}
 
-{{/* What the chart itself sets, from the other values. `config` comes over it. */}}
+{{/* Settings that the chart derives from other values. `config` overrides them. */}}
 {{- define "automatosx.ownConfig" -}}
 {{- $any := ternary "[::]" "" .Values.ipv6 }}
 {{- $certificates := "/etc/automatosx/certificates" }}
 {{- $front := index .Values (include "automatosx.front" .) }}
-{{- /* A part of the volume: merges, the embedded store and the file system need the rest. */}}
+{{- /* The cache gets only part of the volume: merges, the embedded store and the file system need the rest. */}}
 {{- $share := ternary 0.8 0.4 (eq .Values.mode "cluster") }}
 {{- $size := include "automatosx.bytes" (dict "quantity" $front.persistence.size
       "name" (printf "%s.persistence.size" (include "automatosx.front" .))) }}
@@ -43,7 +41,7 @@ query:
   {{- end }}
   {{- if eq .Values.mode "cluster" }}
   grpc_listen: {{ printf "%s:7081" $any | quote }}
-  {{- /* Ingest speaks plain HTTP: who wants TLS between nodes decides about that. */}}
+  {{- /* Ingest uses plain HTTP, so with TLS between nodes, history is left for the operator to enable. */}}
   {{- if and .Values.adminToken.enabled (not .Values.certificates.cluster.existingSecret) }}
   history_urls: ["http://{{ include "automatosx.workload" (list . "history") }}:7083"]
   {{- end }}
@@ -74,7 +72,7 @@ coordination:
 {{- end }}
 {{- end }}
 
-{{/* The keys for files of `certificates`. The authority of `query` is for clients. */}}
+{{/* Configuration keys for the files in `certificates`. The CA of `query` is only for clients. */}}
 {{- define "automatosx.certificateConfig" -}}
 {{- range $section, $given := .Values.certificates }}
 {{- if $given.existingSecret }}
@@ -93,11 +91,11 @@ coordination:
 {{- $all := mergeOverwrite (include "automatosx.ownConfig" . | fromYaml)
       (include "automatosx.certificateConfig" . | fromYaml) (deepCopy .Values.config) }}
 {{- with $all.access }}{{ if or .url .hosts }}
-{{- /* Either makes nodes refuse all other names, and the chart's jobs ask by that of the service. */}}
+{{- /* With either setting, nodes reject all other host names, and the chart's jobs use the service's name. */}}
 {{- $_ := set . "hosts" (append (.hosts | default list) (include "automatosx.host" $) | uniq) }}
 {{- end }}{{ end }}
 {{- range $name, $key := .Values.keys }}
-{{- if not $.Values.adminToken.enabled }}{{ fail "keys: without adminToken.enabled everybody may change everything" }}{{ end }}
+{{- if not $.Values.adminToken.enabled }}{{ fail "keys needs adminToken.enabled; otherwise everyone has full write access" }}{{ end }}
 {{- $_ := set $all (print "keys." $name) $key }}
 {{- end }}
 {{- range $section, $keys := $all }}

@@ -1,10 +1,10 @@
-{{/* Connections to code hosts. Only ingest acts on them, so that only its pods get the tokens and are rolled. */}}
+{{/* Code host connections. Only ingest uses them, so only its pods receive the tokens and restart on a change. */}}
 
-{{/* Their part of ax.toml. */}}
+{{/* The connections section of ax.toml. */}}
 {{- define "automatosx.connections" -}}
 {{- range $name, $given := .Values.connections }}{{ if $given }}
 {{- if not (or $given.orgs $given.groups $given.users $given.repos $given.urls) }}
-{{- fail (printf "\n\nconnections.%s includes nothing: give it orgs, groups, users, repos or urls\n" $name) }}
+{{- fail (printf "\n\nconnections.%s selects no repositories: set orgs, groups, users, repos or urls\n" $name) }}
 {{- end }}
 [connections.{{ $name }}]
 {{- range $key, $value := omit $given "token" "token_file" "exclude" }}
@@ -20,8 +20,8 @@ exclude.{{ $key }} = {{ include "automatosx.toml" $value }}
 {{- end }}
 
 {{/*
-Sources of the volume with their tokens. Files follow a rotated Secret, which variables would not. A missing one fails
-its connection, and not the pod.
+Volume sources for connection tokens. Unlike environment variables, files are updated when a Secret is rotated. A
+missing Secret fails its connection, not the pod.
 */}}
 {{- define "automatosx.connectionTokens" -}}
 {{- range $name, $given := .Values.connections }}{{ with and $given $given.token }}
@@ -29,7 +29,7 @@ its connection, and not the pod.
 {{- end }}{{ end }}
 {{- end }}
 
-{{/* The ports that their addresses name, each behind a comma. */}}
+{{/* The ports in the connections' URLs, each preceded by a comma. */}}
 {{- define "automatosx.connectionPorts" -}}
 {{- $ports := list }}
 {{- range $given := .Values.connections }}{{ if $given }}

@@ -1,6 +1,6 @@
 {{/* Names, labels and the image. */}}
 
-{{/* The name that all objects begin with: the release's, with the chart's behind it unless it is in there. */}}
+{{/* The prefix of all object names: the release name, followed by the chart name unless it already contains it. */}}
 {{- define "automatosx.fullname" -}}
 {{- if .Values.fullnameOverride }}{{ .Values.fullnameOverride | trunc 40 | trimSuffix "-" }}
 {{- else if contains .Chart.Name .Release.Name }}{{ .Release.Name | trunc 40 | trimSuffix "-" }}
@@ -8,7 +8,7 @@
 {{- end }}
 {{- end }}
 
-{{/* The workload of a role, from a list of context and role. The only one of `standalone` has the bare name. */}}
+{{/* A role's workload name. Takes a list of context and role. The `standalone` workload has no suffix. */}}
 {{- define "automatosx.workload" -}}
 {{- $root := index . 0 }}{{ $role := index . 1 -}}
 {{ include "automatosx.fullname" $root }}{{ if ne $role "standalone" }}-{{ $role }}{{ end }}
@@ -24,18 +24,18 @@
 {{ if eq (dig "coordination" "backend" "" .Values.config) "quorum" }}true{{ end }}
 {{- end }}
 
-{{/* The address of a member of the quorum, from a list of context and the name of its pod. */}}
+{{/* A quorum member's address. Takes a list of context and pod name. */}}
 {{- define "automatosx.member" -}}
 {{- $root := index . 0 -}}
 {{ index . 1 }}.{{ include "automatosx.workload" (list $root "coordinator") }}.{{ $root.Release.Namespace }}.svc:7086
 {{- end }}
 
-{{/* The role that answers searches. */}}
+{{/* The role that serves searches. */}}
 {{- define "automatosx.front" -}}
 {{ if eq .Values.mode "cluster" }}query{{ else }}standalone{{ end }}
 {{- end }}
 
-{{/* What selects pods: from a list of context and role. An empty role selects those of all roles. */}}
+{{/* Pod selector labels. Takes a list of context and role. An empty role selects the pods of all roles. */}}
 {{- define "automatosx.selector" -}}
 {{- $root := index . 0 }}{{ $role := index . 1 -}}
 app.kubernetes.io/name: {{ $root.Chart.Name }}
@@ -45,7 +45,7 @@ app.kubernetes.io/component: {{ $role }}
 {{- end }}
 {{- end }}
 
-{{/* All labels of an object: from a list of context and component. */}}
+{{/* All labels of an object. Takes a list of context and component. */}}
 {{- define "automatosx.labels" -}}
 {{- $root := index . 0 -}}
 {{ include "automatosx.selector" . }}
@@ -63,7 +63,7 @@ helm.sh/chart: {{ printf "%s-%s" $root.Chart.Name $root.Chart.Version | replace 
 {{- end }}
 {{- end }}
 
-{{/* http or https: how the search page is reached within the cluster. */}}
+{{/* The scheme of the web UI within the cluster: http or https. */}}
 {{- define "automatosx.scheme" -}}
 {{ if .Values.certificates.query.existingSecret }}https{{ else }}http{{ end }}
 {{- end }}
@@ -77,7 +77,7 @@ helm.sh/chart: {{ printf "%s-%s" $root.Chart.Name $root.Chart.Version | replace 
 {{ include "automatosx.scheme" . }}://{{ include "automatosx.host" . }}:{{ .Values.service.port }}
 {{- end }}
 
-{{/* The port on which a role has `/healthz`, `/readyz` and `/metrics`. With sign-in, the open metrics of searches are on 7087. */}}
+{{/* A role's port for `/healthz`, `/readyz` and `/metrics`. With sign-in, search pods serve open metrics on 7087. */}}
 {{- define "automatosx.port" -}}
 {{ get (dict "standalone" 7080 "query" 7080 "ingest" 7083 "indexer" 7084 "coordinator" 7085) . }}
 {{- end }}

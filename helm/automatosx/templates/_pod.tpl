@@ -1,8 +1,8 @@
 {{/* The pods of a role. */}}
 
 {{/*
-The settings of a role: those of `pods`, with the role's own over them. Lists are joined. From a list of context and
-role, as YAML.
+A role's settings as YAML: `pods`, overridden by the role's own settings. Lists are concatenated. Takes a list of
+context and role.
 */}}
 {{- define "automatosx.settings" -}}
 {{- $root := index . 0 }}{{ $common := $root.Values.pods }}{{ $own := index $root.Values (index . 1) }}
@@ -13,7 +13,7 @@ role, as YAML.
 {{- toYaml $all }}
 {{- end }}
 
-{{/* Variables from secrets. Only who takes webhooks needs their secret, and only who signs people in that of the provider. */}}
+{{/* Environment variables from Secrets. The webhook and OIDC secrets go only to the roles that use them. */}}
 {{- define "automatosx.secretEnv" -}}
 {{- $root := index . 0 }}{{ $role := index . 1 }}
 {{- if $root.Values.adminToken.enabled }}
@@ -36,21 +36,21 @@ role, as YAML.
 {{- end }}
 {{- end }}
 
-{{/* Milliseconds for which a role still answers after SIGTERM, and the seconds that its end may take in all. */}}
+{{/* The termination grace period in seconds. It covers `drain_ms`, during which a role keeps serving after SIGTERM. */}}
 {{- define "automatosx.grace" -}}
 {{- $drain := 10000 }}
 {{- with .Values.config.query }}{{ if hasKey . "drain_ms" }}{{ $drain = int64 .drain_ms }}{{ end }}{{ end }}
 {{- max 30 (add 20 (div $drain 1000)) }}
 {{- end }}
 
-{{/* A probe: from a dict with the `path`, the `scheme`, the `defaults` and what the values say `over` them. */}}
+{{/* A probe. Takes a dict with `path`, `scheme`, `defaults`, and the overrides from the values in `over`. */}}
 {{- define "automatosx.probe" -}}
 {{- $get := dict "path" .path "port" "http" }}
 {{- if eq .scheme "https" }}{{ $_ := set $get "scheme" "HTTPS" }}{{ end }}
 {{- merge (dict "httpGet" $get) (.over | default dict | deepCopy) .defaults | toYaml }}
 {{- end }}
 
-{{/* The pod template of a role, from a list of context and role. */}}
+{{/* A role's pod template. Takes a list of context and role. */}}
 {{- define "automatosx.pod" -}}
 {{- $root := index . 0 }}{{ $role := index . 1 }}{{ $values := $root.Values }}
 {{- $own := include "automatosx.settings" . | fromYaml }}
@@ -66,12 +66,12 @@ role, as YAML.
 {{- $host := include "automatosx.host" $root -}}
 metadata:
   labels:
-    {{- /* Not the chart's version: it says nothing about the pods, and would roll them. */}}
+    {{- /* Omit the chart version: it is irrelevant to the pods, and changing it would restart them. */}}
     {{- include "automatosx.selector" . | nindent 4 }}
     {{- with $values.labels }}{{ toYaml . | nindent 4 }}{{ end }}
     {{- with $own.labels }}{{ toYaml . | nindent 4 }}{{ end }}
   annotations:
-    {{- /* A changed configuration or secret rolls the pods, one after the other. */}}
+    {{- /* A change to the configuration or secrets triggers a rolling restart. */}}
     checksum/config: {{ include "automatosx.config" $root | sha256sum }}
     checksum/secrets: {{ toJson $values.secrets | sha256sum }}
     {{- if and $reads $values.connections }}
@@ -90,10 +90,10 @@ metadata:
 spec:
   serviceAccountName: {{ include "automatosx.serviceAccount" . }}
   automountServiceAccountToken: false
-  {{- /* Otherwise a service called `ax` would set variables that begin as those of the configuration do. */}}
+  {{- /* Otherwise, a service named `ax` would inject variables with the same prefix as configuration variables. */}}
   enableServiceLinks: false
   {{- if eq $scheme "https" }}
-  {{- /* `kubectl exec … ax` asks this very pod, ready or not, by the name in its certificate. */}}
+  {{- /* `kubectl exec … ax` connects to its own pod, ready or not, using the name in the certificate. */}}
   hostAliases: [{ip: {{ ternary "::1" "127.0.0.1" $values.ipv6 | quote }}, hostnames: [{{ $host }}]}]
   {{- end }}
   {{- with $own.securityContext }}
@@ -145,7 +145,7 @@ spec:
           value: {{ include "automatosx.member" (list $root "$(POD_NAME)") }}
         {{- end }}
         {{- if eq $role "query" }}
-        {{- /* An address is right at once when a pod has moved; names take as long as caches of DNS. */}}
+        {{- /* A pod IP is correct immediately after a pod moves, whereas a DNS name may be cached. */}}
         - name: POD_IP
           valueFrom: {fieldRef: {fieldPath: status.podIP}}
         - name: AX_QUERY__ADVERTISE
@@ -154,7 +154,7 @@ spec:
         {{- if eq $scheme "https" }}
         - {name: AX_SERVER, value: "https://{{ $host }}:7080"}
         {{- if $values.certificates.query.ca }}
-        {{- /* Either variable alone would replace the system's authorities. */}}
+        {{- /* Setting only one of these variables would replace the system CAs. */}}
         - {name: SSL_CERT_FILE, value: /etc/ssl/certs/ca-certificates.crt}
         - {name: SSL_CERT_DIR, value: /etc/automatosx/certificates/query}
         {{- end }}
@@ -182,8 +182,8 @@ spec:
         - name: webhooks
           containerPort: 7083
         {{- end }}
-      {{- /* A start may read what is on the volume first. Afterwards only a process that hangs is restarted: none is
-             for an outage of something else. */}}
+      {{- /* Startup may need to read the volume first. After that, only a hung process is restarted, never one whose
+             dependency is down. */}}
       startupProbe:
         {{- include "automatosx.probe" (dict "path" "/healthz" "scheme" $scheme "over" $own.probes.startup
               "defaults" (dict "periodSeconds" 2 "timeoutSeconds" 2 "failureThreshold" 300)) | nindent 8 }}
@@ -249,8 +249,8 @@ spec:
 {{- end }}
 
 {{/*
-The volume `data`, where the pod itself has to name it: a claim that is there, one that lives as long as the pod, or the
-host's disk. The claims of a StatefulSet need no such entry.
+The `data` volume, if the pod must declare it: an existing claim, an ephemeral claim, or the node's disk. A
+StatefulSet's claims need no entry.
 */}}
 {{- define "automatosx.dataVolume" -}}
 {{- $role := index . 1 }}{{ $disk := (index . 2).persistence }}
@@ -268,7 +268,7 @@ host's disk. The claims of a StatefulSet need no such entry.
 {{- end }}
 {{- end }}
 
-{{/* The specification of a claim, from `persistence`. */}}
+{{/* A PersistentVolumeClaim spec. Takes `persistence`. */}}
 {{- define "automatosx.claim" -}}
 accessModes: [ReadWriteOnce]
 {{- with .storageClass }}

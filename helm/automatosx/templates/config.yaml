@@ -40,7 +40,7 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels: {{- include "automatosx.labels" (list . "config") | nindent 4 }}
   annotations:
-    {{- /* Those who have it go on with it when the release is installed again. */}}
+    {{- /* Keep the token, so that clients can still use it after a reinstall. */}}
     helm.sh/resource-policy: keep
 data:
   {{ $key }}: {{ $token }}

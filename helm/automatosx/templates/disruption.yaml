@@ -11,7 +11,7 @@ metadata:
   labels: {{- include "automatosx.labels" (list $ $role) | nindent 4 }}
 spec:
   maxUnavailable: {{ .maxUnavailable }}
-  {{- /* While Kafka or the object store is away no indexer is ready. Hosts can be drained all the same. */}}
+  {{- /* No indexer is ready while Kafka or the object store is down. Allow nodes to be drained anyway. */}}
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: {{- include "automatosx.selector" (list $ $role) | nindent 6 }}

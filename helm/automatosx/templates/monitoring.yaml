@@ -22,7 +22,7 @@ spec:
       relabelings:
         - {sourceLabels: [__meta_kubernetes_service_label_app_kubernetes_io_component], targetLabel: role}
         {{- if include "automatosx.signIn" . }}
-        {{- /* Those that answer searches want credentials there, and have a further port. */}}
+        {{- /* Pods that serve searches require credentials on this port, and have a separate metrics port. */}}
         - {sourceLabels: [role], regex: {{ include "automatosx.front" . }}, action: drop}
     - port: metrics
       path: /metrics
@@ -30,7 +30,7 @@ spec:
       relabelings:
         - {sourceLabels: [__meta_kubernetes_service_label_app_kubernetes_io_component], targetLabel: role}
         {{- else if eq (include "automatosx.scheme" .) "https" }}
-        {{- /* Only those that answer searches speak TLS there, under a name that is not the pod's. */}}
+        {{- /* Only pods that serve searches use TLS on this port, and the certificate is not for the pod's name. */}}
         - {sourceLabels: [role], regex: {{ include "automatosx.front" . }}, targetLabel: __scheme__, replacement: https}
       tlsConfig: {insecureSkipVerify: true}
         {{- end }}
@@ -64,7 +64,7 @@ metadata:
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
 data:
-  {{- /* The sidecar writes the dashboards of all charts into one folder. */}}
+  {{- /* The sidecar writes the dashboards of all charts to one directory. */}}
   automatosx-{{ base $path }}: {{ $.Files.Get $path | toJson }}
 {{- end }}
 {{- end }}

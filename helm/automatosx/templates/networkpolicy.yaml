@@ -1,7 +1,5 @@
-{{- /*
-Everything is denied but what stands here. Addresses of back ends are names, which policies do not know: their ports are
-open instead. Nobody needs a rule for the probes of the host.
-*/}}
+{{- /* All traffic not listed here is denied. Policies cannot match the host names of backends, so their ports are allowed
+       instead. Kubelet probes need no rule. */}}
 {{- define "automatosx.portOf" -}}
 {{- with regexFind ":[0-9]+(/|$)" . }}{{ . | trimPrefix ":" | trimSuffix "/" }}
 {{- else }}{{ ternary 80 443 (hasPrefix "http://" .) }}{{ end }}
@@ -13,8 +11,8 @@ open instead. Nobody needs a rule for the probes of the host.
 {{- $own := dict "podSelector" (dict "matchLabels" (include "automatosx.selector" (list . "") | fromYaml)) }}
 {{- $everywhere := dict "namespaceSelector" dict }}
 {{- $signIn := include "automatosx.signIn" . }}
-{{- /* Metrics share their ports with searches and webhooks: to let every pod read them would undo `clients`. And they
-       tell of repositories that not everybody who signs in may see. */}}
+{{- /* Metrics share ports with searches and webhooks, so allowing every pod to read them would defeat `clients`. They also
+       reveal repositories that some signed-in users may not see. */}}
 {{- $monitoring := $policy.monitoring | default (list (ternary $everywhere $own (empty (or $policy.clients $signIn)))) }}
 {{- $ports := list }}
 {{- range splitList "," (dig "changes" "bootstrap" "" $config) }}
@@ -100,14 +98,14 @@ spec:
       to: [{podSelector: {matchLabels: {{ include "automatosx.selector" (list $ $role) | fromYaml | toJson }}}}]
     {{- end }}
     {{- if $reads }}
-    {{- /* Remote repositories, whose addresses are what people say; never the cloud's own service for credentials. */}}
+    {{- /* Remote repositories, at user-supplied addresses. The cloud's metadata service is always excluded. */}}
     - ports: [{port: 443}, {port: 22}, {port: 80}, {port: 9418}{{ include "automatosx.connectionPorts" $ }}]
       to:
         - ipBlock: {cidr: 0.0.0.0/0, except: [169.254.0.0/16]}
         - ipBlock: {cidr: "::/0", except: ["fe80::/10", "fd00:ec2::/32"]}
     {{- end }}
     {{- with and (eq $role $front) (include "automatosx.signInPorts" $) }}
-    {{- /* The provider and the code hosts. Some networks do not count pods among addresses. */}}
+    {{- /* The identity provider and the code hosts. Some network plugins do not match pods with `ipBlock`. */}}
     - ports: {{ . }}
       to:
         - ipBlock: {cidr: 0.0.0.0/0, except: [169.254.0.0/16]}
@@ -115,7 +113,7 @@ spec:
         - namespaceSelector: {}
     {{- end }}
     {{- if and $remote (not $.Values.secrets.store.access_key) }}
-    {{- /* The services from which pods get the credentials of their service account. */}}
+    {{- /* The services that issue service account credentials to pods. */}}
     - ports: [{port: 80}, {port: 988}]
       to:
         {{- range list "169.254.169.254" "169.254.169.252" "169.254.170.2" "169.254.170.23" }}
@@ -132,7 +130,7 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels: {{- include "automatosx.labels" (list . "test") | nindent 4 }}
 spec:
-  {{- /* The job for repositories and the test ask the search service, and nobody asks them. */}}
+  {{- /* The repositories job and the test connect to the search service, and accept no connections. */}}
   podSelector:
     matchLabels: {{- include "automatosx.selector" (list . "") | nindent 6 }}
     matchExpressions: [{key: app.kubernetes.io/component, operator: In, values: [repositories, test]}]

@@ -29,7 +29,7 @@ metadata:
   labels: {{- include "automatosx.labels" (list . "repositories") | nindent 4 }}
   annotations:
     helm.sh/hook: post-install,post-upgrade,post-rollback
-    {{- /* One that failed stays, with its log. */}}
+    {{- /* Keep a failed job, so that its log is available. */}}
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:
   backoffLimit: {{ .Values.repositoriesJob.backoffLimit }}

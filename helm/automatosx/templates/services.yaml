@@ -5,7 +5,7 @@ kind: Service
 metadata:
   name: {{ include "automatosx.fullname" . }}
   namespace: {{ .Release.Namespace }}
-  {{- /* In a cluster, metrics are read from each pod by the services of the roles. */}}
+  {{- /* In cluster mode, each pod's metrics are scraped through its role's service. */}}
   labels: {{- include "automatosx.labels" (list . (ternary "search" $front (eq $front "query"))) | nindent 4 }}
   {{- with .Values.service.annotations }}
   annotations: {{- toYaml . | nindent 4 }}
@@ -20,7 +20,7 @@ spec:
     {{- end }}
 {{- if and (eq $front "standalone") (include "automatosx.signIn" .) }}
 ---
-{{- /* Not a port of the service above, which may be a load balancer: it asks for no credentials. */}}
+{{- /* This port is unauthenticated, so it is not on the service above, which may be a load balancer. */}}
 apiVersion: v1
 kind: Service
 metadata:
@@ -47,7 +47,7 @@ spec:
   {{- if ne $role "ingest" }}
   clusterIP: None
   {{- end }}
-  {{- /* Nodes find one another, and metrics are read, before a pod is ready. Webhooks come to ready ones only. */}}
+  {{- /* Peer discovery and scraping must work before a pod is ready. Webhooks go only to ready pods. */}}
   publishNotReadyAddresses: {{ ne $role "ingest" }}
   selector: {{- include "automatosx.selector" (list $ $role) | nindent 4 }}
   ports:
@@ -62,7 +62,7 @@ spec:
     {{- end }}
 {{- end }}
 ---
-{{- /* Each ingest process has mirrors of its own, so query nodes ask all of them. */}}
+{{- /* Each ingest process has its own mirrors, so query nodes contact all of them. */}}
 apiVersion: v1
 kind: Service
 metadata:

@@ -3,7 +3,7 @@
 {{- $own := index $.Values $role }}
 {{- $name := include "automatosx.workload" (list $ $role) }}
 {{- $votes := not (empty (and (eq $role "coordinator") (include "automatosx.quorum" $))) }}
-{{- /* Clones of repositories, segments and the log of a quorum are worth keeping; the others begin anew. */}}
+{{- /* Persist repository clones, segments and the quorum log. Other roles start with an empty volume. */}}
 {{- $keeps := or $votes (has $role (list "standalone" "ingest" "query")) }}
 ---
 apiVersion: apps/v1
@@ -23,10 +23,10 @@ spec:
   podManagementPolicy: Parallel
   {{- if and $own.persistence.enabled (not $own.persistence.existingClaim) }}
   {{- if $votes }}
-  {{- /* Scaling down by mistake must not take the logs of the majority. */}}
+  {{- /* An accidental scale-down must not delete the logs of a majority. */}}
   persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete, whenScaled: Retain}
   {{- else if ne $role "standalone" }}
-  {{- /* What is on them can be fetched again, so they end with their pod's place. */}}
+  {{- /* The data can be fetched again, so the volumes are deleted along with their replicas. */}}
   persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete, whenScaled: Delete}
   {{- end }}
   volumeClaimTemplates:

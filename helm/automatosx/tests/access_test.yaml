@@ -29,7 +29,7 @@ tests:
     template: workloads.yaml
     set: {codeHosts.github: {kind: github, client_id: search}}
     asserts:
-      - failedTemplate: {errorPattern: "codeHosts.github needs one of client_secret"}
+      - failedTemplate: {errorPattern: "codeHosts.github needs exactly one of client_secret"}
 
   - it: gives query nodes the secrets and a port for metrics, and rolls them for a grant
     template: workloads.yaml

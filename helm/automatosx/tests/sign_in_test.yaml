@@ -95,21 +95,21 @@ tests:
     template: workloads.yaml
     set: {signIn: proxy, config.access.url: "https://search.example.org", config.proxy.peers: ["fd00::/32"]}
     asserts:
-      - failedTemplate: {errorPattern: "every pod in fd00::/32 could claim to be anybody"}
+      - failedTemplate: {errorPattern: "any pod in fd00::/32 could impersonate any user"}
 
   - it: refuses it with all pods as clients, too
     template: workloads.yaml
     values: [../examples/proxy.yaml]
     set: {networkPolicy.clients: [{namespaceSelector: {}}]}
     asserts:
-      - failedTemplate: {errorPattern: "could claim to be anybody"}
+      - failedTemplate: {errorPattern: "could impersonate any user"}
 
   - it: refuses it without policies, too
     template: workloads.yaml
     values: [../examples/proxy.yaml]
     set: {networkPolicy.enabled: false}
     asserts:
-      - failedTemplate: {errorPattern: "could claim to be anybody"}
+      - failedTemplate: {errorPattern: "could impersonate any user"}
 
   - it: takes single addresses of proxies as they are
     template: workloads.yaml
@@ -128,4 +128,4 @@ tests:
     template: workloads.yaml
     set: {signIn: keys, metrics.serviceMonitor.enabled: true}
     asserts:
-      - failedTemplate: {errorPattern: "name Prometheus in networkPolicy.monitoring"}
+      - failedTemplate: {errorPattern: "add Prometheus to networkPolicy.monitoring"}

@@ -14,7 +14,7 @@ tests:
   - it: says what a cluster lacks
     set: {mode: cluster}
     asserts:
-      - failedTemplate: {errorPattern: "needs config.changes.bootstrap: the Kafka brokers, as in kafka:9092"}
+      - failedTemplate: {errorPattern: "needs config.changes.bootstrap: the Kafka brokers, such as kafka:9092"}
 
   - it: wants to know where a secret is
     set: {secrets.store.access_key: {existingSecret: bucket}}

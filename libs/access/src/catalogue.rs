@@ -1,4 +1,5 @@
-//! The repositories that there are, and the one place where rights become a set of them.
+//! The catalogue of registered repositories. This is the only place where permissions are compiled
+//! into a readable set.
 
 use crate::{
     Digest, Globs, HostRights, Readable, Rights, Rule,
@@ -7,31 +8,32 @@ use crate::{
 use parking_lot::Mutex;
 use std::{collections::HashMap, sync::Arc};
 
-/// What rules and hosts may ask of a repository.
+/// The attributes of a repository that grants and code host permissions are matched against.
 #[derive(Debug, Clone, Default)]
 pub struct Entry {
-    /// Its name.
+    /// Repository name.
     pub name: String,
-    /// The connection that registered it.
+    /// Name of the connection that registered the repository.
     pub connection: String,
-    /// Its host and its id there, as in `github.com/42`.
+    /// Code host and the repository's id on that host, as in `github.com/42`.
     pub host_id: String,
-    /// Everybody may read it at its host.
+    /// Whether the repository is public on its code host.
     pub is_public: bool,
 }
 
-/// The registered repositories at one moment. One that is not here is in no set.
+/// A snapshot of the registered repositories. A compiled set never contains an unregistered
+/// repository.
 #[derive(Debug, Default)]
 pub struct Catalogue {
-    /// In the order of sets.
+    /// Sorted by id, which is also the order within a readable set.
     entries: Vec<(Id, Entry)>,
     by_host_id: HashMap<String, Vec<u32>>,
-    /// The places of what a rule selects, since many people have the same rule.
+    /// Cached indices of the entries that each rule selects, because many users share a rule.
     selected: Mutex<HashMap<Digest, Arc<[u32]>>>,
 }
 
 impl Catalogue {
-    /// A catalogue of these repositories.
+    /// Builds a catalogue of the given repositories.
     pub fn new(entries: impl Iterator<Item = Entry>) -> Self {
         let mut entries: Vec<_> = entries.map(|it| (id_of(&it.name), it)).collect();
         entries.sort_unstable_by_key(|it| it.0);
@@ -42,16 +44,18 @@ impl Catalogue {
         Self { entries, by_host_id, selected: Mutex::default() }
     }
 
-    /// What the rights make readable. Takes time in proportion to the number of repositories.
+    /// Returns the repositories that `rights` allow reading. Takes time linear in the number of
+    /// repositories.
     pub fn readable(&self, rights: &Rights) -> Readable {
         if rights.is_unlimited() {
             return Readable::everything();
         }
+        // Take the union of all rules and linked accounts, then intersect it with the key's globs.
         let mut is_in = vec![rights.reads_all; self.entries.len()];
         let mut add = |places: &[u32]| places.iter().for_each(|at| is_in[*at as usize] = true);
         rights.rules.iter().for_each(|rule| add(&self.selected_by(rule)));
         rights.hosts.iter().flat_map(|host| self.of_host(host)).for_each(add);
-        // Globs that were stored and do not compile here match nothing.
+        // Fail closed: stored globs that do not compile on this node match nothing.
         let within = (!rights.within.is_empty()).then(|| Globs::new(&rights.within));
         let is_within =
             |name| within.as_ref().is_none_or(|it| it.as_ref().is_ok_and(|it| it.is_match(name)));

@@ -1,48 +1,53 @@
-//! Globs of repositories' names.
+//! Glob patterns for repository names.
 
 use ax_model::{Code, Fault};
 use globset::{GlobBuilder, GlobSet, GlobSetBuilder};
 
 const MAX_GLOBS: usize = 1000;
 const MAX_GLOB_BYTES: usize = 512;
-/// Braces may nest, and each level is one of a regular expression.
+/// Braces can nest, and each level adds a level of nesting to the compiled regex.
 const MAX_BRACES: usize = 16;
 
-/// Globs as connections have them: `*` ends at a slash, `**` does not, and case is ignored.
+/// Case-insensitive globs, with the same syntax as in connections: `*` stops at a slash, and `**`
+/// does not.
 #[derive(Debug, Clone)]
 pub struct Globs(GlobSet);
 
 impl Globs {
-    /// Compiles the value of `repositories`. Without a glob nothing matches.
+    /// Compiles the value of `repositories`. An empty list matches nothing.
     pub fn new(globs: &[String]) -> Result<Self, Fault> {
         let bad = |why: String| {
             Fault::new(Code::BadRequest, format!("repositories: {why}")).in_field("repositories")
         };
         if globs.len() > MAX_GLOBS {
-            return Err(bad(format!("there are {} globs; the most is {MAX_GLOBS}", globs.len())));
+            return Err(bad(format!(
+                "too many globs ({}); the maximum is {MAX_GLOBS}",
+                globs.len()
+            )));
         }
         let mut set = GlobSetBuilder::new();
         for glob in globs.iter().map(|it| it.trim()) {
             if !(1..=MAX_GLOB_BYTES).contains(&glob.len()) || glob.matches('{').count() > MAX_BRACES
             {
                 return Err(bad(format!(
-                    "a glob has 1 to {MAX_GLOB_BYTES} bytes, and at most {MAX_BRACES} braces"
+                    "each glob must be 1 to {MAX_GLOB_BYTES} bytes long and contain at most \
+                     {MAX_BRACES} pairs of braces"
                 )));
             }
             if glob.contains("://") || glob.ends_with('/') {
-                let fault =
-                    bad("a glob is of names, which have no `://` and no `/` at their end"
-                        .to_owned());
-                return Err(fault.hint("as in `github.com/acme/*`; `ax repos` lists the names"));
+                let fault = bad("a glob must not contain `://` or end with `/`".to_owned());
+                return Err(fault.hint(
+                    "match repository names, as in `github.com/acme/*`; `ax repos` lists them",
+                ));
             }
             let glob =
                 GlobBuilder::new(glob).literal_separator(true).case_insensitive(true).build();
             set.add(glob.map_err(|error| bad(error.to_string()))?);
         }
-        set.build().map(Self).map_err(|_| bad("the globs are too large together".to_owned()))
+        set.build().map(Self).map_err(|_| bad("the combined globs are too large".to_owned()))
     }
 
-    /// Whether one of them matches.
+    /// Checks whether any of the globs matches `name`.
     pub fn is_match(&self, name: &str) -> bool {
         self.0.is_match(name)
     }

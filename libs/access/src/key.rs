@@ -1,62 +1,64 @@
-//! The form of an API key, in hexadecimal digits:
+//! The format of an API key. All parts are hexadecimal:
 //!
 //! ```text
-//! key  = "axk_" id "_" secret checksum    8, 64 and 8 digits; the checksum is the CRC-32 of all before it
+//! key  = "axk_" id "_" secret checksum    8, 64 and 8 digits; the checksum is the CRC-32 of the preceding text
 //! hash = id ":" BLAKE3 of the id, keyed by the secret
 //! ```
 //!
-//! By prefix and checksum a scanner finds a key that has leaked, and a node tells a typo from a key that was revoked. The
-//! secret has 256 random bits, so that the hash needs to be neither slow nor hidden.
+//! The prefix and checksum let secret scanners find leaked keys, and let a node distinguish a
+//! mistyped key from a revoked one. The secret has 256 random bits, so the hash does not need to be
+//! slow or kept secret.
 
 use ax_model::{Code, Fault};
 
-/// What every key begins with.
+/// The prefix of every API key.
 pub const KEY_PREFIX: &str = "axk_";
 
-/// A key with its secret. It has no `Debug`, so that no log can have it.
+/// An API key, including its secret. It does not implement `Debug`, so it cannot be logged by
+/// accident.
 pub struct Key {
     id: [u8; 4],
     secret: [u8; 32],
 }
 
 impl Key {
-    /// A key of these bytes, which must come from a secure generator.
+    /// Creates a key from bytes that must come from a cryptographically secure RNG.
     pub fn new(id: [u8; 4], secret: [u8; 32]) -> Self {
         Self { id, secret }
     }
 
-    /// Reads a key; `None` if it is cut off or mistyped.
+    /// Parses a key. Returns `None` if it is truncated or mistyped.
     pub fn parse(text: &str) -> Option<Self> {
         let (id, rest) = text.strip_prefix(KEY_PREFIX)?.split_once('_')?;
         let key = Self::new(bytes_of(id)?, bytes_of(rest.get(..64)?)?);
         key.reveal().eq_ignore_ascii_case(text).then_some(key)
     }
 
-    /// The fault for a key that is not let in.
+    /// Returns the error for a rejected key.
     pub fn refused(why: &str) -> Fault {
         Fault::new(Code::TokenNeeded, why)
             .in_field("authorization")
-            .hint("docs/access.md#api-keys says how to get one")
+            .hint("see docs/access.md#api-keys for how to get a key")
     }
 
-    /// The key as its holder sends it.
+    /// Returns the full key, including the secret, as a client sends it.
     pub fn reveal(&self) -> String {
         let text = format!("{KEY_PREFIX}{}_{}", hex::encode(self.id), hex::encode(self.secret));
         format!("{text}{:08x}", crc32fast::hash(text.as_bytes()))
     }
 
-    /// Its id, which is no secret.
+    /// Returns the key's id, which is not secret.
     pub fn id(&self) -> String {
         hex::encode(self.id)
     }
 
-    /// What nodes keep of it.
+    /// Returns the hash that nodes store instead of the key.
     pub fn hash(&self) -> String {
         format!("{}:{}", hex::encode(self.id), blake3::keyed_hash(&self.secret, &self.id))
     }
 }
 
-/// The id in a [`Key::hash`]; `None` if the text has another form.
+/// Extracts the id from a [`Key::hash`]. Returns `None` if `text` is not a valid hash.
 pub fn id_of_hash(text: &str) -> Option<&str> {
     let (id, hash) = text.split_once(':')?;
     bytes_of::<4>(id).and(bytes_of::<32>(hash)).map(|_| id)

@@ -1,4 +1,4 @@
-//! The keys that a configuration declares.
+//! API keys that are declared in the configuration.
 
 use crate::{KEY_PREFIX, Key, Scope, id_of_hash};
 use ax_model::{Code, Fault};
@@ -6,40 +6,41 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// `[keys.NAME]`
+/// A `[keys.NAME]` section of the configuration.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct DeclaredKey {
-    /// One [`Key::hash`], or two while the key is being replaced.
+    /// One [`Key::hash`], or two during key rotation.
     pub hashes: Vec<String>,
-    /// What it allows.
+    /// The operations that the key allows.
     pub scope: Scope,
-    /// The first day, in UTC, on which it is refused, as in `2027-06-30`.
+    /// The first day (UTC) on which the key is rejected, as in `2027-06-30`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expires: Option<String>,
-    /// Globs of the only repositories that it reaches.
+    /// Globs that restrict the key to matching repositories.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub repositories: Vec<String>,
 }
 
-/// Keys by their hashes.
+/// The declared keys, indexed by hash.
 #[derive(Debug, Clone, Default)]
 pub struct Keys(BTreeMap<String, Holder>);
 
-/// Whom a declared key is for.
+/// The identity and permissions of a declared key.
 #[derive(Debug, Clone)]
 pub struct Holder {
-    /// Its name.
+    /// Name of the key.
     pub name: String,
-    /// What it allows.
+    /// The operations that the key allows.
     pub scope: Scope,
-    /// Globs of the only repositories that it reaches.
+    /// Globs that restrict the key to matching repositories.
     pub repositories: Vec<String>,
     expires_at_ms: Option<i64>,
 }
 
 impl Keys {
-    /// Checks declarations. No error repeats a hash: somebody may have pasted the key in its place.
+    /// Validates the declarations. Errors never quote a hash, in case the key itself was pasted by
+    /// mistake.
     pub fn new(declared: &BTreeMap<String, DeclaredKey>) -> Result<Self, Fault> {
         let mut keys = BTreeMap::new();
         for (name, key) in declared {
@@ -48,19 +49,20 @@ impl Keys {
                 if hash.starts_with(KEY_PREFIX) {
                     return Err(bad(
                         name,
-                        "`hashes` has the key itself, which is no secret any more",
+                        "`hashes` contains the key instead of its hash, so the key is no longer \
+                         secret",
                     ));
                 } else if id_of_hash(&hash).is_none() {
-                    return Err(bad(name, "one of its `hashes` is cut off or mistyped"));
+                    return Err(bad(name, "an entry in `hashes` is truncated or mistyped"));
                 } else if keys.insert(hash, holder.clone()).is_some() {
-                    return Err(bad(name, "one of its `hashes` is declared twice"));
+                    return Err(bad(name, "an entry in `hashes` is declared twice"));
                 }
             }
         }
         Ok(Self(keys))
     }
 
-    /// The holder of a key, if that is declared; an error once it has expired.
+    /// Returns the holder of `key`, or `None` if the key is not declared. Fails if it has expired.
     pub fn find(&self, key: &Key, now_ms: i64) -> Result<Option<&Holder>, Fault> {
         match self.0.get(&key.hash()) {
             Some(holder) if holder.expires_at_ms.is_some_and(|end| end <= now_ms) => {
@@ -76,12 +78,9 @@ impl Holder {
         let checked = check_name(name).and_then(|()| key.scope.check_limit(&key.repositories));
         checked.map_err(|fault| bad(name, &fault.message))?;
         if !(1..=2).contains(&key.hashes.len()) {
-            return Err(bad(
-                name,
-                "`hashes` has one entry, or two while the key is being replaced",
-            ));
+            return Err(bad(name, "`hashes` must have one entry, or two during key rotation"));
         }
-        let no_day = || bad(name, "`expires` is a day, as in \"2027-06-30\"");
+        let no_day = || bad(name, "`expires` must be a date, such as \"2027-06-30\"");
         let expires = key.expires.as_deref().map(|day| start_of_day(day).ok_or_else(no_day));
         Ok(Self {
             name: name.to_owned(),
@@ -92,17 +91,20 @@ impl Holder {
     }
 }
 
-/// Refuses a name of a key or a grant that could not be part of a path.
+/// Checks that the name of a key or grant is safe to use in a path.
 pub fn check_name(name: &str) -> Result<(), Fault> {
     let is_plain = name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c));
     let bad = || {
-        Fault::new(Code::BadRequest, "a name is made of a-z, A-Z, 0-9, `-` and `_`")
-            .in_field("name")
+        Fault::new(
+            Code::BadRequest,
+            "the name must consist of one or more of a-z, A-Z, 0-9, `-` and `_`",
+        )
+        .in_field("name")
     };
     (is_plain && !name.is_empty()).then_some(()).ok_or_else(bad)
 }
 
-/// The start in UTC of a day such as `2027-06-30`, in milliseconds since 1970.
+/// Parses a date such as `2027-06-30`, and returns its start (UTC) in Unix milliseconds.
 pub fn start_of_day(day: &str) -> Option<i64> {
     format!("{}T00:00Z", day.trim()).parse::<Timestamp>().ok().map(|at| at.as_millisecond())
 }
@@ -151,10 +153,10 @@ mod tests {
         let hash = || key(1).hash();
         for (hashes, expires, why) in [
             (vec![], "2027-06-30", "one entry"),
-            (vec![key(1).reveal()], "2027-06-30", "the key itself"),
-            (vec![hash()[1..].to_owned()], "2027-06-30", "cut off"),
+            (vec![key(1).reveal()], "2027-06-30", "the key instead of its hash"),
+            (vec![hash()[1..].to_owned()], "2027-06-30", "truncated"),
             (vec![hash(), hash()], "2027-06-30", "twice"),
-            (vec![hash()], "30.6.2027", "a day"),
+            (vec![hash()], "30.6.2027", "a date"),
         ] {
             let message = declare(&hashes, expires).unwrap_err().message;
             assert!(message.contains(why) && !message.contains("0000"), "{message}");

@@ -1,36 +1,36 @@
-//! The repositories that a request may read.
+//! The set of repositories that a request may read.
 
 use ax_model::{Code, Fault};
 use ax_proto::search as pb;
 use bytes::Bytes;
 
-/// Names a set of repositories. It depends on the names in the set alone.
+/// A hash that identifies a set of repositories. It depends only on the names in the set.
 pub type Digest = [u8; 32];
-/// Stands for a repository's name in a set.
+/// The truncated hash of a repository name, which represents the repository in a set.
 pub(crate) type Id = [u8; 16];
 
-/// All repositories, or a set of them. Only a [`crate::Catalogue`] makes a set. Cheap to clone.
+/// Either all repositories, or a set compiled by a [`crate::Catalogue`]. Cheap to clone.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Readable {
-    /// `None` for everything.
+    /// `None` means all repositories.
     set: Option<Set>,
     epoch: u64,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Set {
-    /// Sorted.
+    /// The concatenated ids, in sorted order.
     ids: Bytes,
     digest: Digest,
 }
 
 impl Readable {
-    /// For admins, and for everybody where there is no sign-in.
+    /// Returns unrestricted access, for admins and for all callers when sign-in is disabled.
     pub fn everything() -> Self {
         Self { set: None, epoch: 0 }
     }
 
-    /// For who is not known yet.
+    /// Returns the empty set, for a caller who has not been authenticated yet.
     pub fn nothing() -> Self {
         Self::of_sorted(Bytes::new())
     }
@@ -39,37 +39,38 @@ impl Readable {
         Self { set: Some(Set { digest: blake3::hash(&ids).into(), ids }), epoch: 0 }
     }
 
-    /// The same, as of a revision of coordination.
+    /// Tags the set with the coordination store revision that it was computed from.
     pub fn at(self, epoch: u64) -> Self {
         Self { epoch, ..self }
     }
 
-    /// The revision of coordination that it was made at.
+    /// Returns the coordination store revision that the set was computed from.
     pub fn epoch(&self) -> u64 {
         self.epoch
     }
 
-    /// Whether a repository may be read.
+    /// Checks whether the repository `name` may be read.
     pub fn has(&self, name: &str) -> bool {
         self.set.as_ref().is_none_or(|set| contains(set.ids.as_chunks().0, id_of(name)))
     }
 
-    /// `None` for everything.
+    /// Returns the digest of the set, or `None` if access is unrestricted.
     pub fn digest(&self) -> Option<Digest> {
         self.set.as_ref().map(|set| set.digest)
     }
 
-    /// The number of repositories; `None` for everything.
+    /// Returns the number of repositories, or `None` if access is unrestricted.
     pub fn count(&self) -> Option<usize> {
         self.set.as_ref().map(|set| set.ids.len() / size_of::<Id>())
     }
 
-    /// The memory that it takes.
+    /// Returns the size in memory, in bytes.
     pub fn num_bytes(&self) -> u64 {
         (size_of::<Self>() + self.set.as_ref().map_or(0, |set| set.ids.len())) as u64
     }
 
-    /// The message for a leaf: `with_ids`, or else for one that has the set already.
+    /// Encodes the set for a leaf. Without `with_ids`, the ids are omitted and the leaf must have
+    /// the set cached.
     pub fn to_message(&self, with_ids: bool) -> pb::Readable {
         let Some(Set { ids, digest }) = &self.set else {
             return pb::Readable { everything: true, ..Default::default() };
@@ -78,33 +79,39 @@ impl Readable {
         pb::Readable { everything: false, digest, ids, epoch: self.epoch }
     }
 
-    /// Reads the field of a call. `known` looks up a set that came before. A missing field is an error.
+    /// Decodes the set from a request. `known` looks up a cached set by digest. A missing field is
+    /// an error.
     pub fn from_message(
         message: Option<&pb::Readable>,
         known: impl FnOnce(&Digest) -> Option<Self>,
     ) -> Result<Self, Fault> {
         let bad = |why| Fault::new(Code::BadRequest, why).in_field("readable");
-        let message =
-            message.ok_or_else(|| bad("the call does not say what its caller may read"))?;
+        let message = message.ok_or_else(|| {
+            bad("the request does not specify which repositories the caller may read")
+        })?;
         if *message == Self::everything().to_message(false) {
             return Ok(Self::everything());
         }
-        let damaged = || bad("the set of repositories does not have its digest");
+        let damaged = || bad("the set of readable repositories does not match its digest");
         let digest = Digest::try_from(&*message.digest).map_err(|_| damaged())?;
         let set = match (known(&digest), &message.ids) {
             (Some(set), _) => set,
-            // A copy, or the set would keep the whole buffer of the connection.
+            // Copy the ids, or the cached set would keep the connection's whole buffer alive.
             (None, Some(ids)) => Self::of_sorted(Bytes::copy_from_slice(ids)),
             (None, None) => return Err(Fault::new(Code::UnknownSet, Code::UnknownSet.meaning())),
         };
+        // Leaves cache sets by digest, so verify that the ids really hash to it.
         (set.digest() == Some(digest)).then(|| set.at(message.epoch)).ok_or_else(damaged)
     }
 }
 
-/// Interpolation search: ids are spread evenly, and a binary search among 100,000 mostly waits for memory.
+/// Looks up `id` by interpolation search. Ids are uniformly distributed, and a binary search of
+/// 100,000 ids is dominated by cache misses.
 fn contains(ids: &[Id], id: Id) -> bool {
     let Some(last) = ids.len().checked_sub(1) else { return false };
     let (wanted, value) = (u128::from_be_bytes(id), |at: usize| u128::from_be_bytes(ids[at]));
+    // Estimate an index by scaling the top 64 bits of an id to the length. Correct the estimate
+    // three times by the remaining distance, then finish with a linear scan.
     let place = |value: u128| (((value >> 64) * ids.len() as u128) >> 64) as usize;
     let mut at = place(wanted);
     for _ in 0..3 {

@@ -1,36 +1,37 @@
-//! All that decides what a caller may do and read.
+//! The permissions of a caller: the allowed operations and the readable repositories.
 
 use crate::{Digest, Rule, Scope};
 use ax_proto::access::Person;
 use bytes::Bytes;
 use std::sync::Arc;
 
-/// The rights of one caller. [`crate::Catalogue::readable`] compiles them.
+/// The permissions of one caller. [`crate::Catalogue::readable`] compiles them into a readable set.
 #[derive(Debug, Clone)]
 pub struct Rights {
-    /// What the caller may do.
+    /// The operations that the caller may perform.
     pub scope: Scope,
-    /// Whatever the rules and hosts say.
+    /// Whether all repositories are readable, regardless of `rules` and `hosts`. `within` still
+    /// applies.
     pub(crate) reads_all: bool,
     pub(crate) rules: Vec<Arc<Rule>>,
     pub(crate) hosts: Vec<HostRights>,
-    /// Globs outside of which nothing counts; empty for no such limit.
+    /// Globs that restrict access to matching repositories. Empty means no restriction.
     pub(crate) within: Vec<String>,
 }
 
-/// What a code host lets an account read.
+/// The repositories that a linked account may read on its code host.
 #[derive(Debug, Clone, Default)]
 pub struct HostRights {
-    /// The host, as the ids of its repositories begin.
+    /// The code host, in the form that prefixes the host ids of its repositories.
     pub server: String,
-    /// Ids there, with spaces between them.
+    /// Space-separated ids of the repositories on that host.
     pub repositories: Bytes,
-    /// Those of them that a webhook has put in doubt.
+    /// Ids to exclude, because a webhook indicated that access may have been revoked.
     pub withheld: Vec<String>,
 }
 
 impl Rights {
-    /// The sum of the rules that are for a person, and of their accounts.
+    /// Returns a user's permissions: the union of all applicable rules and linked accounts.
     pub fn of_person(person: &Person, rules: &[Arc<Rule>], hosts: Vec<HostRights>) -> Self {
         let rules: Vec<_> = rules.iter().filter(|it| it.is_for(Some(person))).cloned().collect();
         let scope = rules.iter().map(|it| it.role).max().unwrap_or(Scope::Search);
@@ -38,7 +39,8 @@ impl Rights {
         Self { scope, reads_all, rules, hosts, within: Vec::new() }
     }
 
-    /// Those of a key without an owner: the repositories that it names, or else what everybody may read.
+    /// Returns the permissions of a service key: the repositories that match its globs or, if it
+    /// has none, those granted to `everybody`.
     pub fn of_service(scope: Scope, repositories: &[String], rules: &[Arc<Rule>]) -> Self {
         let rules: Vec<_> = rules.iter().filter(|it| it.is_for(None)).cloned().collect();
         let reads_all = scope == Scope::Admin
@@ -47,27 +49,28 @@ impl Rights {
         Self { scope, reads_all, rules, hosts: Vec::new(), within: repositories.to_vec() }
     }
 
-    /// What is left of them for a key of this scope and these globs.
+    /// Restricts the permissions to the scope and globs of a key.
     pub fn narrowed(self, scope: Scope, repositories: &[String]) -> Self {
         Self { scope: self.scope.min(scope), within: repositories.to_vec(), ..self }
     }
 
-    /// The repositories that the caller may add, remove and list as registrations; `None` if no more than it reads.
+    /// Returns the permissions for adding, removing and listing registrations, or `None` if the
+    /// caller's scope adds nothing to read access.
     pub fn managed(&self) -> Option<Self> {
         (self.scope >= Scope::Ingest).then(|| Self { reads_all: true, ..self.clone() })
     }
 
-    /// The globs of a key.
+    /// Returns the globs that the caller's key is restricted to.
     pub fn within(&self) -> &[String] {
         &self.within
     }
 
-    /// Whether no repository is hidden from the caller, whichever there are.
+    /// Checks whether the caller may read every repository, including any added later.
     pub fn is_unlimited(&self) -> bool {
         self.reads_all && self.within.is_empty()
     }
 
-    /// Equal for callers who read the same by the same rules.
+    /// Returns a hash that is equal for callers who get the same read access from the same rules.
     pub fn digest(&self) -> Digest {
         let mut hasher = blake3::Hasher::new();
         hasher.update(format!("{:?}", (self.reads_all, &self.within, self.rules.len())).as_bytes());

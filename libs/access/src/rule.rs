@@ -1,22 +1,22 @@
-//! A grant that was checked and compiled.
+//! Validates and compiles grants.
 
 use crate::{Digest, Entry, Globs, Scope};
 use ax_model::{Code, Fault};
 use ax_proto::access::{Grant, Person};
 
-/// Whom a grant is for, and what it gives them.
+/// A compiled grant: the users that it applies to, and the access that it gives them.
 #[derive(Debug)]
 pub struct Rule {
-    /// As it was given, without space around its names.
+    /// The original grant, with whitespace trimmed from its names.
     pub grant: Grant,
     pub(crate) role: Scope,
     globs: Globs,
-    /// Of what it selects.
+    /// Hash of the conditions that select repositories.
     pub(crate) digest: Digest,
 }
 
 impl Rule {
-    /// Checks a grant. The fault names the key.
+    /// Validates and compiles a grant. An error names the invalid field.
     pub fn new(mut grant: Grant) -> Result<Self, Fault> {
         let bad = |key: &str, why: &str| {
             Fault::new(Code::BadRequest, format!("{key}: {why}")).in_field(key)
@@ -35,11 +35,14 @@ impl Rule {
         if names_people == grant.everybody {
             return Err(bad(
                 "groups",
-                "say whom it is for: `groups` and `users`, or else `everybody`",
+                "specify either `everybody` or at least one of `groups` and `users`, but not both",
             ));
         }
         if grant.groups.iter().chain(&grant.users).chain(&grant.connections).any(String::is_empty) {
-            return Err(bad("groups", "one of the `groups`, `users` or `connections` is empty"));
+            return Err(bad(
+                "groups",
+                "`groups`, `users` and `connections` must not contain empty names",
+            ));
         }
         let digest = blake3::hash(
             format!("{:?}", (&grant.connections, &grant.repositories, grant.public)).as_bytes(),
@@ -47,19 +50,25 @@ impl Rule {
         let rule =
             Self { globs: Globs::new(&grant.repositories)?, digest: digest.into(), role, grant };
         match (role, rule.has_conditions()) {
-            (Scope::Search, false) => Err(bad("repositories", "it gives nothing")
-                .hint("name `repositories`, `connections`, `public` or a `role`; the glob `**` is everything")),
-            (Scope::Admin, true) => Err(bad("role", "an admin reads everything; leave out what would limit that")),
+            (Scope::Search, false) => Err(bad("repositories", "the grant gives no access").hint(
+                "set `repositories`, `connections`, `public` or `role`; the glob `**` matches \
+                 all repositories",
+            )),
+            (Scope::Admin, true) => Err(bad(
+                "role",
+                "admins can read all repositories; remove `repositories`, `connections` and \
+                 `public`",
+            )),
             _ => Ok(rule),
         }
     }
 
-    /// Whether it is for a person, or with `None` for the key of a service.
+    /// Checks whether the rule applies to `person`, or to a service key if `person` is `None`.
     pub fn is_for(&self, person: Option<&Person>) -> bool {
         Self::is_for_whom(&self.grant, person)
     }
 
-    /// The same for a grant that is not compiled.
+    /// Like `is_for`, but for a grant that has not been compiled.
     pub fn is_for_whom(grant: &Grant, person: Option<&Person>) -> bool {
         let Some(Person { subject, email, groups, .. }) = person else { return grant.everybody };
         grant.everybody

@@ -1,11 +1,11 @@
-//! What a role or a key allows besides reading.
+//! The operations that a role or an API key allows.
 
 use crate::Globs;
 use ax_model::{Code, Fault};
 use serde::{Deserialize, Serialize};
 use std::{fmt, str::FromStr};
 
-/// The role of a person, or the scope of a key. Each includes those before it.
+/// The role of a user, or the scope of an API key. Each level includes the previous ones.
 #[derive(
     Debug,
     Clone,
@@ -21,22 +21,22 @@ use std::{fmt, str::FromStr};
 )]
 #[serde(rename_all = "lowercase")]
 pub enum Scope {
-    /// To search and read: the role `reader`.
+    /// Allows searching and reading. Corresponds to the role `reader`.
     Search,
-    /// To add remote repositories, and to remove repositories.
+    /// Also allows adding remote repositories and removing repositories.
     Ingest,
-    /// To see the cluster's state; drains, rebuilds, snapshots and generations.
+    /// Also allows viewing cluster state and managing drains, rebuilds, snapshots and generations.
     Operator,
-    /// Everything.
+    /// Allows all operations.
     #[default]
     Admin,
 }
 
 impl Scope {
-    /// All of them, the least first.
+    /// All scopes, from least to most privileged.
     pub const ALL: [Self; 4] = [Self::Search, Self::Ingest, Self::Operator, Self::Admin];
 
-    /// Its name as a scope.
+    /// Returns the name used for a key's scope.
     pub fn name(self) -> &'static str {
         match self {
             Self::Search => "search",
@@ -46,12 +46,12 @@ impl Scope {
         }
     }
 
-    /// Its name as a role.
+    /// Returns the name used for a user's role.
     pub fn role(self) -> &'static str {
         if self == Self::Search { "reader" } else { self.name() }
     }
 
-    /// Refuses globs that could not limit a key of this scope.
+    /// Checks that the globs are valid, and that a key with this scope can be restricted by them.
     pub fn check_limit(self, repositories: &[String]) -> Result<(), Fault> {
         if self > Self::Ingest && !repositories.is_empty() {
             let message =
@@ -61,7 +61,8 @@ impl Scope {
         Globs::new(repositories).map(drop)
     }
 
-    /// The scope in a record. One of a later release counts as the least.
+    /// Parses a stored scope. An unknown scope from a newer release is treated as the least
+    /// privileged.
     pub fn stored(name: &str) -> Self {
         name.parse().unwrap_or(Self::Search)
     }

@@ -1,7 +1,7 @@
-//! The change stream: an append-only log of partitions, keyed and compacted. The main type is
-//! [`ChangeLog`]; Kafka ([`kafka`]) is its back end for clusters, an embedded durable log
-//! ([`embedded`]) for one machine. [`codec`] turns [`ax_model::Change`] into record bytes and back.
-//! This crate does not know what an index is.
+//! The change stream: a partitioned, keyed and compacted append-only log. The main type is
+//! [`ChangeLog`]. Clusters use the [`kafka`] back end, and single machines use the [`embedded`]
+//! one. [`codec`] converts between [`ax_model::Change`] and records. This crate is independent of
+//! the index.
 
 pub mod codec;
 pub mod embedded;

@@ -1,34 +1,34 @@
-//! The trait of both back ends. `tests/contract/` checks what it promises.
+//! The interface implemented by both back ends. `tests/contract/` verifies its guarantees.
 
 use ax_model::{Offset, ShardId};
 use ax_telemetry::Panicked;
 use bytes::Bytes;
 use std::{collections::BTreeMap, time::Duration};
 
-/// Name and value of a record header, as in `traceparent`.
+/// The name and value of a record header, such as `traceparent`.
 pub type Header = (String, Bytes);
 
 /// A record to append.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NewRecord {
-    /// Partition, which is the shard.
+    /// Target partition, which is also the shard ID.
     pub partition: ShardId,
-    /// Key, `repo NUL path`; order is kept among the records of one key.
+    /// Record key, `repo NUL path`. Records with the same key stay in order.
     pub key: Bytes,
-    /// Encoded change. `None` is a tombstone: compaction removes the key some time later.
+    /// Encoded change, or `None` for a tombstone. Compaction eventually removes a tombstone's key.
     pub value: Option<Bytes>,
-    /// Headers.
+    /// Record headers.
     pub headers: Vec<Header>,
 }
 
 impl NewRecord {
-    /// Bytes of key, value and headers, as limits and memory budgets count them.
+    /// Returns the total size of the key, value and headers, as used for limits and memory budgets.
     pub fn num_bytes(&self) -> usize {
         let headers = self.headers.iter().map(|(name, value)| name.len() + value.len());
         self.key.len() + self.value.as_ref().map_or(0, Bytes::len) + headers.sum::<usize>()
     }
 
-    /// Fails with [`LogError::TooLarge`] when the record is over `max_bytes`.
+    /// Fails with [`LogError::TooLarge`] if the record exceeds `max_bytes`.
     pub(crate) fn check_size(&self, max_bytes: usize) -> Result<(), LogError> {
         match self.num_bytes() {
             num_bytes if num_bytes <= max_bytes => Ok(()),
@@ -37,31 +37,31 @@ impl NewRecord {
     }
 }
 
-/// A record as it is read.
+/// A record read from the log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Record {
-    /// Its position.
+    /// Position of the record in its partition.
     pub offset: Offset,
-    /// Key.
+    /// Record key.
     pub key: Bytes,
-    /// Encoded change, or a tombstone.
+    /// Encoded change, or `None` for a tombstone.
     pub value: Option<Bytes>,
-    /// Headers.
+    /// Record headers.
     pub headers: Vec<Header>,
-    /// When it was appended, in milliseconds since 1970.
+    /// Append time, in milliseconds since the Unix epoch.
     pub timestamp_ms: i64,
 }
 
-/// The place of an appended record.
+/// The location of an appended record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Appended {
-    /// Partition.
+    /// Partition that holds the record.
     pub partition: ShardId,
-    /// Its position. A reader whose position is greater has seen it.
+    /// Position of the record. A reader with a greater position has already seen it.
     pub offset: Offset,
 }
 
-/// What a partition holds.
+/// The range of offsets in a partition.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Bounds {
     /// The first position that can be read.
@@ -70,143 +70,143 @@ pub struct Bounds {
     pub end: Offset,
 }
 
-/// Bounds on one read.
+/// Limits for a single read.
 #[derive(Debug, Clone, Copy)]
 pub struct ReadLimits {
-    /// Most records.
+    /// Maximum number of records.
     pub max_records: usize,
-    /// Stop after the record that reaches this many bytes of keys and values.
+    /// Soft limit on key and value bytes. The record that reaches the limit is still returned.
     pub max_bytes: usize,
-    /// Longest wait for a first record.
+    /// How long to wait for the first record.
     pub max_wait: Duration,
 }
 
-/// Consecutive records. Their offsets grow, with gaps where compaction removed records.
+/// Consecutive records in offset order, with gaps where compaction removed records.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Batch {
-    /// The records, possibly none.
+    /// The records that were read, if any.
     pub records: Vec<Record>,
-    /// Where the next read starts: after the last record and any gap known to follow it.
+    /// Start of the next read: after the last record and any known gap that follows it.
     pub next: Offset,
 }
 
-/// Why the stream could not do what was asked.
+/// An error from the change stream.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LogError {
-    /// The stream was deleted and created again, so that positions of the old one are meaningless.
+    /// The stream was deleted and recreated, so old positions are no longer valid.
     #[error(
-        "the change stream was created again: position {position} belongs to `{expected}`, the stream is now `{found}`"
+        "the change stream was recreated: position {position} belongs to `{expected}`, but the \
+         stream is now `{found}`"
     )]
     Recreated {
-        /// Identity that the caller's position belongs to.
+        /// ID of the stream that the caller's position belongs to.
         expected: String,
-        /// Identity found.
+        /// ID of the current stream.
         found: String,
         /// The caller's position.
         position: Offset,
     },
-    /// The position is before the first record kept, or after the end.
-    #[error(
-        "partition {partition} holds [{start}, {end}), which does not include position {position}"
-    )]
+    /// The position is before the first retained record, or past the end of the partition.
+    #[error("position {position} is outside the range [{start}, {end}) of partition {partition}")]
     OutOfRange {
-        /// Partition.
+        /// The affected partition.
         partition: ShardId,
         /// The caller's position.
         position: Offset,
-        /// First position kept.
+        /// First retained position.
         start: Offset,
         /// Position after the last record.
         end: Offset,
     },
-    /// Compaction has removed deletions after the position, or may have. A reader that goes on from there
-    /// would keep what they deleted, so it has to read again from the start.
+    /// Compaction may have removed tombstones after the position. Resuming there could miss
+    /// deletions, so the reader must start again from the beginning.
     #[error(
-        "partition {partition} may have forgotten deletions before {upto}: position {position} cannot be resumed, read from the start"
+        "compaction may have removed deletions before position {upto} in partition {partition}: \
+         cannot resume at position {position}, so the partition must be read from the start"
     )]
     Forgotten {
-        /// Partition.
+        /// The affected partition.
         partition: ShardId,
         /// The caller's position.
         position: Offset,
-        /// No deletion at or after this position is forgotten.
+        /// Position from which all tombstones are still present.
         upto: Offset,
     },
-    /// The stream lost its end, as after a broker's power failure, and may have grown again since. From `end` on it
-    /// holds other records than before.
+    /// The partition was truncated, for example after a broker lost power, and may have grown again
+    /// since. Any records from `end` onwards differ from the original ones.
     #[error(
-        "partition {partition} lost its records from {end} on, and position {position} is beyond that"
+        "partition {partition} was truncated at position {end}, before the requested position \
+         {position}"
     )]
     Truncated {
-        /// Partition.
+        /// The affected partition.
         partition: ShardId,
         /// The caller's position.
         position: Offset,
-        /// Everything before it is unchanged.
+        /// The truncation point. All earlier records are unchanged.
         end: Offset,
     },
-    /// The partition cannot be read at the position until somebody helps: a record is damaged, or a permission is
-    /// missing.
+    /// A corrupt record or a missing permission blocks reading until an operator intervenes.
     #[error("partition {partition} cannot be read at position {position}: {reason}")]
     Unreadable {
-        /// Partition.
+        /// The affected partition.
         partition: ShardId,
         /// The caller's position.
         position: Offset,
-        /// What the stream says.
+        /// The error message from the back end.
         reason: String,
     },
-    /// The stream refuses this process something that its role needs.
-    #[error("the change stream refuses a right that is needed (docs/kafka.md): {0}")]
+    /// This process lacks a permission on the stream that its role requires.
+    #[error("a required permission on the change stream is missing (docs/kafka.md): {0}")]
     Forbidden(String),
-    /// There is no such partition.
-    #[error("the stream has {partitions} partitions; {partition} is not one of them")]
+    /// The partition does not exist.
+    #[error("the stream has {partitions} partitions, so partition {partition} does not exist")]
     NoPartition {
-        /// What was asked for.
+        /// The requested partition.
         partition: ShardId,
-        /// How many there are.
+        /// Number of partitions in the stream.
         partitions: u32,
     },
-    /// A record is over the limit of the stream.
-    #[error("a record of {num_bytes} bytes is over the stream's limit of {max_bytes}")]
+    /// A record exceeds the stream's size limit.
+    #[error("a record of {num_bytes} bytes exceeds the stream's limit of {max_bytes} bytes")]
     TooLarge {
-        /// Size of key, value and headers.
+        /// Total size of the key, value and headers.
         num_bytes: usize,
-        /// The limit.
+        /// Maximum record size.
         max_bytes: usize,
     },
-    /// The stream exists with other settings than ours: partitions, compaction.
-    #[error("the change stream is not set up as expected: {0}")]
+    /// The configuration is invalid, or does not match the stream's partitions or compaction.
+    #[error("the change stream is misconfigured: {0}")]
     Misconfigured(String),
-    /// The back end cannot be reached, or answered with an error that may pass.
+    /// The back end is unreachable, or returned an error that may be transient.
     #[error("the change stream is unavailable: {0}")]
     Unavailable(String),
-    /// Another process holds the embedded log's file.
-    #[error("another process uses the change log `{0}`")]
+    /// Another process has locked the embedded log's file.
+    #[error("the change log `{0}` is in use by another process")]
     Locked(String),
-    /// The disk under the embedded log failed.
+    /// The embedded log's storage failed.
     #[error("the change stream's storage failed: {0}")]
     Storage(String),
 }
 
 impl From<Panicked> for LogError {
     fn from(panic: Panicked) -> Self {
-        Self::Storage(format!("a task of the log ended early: {panic}"))
+        Self::Storage(format!("a change log task ended unexpectedly: {panic}"))
     }
 }
 
 impl LogError {
-    /// True when the same call may succeed later, though this process stays as it is.
+    /// Checks whether a retry may succeed without restarting or reconfiguring this process.
     pub fn is_retryable(&self) -> bool {
         matches!(self, Self::Unavailable(_) | Self::Forbidden(_))
     }
 
-    /// True when it says that the stream lost records.
+    /// Checks whether the error means that the stream lost records.
     pub fn is_loss(&self) -> bool {
         matches!(self, Self::Truncated { .. } | Self::OutOfRange { .. })
     }
 
-    /// The stable code of the failure.
+    /// Returns the stable error code.
     pub fn code(&self) -> ax_model::Code {
         use ax_model::Code;
         match self {
@@ -225,35 +225,37 @@ impl LogError {
     }
 }
 
-/// A durable log of partitions. An acknowledged append survives any crash; a reader sees the records
-/// of a partition in offset order, each once.
+/// A durable, partitioned log. Acknowledged appends survive any crash. A reader sees each record of
+/// a partition once, in offset order.
 #[async_trait::async_trait]
 pub trait ChangeLog: Send + Sync + 'static {
-    /// Number of partitions.
+    /// Returns the number of partitions.
     fn partitions(&self) -> u32;
 
-    /// Identity of the stream: another value after it was deleted and created again.
+    /// Returns the stream's ID, which changes if the stream is deleted and recreated.
     async fn log_id(&self) -> Result<String, LogError>;
 
-    /// Appends records, and returns their positions, in the same order, once all of them are durable. After
-    /// an error or a dropped call some of them may have been appended. It is harmless to append them again,
-    /// since each holds the whole state of its key.
+    /// Appends records, and returns their positions in the same order once all are durable. If the
+    /// call fails or is cancelled, some records may have been appended. Retrying is safe, because
+    /// each record holds the full state of its key.
     ///
-    /// The records go to the stream that exists now, even if it was created again. A producer that emits only
-    /// differences asks for [`ChangeLog::log_id`] *after* the append, and compares it with that of its start.
+    /// Records go to the current stream, even if it was recreated. A producer that only emits
+    /// differences must call [`ChangeLog::log_id`] *after* appending, and compare the result with
+    /// the ID that it started with.
     async fn append(&self, records: Vec<NewRecord>) -> Result<Vec<Appended>, LogError>;
 
-    /// What a partition holds now.
+    /// Returns the partition's current offset range.
     async fn bounds(&self, partition: ShardId) -> Result<Bounds, LogError>;
 
-    /// The leader epoch of a partition now. It is kept together with a position that was reached by now, so that
-    /// [`ChangeLog::check_kept`] can tell later whether the stream lost its end. `None` where that cannot happen.
+    /// Returns the partition's current leader epoch, or `None` if the log cannot be truncated.
+    /// Store the epoch with a position that has already been reached, so that
+    /// [`ChangeLog::check_kept`] can detect truncation later.
     async fn leader_epoch(&self, _partition: ShardId) -> Result<Option<u32>, LogError> {
         Ok(None)
     }
 
-    /// Fails with [`LogError::Truncated`] unless the partition still holds what was before `position` in
-    /// `leader_epoch`.
+    /// Fails with [`LogError::Truncated`] unless the partition still has the records that preceded
+    /// `position` in `leader_epoch`.
     async fn check_kept(
         &self,
         _partition: ShardId,
@@ -263,13 +265,14 @@ pub trait ChangeLog: Send + Sync + 'static {
         Ok(())
     }
 
-    /// A warning about a log that works, but may lose records, as with too few copies; `None` when all is well.
+    /// Returns a warning if the log works but may lose records, for example with too few replicas.
     async fn warning(&self) -> Result<Option<String>, LogError> {
         Ok(None)
     }
 
-    /// Opens a reader at `from`. `log_id` is the identity that `from` belongs to; empty for a first
-    /// read. Fails with [`LogError::Recreated`] or [`LogError::OutOfRange`], and never skips records.
+    /// Opens a reader at `from`. `log_id` is the ID of the stream that `from` belongs to, or empty
+    /// for a first read. Fails with [`LogError::Recreated`] or [`LogError::OutOfRange`] rather than
+    /// skipping records.
     async fn read(
         &self,
         partition: ShardId,
@@ -277,12 +280,12 @@ pub trait ChangeLog: Send + Sync + 'static {
         log_id: &str,
     ) -> Result<Box<dyn LogReader>, LogError>;
 
-    /// Fails with [`LogError::Forgotten`] unless every deletion at or after `position` is still there.
-    /// `complete_at_ms` (milliseconds since 1970) is a moment when they were all there: when the record
-    /// before `position` was appended, or when a reader from the start began.
+    /// Fails with [`LogError::Forgotten`] unless every tombstone at or after `position` still
+    /// exists. `complete_at_ms` is a Unix time in milliseconds at which they all existed: either
+    /// the append time of the record before `position`, or the time at which a full read began.
     ///
-    /// Called once when a reader resumes. A log that knows which deletions it removed fails in
-    /// [`ChangeLog::read`] and while it reads, and does not need this.
+    /// Called once when a reader resumes. A log that tracks which tombstones it removed does not
+    /// need this method, because it fails in [`ChangeLog::read`] and during reads instead.
     async fn check_complete(
         &self,
         _partition: ShardId,
@@ -292,25 +295,27 @@ pub trait ChangeLog: Send + Sync + 'static {
         Ok(())
     }
 
-    /// Erases replaced records from the disks now, and does not wait for the next regular compaction. `last` has the last
-    /// record of each partition that must go. A later record of the same key must have replaced it.
+    /// Erases superseded records from disk without waiting for the next regular compaction. `last`
+    /// holds the offset of the last record to erase in each partition. That record must already be
+    /// superseded by a later record with the same key.
     async fn erase_replaced(&self, _last: &BTreeMap<ShardId, Offset>) -> Result<(), LogError> {
         Err(LogError::Misconfigured("this back end cannot erase records".to_owned()))
     }
 }
 
-/// A position in one partition, moving forward.
+/// A forward-only cursor in one partition.
 #[async_trait::async_trait]
 pub trait LogReader: Send {
-    /// The next records; an empty batch when none came within `limits.max_wait`. Cancel-safe: a
-    /// dropped call loses no record.
+    /// Returns the next records, or an empty batch if none arrive within `limits.max_wait`.
+    /// Cancel-safe: a cancelled call loses no records.
     async fn next(&mut self, limits: ReadLimits) -> Result<Batch, LogError>;
 
-    /// Where the next read starts.
+    /// Returns the position at which the next read starts.
     fn position(&self) -> Offset;
 
-    /// A leader epoch as of which the stream had what is before [`LogReader::position`]. `None` before the first record,
-    /// and where the stream never loses its end.
+    /// Returns a leader epoch in which the stream contained the records before
+    /// [`LogReader::position`]. Returns `None` before the first record, or if the stream cannot be
+    /// truncated.
     fn leader_epoch(&self) -> Option<u32> {
         None
     }

@@ -9,41 +9,42 @@ use ax_model::{Fault, Generation};
 use bytes::Bytes;
 use std::sync::Arc;
 
-/// Why a record could not be read or written.
+/// An error from reading or writing a record.
 #[derive(Debug, thiserror::Error)]
 pub enum ClusterError {
     /// The coordination store failed.
     #[error(transparent)]
     Coordination(#[from] CoordinationError),
-    /// The value of the key is no record of this kind.
-    #[error("the value of `{key}` is not what this version expects: {reason}")]
+    /// The stored value is not a valid record of this type.
+    #[error("cannot decode the value of `{key}`: {reason}")]
     Malformed {
         /// The key.
         key: String,
-        /// Why.
+        /// The decoding error.
         reason: String,
     },
-    /// The cluster was formed with another shape.
+    /// The cluster was initialised with a different number of shards.
     #[error(
-        "this cluster was formed with {found} shards in generation {generation}; the configuration says {wanted}"
+        "this cluster was initialised with {found} shards in generation {generation}, but the \
+         configuration specifies {wanted}"
     )]
     OtherShape {
-        /// Shards of the cluster.
+        /// The cluster's shard count.
         found: u32,
-        /// Its generation.
+        /// The generation that has this shard count.
         generation: u32,
-        /// Shards configured.
+        /// The configured shard count.
         wanted: u32,
     },
 }
 
 impl ClusterError {
-    /// True when the same call may succeed later.
+    /// Checks whether the call may succeed if retried.
     pub fn is_retryable(&self) -> bool {
         matches!(self, Self::Coordination(error) if error.is_retryable())
     }
 
-    /// The stable code.
+    /// Returns the stable error code.
     pub fn code(&self) -> ax_model::Code {
         match self {
             Self::Coordination(CoordinationError::LeaseGone(_)) => ax_model::Code::LeaseLost,
@@ -67,16 +68,16 @@ impl From<ClusterError> for Fault {
 pub struct Stored<R> {
     /// The record.
     pub value: R,
-    /// Its revision.
+    /// The revision of the last write.
     pub revision: Revision,
 }
 
-/// How a conditional write ended.
+/// The outcome of a conditional write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PutOutcome {
-    /// Written, at this revision.
+    /// The write succeeded at this revision.
     Done(Revision),
-    /// Somebody else wrote in between: read again, and decide again.
+    /// Another writer changed the record. Read it again before retrying.
     Conflict,
 }
 
@@ -88,17 +89,19 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// A view of `store`, with the records of the first generation.
+    /// Creates a view of `store`, scoped to the first generation.
     pub fn new(store: Arc<dyn Coordination>) -> Self {
         Self { store, generation: Generation::FIRST }
     }
 
-    /// The same view with the assignments, hints and requests for rebuilds of another generation.
+    /// Returns a view of another generation's assignments, publish notifications and rebuild
+    /// requests.
     pub fn of_generation(&self, generation: Generation) -> Self {
         Self { store: self.store.clone(), generation }
     }
 
-    /// The generation that the names of such records have in them. The first one's have none: older releases read them.
+    /// Returns the generation to include in the keys of this record type. Keys of the first
+    /// generation omit it, so that older releases can read them.
     pub(crate) fn scope<R: Record>(&self) -> Option<Generation> {
         Some(self.generation).filter(|it| R::IS_OF_GENERATION && *it != Generation::FIRST)
     }
@@ -110,14 +113,14 @@ impl Cluster {
         }
     }
 
-    /// The store under it.
+    /// Returns the underlying store.
     pub fn store(&self) -> &Arc<dyn Coordination> {
         &self.store
     }
 
-    /// Forms the cluster, or joins the one that is there if it has as many shards.
+    /// Initialises the cluster, or joins the existing one if the shard count matches.
     pub async fn form(&self, wanted: Shape) -> Result<Shape, ClusterError> {
-        // Read first: a full store refuses a write that would change nothing, too.
+        // Read first, because a full store rejects even a write that would change nothing.
         if self.shape().await?.is_none()
             && let PutOutcome::Done(_) = self.put(&wanted, Expect::Absent, None).await?
         {
@@ -134,19 +137,19 @@ impl Cluster {
         Ok(found)
     }
 
-    /// The cluster's shape, once it is formed.
+    /// Returns the cluster's shape, or `None` if the cluster has not been initialised.
     pub async fn shape(&self) -> Result<Option<Shape>, ClusterError> {
         Ok(self.get::<Shape>("shape").await?.map(|stored| stored.value))
     }
 
-    /// One record.
+    /// Reads one record.
     pub async fn get<R: Record>(&self, id: &str) -> Result<Option<Stored<R>>, ClusterError> {
         let key = self.key::<R>(id);
         let Some(entry) = self.store.get(&key).await? else { return Ok(None) };
         Ok(Some(Stored { value: decode(&key, &entry.value)?, revision: entry.modified }))
     }
 
-    /// Every record of a kind, in key order.
+    /// Lists all records of a type, in key order.
     pub async fn list<R: Record>(&self) -> Result<Vec<Stored<R>>, ClusterError> {
         let listing = self.store.list(&self.key::<R>("")).await?;
         listing
@@ -158,14 +161,15 @@ impl Cluster {
             .collect()
     }
 
-    /// The ids of every record of a kind, in order. Costs less than [`Self::list`]: none is decoded.
+    /// Lists the ids of all records of a type, in order. Cheaper than [`Self::list`], because it
+    /// decodes nothing.
     pub async fn ids<R: Record>(&self) -> Result<Vec<String>, ClusterError> {
         let prefix = self.key::<R>("");
         let entries = self.store.list(&prefix).await?.entries.into_iter();
         Ok(entries.map(|entry| entry.key[prefix.len()..].to_owned()).collect())
     }
 
-    /// Writes a record if its key is as expected.
+    /// Writes a record if its key matches `expect`.
     pub async fn put<R: Record>(
         &self,
         record: &R,
@@ -179,7 +183,8 @@ impl Cluster {
         })
     }
 
-    /// Writes what `change` makes of a record, unless that is `None`, and begins again after a conflict.
+    /// Applies `change` to a record and writes the result, unless it is `None`. Retries on
+    /// conflict.
     pub async fn update<R: Record>(
         &self,
         id: &str,
@@ -195,7 +200,8 @@ impl Cluster {
         }
     }
 
-    /// Writes a record as a leader: if its key is as expected, and the guard's key is still the leader's.
+    /// Writes a record if its key matches `expect` and `guard` shows that the caller is still
+    /// leader.
     pub async fn put_guarded<R: Record>(
         &self,
         record: &R,
@@ -215,7 +221,7 @@ impl Cluster {
         })
     }
 
-    /// Deletes a record if it is as expected.
+    /// Deletes a record if its key matches `expect`.
     pub async fn delete<R: Record>(
         &self,
         id: &str,
@@ -228,18 +234,18 @@ impl Cluster {
         })
     }
 
-    /// How full the store is, polled in the background.
+    /// Starts polling the store's space usage in the background.
     pub fn usage(&self) -> UsageWatch {
         UsageWatch::follow(self.store.clone())
     }
 
-    /// A live copy of every record of a kind.
+    /// Returns a live copy of all records of a type.
     pub fn table<R: Record>(&self) -> Table<R> {
         Table::follow(self.store.clone(), self.key::<R>(""))
     }
 }
 
-/// Decodes the record of `key`.
+/// Decodes the record stored under `key`.
 pub(crate) fn decode<R: Record>(key: &str, value: &Bytes) -> Result<R, ClusterError> {
     R::decode(value.clone())
         .map_err(|error| ClusterError::Malformed { key: key.to_owned(), reason: error.to_string() })

@@ -1,5 +1,5 @@
-//! The records of connections to code hosts. Query nodes write what operators ask for; ingest does it, and keeps the
-//! copies in the object store.
+//! Records for code host connections. Query nodes write operators' requests. Ingest carries them
+//! out and backs the records up to the object store.
 
 use crate::{
     Cluster, Member, Record, Role, level,
@@ -11,9 +11,9 @@ use ax_proto::connections::{
     Connection, ConnectionEvents, ConnectionRequest, ConnectionState, ConnectionTask,
 };
 
-/// How long a task may wait, and its result can be read.
+/// How long a task may stay pending, and how long its result is retained.
 pub const CONNECTION_TASK_MS: i64 = 600_000;
-/// Most tasks in coordination.
+/// Maximum number of tasks in the coordination store.
 const MAX_TASKS: usize = 32;
 
 impl Record for Connection {
@@ -52,23 +52,24 @@ impl Record for ConnectionTask {
 }
 
 impl Cluster {
-    /// Fails while a member runs that would drop the connection from a registration. Returns the members.
+    /// Returns the members. Fails if any is so old that it would drop the connection field from a
+    /// registration.
     pub async fn require_connections(&self) -> Result<Vec<Member>, Fault> {
         let members: Vec<_> = self.list::<Member>().await?.into_iter().map(|it| it.value).collect();
         members.iter().try_for_each(|it| level::require(it, level::CONNECTIONS))?;
         Ok(members)
     }
 
-    /// A connection that was not removed.
+    /// Returns the named connection. Fails if it does not exist or was removed.
     pub async fn connection(&self, name: &str) -> Result<Connection, Fault> {
         let found = self.get::<Connection>(name).await?.map(|it| it.value).filter(|it| !it.removed);
         found.ok_or_else(|| {
-            Fault::new(Code::UnknownConnection, format!("there is no connection `{name}`"))
-                .hint("`ax connections` lists them")
+            Fault::new(Code::UnknownConnection, format!("connection `{name}` does not exist"))
+                .hint("run `ax connections` to list connections")
         })
     }
 
-    /// Writes a connection, unless `may_replace` refuses the one that is there.
+    /// Writes a connection, unless one exists and `may_replace` refuses to replace it.
     pub async fn put_connection(
         &self,
         wanted: Connection,
@@ -81,14 +82,15 @@ impl Cluster {
         self.update(&wanted.name, replace).await.map(drop)
     }
 
-    /// Writes a task for the ingest process that follows a connection.
+    /// Submits a task to the ingest process that handles a connection.
     pub async fn submit_connection_task(
         &self,
         connection: String,
         request: ConnectionRequest,
     ) -> Result<ConnectionTask, Fault> {
         if !self.require_connections().await?.iter().any(|it| it.role() == Role::Ingest) {
-            return Err(Fault::new(Code::NotReady, "no ingest is running").hint("start one"));
+            return Err(Fault::new(Code::NotReady, "no ingest process is running")
+                .hint("start an ingest process"));
         }
         self.make_room_for_task().await?;
         let (id, asked_at_ms) = (format!("{:032x}", rand::random::<u128>()), now_ms());
@@ -103,7 +105,7 @@ impl Cluster {
         Ok(task)
     }
 
-    /// Deletes old tasks, and the oldest results when there are too many.
+    /// Deletes expired tasks. If there are still too many, also deletes the oldest finished ones.
     async fn make_room_for_task(&self) -> Result<(), Fault> {
         let mut tasks = self.list::<ConnectionTask>().await?;
         tasks.sort_by_key(|it| it.revision.0);
@@ -117,7 +119,9 @@ impl Cluster {
         }
         match left < MAX_TASKS {
             true => Ok(()),
-            false => Err(Fault::new(Code::Overloaded, format!("{MAX_TASKS} tasks wait already"))),
+            false => {
+                Err(Fault::new(Code::Overloaded, format!("{MAX_TASKS} tasks are already pending")))
+            }
         }
     }
 }

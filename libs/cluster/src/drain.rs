@@ -1,4 +1,4 @@
-//! Requests that a process hand its work over and end.
+//! Drain requests, which make a process hand over its work and exit.
 
 use crate::{
     Cluster, ClusterError, DrainRequest, Generations, Lock, Member, Role,
@@ -10,27 +10,30 @@ use ax_model::{Code, Fault, Generation};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How long a request stays. A process that is cut off for longer must not end when nobody expects it any more.
+/// Lifetime of a request. A process that is disconnected for longer must not exit unexpectedly when
+/// it reconnects.
 const LASTS: Duration = Duration::from_secs(60);
-/// How long the lock of a node that died in the middle of a request holds the next one up.
+/// How long the lock blocks other requests if its holder crashes mid-request.
 const LOCK_TTL: Duration = Duration::from_secs(5);
-/// Longest wait for that lock: more than it outlives a node that died.
+/// How long to wait for the lock. Longer than `LOCK_TTL`, so that a crashed holder's lock expires.
 const LOCK_WAIT: Duration = Duration::from_secs(8);
-/// Time between two attempts to take that lock.
+/// Interval between attempts to acquire the lock.
 const LOCK_POLL: Duration = Duration::from_millis(50);
 
 impl Cluster {
-    /// Asks the members of this id or node to drain, and returns them. Only by `force` drains the last of a role, or a
-    /// coordinator that the quorum's majority needs.
+    /// Requests a drain of the members with this id or node name, and returns them. Unless `force`
+    /// is set, refuses to drain the last member of a role or a coordinator that is needed for
+    /// quorum.
     pub async fn request_drain(&self, name: &str, force: bool) -> Result<Vec<Member>, Fault> {
-        // One at a time, or each of two would count on the other to stay. The lock goes with its lease.
+        // Serialise requests, or two of them could each assume that the other's member stays. The
+        // lock is released when the lease is dropped.
         let lease = LeaseKeeper::start(self.store().clone(), LOCK_TTL).await;
         let lease = lease.map_err(ClusterError::from)?;
         let deadline = Instant::now() + LOCK_WAIT;
         while Lock::try_take(self, "drains", "a request", &lease).await?.is_none() {
             if Instant::now() >= deadline {
-                let fault = Fault::new(Code::NotReady, "another request to drain has not ended");
-                return Err(fault.hint("try again, or send the process SIGTERM"));
+                let fault = Fault::new(Code::NotReady, "another drain request is in progress");
+                return Err(fault.hint("try again, or send SIGTERM to the process"));
             }
             tokio::time::sleep(LOCK_POLL).await;
         }
@@ -38,7 +41,8 @@ impl Cluster {
     }
 
     async fn request_drain_alone(&self, name: &str, force: bool) -> Result<Vec<Member>, Fault> {
-        // In this order: a member that was asked is draining or gone by the time that its request expires.
+        // Read the requests before the members. By the time a request expires, its member is marked
+        // as draining or has left, so this order cannot miss a drain.
         let asked = self.ids::<DrainRequest>().await?;
         let members = self.list::<Member>().await?.into_iter().map(|stored| stored.value);
         let is_named = |it: &Member| {
@@ -46,8 +50,8 @@ impl Cluster {
         };
         let (named, mut others): (Vec<_>, Vec<_>) = members.partition(is_named);
         if named.is_empty() {
-            let fault = Fault::new(Code::NotFound, format!("no member or node is called `{name}`"));
-            return Err(fault.hint("`ax status` lists them"));
+            let fault = Fault::new(Code::NotFound, format!("no member or node is named `{name}`"));
+            return Err(fault.hint("run `ax status` to list members"));
         }
         named.iter().try_for_each(require_level_of)?;
         let generations = self.list::<ax_proto::cluster::Generations>().await?.pop();
@@ -61,17 +65,19 @@ impl Cluster {
             && let Some(last) =
                 named.iter().find(|it| others.iter().all(|other| other.role != it.role))
         {
-            let message = format!("{} is the last of the role {}", last.id, role_name(last.role()));
+            let message =
+                format!("{} is the last member with the role {}", last.id, role_name(last.role()));
             return Err(Fault::new(Code::LastOfRole, message)
-                .hint("start another and wait until it is ready, or add --force"));
+                .hint("start another one and wait until it is ready, or use --force"));
         }
         let num_leaving = num_all - num_coordinators(&others);
         if !force
             && num_coordinators(&named) > 0
             && self.store().spare_voters().await.is_some_and(|spare| spare < num_leaving)
         {
-            let message = format!("without {name} the quorum may have no majority");
-            let hint = "bring back the voters that `ax quorum status` misses, or add --force";
+            let message = format!("draining {name} could leave the quorum without a majority");
+            let hint =
+                "recover the voters that `ax quorum status` reports as unavailable, or use --force";
             return Err(Fault::new(Code::LastOfRole, message).hint(hint));
         }
         let lease = self.store().grant(LASTS).await.map_err(ClusterError::from)?;
@@ -82,7 +88,7 @@ impl Cluster {
         Ok(named)
     }
 
-    /// Returns once the member of this id is asked to drain.
+    /// Waits until a drain is requested for the member with this id.
     pub async fn drain_requested(&self, id: &str) {
         let mut requests = self.table::<DrainRequest>();
         while !requests.rows().contains_key(id) {
@@ -90,7 +96,8 @@ impl Cluster {
         }
     }
 
-    /// Says, for a minute, that the member of this id has handed its work over. A member that goes without has crashed.
+    /// Records, for one minute, that this member has handed over its work. A member that leaves
+    /// without confirming has crashed.
     pub async fn confirm_drain(&self, id: &str) -> Result<(), ClusterError> {
         let lease = self.store().grant(LASTS).await?;
         let done = DrainRequest { member: id.to_owned(), done: true };
@@ -98,12 +105,13 @@ impl Cluster {
     }
 }
 
-/// Whether a member's release confirms a drain.
+/// Checks whether a member's release supports drain confirmation.
 pub fn confirms_drains(member: &Member) -> bool {
     member.level >= CONFIRMED_DRAINS
 }
 
-/// A query node is a member before it has loaded its shards, and gets no requests until then.
+/// Checks whether this is a query node that has joined but is still loading its shards, and so
+/// receives no requests yet.
 fn is_cold(member: &Member, served: Generation) -> bool {
     member.role() == Role::Query && member.level > 0 && !member.generations.contains(&served.0)
 }

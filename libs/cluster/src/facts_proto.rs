@@ -1,9 +1,9 @@
-//! Converts the facts of a repository in registrations and checkpoints.
+//! Converts repository metadata to and from its protobuf form in registrations and checkpoints.
 
 use ax_model::{PartialFacts, copy_facts};
 use ax_proto::cluster::{Registration, RepositoryFacts};
 
-/// The facts in a message; without a message, none is known.
+/// Converts a message to metadata. Without a message, every field is unset.
 pub fn facts_from_proto(message: Option<&RepositoryFacts>) -> PartialFacts {
     let mut facts = PartialFacts::default();
     if let Some(message) = message {
@@ -12,15 +12,16 @@ pub fn facts_from_proto(message: Option<&RepositoryFacts>) -> PartialFacts {
     facts
 }
 
-/// The message for facts; `None` when none is known, so that records without facts stay as they were.
+/// Converts metadata to a message. Returns `None` if no field is set, so that records without
+/// metadata are unchanged.
 pub fn facts_to_proto(facts: PartialFacts) -> Option<RepositoryFacts> {
     let mut message = RepositoryFacts::default();
     copy_facts!(facts => message);
     (facts != PartialFacts::default()).then_some(message)
 }
 
-/// The facts of a registered repository. What whoever registered it says comes before what its code host
-/// says.
+/// Returns a registered repository's metadata. Values given at registration override those from the
+/// code host.
 pub fn registered_facts(registration: &Registration) -> PartialFacts {
     let of_host = facts_from_proto(registration.heard.as_ref());
     facts_from_proto(registration.facts.as_ref()).or(of_host)

@@ -6,29 +6,30 @@ use ax_store::Store;
 use std::{sync::Arc, time::Duration};
 use tokio::{sync::watch, time::sleep};
 
-/// Time between two reads of the object store: the longest that a node without coordination misses a switch.
+/// Object store polling interval. Bounds how long a node without coordination can miss a switch.
 const READ_EVERY: Duration = Duration::from_secs(10);
-/// The same while the store does not answer.
+/// Polling interval while the object store is unavailable.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
-/// The later of what coordination and the object store have said. Cheap to clone; ends with the last clone.
+/// The newest generations record seen in either the coordination store or the object store. Cheap
+/// to clone. The background task stops when the last clone is dropped.
 #[derive(Debug, Clone)]
 pub struct GenerationWatch(watch::Receiver<Seen>);
 
 #[derive(Debug)]
 struct Seen {
     generations: Arc<Generations>,
-    /// False while it is only assumed.
+    /// False until the assumed value has been replaced by one from either store.
     is_confirmed: bool,
 }
 
 impl GenerationWatch {
-    /// Generations that never change.
+    /// Creates a watch whose value never changes.
     pub fn fixed(generations: Generations) -> Self {
         Self(watch::channel(Seen { generations: Arc::new(generations), is_confirmed: true }).1)
     }
 
-    /// Starts following. Until either place has told, the generations are `assumed`.
+    /// Starts watching. The value is `assumed` until either store has been read.
     pub fn follow(cluster: Option<&Cluster>, store: Store, assumed: Generations) -> Self {
         let partitions = assumed.0.partitions;
         assumed.mount_in(&store);
@@ -50,18 +51,18 @@ impl GenerationWatch {
         Self(receiver)
     }
 
-    /// The generations as of now.
+    /// Returns the current generations.
     pub fn now(&self) -> Arc<Generations> {
         self.0.borrow().generations.clone()
     }
 
-    /// The generations, once they are more than assumed.
+    /// Waits until the generations have been read from either store, and returns them.
     pub async fn confirmed(&mut self) -> Arc<Generations> {
-        let _ = self.0.wait_for(|seen| seen.is_confirmed).await; // it fails only at the runtime's end
+        let _ = self.0.wait_for(|seen| seen.is_confirmed).await; // fails only at runtime shutdown
         self.now()
     }
 
-    /// Returns after they changed since the previous call on this clone.
+    /// Waits until the generations have changed since the previous call on this clone.
     pub async fn changed(&mut self) {
         if self.0.changed().await.is_err() {
             std::future::pending::<()>().await;
@@ -77,7 +78,7 @@ async fn follow_store(store: &Store, partitions: u32, seen: &watch::Sender<Seen>
                 sleep(READ_EVERY).await;
             }
             Err(error) => {
-                tracing::debug!(%error, "the generations cannot be read; trying again");
+                tracing::debug!(%error, "cannot read the generations; retrying");
                 sleep(RETRY_AFTER).await;
             }
         }

@@ -1,4 +1,4 @@
-//! The generations of the index, and the changes that may be made to them. Pure.
+//! Index generations and their state transitions. This module does no I/O.
 //!
 //! ```text
 //!   start ─────────────────────▶ following ──┐
@@ -6,18 +6,18 @@
 //!   restore ──▶ restoring ────┴─▶ frozen ────┘
 //! ```
 //!
-//! One of those that are following or frozen is served. Each change may be repeated, since a leader may die before it
-//! has said that it is done.
+//! Queries are served by one generation, which is either following or frozen. Every transition is
+//! idempotent, because a leader may crash before it records that it has finished.
 
 use crate::{GenerationEntry, GenerationState as State, Schema};
 use ax_model::{Code, Fault, Generation, ShardId, Sharding, Tokenizer};
 use ax_proto::cluster::{self as wire, Switch};
 
-/// Most generations that are not dropped: each takes its room on all nodes.
+/// Maximum number of generations that have not been dropped. Each takes up space on every node.
 const MAX_ALIVE: usize = 3;
-/// Most shards of one.
+/// Maximum number of shards in a generation.
 const MAX_SHARDS: u32 = 4096;
-/// Most switches that are remembered.
+/// Maximum number of switches retained in the history.
 const MAX_SWITCHES: usize = 1000;
 
 /// All generations of a cluster.
@@ -25,7 +25,7 @@ const MAX_SWITCHES: usize = 1000;
 pub struct Generations(pub(crate) wire::Generations);
 
 impl Generations {
-    /// Those of a new cluster.
+    /// Returns the generations of a new cluster.
     pub fn first(partitions: u32) -> Self {
         let first = GenerationEntry {
             generation: Generation::FIRST.0,
@@ -36,23 +36,23 @@ impl Generations {
         Self::only(partitions, first)
     }
 
-    /// Those of a cluster that begins with `entry`.
+    /// Returns the generations of a cluster whose only generation is `entry`.
     pub fn only(partitions: u32, entry: GenerationEntry) -> Self {
         let switches = vec![Switch { generation: entry.generation, at_ms: 0 }];
         Self(wire::Generations { number: 0, partitions, entries: vec![entry], switches })
     }
 
-    /// All that there ever were, oldest first.
+    /// Returns all generations, including dropped ones, oldest first.
     pub fn entries(&self) -> &[GenerationEntry] {
         &self.0.entries
     }
 
-    /// One of them.
+    /// Looks up a generation.
     pub fn entry(&self, generation: Generation) -> Option<&GenerationEntry> {
         self.entries().iter().find(|entry| entry.generation == generation.0)
     }
 
-    /// The shards of one of them.
+    /// Returns a generation's shard layout.
     pub fn sharding(&self, entry: &GenerationEntry) -> Sharding {
         Sharding {
             generation: Generation(entry.generation),
@@ -61,59 +61,60 @@ impl Generations {
         }
     }
 
-    /// Those that indexers work on.
+    /// Returns the generations that indexers update.
     pub fn following(&self) -> Vec<Sharding> {
         self.in_states(&[State::Following])
     }
 
-    /// Those that query nodes keep open.
+    /// Returns the generations that query nodes keep open.
     pub fn searchable(&self) -> Vec<Sharding> {
         self.in_states(&[State::Following, State::Frozen])
     }
 
-    /// The one that answers.
+    /// Returns the generation that serves queries.
     pub fn served(&self) -> Sharding {
         self.served_at(i64::MAX).unwrap_or(Sharding::first(self.0.partitions))
     }
 
-    /// The store of the one that answers; empty for the cluster's own.
+    /// Returns the store of the served generation, or an empty string for the cluster's own store.
     pub fn served_store(&self) -> String {
         self.entry(self.served().generation).map(|entry| entry.store.clone()).unwrap_or_default()
     }
 
-    /// How the segments of one of them are written.
+    /// Returns a generation's segment format and tokenizer.
     pub fn schema(&self, generation: Generation) -> Schema {
         let named = self.entry(generation).and_then(|entry| entry.schema.clone());
         named.unwrap_or_else(|| Schema { format: 1, tokenizer: Tokenizer::Code.to_string() })
     }
 
-    /// The shard of another generation with whose segments `shard` begins. `None` if it begins empty, as also when that
-    /// generation was dropped meanwhile.
+    /// Returns the shard in another generation whose segments seed `shard`. Returns `None` if
+    /// `shard` starts empty, including when the source generation has since been dropped.
     pub fn source_of(&self, of: Sharding, shard: ShardId) -> Option<(Generation, ShardId)> {
         let source = self.servable(Generation(self.entry(of.generation)?.source)).ok()?;
         let source = self.sharding(source);
         Some((source.generation, of.parent_in(source, shard)?))
     }
 
-    /// The one that answered at a time, in milliseconds since 1970.
+    /// Returns the generation that was being served at `at_ms` (Unix time in milliseconds).
     pub fn served_at(&self, at_ms: i64) -> Option<Sharding> {
         let switch = self.0.switches.iter().rfind(|switch| switch.at_ms <= at_ms)?;
         Some(self.sharding(self.entry(Generation(switch.generation))?))
     }
 
-    /// The one that answered before the last switch.
+    /// Returns the generation that was being served before the last switch.
     pub fn previous(&self) -> Option<Generation> {
         self.0.switches.iter().nth_back(1).map(|switch| Generation(switch.generation))
     }
 
-    /// The time that a frozen generation shows, in milliseconds since 1970; `None` for any other.
+    /// Returns the point in time that a frozen generation reflects (Unix time in milliseconds), or
+    /// `None` if it is not frozen.
     pub fn frozen_as_of_ms(&self, generation: Generation) -> Option<i64> {
         self.entry(generation)
             .filter(|it| it.state() == State::Frozen)
             .map(|it| it.restored_as_of_ms)
     }
 
-    /// Adds a generation with the next number, unless its job has done so before.
+    /// Adds a generation with the next number, unless the same job has already added one.
     pub fn add(&mut self, new: GenerationEntry) -> Result<Sharding, Fault> {
         if let Some(made) = self.entries().iter().find(|entry| entry.job == new.job) {
             return Ok(self.sharding(made));
@@ -122,7 +123,7 @@ impl Generations {
         if !(1..=MAX_SHARDS).contains(&new.shards) || !new.shards.is_multiple_of(partitions) {
             let message = format!("a generation cannot have {} shards", new.shards);
             let hint = format!(
-                "take a multiple of the stream's {partitions} partitions, up to {MAX_SHARDS}"
+                "use a multiple of the stream's partition count ({partitions}), up to {MAX_SHARDS}"
             );
             return Err(refused(message).in_field("shards").hint(hint));
         }
@@ -130,13 +131,13 @@ impl Generations {
             && !new.shards.is_multiple_of(source.shards)
         {
             let (shards, old) = (new.shards, source.shards);
-            let message = format!("{shards} shards cannot be made of the segments of {old}");
-            let hint = format!("take a multiple of {old}, or build them from the stream");
+            let message = format!("cannot build {shards} shards from the segments of {old} shards");
+            let hint = format!("use a multiple of {old}, or build the shards from the stream");
             return Err(refused(message).in_field("shards").hint(hint));
         }
         if self.entries().iter().filter(|it| it.state() != State::Dropped).count() >= MAX_ALIVE {
-            return Err(refused(format!("there are {MAX_ALIVE} generations already"))
-                .hint("give one up with `ax generation drop`"));
+            return Err(refused(format!("there are already {MAX_ALIVE} generations"))
+                .hint("drop one with `ax generation drop`"));
         }
         let generation = self.entries().last().map_or(0, |last| last.generation) + 1;
         let entry = GenerationEntry { generation, ..new };
@@ -145,7 +146,7 @@ impl Generations {
         Ok(sharding)
     }
 
-    /// A generation that may be served.
+    /// Returns a generation's entry. Fails if the generation cannot be served.
     pub fn servable(&self, generation: Generation) -> Result<&GenerationEntry, Fault> {
         let entry = self.entry(generation).ok_or_else(|| unknown(generation))?;
         match entry.state() {
@@ -154,7 +155,7 @@ impl Generations {
         }
     }
 
-    /// Serves a generation from now on.
+    /// Makes `to` the served generation.
     pub fn switch(&mut self, to: Generation, now_ms: i64) -> Result<(), Fault> {
         self.servable(to)?;
         if self.served().generation != to {
@@ -165,7 +166,7 @@ impl Generations {
         Ok(())
     }
 
-    /// Moves a generation from one of the states `from` to another.
+    /// Moves a generation to the state `to`, if it is in one of the states in `from`.
     pub fn set_state(
         &mut self,
         generation: Generation,
@@ -174,8 +175,8 @@ impl Generations {
         now_ms: i64,
     ) -> Result<(), Fault> {
         if to == State::Dropped && self.served().generation == generation {
-            return Err(refused(format!("generation {generation} is served"))
-                .hint("switch to another first"));
+            return Err(refused(format!("generation {generation} is being served"))
+                .hint("switch to another generation first"));
         }
         let entry = self.0.entries.iter_mut().find(|entry| entry.generation == generation.0);
         let entry = entry.ok_or_else(|| unknown(generation))?;
@@ -191,17 +192,18 @@ impl Generations {
     }
 }
 
-/// The state of a generation as people name it.
+/// Returns the display name of a generation's state.
 pub fn state_name(entry: &GenerationEntry) -> String {
     entry.state().as_str_name().trim_start_matches("GENERATION_STATE_").to_lowercase()
 }
 
 fn refused(message: String) -> Fault {
-    Fault::new(Code::GenerationRefused, message).hint("`ax generation status` lists them")
+    Fault::new(Code::GenerationRefused, message)
+        .hint("run `ax generation status` to list generations")
 }
 
 fn unknown(generation: Generation) -> Fault {
-    refused(format!("there is no generation {generation}"))
+    refused(format!("generation {generation} does not exist"))
 }
 
 fn in_other_state(entry: &GenerationEntry) -> Fault {

@@ -1,33 +1,34 @@
-//! What the releases in a cluster can do together.
+//! Feature levels, which determine the features that a mixed-version cluster can use.
 //!
-//! Each member says its level, and the cluster's is the least of them. So what the release before would misread is
-//! switched on by the end of a rollout, and until somebody uses it the way back stays open.
+//! Each member advertises its level, and the cluster's level is the lowest of them. A feature that
+//! the previous release would misread is therefore enabled only when the rollout finishes. You can
+//! still roll back until the feature is first used.
 
 use crate::{Cluster, Generations, Member, Role, jobs::job::Task};
 use ax_model::{Code, Fault, Generation, Tokenizer};
 
-/// The level of this release. `ax.cluster.v1.Member` says what each means.
+/// The feature level of this release. See `ax.cluster.v1.Member` for the meaning of each level.
 pub const LEVEL: u32 = 5;
-/// The level that jobs and drains need.
+/// Level required for jobs and drains.
 const JOBS: u32 = 1;
-/// The level that connections to code hosts need.
+/// Level required for code host connections.
 pub(crate) const CONNECTIONS: u32 = 2;
-/// The level that a generation needs for a tokenizer of its own, or to begin with the segments of another.
+/// Level required for a generation to use its own tokenizer or start from another's segments.
 const SCHEMAS: u32 = 3;
-/// The level from which a process confirms that it has drained.
+/// Lowest level at which a process confirms that it has drained.
 pub(crate) const CONFIRMED_DRAINS: u32 = 3;
-/// The level that plugins need: an older ingest would pass filters by.
+/// Level required for plugins. An older ingest process would bypass filters.
 pub const PLUGINS: u32 = 4;
-/// The level that purges need: older processes would keep their copies, and index the content again.
+/// Level required for purges. Older processes would retain their copies and reindex the content.
 const PURGES: u32 = 5;
 
 impl Cluster {
-    /// Fails while a member is too old for plugins.
+    /// Fails if any member is too old to support plugins.
     pub async fn require_plugins(&self) -> Result<(), Fault> {
         self.list::<Member>().await?.iter().try_for_each(|it| require(&it.value, PLUGINS))
     }
 
-    /// Fails while a member is too old for a task. Returns the members.
+    /// Returns the members. Fails if a member is too old to support the task.
     pub async fn require_level(&self, task: Option<&Task>) -> Result<Vec<Member>, Fault> {
         let members: Vec<_> = self.list::<Member>().await?.into_iter().map(|it| it.value).collect();
         let needs_all = !task.is_some_and(is_on_the_way_back);
@@ -48,7 +49,8 @@ impl Cluster {
 }
 
 impl Generations {
-    /// The least level of an indexer that works on a generation. Below it, one would write it otherwise in silence.
+    /// Returns the minimum level that an indexer needs for a generation. An older indexer would
+    /// silently write it in a different format.
     pub fn level_of(&self, generation: Generation) -> u32 {
         match generation {
             _ if self.schema(generation).tokenizer != Tokenizer::Code.name() => SCHEMAS,
@@ -58,7 +60,8 @@ impl Generations {
     }
 }
 
-/// What is done before a downgrade writes nothing new, and must still work when that has begun.
+/// Checks whether a task is one that prepares for a downgrade. Such tasks write nothing in a new
+/// format, and must still work once the downgrade has started.
 fn is_on_the_way_back(task: &Task) -> bool {
     match task {
         Task::SwitchGeneration(switch) => switch.generation == Generation::FIRST.0,
@@ -76,6 +79,7 @@ pub(crate) fn require(member: &Member, level: u32) -> Result<(), Fault> {
     if member.level >= level {
         return Ok(());
     }
-    let message = format!("{} is of an older release, which cannot do this", member.id);
+    let message =
+        format!("{} runs an older release that does not support this operation", member.id);
     Err(Fault::new(Code::OlderRelease, message).hint("finish the rollout first"))
 }

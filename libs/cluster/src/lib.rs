@@ -1,7 +1,10 @@
-//! The records that the roles share through coordination: members, assignments of shards, registered repositories and
-//! how far each was emitted. The main types are [`Cluster`], a typed view of a [`ax_coordination::Coordination`]
-//! store, and [`Table`], a live copy of one kind of record that stays while the store is away. [`replication`]
-//! copies to the object store what only coordination would know. The services decide what follows from the records.
+//! Records that the roles share through the coordination store: members, shard assignments,
+//! registered repositories and ingest progress.
+//!
+//! The main types are [`Cluster`], a typed view of a [`ax_coordination::Coordination`] store, and
+//! [`Table`], a live copy of one record type that stays readable while the store is unavailable.
+//! [`replication`] backs up to the object store the records that would otherwise exist only in the
+//! coordination store. Acting on the records is left to the services.
 
 pub mod access;
 mod cluster;

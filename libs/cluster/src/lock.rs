@@ -1,5 +1,5 @@
-//! A lock by lease, to avoid double work. It is no fence: a holder that stalls past its lease may wake while another
-//! one holds the lock. So safety has to come from compare-and-set.
+//! A lease-based lock that avoids duplicate work. It provides no fencing: a holder that stalls past
+//! its lease may resume while another process holds the lock. Use compare-and-set for safety.
 
 use crate::{Cluster, ClusterError};
 use ax_coordination::{CasOutcome, Expect, LeaseKeeper};
@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 /// Prefix of lock keys.
 const PREFIX: &str = "locks/";
 
-/// A lock held under somebody's lease, until released or the lease ends.
+/// A lock that is held until it is released or its lease expires.
 pub struct Lock {
     cluster: Cluster,
     key: String,
@@ -17,7 +17,8 @@ pub struct Lock {
 }
 
 impl Lock {
-    /// Takes the lock `name` if it is free or tied to `lease`; `None` when another holds it.
+    /// Acquires the lock `name` if it is free or already attached to `lease`. Returns `None` if it
+    /// has another holder.
     pub async fn try_take(
         cluster: &Cluster,
         name: &str,
@@ -28,8 +29,8 @@ impl Lock {
         let value = Bytes::copy_from_slice(holder.as_bytes());
         let put = |expect| cluster.store().put(&key, value.clone(), expect, Some(lease.id()));
         let taken = match put(Expect::Absent).await? {
-            // Left by an attempt whose answer was lost, or by a release that failed. It is written again, so that a
-            // release that is still on its way does not remove it.
+            // The key is left over from an attempt whose response was lost, or from a failed
+            // release. Rewrite it, so that a release that is still in flight cannot delete it.
             CasOutcome::Conflict(Some(left))
                 if left.lease == Some(lease.id()) && !ax_planted::bug("own-lock-refused") =>
             {
@@ -43,12 +44,13 @@ impl Lock {
         })
     }
 
-    /// Whether anybody holds the lock `name`.
+    /// Checks whether the lock `name` is held.
     pub async fn is_held(cluster: &Cluster, name: &str) -> Result<bool, ClusterError> {
         Ok(cluster.store().get(&format!("{PREFIX}{name}")).await?.is_some())
     }
 
-    /// The holders of all locks whose names start with `prefix`, by the rest of the name.
+    /// Returns the holders of all locks whose names start with `prefix`, keyed by the rest of the
+    /// name.
     pub async fn holders(
         cluster: &Cluster,
         prefix: &str,

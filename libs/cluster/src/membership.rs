@@ -1,10 +1,10 @@
-//! A process as a member of the cluster.
+//! Cluster membership of a process.
 
 use crate::{Cluster, ClusterError, Member, PutOutcome, Record};
 use ax_coordination::{Expect, LeaseKeeper};
 use std::{sync::Arc, time::Duration};
 
-/// The membership of a process. Dropping it ends the lease, and with it the record.
+/// The membership of a process. Dropping it ends the lease, which deletes the member record.
 pub struct Membership {
     cluster: Cluster,
     member: Member,
@@ -12,8 +12,9 @@ pub struct Membership {
 }
 
 impl Membership {
-    /// Joins with a lease of `ttl`. When the lease is lost (a long stall, an unreachable store),
-    /// [`Membership::lost`] returns. All work in the member's name must stop then, until it joins again.
+    /// Joins the cluster with a lease of `ttl`. [`Membership::lost`] returns if the lease is lost,
+    /// for example after a long stall or a store outage. The caller must then stop all work as this
+    /// member until it rejoins.
     pub async fn join(
         cluster: &Cluster,
         member: Member,
@@ -24,39 +25,39 @@ impl Membership {
         Ok(Self { cluster: cluster.clone(), member, lease })
     }
 
-    /// The record that the others see.
+    /// Returns the member record that other processes see.
     pub fn member(&self) -> &Member {
         &self.member
     }
 
-    /// Tells the others that this process is about to leave.
+    /// Marks this member as draining, to signal that it is about to leave.
     pub async fn drain(&mut self) -> Result<(), ClusterError> {
         self.update(Member { draining: true, ..self.member.clone() }).await
     }
 
-    /// Replaces the record that the others see.
+    /// Replaces the member record.
     pub async fn update(&mut self, member: Member) -> Result<(), ClusterError> {
         self.member = member;
         self.cluster.put(&self.member, Expect::Any, Some(self.lease.id())).await?;
         Ok(())
     }
 
-    /// True once the lease counts as lost.
+    /// Checks whether the lease is considered lost.
     pub fn is_lost(&self) -> bool {
         self.lease.is_lost()
     }
 
-    /// Returns when the lease counts as lost.
+    /// Waits until the lease is considered lost.
     pub async fn lost(&self) {
         self.lease.lost().await;
     }
 
-    /// The lease, for records that must end with this membership.
+    /// Returns the lease, for records that must expire with this membership.
     pub fn lease(&self) -> &Arc<LeaseKeeper> {
         &self.lease
     }
 
-    /// Leaves at once, without waiting for the lease to end.
+    /// Leaves the cluster immediately, without waiting for the lease to expire.
     pub async fn leave(self) -> Result<PutOutcome, ClusterError> {
         self.cluster.delete::<Member>(&Record::id(&self.member), Expect::Any).await
     }

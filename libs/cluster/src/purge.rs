@@ -1,34 +1,37 @@
-//! Checks the request for a purge, and reads the purged content of a registration.
+//! Validates purge requests and reads a registration's list of purged content.
 
 use crate::{PurgedContent, jobs::Purge};
 use ax_model::{Code, Fault, RepoName};
 
-/// Maximum number of purged paths and blobs of one repository. They are stored in its registration.
+/// Maximum number of purged paths and blobs per repository. They are stored in its registration.
 pub const MAX_PURGED: usize = 1000;
 /// Maximum length of a path, in bytes.
 const MAX_PATH_BYTES: usize = 1024;
 
-/// Whether `path` is the file `target`, or is in the folder `target`.
+/// Checks whether `path` is the file `target` or is inside the directory `target`.
 pub fn is_within(path: &str, target: &str) -> bool {
     path.strip_prefix(target).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
-/// The ids of all purged blobs, whether they were given by id or found at a path.
+/// Returns the ids of all purged blobs, whether they were given by id or found at a path.
 pub fn purged_blobs(purged: &PurgedContent) -> impl Iterator<Item = &String> {
     purged.paths.iter().flat_map(|path| &path.blobs).chain(&purged.blobs)
 }
 
-/// Returns the request with paths and blob ids in the form that the index uses, or says what is wrong with it.
+/// Validates a request, and converts its paths and blob ids to the form that the index uses.
 pub fn normalize_purge(purge: &Purge) -> Result<Purge, Fault> {
     RepoName::new(purge.repository.as_str()).map_err(|error| invalid("repository", error))?;
     let num_targets = purge.paths.len() + purge.blobs.len();
     if purge.everything == (num_targets > 0) {
-        return Err(invalid("everything", "give either `everything`, or paths or blobs"));
+        return Err(invalid(
+            "everything",
+            "specify either `everything`, or paths or blobs, but not both",
+        ));
     }
     if num_targets > MAX_PURGED {
         return Err(invalid(
             "paths",
-            format!("a purge takes at most {MAX_PURGED} paths and blobs"),
+            format!("a purge must not have more than {MAX_PURGED} paths and blobs"),
         ));
     }
     let paths = purge.paths.iter().map(|path| normalize_path(path)).collect::<Result<_, _>>()?;
@@ -39,11 +42,13 @@ pub fn normalize_purge(purge: &Purge) -> Result<Purge, Fault> {
 fn normalize_path(path: &str) -> Result<String, Fault> {
     let parts: Vec<_> = path.split('/').filter(|part| !matches!(*part, "" | ".")).collect();
     if path.len() > MAX_PATH_BYTES {
-        return Err(invalid("paths", format!("a path has at most {MAX_PATH_BYTES} bytes")));
+        return Err(invalid("paths", format!("a path must not exceed {MAX_PATH_BYTES} bytes")));
     }
     if parts.is_empty() || parts.contains(&"..") {
-        let fault = invalid("paths", format!("`{path}` is not a path in a repository"));
-        return Err(fault.hint("give the path from the repository's root, as in config/prod.env"));
+        let fault = invalid("paths", format!("`{path}` is not a valid repository path"));
+        return Err(
+            fault.hint("use a path relative to the repository root, such as config/prod.env")
+        );
     }
     Ok(parts.join("/"))
 }
@@ -53,7 +58,7 @@ fn normalize_blob(blob: &str) -> Result<String, Fault> {
     if matches!(id.len(), 40 | 64) && id.bytes().all(|byte| byte.is_ascii_hexdigit()) {
         return Ok(id);
     }
-    let fault = invalid("blobs", "a blob id has 40 or 64 hex digits");
+    let fault = invalid("blobs", "a blob id must have 40 or 64 hex digits");
     Err(fault.hint("`git rev-parse COMMIT:PATH` prints the full id"))
 }
 

@@ -1,4 +1,4 @@
-//! The key of each kind of record in the coordination store.
+//! The key layout of each record type in the coordination store.
 
 use ax_proto::cluster::{
     Assignment, CheckpointMark, Deletion, DrainRequest, Generations, IngestCheckpoint,
@@ -7,27 +7,27 @@ use ax_proto::cluster::{
 };
 use ax_proto::{jobs::Job, plugins::PluginReport};
 
-/// Holds the id of the coordinator that leads.
+/// The key that holds the id of the leading coordinator.
 pub const ELECTION_KEY: &str = "election/coordinator";
 
 /// A message stored under `PREFIX` + `id()`.
 pub trait Record: prost::Message + Default + Clone + PartialEq + 'static {
-    /// Start of every key of this kind. No prefix is a prefix of another.
+    /// Key prefix for this record type. No prefix may be a prefix of another.
     const PREFIX: &'static str;
 
-    /// Each generation has its own records of this kind.
+    /// Whether each generation has its own records of this type.
     const IS_OF_GENERATION: bool = false;
 
-    /// The rest of the key.
+    /// Returns the part of the key after the prefix.
     fn id(&self) -> String;
 
-    /// The whole key, in the first generation.
+    /// Returns the full key, as used in the first generation.
     fn key(&self) -> String {
         format!("{}{}", Self::PREFIX, self.id())
     }
 }
 
-/// A shard's number as a key: five digits, so that keys sort as shards do.
+/// Formats a shard number as five digits, so that keys sort in shard order.
 pub fn shard_key(shard: u32) -> String {
     format!("{shard:05}")
 }
@@ -133,7 +133,7 @@ impl Record for Generations {
     }
 }
 
-/// Id of the job that takes the scheduled snapshots. It keeps the last failure while it is tried again.
+/// Id of the scheduled snapshot job. The job retains its last failure while it is being retried.
 pub const SCHEDULED_JOB: &str = "scheduled";
 
 impl Record for Job {
@@ -171,7 +171,7 @@ impl Record for PluginReport {
     }
 }
 
-/// A role as keys and people name it.
+/// Returns the name of a role, as used in keys and messages.
 pub fn role_name(role: Role) -> &'static str {
     match role {
         Role::Unspecified => "unspecified",

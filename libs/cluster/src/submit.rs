@@ -1,4 +1,4 @@
-//! Gives a job to the leading coordinator.
+//! Submits jobs to the leading coordinator.
 
 use crate::{
     Cluster, Role,
@@ -7,11 +7,11 @@ use crate::{
 use ax_coordination::Expect;
 use ax_model::{Code, Fault, now_ms};
 
-/// Most jobs that have not ended.
+/// Maximum number of unfinished jobs.
 const MAX_OPEN: usize = 32;
 
 impl Cluster {
-    /// Writes a job, unless nobody could do it.
+    /// Submits a job. Fails if no coordinator can run it.
     pub async fn submit(&self, task: Task) -> Result<Job, Fault> {
         if !self
             .require_level(Some(&task))
@@ -19,12 +19,17 @@ impl Cluster {
             .iter()
             .any(|member| member.role() == Role::Coordinator)
         {
-            return Err(Fault::new(Code::NotReady, "no coordinator is running").hint("start one"));
+            return Err(
+                Fault::new(Code::NotReady, "no coordinator is running").hint("start a coordinator")
+            );
         }
         if self.list::<Job>().await?.iter().filter(|job| job.value.ended_at_ms == 0).count()
             >= MAX_OPEN
         {
-            return Err(Fault::new(Code::Overloaded, format!("{MAX_OPEN} jobs wait already")));
+            return Err(Fault::new(
+                Code::Overloaded,
+                format!("{MAX_OPEN} jobs are already pending"),
+            ));
         }
         let id = format!("{:016x}", rand::random::<u64>());
         let job = Job { id, asked_at_ms: now_ms(), task: Some(task), ..Job::default() };

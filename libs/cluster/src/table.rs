@@ -1,4 +1,4 @@
-//! A live copy of one kind of record.
+//! A live copy of all records of one type.
 
 use crate::{Record, cluster::decode};
 use ax_coordination::{Coordination, CoordinationError, Event, Listing};
@@ -7,21 +7,22 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::{sync::watch, time::Instant};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-/// Records by the part of their key after the prefix.
+/// Records, keyed by the part of the key after the prefix.
 pub type Rows<R> = Arc<BTreeMap<String, R>>;
 
-/// Wait before the next request to a store that did not answer.
+/// Delay before retrying after the store fails to respond.
 const RETRY_AFTER: Duration = Duration::from_millis(300);
 
-/// A copy of every record of a kind, updated in the background. While the store is away the last known rows stay, so
-/// that queries need no coordination. Cheap to clone; ends with the last clone.
+/// A copy of all records of a type, updated in the background. The last known rows remain readable
+/// while the store is unavailable, so queries do not depend on it. Cheap to clone. The background
+/// task stops when the last clone is dropped.
 pub struct Table<R> {
     rows: watch::Receiver<Option<Rows<R>>>,
     lost_at: Arc<LostAt>,
     stop: Arc<DropGuard>,
 }
 
-/// Since when no listing has succeeded; `None` while the rows are followed.
+/// When the watch was lost, or `None` while it is working.
 type LostAt = Mutex<Option<Instant>>;
 
 impl<R> Clone for Table<R> {
@@ -31,7 +32,7 @@ impl<R> Clone for Table<R> {
 }
 
 impl<R: Record> Table<R> {
-    /// Starts following the keys below `prefix`.
+    /// Starts watching the keys under `prefix`.
     pub(crate) fn follow(store: Arc<dyn Coordination>, prefix: String) -> Self {
         let (publish, rows) = watch::channel(None);
         let stop = CancellationToken::new();
@@ -46,39 +47,40 @@ impl<R: Record> Table<R> {
         Self { rows, lost_at, stop: Arc::new(stop.drop_guard()) }
     }
 
-    /// The rows as of now; none before the first listing.
+    /// Returns the current rows, which are empty until the first listing.
     pub fn rows(&self) -> Rows<R> {
         self.rows.borrow().clone().unwrap_or_default()
     }
 
-    /// True once the store has answered at least once.
+    /// Checks whether the first listing has completed.
     pub fn is_loaded(&self) -> bool {
         self.rows.borrow().is_some()
     }
 
-    /// For how long changes could not be followed: zero while they are, and `None` before the first listing.
+    /// Returns how long the watch has been down: zero while it works, `None` before the first
+    /// listing.
     pub fn lost_for(&self) -> Option<Duration> {
         self.is_loaded().then(|| self.lost_at.lock().map_or(Duration::ZERO, |at| at.elapsed()))
     }
 
-    /// Returns the rows once the store has answered.
+    /// Waits for the first listing, and returns the rows.
     pub async fn loaded(&self) -> Rows<R> {
         let mut rows = self.rows.clone();
         match rows.wait_for(Option::is_some).await {
             Ok(rows) => rows.clone().unwrap_or_default(),
-            Err(_) => Rows::default(), // the background task ends only at shutdown
+            Err(_) => Rows::default(), // the background task exits only at shutdown
         }
     }
 
-    /// Returns after the rows changed since this call or the previous one on this clone.
+    /// Waits until the rows have changed since the previous call on this clone.
     pub async fn changed(&mut self) {
         if self.rows.changed().await.is_err() {
-            std::future::pending::<()>().await; // the background task ended: nothing changes any more
+            std::future::pending::<()>().await; // the task has exited: no more changes
         }
     }
 }
 
-/// Lists, then watches; lists again whenever the watch cannot go on.
+/// Lists the keys, then watches them. Starts over whenever the watch fails.
 async fn follow<R: Record>(
     store: Arc<dyn Coordination>,
     prefix: &str,
@@ -88,7 +90,7 @@ async fn follow<R: Record>(
     loop {
         if let Err(error) = follow_once(&*store, prefix, &publish, lost_at).await {
             lost_at.lock().get_or_insert_with(Instant::now);
-            tracing::debug!(prefix, %error, "following anew");
+            tracing::debug!(prefix, %error, "restarting the watch");
             if ax_planted::bug("watch-given-up") {
                 return;
             }
@@ -131,14 +133,15 @@ async fn follow_once<R: Record>(
     }
 }
 
-/// Sets a row. One that this version cannot read is left out with a warning, so that it does not stop the others.
+/// Sets a row. A row that cannot be decoded is skipped with a warning, so that it does not block
+/// the others.
 fn set_row<R: Record>(rows: &mut BTreeMap<String, R>, key: String, value: &bytes::Bytes) {
     match decode::<R>(&key, value) {
         Ok(row) => {
             rows.insert(id_of::<R>(&key).to_owned(), row);
         }
         Err(error) => {
-            tracing::warn!(%error, "record left out");
+            tracing::warn!(%error, "skipping an unreadable record");
             rows.remove(id_of::<R>(&key));
         }
     }

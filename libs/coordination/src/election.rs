@@ -1,9 +1,9 @@
-//! Leader election: of all candidates for a key one leads, and each leader has a greater term than the one before.
+//! Leader election. One candidate per key leads, and each leader has a higher term than the last.
 //!
-//! An election only avoids double work. Between the end of a lease and the moment when its holder notices, two
-//! processes can believe that they lead. The term makes that harmless: a write through [`Leadership::put`] happens
-//! only while the leader's key is still the one that it created, and a write to another place carries the term, so
-//! that it is refused there after one with a greater term.
+//! An election only avoids duplicate work. Between a lease expiring and its holder noticing, two
+//! processes can both act as leader. The term is a fencing token that makes this safe. A write
+//! through [`Leadership::put`] succeeds only while the leader's original key still exists. A write
+//! to any other system carries the term, and is rejected there once a higher term has been seen.
 
 use crate::{
     CasOutcome, Coordination, CoordinationError, Entry, Event, Expect, Guard, LeaseId, LeaseKeeper,
@@ -13,19 +13,21 @@ use bytes::Bytes;
 use std::{sync::Arc, time::Duration};
 use tokio::time::sleep;
 
-/// First pause after a failed call; each further one is twice as long, up to [`MAX_PAUSE`].
+/// Initial backoff after a failed call. It doubles on each failure, up to [`MAX_PAUSE`].
 const MIN_PAUSE: Duration = Duration::from_millis(50);
 const MAX_PAUSE: Duration = Duration::from_secs(1);
 
-/// How to become leader, and how to see who is.
+/// Entry points for campaigning and for observing the leader.
 pub struct Election;
 
 impl Election {
-    /// Waits until `key` is free, and takes it for `candidate`. While the store is unavailable it keeps trying.
+    /// Waits until `key` is free, and acquires it for `candidate`. Retries while the store is
+    /// unavailable.
     ///
-    /// Fails with [`CoordinationError::LeaseGone`] when the lease is lost meanwhile, and with any other error that a
-    /// retry cannot help. When the call is dropped early, the key may stay taken until the lease ends. Use a lease
-    /// for one campaign per key: a key that is tied to it counts as ours.
+    /// Fails with [`CoordinationError::LeaseGone`] if the lease is lost, and passes on any other
+    /// non-retryable error. If the future is dropped early, the key may stay held until the lease
+    /// expires. Use each lease for only one campaign per key, because a key that is attached to the
+    /// lease is treated as ours.
     pub async fn campaign(
         store: Arc<dyn Coordination>,
         key: &str,
@@ -40,13 +42,13 @@ impl Election {
         Ok(Leadership { store, key: key.to_owned(), term, lease })
     }
 
-    /// Follows the leaders.
+    /// Starts observing leader changes.
     pub fn observe(store: Arc<dyn Coordination>, key: &str) -> Observer {
         Observer { store, key: key.to_owned(), watch: None, last: None }
     }
 }
 
-/// Tries until the key is ours. Returns the revision at which it was created.
+/// Retries until the key is acquired. Returns its creation revision.
 async fn win(
     store: &dyn Coordination,
     key: &str,
@@ -59,7 +61,7 @@ async fn win(
             Ok(Some(term)) => return Ok(term),
             Ok(None) => pause = MIN_PAUSE,
             Err(error) if error.is_retryable() => {
-                tracing::debug!(%error, key, "campaign goes on");
+                tracing::debug!(%error, key, "the campaign failed; retrying");
                 sleep(pause).await;
                 pause = (pause * 2).min(MAX_PAUSE);
             }
@@ -68,7 +70,7 @@ async fn win(
     }
 }
 
-/// Takes the key, or waits until it may be free.
+/// Acquires the key, or waits until it may be free.
 async fn try_once(
     store: &dyn Coordination,
     key: &str,
@@ -78,9 +80,11 @@ async fn try_once(
     match store.put(key, candidate.clone(), Expect::Absent, Some(lease)).await? {
         CasOutcome::Done(revision) => Ok(Some(revision)),
         CasOutcome::Conflict(Some(entry)) if entry.lease == Some(lease) => {
-            Ok(Some(entry.created)) // ours: an earlier attempt whose outcome was unknown
+            Ok(Some(entry.created)) // ours, from an earlier attempt with an unknown outcome
         }
         CasOutcome::Conflict(Some(entry)) => {
+            // Watch from just after the entry, so that a deletion since the failed put is not
+            // missed.
             let mut watch = store.watch(key, Revision(entry.modified.0 + 1)).await?;
             wait_deleted(&mut *watch, key).await.map(|()| None)
         }
@@ -88,12 +92,12 @@ async fn try_once(
     }
 }
 
-/// Returns when the key was deleted, or when the watch cannot go on.
+/// Waits until the key is deleted or the watch cannot continue.
 async fn wait_deleted(watch: &mut dyn Watch, key: &str) -> Result<(), CoordinationError> {
     loop {
         let events = match watch.next().await {
             Err(error) if error.must_list() => {
-                sleep(MIN_PAUSE).await; // no busy loop when the store breaks every stream
+                sleep(MIN_PAUSE).await; // avoid spinning if the store breaks every stream
                 return Ok(());
             }
             events => events?,
@@ -106,7 +110,8 @@ async fn wait_deleted(watch: &mut dyn Watch, key: &str) -> Result<(), Coordinati
     }
 }
 
-/// The right to act as leader, until lost. After a drop the key stays until the lease ends.
+/// The right to act as leader until it is lost. If dropped, the key remains until the lease
+/// expires.
 pub struct Leadership {
     store: Arc<dyn Coordination>,
     key: String,
@@ -115,19 +120,20 @@ pub struct Leadership {
 }
 
 impl Leadership {
-    /// Number of this leadership, greater than that of every leader before, unless the store lost its history. It is
-    /// the revision at which the leader's key was created.
+    /// Returns the term, which is the creation revision of the leader's key. It is higher than
+    /// every earlier leader's, unless the store has lost its history.
     pub fn term(&self) -> u64 {
         self.term.0
     }
 
-    /// True once the lease counts as lost. It does not show that somebody deleted the key: [`lost`](Self::lost) and
-    /// every write do.
+    /// Checks whether the lease is considered lost. Unlike [`lost`](Self::lost) and writes, this
+    /// does not detect deletion of the key.
     pub fn is_lost(&self) -> bool {
         self.lease.is_lost()
     }
 
-    /// Returns when the leadership is lost: the lease is lost, or the key is not the one that we created.
+    /// Waits until leadership is lost, because the lease is lost or the key was deleted or
+    /// replaced.
     pub async fn lost(&self) {
         tokio::select! {
             () = self.lease.lost() => {}
@@ -141,14 +147,15 @@ impl Leadership {
                 Ok(true) => return,
                 Ok(false) => {}
                 Err(error) => {
-                    tracing::debug!(%error, key = self.key, "cannot see whether we still lead");
+                    tracing::debug!(%error, key = self.key, "cannot check whether this process is still the leader");
                     sleep(MAX_PAUSE).await;
                 }
             }
         }
     }
 
-    /// True when the key is lost; false when the watch ended and the caller has to check again.
+    /// Returns true if the key is lost, or false if the watch ended and the caller must check
+    /// again.
     async fn key_lost_once(&self) -> Result<bool, CoordinationError> {
         let listing = self.store.list(&self.key).await?;
         let standing = listing.entries.iter().find(|entry| entry.key == self.key);
@@ -160,12 +167,12 @@ impl Leadership {
         wait_deleted(&mut *watch, &self.key).await.map(|()| false)
     }
 
-    /// The condition for writes of this leader.
+    /// Returns the guard for this leader's writes.
     pub fn guard(&self) -> Guard {
         Guard { key: self.key.clone(), created: self.term, lease: Some(self.lease.id()) }
     }
 
-    /// Writes a key as leader; [`CoordinationError::GuardLost`] when somebody else leads.
+    /// Writes a key as leader. Fails with [`CoordinationError::GuardLost`] if no longer the leader.
     pub async fn put(
         &self,
         key: &str,
@@ -176,7 +183,8 @@ impl Leadership {
         self.write(key, WriteOp::Put { value, lease }, expect).await
     }
 
-    /// Deletes a key as leader; [`CoordinationError::GuardLost`] when somebody else leads.
+    /// Deletes a key as leader. Fails with [`CoordinationError::GuardLost`] if no longer the
+    /// leader.
     pub async fn delete(&self, key: &str, expect: Expect) -> Result<CasOutcome, CoordinationError> {
         self.write(key, WriteOp::Delete, expect).await
     }
@@ -194,7 +202,7 @@ impl Leadership {
         self.store.write(Write { key: key.to_owned(), op, expect, guard }).await
     }
 
-    /// Steps down, so that the next leader need not wait until the lease ends.
+    /// Steps down, so that the next leader does not have to wait for the lease to expire.
     pub async fn resign(self) -> Result<(), CoordinationError> {
         let (key, op, guard) = (self.key.clone(), WriteOp::Delete, Some(self.guard()));
         match self.store.write(Write { key, op, expect: Expect::Any, guard }).await {
@@ -204,16 +212,16 @@ impl Leadership {
     }
 }
 
-/// A leader.
+/// The winner of an election.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Leader {
-    /// The value that it campaigned with.
+    /// The value that the leader campaigned with.
     pub candidate: Bytes,
-    /// Its term.
+    /// The leader's term.
     pub term: u64,
 }
 
-/// Follows the leader and each change of it.
+/// A stream of leader changes.
 pub struct Observer {
     store: Arc<dyn Coordination>,
     key: String,
@@ -222,8 +230,9 @@ pub struct Observer {
 }
 
 impl Observer {
-    /// The leader, or `None` when nobody leads. The first call returns at once, each further one after a change. A
-    /// leader that led for a very short time may be left out. Cancel-safe; after an error the next call tries again.
+    /// Returns the leader, or `None` if there is none. The first call returns immediately, and
+    /// later calls wait for a change. A very short-lived leader may be skipped. Cancel-safe. After
+    /// an error, the next call retries.
     pub async fn next(&mut self) -> Result<Option<Leader>, CoordinationError> {
         loop {
             let seen = self.look().await?;
@@ -235,7 +244,7 @@ impl Observer {
         }
     }
 
-    /// The leader as of a listing or of the next changes; `None` when those are about other keys.
+    /// Returns the leader from a listing or the next events, or `None` if they concern other keys.
     async fn look(&mut self) -> Result<Option<Option<Leader>>, CoordinationError> {
         let Some(watch) = &mut self.watch else {
             let listing = self.store.list(&self.key).await?;

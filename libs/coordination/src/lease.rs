@@ -14,29 +14,30 @@ use tokio_util::{
     task::TaskTracker,
 };
 
-/// Renewals per ttl. An attempt may last as long as the pause between two of them. So at least two whole
-/// attempts fit into a ttl before the lease counts as lost.
+/// Renewals per TTL. An attempt may take as long as the interval between attempts, so at least two
+/// full attempts fit before the lease is considered lost.
 const RENEWALS_PER_TTL: u32 = 3;
 
-/// The tasks of all keepers of this process.
+/// The renewal tasks of all lease keepers in this process.
 static KEEPERS: LazyLock<TaskTracker> = LazyLock::new(TaskTracker::new);
 
 /// Renews a lease until dropped, and reports its loss.
 ///
-/// The holder's clock decides: the lease counts as lost when no renewal has succeeded for a whole
-/// `ttl`, measured from before the last successful call was sent. The store ends it at the earliest
-/// a `ttl` after it received that call, so the holder knows first.
+/// Loss is determined by the holder's clock: the lease is considered lost once `ttl` has passed
+/// since the last successful renewal was sent. The store expires it no earlier than `ttl` after
+/// receiving that call, so the holder always notices first.
 ///
-/// A loss is final. [`is_lost`](Self::is_lost) reads the clock itself: a process that was stopped (SIGSTOP, a
-/// stalled runtime) sees the loss with its first call after waking, before any task has run. The clock does not
-/// show everything: a suspended machine or clocks that drift apart are left to fencing.
+/// Loss is permanent. [`is_lost`](Self::is_lost) reads the clock directly, so a process that was
+/// paused (by SIGSTOP or a stalled runtime) sees the loss on its first call after resuming, before
+/// any task has run. Machine suspension and clock drift cannot be detected this way, and are left
+/// to fencing.
 pub struct LeaseKeeper {
     id: LeaseId,
     state: Arc<watch::Sender<LeaseState>>,
     _stop: DropGuard,
 }
 
-/// The lease as its holder may rely on it.
+/// The lease's validity, from its holder's point of view.
 #[derive(Debug, Clone, Copy)]
 struct LeaseState {
     valid_until: Instant,
@@ -44,7 +45,7 @@ struct LeaseState {
 }
 
 impl LeaseKeeper {
-    /// Grants a lease of `ttl` and renews it every third of that.
+    /// Acquires a lease of `ttl`, and renews it every `ttl / 3`.
     pub async fn start(
         store: Arc<dyn Coordination>,
         ttl: Duration,
@@ -62,30 +63,30 @@ impl LeaseKeeper {
             };
             mark_lost(&state);
             if !gone {
-                let _ = store.revoke(id).await; // best effort: it ends by itself otherwise
+                let _ = store.revoke(id).await; // best effort: otherwise it expires
             }
         });
         Ok(keeper)
     }
 
-    /// Returns when every keeper of this process is dropped and has tried to revoke its lease. A process that ends
-    /// without waiting for this may stay a member, and hold its locks, for a whole ttl.
+    /// Waits until every keeper in this process has been dropped and has tried to revoke its lease.
+    /// A process that exits without this may remain a member, and hold its locks, for a full TTL.
     pub async fn all_ended() {
         KEEPERS.close();
         KEEPERS.wait().await;
     }
 
-    /// The lease, to tie keys to.
+    /// Returns the lease id, for attaching keys.
     pub fn id(&self) -> LeaseId {
         self.id
     }
 
-    /// True once the lease must be taken for lost. Never false again after that.
+    /// Checks whether the lease must be considered lost. Once true, it stays true.
     pub fn is_lost(&self) -> bool {
         is_lost(&self.state)
     }
 
-    /// Returns when the lease must be taken for lost.
+    /// Waits until the lease must be considered lost.
     pub async fn lost(&self) {
         let mut changes = self.state.subscribe();
         while !self.is_lost() {
@@ -98,7 +99,7 @@ impl LeaseKeeper {
     }
 }
 
-/// Renews until the lease is lost. True when the store has ended it.
+/// Renews the lease until it is lost. Returns true if the store reported it as gone.
 async fn renew_until_lost(
     store: &dyn Coordination,
     id: LeaseId,
@@ -110,22 +111,24 @@ async fn renew_until_lost(
     every.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         every.tick().await;
+        // Measure from before the request. The store restarts the TTL when the request arrives, so
+        // our deadline is never later than the store's.
         let sent_at = Instant::now();
         match timeout(pause, store.renew(id)).await {
             Ok(Ok(_)) => extend(state, sent_at + ttl),
             Ok(Err(CoordinationError::LeaseGone(_))) => return true,
-            Ok(Err(error)) => tracing::debug!(%error, "lease renewal failed; trying again"),
-            Err(_) => tracing::debug!("lease renewal timed out; trying again"),
+            Ok(Err(error)) => tracing::debug!(%error, "lease renewal failed; retrying"),
+            Err(_) => tracing::debug!("lease renewal timed out; retrying"),
         }
         if is_lost(state) {
-            tracing::warn!(lease = id.0, "lease lost: no renewal succeeded for a whole ttl");
+            tracing::warn!(lease = id.0, "lease lost: no renewal succeeded within the TTL");
             return false;
         }
     }
 }
 
-/// Reads the clock, and marks the lease as lost when it is, in one step: a renewal that comes too late must not
-/// revive a lease after somebody was told that it is lost.
+/// Checks the clock and marks an expired lease as lost in one atomic step, so that a late renewal
+/// cannot revive a lease that was already reported as lost.
 fn is_lost(state: &watch::Sender<LeaseState>) -> bool {
     state.send_if_modified(|lease| {
         let newly = !lease.is_lost && Instant::now() >= lease.valid_until;

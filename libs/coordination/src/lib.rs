@@ -1,7 +1,9 @@
-//! Coordination: a small, strongly consistent key-value store with compare-and-set, leases and
-//! watches. The main type is [`Coordination`]; etcd ([`etcd`]) and an embedded Raft store
-//! ([`embedded`]) fulfil it, the latter in one process or as a [quorum](embedded::quorum) of several. [`election`]
-//! builds leadership and fencing terms on top. What a shard is, this crate does not know.
+//! A small, strongly consistent key-value store with compare-and-set, leases and watches.
+//!
+//! The main type is the [`Coordination`] trait. It is implemented for etcd ([`etcd`]) and by an
+//! embedded Raft store ([`embedded`]), which runs either in one process or as a
+//! [quorum](embedded::quorum) of several. [`election`] builds leader election and fencing terms on
+//! top. This crate has no concept of shards.
 
 pub mod election;
 pub mod embedded;

@@ -1,52 +1,53 @@
-//! The trait that both back ends implement. `tests/contract/` checks its promises.
+//! The trait that both back ends implement. `tests/contract/` verifies its guarantees.
 
 use crate::Usage;
 use ax_model::Code;
 use bytes::Bytes;
 use std::{path::PathBuf, time::Duration};
 
-/// Longest value that a store takes, in bytes. etcd refuses requests over 1.5 MiB by default.
+/// Maximum value size in bytes. By default, etcd rejects requests over 1.5 MiB.
 pub const MAX_VALUE_BYTES: usize = 1 << 20;
 
-/// Longest key, in bytes.
+/// Maximum key size in bytes.
 pub const MAX_KEY_BYTES: usize = 4 << 10;
 
-/// A version of the whole store. It grows by at least one with every change of any key.
+/// A store-wide version number. It increases by at least one whenever any key changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Revision(pub u64);
 
-/// A lease: the keys tied to it vanish when it is not renewed in time.
+/// A lease id. Keys that are attached to a lease are deleted if it is not renewed in time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct LeaseId(pub i64);
 
 /// A key and its value.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entry {
-    /// Key, `/`-separated text.
+    /// The key, as `/`-separated text.
     pub key: String,
-    /// Value.
+    /// The value.
     pub value: Bytes,
-    /// Revision at which the key was created. It grows with each re-creation, so that it can fence writers.
+    /// The key's creation revision. It increases each time the key is recreated, so it can fence
+    /// writers.
     pub created: Revision,
     /// Revision of the last change.
     pub modified: Revision,
-    /// Lease that it is tied to.
+    /// The lease that the key is attached to.
     pub lease: Option<LeaseId>,
 }
 
 /// Keys under a prefix, in key order, as of one revision.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Listing {
-    /// The keys.
+    /// The entries, in key order.
     pub entries: Vec<Entry>,
-    /// The revision of the listing. A watch from the next one misses nothing.
+    /// The revision of the listing. A watch that starts at the next revision misses nothing.
     pub revision: Revision,
 }
 
 /// The condition of a compare-and-set.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Expect {
-    /// None: the key may exist or not.
+    /// No condition: the key may or may not exist.
     Any,
     /// The key does not exist.
     Absent,
@@ -55,21 +56,21 @@ pub enum Expect {
     At(Revision),
 }
 
-/// A key that must still be the one that was created, or the write does not happen. So a leader cannot write any
-/// more once another one leads.
+/// A write condition that another key has not been deleted or recreated. This stops a former leader
+/// from writing once it has been replaced.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Guard {
     /// The key.
     pub key: String,
-    /// Revision at which it must have been created.
+    /// The required creation revision.
     pub created: Revision,
-    /// The lease that it must be tied to. It distinguishes two keys that were created at the same revision, one
-    /// before a backup was restored and one after.
+    /// The required lease. It distinguishes two keys with the same creation revision, one from
+    /// before a restore from backup and one from after.
     pub lease: Option<LeaseId>,
 }
 
 impl Guard {
-    /// Whether an entry is the key of this guard.
+    /// Checks whether an entry satisfies this guard.
     pub fn holds(&self, standing: &Entry) -> bool {
         standing.created == self.created && standing.lease == self.lease
     }
@@ -78,11 +79,11 @@ impl Guard {
 /// The effect of a write on its key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum WriteOp {
-    /// Sets the value, and ties the key to the lease, or to none.
+    /// Sets the value, and attaches the key to the lease, if any.
     Put {
         /// The value.
         value: Bytes,
-        /// The lease.
+        /// The lease to attach the key to.
         lease: Option<LeaseId>,
     },
     /// Removes the key.
@@ -94,7 +95,7 @@ pub enum WriteOp {
 pub struct Write {
     /// The key.
     pub key: String,
-    /// The effect.
+    /// The operation.
     pub op: WriteOp,
     /// Condition on this key.
     pub expect: Expect,
@@ -103,7 +104,7 @@ pub struct Write {
 }
 
 impl Write {
-    /// Returns an error for a key or value over the limits, which are the same on every back end.
+    /// Fails if the key or value exceeds the size limits, which are the same for every back end.
     pub fn check_size(&self) -> Result<(), CoordinationError> {
         check(self.key.len(), MAX_KEY_BYTES)?;
         match &self.op {
@@ -120,31 +121,31 @@ fn check(num_bytes: usize, max_bytes: usize) -> Result<(), CoordinationError> {
     Ok(())
 }
 
-/// How a compare-and-set ended.
+/// The outcome of a compare-and-set.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum CasOutcome {
-    /// Done, at this revision.
+    /// The write succeeded at this revision.
     Done(Revision),
-    /// Not done, with the entry that the key has now.
+    /// The condition failed. Contains the key's current entry.
     Conflict(Option<Entry>),
 }
 
 /// A change seen by a watch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Event {
-    /// The key has this value now.
+    /// The key was created or updated.
     Put(Entry),
-    /// The key is gone: deleted, or its lease ended.
+    /// The key was deleted, either explicitly or because its lease ended.
     Deleted {
         /// The key.
         key: String,
-        /// When.
+        /// The revision of the deletion.
         revision: Revision,
     },
 }
 
 impl Event {
-    /// The key that changed.
+    /// Returns the key that changed.
     pub fn key(&self) -> &str {
         match self {
             Self::Put(entry) => &entry.key,
@@ -152,7 +153,7 @@ impl Event {
         }
     }
 
-    /// When it changed.
+    /// Returns the revision of the change.
     pub fn revision(&self) -> Revision {
         match self {
             Self::Put(entry) => entry.modified,
@@ -161,69 +162,70 @@ impl Event {
     }
 }
 
-/// Why coordination could not do what was asked.
+/// An error from the coordination store.
 #[derive(Debug, thiserror::Error)]
 pub enum CoordinationError {
-    /// The store cannot be reached, has no quorum, or did not answer in time. **A write may have happened or
-    /// not**: read before you write again, or write in a way that can be repeated without harm.
+    /// The store is unreachable, has no quorum, or timed out. **A write may or may not have been
+    /// applied**: read before retrying, or make the write idempotent.
     #[error("the coordination store is unavailable: {0}")]
     Unavailable(String),
-    /// The store is out of space and refuses writes: nothing was written. It still answers, renews leases and
+    /// The store is out of space and rejected the write. It still serves reads, lease renewals and
     /// deletes.
-    #[error("the coordination store is full and refuses writes")]
+    #[error("the coordination store is full and is rejecting writes")]
     Full,
-    /// The lease does not exist any more.
-    #[error("lease {0:?} is gone")]
+    /// The lease no longer exists.
+    #[error("lease {0:?} has expired or was revoked")]
     LeaseGone(LeaseId),
-    /// The key that guards a write is not the one that the caller created: somebody else leads.
-    #[error("the guard key {key} is no longer ours")]
+    /// The write's guard key was deleted or recreated, so the caller is no longer the leader.
+    #[error("the guard key {key} is no longer held by this process")]
     GuardLost {
         /// The guard key.
         key: String,
     },
-    /// The store does not keep the revisions any more that a watch asks for. List again, then watch from there.
-    #[error("revision {asked:?} is compacted; the oldest kept is {oldest:?}")]
+    /// The store no longer retains the revisions that a watch requested. List again, then watch
+    /// from there.
+    #[error("revision {asked:?} has been compacted; the oldest available is {oldest:?}")]
     Compacted {
-        /// First revision asked for.
+        /// The first requested revision.
         asked: Revision,
-        /// Oldest one kept.
+        /// The oldest available revision.
         oldest: Revision,
     },
-    /// A watch lost its connection, and the store may have another history by now, since it was restored from a
-    /// backup. List again, then watch from there.
-    #[error("what happened before revision {next:?} may be different by now")]
+    /// A watch lost its connection, and the store's history may have diverged, as after a restore
+    /// from backup. List again, then watch from there.
+    #[error("the watch was interrupted; the history before revision {next:?} may have changed")]
     Interrupted {
         /// First revision that the watch had not seen.
         next: Revision,
     },
-    /// A value or key is over the store's limit.
-    #[error("{num_bytes} bytes are over the store's limit of {max_bytes}")]
+    /// A key or value exceeds the store's size limit.
+    #[error("a size of {num_bytes} bytes exceeds the store's limit of {max_bytes}")]
     TooLarge {
-        /// Size given.
+        /// The actual size in bytes.
         num_bytes: usize,
-        /// The limit.
+        /// The limit in bytes.
         max_bytes: usize,
     },
-    /// Another process has the embedded store's folder open.
-    #[error("another process uses the data folder {}", .0.display())]
+    /// Another process has the embedded store's directory open.
+    #[error("another process is using the data directory {}", .0.display())]
     DataLocked(PathBuf),
-    /// The store's own disk or data is broken, or it refuses us altogether.
-    #[error("the coordination store is broken: {0}")]
+    /// The store's disk or data is corrupt, or the store rejects this client outright.
+    #[error("the coordination store is unusable: {0}")]
     Broken(String),
 }
 
 impl CoordinationError {
-    /// True when the same call may succeed later.
+    /// Checks whether the call may succeed if retried.
     pub fn is_retryable(&self) -> bool {
         matches!(self, Self::Unavailable(_) | Self::Full)
     }
 
-    /// True when a watch cannot go on, and the caller has to list instead.
+    /// Checks whether a watch cannot continue, so that the caller must list again.
     pub fn must_list(&self) -> bool {
         matches!(self, Self::Compacted { .. } | Self::Interrupted { .. })
     }
 
-    /// The stable code that crosses a boundary.
+    /// Returns the stable error code to report outside this crate.
     pub fn code(&self) -> Code {
         match self {
             Self::Unavailable(_) => Code::CoordinationUnavailable,
@@ -237,31 +239,34 @@ impl CoordinationError {
     }
 }
 
-/// Changes of keys under a prefix: each exactly once, in the order of revisions. The changes of one revision come
-/// together.
+/// A stream of changes to keys under a prefix. Each change is delivered exactly once, in revision
+/// order. The changes of one revision are delivered together.
 #[async_trait::async_trait]
 pub trait Watch: Send {
-    /// The next changes, at least one. Cancel-safe.
+    /// Waits for at least one change, and returns the next batch. Cancel-safe.
     ///
-    /// After a lost connection the watch resumes after the last change that it returned. When it cannot, because the
-    /// store does not keep those changes any more or may have another history, it fails with an error that
-    /// [must list](CoordinationError::must_list). It also fails when waiting cannot help.
+    /// After a lost connection, the watch resumes after the last change that it returned. If those
+    /// changes are no longer retained, or the history may have diverged, it fails with an error for
+    /// which the caller [must list](CoordinationError::must_list) again. It also fails on permanent
+    /// errors.
     async fn next(&mut self) -> Result<Vec<Event>, CoordinationError>;
 }
 
-/// A strongly consistent key-value store. Reads are linearizable; a write that returned is durable.
+/// A strongly consistent key-value store. Reads are linearizable, and acknowledged writes are
+/// durable.
 #[async_trait::async_trait]
 pub trait Coordination: Send + Sync + 'static {
-    /// One key.
+    /// Reads one key.
     async fn get(&self, key: &str) -> Result<Option<Entry>, CoordinationError>;
 
-    /// All keys that start with `prefix`.
+    /// Lists all keys that start with `prefix`.
     async fn list(&self, prefix: &str) -> Result<Listing, CoordinationError>;
 
-    /// Does one write if its conditions hold. [`CoordinationError::GuardLost`] when that on the guard does not.
+    /// Performs a write if its conditions hold. Fails with [`CoordinationError::GuardLost`] if the
+    /// guard does not hold.
     async fn write(&self, write: Write) -> Result<CasOutcome, CoordinationError>;
 
-    /// Writes `value` if the key is as expected, tied to `lease` when one is given.
+    /// Writes `value` if the key matches `expect`, and attaches it to `lease` if one is given.
     async fn put(
         &self,
         key: &str,
@@ -273,44 +278,46 @@ pub trait Coordination: Send + Sync + 'static {
         self.write(Write { key: key.to_owned(), op, expect, guard: None }).await
     }
 
-    /// Deletes the key if it is as expected. Deleting an absent key under [`Expect::Any`] or
-    /// [`Expect::Absent`] is done, and changes no revision.
+    /// Deletes the key if it matches `expect`. Deleting a missing key with [`Expect::Any`] or
+    /// [`Expect::Absent`] succeeds without changing the revision.
     async fn delete(&self, key: &str, expect: Expect) -> Result<CasOutcome, CoordinationError> {
         let write = Write { key: key.to_owned(), op: WriteOp::Delete, expect, guard: None };
         self.write(write).await
     }
 
-    /// A new lease of `ttl`, rounded up to what the store supports (etcd: whole seconds, at least 2).
+    /// Grants a lease of `ttl`, rounded up as the store requires (for etcd, to whole seconds, at
+    /// least 2).
     async fn grant(&self, ttl: Duration) -> Result<LeaseId, CoordinationError>;
 
-    /// Renews a lease, and returns the time that it has left. [`CoordinationError::LeaseGone`] when
-    /// it ended before.
+    /// Renews a lease, and returns its remaining time. Fails with [`CoordinationError::LeaseGone`]
+    /// if it has already ended.
     async fn renew(&self, lease: LeaseId) -> Result<Duration, CoordinationError>;
 
-    /// Ends a lease and deletes its keys. An absent lease is not an error.
+    /// Revokes a lease and deletes its keys. Succeeds if the lease does not exist.
     async fn revoke(&self, lease: LeaseId) -> Result<(), CoordinationError>;
 
-    /// Changes under `prefix` from revision `from` on. `from` may be at most one more than the last revision that the
-    /// store returned. When the store does not keep `from` any more, or was set back behind it, [`Watch::next`]
-    /// fails.
+    /// Watches changes under `prefix`, starting at revision `from`, which must be at most one more
+    /// than the last revision that the store returned. [`Watch::next`] fails if the store no longer
+    /// retains `from`, or was rolled back to before it.
     async fn watch(
         &self,
         prefix: &str,
         from: Revision,
     ) -> Result<Box<dyn Watch>, CoordinationError>;
 
-    /// The space that it uses; `None` for a store without a quota.
+    /// Returns the store's space usage, or `None` if it has no quota.
     async fn usage(&self) -> Result<Option<Usage>, CoordinationError> {
         Ok(None)
     }
 
-    /// How many more voters may end before there is no majority; `None` unless coordinators are the voters.
+    /// Returns how many more voters can fail without losing the majority, or `None` if the voters
+    /// are not coordinators.
     async fn spare_voters(&self) -> Option<usize> {
         None
     }
 
-    /// Drops the history before `revision`, for all users of the store. Keys stay as they are; a watch that is that far
-    /// behind has to list. A store that drops its history by itself does nothing.
+    /// Discards the history before `revision` for all users of the store. Keys are unaffected, but
+    /// a watch that is further behind must list again. Does nothing if the store compacts itself.
     async fn compact(&self, revision: Revision) -> Result<(), CoordinationError> {
         let _ = revision;
         Ok(())

@@ -1,26 +1,26 @@
-//! Whether a store answers, and how much space it has left.
+//! Monitors a store's availability and free space.
 
 use crate::{Coordination, CoordinationError, Revision};
 use std::{sync::Arc, time::Duration};
 use tokio::sync::watch;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-/// Time between two requests. A store takes hours to fill up.
+/// Polling interval. A store takes hours to fill up.
 const POLL_EVERY: Duration = Duration::from_secs(5);
-/// The same while the store does not answer.
+/// Polling interval while the store is unavailable.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
-/// The space that a store with a quota uses.
+/// The space usage of a store that has a quota.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Usage {
-    /// Bytes on its disk.
+    /// Size on disk, in bytes.
     pub num_bytes: u64,
-    /// Bytes of them in use. The store writes to the rest before it grows.
+    /// Bytes actually in use. The store reuses the remainder before it grows.
     pub used_bytes: u64,
-    /// Bytes on its disk from which on it refuses writes; `None` when that is unknown.
+    /// The size on disk at which the store rejects writes, or `None` if unknown.
     pub quota_bytes: Option<u64>,
-    /// Whether it is out of space and refuses writes. It does so until an operator has freed some and clears the
-    /// alarm.
+    /// Whether the store is out of space. If so, it rejects writes until an operator frees space
+    /// and clears the alarm.
     pub is_full: bool,
     /// The newest revision.
     pub revision: Revision,
@@ -35,12 +35,12 @@ pub struct UsageWatch {
 #[derive(Default)]
 struct Latest {
     usage: Option<Usage>,
-    /// Why the last request failed.
+    /// The error from the last request, if it failed.
     failure: Option<Arc<CoordinationError>>,
 }
 
 impl UsageWatch {
-    /// Starts polling. Has to be called within a tokio runtime.
+    /// Starts polling. Must be called within a tokio runtime.
     pub fn follow(store: Arc<dyn Coordination>) -> Self {
         let (latest_tx, latest) = watch::channel(Latest::default());
         let stop = CancellationToken::new();
@@ -59,13 +59,14 @@ impl UsageWatch {
         Self { latest, _stop: stop.drop_guard() }
     }
 
-    /// The last answer of the store; `None` before the first one, and for a store without a quota.
+    /// Returns the last reported usage, or `None` before the first response or if there is no
+    /// quota.
     pub fn last(&self) -> Option<Usage> {
         self.latest.borrow().usage
     }
 
-    /// Why the store does not answer; `None` while it does. A request is repeated for some seconds before it
-    /// counts as failed.
+    /// Returns the error if the store is unavailable. A request is retried for a few seconds before
+    /// it is reported as failed.
     pub fn failure(&self) -> Option<Arc<CoordinationError>> {
         self.latest.borrow().failure.clone()
     }

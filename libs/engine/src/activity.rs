@@ -3,16 +3,16 @@
 use parking_lot::{Condvar, Mutex};
 use std::time::Instant;
 
-/// Searches of text and of names in this process.
+/// The text and symbol searches that are running in this process.
 pub(crate) static SEARCHES: ActivityCounter = ActivityCounter::new();
 
-/// The number of pieces of work in progress.
+/// The number of operations in progress.
 pub(crate) struct ActivityCounter {
     num: Mutex<usize>,
     idle: Condvar,
 }
 
-/// Counts as one piece of work until it is dropped.
+/// Marks one operation as in progress until dropped.
 pub(crate) struct ActivityGuard<'a>(&'a ActivityCounter);
 
 impl ActivityCounter {
@@ -25,7 +25,7 @@ impl ActivityCounter {
         ActivityGuard(self)
     }
 
-    /// Waits until no work is in progress, at most until `deadline`. Returns whether none is.
+    /// Waits until no work is in progress. Returns false if `deadline` passes first.
     pub(crate) fn wait_until(&self, deadline: Instant) -> bool {
         let mut num = self.num.lock();
         !self.idle.wait_while_until(&mut num, |num| *num > 0, deadline).timed_out()

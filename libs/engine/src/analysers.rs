@@ -1,59 +1,60 @@
-//! What the engine knows of analysers: they are given files, and say something of each.
+//! The engine's interface to analysers, which receive files and return a finding for each.
 
 use ax_proto::manifest::{Finding, FoundDefinition};
 use std::{fmt, sync::Arc, time::Instant};
 
-/// Adds tags, fields, definitions and references to files. It is a pure function of each file.
+/// Adds tags, fields, definitions and references to files. Must be a pure function of each file.
 pub trait Analyser: Send + Sync {
-    /// Stands in the segment. It differs whenever the findings may.
+    /// Returns the ID stored in segments. It must change whenever the findings could change.
     fn id(&self) -> &str;
 
-    /// Whether it wants to see the file of this path.
+    /// Checks whether this analyser applies to the file at `path`.
     fn concerns(&self, path: &str) -> bool;
 
-    /// Whether it can be called now.
+    /// Checks whether the analyser can be called now.
     fn is_ready(&self) -> bool;
 
-    /// One finding for each file; `None` if it has to be asked again later. No work begins after `until`. Blocks.
+    /// Returns one finding per file, or `None` for a file that must be retried later. This call
+    /// blocks, and starts no new work after `until`.
     fn analyse(&self, files: &[AnalysedFile<'_>], until: Option<Instant>) -> Vec<Option<Finding>>;
 }
 
-/// A file as an analyser gets it.
+/// A file passed to an analyser.
 #[derive(Debug)]
 pub struct AnalysedFile<'a> {
-    /// Repository.
+    /// The repository name.
     pub repo: &'a str,
-    /// Path.
+    /// The file path.
     pub path: &'a str,
     /// Language name; empty when unknown.
     pub language: &'a str,
-    /// Empty when the text is left out.
+    /// The file contents; empty if they are not indexed.
     pub text: &'a [u8],
-    /// Those of the parser, in order.
+    /// The symbol definitions found by the parser, ordered by position.
     pub definitions: Vec<FoundDefinition>,
 }
 
-/// All analysers that are installed. The default is none. Cheap to clone.
+/// The set of installed analysers. Empty by default, and cheap to clone.
 #[derive(Clone, Default)]
 pub struct Analysers {
-    /// Each of them.
+    /// The analysers in the set.
     pub all: Vec<Arc<dyn Analyser>>,
-    /// Names the set in manifests; zero for the empty one.
+    /// Identifies the set in manifests; zero for the empty set.
     pub stamp: u64,
 }
 
 impl Analysers {
-    /// Whether all can be called now.
+    /// Checks whether every analyser can be called now.
     pub fn are_ready(&self) -> bool {
         self.all.iter().all(|it| it.is_ready())
     }
 
-    /// The ids of those that concern a path.
+    /// Returns the IDs of the analysers that apply to `path`.
     pub(crate) fn ids_for<'a>(&'a self, path: &'a str) -> impl Iterator<Item = &'a str> {
         self.all.iter().filter(|it| it.concerns(path)).map(|it| it.id())
     }
 
-    /// Whether each that concerns a path has its finding.
+    /// Checks whether `findings` has an entry from every analyser that applies to `path`.
     pub(crate) fn have_seen(&self, path: &str, findings: &[Finding]) -> bool {
         self.ids_for(path).all(|id| findings.iter().any(|it| it.analyser == id))
     }

@@ -10,12 +10,12 @@ pub(crate) struct BitSet {
 }
 
 impl BitSet {
-    /// The empty set for `0..len`.
+    /// Creates an empty set over `0..len`.
     pub(crate) fn none(len: u32) -> Self {
         Self { words: vec![0; (len as usize).div_ceil(64)], len }
     }
 
-    /// All of `0..len`.
+    /// Creates a set that contains all of `0..len`.
     pub(crate) fn all(len: u32) -> Self {
         let mut bits = Self { words: vec![!0; (len as usize).div_ceil(64)], len };
         if !len.is_multiple_of(64)
@@ -26,9 +26,9 @@ impl BitSet {
         bits
     }
 
-    /// The set of ascending `numbers`, which may repeat. Those beyond the length are left out.
+    /// Creates a set from ascending `numbers`. Duplicates and numbers of `len` or more are ignored.
     pub(crate) fn of_ascending(len: u32, numbers: impl IntoIterator<Item = u32>) -> Self {
-        // The word stays in a register. To read it back after each write would take three times as long.
+        // Keep the word in a register: reloading it after each write is three times slower.
         let (mut bits, mut place, mut word) = (Self::none(len), 0, 0u64);
         for number in numbers.into_iter().take_while(|number| *number < len) {
             word &= u64::from(place == number / 64).wrapping_neg();
@@ -38,24 +38,25 @@ impl BitSet {
         bits
     }
 
-    /// The numbers below `len` that are in all bitmaps. Each has a bit for each number, lowest first.
+    /// Intersects `bitmaps` over `0..len`. Each has one bit per number, least significant bit
+    /// first.
     pub(crate) fn in_all<'a>(len: u32, bitmaps: impl IntoIterator<Item = &'a [u8]>) -> Self {
         let mut bits = Self::all(len);
         bitmaps.into_iter().for_each(|bitmap| bits.intersect_bytes(bitmap));
         bits
     }
 
-    /// The length.
+    /// Returns the exclusive upper bound of the elements.
     pub(crate) fn len(&self) -> u32 {
         self.len
     }
 
-    /// Whether `number` is in the set. False beyond the length.
+    /// Checks whether `number` is in the set. Returns false if it is out of range.
     pub(crate) fn has(&self, number: u32) -> bool {
         self.words.get(number as usize / 64).is_some_and(|word| word >> (number % 64) & 1 == 1)
     }
 
-    /// Adds `number`. Does nothing beyond the length.
+    /// Adds `number`. Does nothing if it is out of range.
     pub(crate) fn insert(&mut self, number: u32) {
         if number < self.len {
             self.words[number as usize / 64] |= 1 << (number % 64);
@@ -69,17 +70,17 @@ impl BitSet {
         }
     }
 
-    /// The number of elements.
+    /// Returns the number of elements.
     pub(crate) fn count(&self) -> u64 {
         self.words.iter().map(|word| u64::from(word.count_ones())).sum()
     }
 
-    /// Whether the set is empty.
+    /// Checks whether the set is empty.
     pub(crate) fn is_empty(&self) -> bool {
         self.words.iter().all(|word| *word == 0)
     }
 
-    /// The elements, ascending.
+    /// Iterates over the elements in ascending order.
     pub(crate) fn iter(&self) -> impl Iterator<Item = u32> + '_ {
         self.words.iter().enumerate().flat_map(|(i, word)| {
             let mut word = *word;
@@ -91,7 +92,7 @@ impl BitSet {
         })
     }
 
-    /// The least element in `range`.
+    /// Returns the smallest element in `range`.
     pub(crate) fn first_in(&self, range: Range<u32>) -> Option<u32> {
         let mut from = range.start;
         while from < range.end {
@@ -104,7 +105,7 @@ impl BitSet {
         None
     }
 
-    /// The elements, ascending.
+    /// Returns the elements in ascending order.
     pub(crate) fn to_vec(&self) -> Vec<u32> {
         let mut numbers = Vec::with_capacity(self.count() as usize);
         for (i, mut word) in self.words.iter().copied().enumerate() {
@@ -146,10 +147,12 @@ impl BitSet {
         others.iter_mut().take(1).for_each(|word| *word &= u64::from_le_bytes(last));
     }
 
-    /// Each of `ends` is the last of a stretch of numbers. Returns those whose stretch has an element.
+    /// Treats each element of `ends` as the last number of a range that starts after the previous
+    /// end. Returns the ends of the ranges that contain an element of this set.
     pub(crate) fn ends_of_stretches(&self, ends: &Self) -> Self {
         let mut carry = false;
-        // Within a stretch all bits are set, so that to add an element carries one to its end, and no further.
+        // In `!ends`, every bit of a range is set except the last. Adding any element therefore
+        // carries a one into the last bit of its range, and no further.
         let of_word = |(word, ends): (&u64, &u64)| {
             let sum;
             (sum, carry) = (word & !ends).carrying_add(!ends, carry);

@@ -1,11 +1,12 @@
-//! Blocks: runs of whole lines of one document. They are the units of the content's trigram index.
+//! Blocks are runs of whole lines from one document, and are the units of the content trigram
+//! index.
 //!
-//! A pattern that cannot match a line feed has all its matches within single blocks, so that only blocks with its
-//! trigrams are read. The number of line feeds before each block is stored, so that only the block is read to get a
-//! line's number.
+//! If a pattern cannot match a newline, each match lies within one block, so a search only reads
+//! the blocks that contain the pattern's trigrams. Each block records how many newlines precede it,
+//! so computing a line number only requires reading that block.
 //!
-//! With smaller blocks less is read, but their postings take more space, and the whole index should stay at 1.3 bytes
-//! per byte of text. Measured on the source of Linux 6.1, 1.30 GB:
+//! Smaller blocks reduce the text read but enlarge the posting lists, and the whole index should
+//! stay at 1.3 bytes per byte of text. Measured on the Linux 6.1 source (1.30 GB):
 //!
 //! | block | postings, per byte of text | read for `kmalloc` | for `spin_lock` | for `struct` |
 //! |-------|----------------------------|--------------------|-----------------|--------------|
@@ -26,7 +27,7 @@ use tantivy::directory::OwnedBytes;
 
 const RECORD_BYTES: usize = 16;
 
-/// Splits a text into blocks. Returns the end of each, in bytes; nothing for an empty text.
+/// Splits `text` into blocks and returns their end offsets. An empty text has no blocks.
 pub(crate) fn split(text: &[u8]) -> Vec<usize> {
     let mut ends = Vec::new();
     let mut start = 0;
@@ -50,7 +51,7 @@ pub(crate) fn count_lines(text: &[u8]) -> u32 {
     u32::try_from(memchr_iter(b'\n', text).count()).unwrap_or(u32::MAX)
 }
 
-/// Gathers the records of a segment's blocks.
+/// Collects the block records of a segment.
 #[derive(Debug, Default)]
 pub(crate) struct BlocksBuilder {
     records: Vec<u8>,
@@ -66,23 +67,23 @@ impl BlocksBuilder {
         self.num += 1;
     }
 
-    /// The number of blocks.
+    /// Returns the number of blocks.
     pub(crate) fn num(&self) -> u32 {
         self.num
     }
 
-    /// Writes the section `blocks`.
+    /// Writes the `blocks` section.
     pub(crate) fn write(mut self, text_len: u64, out: &mut SectionWriter) -> Result<()> {
         self.push(text_len, 0, u32::MAX);
         out.section(section::BLOCKS, &self.records)
     }
 }
 
-/// The blocks of a mapped segment.
+/// The block table of a memory-mapped segment.
 #[derive(Debug)]
 pub(crate) struct Blocks {
     records: OwnedBytes,
-    /// The document of each, side by side: a frequent word needs that of most.
+    /// The document of each block. Stored contiguously, as a search for a common word reads most.
     docs: Vec<u32>,
     /// The last block of each document.
     lasts: BitSet,
@@ -90,14 +91,15 @@ pub(crate) struct Blocks {
 }
 
 impl Blocks {
-    /// Opens the table and checks that blocks follow one another up to `text_len`.
+    /// Opens the table and checks that the blocks are contiguous and end at `text_len`.
     pub(crate) fn open(sections: &Sections, text_len: u64, num_docs: u32) -> Result<Self> {
         let records = sections.get(section::BLOCKS)?;
         let bad = |what: &str| EngineError::corrupt(section::BLOCKS, what);
         if !records.len().is_multiple_of(RECORD_BYTES) || records.is_empty() {
-            return Err(bad("records are cut"));
+            return Err(bad("records are truncated"));
         }
-        let num = u32::try_from(records.len() / RECORD_BYTES - 1).map_err(|_| bad("too many"))?;
+        let num =
+            u32::try_from(records.len() / RECORD_BYTES - 1).map_err(|_| bad("too many blocks"))?;
         let doc_of = |block| u32_at(&records, block * RECORD_BYTES + 12).unwrap_or(u32::MAX);
         let docs: Vec<u32> = (0..num as usize).map(doc_of).collect();
         let is_last = |block: &u32| docs.get(*block as usize + 1) != docs.get(*block as usize);
@@ -111,50 +113,51 @@ impl Blocks {
             || !starts.is_sorted()
             || blocks.start(num) != text_len as usize
         {
-            return Err(bad("do not fill the content"));
+            return Err(bad("blocks do not cover the content"));
         }
         Ok(blocks)
     }
 
-    /// The number of blocks.
+    /// Returns the number of blocks.
     pub(crate) fn num(&self) -> u32 {
         self.num
     }
 
-    /// Has the processor load where some blocks start and end.
+    /// Prefetches the start and end offsets of `blocks`.
     pub(crate) fn announce(&self, blocks: Range<u32>) {
         let records = self.records.as_chunks::<RECORD_BYTES>().0;
         prefetch(&records[blocks.start as usize..=blocks.end as usize]);
     }
 
-    /// The bytes of a block in the content.
+    /// Returns the byte range of a block in the content section.
     #[inline]
     pub(crate) fn range(&self, block: u32) -> Range<usize> {
         self.start(block)..self.start(block + 1)
     }
 
-    /// The number of line feeds before a block in its document.
+    /// Returns the number of newlines that precede a block in its document.
     pub(crate) fn line(&self, block: u32) -> u32 {
         u32_at(&self.records, block as usize * RECORD_BYTES + 8).unwrap_or(0)
     }
 
-    /// The document of a block.
+    /// Returns the document that contains a block.
     #[inline]
     pub(crate) fn doc(&self, block: u32) -> u32 {
         self.docs.get(block as usize).copied().unwrap_or(u32::MAX)
     }
 
-    /// The document of each block. In a loop that does nothing else, the processor waits for many at once.
+    /// Returns the document of each block. A tight loop lets the CPU overlap the cache misses.
     pub(crate) fn docs_of(&self, blocks: &[u32]) -> Vec<u32> {
         blocks.iter().map(|block| self.doc(*block)).collect()
     }
 
-    /// The last block of each document that has one of `blocks`.
+    /// Returns the last block of each document that contains one of `blocks`.
     pub(crate) fn lasts_of(&self, blocks: &BitSet) -> Vec<u32> {
         blocks.ends_of_stretches(&self.lasts).to_vec()
     }
 
-    /// Where a block starts in the content. The one behind the last starts at its end.
+    /// Returns a block's offset in the content section. For the sentinel, this is the section's
+    /// end.
     #[inline]
     pub(crate) fn start(&self, block: u32) -> usize {
         u64_at(&self.records, block as usize * RECORD_BYTES).unwrap_or(0) as usize

@@ -1,4 +1,4 @@
-//! Lists folders, and finds files by a few letters of their paths. Both read the sorted keys, and no text.
+//! Directory listing and fuzzy file search. Both read only the sorted keys, never file contents.
 
 use crate::{Snapshot, Stop, snapshot::LiveSegment};
 use ax_model::{DocKey, RepoName};
@@ -13,39 +13,40 @@ use std::{
 };
 use unicode_normalization::UnicodeNormalization as _;
 
-/// Keys read between two checks of the time.
+/// Number of keys to read between deadline checks.
 const KEYS_PER_CHECK: u32 = 1024;
-/// Scores are multiplied by this, so that the length of a path decides among equal ones only.
+/// Scores are multiplied by this factor, so that path length only breaks ties.
 const LENGTHS: u32 = 1024;
 
-/// What to list of a folder.
+/// A request to list a directory.
 #[derive(Debug, Clone, Copy)]
 pub struct FolderQuery<'q> {
-    /// Repository.
+    /// The repository name.
     pub repo: &'q RepoName,
-    /// Empty for the default branch.
+    /// The branch name; empty for the default branch.
     pub branch: &'q str,
-    /// With a slash at its end; empty for the root.
+    /// The directory path, with a trailing slash; empty for the root.
     pub folder: &'q str,
-    /// With it, all files below the folder that match, from there or from the root; without, the files and folders in
-    /// it.
+    /// If set, recursively lists the files whose path matches, relative to either the directory or
+    /// the root. Otherwise, lists the files and subdirectories directly inside the directory.
     pub below: Option<&'q Matcher>,
-    /// Only paths after this one.
+    /// Lists only paths that sort after this path.
     pub after: &'q str,
 }
 
-/// A file or a folder. The least is the best.
+/// A file or directory in the results. The best match sorts first.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct FoundPath {
-    /// How well it fits the letters; zero in the list of a folder.
+    /// The fuzzy match score; zero in a directory listing.
     pub score: Reverse<u32>,
-    /// Repository.
+    /// The repository name.
     pub repo: String,
-    /// That of a folder ends in a slash.
+    /// The path, with a trailing slash for a directory.
     pub path: String,
 }
 
-/// Letters that a path must have in their order, in any case. Groups with spaces between them may come in any order.
+/// A case-insensitive fuzzy pattern: a path must contain its letters in order. Space-separated
+/// groups may match in any order.
 #[derive(Debug)]
 pub struct Letters {
     pattern: Pattern,
@@ -54,7 +55,7 @@ pub struct Letters {
 }
 
 impl Letters {
-    /// The letters as they were typed.
+    /// Creates a pattern from the user's input.
     pub fn new(typed: &str) -> Self {
         let typed: String = typed.trim().replace('\\', "/").replace('*', "").nfc().collect();
         let typed = typed.trim_start_matches("./").trim_start_matches('/');
@@ -70,7 +71,7 @@ impl Letters {
         }
     }
 
-    /// Where they are in a path, as ascending ranges of bytes.
+    /// Returns the byte ranges of the matched letters in `path`, in ascending order.
     pub fn ranges(&mut self, path: &str) -> Vec<(usize, usize)> {
         let part = if self.fit(name_of(path)).is_some() { name_of(path) } else { path };
         let (start, mut found) = (path.len() - part.len(), Vec::new());
@@ -79,7 +80,7 @@ impl Letters {
         chars.map(|(_, (at, c))| (start + at, start + at + c.len_utf8())).collect()
     }
 
-    /// Letters in the file's own name count twice.
+    /// Scores a path. Matches in the file name count double.
     fn score(&mut self, path: &str) -> Option<u32> {
         let composed = (!path.is_ascii()).then(|| path.nfc().collect::<String>());
         let path = composed.as_deref().unwrap_or(path);
@@ -94,7 +95,7 @@ impl Letters {
 }
 
 impl Snapshot {
-    /// The first `limit` paths of a folder, in the order of their bytes. If time is up, some are missing.
+    /// Returns the first `limit` paths in a directory, in byte order. May be incomplete on timeout.
     pub fn folder(&self, query: &FolderQuery<'_>, limit: usize, stop: &Stop) -> Vec<FoundPath> {
         let paths: BTreeSet<&[u8]> =
             self.parts.iter().flat_map(|part| part.folder(query, limit, stop)).collect();
@@ -106,7 +107,7 @@ impl Snapshot {
         paths.into_iter().take(limit).map(found).collect()
     }
 
-    /// The `limit` files of a branch whose paths fit the letters best. If time is up, some are missing.
+    /// Returns the `limit` best fuzzy matches among a branch's files. May be incomplete on timeout.
     pub fn find_paths(
         &self,
         mut letters: Letters,
@@ -144,7 +145,7 @@ impl LiveSegment {
         let (keys, mut is_shown) = (&self.segment.keys, self.shown_on(query.branch));
         let of_repo = DocKey::prefix_of(query.repo);
         let seek = |path: &[u8]| keys.seek(&[&of_repo, path].concat(), 0).unwrap_or_else(|at| at);
-        let behind = |folder: &[u8]| seek(&[folder, b"\xff"].concat()); // no UTF-8 has that byte
+        let behind = |folder: &[u8]| seek(&[folder, b"\xff"].concat()); // 0xff never occurs in UTF-8
         let (folder, after) = (query.folder.as_bytes(), query.after.as_bytes());
         let (mut key, end, mut found) = (seek(folder.max(after)), behind(folder), Vec::new());
         while key < end && found.len() < limit && (key % KEYS_PER_CHECK > 0 || !stop.is_due()) {
@@ -168,7 +169,7 @@ impl LiveSegment {
         found
     }
 
-    /// Tells whether a branch shows a live document of a key.
+    /// Returns a predicate that checks whether a key has a live document on `branch`.
     fn shown_on<'a>(&'a self, branch: &'a str) -> impl FnMut(u32) -> bool + 'a {
         let mut shows = self.shows(branch);
         move |key| self.segment.keys.docs(key).any(|doc| self.live.has(doc) && shows(doc))

@@ -1,7 +1,8 @@
-//! Shares the jobs of a quick search with the cores that no other one uses.
+//! Spreads the jobs of a short search across cores that other searches are not using.
 //!
-//! The search's own thread works all the time, and calls threads of the pool to help while cores are idle and enough is
-//! left. Rejected: to hand all jobs to the pool and sleep, which takes two wake-ups and the cores of other shards.
+//! The calling thread always does work itself, and recruits pool threads while there are idle cores
+//! and enough work remains. Handing every job to the pool and sleeping would cost two wake-ups, and
+//! take cores away from other shards.
 
 use crate::Result;
 use parking_lot::Mutex;
@@ -13,20 +14,20 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// So much work is worth waking a thread.
+/// Minimum amount of work that justifies waking a thread.
 const WORTH_A_THREAD: Duration = Duration::from_micros(300);
 
-/// Those of this process.
+/// The cores available to this process.
 pub(crate) static CORES: LazyLock<Cores> =
     LazyLock::new(|| Cores::new(rayon::current_num_threads()));
 
-/// Counts the threads that work for quick searches.
+/// Counts the threads that are working on short searches.
 pub(crate) struct Cores {
     num: usize,
     num_busy: AtomicUsize,
 }
 
-/// Counts as one until it is dropped.
+/// Increments a counter, and decrements it when dropped.
 pub(crate) struct Counted<'a>(&'a AtomicUsize);
 
 impl<'a> Counted<'a> {
@@ -47,19 +48,19 @@ impl Cores {
         Self { num, num_busy: AtomicUsize::new(0) }
     }
 
-    /// Counts a thread as busy. It never waits.
+    /// Marks a thread as busy. Never blocks.
     pub(crate) fn take(&self) -> Counted<'_> {
         Counted::new(&self.num_busy)
     }
 
-    /// The results of the jobs `0..num`, in order. No job is begun after one has failed.
+    /// Runs the jobs `0..num` and returns their results in order. No job starts after one fails.
     pub(crate) fn share<T: Send>(
         &self,
         num: usize,
         job: impl Fn(usize) -> Result<T> + Sync,
     ) -> Result<Vec<T>> {
         if num <= 2 {
-            return (0..num).map(job).collect(); // the first tells how long they take, and the next is this thread's
+            return (0..num).map(job).collect(); // this thread times the first job and takes the second
         }
         let (next, num_helpers, began) = (AtomicUsize::new(0), AtomicUsize::new(0), Instant::now());
         let results = Mutex::new(Vec::with_capacity(num));
@@ -69,7 +70,7 @@ impl Cores {
             results.lock().push((i, result));
             Some(())
         };
-        // A helper leaves when another search needs its core.
+        // A helper stops when another search needs its core.
         let help = &|| while self.num_busy.load(Relaxed) <= self.num && do_next().is_some() {};
         rayon::in_place_scope(|scope| {
             for (num_done, ()) in (1..).zip(std::iter::from_fn(&do_next)) {

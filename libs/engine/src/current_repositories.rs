@@ -1,8 +1,8 @@
-//! The newest record of each repository in a snapshot: its branches and its facts.
+//! The latest record of each repository in a snapshot: its branches and metadata.
 //!
-//! A document stores the branches that showed it when it was written. The history of its repository's branches since
-//! then tells which ones show it now. The newest segment with a record of a repository decides, so that no document is
-//! written again if only branches or facts change.
+//! A document stores the branches it was on when it was written. The repository's branch history
+//! since then determines which branches it is on now. The newest segment with a record for the
+//! repository takes precedence, so changing only branches or metadata rewrites no documents.
 
 use crate::{docs::Docs, segment::Segment};
 use ax_model::{RepoName, RepositoryFacts, RepositoryInfo};
@@ -12,14 +12,14 @@ use std::{collections::BTreeMap, sync::Arc};
 /// The name that ingest gives to the only branch of a repository with a detached HEAD.
 const DETACHED: &str = "HEAD";
 
-/// The newest record of every repository of a snapshot. Cheap to clone.
+/// The latest record of every repository in a snapshot. Cheap to clone.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct CurrentRepositories {
     repos: Arc<BTreeMap<RepoName, Arc<RepositoryInfo>>>,
 }
 
 impl CurrentRepositories {
-    /// The records after a newer segment was added.
+    /// Returns the records that result from adding a newer segment.
     pub(crate) fn with_newer(&self, segment: &Segment) -> Self {
         if segment.deletions.is_empty() && segment.repositories.is_empty() {
             return self.clone();
@@ -32,33 +32,33 @@ impl CurrentRepositories {
         Self { repos: Arc::new(repos) }
     }
 
-    /// The number as of which `repo` was rewritten; zero if it never was.
+    /// Returns the `as_of` number of the last rewrite of `repo`, or zero if it was never rewritten.
     fn rewritten(&self, repo: &RepoName) -> u32 {
         self.repos.get(repo).map_or(0, |info| info.history.rewritten)
     }
 
-    /// The repositories that a newer segment rewrites, each with the number as of which.
+    /// Returns the repositories that a newer segment rewrites, each with its new `as_of` number.
     pub(crate) fn rewritten_by<'a>(&self, segment: &'a Segment) -> Vec<(&'a RepoName, u32)> {
         let numbers = segment.repositories.iter().map(|info| (&info.name, info.history.rewritten));
         numbers.filter(|(repo, number)| *number > self.rewritten(repo)).collect()
     }
 
-    /// The branch that the repository's HEAD names; empty if it is not known.
+    /// Returns the branch that the repository's HEAD points to, or an empty string if unknown.
     pub(crate) fn default_branch_of(&self, repo: &str) -> &str {
         self.repos.get(repo).map_or("", |info| &info.default_branch)
     }
 
-    /// The facts of a repository; the default ones if it is not known.
+    /// Returns a repository's metadata, or the defaults if the repository is unknown.
     pub(crate) fn facts_of(&self, repo: &str) -> RepositoryFacts {
         self.repos.get(repo).map_or_else(RepositoryFacts::default, |info| info.facts)
     }
 
-    /// The branches that show a document, sorted.
+    /// Returns the sorted names of the branches that contain a document.
     pub(crate) fn branches_of<'a>(&'a self, docs: &'a Docs, doc: u32) -> Vec<&'a str> {
         self.shown(docs, BranchKey::of(docs, doc))
     }
 
-    /// Returns a function that tells whether `holds` is true for any branch of a document.
+    /// Returns a predicate that checks whether `holds` is true for any of a document's branches.
     pub(crate) fn on_matching_branch<'a>(
         &'a self,
         docs: &'a Docs,
@@ -67,18 +67,18 @@ impl CurrentRepositories {
         by_branch_key(docs, move |key| self.shown(docs, key).into_iter().any(&holds))
     }
 
-    /// Returns a function that tells whether HEAD of its repository shows a document.
+    /// Returns a predicate that checks whether a document is on its repository's HEAD.
     ///
-    /// A plain directory has no branches, and all its documents count. If the repository is not known, the first
-    /// version of each path counts. That is HEAD's if HEAD has the path, so that rather too much is found than too
-    /// little.
+    /// A plain directory has no branches, so all its documents match. For an unknown repository,
+    /// the first version of each path matches. That is HEAD's version whenever HEAD contains the
+    /// path, so the fallback errs towards extra results rather than missing ones.
     pub(crate) fn on_head<'a>(&'a self, segment: &'a Segment) -> impl FnMut(u32) -> bool + 'a {
         let (docs, keys) = (&segment.docs, &segment.keys);
         let mut is_shown = by_branch_key(docs, move |key| self.head_shows(docs, key));
         move |doc| is_shown(doc).unwrap_or_else(|| keys.docs(docs.key(doc)).start == doc)
     }
 
-    /// `None` if the repository is not known.
+    /// Checks whether the branches include HEAD. Returns `None` if the repository is unknown.
     fn head_shows(&self, docs: &Docs, key: BranchKey) -> Option<bool> {
         if docs.strings.branches(key.set).next().is_none() {
             return Some(true);
@@ -95,7 +95,7 @@ impl CurrentRepositories {
     }
 }
 
-/// The fields of a document that determine its branches. Few documents differ in them.
+/// The document fields that determine its branches. Most documents share the same few values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 struct BranchKey {
     repo: u32,
@@ -113,7 +113,7 @@ impl BranchKey {
     }
 }
 
-/// Returns a function that applies `holds` to a document's branches, once for all documents with equal ones.
+/// Returns a function that applies `holds` to a document's `BranchKey`, memoising the results.
 fn by_branch_key<'a, T: Copy + 'a>(
     docs: &'a Docs,
     holds: impl Fn(BranchKey) -> T + 'a,

@@ -1,26 +1,26 @@
-//! The definitions of one text: parsed ([`languages`](crate::languages)), or copied from another segment
-//! ([`reuse`](crate::reuse)).
+//! The symbol definitions of one document. They are either extracted by parsing the text (see
+//! [`languages`](crate::languages)) or copied from another segment (see [`reuse`](crate::reuse)).
 
 use crate::symbols::SymbolWithKind;
 use ax_model::BlobId;
 use ax_syntax::Language;
 use std::time::Duration;
 
-/// The definitions of a document, with its comments and strings.
+/// A document's symbol definitions, and the ranges of its comments and strings.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Definitions {
-    /// Each with the name of its kind.
+    /// The symbols, each paired with the name of its kind.
     pub(crate) symbols: Vec<SymbolWithKind>,
-    /// As [`crate::marks`] stores them; empty for a text that was not parsed.
+    /// The ranges, encoded by [`crate::syntax_ranges`]; empty if the text was not parsed.
     pub(crate) marks: Vec<u8>,
-    /// Parsing was given up because it took too long.
+    /// Whether parsing was abandoned because it took too long.
     pub(crate) given_up: bool,
-    /// The text is not parsed yet.
+    /// Whether parsing has been deferred.
     pub(crate) unparsed: bool,
 }
 
 impl Definitions {
-    /// For a document that is parsed later.
+    /// Creates a placeholder for a document that will be parsed later.
     pub(crate) fn unparsed() -> Self {
         Self { unparsed: true, ..Self::default() }
     }
@@ -35,13 +35,13 @@ pub(crate) struct SourceText<'a> {
 }
 
 impl SourceText<'_> {
-    /// The estimated time to parse it on one core.
+    /// Estimates the time needed to parse the text on one core.
     pub(crate) fn parsing_time(&self) -> Duration {
         self.language.parsing_time(self.text.len())
     }
 
-    /// Whether both have the same definitions. The bytes are compared, too: that takes next to no time, and a
-    /// producer that gives two texts the same blob id does no harm.
+    /// Checks whether two texts have the same definitions. Also compares the bytes, which is nearly
+    /// free and guards against a producer that gives two texts the same blob ID.
     pub(crate) fn is_equal(&self, other: &Self) -> bool {
         self.blob == other.blob && self.language == other.language && self.text == other.text
     }

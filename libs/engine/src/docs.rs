@@ -1,4 +1,4 @@
-//! The table of documents, and the strings that its records share.
+//! The document table, and the interned strings that its records refer to.
 //!
 //! ```text
 //! doc := key:u32 repo:u32 text_start:u64 text_len:u32 first_block:u32 branches:u32 language:u32
@@ -6,9 +6,10 @@
 //!        num_bytes:u64 committed_at_ms:i64                                       96 bytes
 //! ```
 //!
-//! `repo`, `language`, `encoding` and `branches` are numbers in the tables of `strings`. `skip` is 0 for a document
-//! with text, else 1 + the index of its reason in `SkipReason::ALL`. The reasons of filters are in `later` instead, and
-//! `skip` says `unreadable`: releases without filters refuse a segment with a greater number there.
+//! `repo`, `language`, `encoding` and `branches` are indexes into the `strings` tables. `skip` is 0
+//! for a document with text, and otherwise 1 + the index of its reason in `SkipReason::ALL`. Filter
+//! reasons are stored in `later` instead, with `skip` set to `unreadable`, because releases without
+//! filters reject a segment that has a higher `skip` value.
 
 use crate::{
     EngineError, Result,
@@ -23,19 +24,19 @@ use tantivy::directory::OwnedBytes;
 
 const DOC_BYTES: usize = 96;
 const MAX_BLOB_BYTES: usize = 32;
-/// The greatest `skip` of the first release.
+/// The highest `skip` value that the first release accepts.
 const LAST_SKIP: u8 = 7;
 const KINDS: [FileKind; 4] =
     [FileKind::Regular, FileKind::Executable, FileKind::Symlink, FileKind::Submodule];
 
-/// Facts of a document, as bits.
+/// Bit flags for document properties.
 pub(crate) mod flag {
     pub(crate) const GENERATED: u8 = 1;
     pub(crate) const VENDORED: u8 = 2;
     pub(crate) const TEST: u8 = 4;
-    /// Parsing was given up because it took too long.
+    /// Parsing was abandoned because it took too long.
     pub(crate) const NO_SYMBOLS: u8 = 8;
-    /// Its text is not parsed yet.
+    /// The text has not been parsed yet.
     pub(crate) const UNPARSED: u8 = 16;
 }
 
@@ -47,7 +48,7 @@ pub(crate) struct DocRecord {
     pub(crate) text: Range<u64>,
     pub(crate) first_block: u32,
     pub(crate) branches: u32,
-    /// The number of the repository's branch additions when `branches` was written.
+    /// The repository's count of branch additions at the time `branches` was written.
     pub(crate) as_of: u32,
     pub(crate) language: u32,
     pub(crate) encoding: u32,
@@ -89,23 +90,26 @@ impl DocRecord {
 
     fn decode(bytes: &[u8]) -> Result<Self> {
         let bad = |what: &str| EngineError::corrupt(section::DOCS, what);
-        let bytes: &[u8; DOC_BYTES] = bytes.try_into().map_err(|_| bad("record is cut"))?;
+        let bytes: &[u8; DOC_BYTES] = bytes.try_into().map_err(|_| bad("record is truncated"))?;
         let text_start = u64_at(bytes, 8)?;
         let text_end = text_start.checked_add(u32_at(bytes, 16)?.into());
         let skip = match if bytes[37] == LAST_SKIP { bytes[41].max(LAST_SKIP) } else { bytes[37] } {
             0 => None,
-            n => Some(*SkipReason::ALL.get(n as usize - 1).ok_or_else(|| bad("skip reason"))?),
+            n => Some(
+                *SkipReason::ALL.get(n as usize - 1).ok_or_else(|| bad("invalid skip reason"))?,
+            ),
         };
-        let blob = bytes[44..].get(..bytes[40] as usize).ok_or_else(|| bad("length of blob id"))?;
+        let blob =
+            bytes[44..].get(..bytes[40] as usize).ok_or_else(|| bad("invalid blob ID length"))?;
         Ok(Self {
             key: u32_at(bytes, 0)?,
             repo: u32_at(bytes, 4)?,
-            text: text_start..text_end.ok_or_else(|| bad("range of text"))?,
+            text: text_start..text_end.ok_or_else(|| bad("invalid text range"))?,
             first_block: u32_at(bytes, 20)?,
             branches: u32_at(bytes, 24)?,
             language: u32_at(bytes, 28)?,
             encoding: u32_at(bytes, 32)?,
-            kind: *KINDS.get(bytes[36] as usize).ok_or_else(|| bad("kind"))?,
+            kind: *KINDS.get(bytes[36] as usize).ok_or_else(|| bad("invalid file kind"))?,
             skip,
             flags: bytes[38],
             depth: bytes[39],
@@ -117,36 +121,36 @@ impl DocRecord {
     }
 }
 
-/// Writes the section `docs`.
+/// Writes the `docs` section.
 pub(crate) fn write_docs(docs: &[DocRecord], out: &mut SectionWriter) -> Result<()> {
     let mut bytes = Vec::with_capacity(docs.len() * DOC_BYTES);
     docs.iter().for_each(|doc| doc.encode(&mut bytes));
     out.section(section::DOCS, &bytes)
 }
 
-/// Whether a blob's id fits into a record.
+/// Checks whether a blob ID fits in a record.
 pub(crate) fn is_storable(blob: &BlobId) -> bool {
     blob.0.len() <= MAX_BLOB_BYTES
 }
 
-/// The documents of a mapped segment.
+/// The document table of a memory-mapped segment.
 #[derive(Debug)]
 pub(crate) struct Docs {
     bytes: OwnedBytes,
     num: u32,
-    /// The repository and the language of each, side by side: a filter reads those of all.
+    /// Each document's repository and language. Stored contiguously, as filters scan them all.
     filtered: Vec<[u32; 2]>,
     pub(crate) strings: Strings,
 }
 
 impl Docs {
-    /// Opens the table and checks every record. The texts must follow one another up to `text_len`.
+    /// Opens the table and validates every record. Texts must be contiguous and end at `text_len`.
     pub(crate) fn open(sections: &Sections, num_keys: u32, text_len: u64) -> Result<Self> {
         let bytes = sections.get(section::DOCS)?;
         let bad = |what: &str| EngineError::corrupt(section::DOCS, what);
-        let num = u32::try_from(bytes.len() / DOC_BYTES).map_err(|_| bad("too many"))?;
+        let num = u32::try_from(bytes.len() / DOC_BYTES).map_err(|_| bad("too many documents"))?;
         if !bytes.len().is_multiple_of(DOC_BYTES) || u64::from(num) != sections.footer().num_docs {
-            return Err(bad("length does not fit the number of documents"));
+            return Err(bad("length does not match the number of documents"));
         }
         let filtered = Vec::with_capacity(num as usize);
         let mut docs = Self { bytes, num, filtered, strings: Strings::open(sections)? };
@@ -155,88 +159,94 @@ impl Docs {
             let record = docs.record(doc)?;
             let follows = record.text.start == text_end && record.first_block >= block;
             if record.key >= num_keys || !follows || !docs.strings.has_all_of(&record) {
-                return Err(bad("record points outside of its tables"));
+                return Err(bad("record has an out-of-range reference"));
             }
             docs.filtered.push([record.repo, record.language]);
             (text_end, block) = (record.text.end, record.first_block);
         }
-        if text_end == text_len { Ok(docs) } else { Err(bad("texts do not fill the content")) }
+        if text_end == text_len {
+            Ok(docs)
+        } else {
+            Err(bad("document texts do not cover the content"))
+        }
     }
 
-    /// The number of documents.
+    /// Returns the number of documents.
     pub(crate) fn num(&self) -> u32 {
         self.num
     }
 
-    /// The record of a document.
+    /// Decodes a document's record.
     pub(crate) fn record(&self, doc: u32) -> Result<DocRecord> {
         let at = doc as usize * DOC_BYTES;
         let bytes = self.bytes.get(at..at + DOC_BYTES);
-        DocRecord::decode(bytes.ok_or_else(|| EngineError::corrupt(section::DOCS, "no such"))?)
+        DocRecord::decode(
+            bytes.ok_or_else(|| EngineError::corrupt(section::DOCS, "no such document"))?,
+        )
     }
 
-    /// Has the processor load a record, and of the next one where its blocks begin.
+    /// Prefetches a document's record, and the next record up to its `first_block` field.
     pub(crate) fn announce(&self, doc: u32) {
         let records = &self.bytes[doc as usize * DOC_BYTES..];
         prefetch(&records[..records.len().min(DOC_BYTES + 24)]);
     }
 
-    /// The place of its key.
+    /// Returns the index of the document's key.
     pub(crate) fn key(&self, doc: u32) -> u32 {
         self.number(doc, 0)
     }
 
-    /// Git's id of its blob.
+    /// Returns the document's git blob ID.
     pub(crate) fn blob(&self, doc: u32) -> &[u8] {
         let at = doc as usize * DOC_BYTES;
         let len = usize::from(self.bytes[at + 40]);
         self.bytes.get(at + 44..at + 44 + len).unwrap_or_default()
     }
 
-    /// The number of its repository.
+    /// Returns the index of the document's repository.
     pub(crate) fn repo(&self, doc: u32) -> u32 {
         self.filtered[doc as usize][0]
     }
 
-    /// The number of its set of branches.
+    /// Returns the index of the document's branch set.
     pub(crate) fn branches(&self, doc: u32) -> u32 {
         self.number(doc, 24)
     }
 
-    /// The number of the repository's branch additions when its set of branches was written.
+    /// Returns the repository's count of branch additions at the time the branch set was written.
     pub(crate) fn as_of(&self, doc: u32) -> u32 {
         self.number(doc, 76)
     }
 
-    /// The number of its language.
+    /// Returns the index of the document's language.
     pub(crate) fn language(&self, doc: u32) -> u32 {
         self.filtered[doc as usize][1]
     }
 
-    /// Its flags, and the number of folders that it is in.
+    /// Returns the document's flags and directory depth.
     pub(crate) fn prior_facts(&self, doc: u32) -> (u8, u8) {
         let at = doc as usize * DOC_BYTES;
         (self.bytes[at + 38], self.bytes[at + 39])
     }
 
-    /// Its size in bytes: of the text, or of the blob if there is no text.
+    /// Returns the size of the document's text in bytes, or of its blob if it has no text.
     pub(crate) fn num_bytes(&self, doc: u32) -> u64 {
         let is_skipped = self.bytes[doc as usize * DOC_BYTES + 37] != 0;
         if is_skipped { self.long(doc, 80) } else { self.number(doc, 16).into() }
     }
 
-    /// When the newest commit involved was made, in milliseconds since 1970.
+    /// Returns the time of the latest relevant commit, in milliseconds since the Unix epoch.
     pub(crate) fn committed_at_ms(&self, doc: u32) -> i64 {
         self.long(doc, 88) as i64
     }
 
-    /// The range of its text in the content.
+    /// Returns the byte range of the document's text in the content section.
     pub(crate) fn text(&self, doc: u32) -> Range<usize> {
         let start = self.long(doc, 8) as usize;
         start..start + self.number(doc, 16) as usize
     }
 
-    /// Its first block.
+    /// Returns the document's first block.
     pub(crate) fn first_block(&self, doc: u32) -> u32 {
         self.number(doc, 20)
     }
@@ -252,7 +262,7 @@ impl Docs {
     }
 }
 
-/// Numbers strings. Equal ones get the same number.
+/// Assigns an index to each distinct string.
 #[derive(Debug, Default)]
 pub(crate) struct Interner {
     numbers: FxHashMap<String, u32>,
@@ -260,29 +270,30 @@ pub(crate) struct Interner {
 }
 
 impl Interner {
-    /// The number of `text`.
+    /// Returns the index of `text`, interning it if it is new.
     pub(crate) fn number_of(&mut self, text: &str) -> u32 {
         if let Some(number) = self.numbers.get(text) {
             return *number;
         }
-        let number = u32::try_from(self.strings.len()).expect("fewer strings than documents");
+        let number =
+            u32::try_from(self.strings.len()).expect("there are fewer strings than documents");
         self.numbers.insert(text.to_owned(), number);
         self.strings.push(text.to_owned());
         number
     }
 
-    /// The string of a number.
+    /// Returns the string at an index.
     pub(crate) fn get(&self, number: u32) -> &str {
         &self.strings[number as usize]
     }
 
-    /// The strings in order of their numbers.
+    /// Returns the strings in index order.
     pub(crate) fn into_strings(self) -> Vec<String> {
         self.strings
     }
 }
 
-/// The tables of strings. A set of branches is its names joined by NUL, which is in no name.
+/// The string tables. A branch set is stored as names joined by NUL, which no name can contain.
 #[derive(Debug, Default)]
 pub(crate) struct Strings {
     pub(crate) repos: Vec<String>,
@@ -293,7 +304,7 @@ pub(crate) struct Strings {
 }
 
 impl Strings {
-    /// Writes the section `strings`.
+    /// Writes the `strings` section.
     pub(crate) fn write(&self, out: &mut SectionWriter) -> Result<()> {
         out.begin(section::STRINGS);
         for table in self.tables() {
@@ -306,13 +317,13 @@ impl Strings {
         Ok(())
     }
 
-    /// The names in a set of branches.
+    /// Returns the names in a branch set.
     pub(crate) fn branches(&self, set: u32) -> impl Iterator<Item = &str> {
         let set = self.branch_sets.get(set as usize).map_or("", String::as_str);
         set.split('\0').filter(|name| !name.is_empty())
     }
 
-    /// The name of a language; empty if unknown.
+    /// Returns the name of a language, or an empty string if unknown.
     pub(crate) fn language(&self, language: u32) -> &str {
         self.languages.get(language as usize).map_or("", String::as_str)
     }
@@ -348,7 +359,9 @@ fn read_table(rest: &mut &[u8]) -> Result<Vec<String>> {
     (0..count)
         .map(|_| {
             let len = read_u32(rest)? as usize;
-            let bad = || EngineError::corrupt(section::STRINGS, "is cut or not UTF-8");
+            let bad = || {
+                EngineError::corrupt(section::STRINGS, "string is truncated or is not valid UTF-8")
+            };
             let (text, after) = rest.split_at_checked(len).ok_or_else(bad)?;
             *rest = after;
             String::from_utf8(text.to_vec()).map_err(|_| bad())

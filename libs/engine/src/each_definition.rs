@@ -1,22 +1,22 @@
-//! Lists all definitions of a snapshot, for tools that take samples of them.
+//! Lists every symbol definition in a snapshot, for tools that sample them.
 
 use crate::{Result, Snapshot, docs::flag};
 
 /// A definition in a live document.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct DefinedName<'a> {
-    /// Its name; empty if it is not UTF-8.
+    /// The symbol name; empty if it is not valid UTF-8.
     pub name: &'a str,
-    /// The name of its kind, as in `function`.
+    /// The symbol kind, such as `function`.
     pub kind: &'a str,
     /// The index of its document in [`Snapshot::documents`].
     pub document: usize,
-    /// The document is a test.
+    /// Whether the document is a test file.
     pub is_test: bool,
 }
 
 impl Snapshot {
-    /// Calls `found` with every definition, in no particular order. Reads all names and their places.
+    /// Calls `found` for every definition, in no particular order. Scans the whole symbol table.
     pub fn each_definition(&self, mut found: impl FnMut(DefinedName<'_>)) -> Result<()> {
         let mut first = 0;
         for part in &self.parts {

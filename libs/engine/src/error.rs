@@ -1,43 +1,46 @@
-//! The errors of this crate.
+//! The error type for this crate.
 
 use ax_model::Code;
 use std::{io, path::PathBuf};
 
-/// An error of this crate. The crate itself retries nothing.
+/// An engine error. The engine never retries a failed operation itself.
 #[derive(Debug, thiserror::Error)]
 pub enum EngineError {
-    /// A segment's bytes do not fit its format. The segment must be fetched again.
+    /// A segment does not conform to the format, and must be fetched again.
     #[error("segment is corrupt: {part}: {what}")]
     Corrupt {
-        /// The section or structure concerned.
+        /// The affected section or structure.
         part: String,
-        /// What was expected, or found.
+        /// A description of the problem.
         what: String,
     },
     /// A file could not be read or written.
     #[error("{}: {source}", path.display())]
     Io {
-        /// The file.
+        /// The path of the file.
         path: PathBuf,
-        /// The system's error.
+        /// The underlying I/O error.
         source: io::Error,
     },
-    /// A regular expression of the query needs more memory than is allowed.
+    /// A regex in the query exceeds the memory limit.
     #[error("regular expression is too large: {0}")]
     RegexTooLarge(String),
-    /// The definitions that the query matches take more memory than is allowed.
-    #[error("the query matches too many definitions: {0} bytes of their places; the most is {1}")]
+    /// The definitions that match the query exceed the memory limit.
+    #[error(
+        "the query matches too many definitions: their locations take {0} bytes, and the limit \
+         is {1}"
+    )]
     TooManyDefinitions(usize, usize),
-    /// A regular expression of the query is not valid.
+    /// A regex in the query is invalid.
     #[error("regular expression is not valid: {0}")]
     RegexInvalid(String),
-    /// A document that cannot be in a segment, for example one with an empty path.
+    /// A document cannot be stored in a segment, for example because its path is empty.
     #[error("cannot be indexed: {0}")]
     Unindexable(String),
-    /// The segment has reached a limit of its format; finish it and start another.
+    /// The segment has reached a format limit. Finish it and start another.
     #[error("segment is full: {0}")]
     SegmentFull(&'static str),
-    /// A bug in this crate, or in the library of the inverted index.
+    /// A bug in this crate or in the inverted index library.
     #[error("inverted index: {0}")]
     Index(String),
 }
@@ -54,7 +57,7 @@ impl EngineError {
         move |source| Self::Io { path, source }
     }
 
-    /// Converts the error of an expression that does not compile.
+    /// Converts a regex compilation error.
     pub(crate) fn refused(error: &regex_automata::meta::BuildError) -> Self {
         match error.size_limit() {
             Some(limit) => Self::RegexTooLarge(format!("needs more than {limit} bytes")),
@@ -62,7 +65,7 @@ impl EngineError {
         }
     }
 
-    /// Whether the same call may succeed later, without any change by the caller.
+    /// Checks whether the same call could succeed if retried later.
     pub fn is_retryable(&self) -> bool {
         match self {
             Self::Io { source, .. } => {
@@ -72,7 +75,7 @@ impl EngineError {
         }
     }
 
-    /// The stable code to report.
+    /// Returns the stable error code.
     pub fn code(&self) -> Code {
         match self {
             Self::Corrupt { .. } => Code::SegmentCorrupt,

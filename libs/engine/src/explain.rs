@@ -1,58 +1,59 @@
-//! Explains a search: how each pattern was searched for, how many documents each step left, and the parts of a file's
-//! score.
+//! Explains a search: the strategy for each pattern, the number of documents remaining after each
+//! step, and the components of a file's score.
 
-/// How a search was carried out.
+/// A description of how a search was executed.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Explanation {
     /// The patterns of the query, in order of first appearance.
     pub patterns: Vec<PlannedPattern>,
-    /// The segments searched, oldest first; those after the deadline are missing.
+    /// The segments searched, oldest first. Omits those not reached before the deadline.
     pub segments: Vec<ExplainedSegment>,
 }
 
-/// How a pattern was searched for.
+/// The search strategy for one pattern.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PlannedPattern {
     /// The pattern, in its canonical form.
     pub pattern: String,
-    /// How its matches are found in text.
+    /// The method used to find matches in the text.
     pub method: &'static str,
-    /// The trigrams that a block, a run of names or a path must have, as in `abc (bcd | cde def)`; `all` if trigrams do
-    /// not help.
+    /// The trigrams that a block, run of symbol names or path must contain, such as
+    /// `abc (bcd | cde def)`, or `all` if trigrams cannot narrow the search.
     pub grams: String,
-    /// A match may span lines, so that whole documents are verified.
+    /// Whether a match may span lines, in which case whole documents are verified.
     pub over_lines: bool,
 }
 
-/// How the documents of one segment were chosen.
+/// The steps that selected documents from one segment.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ExplainedSegment {
-    /// Its name.
+    /// The segment ID.
     pub id: String,
-    /// Documents that searches see.
+    /// The number of documents visible to searches.
     pub live_docs: u64,
     /// The conditions, in the order in which they were checked.
     pub steps: Vec<Step>,
 }
 
-/// One condition, and how many documents it left.
+/// One condition, and the number of documents remaining after it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Step {
     /// The condition, in its canonical form.
     pub condition: String,
-    /// Units (blocks of 8 KiB, runs of 32 names, paths) that have its rarest trigram; `None` if no trigrams are used.
+    /// The number of units (8 KiB blocks, runs of 32 symbol names, or paths) that contain the
+    /// condition's rarest trigram; `None` if no trigrams are used.
     pub estimated_units: Option<u64>,
-    /// Units that have all its trigrams. These are verified.
+    /// The number of units that contain all the trigrams, and so must be verified.
     pub units: Option<u64>,
-    /// Documents left after it.
+    /// The number of documents remaining after this step.
     pub docs: u64,
 }
 
-/// A part of a file's score.
+/// One component of a file's score.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Signal {
-    /// The parameter that is its weight.
+    /// The name of the ranking parameter that weights this component.
     pub name: &'static str,
-    /// What it added to the score; negative for a loss.
+    /// The contribution to the score; negative for a penalty.
     pub value: f32,
 }

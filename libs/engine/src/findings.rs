@@ -1,5 +1,6 @@
-//! What analysers say of a segment's documents. The section is an `ax.manifest.v1.Findings`, and is missing if they say
-//! nothing. Documents with equal findings share them, so that a tag of a whole folder is stored and matched once.
+//! Analyser findings for a segment's documents. The section holds an `ax.manifest.v1.Findings`, and
+//! is omitted if there are none. Identical findings are deduplicated, so a tag that applies to a
+//! whole directory is stored and matched only once.
 
 use crate::{
     Analysers, EngineError, Result, Segment,
@@ -11,7 +12,7 @@ use ax_query::LabelFilter;
 use prost::Message;
 use rustc_hash::FxHashMap;
 
-/// Gathers the findings of documents, in order.
+/// Collects findings in document order.
 #[derive(Debug, Default)]
 pub(crate) struct FindingsBuilder {
     all: wire::Findings,
@@ -19,7 +20,7 @@ pub(crate) struct FindingsBuilder {
 }
 
 impl FindingsBuilder {
-    /// Appends those of the next document.
+    /// Appends the findings of the next document.
     pub(crate) fn push(&mut self, mut findings: Vec<Finding>) {
         findings.sort_by(|a, b| a.analyser.cmp(&b.analyser));
         let (set, sets) = (FindingSet { findings }, &mut self.all.sets);
@@ -49,7 +50,7 @@ impl Findings {
         let all = wire::Findings::decode(&*bytes).map_err(|error| corrupt(error.to_string()))?;
         let is_known = |place: &u32| (*place as usize) < all.sets.len();
         if all.of_docs.len() != num_docs as usize || !all.of_docs.iter().all(is_known) {
-            return Err(corrupt("do not fit the documents".to_owned()));
+            return Err(corrupt("findings do not match the document table".to_owned()));
         }
         Ok(Self(all))
     }
@@ -58,7 +59,7 @@ impl Findings {
         self.0.of_docs.get(doc as usize).map_or(&[], |set| &self.0.sets[*set as usize].findings)
     }
 
-    /// The distinct labels of a document, sorted.
+    /// Returns a document's distinct labels, sorted.
     pub(crate) fn labels(&self, doc: u32) -> Vec<&str> {
         let labels = self.of(doc).iter().flat_map(|it| &it.labels);
         let mut labels: Vec<&str> = labels.map(String::as_str).collect();
@@ -67,7 +68,8 @@ impl Findings {
         labels
     }
 
-    /// Tells whether a document has a label that satisfies the filter. Each set is looked at once, when it is needed.
+    /// Returns a predicate that checks whether a document has a label matching `filter`. Each set
+    /// of findings is evaluated lazily, at most once.
     pub(crate) fn matching<'a>(&'a self, filter: &'a LabelFilter) -> impl FnMut(u32) -> bool + 'a {
         let mut known = vec![None; self.0.sets.len()];
         move |doc| {
@@ -82,12 +84,12 @@ impl Findings {
         self.of(doc).iter().flat_map(|it| &it.labels).any(|label| filter.holds(label))
     }
 
-    /// Whether an analyser counts the name that begins there as a reference.
+    /// Checks whether an analyser marked the identifier at byte `start` as a reference.
     pub(crate) fn is_reference(&self, doc: u32, start: u32) -> bool {
         self.of(doc).iter().any(|it| it.references.binary_search(&start).is_ok())
     }
 
-    /// The first bytes of the definitions that analysers have added, ascending.
+    /// Returns the start offsets of the definitions added by analysers, in ascending order.
     pub(crate) fn defined(&self, doc: u32) -> Vec<u32> {
         let definitions = self.of(doc).iter().flat_map(|it| &it.definitions);
         let mut starts: Vec<u32> = definitions.map(|it| it.start).collect();
@@ -97,7 +99,7 @@ impl Findings {
 }
 
 impl Segment {
-    /// Whether each document has the findings of just those analysers that concern it.
+    /// Checks whether every document has findings from exactly the analysers that apply to it.
     pub fn is_analysed_by(&self, analysers: &Analysers) -> bool {
         (0..self.docs.num()).all(|doc| {
             let path = String::from_utf8_lossy(self.keys.path(self.docs.key(doc)));

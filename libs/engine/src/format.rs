@@ -1,56 +1,57 @@
-//! The layout of a segment's object, version 1. Numbers are little-endian.
+//! The segment file format, version 1. Numbers are little-endian.
 //!
 //! ```text
 //! segment  := section* footer trailer
-//! section  := bytes                     named, with start, length and CRC-32 (IEEE), by the footer
+//! section  := bytes                     the footer holds its name, start, length and CRC-32 (IEEE)
 //! footer   := ax.manifest.v1.SegmentFooter (protobuf)
 //! trailer  := footer_len:u32 footer_crc:u32 format:u32 magic:[8]
 //!
-//! content            := the texts of all documents, one after another, as they are
-//! blocks             := block* sentinel              in order of start; none is empty
-//! block              := start:u64 line:u32 doc:u32   a run of whole lines of one document,  8 KiB
-//!                                                    or one long line; `line`: line feeds before it
+//! content            := the unmodified texts of all documents, concatenated
+//! blocks             := block* sentinel              sorted by start; never empty
+//! block              := start:u64 line:u32 doc:u32   about 8 KiB of whole lines from one document,
+//!                                                    or one long line; `line`: preceding newlines
 //! docs               := doc*                         see `docs`
-//! strings            := table{4}                     repositories, languages, encodings, branch sets
-//! table              := count:u32 (len:u32 bytes)*   a branch set is its names joined by NUL
-//! keys               := key* sentinel                in order of the encoded key; see `keys`
-//! keytext            := the encoded keys, one after another
-//! dead               := doc:u32*                     superseded within the segment itself, ascending
+//! strings            := table{5}                     repositories, languages, encodings,
+//!                                                    branch sets, symbol kinds
+//! table              := count:u32 (len:u32 bytes)*   a branch set is names joined by NUL
+//! keys               := key* sentinel                sorted by encoded key; see `keys`
+//! keytext            := the encoded keys, concatenated
+//! dead               := doc:u32*                     superseded within this segment, ascending
 //! repositories       := (len:u32 ax.search.v1.Repository)*
 //! symbols/units      := (text_start:u32 places_start:u32)* sentinel   runs of 32 names
-//! symbols/text       := the distinct names in order, see `symbols`
-//! symbols/places     := where they are defined, see `symbols`
-//! marks/starts       := start:u32* sentinel         per document, in marks/data; see `syntax_ranges`
-//! marks/data         := extents of definitions, comments and strings; both sections are missing in
-//!                       segments of older releases
-//! findings           := ax.manifest.v1.Findings     missing unless an analyser has seen a document
+//! symbols/text       := the distinct symbol names, sorted; see `symbols`
+//! symbols/places     := the locations of their definitions; see `symbols`
+//! marks/starts       := start:u32* sentinel          offsets in marks/data; see `syntax_ranges`
+//! marks/data         := each document's ranges of definitions, comments and strings; segments
+//!                       from older releases have neither marks section
+//! findings           := ax.manifest.v1.Findings      omitted if no document has been analysed
 //! grams/F/keys       := (gram:u32 count:u32 start:u32)*  ascending; F: content, path, symbol
 //! grams/F/lists      := see `grams`; units are blocks, keys, and runs of 32 names
-//! index/NAME         := the file NAME of a tantivy index whose documents are those of `docs`
+//! index/NAME         := file NAME of a tantivy index with the same documents as `docs`
 //! ```
 //!
-//! Every section but `content` is verified when a segment is opened. `content` has no structure, so that damage to it
-//! cannot mislead a reader. `Segment::verify` checks it too.
+//! Opening a segment verifies every section except `content`. That section has no internal
+//! structure, so corruption in it cannot mislead a reader. `Segment::verify` checks it too.
 
 use crate::{EngineError, Result};
 use ax_model::{ContentHash, Offset, OffsetRange, SegmentEntry, SegmentId, Stored};
 use ax_proto::manifest::SegmentFooter;
 use prost::Message;
 
-/// The version that this code writes and reads.
+/// The format version that this code reads and writes.
 pub(crate) const FORMAT: u32 = ax_model::SEGMENT_FORMAT;
 /// The last eight bytes of every segment.
 pub(crate) const MAGIC: [u8; 8] = *b"ax-segm\n";
-/// Bytes of the trailer.
+/// The size of the trailer in bytes.
 pub(crate) const TRAILER_BYTES: usize = 20;
 /// The target size of a block of lines.
 pub(crate) const BLOCK_BYTES: usize = 8 << 10;
-/// Names of symbols that share one unit of the trigram index.
+/// Number of symbol names per unit of the trigram index.
 pub(crate) const NAMES_PER_UNIT: usize = 32;
-/// The prefix of the sections that are files of the inverted index.
+/// The name prefix of the sections that hold inverted index files.
 pub(crate) const INDEX_PREFIX: &str = "index/";
 
-/// Names of sections.
+/// Section names.
 pub(crate) mod section {
     pub(crate) const CONTENT: &str = "content";
     pub(crate) const BLOCKS: &str = "blocks";
@@ -68,10 +69,10 @@ pub(crate) mod section {
     pub(crate) const FINDINGS: &str = "findings";
 }
 
-/// The footer and trailer as bytes.
+/// Encodes the footer and trailer.
 pub(crate) fn encode_tail(footer: &SegmentFooter) -> Vec<u8> {
     let mut bytes = footer.encode_to_vec();
-    let len = u32::try_from(bytes.len()).expect("a footer names a few dozen sections");
+    let len = u32::try_from(bytes.len()).expect("a footer lists only a few dozen sections");
     let crc = crc32fast::hash(&bytes);
     bytes.extend_from_slice(&len.to_le_bytes());
     bytes.extend_from_slice(&crc.to_le_bytes());
@@ -80,17 +81,19 @@ pub(crate) fn encode_tail(footer: &SegmentFooter) -> Vec<u8> {
     bytes
 }
 
-/// Reads the footer from the end of a segment's bytes, and checks that each of its sections is before it.
+/// Reads the footer from the end of a segment, and checks that every section ends before it.
 pub(crate) fn decode_tail(segment: &[u8]) -> Result<SegmentFooter> {
     let bad = |what: &str| EngineError::corrupt("trailer", what);
-    let at = segment.len().checked_sub(TRAILER_BYTES).ok_or_else(|| bad("too short"))?;
+    let at = segment.len().checked_sub(TRAILER_BYTES).ok_or_else(|| bad("file is too short"))?;
     let (rest, trailer) = segment.split_at(at);
     if trailer[12..] != MAGIC {
         return Err(bad("magic bytes are missing"));
     }
     let format = u32_at(trailer, 8)?;
     if format != FORMAT {
-        return Err(bad(&format!("format {format}, but this program reads format {FORMAT}")));
+        return Err(bad(&format!(
+            "unsupported format {format}; this binary reads format {FORMAT}"
+        )));
     }
     let start = rest.len().checked_sub(u32_at(trailer, 0)? as usize);
     let start = start.ok_or_else(|| bad("footer is longer than the file"))?;
@@ -103,14 +106,17 @@ pub(crate) fn decode_tail(segment: &[u8]) -> Result<SegmentFooter> {
     for section in &footer.sections {
         let end = section.start.checked_add(section.num_bytes);
         if end.is_none_or(|end| end > start as u64) {
-            return Err(EngineError::corrupt(&section.name, "lies outside of the file"));
+            return Err(EngineError::corrupt(
+                &section.name,
+                "section extends past the end of the data",
+            ));
         }
     }
     Ok(footer)
 }
 
-/// The manifest's entry for a segment with this footer. The footer does not have the size and the checksum: the
-/// caller sets them.
+/// Builds the manifest entry for a segment from its footer. The caller must set the size and
+/// checksum, which the footer does not contain.
 pub(crate) fn manifest_entry(footer: &SegmentFooter) -> SegmentEntry {
     SegmentEntry {
         id: SegmentId(footer.id.clone()),
@@ -128,14 +134,14 @@ pub(crate) fn manifest_entry(footer: &SegmentFooter) -> SegmentEntry {
     }
 }
 
-/// The `u32` at byte `at`.
+/// Reads the `u32` at byte offset `at`.
 #[inline]
 pub(crate) fn u32_at(bytes: &[u8], at: usize) -> Result<u32> {
     let bytes = bytes.get(at..).and_then(|rest| rest.first_chunk::<4>());
     bytes.map(|b| u32::from_le_bytes(*b)).ok_or_else(too_short)
 }
 
-/// The `u64` at byte `at`.
+/// Reads the `u64` at byte offset `at`.
 #[inline]
 pub(crate) fn u64_at(bytes: &[u8], at: usize) -> Result<u64> {
     let bytes = bytes.get(at..).and_then(|rest| rest.first_chunk::<8>());
@@ -143,7 +149,7 @@ pub(crate) fn u64_at(bytes: &[u8], at: usize) -> Result<u64> {
 }
 
 fn too_short() -> EngineError {
-    EngineError::corrupt("section", "is too short")
+    EngineError::corrupt("section", "unexpected end of data")
 }
 
 #[cfg(test)]

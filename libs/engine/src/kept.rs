@@ -1,32 +1,33 @@
-//! What took long to find out in a segment or within a mask, for later searches. Neither ever changes, and what is kept
-//! changes no answer.
+//! Caches expensive lookups in a segment or visibility mask for later searches. Both are immutable,
+//! so the cache never affects search results.
 
 use parking_lot::Mutex;
 use rustc_hash::FxHashMap;
 
-/// The longest key of a result.
+/// Maximum length of a cache key in bytes.
 const MAX_KEY_BYTES: usize = 64;
-/// The most runs of one.
+/// Maximum number of runs in a cached result.
 pub(crate) const MAX_KEPT_RUNS: usize = 16;
-/// The most memory of one, with its place in the table.
+/// Maximum memory used by one cached result, including its hash table slot.
 const MAX_RESULT_BYTES: usize = MAX_KEY_BYTES + 4 * MAX_KEPT_RUNS + 64;
-/// There is room for one result for so many documents: in a small segment nothing takes long.
+/// The cache has one slot per this many documents, as lookups in small segments are cheap anyway.
 const DOCS_PER_RESULT: u32 = 256;
 
-/// One result.
+/// A cached result.
 #[derive(Debug, Clone)]
 pub(crate) enum Kept {
-    /// The number of documents with a word.
+    /// The number of documents that contain a word.
     Frequency(u32),
-    /// More than this many names have some words.
+    /// More than this number of symbol names contain the words.
     MoreNames(usize),
-    /// The only runs with names that have some words.
+    /// The complete list of runs with a symbol name that contains the words.
     Runs(Box<[u32]>),
-    /// At least so many runs have the trigrams of some words; and, if they are few, those with a name that has the words.
+    /// A lower bound on the number of runs that contain the words' trigrams and, if there are few,
+    /// the runs with a symbol name that actually contains the words.
     Candidates(usize, Option<Box<[u32]>>),
 }
 
-/// The results of one segment or mask, by what was asked.
+/// The cached results for one segment or mask, keyed by lookup.
 #[derive(Debug)]
 pub(crate) struct KeptResults {
     results: Mutex<FxHashMap<Box<[u8]>, Kept>>,
@@ -45,12 +46,12 @@ impl KeptResults {
         self.room * MAX_RESULT_BYTES
     }
 
-    /// What an earlier search has kept.
+    /// Returns a result cached by an earlier search.
     pub(crate) fn get(&self, key: &[u8]) -> Option<Kept> {
         self.results.lock().get(key).cloned()
     }
 
-    /// Keeps a result. When there is no room, all others go.
+    /// Caches a result. If the cache is full, it is cleared first.
     pub(crate) fn insert(&self, key: &[u8], result: Kept) {
         if key.len() > MAX_KEY_BYTES {
             return;

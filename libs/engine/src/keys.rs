@@ -1,14 +1,14 @@
-//! The sorted keys of a segment. They tell which documents of older segments it replaces or deletes, and where its own
-//! documents are.
+//! The sorted keys of a segment. They locate the segment's own documents, and identify the
+//! documents in older segments that it replaces or deletes.
 //!
 //! ```text
 //! keys := key* sentinel
-//! key  := start:u64 first_doc:u32 num_docs:u32 kind:u32      `start` in `keytext`
-//! kind := 0 put | 1 deleted | 2 repository deleted (then the path is empty)
+//! key  := start:u64 first_doc:u32 num_docs:u32 kind:u32      `start` is an offset in `keytext`
+//! kind := 0 put | 1 deleted | 2 repository deleted (the path is empty)
 //! ```
 //!
-//! Each key comes once, with its last state in this segment. The deletion of a repository applies to older segments
-//! only: to this segment it has been applied already.
+//! Each key appears once, with its final state in this segment. A repository deletion only affects
+//! older segments, because it has already been applied to this one.
 
 use crate::{
     EngineError, Result,
@@ -25,18 +25,18 @@ const KEY_BYTES: usize = 20;
 /// The state of a key in a segment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum KeyKind {
-    /// Its versions are in this segment.
+    /// The key's versions are stored in this segment.
     Put,
-    /// It is deleted.
+    /// The key is deleted.
     Deleted,
-    /// Everything of the repository in older segments is deleted.
+    /// All of the repository's data in older segments is deleted.
     RepositoryDeleted,
 }
 
-/// A key's last state while a segment is built.
+/// The latest state of a key while a segment is being built.
 #[derive(Debug, Clone)]
 pub(crate) struct KeyState {
-    /// Its number, in order of first appearance.
+    /// The key's sequence number, in order of first appearance.
     pub(crate) number: u32,
     pub(crate) kind: KeyKind,
     /// The live documents of the key.
@@ -52,7 +52,7 @@ pub(crate) struct KeysBuilder {
 }
 
 impl KeysBuilder {
-    /// Sets a key's state. Its earlier documents become dead. Returns the key's number.
+    /// Sets a key's state, marks its earlier documents as dead, and returns its sequence number.
     pub(crate) fn set(&mut self, key: Vec<u8>, kind: KeyKind, docs: Range<u32>) -> u32 {
         let number = self.next_number;
         let state = self.keys.entry(key).or_insert(KeyState { number, kind, docs: 0..0 });
@@ -62,7 +62,7 @@ impl KeysBuilder {
         state.number
     }
 
-    /// Deletes every key with `prefix`, which is a repository's, and sets the prefix itself.
+    /// Deletes every key under a repository's `prefix`, and records a tombstone for the prefix.
     pub(crate) fn delete_repository(&mut self, prefix: Vec<u8>) {
         let of_repo =
             self.keys.range_mut(prefix.clone()..).take_while(|(k, _)| k.starts_with(&prefix));
@@ -73,29 +73,30 @@ impl KeysBuilder {
         self.set(prefix, KeyKind::RepositoryDeleted, 0..0);
     }
 
-    /// Drops keys that are deleted and have no documents here, live or dead.
+    /// Drops the tombstones, unless the segment has dead documents that may refer to them.
     pub(crate) fn forget_tombstones(&mut self) {
         if self.dead.is_empty() {
             self.keys.retain(|_, state| state.kind == KeyKind::Put);
         }
     }
 
-    /// Whether there are no keys.
+    /// Checks whether there are no keys.
     pub(crate) fn is_empty(&self) -> bool {
         self.keys.is_empty()
     }
 
-    /// Keys that are deleted without replacement.
+    /// Returns the number of keys that are deleted without a replacement.
     pub(crate) fn num_tombstones(&self) -> u64 {
         self.keys.values().filter(|state| state.kind != KeyKind::Put).count() as u64
     }
 
-    /// The keys in order.
+    /// Iterates over the keys in sorted order.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (&[u8], &KeyState)> {
         self.keys.iter().map(|(key, state)| (key.as_slice(), state))
     }
 
-    /// The places of the keys in order, by the numbers that `set` returned.
+    /// Returns each key's index in sorted order, indexed by the sequence number that `set`
+    /// returned.
     pub(crate) fn places(&self) -> Vec<u32> {
         let mut places = vec![0; self.next_number as usize];
         for (place, state) in self.keys.values().enumerate() {
@@ -104,7 +105,7 @@ impl KeysBuilder {
         places
     }
 
-    /// Writes the sections `keys`, `keytext` and `dead`.
+    /// Writes the `keys`, `keytext` and `dead` sections.
     pub(crate) fn write(&mut self, out: &mut SectionWriter) -> Result<()> {
         let mut records = Vec::with_capacity((self.keys.len() + 1) * KEY_BYTES);
         let mut start = 0u64;
@@ -129,7 +130,7 @@ fn push_record(out: &mut Vec<u8>, start: u64, docs: &Range<u32>, kind: KeyKind) 
     out.extend_from_slice(&(kind as u32).to_le_bytes());
 }
 
-/// The keys of a mapped segment.
+/// The keys of a memory-mapped segment.
 #[derive(Debug)]
 pub(crate) struct Keys {
     records: OwnedBytes,
@@ -138,24 +139,25 @@ pub(crate) struct Keys {
 }
 
 impl Keys {
-    /// Opens the keys and checks each: in order, well-formed, with documents that exist.
+    /// Opens the keys and checks that they are sorted, well-formed, and refer to existing
+    /// documents.
     pub(crate) fn open(sections: &Sections) -> Result<Self> {
         let (records, text) = (sections.get(section::KEYS)?, sections.get(section::KEYTEXT)?);
         let bad = |what: &str| EngineError::corrupt(section::KEYS, what);
         if !records.len().is_multiple_of(KEY_BYTES) || records.is_empty() {
-            return Err(bad("records are cut"));
+            return Err(bad("records are truncated"));
         }
-        let num = u32::try_from(records.len() / KEY_BYTES - 1).map_err(|_| bad("too many"))?;
+        let num = u32::try_from(records.len() / KEY_BYTES - 1).map_err(|_| bad("too many keys"))?;
         let keys = Self { records, text, num };
         let starts = (0..=num).map(|key| keys.start(key));
         if !starts.is_sorted() || keys.start(num) != keys.text.len() || keys.start(0) != 0 {
-            return Err(bad("do not fill their text"));
+            return Err(bad("key offsets do not cover the key text"));
         }
         let mut previous: &[u8] = &[];
         for key in 0..num {
             let bytes = keys.bytes(key);
             if key > 0 && previous >= bytes {
-                return Err(bad("are out of order"));
+                return Err(bad("keys are out of order"));
             }
             keys.check(key, sections.footer().num_docs)?;
             previous = bytes;
@@ -163,34 +165,34 @@ impl Keys {
         Ok(keys)
     }
 
-    /// The number of keys.
+    /// Returns the number of keys.
     pub(crate) fn num(&self) -> u32 {
         self.num
     }
 
-    /// Has the processor load where a key starts and ends.
+    /// Prefetches a key's start and end offsets.
     pub(crate) fn announce(&self, key: u32) {
         prefetch(&self.records[key as usize * KEY_BYTES..][..KEY_BYTES + 8]);
     }
 
-    /// The encoded key.
+    /// Returns the encoded key.
     pub(crate) fn bytes(&self, key: u32) -> &[u8] {
         &self.text[self.start(key)..self.start(key + 1)]
     }
 
-    /// The path of the key.
+    /// Returns the path part of the key.
     pub(crate) fn path(&self, key: u32) -> &[u8] {
         let bytes = self.bytes(key);
         memchr::memchr(0, bytes).map_or(&[], |at| &bytes[at + 1..])
     }
 
-    /// The decoded key.
+    /// Returns the decoded key.
     pub(crate) fn decode(&self, key: u32) -> Result<DocKey> {
         DocKey::decode(self.bytes(key))
             .map_err(|error| EngineError::corrupt(section::KEYS, error.to_string()))
     }
 
-    /// The key's state.
+    /// Returns the key's state.
     pub(crate) fn kind(&self, key: u32) -> KeyKind {
         match self.number(key, 16) {
             0 => KeyKind::Put,
@@ -199,19 +201,19 @@ impl Keys {
         }
     }
 
-    /// The places of the keys that delete a repository.
+    /// Returns the indexes of the keys that delete a repository.
     pub(crate) fn deletions(&self) -> Vec<u32> {
         (0..self.num).filter(|key| self.kind(*key) == KeyKind::RepositoryDeleted).collect()
     }
 
-    /// The documents of the key, without those that this segment itself replaced.
+    /// Returns the key's documents, excluding those replaced within this segment.
     pub(crate) fn docs(&self, key: u32) -> Range<u32> {
         let first = self.number(key, 8);
         first..first + self.number(key, 12)
     }
 
-    /// Finds `wanted` at or after the place `from`. Returns its place, or as an error the place where it would be. Uses
-    /// a galloping search, so that merging a short list with a long one is cheap.
+    /// Searches for `wanted` from index `from` onwards. Returns `Ok` with its index, or `Err` with
+    /// the insertion point. Galloping search makes it cheap to merge a short list with a long one.
     pub(crate) fn seek(&self, wanted: &[u8], from: u32) -> Result<u32, u32> {
         let (mut low, mut step) = (from, 1);
         while low + step < self.num && self.bytes(low + step) < wanted {
@@ -230,7 +232,7 @@ impl Keys {
         Err(low)
     }
 
-    /// The places of the keys that start with `prefix`.
+    /// Returns the index range of the keys that start with `prefix`.
     pub(crate) fn with_prefix(&self, prefix: &[u8]) -> Range<u32> {
         let first = self.seek(prefix, 0).unwrap_or_else(|place| place);
         let mut end = first;
@@ -249,7 +251,7 @@ impl Keys {
         };
         let end = u64::from(self.number(key, 8)) + u64::from(self.docs_len(key));
         if !kind_fits || end > num_docs {
-            return Err(EngineError::corrupt(section::KEYS, "kind or documents are wrong"));
+            return Err(EngineError::corrupt(section::KEYS, "invalid key kind or document range"));
         }
         self.decode(key).map(|_| ())
     }
@@ -268,7 +270,7 @@ impl Keys {
     }
 }
 
-/// The documents that are dead within the segment itself.
+/// Reads the list of documents that were superseded within this segment.
 pub(crate) fn read_dead(sections: &Sections) -> Result<Vec<u32>> {
     let bytes = sections.get(section::DEAD)?;
     let dead: Vec<u32> = bytes.chunks_exact(4).filter_map(|doc| u32_at(doc, 0).ok()).collect();
@@ -276,6 +278,6 @@ pub(crate) fn read_dead(sections: &Sections) -> Result<Vec<u32>> {
     if bytes.len().is_multiple_of(4) && in_bounds {
         Ok(dead)
     } else {
-        Err(EngineError::corrupt(section::DEAD, "names documents that are not there"))
+        Err(EngineError::corrupt(section::DEAD, "refers to documents that do not exist"))
     }
 }

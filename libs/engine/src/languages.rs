@@ -1,4 +1,4 @@
-//! The engine's interface to `ax-syntax`: languages, kinds of definitions, and the names that users give them.
+//! The engine's interface to `ax-syntax`: languages, symbol kinds, and their user-facing names.
 
 use crate::{definitions::Definitions, symbols::NewSymbol, syntax_ranges};
 use ax_query::{
@@ -6,29 +6,30 @@ use ax_query::{
 };
 use ax_syntax::{Budget, Kind, Language, find_language, languages};
 
-/// The language of a file, if it is known.
+/// Detects the language of a file.
 pub(crate) fn detect(path: &str, text: &[u8]) -> Option<&'static Language> {
     ax_syntax::detect(path, text)
 }
 
-/// The language of that name; `None` if it is empty or unknown.
+/// Looks up a language by name. Returns `None` if the name is empty or unknown.
 pub(crate) fn named(name: &str) -> Option<&'static Language> {
     find_language(name)
 }
 
-/// Converts a name, an alias or an extension to the name of its language. An unknown one is returned unchanged, and no
-/// file has it.
+/// Resolves a name, alias or extension to the canonical language name. An unknown name is returned
+/// unchanged, and matches no files.
 pub(crate) fn canonical(name: &str) -> String {
     find_language(name).map_or(name, |language| language.name).to_owned()
 }
 
-/// Whether a search for the language `wanted` finds files of the language `stored`, which may have another name by now.
+/// Checks whether a search for the language `wanted` matches files indexed as `stored`, which may
+/// have been renamed since.
 pub(crate) fn counts_as(stored: &str, wanted: &str) -> bool {
     let is_wanted = |(stored, wanted): (&Language, _)| stored.counts_as(wanted);
     find_language(stored).zip(find_language(wanted)).is_some_and(is_wanted)
 }
 
-/// The kinds of definitions that satisfy every filter.
+/// Returns the symbol kinds that satisfy every filter.
 pub(crate) fn kinds(filters: &[KindFilter]) -> Vec<Kind> {
     let of_each: Vec<Vec<Kind>> = filters.iter().map(kinds_of).collect();
     let is_in_all = |kind: &Kind| of_each.iter().all(|kinds| kinds.contains(kind));
@@ -39,7 +40,7 @@ fn kinds_of(filter: &KindFilter) -> Vec<Kind> {
     filter.names.iter().filter_map(|name| kind_of(name)).collect()
 }
 
-/// Names of kinds in other search engines and languages.
+/// Symbol kind names used by other search engines and programming languages.
 const KIND_ALIASES: &[(&str, Kind)] = &[
     ("func", Kind::Function),
     ("fn", Kind::Function),
@@ -61,8 +62,8 @@ fn kind_of(name: &str) -> Option<Kind> {
     Kind::from_name(name).or_else(alias)
 }
 
-/// Refuses a query for a language or a kind of definition that does not exist. It would never find anything, and an
-/// empty result would hide the mistake.
+/// Rejects a query that names an unknown language or symbol kind. Such a query can never match, and
+/// an empty result would hide the mistake.
 pub fn check_names(query: &Query) -> std::result::Result<(), QueryError> {
     for (atom, _) in query.atoms() {
         match atom {
@@ -85,8 +86,8 @@ fn check_kinds(filters: &[KindFilter]) -> std::result::Result<(), QueryError> {
     match filters.last() {
         Some(last) if kinds(filters).is_empty() => Err(bad_value(
             last.place,
-            "no definition is of all these kinds at once".to_owned(),
-            "write them with commas for either: symkind:function,method".to_owned(),
+            "no symbol can have all of these kinds at once".to_owned(),
+            "to match any of them, separate them with commas: symkind:function,method".to_owned(),
         )),
         _ => Ok(()),
     }
@@ -96,10 +97,11 @@ fn unknown_kind(name: &str, place: QuerySpan) -> QueryError {
     let names = Kind::ALL.iter().map(|kind| kind.as_str());
     let all = names.clone().collect::<Vec<_>>().join(", ");
     let hint = match nearest(name, names) {
-        Some(known) => format!("did you mean {known} ? There are {all}"),
-        None => format!("there are {all}"),
+        // `ax_query::corrections` parses this hint, and needs the space before `?`.
+        Some(known) => format!("did you mean {known} ? Valid kinds are {all}"),
+        None => format!("valid kinds are {all}"),
     };
-    bad_value(place, format!("there is no kind of definition {name}"), hint)
+    bad_value(place, format!("unknown symbol kind {name}"), hint)
 }
 
 fn bad_value(place: QuerySpan, message: String, hint: String) -> QueryError {
@@ -107,14 +109,14 @@ fn bad_value(place: QuerySpan, message: String, hint: String) -> QueryError {
 }
 
 fn unknown_language(filter: &LangFilter) -> QueryError {
-    let message = format!("there is no language {}", filter.name);
+    let message = format!("unknown language {}", filter.name);
     let several: Vec<&str> =
         filter.name.trim_matches(['(', ')']).split([',', '|']).map(str::trim).collect();
     if several.len() > 1 && several.iter().all(|name| find_language(name).is_some()) {
         let each: Vec<String> = several.iter().map(|name| format!("lang:{name}")).collect();
         return bad_value(filter.place, message, format!("write ({})", each.join(" or ")));
     }
-    // names before aliases: if both are equally near, `rust` is likelier meant than `rst`
+    // Try names before aliases: on a tie, the user more likely meant `rust` than `rst`.
     let names = languages().iter().map(|language| language.name);
     let aliases = languages().iter().flat_map(|language| language.aliases.iter().copied());
     let typed = |name: &str| name.to_lowercase().replace(' ', "-");
@@ -124,7 +126,7 @@ fn unknown_language(filter: &LangFilter) -> QueryError {
     let near = || nearest(&wanted, names.iter().map(String::as_str));
     let hint = match longer.map(String::as_str).or_else(near) {
         Some(known) => format!("did you mean lang:{known} ?"),
-        None => "a name, an alias or an extension, as in lang:rust".to_owned(),
+        None => "use a language name, alias or file extension, such as lang:rust".to_owned(),
     };
     bad_value(filter.place, message, hint)
 }
@@ -146,7 +148,7 @@ fn new_symbol(found: ax_syntax::Definition) -> (NewSymbol, String) {
     let symbol = NewSymbol {
         name: found.name.into_bytes(),
         start: u32::try_from(found.start).unwrap_or(u32::MAX),
-        kind: 0, // numbered when the segment is written
+        kind: 0, // assigned when the segment is written
         container: found.container.map(String::into_bytes),
     };
     (symbol, found.kind.as_str().to_owned())

@@ -1,4 +1,5 @@
-//! Encodes numbers as LEB128: groups of seven bits, lowest first. The highest bit is set in all bytes but the last.
+//! LEB128 encoding: seven bits per byte, least significant first, with the top bit set in every
+//! byte except the last. For example, 300 (`0b10_0101100`) is encoded as `ac 02`.
 
 /// Appends `value`.
 pub(crate) fn write(mut value: u32, out: &mut Vec<u8>) {
@@ -9,7 +10,7 @@ pub(crate) fn write(mut value: u32, out: &mut Vec<u8>) {
     out.push(value as u8);
 }
 
-/// Reads a number from the front of `bytes`, and removes it. `None` if there is no complete one of 32 bits.
+/// Consumes a number from the front of `bytes`. Returns `None` if it is truncated or too long.
 #[inline]
 pub(crate) fn read(bytes: &mut &[u8]) -> Option<u32> {
     if let Some((small @ ..0x80, rest)) = bytes.split_first() {

@@ -1,9 +1,10 @@
-//! The search engine of one shard: builds, searches and merges segments.
+//! The search engine for one shard: builds, searches and merges segments.
 //!
-//! A [`SegmentBuilder`] writes changes to one immutable file, a segment. A [`Snapshot`] searches the segments of a
-//! manifest: trigrams choose candidate documents, and their text decides whether they match. [`merge()`] makes one
-//! segment of several. This crate uses no network: `ax-changes`, `ax-store` and the services read changes, move files
-//! and publish manifests.
+//! A [`SegmentBuilder`] writes changes to an immutable file called a segment. A [`Snapshot`]
+//! searches the segments in a manifest: the trigram index selects candidate documents, which are
+//! then verified against their text. [`merge()`] combines several segments into one. This crate
+//! does no network I/O: `ax-changes`, `ax-store` and the services read changes, transfer files and
+//! publish manifests.
 
 mod activity;
 mod analysers;

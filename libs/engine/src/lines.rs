@@ -1,11 +1,12 @@
-//! The lines that are shown of a file, side by side in two buffers.
+//! The result lines of one file, stored contiguously in two buffers.
 //!
-//! Nearly all of an answer is lines. A text and a list of its own for each would be two allocations a
-//! line. The layout is that of the message [`PackedLines`], so that they travel as they are.
+//! Lines make up nearly all of a response, and giving each its own string and range list would cost
+//! two allocations per line. The layout matches the [`PackedLines`] message, so lines can be sent
+//! without conversion.
 
 use ax_proto::search::{Line, PackedLines};
 
-/// Matched lines in order, and lines of context.
+/// Matched lines and context lines, in order.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Lines {
     packed: PackedLines,
@@ -13,20 +14,21 @@ pub struct Lines {
     num_matched: usize,
 }
 
-/// A line of a file, without its line feed. A carriage return before it belongs to the line.
+/// A line of a file, without its line feed. A preceding carriage return is part of the line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LineHit<'a> {
-    /// From 1.
+    /// The 1-based line number.
     pub number: u64,
-    /// Its text. Bytes that are not UTF-8 are replaced by U+FFFD.
+    /// The line's text, with invalid UTF-8 replaced by U+FFFD.
     pub text: &'a str,
-    /// Matches as `[start, end)` in bytes of `text`, in order. Empty for a line of context. An empty match is `[p, p)`.
+    /// The matches, as ordered `[start, end)` byte ranges in `text`. Empty for a context line. An
+    /// empty match is `[p, p)`.
     pub ranges: &'a [[u32; 2]],
-    /// The text is cut.
+    /// Whether the text was truncated.
     pub cut: bool,
 }
 
-/// The lines of a message. They end where its layout does not fit its text.
+/// Iterates over the lines in a message. Stops early if the layout does not match the text.
 #[inline]
 pub fn unpack_lines(packed: &PackedLines) -> impl Iterator<Item = LineHit<'_>> {
     let (mut texts, mut layout) = (packed.text.as_str(), packed.layout.as_slice());
@@ -41,43 +43,43 @@ pub fn unpack_lines(packed: &PackedLines) -> impl Iterator<Item = LineHit<'_>> {
 }
 
 impl Lines {
-    /// Each line.
+    /// Iterates over the lines.
     pub fn iter(&self) -> impl Iterator<Item = LineHit<'_>> {
         unpack_lines(&self.packed)
     }
 
-    /// All lines.
+    /// Collects the lines into a vector.
     pub fn to_vec(&self) -> Vec<LineHit<'_>> {
         self.iter().collect()
     }
 
-    /// How many there are.
+    /// Returns the number of lines.
     pub fn len(&self) -> usize {
         self.num
     }
 
-    /// Whether there is none.
+    /// Checks whether there are no lines.
     pub fn is_empty(&self) -> bool {
         self.num == 0
     }
 
-    /// The number of lines that are no context.
+    /// Returns the number of matched lines, excluding context.
     pub fn num_matched(&self) -> usize {
         self.num_matched
     }
 
-    /// As a message.
+    /// Converts the lines to their wire format.
     pub fn into_packed(self) -> PackedLines {
         self.packed
     }
 
-    /// The memory that they take once a caller has unpacked them.
+    /// Returns the memory that the lines occupy once a caller has unpacked them.
     pub(crate) fn memory_bytes(&self) -> usize {
         let of_ranges = size_of::<u32>() * (self.packed.layout.len() - 3 * self.num);
         self.num * size_of::<Line>() + self.packed.text.len() + of_ranges
     }
 
-    /// Cuts them after `num` matched ones. Context before and between these is kept.
+    /// Truncates after `num` matched lines, keeping the context before and between them.
     pub(crate) fn keep(&mut self, num: usize) {
         let mut kept = LinesWriter::default();
         for LineHit { number, text, ranges, cut } in self.iter() {
@@ -89,7 +91,7 @@ impl Lines {
     }
 }
 
-/// Gathers the lines of one file after another, in buffers that it keeps.
+/// Collects the lines of one file at a time, reusing its buffers.
 pub(crate) struct LinesWriter {
     text: Vec<u8>,
     layout: Vec<u32>,
@@ -98,7 +100,8 @@ pub(crate) struct LinesWriter {
 }
 
 impl Default for LinesWriter {
-    /// With room for about a hundred lines. To grow from nothing would move each buffer ten times in each search.
+    /// Preallocates about 100 lines. Growing from empty would reallocate each buffer ten times per
+    /// search.
     fn default() -> Self {
         let (text, layout) = (Vec::with_capacity(8 << 10), Vec::with_capacity(512));
         Self { text, layout, num: 0, num_matched: 0 }
@@ -106,9 +109,10 @@ impl Default for LinesWriter {
 }
 
 impl LinesWriter {
-    /// Appends a line, whose text is UTF-8.
+    /// Appends a line. `text` must be valid UTF-8.
     #[inline(always)]
     pub(crate) fn push(&mut self, number: u64, text: &[u8], ranges: &[[u32; 2]], cut: bool) {
+        // The number of range endpoints is always even, so bit 0 is free to hold `cut`.
         let ends_and_cut = 2 * ranges.len() as u32 + u32::from(cut);
         self.layout.extend_from_slice(&[number as u32, text.len() as u32, ends_and_cut]);
         ranges.iter().for_each(|range| self.layout.extend_from_slice(range));
@@ -117,7 +121,7 @@ impl LinesWriter {
         self.num_matched += usize::from(!ranges.is_empty());
     }
 
-    /// The lines since the last call.
+    /// Returns the lines added since the last call.
     pub(crate) fn take(&mut self) -> Lines {
         let text = str::from_utf8(&self.text).expect("each line is UTF-8").to_owned();
         let packed = PackedLines { text, layout: self.layout.clone() };

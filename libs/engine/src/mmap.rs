@@ -1,13 +1,14 @@
-//! Maps files into memory, read only.
+//! Read-only memory mapping of files.
 
 use crate::{EngineError, Result};
 use std::{io, path::Path};
 use tantivy::directory::{Directory, MmapDirectory, OwnedBytes};
 
-/// Maps the file at `path`. The mapping lives as long as a clone or slice of it.
+/// Maps the file at `path`. The mapping lives as long as any clone or slice of the result.
 ///
-/// tantivy's directory does the mapping, so that this crate needs no unsafe code. That is sound, since a segment is
-/// written under a temporary name, renamed when complete, never written again, and only ever unlinked.
+/// Uses tantivy's directory for the mapping, so that this crate needs no unsafe code. This is sound
+/// because a segment is written under a temporary name, renamed when complete, and after that only
+/// ever unlinked, never modified.
 pub(crate) fn map_file(path: &Path) -> Result<OwnedBytes> {
     let fail = |error: io::Error| EngineError::Io { path: path.to_owned(), source: error };
     let (Some(folder), Some(name)) = (path.parent(), path.file_name()) else {

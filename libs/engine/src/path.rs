@@ -1,14 +1,14 @@
-//! Finds out from its path what a file is for, for ranking.
+//! Classifies files by their paths, for ranking.
 
 use crate::docs::flag;
 
-/// What a file is, if not the source of the product, as bits.
+/// Bit flags for the roles of files that are not production source code.
 pub(crate) mod role {
     pub(crate) const TEST: u8 = 1;
     pub(crate) const EXAMPLE: u8 = 2;
     /// Documentation.
     pub(crate) const PROSE: u8 = 4;
-    /// It repeats the names of another file, for a type checker.
+    /// A type stub, which repeats another file's declarations for a type checker.
     pub(crate) const STUB: u8 = 8;
 }
 
@@ -32,19 +32,19 @@ const PROSE_ENDINGS: [&str; 5] = [".md", ".markdown", ".mdx", ".rst", ".adoc"];
 const VENDOR_FOLDERS: [&str; 5] =
     ["vendor", "vendored", "third_party", "third-party", "node_modules"];
 
-/// The number of folders that a file is in, at most 255.
+/// Returns the directory depth of a file, capped at 255.
 pub(crate) fn depth(path: &str) -> u8 {
     u8::try_from(path.matches('/').count()).unwrap_or(u8::MAX)
 }
 
-/// The flags of a file, from the names of its folders and its own name.
+/// Derives a file's flags from its directory and file names.
 pub(crate) fn flags(path: &str) -> u8 {
     let is_test = roles(path) & role::TEST != 0;
     let is_vendored = in_folder(path, &VENDOR_FOLDERS);
     (u8::from(is_test) * flag::TEST) | (u8::from(is_vendored) * flag::VENDORED)
 }
 
-/// The [`role`] of a file; 0 for none.
+/// Returns the [`role`] of a file, or 0 if it has none.
 pub(crate) fn roles(path: &str) -> u8 {
     let (folders, cased) = path.rsplit_once('/').unwrap_or(("", path));
     let name = cased.to_ascii_lowercase();
@@ -54,7 +54,7 @@ pub(crate) fn roles(path: &str) -> u8 {
         || name[..stem.len()].ends_with("_spec")
         || ["test_", "test-", "conftest."].iter().any(|start| name.starts_with(start))
         || [".test.", ".spec."].iter().any(|within| name.contains(within));
-    // Java's packages are often under `com/example`.
+    // Java packages often live under `com/example`.
     let is_example = in_folder(path, &EXAMPLE_FOLDERS) && !path.contains("com/example/");
     let is_prose =
         in_folder(path, &PROSE_FOLDERS) || PROSE_ENDINGS.iter().any(|it| name.ends_with(it));
@@ -73,7 +73,8 @@ fn in_folder(path: &str, names: &[&str]) -> bool {
     path.rsplit('/').skip(1).any(is_one)
 }
 
-/// Whether its last word is `test` or `tests`: `jvmTest`, `Json.Tests` and `a_test` end so, and `Contest` does not.
+/// Checks whether the last word of `name` is `test` or `tests`. True for `jvmTest`, `Json.Tests`
+/// and `a_test`, but not for `Contest`.
 fn ends_with_test(name: &str) -> bool {
     let name = name.strip_suffix(['s', 'S']).unwrap_or(name).as_bytes();
     let Some((before, word)) = name.split_last_chunk::<4>() else { return false };

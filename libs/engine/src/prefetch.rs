@@ -1,30 +1,33 @@
-//! Has the processor load bytes before they are read. A search jumps about in gigabytes, and would wait at each jump.
+//! CPU cache prefetching. A search jumps around gigabytes of memory, and would otherwise stall on a
+//! cache miss at every jump.
 
-/// Bytes that are asked for in advance.
+/// Number of bytes to prefetch.
 const AHEAD: usize = 1024;
 const CACHE_LINE: usize = 64;
 const PAGE: usize = 4096;
-/// Items of a list that are announced in advance.
+/// Number of list items to prefetch ahead of the current one.
 const ITEMS_AHEAD: usize = 4;
 
-/// Asks for the beginning of a slice that is read soon.
+/// Prefetches the start of a slice.
 #[inline]
 pub fn prefetch<T>(items: &[T]) {
     let (start, len) = (items.as_ptr().cast::<u8>(), size_of_val(items).min(AHEAD));
     if len > 0 {
+        // Add the offset within the first cache line, so that the last line is covered too.
         let end = start.addr() % CACHE_LINE + len;
         (0..end).step_by(CACHE_LINE).for_each(|at| load(start.wrapping_add(at)));
     }
 }
 
-/// Asks for the first bytes of a value.
+/// Prefetches the first cache line of a value.
 #[inline(always)]
 pub(crate) fn prefetch_start<T>(value: &T) {
     load(std::ptr::from_ref(value).cast());
 }
 
-/// The items of a vector or a slice, each some steps after `announce` could [`prefetch`] what it points to. The files of
-/// an answer are read in another order than they were made in, and by another core.
+/// Iterates over a vector or slice, calling `announce` a few items ahead so that it can
+/// [`prefetch`] the data each item points to. This helps because result files are read on a
+/// different core, and in a different order, from how they were created.
 #[inline]
 pub fn announced<T, I: Iterator + AsRef<[T]>>(
     mut items: I,
@@ -33,27 +36,28 @@ pub fn announced<T, I: Iterator + AsRef<[T]>>(
     items.as_ref().iter().take(ITEMS_AHEAD).for_each(&announce);
     (0..items.as_ref().len()).map(move |_| {
         items.as_ref().get(ITEMS_AHEAD).inspect(|later| announce(later));
-        items.next().expect("they were counted")
+        items.next().expect("the range has the same length as the iterator")
     })
 }
 
-/// Asks for a byte of each page of a block. To find a page takes longer than to read [`AHEAD`] bytes.
+/// Prefetches a byte from each page of a block. A TLB miss costs more than reading [`AHEAD`] bytes.
 pub(crate) fn prefetch_pages(block: &[u8]) {
     block.iter().step_by(PAGE).take(2).chain(block.last()).for_each(prefetch_start);
 }
 
-/// Stays ahead of who reads a text and then another. To ask for many lines at once would stall the processor.
+/// Prefetches ahead of a reader that scans one text and then the next. Prefetching many cache lines
+/// at once would stall the CPU.
 #[derive(Clone, Copy)]
 pub(crate) struct ReadAhead {
-    /// To either, the reader's place is added.
+    /// Base addresses for the current and next text. The read position is added to one of them.
     within: *const u8,
     behind: *const u8,
-    /// The first place for which the other text is asked for.
+    /// The read position at which prefetching switches to the next text.
     turn: usize,
 }
 
 impl ReadAhead {
-    /// `following` is empty if it is not known.
+    /// Starts reading ahead in `text`. `following` is the next text, or empty if unknown.
     #[inline(always)]
     pub(crate) fn new(text: &[u8], following: &[u8]) -> Self {
         prefetch(&following[..following.len().min(AHEAD.saturating_sub(text.len()))]);
@@ -65,7 +69,7 @@ impl ReadAhead {
         }
     }
 
-    /// Notes that the reader is at a place of the first text.
+    /// Prefetches ahead of position `place` in the first text.
     #[inline(always)]
     pub(crate) fn at(self, place: usize) {
         load(
@@ -75,7 +79,7 @@ impl ReadAhead {
     }
 }
 
-/// Any address is safe.
+/// Prefetches one cache line. This is safe for any address.
 #[cfg(target_arch = "x86_64")]
 #[inline(always)]
 fn load(address: *const u8) {
@@ -84,7 +88,7 @@ fn load(address: *const u8) {
     }
 }
 
-/// Stable Rust has no such instruction for other processors.
+/// Does nothing: stable Rust has no prefetch intrinsic for other architectures.
 #[cfg(not(target_arch = "x86_64"))]
 fn load(_address: *const u8) {}
 

@@ -1,22 +1,23 @@
-//! Priorities of the engine's threads, for when there is more work than cores: quick searches and builds of new
-//! changes come first, then merges, then long searches, then background builds.
+//! Thread priorities for when there is more work than cores. From highest to lowest: short searches
+//! and builds of new changes, merges, long searches, and background builds.
 
 use thread_priority::{ThreadPriority, ThreadPriorityValue};
 
-/// From 0 to 99. On Linux this is a niceness of 5: beside an ordinary thread, one with it gets a quarter of a core.
+/// Priority on a scale of 0 to 99. On Linux this is nice 5, which gets a quarter of a core when
+/// competing with a normal thread.
 const REDUCED: u8 = 34;
 
-/// From 0 to 99; ordinary is 49. On Linux this is a niceness of 15: beside an ordinary thread, one with it gets a
-/// thirtieth of a core. Beside the most expensive searches another one takes 1.4 times as long; with a niceness of
-/// 10, a tenth of a core, it took 1.7 times as long.
+/// Priority on a scale of 0 to 99, where 49 is normal. On Linux this is nice 15, which gets a
+/// thirtieth of a core when competing with a normal thread. The most expensive searches then slow a
+/// concurrent search by a factor of 1.4, compared with 1.7 at nice 10 (a tenth of a core).
 const LOW: u8 = 8;
 
-/// Gives the calling thread somewhat less time than ordinary threads get.
+/// Lowers the calling thread's priority slightly.
 pub(crate) fn set_reduced() {
     set(crossplatform(REDUCED));
 }
 
-/// Gives the calling thread far less time than ordinary threads get.
+/// Lowers the calling thread's priority substantially.
 pub(crate) fn set_low() {
     set(crossplatform(LOW));
 }
@@ -33,7 +34,7 @@ pub(crate) fn set_lowest() {
 
 fn set(priority: ThreadPriority) {
     if let Err(error) = priority.set_for_current() {
-        tracing::warn!(%error, "a thread that should give way has the priority of all others");
+        tracing::warn!(%error, "cannot lower the priority of a background thread");
     }
 }
 
@@ -41,16 +42,17 @@ fn set(priority: ThreadPriority) {
 pub(crate) mod tests {
     use super::{set_low, set_lowest, set_reduced};
 
-    /// The niceness of the calling thread.
+    /// Returns the nice value of the calling thread.
     pub(crate) fn niceness() -> i32 {
         let stat = std::fs::read_to_string("/proc/thread-self/stat").unwrap();
-        // What follows the name, which may hold anything; proc_pid_stat(5) counts from one.
+        // Skip the process name, which may contain anything. proc_pid_stat(5) numbers fields from
+        // 1.
         let after = stat.rsplit_once(')').unwrap().1;
         after.split_whitespace().nth(19 - 3).unwrap().parse().unwrap()
     }
 
     #[test]
-    #[cfg(target_os = "linux")] // elsewhere the system may have no such thing
+    #[cfg(target_os = "linux")] // other systems may not have nice values
     fn there_are_four_priorities() {
         let after = |set: fn()| {
             let niceness = move || (set(), niceness()).1;

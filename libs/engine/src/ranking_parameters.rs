@@ -1,46 +1,47 @@
-//! The ranking's parameters, by name.
+//! The named parameters of the ranking formula.
 
-/// A parameter as documentation, configuration and sweeps use it.
+/// Description of a ranking parameter, used by documentation, configuration and parameter sweeps.
 #[derive(Debug, Clone, Copy)]
 pub struct Parameter {
-    /// Its name in configuration.
+    /// Name in the configuration file.
     pub name: &'static str,
-    /// Its default value.
+    /// Default value.
     pub default: f32,
-    /// The least value that is accepted.
+    /// Minimum allowed value.
     pub min: f32,
-    /// The greatest value that is accepted.
+    /// Maximum allowed value.
     pub max: f32,
-    /// It is the weight of a signal. A weight of 0 turns the signal off.
+    /// True if the parameter is the weight of a signal. A weight of 0 turns the signal off.
     pub is_weight: bool,
-    /// What it does.
+    /// One-line description.
     pub about: &'static str,
     place: fn(&mut RankingParameters) -> &mut f32,
 }
 
-/// An invalid value, or an unknown name.
+/// An unknown parameter name or an invalid value.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub enum ParameterError {
-    /// No parameter has the name.
-    #[error("no ranking parameter is called {0}; there are: {names}", names = names())]
+    /// There is no parameter with this name.
+    #[error("unknown ranking parameter {0}; valid parameters are: {names}", names = names())]
     Unknown(String),
-    /// The value is out of bounds, or no number.
-    #[error("{name} = {value}: a number from {min} to {max} is expected")]
+    /// The value is out of range or NaN.
+    #[error("{name} = {value}: expected a number from {min} to {max}")]
     OutOfBounds {
-        /// The parameter.
+        /// The parameter name.
         name: &'static str,
         /// The rejected value.
         value: f32,
-        /// Least value.
+        /// Minimum allowed value.
         min: f32,
-        /// Greatest value.
+        /// Maximum allowed value.
         max: f32,
     },
 }
 
 macro_rules! parameters {
     ($($name:ident: $kind:ident = $default:literal, $min:literal to $max:literal, $about:literal;)*) => {
-        /// The parameters of the ranking; docs/ranking.md has the formula. A weight of 0 turns its signal off.
+        /// The ranking parameters; see docs/ranking.md for the formula. A weight of 0 turns its
+        /// signal off.
         #[derive(Debug, Clone, PartialEq)]
         pub struct RankingParameters {
             $(#[doc = $about] pub(crate) $name: f32,)*
@@ -70,36 +71,36 @@ macro_rules! parameters {
 }
 
 parameters! {
-    words: weight = 10.0, 0.0 to 100.0, "How well the words of the query fit, by BM25F over text, path and definitions: 0 to 1.";
-    text: weight = 1.0, 0.0 to 100.0, "In BM25F: a word in the text.";
-    path: weight = 1.5, 0.0 to 100.0, "In BM25F: a word in the path.";
-    symbol: weight = 2.0, 0.0 to 100.0, "In BM25F: a word in the name of a definition.";
-    part: weight = 0.5, 0.0 to 1.0, "In BM25F: a part of one of the query's identifiers, beside the whole one.";
-    k1: shape = 1.2, 0.0 to 10.0, "In BM25F: how slowly repetition saturates.";
-    b: shape = 0.5, 0.0 to 1.0, "In BM25F: how much longer files lose.";
-    own_name: shape = 0.9, 0.0 to 1.0, "In BM25F: the fit of a word that names the file's repository.";
-    definition: weight = 4.0, 0.0 to 100.0, "How much of a name that the file defines the query is: 0 to 1.";
-    lift: weight = 0.5, 0.0 to 1.0, "How much of what it lacks in fit a file gets back that defines what is asked for.";
-    function: shape = 0.85, 0.0 to 1.0, "The definition of a function or a macro, beside that of a type.";
-    member: shape = 0.7, 0.0 to 1.0, "That of a method, a constant or a variant.";
-    variable: shape = 0.4, 0.0 to 1.0, "That of a variable, a field or a module.";
-    file_name: weight = 2.0, 0.0 to 100.0, "How much of the file's name the query is: 0 to 1.";
-    nearness: weight = 2.0, 0.0 to 100.0, "How near one another the query's first 16 patterns match: 0 to 1.";
-    repository: weight = 0.5, 0.0 to 100.0, "How much the repository weighs among others, by its rank: 0 to 1.";
-    recency: weight = 0.3, 0.0 to 100.0, "How young the file's newest commit is: 0 to 1.";
-    size: weight = 0.5, 0.0 to 100.0, "How large the file is, from 1 to 64 KiB: 0 to 1.";
-    aside_loss: weight = 0.8, 0.0 to 100.0, "What a file loses whose repository is archived or a fork.";
-    test_loss: weight = 3.0, 0.0 to 100.0, "What a test loses, unless the query asks for one.";
-    example_loss: weight = 1.0, 0.0 to 100.0, "What an example or a benchmark loses.";
-    prose_loss: weight = 0.5, 0.0 to 100.0, "What documentation loses.";
-    stub_loss: weight = 2.0, 0.0 to 100.0, "What a file of declarations for a type checker loses.";
-    vendored_loss: weight = 0.8, 0.0 to 100.0, "What a copy of somebody else's code loses.";
-    generated_loss: weight = 0.8, 0.0 to 100.0, "What a generated file loses.";
-    depth_loss: weight = 0.04, 0.0 to 10.0, "What a file loses for each folder it lies in, up to ten.";
+    words: weight = 10.0, 0.0 to 100.0, "Weight of the BM25F score (0 to 1) over the text, path and symbol names.";
+    text: weight = 1.0, 0.0 to 100.0, "BM25F weight of a word in the file's text.";
+    path: weight = 1.5, 0.0 to 100.0, "BM25F weight of a word in the file's path.";
+    symbol: weight = 2.0, 0.0 to 100.0, "BM25F weight of a word in a symbol name.";
+    part: weight = 0.5, 0.0 to 1.0, "BM25F weight of a part of a query identifier, relative to the whole identifier.";
+    k1: shape = 1.2, 0.0 to 10.0, "BM25F term frequency saturation. Higher values saturate more slowly.";
+    b: shape = 0.5, 0.0 to 1.0, "BM25F length normalisation. Higher values penalise long files more.";
+    own_name: shape = 0.9, 0.0 to 1.0, "Fixed BM25F score of a query word that names the file's repository.";
+    definition: weight = 4.0, 0.0 to 100.0, "Weight of the match (0 to 1) between the query and a symbol that the file defines.";
+    lift: weight = 0.5, 0.0 to 1.0, "Fraction of its missing BM25F score that a file regains by defining the symbol.";
+    function: shape = 0.85, 0.0 to 1.0, "Weight of a function or macro definition, relative to a type.";
+    member: shape = 0.7, 0.0 to 1.0, "Weight of a method, constant or variant definition, relative to a type.";
+    variable: shape = 0.4, 0.0 to 1.0, "Weight of a variable, field or module definition, relative to a type.";
+    file_name: weight = 2.0, 0.0 to 100.0, "Weight of the match (0 to 1) between the query and the file name.";
+    nearness: weight = 2.0, 0.0 to 100.0, "Weight of the proximity (0 to 1) between matches of the query's first 16 patterns.";
+    repository: weight = 0.5, 0.0 to 100.0, "Weight of the repository rank, scaled from 0 to 1.";
+    recency: weight = 0.3, 0.0 to 100.0, "Weight of the recency (0 to 1) of the file's latest commit.";
+    size: weight = 0.5, 0.0 to 100.0, "Weight of the file size, scaled from 0 at 1 KiB to 1 at 64 KiB.";
+    aside_loss: weight = 0.8, 0.0 to 100.0, "Penalty for files in archived or forked repositories.";
+    test_loss: weight = 3.0, 0.0 to 100.0, "Penalty for test files, unless the query mentions tests.";
+    example_loss: weight = 1.0, 0.0 to 100.0, "Penalty for examples and benchmarks.";
+    prose_loss: weight = 0.5, 0.0 to 100.0, "Penalty for documentation.";
+    stub_loss: weight = 2.0, 0.0 to 100.0, "Penalty for type stub files.";
+    vendored_loss: weight = 0.8, 0.0 to 100.0, "Penalty for vendored files.";
+    generated_loss: weight = 0.8, 0.0 to 100.0, "Penalty for generated files.";
+    depth_loss: weight = 0.04, 0.0 to 10.0, "Penalty per directory level, up to ten levels.";
 }
 
 impl RankingParameters {
-    /// The value of a parameter; `None` if there is none of that name.
+    /// Returns the value of a parameter, or `None` if the name is unknown.
     pub fn get(&self, name: &str) -> Option<f32> {
         let parameter = Self::ALL.iter().find(|parameter| parameter.name == name)?;
         Some(*(parameter.place)(&mut self.clone()))
@@ -108,7 +109,7 @@ impl RankingParameters {
     /// Sets a parameter.
     ///
     /// # Errors
-    /// If there is no such parameter, or the value is out of its bounds.
+    /// Fails if the name is unknown or the value is out of range.
     pub fn set(&mut self, name: &str, value: f32) -> Result<(), ParameterError> {
         let found = Self::ALL.iter().find(|parameter| parameter.name == name);
         let parameter = found.ok_or_else(|| ParameterError::Unknown(name.to_owned()))?;

@@ -1,4 +1,4 @@
-//! Reads and writes the records of repositories in a segment.
+//! Reads and writes the repository records in a segment.
 
 use crate::{
     EngineError, Result,
@@ -11,7 +11,7 @@ use prost::Message;
 
 ax_model::repository_conversions!(Repository, Branch, BranchOrigin);
 
-/// Writes the section `repositories`.
+/// Writes the `repositories` section.
 pub(crate) fn write<'a>(
     infos: impl Iterator<Item = &'a RepositoryInfo>,
     out: &mut SectionWriter,
@@ -25,14 +25,14 @@ pub(crate) fn write<'a>(
     Ok(())
 }
 
-/// Reads the section `repositories`.
+/// Reads the `repositories` section.
 pub(crate) fn read(sections: &Sections) -> Result<Vec<RepositoryInfo>> {
     let bytes = sections.get(section::REPOSITORIES)?;
     let mut rest = bytes.as_slice();
     let mut infos = Vec::new();
     while !rest.is_empty() {
         let len = u32_at(rest, 0)? as usize;
-        let bad = || EngineError::corrupt(section::REPOSITORIES, "is cut");
+        let bad = || EngineError::corrupt(section::REPOSITORIES, "record is truncated");
         let (info, after) = rest[4..].split_at_checked(len).ok_or_else(bad)?;
         infos.push(from_bytes(info)?);
         rest = after;
@@ -40,7 +40,7 @@ pub(crate) fn read(sections: &Sections) -> Result<Vec<RepositoryInfo>> {
     Ok(infos)
 }
 
-/// The message for the record of a repository. Segments store it, and query nodes answer with it.
+/// Converts a repository record to the protobuf message used in segments and query responses.
 pub fn repository_to_proto(info: &RepositoryInfo) -> Repository {
     Repository { name: info.name.to_string(), ..repository_to_message(info) }
 }

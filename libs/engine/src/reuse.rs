@@ -1,14 +1,15 @@
 //! Copies definitions from earlier segments instead of parsing the same text again.
 //!
-//! Parsing is about four fifths of a build. A text comes again after a rename or a revert, on another branch, in a copy of
-//! a repository, or when a shard is rebuilt.
+//! Parsing accounts for about 80% of a build. The same text reappears after a rename or revert, on
+//! another branch, in a copy of a repository, or when a shard is rebuilt.
 //!
-//! A segment stores definitions by name, so that all names are read to find those of one document. That pays for a
-//! large batch only: see [`NAMES_PER_PARSED_BYTE`]. Rejected: a second table by document. It would make the index
-//! larger, and help only small batches, which are parsed quickly anyway.
+//! A segment stores definitions by name, so finding those of one document means scanning the whole
+//! symbol table. That only pays off for a large batch: see [`NAMES_PER_PARSED_BYTE`]. A second
+//! table keyed by document would enlarge the index and only help small batches, which parse quickly
+//! anyway.
 //!
-//! Not copied are definitions of texts that are not parsed yet or whose parsing was given up (the next try may
-//! succeed), and those of segments that were extracted by other rules ([`ax_syntax::RULES_VERSION`]), or by several.
+//! Definitions are not copied from texts whose parsing was deferred or abandoned (a retry may
+//! succeed), or from segments built with a different or mixed [`ax_syntax::RULES_VERSION`].
 
 use crate::{
     Result,
@@ -26,10 +27,10 @@ use rustc_hash::FxHashMap;
 use std::{path::Path, sync::Arc};
 use tantivy::directory::OwnedBytes;
 
-/// Bytes of names and places that are read in the time in which one byte of text is parsed. Estimated from the
-/// parser's speed, not measured.
+/// Number of symbol table bytes that can be read in the time it takes to parse one byte of text.
+/// Estimated from the parser's speed, not measured.
 const NAMES_PER_PARSED_BYTE: u64 = 16;
-/// The sections that are verified. Texts need not be: a damaged one equals no other text.
+/// The sections to verify. Content needs no check, because a corrupt text matches no other text.
 const SECTIONS: [&str; 8] = [
     section::DOCS,
     section::STRINGS,
@@ -41,7 +42,7 @@ const SECTIONS: [&str; 8] = [
     section::FINDINGS,
 ];
 
-/// A segment's file, opened to copy definitions from it.
+/// A segment file that is open for copying definitions.
 #[derive(Debug)]
 pub struct KnownSegment {
     docs: Docs,
@@ -53,8 +54,8 @@ pub struct KnownSegment {
 }
 
 impl KnownSegment {
-    /// Maps the file at `path`, as [`crate::Segment::open`] does, and reads only a part of it. Returns `None` if its
-    /// definitions were extracted by other rules than today's.
+    /// Maps the file at `path` like [`crate::Segment::open`], but reads only part of it. Returns
+    /// `None` if its definitions were extracted with a different rules version.
     pub fn open(path: &Path) -> Result<Option<Arc<Self>>> {
         let sections = Sections::open(map_file(path)?)?;
         if sections.footer().rules != ax_syntax::RULES_VERSION {
@@ -62,7 +63,7 @@ impl KnownSegment {
         }
         sections.verify(|name| SECTIONS.contains(&name))?;
         let content = sections.get(section::CONTENT)?;
-        // the keys of documents are not read here, so that any number of keys will do
+        // Keys are not read here, so accept any key index.
         let docs = Docs::open(&sections, u32::MAX, content.len() as u64)?;
         let marks = SyntaxRanges::open(&sections, docs.num())?;
         let names = [section::SYMBOL_TEXT, section::SYMBOL_PLACES];
@@ -73,8 +74,8 @@ impl KnownSegment {
         Ok(Some(Arc::new(Self { docs, content, symbols, marks, findings, names_bytes })))
     }
 
-    /// Finds the definitions of those of `texts` that are also in this segment, by their numbers. Returns none if
-    /// parsing them costs less than reading the names.
+    /// Returns the definitions of the `texts` that are in this segment, keyed by text number.
+    /// Returns an empty map if parsing them is cheaper than scanning the symbol table.
     pub(crate) fn definitions_of(
         &self,
         texts: &[(usize, SourceText<'_>)],
@@ -95,8 +96,8 @@ impl KnownSegment {
         found.into_iter().map(read).collect()
     }
 
-    /// Finds the texts that are also in this segment: their numbers, each with one document. No document comes twice,
-    /// since no text does.
+    /// Pairs the number of each text found in this segment with one matching document. The texts
+    /// are distinct, so the documents are too.
     fn find_equal(&self, texts: &[(usize, SourceText<'_>)]) -> Vec<(usize, u32)> {
         let mut by_blob: FxHashMap<&[u8], Vec<(usize, SourceText<'_>)>> = FxHashMap::default();
         for (number, text) in texts.iter().filter(|(_, text)| !text.blob.0.is_empty()) {
@@ -116,7 +117,7 @@ impl KnownSegment {
         let is_known = self.docs.prior_facts(doc).0 & (flag::NO_SYMBOLS | flag::UNPARSED) == 0;
         let language = self.docs.strings.language(self.docs.language(doc));
         is_known
-            && self.findings.defined(doc).is_empty() // an analyser's may be due to the path
+            && self.findings.defined(doc).is_empty() // analyser results may depend on the path
             && language == text.language.name
             && self.content[self.docs.text(doc)] == *text.text
     }

@@ -1,4 +1,4 @@
-//! Writes and reads the named sections of a segment's file.
+//! Reads and writes the named sections of a segment file.
 
 use crate::{
     EngineError, Result,
@@ -14,11 +14,11 @@ use std::{
 };
 use tantivy::directory::OwnedBytes;
 
-/// Bytes gathered before they are hashed and written: a huge page. Where the page cache has such pages, it takes one for
-/// a write that fills it, and searches then wait less for the translation of addresses.
+/// Size of the write buffer: one huge page. If the page cache supports huge pages, a write that
+/// fills one is backed by one, so searches spend less time on address translation.
 const BUFFER_BYTES: usize = 2 << 20;
 
-/// Writes sections one after another, and hashes the file.
+/// Writes sections sequentially, and hashes the file.
 pub(crate) struct SectionWriter {
     file: File,
     path: PathBuf,
@@ -30,7 +30,7 @@ pub(crate) struct SectionWriter {
 }
 
 impl SectionWriter {
-    /// Writes to `file` from its start. `path` is for error messages.
+    /// Creates a writer that starts at the beginning of `file`. `path` is used in error messages.
     pub(crate) fn new(file: File, path: &Path) -> Self {
         Self {
             file,
@@ -43,7 +43,7 @@ impl SectionWriter {
         }
     }
 
-    /// Starts a section, and ends the one before.
+    /// Ends the current section and starts a new one.
     pub(crate) fn begin(&mut self, name: impl Into<String>) {
         self.end();
         let section = Section { name: name.into(), start: self.written, ..Default::default() };
@@ -65,7 +65,8 @@ impl SectionWriter {
         self.write(bytes)
     }
 
-    /// Adds the sections to `footer`, and writes it and the trailer. Returns the length and the hash of the whole file.
+    /// Writes `footer`, with the section list added, and the trailer. Returns the file's length and
+    /// hash.
     pub(crate) fn finish(mut self, mut footer: SegmentFooter) -> Result<(u64, ContentHash)> {
         self.end();
         footer.sections = std::mem::take(&mut self.sections);
@@ -112,7 +113,7 @@ impl Write for SectionWriter {
     }
 }
 
-/// The sections of a mapped segment.
+/// The sections of a memory-mapped segment.
 #[derive(Debug, Clone)]
 pub(crate) struct Sections {
     bytes: OwnedBytes,
@@ -126,22 +127,22 @@ impl Sections {
         Ok(Self { bytes, footer })
     }
 
-    /// The footer.
+    /// Returns the footer.
     pub(crate) fn footer(&self) -> &SegmentFooter {
         &self.footer
     }
 
-    /// The whole file.
+    /// Returns the bytes of the whole file.
     pub(crate) fn file(&self) -> &[u8] {
         &self.bytes
     }
 
-    /// The bytes of a section, sharing the mapping.
+    /// Returns the bytes of a required section, without copying.
     pub(crate) fn get(&self, name: &str) -> Result<OwnedBytes> {
         self.find(name).ok_or_else(|| EngineError::corrupt(name, "section is missing"))
     }
 
-    /// The bytes of a section that may be missing.
+    /// Returns the bytes of an optional section.
     pub(crate) fn find(&self, name: &str) -> Option<OwnedBytes> {
         let section = self.footer.sections.iter().find(|section| section.name == name)?;
         Some(self.bytes.slice(range(section)))
@@ -151,14 +152,14 @@ impl Sections {
     pub(crate) fn verify(&self, wanted: impl Fn(&str) -> bool) -> Result<()> {
         for section in self.footer.sections.iter().filter(|section| wanted(&section.name)) {
             if crc32fast::hash(&self.bytes[range(section)]) != section.crc32 {
-                return Err(EngineError::corrupt(&section.name, "does not match its checksum"));
+                return Err(EngineError::corrupt(&section.name, "checksum mismatch"));
             }
         }
         Ok(())
     }
 }
 
-/// The range of a section in the file. `decode_tail` has checked that it is in bounds.
+/// Returns a section's byte range in the file. `decode_tail` has already checked its bounds.
 fn range(section: &Section) -> Range<usize> {
     section.start as usize..(section.start + section.num_bytes) as usize
 }

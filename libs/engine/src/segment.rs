@@ -27,23 +27,24 @@ use std::{
 };
 use tantivy::directory::OwnedBytes;
 
-/// The most postings that are joined. Meanwhile a search does not check its deadline.
+/// Maximum number of postings to union. A search cannot check its deadline during that work.
 const MAX_POSTINGS_OUTSIDE_ASCII: usize = 4 << 20;
 
-/// The version of a file whose text is in a segment.
+/// A file version whose text is stored in a segment.
 #[derive(Debug, Clone, Copy)]
 pub struct StoredText<'a> {
     /// The repository's name.
     pub repo: &'a str,
     /// The file's path.
     pub path: &'a [u8],
-    /// Git's id of the blob.
+    /// The git blob ID.
     pub blob: &'a [u8],
     /// See [`ax_model::FileVersion::as_of`].
     pub as_of: u32,
 }
 
-/// A mapped segment. Opening it verifies every section but the content, and the structure of each.
+/// A memory-mapped segment. Opening it verifies the checksum and structure of every section except
+/// the content.
 #[derive(Debug)]
 pub struct Segment {
     path: PathBuf,
@@ -56,7 +57,7 @@ pub struct Segment {
     pub(crate) facts: KnownFacts,
     pub(crate) keys: Keys,
     pub(crate) dead: Vec<u32>,
-    /// The places of the keys that delete a repository.
+    /// The indexes of the keys that delete a repository.
     pub(crate) deletions: Vec<u32>,
     pub(crate) repositories: Vec<RepositoryInfo>,
     pub(crate) symbols: Symbols,
@@ -68,11 +69,12 @@ pub struct Segment {
 }
 
 impl Segment {
-    /// Maps and checks the file at `path`. It must not change while the segment is in use, but it may be unlinked.
-    /// Reads the index once (about a fifth of the text), and not the text.
+    /// Maps and validates the file at `path`. The file may be unlinked while the segment is in use,
+    /// but must not be modified. Reads the index (about a fifth of the text size) once, but not the
+    /// text.
     ///
     /// # Errors
-    /// [`crate::EngineError::Corrupt`] if the bytes are not a segment.
+    /// Returns [`crate::EngineError::Corrupt`] if the file is not a valid segment.
     pub fn open(path: &Path) -> Result<Arc<Self>> {
         let sections = Sections::open(map_file(path)?)?;
         sections.verify(|name| name != section::CONTENT)?;
@@ -104,12 +106,13 @@ impl Segment {
         }))
     }
 
-    /// Verifies the checksum of every section, also of the content. Reads the whole file.
+    /// Verifies the checksum of every section, including the content. Reads the whole file.
     pub fn verify(&self) -> Result<()> {
         self.sections.verify(|_| true)
     }
 
-    /// Its manifest entry, built from the file alone. The first call hashes the whole file.
+    /// Builds the segment's manifest entry from the file alone. The first call hashes the whole
+    /// file.
     pub fn entry(&self) -> SegmentEntry {
         let checksum = *self.checksum.get_or_init(|| ContentHash::of(self.sections.file()));
         SegmentEntry {
@@ -119,7 +122,8 @@ impl Segment {
         }
     }
 
-    /// The blocks that may have a byte outside of ASCII. The first call joins the lists of their trigrams.
+    /// Returns the blocks that may contain a non-ASCII byte. The first call computes them as the
+    /// union of the posting lists of all non-ASCII trigrams.
     pub(crate) fn blocks_outside_ascii(&self) -> Result<Units> {
         if self.outside_ascii.get().is_none() {
             let mut found = self.content_grams.units_outside_ascii(MAX_POSTINGS_OUTSIDE_ASCII)?;
@@ -133,27 +137,28 @@ impl Segment {
         Ok(known.map_or(Units::All, |blocks| Units::Some(blocks.to_vec())))
     }
 
-    /// Its name.
+    /// Returns the segment ID.
     pub fn id(&self) -> SegmentId {
         SegmentId(self.sections.footer().id.clone())
     }
 
-    /// The shard it was built for.
+    /// Returns the shard that the segment was built for.
     pub fn shard(&self) -> ShardId {
         ShardId(self.sections.footer().shard)
     }
 
-    /// The generation it was built for.
+    /// Returns the generation that the segment was built for.
     pub fn generation(&self) -> Generation {
         Generation(self.sections.footer().generation)
     }
 
-    /// The version of the rules that extracted its definitions; zero if there were several.
+    /// Returns the version of the symbol extraction rules, or zero if versions are mixed.
     pub(crate) fn rules(&self) -> u32 {
         self.sections.footer().rules
     }
 
-    /// The tokenizer that made its words. One of a later release counts as the default: only ranks suffer.
+    /// Returns the segment's tokenizer. An unknown tokenizer from a newer release falls back to the
+    /// default, which only affects ranking.
     pub fn tokenizer(&self) -> Tokenizer {
         match self.sections.footer().tokenizer.as_str() {
             "" => Tokenizer::default(),
@@ -161,38 +166,38 @@ impl Segment {
         }
     }
 
-    /// The range of offsets whose changes it has.
+    /// Returns the range of change stream offsets that the segment covers.
     pub fn offsets(&self) -> OffsetRange {
         manifest_entry(self.sections.footer()).range
     }
 
-    /// The path at which it was opened.
+    /// Returns the path that the segment was opened from.
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// The size of its file in bytes.
+    /// Returns the file size in bytes.
     pub fn num_bytes(&self) -> u64 {
         self.sections.file().len() as u64
     }
 
-    /// The number of its documents, live or dead.
+    /// Returns the number of documents, live or dead.
     pub fn num_docs(&self) -> u64 {
         self.sections.footer().num_docs
     }
 
-    /// The size of its text in bytes.
+    /// Returns the total size of the text in bytes.
     pub fn text_bytes(&self) -> u64 {
         self.sections.footer().text_bytes
     }
 
-    /// The sections with their sizes in bytes, in order.
+    /// Returns the name and size in bytes of each section, in file order.
     pub fn section_sizes(&self) -> Vec<(String, u64)> {
         let sections = &self.sections.footer().sections;
         sections.iter().map(|section| (section.name.clone(), section.num_bytes)).collect()
     }
 
-    /// Every document that has text, including the dead ones.
+    /// Iterates over every document that has text, including dead documents.
     pub fn stored_texts(&self) -> impl Iterator<Item = StoredText<'_>> {
         let docs = &self.docs;
         (0..docs.num()).filter(|doc| !docs.text(*doc).is_empty()).map(|doc| StoredText {
@@ -203,7 +208,7 @@ impl Segment {
         })
     }
 
-    /// The text of a document, as stored.
+    /// Returns the stored text of a document.
     pub(crate) fn text(&self, doc: u32) -> &[u8] {
         &self.content[self.docs.text(doc)]
     }
@@ -212,7 +217,7 @@ impl Segment {
         &self.content[self.blocks.range(block)]
     }
 
-    /// The blocks of a document.
+    /// Returns the range of blocks that belong to a document.
     pub(crate) fn blocks_of(&self, doc: u32) -> std::ops::Range<u32> {
         let end = if doc + 1 < self.docs.num() {
             self.docs.first_block(doc + 1)
@@ -223,9 +228,10 @@ impl Segment {
     }
 }
 
-/// Checks that blocks and documents fit together. Otherwise lines could be read across files.
+/// Checks that the block and document tables agree, so that no line can span two files.
 fn check_blocks(docs: &Docs, blocks: &Blocks) -> Result<()> {
-    let bad = || crate::EngineError::corrupt(section::BLOCKS, "do not fit the documents");
+    let bad =
+        || crate::EngineError::corrupt(section::BLOCKS, "blocks do not match the document table");
     let mut block = 0;
     for doc in 0..docs.num() {
         let (text, first) = (docs.text(doc), docs.first_block(doc));

@@ -1,7 +1,7 @@
-//! The segments of one manifest, and which of their documents are live.
+//! The segments in one manifest, together with the set of live documents in each.
 //!
-//! A document is live if no newer segment puts or deletes its key or deletes its repository, and if its repository was
-//! not rewritten since.
+//! A document is live unless a newer segment puts or deletes its key, a newer segment deletes its
+//! repository, or its repository has since been rewritten.
 
 use crate::{
     FileView, LiveDoc, Mask, Result, Segment, SkippedDoc, Stats, bit_set::BitSet,
@@ -26,20 +26,20 @@ pub(crate) struct LiveSegment {
     pub(crate) segment: Arc<Segment>,
     pub(crate) live: Arc<BitSet>,
     pub(crate) repositories: CurrentRepositories,
-    /// What the caller may see; `live` is within it.
+    /// The caller's visibility mask. `live` is already restricted to it.
     pub(crate) mask: Option<Arc<Mask>>,
 }
 
 impl Snapshot {
-    /// Finds the live documents of `segments`, which must be in order with the oldest first.
+    /// Creates a snapshot from `segments`, which must be ordered oldest first.
     pub fn new(segments: Vec<Arc<Segment>>) -> Result<Self> {
         segments
             .into_iter()
             .try_fold(Self::default(), |snapshot, segment| snapshot.with_newer(segment))
     }
 
-    /// Adds a newer segment. Looks up each of its keys in each older segment. Sets of live documents that do not change
-    /// are shared with this snapshot.
+    /// Returns a snapshot with a newer segment added. Looks up each new key in every older segment.
+    /// Live document sets that do not change are shared with this snapshot.
     pub fn with_newer(&self, segment: Arc<Segment>) -> Result<Self> {
         let repositories = self.repositories.with_newer(&segment);
         let rewritten = self.repositories.rewritten_by(&segment);
@@ -59,12 +59,12 @@ impl Snapshot {
         Ok(Self { parts, repositories })
     }
 
-    /// The segments, oldest first.
+    /// Returns the segments, oldest first.
     pub fn segments(&self) -> impl ExactSizeIterator<Item = &Arc<Segment>> {
         self.parts.iter().map(|part| &part.segment)
     }
 
-    /// The record of every repository that is not deleted, in order of name.
+    /// Returns the record of every repository that has not been deleted, sorted by name.
     pub fn repositories(&self) -> Vec<RepositoryInfo> {
         let mut found = BTreeMap::new();
         let mut deleted = BTreeSet::new();
@@ -81,8 +81,8 @@ impl Snapshot {
         found.into_values().collect()
     }
 
-    /// Lists up to `limit` files of `repo` without text whose paths come after `after`, in order of path. Also returns
-    /// whether there are more.
+    /// Lists up to `limit` files in `repo` that have no indexed text, in path order starting after
+    /// `after`. Also returns whether there are more.
     pub fn skipped(
         &self,
         repo: &RepoName,
@@ -99,15 +99,15 @@ impl Snapshot {
         Ok((found, more))
     }
 
-    /// Returns the version of a file on `branch`. Without a branch, returns the one on the default branch, or else the
-    /// first.
+    /// Returns the version of a file on `branch`. If no branch is given, returns the version on the
+    /// default branch, falling back to the first version.
     pub fn file(&self, key: &DocKey, branch: Option<&str>) -> Result<Option<FileView>> {
         let version = self.version(key, branch, None)?;
         version.map(|(part, doc)| part.view(doc)).transpose()
     }
 
-    /// Finds the document of a version of a file, and its part. With `blob` (in hex), only versions with that blob
-    /// count.
+    /// Finds the segment and document for a version of a file. If `blob` (in hex) is given, only
+    /// versions with that blob ID are considered.
     pub(crate) fn version(
         &self,
         key: &DocKey,
@@ -138,7 +138,7 @@ impl Snapshot {
         Ok(doc.map(|doc| (part, *doc)))
     }
 
-    /// The size of the snapshot.
+    /// Returns size statistics for the snapshot.
     pub fn stats(&self) -> Stats {
         self.parts.iter().fold(Stats::default(), |stats, part| {
             let live = part.live.count();
@@ -152,12 +152,12 @@ impl Snapshot {
         })
     }
 
-    /// The number of dead documents per segment, oldest first.
+    /// Returns the number of dead documents in each segment, oldest first.
     pub fn dead_docs(&self) -> impl ExactSizeIterator<Item = u64> {
         self.parts.iter().map(|part| part.segment.num_docs() - part.live.count())
     }
 
-    /// All live documents, in no particular order.
+    /// Iterates over all live documents, in no particular order.
     pub fn documents(&self) -> impl Iterator<Item = Result<LiveDoc>> + '_ {
         let live = self.parts.iter().flat_map(|part| part.live.iter().map(move |doc| (part, doc)));
         live.map(|(part, doc)| {
@@ -173,7 +173,7 @@ impl Snapshot {
 }
 
 impl LiveSegment {
-    /// The same part after a newer segment was added.
+    /// Returns a copy of this part without the documents that a newer segment supersedes.
     fn superseded_by(
         &self,
         newer: &Segment,
@@ -206,7 +206,7 @@ impl LiveSegment {
         Self { live, repositories: repositories.clone(), ..self.clone() }
     }
 
-    /// The key's live documents in this part, if there are any.
+    /// Returns the key's live documents in this part, if there are any.
     fn live_docs(&self, key: &DocKey) -> Option<(&Self, Vec<u32>)> {
         let place = self.segment.keys.seek(&key.encode(), 0).ok()?;
         let docs: Vec<u32> =
@@ -214,12 +214,12 @@ impl LiveSegment {
         (!docs.is_empty()).then_some((self, docs))
     }
 
-    /// The branches that show a document.
+    /// Returns the branches that contain a document.
     pub(crate) fn branches(&self, doc: u32) -> Vec<&str> {
         self.repositories.branches_of(&self.segment.docs, doc)
     }
 
-    /// Tells whether a branch shows a document. An empty name means the default branch.
+    /// Returns a predicate that checks whether a document is on `branch` (the default if empty).
     pub(crate) fn shows<'a>(&'a self, branch: &'a str) -> impl FnMut(u32) -> bool + 'a {
         let mut on_head = self.repositories.on_head(&self.segment);
         let mut on_branch =
@@ -231,7 +231,8 @@ impl LiveSegment {
         self.branches(doc).into_iter().map(str::to_owned).collect()
     }
 
-    /// The same with the repository's default branch first, for answers: the first one stands for all.
+    /// Returns a document's branches for a response. The default branch goes first, because the
+    /// first branch represents them all.
     pub(crate) fn branches_to_show(&self, doc: u32) -> Vec<String> {
         let docs = &self.segment.docs;
         let mut branches = self.branch_names(doc);
@@ -294,7 +295,7 @@ impl LiveSegment {
 }
 
 impl Segment {
-    /// The documents that were written before their repository was rewritten.
+    /// Returns the documents that were written before their repository was rewritten.
     fn older_than<'a>(
         &'a self,
         rewritten: &'a [(&RepoName, u32)],
@@ -306,7 +307,7 @@ impl Segment {
         })
     }
 
-    /// The names of the repositories whose older documents this segment deletes.
+    /// Returns the names of the repositories whose older documents this segment deletes.
     pub(crate) fn deleted_repositories(&self) -> impl Iterator<Item = String> + '_ {
         let prefixes = self.deletions.iter().map(|key| self.keys.bytes(*key));
         prefixes.filter_map(|prefix| {

@@ -1,19 +1,21 @@
-//! The ranges of a document's definitions, comments and strings, as found by parsing. They are relative to the
-//! document's text, so that a merge copies them unchanged.
+//! The byte ranges of a document's definitions, comments and strings, called its marks. They are
+//! relative to the document's text, so a merge can copy them unchanged.
 //!
 //! ```text
 //! marks/starts := start:u32* sentinel          one per document
-//! marks/data   := marks*                       one per document; empty if it was not parsed: no grammar,
-//!                                              given up, definitions switched off
+//! marks/data   := marks*                       one per document; empty if it was not parsed (no
+//!                                              grammar, parsing abandoned, or extraction disabled)
 //! marks        := num:leb extent{num} prose*
-//! extent       := gap:leb len:leb              in order of start: from the name before to the name; from
-//!                                              the name's start to the end of the whole definition
-//! prose        := gap:leb len:leb              from the end of the one before; a comment or a string
+//! extent       := gap:leb len:leb              sorted by start; gap: from the previous name's start;
+//!                                              len: from the name's start to the definition's end
+//! prose        := gap:leb len:leb              a comment or string; gap: from the previous one's end
 //! ```
 //!
-//! Segments of older releases have neither section, and are read as if no document was parsed. Rejected: to store every
-//! occurrence of every name. Then references would need no look at the text, but the list would be larger than the
-//! text; comments and strings take about a hundredth of it.
+//! Segments from older releases have neither section, and are read as if no document had been
+//! parsed.
+//!
+//! Storing every occurrence of every identifier would let reference searches skip the text, but the
+//! list would be larger than the text itself. Comment and string ranges take about 1% as much.
 
 use crate::{
     EngineError, Result,
@@ -28,7 +30,7 @@ use tantivy::directory::OwnedBytes;
 /// Encodes the marks of one document.
 pub(crate) fn encode(outline: &Outline) -> Vec<u8> {
     let mut out = Vec::new();
-    let to_u32 = |number: usize| u32::try_from(number).unwrap_or(u32::MAX); // texts that are parsed are far smaller
+    let to_u32 = |number: usize| u32::try_from(number).unwrap_or(u32::MAX); // parsed texts are far smaller
     leb128::write(to_u32(outline.definitions.len()), &mut out);
     let mut at = 0;
     for one in &outline.definitions {
@@ -45,7 +47,7 @@ pub(crate) fn encode(outline: &Outline) -> Vec<u8> {
     out
 }
 
-/// Gathers the marks of documents, in order.
+/// Collects marks in document order.
 #[derive(Debug, Default)]
 pub(crate) struct SyntaxRangesBuilder {
     starts: Vec<u8>,
@@ -68,64 +70,64 @@ impl SyntaxRangesBuilder {
     }
 
     fn push_start(&mut self) -> Result<()> {
-        let full = |_| EngineError::SegmentFull("4 GiB of comments' and strings' places");
+        let full = |_| EngineError::SegmentFull("reached the limit of 4 GiB of syntax ranges");
         let start = u32::try_from(self.data.len()).map_err(full)?;
         self.starts.extend_from_slice(&start.to_le_bytes());
         Ok(())
     }
 }
 
-/// The marks of a mapped segment. `stored` is `None` in segments of older releases.
+/// The marks of a memory-mapped segment. `stored` is `None` for segments from older releases.
 #[derive(Debug)]
 pub(crate) struct SyntaxRanges {
     stored: Option<(OwnedBytes, OwnedBytes)>,
 }
 
 impl SyntaxRanges {
-    /// Opens the sections and checks that all documents are within them. The marks of a document are checked when they
-    /// are read.
+    /// Opens the sections and checks every document's offsets. The marks are validated when read.
     pub(crate) fn open(sections: &Sections, num_docs: u32) -> Result<Self> {
         let (Some(starts), data) =
             (sections.find(section::MARK_STARTS), sections.find(section::MARK_DATA))
         else {
             return Ok(Self { stored: None });
         };
-        let data = data.ok_or_else(|| corrupt("the data is missing"))?;
+        let data = data.ok_or_else(|| corrupt("data section is missing"))?;
         let mut all = starts.chunks_exact(4).map(|start| u32_at(start, 0).unwrap_or(u32::MAX));
         if starts.len() != (num_docs as usize + 1) * 4
             || !all.clone().is_sorted()
             || all.next_back().is_none_or(|last| last as usize != data.len())
         {
-            return Err(corrupt("documents do not fill it"));
+            return Err(corrupt("document offsets do not cover the data"));
         }
         Ok(Self { stored: Some((starts, data)) })
     }
 
-    /// The encoded marks of a document; empty if it was not parsed.
+    /// Returns a document's encoded marks, which are empty if it was not parsed.
     pub(crate) fn bytes(&self, doc: u32) -> Result<&[u8]> {
         let Some((starts, data)) = &self.stored else { return Ok(&[]) };
         let start = u32_at(starts, doc as usize * 4)?;
         let end = u32_at(starts, doc as usize * 4 + 4)?;
-        data.get(start as usize..end as usize).ok_or_else(|| corrupt("a document is not there"))
+        data.get(start as usize..end as usize)
+            .ok_or_else(|| corrupt("document offsets are out of range"))
     }
 
-    /// The marks of a document; `None` if it was not parsed.
+    /// Decodes a document's marks. Returns `None` if it was not parsed.
     pub(crate) fn of(&self, doc: u32) -> Result<Option<DocSyntaxRanges>> {
         match self.bytes(doc)? {
             [] => Ok(None),
-            bytes => {
-                DocSyntaxRanges::read(bytes).map(Some).ok_or_else(|| corrupt("a document is cut"))
-            }
+            bytes => DocSyntaxRanges::read(bytes)
+                .map(Some)
+                .ok_or_else(|| corrupt("a document's ranges are truncated")),
         }
     }
 }
 
-/// The marks of one document, as ranges of bytes in its text.
+/// The marks of one document, as byte ranges in its text.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct DocSyntaxRanges {
-    /// Definitions from their names' starts to their ends, in order of start.
+    /// The range from each definition's name to the end of the definition, sorted by start.
     extents: Vec<Range<u32>>,
-    /// Comments and strings, ascending.
+    /// The ranges of comments and strings, in ascending order.
     prose: Vec<Range<u32>>,
 }
 
@@ -146,21 +148,21 @@ impl DocSyntaxRanges {
         Some(Self { extents, prose })
     }
 
-    /// The end of the definition whose name starts at `start`.
+    /// Returns the end of the definition whose name starts at `start`.
     pub(crate) fn end_of(&self, start: u32) -> Option<u32> {
         let place = self.extents.binary_search_by_key(&start, |extent| extent.start).ok()?;
         Some(self.extents[place].end)
     }
 
-    /// The starts of the names of the definitions that enclose `at`, outermost first, without the one whose name starts
-    /// there.
+    /// Returns the name offsets of the definitions that enclose `at`, outermost first. Excludes a
+    /// definition whose name starts exactly at `at`.
     pub(crate) fn scopes_at(&self, at: u32) -> Vec<u32> {
         let before = self.extents.partition_point(|extent| extent.start < at);
         let enclosing = self.extents[..before].iter().filter(|extent| at < extent.end);
         enclosing.map(|extent| extent.start).collect()
     }
 
-    /// Whether `at` is in a comment or a string.
+    /// Checks whether `at` is inside a comment or string.
     pub(crate) fn is_prose(&self, at: u32) -> bool {
         let after = self.prose.partition_point(|range| range.end <= at);
         self.prose.get(after).is_some_and(|range| range.start <= at)

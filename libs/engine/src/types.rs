@@ -1,4 +1,4 @@
-//! The options and results of the engine.
+//! The engine's option and result types.
 
 use crate::{EngineError, Explanation, Lines, RankingParameters, Signal};
 use ax_model::{
@@ -15,56 +15,58 @@ use std::{
     time::Instant,
 };
 
-/// How a segment is built.
+/// Options for building a segment.
 #[derive(Debug, Clone)]
 pub struct BuildOptions {
-    /// The shard that it belongs to.
+    /// The shard that the segment belongs to.
     pub shard: ShardId,
-    /// The generation that it belongs to.
+    /// The generation that the segment belongs to.
     pub generation: Generation,
-    /// Its name.
+    /// The segment ID.
     pub id: SegmentId,
-    /// Whether definitions are extracted. That takes most of the time of a build.
+    /// Whether to extract symbol definitions. Extraction takes most of the build time.
     pub symbols: bool,
-    /// The folder of temporary files. `dest` of `finish` should be on the same file system.
+    /// The directory for temporary files. It should be on the same file system as the `dest` passed
+    /// to `finish`.
     pub scratch_dir: PathBuf,
 }
 
 /// One version of a file, ready to be indexed.
 #[derive(Debug, Clone)]
 pub struct Doc {
-    /// Its facts. `content` is ignored, since `text` has the content.
+    /// The file's metadata. Its `content` field is ignored in favour of `text`.
     pub version: FileVersion,
-    /// The text, or the reason why there is none. It should be UTF-8; other bytes are searched as they are.
+    /// The text, or the reason it was skipped. It should be UTF-8; other bytes are searched
+    /// unchanged.
     pub text: Result<Bytes, SkipReason>,
-    /// Time of the newest commit involved, in milliseconds since 1970.
+    /// The time of the latest relevant commit, in milliseconds since the Unix epoch.
     pub committed_at_ms: i64,
 }
 
 /// A finished segment on the local disk.
 #[derive(Debug, Clone)]
 pub struct BuiltSegment {
-    /// Its entry for the manifest.
+    /// The segment's manifest entry.
     pub entry: SegmentEntry,
-    /// The file.
+    /// The path of the segment file.
     pub path: PathBuf,
-    /// Where its definitions come from.
+    /// Statistics on symbol extraction.
     pub extraction: Extraction,
 }
 
-/// How a build got the definitions of its documents. Documents that a merge copies are not counted.
+/// Statistics on how a build obtained its definitions. Excludes documents copied by a merge.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Extraction {
     /// Texts that were parsed.
     pub parsed: Texts,
-    /// Texts whose definitions were copied from an equal text.
+    /// Texts whose definitions were copied from an identical text.
     pub reused: Texts,
-    /// Texts that were left for a later merge.
+    /// Texts that were deferred to a later merge.
     pub left: Texts,
 }
 
 impl Extraction {
-    /// Adds the counts of another part of the build.
+    /// Adds the counts from another part of the build.
     pub(crate) fn add(&mut self, more: &Self) {
         let Self { parsed, reused, left } = self;
         for (sum, more) in [(parsed, more.parsed), (reused, more.reused), (left, more.left)] {
@@ -74,27 +76,27 @@ impl Extraction {
     }
 }
 
-/// A number of texts, and their size.
+/// A count of texts and their total size.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Texts {
     /// The number of texts.
     pub num: u64,
-    /// Bytes of all of them.
+    /// The total size in bytes.
     pub num_bytes: u64,
 }
 
 impl Texts {
-    /// Adds a text of `num_bytes`.
+    /// Counts one text of `num_bytes` bytes.
     pub(crate) fn add(&mut self, num_bytes: usize) {
         self.num += 1;
         self.num_bytes += num_bytes as u64;
     }
 }
 
-/// The limits and the form of a search's results.
+/// Options that control the limits and shape of search results.
 #[derive(Debug, Clone)]
 pub struct SearchOptions {
-    /// The most files to return; `usize::MAX` for all.
+    /// Maximum number of files to return; `usize::MAX` for no limit.
     pub limit: usize,
     /// Lines of context before and after each matched line.
     pub context_lines: usize,
@@ -102,37 +104,38 @@ pub struct SearchOptions {
     pub count_only: bool,
     /// The order of the files returned.
     pub sort: Sort,
-    /// Count files by repository or language. Then no files are returned, and `limit` is ignored.
+    /// Count files by repository, language or label. If set, no files are returned and `limit` is
+    /// ignored.
     pub group_by: Option<GroupBy>,
-    /// The most matched lines to return per file.
+    /// Maximum number of matched lines to return per file.
     pub max_lines_per_file: usize,
-    /// The most matched lines to return in all. The file that exceeds it is cut.
+    /// Maximum total number of matched lines to return. The file that exceeds it is truncated.
     pub max_lines: usize,
-    /// The most bytes of a line's text to return. A longer line is cut around its first match.
+    /// Maximum bytes of text to return per line. Longer lines are truncated around the first match.
     pub max_line_bytes: usize,
-    /// The approximate most bytes of files and lines to return. A search that exceeds it ends, and tells that there is
-    /// more.
+    /// Approximate limit on the bytes of files and lines returned. A search that exceeds it stops
+    /// and reports that there are more results.
     pub max_bytes: usize,
-    /// The parameters of the ranking.
+    /// The ranking parameters.
     pub ranking: Arc<RankingParameters>,
-    /// Today's date for the ranking by age, in days since 1970. With zero, age does not count.
+    /// Today's date in days since the Unix epoch, for ranking by recency. Zero disables recency.
     pub today: u32,
     /// Return an explanation of the search.
     pub explain: bool,
-    /// Return the parts of each score, also without an explanation.
+    /// Return the components of each score, even if `explain` is false.
     pub signals: bool,
-    /// Neither use nor keep what a segment knows of a word's names from earlier searches.
+    /// Bypass each segment's symbol lookup cache: do not read from it or write to it.
     pub no_cache: bool,
 }
 
-/// The property by which files are counted.
+/// The property to group file counts by.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum GroupBy {
-    /// Their repository.
+    /// Group by repository.
     Repo,
-    /// Their language.
+    /// Group by language.
     Language,
-    /// Each of their labels.
+    /// Group by label. A file is counted once for each of its labels.
     Label,
 }
 
@@ -157,19 +160,19 @@ impl Default for SearchOptions {
     }
 }
 
-/// When a search stops early. Checked between documents, and within large ones.
+/// The conditions for stopping a search early. Checked between documents and within large ones.
 #[derive(Debug, Clone, Default)]
 pub struct Stop {
     /// The time at which to stop.
     pub deadline: Option<Instant>,
     /// Set to true to cancel the search.
     pub cancel: Option<Arc<AtomicBool>>,
-    /// Called when the search turns out to take long.
+    /// Called if the search turns out to be long-running.
     pub on_long: Option<LongSearchCallback>,
 }
 
-/// A function that a long search calls once, before it queues behind other long searches. Callers release the search's
-/// permit in it, so that long searches do not keep quick ones waiting.
+/// A callback that a long search invokes once, before it queues behind other long searches. Callers
+/// use it to release the search's permit, so that long searches do not block short ones.
 #[derive(Clone)]
 pub struct LongSearchCallback(Arc<dyn Fn() + Send + Sync>);
 
@@ -197,12 +200,12 @@ impl Stop {
         Self { deadline: Some(deadline), ..Self::default() }
     }
 
-    /// Whether it is time to stop.
+    /// Checks whether the search should stop.
     pub fn is_due(&self) -> bool {
         self.is_cancelled() || self.deadline.is_some_and(|deadline| Instant::now() >= deadline)
     }
 
-    /// Whether it is time to stop at `now`.
+    /// Checks whether the search should stop at time `now`.
     pub(crate) fn is_due_at(&self, now: Instant) -> bool {
         self.is_cancelled() || self.deadline.is_some_and(|deadline| now >= deadline)
     }
@@ -218,73 +221,73 @@ impl Stop {
     }
 }
 
-/// The answer to a search.
+/// The results of a search.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct SearchOutcome {
-    /// Best files first; empty when only counting.
+    /// The matching files, best first; empty when only counting.
     pub files: Vec<FileHit>,
     /// The number of matching files. If `more` or `timed_out` is true, there may be others.
     pub num_files: u64,
     /// The number of matched lines in those files.
     pub num_lines: u64,
-    /// The counts by repository or language, in order of name; empty without `group_by`.
+    /// The counts per group, sorted by name; empty unless `group_by` is set.
     pub groups: Vec<GroupCount>,
-    /// There is at least one more matching file.
+    /// Whether there is at least one more matching file.
     pub more: bool,
-    /// The search stopped early, by deadline or cancellation.
+    /// Whether the search stopped early because of its deadline or a cancellation.
     pub timed_out: bool,
-    /// Documents whose text was verified.
+    /// The number of documents whose text was verified.
     pub num_candidates: u64,
-    /// Bytes of text that were verified.
+    /// The number of text bytes that were verified.
     pub num_bytes_verified: u64,
-    /// The explanation, if it was asked for.
+    /// The explanation, if requested.
     pub explanation: Option<Box<Explanation>>,
 }
 
-/// The number of matches in one repository or language.
+/// The match counts for one repository, language or label.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GroupCount {
-    /// The repository or the language; empty for files of no known language.
+    /// The repository, language or label name; empty for files of unknown language.
     pub name: String,
-    /// Matching files.
+    /// The number of matching files.
     pub num_files: u64,
-    /// Matched lines in those files.
+    /// The number of matched lines in those files.
     pub num_lines: u64,
 }
 
-/// A file that matches.
+/// A matching file.
 #[derive(Debug, Clone, PartialEq)]
 pub struct FileHit {
     /// Repository and path.
     pub key: DocKey,
-    /// Branches that show this version.
+    /// The branches that contain this version.
     pub branches: Vec<String>,
     /// Language name; empty when unknown.
     pub language: String,
-    /// Git's id of the blob.
+    /// The git blob ID.
     pub blob: BlobId,
-    /// Rank; larger is better.
+    /// The ranking score; higher is better.
     pub score: f64,
-    /// Matched lines in order, and lines of context, which have no ranges.
+    /// Matched lines and context lines, in order. Context lines have no ranges.
     pub lines: Lines,
-    /// Matched lines in the whole file.
+    /// The number of matched lines in the whole file.
     pub num_matched_lines: u64,
-    /// The line that defines a name of the query, from 1; zero when there is none.
+    /// The 1-based line that defines a symbol named in the query; zero if there is none.
     pub definition_line: u64,
     /// Size in bytes of the text, or of the blob if there is no text.
     pub num_bytes: u64,
-    /// Time of the newest commit involved, in milliseconds since 1970.
+    /// The time of the latest relevant commit, in milliseconds since the Unix epoch.
     pub committed_at_ms: i64,
-    /// Matches in the path, `[start, end)` in bytes.
+    /// The matches in the path, as `[start, end)` byte ranges.
     pub path_ranges: Vec<(u32, u32)>,
-    /// The parts of the score, if an explanation was asked for.
+    /// The components of the score, if requested.
     pub signals: Vec<Signal>,
-    /// What analysers say of it; sorted.
+    /// The labels added by analysers, sorted.
     pub labels: Vec<String>,
 }
 
 impl FileHit {
-    /// The approximate memory that it takes.
+    /// Returns the approximate memory usage in bytes.
     pub(crate) fn memory_bytes(&self) -> usize {
         let names = self.key.path.len()
             + self.branches.iter().chain(&self.labels).map(String::len).sum::<usize>();
@@ -295,13 +298,13 @@ impl FileHit {
 /// A file whose text is not searchable.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SkippedDoc {
-    /// Path.
+    /// The file path.
     pub path: String,
-    /// Branches that show it.
+    /// The branches that contain the file.
     pub branches: Vec<String>,
-    /// The reason.
+    /// The reason the text was skipped.
     pub reason: SkipReason,
-    /// Size in bytes as git stores it.
+    /// The size of the git blob in bytes.
     pub num_bytes: u64,
 }
 
@@ -310,49 +313,49 @@ pub struct SkippedDoc {
 pub struct FileView {
     /// Repository and path.
     pub key: DocKey,
-    /// The text as stored, or the reason why there is none.
+    /// The stored text, or the reason it was skipped.
     pub text: Result<Vec<u8>, SkipReason>,
-    /// Size of the blob in bytes, also if there is no text; zero if it is unknown.
+    /// The blob size in bytes, even if there is no text; zero if unknown.
     pub num_bytes: u64,
-    /// Branches that show it.
+    /// The branches that contain this version.
     pub branches: Vec<String>,
     /// Language name; empty when unknown.
     pub language: String,
-    /// Git's id of the blob.
+    /// The git blob ID.
     pub blob: BlobId,
-    /// What the tree entry is.
+    /// The type of the tree entry.
     pub kind: FileKind,
     /// The original encoding; empty for UTF-8.
     pub encoding: String,
 }
 
-/// A live document. Applying all changes in order gives the same documents.
+/// A live document. Replaying all changes in order yields the same set of documents.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct LiveDoc {
     /// Repository and path.
     pub key: DocKey,
-    /// Git's id of the blob.
+    /// The git blob ID.
     pub blob: BlobId,
-    /// Branches that show it.
+    /// The branches that contain the document.
     pub branches: Vec<String>,
-    /// The reason why it has no text, if it has none.
+    /// The reason the text was skipped, if it was.
     pub skip: Option<SkipReason>,
 }
 
-/// The size of a snapshot.
+/// Size statistics for a snapshot.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Stats {
     /// The number of segments.
     pub num_segments: u64,
-    /// Live documents, which searches see.
+    /// The number of live documents, which are visible to searches.
     pub live_docs: u64,
-    /// Documents that newer changes replaced or deleted.
+    /// The number of documents replaced or deleted by newer changes.
     pub dead_docs: u64,
-    /// Bytes of text of all documents, live or dead.
+    /// The total text size in bytes of all documents, live or dead.
     pub text_bytes: u64,
-    /// Bytes of the segments' files, with the text.
+    /// The total size in bytes of the segment files, including text.
     pub index_bytes: u64,
 }
 
-/// The result of this crate's functions.
+/// The result type for this crate.
 pub type Result<T, E = EngineError> = std::result::Result<T, E>;

@@ -1,4 +1,4 @@
-//! Asks a host what one person may read, with that person's own token.
+//! Fetches the repositories that a user can read from a code host, using the user's own token.
 
 use crate::{
     HostError, Settings,
@@ -11,7 +11,7 @@ use ax_model::Fault;
 use ax_proto::connections::ConnectionSettings;
 use reqwest::{Certificate, Url};
 
-/// A host at which people link their accounts.
+/// A code host with which users can link their accounts.
 pub struct AccountHost {
     settings: Settings,
     host: &'static dyn Host,
@@ -19,26 +19,26 @@ pub struct AccountHost {
     http: Http,
 }
 
-/// An account, and what it may read.
+/// A user's account and the repositories that it can read.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Account {
-    /// Its id, as webhooks have it.
+    /// Account ID, as it appears in webhooks.
     pub id: String,
-    /// Its name.
+    /// Login name.
     pub login: String,
-    /// Ids of repositories, sorted.
+    /// Sorted IDs of the readable repositories.
     pub repositories: Vec<String>,
 }
 
 impl AccountHost {
-    /// A host of a `kind` and at a `url` as connections have them. Asks nothing yet.
+    /// Creates a client without sending any request. `kind` and `url` are as for a connection.
     pub fn new(kind: &str, url: &str, authorities: Vec<Certificate>) -> Result<Self, Fault> {
         let (settings, host, api) = Self::checked(kind, url)?;
         let http = Http::new(&host.api(&settings), authorities).map_err(|error| error.fault)?;
         Ok(Self { settings, host, api, http })
     }
 
-    /// Refuses what [`Self::new`] would. The fault names the key.
+    /// Validates the arguments as [`Self::new`] does. The error names the invalid key.
     pub fn check(kind: &str, url: &str) -> Result<(), Fault> {
         Self::checked(kind, url).map(drop)
     }
@@ -57,40 +57,40 @@ impl AccountHost {
         Ok((settings, host, api))
     }
 
-    /// The host, as the ids of its repositories begin.
+    /// Returns the host name, which is the prefix of its repositories' IDs.
     pub fn server(&self) -> &str {
         self.settings.server()
     }
 
-    /// Its endpoints of OAuth 2.0: for authorization, and for tokens.
+    /// Returns the OAuth 2.0 authorisation and token endpoints.
     pub fn endpoints(&self) -> [String; 2] {
         self.api.endpoints.map(|path| format!("{}/{path}", self.settings.base()))
     }
 
-    /// The scopes to ask for.
+    /// Returns the OAuth scopes to request.
     pub fn scope(&self) -> &'static str {
         self.api.scope
     }
 
-    /// The account of a token. A listing that breaks off is an error.
+    /// Fetches the account that owns `token`. An incomplete repository listing is an error.
     pub async fn account(&self, token: &str) -> Result<Account, HostError> {
-        let http = self.http.another().await; // each account has a rate limit of its own
+        let http = self.http.another().await; // each account has its own rate limit
         let user = self.get(&http, &http.url("user")?, token).await?.json();
         let id = hosts::id_of(&user["id"])
-            .ok_or_else(|| HostError::failed("the host names no account"))?;
+            .ok_or_else(|| HostError::failed("the host's response contains no account ID"))?;
         let login = user["login"].as_str().or(user["username"].as_str()).unwrap_or(&id).to_owned();
         let (mut url, mut repositories) = (http.url(self.api.repositories)?, Vec::new());
         for _ in 0..MAX_PAGES {
             let answer = self.get(&http, &url, token).await?;
             let mut listed = answer.json();
-            // Gitea also lists those of which a team has only the issues or the wiki.
+            // Gitea also lists repositories in which a team can only access issues or the wiki.
             listed
                 .as_array_mut()
                 .into_iter()
                 .for_each(|all| all.retain(|it| it["permissions"]["pull"] != false));
             let page = self.host.page(&Scope::All, &url, &listed);
-            let page =
-                page.ok_or_else(|| HostError::failed("the answer is no list of repositories"))?;
+            let page = page
+                .ok_or_else(|| HostError::failed("the response is not a list of repositories"))?;
             repositories
                 .extend(page.repositories.into_iter().filter(|it| !it.is_disabled).map(|it| it.id));
             let Some(next) = answer.next_link() else {
@@ -99,7 +99,7 @@ impl AccountHost {
             };
             url = http.follow(&url, &next)?;
         }
-        Err(HostError::failed("the pages of repositories have no end"))
+        Err(HostError::failed("the repository listing has too many pages"))
     }
 
     async fn get(&self, http: &Http, url: &Url, token: &str) -> Result<Answer, HostError> {

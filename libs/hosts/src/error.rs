@@ -1,14 +1,14 @@
-//! Why a host gave no answer that can be used.
+//! Errors from requests to a code host.
 
 use ax_model::{Code, Fault};
 use std::time::Duration;
 
-/// A request to a host that failed. It never quotes the answer, which might repeat the token.
+/// A failed request to a host. It never includes the response body, which might echo the token.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HostError {
-    /// Code and reason.
+    /// Error code and message.
     pub fault: Fault,
-    /// How long a rate limit allows no request.
+    /// Time until the rate limit resets, if the request was rate-limited.
     pub wait: Option<Duration>,
 }
 

@@ -1,36 +1,37 @@
-//! Reads from a webhook what happened to a repository. Pure; ingest has checked the signature.
+//! Parses repository events from webhooks. Performs no I/O. Ingest has already verified the
+//! signature.
 
 use crate::hosts::{gitea, id_of};
 use reqwest::{Url, header::HeaderMap};
 use serde_json::Value;
 
-/// What a webhook says, besides pushes.
+/// The repository and permission changes reported by a webhook. Pushes are handled elsewhere.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Event {
-    /// The host, as [`crate::Settings::server`] has it, if the webhook tells.
+    /// Host name in the format of [`crate::Settings::server`], if the webhook includes it.
     pub server: Option<String>,
-    /// The repository's id there.
+    /// The repository's ID on the host.
     pub id: Option<String>,
-    /// Its path there.
+    /// The repository's path on the host.
     pub path: Option<String>,
-    /// It was deleted.
+    /// Whether the repository was deleted.
     pub is_deleted: bool,
-    /// Whether it is public now.
+    /// Whether the repository is now public, if known.
     pub is_public: Option<bool>,
-    /// A listing may differ from the last one.
+    /// Whether the event may change the repository listing.
     pub changes_listing: bool,
-    /// Somebody may read other repositories than before.
+    /// The change in read permissions, if any.
     pub permissions: Option<PermissionChange>,
 }
 
-/// Whose permission for what has changed.
+/// A change in an account's access to a repository.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PermissionChange {
-    /// Id of the account; empty if it may be any.
+    /// Account ID, or empty if any account may be affected.
     pub account: String,
-    /// Id of the repository; empty if it may be any.
+    /// Repository ID, or empty if any repository may be affected.
     pub repository: String,
-    /// It may have been taken away.
+    /// Whether access may have been revoked.
     pub is_loss: bool,
 }
 
@@ -63,7 +64,7 @@ impl PermissionChange {
 }
 
 impl Event {
-    /// Reads a webhook that came to `/webhooks/{route}`.
+    /// Parses a webhook received at `/webhooks/{route}`.
     pub fn read(route: &str, headers: &HeaderMap, body: &Value) -> Self {
         let header = |name| headers.get(name).and_then(|it| it.to_str().ok()).unwrap_or_default();
         match route {
@@ -84,7 +85,7 @@ impl Event {
             permissions: PermissionChange::of_github(event, body),
             id: id_of(&repo["id"]),
             path: repo["full_name"].as_str().map(str::to_owned),
-            // Labels, comments and stars are "deleted", too.
+            // Events for labels, comments and stars also use the action "deleted".
             is_deleted: event == "repository" && body["action"] == "deleted",
             is_public: repo["private"].as_bool().map(|private| !private),
             changes_listing: matches!(

@@ -1,4 +1,4 @@
-//! Requests to one origin, one at a time, within its rate limit.
+//! An HTTP client for one origin. It sends one request at a time and respects rate limits.
 
 use crate::HostError;
 use ax_model::{Code, now_ms};
@@ -12,13 +12,14 @@ use std::time::{Duration, SystemTime};
 use tokio::sync::Mutex;
 
 const TIMEOUT: Duration = Duration::from_secs(60);
-/// Azure DevOps and Gerrit send everything at once, at about 1 KB a repository.
+/// Maximum response size. Azure DevOps and Gerrit return all repositories at once, at about 1 KB
+/// each.
 const MAX_BODY_BYTES: usize = 64 << 20;
-/// Most redirects and waits of one request.
+/// Maximum attempts per request, including redirects and rate limit retries.
 const MAX_TRIES: usize = 6;
-/// A rate limit up to this is waited for within a listing. A longer one ends it.
+/// Maximum rate limit delay to wait out during a listing. A longer delay aborts the listing.
 const SHORT_WAIT: Duration = Duration::from_secs(10);
-/// Seconds to wait when a host does not say, and at most.
+/// Default and maximum rate limit delay, in seconds.
 const WAIT_SECONDS: [u64; 2] = [60, 2 * 3600];
 
 pub(crate) struct Http {
@@ -32,7 +33,7 @@ pub(crate) struct Request<'a> {
     pub authorization: Option<String>,
     pub etag: Option<&'a str>,
     pub body: Option<&'a Value>,
-    /// An answer counts also without the organisations whose single sign-on the token lacks.
+    /// Accept results that omit organisations for which the token lacks SSO authorisation.
     pub may_lack_organisations: bool,
 }
 
@@ -54,40 +55,43 @@ impl Http {
         Ok(Self { client: Mutex::new(client.build().map_err(unreachable)?), api })
     }
 
-    /// The same, whose requests do not wait for those of this one.
+    /// Returns a copy of this client with its own request queue.
     pub async fn another(&self) -> Self {
         Self { client: Mutex::new(self.client.lock().await.clone()), api: self.api.clone() }
     }
 
-    /// An address below the API.
+    /// Resolves `path` against the API's base URL.
     pub fn url(&self, path: &str) -> Result<Url, HostError> {
         self.follow(&self.api, path)
     }
 
-    /// The address of a link, unless it leads to another origin.
+    /// Resolves a link relative to `from`. Fails if it points to a different origin.
     pub fn follow(&self, from: &Url, link: &str) -> Result<Url, HostError> {
         let url = from.join(link).ok().filter(|url| url.origin() == self.api.origin());
         url.ok_or_else(|| {
             HostError::failed(format!(
-                "{} leads to another server, which is not asked; is `url` the host's own address?",
+                "refusing to follow a link from {} to another server; check that `url` is the \
+                 host's canonical address",
                 from.path()
             ))
         })
     }
 
-    /// The answer to a request, if that is a success or "not modified".
+    /// Sends a request. Fails unless the final response is a success or 304 Not Modified.
     pub async fn send(&self, url: &Url, request: Request<'_>) -> Result<Answer, HostError> {
         let (client, mut url) = (self.client.lock().await, url.clone());
         for tries_left in (0..MAX_TRIES).rev() {
             let answer = send_once(&client, &url, &request).await?;
-            // Before all else: GitHub's rate limit has the status of a refusal.
+            // Check for a rate limit first, because GitHub reports it as 403 Forbidden.
             match (answer.rate_limit(), answer.header("location")) {
                 (Some(wait), _) if wait <= SHORT_WAIT && tries_left > 0 => {
                     tokio::time::sleep(wait).await
                 }
                 (Some(wait), _) => {
-                    let message =
-                        format!("the host's rate limit allows no request for {} s", wait.as_secs());
+                    let message = format!(
+                        "the host's rate limit was reached; requests resume in {} s",
+                        wait.as_secs()
+                    );
                     return Err(HostError {
                         wait: Some(wait),
                         ..HostError::new(Code::HostLimited, message)
@@ -99,7 +103,7 @@ impl Http {
                 (None, _) => return answer.checked(&url, &request),
             }
         }
-        Err(HostError::failed("the host redirects in circles"))
+        Err(HostError::failed("the host returned too many redirects"))
     }
 }
 
@@ -108,13 +112,13 @@ impl Answer {
         self.headers.get(name)?.to_str().ok()
     }
 
-    /// The body; `null` when it is no JSON. Gerrit puts a line before it.
+    /// Parses the body as JSON, skipping Gerrit's XSSI prefix. Returns `null` if it is invalid.
     pub fn json(&self) -> Value {
         serde_json::from_slice(self.body.strip_prefix(b")]}'").unwrap_or(&self.body))
             .unwrap_or_default()
     }
 
-    /// The target of `Link` with the relation `next` (RFC 8288).
+    /// Returns the target of the `Link` header's `next` relation (RFC 8288).
     pub fn next_link(&self) -> Option<String> {
         let values = self.headers.get_all(header::LINK).iter().filter_map(|it| it.to_str().ok());
         let mut links = values.flat_map(|it| it.split('<')).filter_map(|it| it.split_once('>'));
@@ -154,15 +158,16 @@ impl Answer {
         let is_partial = !request.may_lack_organisations
             && self.header("x-github-sso").is_some_and(|it| it.starts_with("partial-results"));
         let (code, meaning) = match self.status.as_u16() {
-            _ if is_partial => {
-                (Code::HostRefused, "the token lacks the single sign-on of an organisation")
-            }
+            _ if is_partial => (
+                Code::HostRefused,
+                "the token is not authorised for an organisation's single sign-on",
+            ),
             200 | 201 | 304 => return Ok(self),
-            // Azure DevOps sends its page for signing in with 203.
-            203 | 401 => (Code::HostRefused, "the token is missing, wrong or expired"),
-            403 => (Code::HostRefused, "the token lacks a right"),
-            404 => (Code::UnknownOwner, "there is no such owner, or the token may not see it"),
-            _ => (Code::HostFailed, "the host failed"),
+            // Azure DevOps returns its sign-in page with status 203.
+            203 | 401 => (Code::HostRefused, "the token is missing, invalid or expired"),
+            403 => (Code::HostRefused, "the token lacks a required permission"),
+            404 => (Code::UnknownOwner, "the owner does not exist, or the token cannot access it"),
+            _ => (Code::HostFailed, "the host returned an error"),
         };
         Err(HostError::new(
             code,
@@ -180,8 +185,12 @@ async fn send_once(
         .request(request.method.clone(), url.clone())
         .header(header::ACCEPT, "application/json");
     if let Some(authorization) = &request.authorization {
-        let mut value = HeaderValue::from_str(authorization)
-            .map_err(|_| HostError::new(Code::HostRefused, "the token is more than one line"))?;
+        let mut value = HeaderValue::from_str(authorization).map_err(|_| {
+            HostError::new(
+                Code::HostRefused,
+                "the token contains a line break or another invalid character",
+            )
+        })?;
         value.set_sensitive(true);
         builder = builder.header(header::AUTHORIZATION, value);
     }
@@ -195,7 +204,7 @@ async fn send_once(
     while let Some(chunk) = response.chunk().await.map_err(unreachable)? {
         body.extend_from_slice(&chunk);
         if body.len() > MAX_BODY_BYTES {
-            return Err(HostError::failed(format!("an answer is over {MAX_BODY_BYTES} bytes")));
+            return Err(HostError::failed(format!("the response exceeds {MAX_BODY_BYTES} bytes")));
         }
     }
     Ok(Answer { status: response.status(), headers: response.headers().clone(), body })

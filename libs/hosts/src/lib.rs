@@ -1,6 +1,7 @@
-//! Code hosts: which repositories they have, and which of these come and go. A [`Client`] lists a host for the checked
-//! [`Settings`] of a connection, [`plan`] compares the listing with the registrations, and [`Event`] reads webhooks.
-//! An [`AccountHost`] asks what one person may read. Ingest carries the plan out: nothing here touches git, the stream or coordination.
+//! Repository discovery on code hosts. A [`Client`] lists the repositories selected by a
+//! connection's validated [`Settings`], [`plan`] compares the listing with the registrations, and
+//! [`Event`] parses webhooks. An [`AccountHost`] fetches one user's read permissions. Ingest
+//! executes the plan: this crate does not touch git, the change stream or coordination.
 
 mod account;
 mod client;

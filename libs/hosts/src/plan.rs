@@ -1,18 +1,19 @@
-//! Decides what a listing does to the registrations. Pure.
+//! Plans how to reconcile the registered repositories with a listing. Performs no I/O.
 //!
 //! | registered by the connection | in the listing | action |
 //! |---|---|---|
-//! | no | wanted | add; update if an abandoned connection has the name; skip if somebody else has it |
+//! | no | included | add; update if an abandoned connection owns the name; skip if it has another owner |
 //! | no | excluded, or hidden by a webhook | skip |
-//! | yes | wanted | keep, or update |
-//! | yes | wanted, with the same id and another name | rename |
-//! | yes | hidden by a webhook, or private against `exclude.private` | hide |
-//! | yes | absent from one that is not complete | keep |
-//! | yes | absent or excluded, for the first time | wait |
-//! | yes | absent or excluded, as in the complete one before | remove; hold if more than a tenth are missing |
+//! | yes | included | keep or update |
+//! | yes | included, with the same ID and a new name | rename |
+//! | yes | hidden by a webhook, or excluded by `exclude.private` | hide |
+//! | yes | missing from an incomplete listing | keep |
+//! | yes | missing or excluded for the first time | wait |
+//! | yes | missing or excluded in two complete listings in a row | remove; hold if over 10% are missing |
 //!
-//! All are held, and not all but a tenth: a token that lost its rights would empty the index in a few listings. What an
-//! operator took out of the settings does not count towards the tenth.
+//! Above that threshold, all removals are held, not just the excess. Otherwise a token that lost
+//! its permissions would empty the index within a few listings. Removals caused by a change of
+//! settings do not count towards the threshold.
 
 use crate::{Listed, Listing, Settings, rules::PRIVATE};
 use ax_model::copy_facts;
@@ -22,67 +23,67 @@ use ax_proto::{
 };
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-/// What a plan follows from.
+/// The inputs to a plan.
 #[derive(Clone, Copy)]
 pub struct Situation<'a> {
     /// The connection's name.
     pub connection: &'a str,
-    /// Its settings.
+    /// The connection's settings.
     pub settings: &'a Settings,
-    /// What the host listed.
+    /// The latest listing from the host.
     pub listing: &'a Listing,
-    /// All registrations by name, whoever made them.
+    /// All registrations by name, including those not made by this connection.
     pub registrations: &'a BTreeMap<String, Registration>,
-    /// What webhooks hid lately.
+    /// Repositories recently hidden by webhooks.
     pub hidden: &'a [HiddenRepository],
-    /// The names that the last complete listing missed.
+    /// Names that were missing from the previous complete listing.
     pub missed: &'a BTreeSet<String>,
-    /// Connections that no configuration declares any more, as after a change of their name.
+    /// Connections that are no longer configured, for example because they were renamed.
     pub abandoned: &'a BTreeSet<String>,
-    /// The settings have changed, and their removals are not done yet.
+    /// Whether the settings changed and the resulting removals are still pending.
     pub has_new_settings: bool,
-    /// An operator allows any number of removals.
+    /// Whether an operator has approved any number of removals.
     pub allow_removals: bool,
 }
 
-/// What happens to a repository, in the order in which it is done and shown.
+/// The action planned for a repository. Variants are in execution and display order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Action {
-    /// It goes at once.
+    /// Remove the repository from search results immediately.
     Hide,
-    /// It goes.
+    /// Remove the repository.
     Remove,
-    /// It goes when an operator allows that.
+    /// Remove the repository once an operator approves.
     Hold,
-    /// It goes if the next complete listing misses it, too.
+    /// Remove the repository if it is also missing from the next complete listing.
     Wait,
-    /// It goes once it is imported under its new name.
+    /// Import the repository under its new name, then remove the old one.
     Rename,
-    /// Its registration changes.
+    /// Update the registration.
     Update,
-    /// It is registered.
+    /// Register the repository.
     Add,
-    /// It is left out.
+    /// Do not register the repository.
     Skip,
-    /// Nothing.
+    /// Leave the registration unchanged.
     Keep,
 }
 
-/// One repository in a plan.
+/// The plan for one repository.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Step {
-    /// What happens.
+    /// The action to take.
     pub action: Action,
-    /// The repository.
+    /// Repository name.
     pub name: String,
-    /// The rule or the reason.
+    /// The rule or reason behind the action.
     pub reason: String,
-    /// The registration that there shall be; of a rename, that with the new name.
+    /// The desired registration. For a rename, it has the new name.
     pub wanted: Option<Registration>,
 }
 
 impl Action {
-    /// The word for it in the API.
+    /// Returns the action's name in the API.
     pub fn name(self) -> String {
         format!("{self:?}").to_lowercase()
     }
@@ -95,7 +96,7 @@ impl Step {
 }
 
 impl Situation<'_> {
-    /// One step for each repository that is listed, or registered by the connection.
+    /// Returns one step for each repository that is listed or registered by this connection.
     pub fn plan(&self) -> Vec<Step> {
         let all = &self.listing.repositories;
         let by_id: HashMap<_, _> = all.iter().map(|it| (&it.host_id, it)).collect();
@@ -119,6 +120,7 @@ impl Situation<'_> {
             }
             leaving.push((&known.name, step));
         }
+        // Waiting repositories count too, and a single removal is always allowed.
         let are_too_many = unexpected.len() > (own.len() / 10).max(1) && !self.allow_removals;
         for (name, mut step) in leaving {
             if are_too_many && step.action == Action::Remove && unexpected.contains(name) {
@@ -127,7 +129,7 @@ impl Situation<'_> {
             if let Some(new) = &step.wanted
                 && steps.get(&new.name).is_some_and(|it| it.action == Action::Add)
             {
-                steps.remove(&new.name); // the rename registers it
+                steps.remove(&new.name); // the rename step registers the new name
             }
             steps.insert(name, step);
         }
@@ -161,7 +163,8 @@ impl Situation<'_> {
         Step { wanted: Some(wanted), ..Step::new(action, &listed.name, facts.join(", ")) }
     }
 
-    /// The step of a registration whose name the listing does not want. `listed` has its id.
+    /// Plans the step for a registration whose name is missing or excluded in the listing. `listed`
+    /// is the entry with the same ID, if any.
     fn of_unwanted(
         &self,
         known: &Registration,
@@ -173,7 +176,8 @@ impl Situation<'_> {
         if let Some(reason) = self.hidden_as(&known.host_id, known.heard.and_then(|it| it.public)) {
             return step(Action::Hide, reason);
         }
-        // By name, too: a private repository may have taken it, and would be fetched.
+        // Match by name too: a private repository may have taken over the name, and would otherwise
+        // be fetched.
         if of_id.iter().chain(&of_name).any(|it| it.reason == PRIVATE) {
             return step(Action::Hide, PRIVATE);
         }
@@ -197,7 +201,8 @@ impl Situation<'_> {
         step(action, of_id.map_or("not listed", |it| &it.reason))
     }
 
-    /// Why a webhook hides a repository. One that was made private is hidden only as long as it passes for public.
+    /// Returns the reason why a webhook hid a repository. A repository that was made private stays
+    /// hidden only until `is_public` reflects the change.
     fn hidden_as(&self, host_id: &str, is_public: Option<bool>) -> Option<&'static str> {
         match self.hidden.iter().find(|it| it.host_id == host_id)?.deleted {
             true => Some("a webhook says it is deleted"),
@@ -205,7 +210,7 @@ impl Situation<'_> {
         }
     }
 
-    /// Whether new settings explain that a repository goes.
+    /// Checks whether a change of settings explains the repository's removal.
     fn is_taken_out(&self, known: &Registration, listed: Option<&Listed>) -> bool {
         let path = known.name.split_once('/').map_or("", |(_, path)| path);
         self.has_new_settings && (listed.is_some() || !self.settings.rules.covers(path))
@@ -215,7 +220,7 @@ impl Situation<'_> {
         let known = known.cloned().unwrap_or_default();
         let (before, mut heard) = (known.heard.unwrap_or_default(), RepositoryFacts::default());
         copy_facts!(listed.facts => heard);
-        // Each change is a write and a fetch, which a few stars are not worth.
+        // Ignore star count changes of up to 10%, because each update costs a write and a fetch.
         if before.rank.zip(heard.rank).is_some_and(|(old, new)| old.abs_diff(new) <= old / 10) {
             heard.rank = before.rank;
         }

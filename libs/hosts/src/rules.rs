@@ -1,4 +1,4 @@
-//! What a connection includes and excludes. Pure. Hosts ignore the case of names, and so do the rules.
+//! A connection's include and exclude rules. Names are case-insensitive, as they are on the hosts.
 
 use crate::{
     hosts::{Repository, Scope},
@@ -8,11 +8,11 @@ use ax_model::{Fault, RepoName};
 use ax_proto::connections::{ConnectionSettings, Exclusions};
 use globset::{GlobBuilder, GlobSet, GlobSetBuilder};
 
-/// The rule whose removals never wait.
+/// The only rule whose removals take effect immediately.
 pub(crate) const PRIVATE: &str = "exclude.private";
 
 pub(crate) struct Rules {
-    /// What has to be listed; whole owners first.
+    /// The scopes to list, starting with owners that are included in full.
     pub sources: Vec<Source>,
     pub exclude: Exclusions,
     included: GlobSet,
@@ -22,7 +22,7 @@ pub(crate) struct Rules {
 
 pub(crate) struct Source {
     pub scope: Scope,
-    /// All of it is included, and not just what the globs match.
+    /// Whether every repository in the scope is included, not just those that match a glob.
     pub is_whole: bool,
 }
 
@@ -35,7 +35,7 @@ impl Rules {
             ("repos", &given.repos),
         ] {
             if let Some(name) = names.iter().find(|it| RepoName::new(it.as_str()).is_err()) {
-                return Err(bad(key, format!("{name:?} is no name at a host")));
+                return Err(bad(key, format!("{name:?} is not a valid owner or repository name")));
             }
         }
         let orgs = given.orgs.iter().chain(&given.groups).cloned().map(Scope::Org);
@@ -56,13 +56,14 @@ impl Rules {
         })
     }
 
-    /// Whether an owner or a glob covers a path.
+    /// Checks whether `path` belongs to an included owner or matches an include glob.
     pub fn covers(&self, path: &str) -> bool {
         self.included.is_match(path)
             || self.sources.iter().any(|it| it.is_whole && it.scope.contains(path))
     }
 
-    /// The rule that leaves a repository out. `is_whole`: it was listed for an owner that is included as a whole.
+    /// Returns the rule that excludes a repository, if any. `is_whole` means that its owner is
+    /// included in full.
     pub fn against(&self, repo: &Repository, is_whole: bool) -> Option<String> {
         let (exclude, facts) = (&self.exclude, repo.facts.with_defaults());
         let has = |topic: &&String| repo.topics.iter().any(|it| it.eq_ignore_ascii_case(topic));
@@ -70,6 +71,7 @@ impl Rules {
             (exclude.private && !facts.public, PRIVATE),
             (exclude.forks && facts.fork, "exclude.forks"),
             (exclude.archived && facts.archived, "exclude.archived"),
+            // A limit of zero means no limit.
             ((1..repo.num_bytes).contains(&exclude.larger_than_bytes), "exclude.larger_than_bytes"),
             (repo.is_disabled, "disabled at the host"),
             (!is_whole && !self.included.is_match(&repo.path), "repos: no glob matches"),
@@ -87,7 +89,7 @@ impl Rules {
     }
 }
 
-/// The owner whose listing has all that a glob can match.
+/// Returns the scope whose listing contains every repository that `glob` can match.
 fn scope_of(glob: &str) -> Scope {
     let literal = glob.split(['*', '?', '[', '{']).next().unwrap_or_default();
     literal.rsplit_once('/').map_or(Scope::All, |(owner, _)| Scope::Org(owner.to_owned()))

@@ -1,4 +1,4 @@
-//! Checks the settings of a connection.
+//! Validates connection settings.
 
 use crate::{
     hosts::{self, Host, KINDS},
@@ -9,31 +9,31 @@ use ax_proto::connections::ConnectionSettings;
 use reqwest::Url;
 use std::time::Duration;
 
-/// Seconds between two listings, unless the settings have others.
+/// Default interval between listings, in seconds.
 const SYNC_SECONDS: u32 = 300;
 
-/// Settings that can work.
+/// Validated connection settings.
 pub struct Settings {
-    /// As they were given.
+    /// The settings as originally supplied.
     pub given: ConnectionSettings,
-    /// `None` for a plain list.
+    /// The host's API, or `None` for a static list.
     pub(crate) host: Option<&'static dyn Host>,
-    /// `None` for a plain list without a token.
+    /// The host's URL, or `None` for a static list without a token.
     pub(crate) url: Option<Url>,
     pub(crate) rules: Rules,
 }
 
-/// Refuses a name that could not be part of a path, or of a name in Kubernetes.
+/// Checks that a connection name is safe to use in paths and Kubernetes names.
 pub fn check_name(name: &str) -> Result<(), Fault> {
     let is_plain = name.bytes().all(|it| matches!(it, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_'));
     match is_plain && (1..=40).contains(&name.len()) {
         true => Ok(()),
-        false => Err(bad("name", "expected 1 to 40 small letters, digits, `-` or `_`")),
+        false => Err(bad("name", "expected 1 to 40 lowercase letters, digits, `-` or `_`")),
     }
 }
 
 impl Settings {
-    /// Checks settings. The fault names the key.
+    /// Validates the settings. The error names the invalid key.
     pub fn new(given: ConnectionSettings) -> Result<Self, Fault> {
         if !KINDS.contains(&given.kind.as_str()) {
             return Err(bad("kind", format!("expected one of {}", KINDS.join(", "))));
@@ -51,18 +51,19 @@ impl Settings {
         Ok(settings)
     }
 
-    /// Time between two listings.
+    /// Returns the interval between listings.
     pub fn interval(&self) -> Duration {
         let given = Some(self.given.sync_seconds).filter(|it| *it > 0);
         Duration::from_secs(given.unwrap_or(SYNC_SECONDS).into())
     }
 
-    /// The host's name, with its port if that is not the usual one. Names and ids of repositories begin with it.
+    /// Returns the host name, including any non-default port. It is the prefix of repository names
+    /// and IDs.
     pub fn server(&self) -> &str {
         self.url.as_ref().map_or("", Url::authority)
     }
 
-    /// The address of the host, without a slash at its end.
+    /// Returns the host's URL without a trailing slash.
     pub fn base(&self) -> &str {
         self.url.as_ref().map_or("", |url| url.as_str().trim_end_matches('/'))
     }
@@ -75,13 +76,10 @@ impl Settings {
         let ConnectionSettings { kind, token, token_file, app_id, installation_id, .. } =
             &self.given;
         if !token.is_empty() && !token_file.is_empty() {
-            return Err(bad("token", "`token_file` is set, too; leave one out"));
+            return Err(bad("token", "`token` and `token_file` are both set; remove one of them"));
         }
         if self.has_token() && self.url.as_ref().is_none_or(|url| url.scheme() != "https") {
-            return Err(bad(
-                "url",
-                "a token needs the https:// address of the host that may get it",
-            ));
+            return Err(bad("url", "must be an https:// URL when a token is set"));
         }
         let is_app = *app_id > 0 && *installation_id > 0 && kind == "github" && self.has_token();
         if (*app_id > 0 || *installation_id > 0) && !is_app {
@@ -96,24 +94,27 @@ impl Settings {
     fn check_host(&self, host: &dyn Host) -> Result<(), Fault> {
         let kind = &self.given.kind;
         if self.url.is_none() {
-            return Err(bad("url", format!("{kind} needs the address of the host")));
+            return Err(bad("url", format!("required for {kind}")));
         }
         if !self.given.urls.is_empty() {
-            return Err(bad("urls", "only the kind `list` has them"));
+            return Err(bad("urls", "only allowed for kind `list`"));
         }
         if self.has_token() && self.given.user.is_empty() && host.git_user(self).is_empty() {
-            return Err(bad("user", format!("{kind} needs the account that the token belongs to")));
+            return Err(bad(
+                "user",
+                format!("{kind} requires the name of the account that owns the token"),
+            ));
         }
         if self.rules.sources.is_empty() {
             return Err(bad(
                 "orgs",
-                "nothing is included; name `orgs`, `groups`, `users` or `repos`",
+                "no repositories are included; set `orgs`, `groups`, `users` or `repos`",
             ));
         }
         if self.rules.sources.iter().any(|it| host.listings(self, &it.scope).is_empty()) {
             return Err(bad(
                 "repos",
-                format!("at {kind} a glob begins with an owner, as in acme/**"),
+                format!("globs for {kind} must start with an owner, for example acme/**"),
             ));
         }
         self.refuse_rules(host.unknown_facts())
@@ -123,27 +124,25 @@ impl Settings {
         if self.given.urls.is_empty() || !self.rules.sources.is_empty() {
             return Err(bad(
                 "urls",
-                "a list has `urls`, and no `orgs`, `groups`, `users` or `repos`",
+                "kind `list` requires `urls`, and does not allow `orgs`, `groups`, `users` or \
+                 `repos`",
             ));
         }
         for url in &self.given.urls {
             if without_secrets(url) != *url {
                 return Err(bad(
                     "urls",
-                    "an address has a user or a password; use `user` and a token",
+                    "URLs must not contain a username or password; use `user` and a token instead",
                 ));
             }
             if hosts::list::name_of(url).is_none() {
-                return Err(bad(
-                    "urls",
-                    format!("`{url}` is not the address of a remote repository"),
-                ));
+                return Err(bad("urls", format!("`{url}` is not a valid remote repository URL")));
             }
         }
         self.refuse_rules(&["topics", "size", "forks", "archived", "private"])
     }
 
-    /// Refuses rules about facts that the host does not tell: they would silently do nothing.
+    /// Rejects rules that need metadata the host does not report, as they would have no effect.
     fn refuse_rules(&self, unknown: &[&str]) -> Result<(), Fault> {
         let exclude = &self.rules.exclude;
         let rules = [
@@ -155,15 +154,20 @@ impl Settings {
             ("private", "exclude.private", exclude.private),
         ];
         match rules.iter().find(|(fact, _, is_used)| *is_used && unknown.contains(fact)) {
-            Some((_, key, _)) => {
-                Err(bad(key, format!("the kind `{}` does not tell that", self.given.kind)))
-            }
+            Some((_, key, _)) => Err(bad(
+                key,
+                format!(
+                    "not supported for kind `{}`, which does not report this metadata",
+                    self.given.kind
+                ),
+            )),
             None => Ok(()),
         }
     }
 }
 
-/// An HTTP address without anything in which a secret could stand.
+/// Parses an HTTP(S) URL, rejecting the parts that could hold a secret: credentials, query and
+/// fragment.
 pub(crate) fn web_address(key: &str, text: &str) -> Result<Url, Fault> {
     let is_plain = |url: &Url| {
         matches!(url.scheme(), "http" | "https")
@@ -172,7 +176,9 @@ pub(crate) fn web_address(key: &str, text: &str) -> Result<Url, Fault> {
             && url.fragment().is_none()
     };
     let url = Url::parse(text).ok().filter(is_plain);
-    url.ok_or_else(|| bad(key, "expected https://host[/path], without user, password or query"))
+    url.ok_or_else(|| {
+        bad(key, "expected https://host[/path], without a username, password or query")
+    })
 }
 
 pub(crate) fn bad(key: &str, message: impl std::fmt::Display) -> Fault {

@@ -1,4 +1,4 @@
-//! Reads a connection's secret, and exchanges the key of a GitHub App for tokens of its installation.
+//! Reads a connection's secret, and exchanges a GitHub App's private key for installation tokens.
 
 use crate::{
     HostError,
@@ -17,14 +17,14 @@ use std::time::Duration;
 use tokio::{sync::Mutex, time::Instant};
 use tokio_rustls::rustls::pki_types::{PrivateKeyDer, pem::PemObject as _};
 
-/// How long an installation's token lasts, unless the host names an earlier end.
+/// Lifetime of an installation token, unless the host reports an earlier expiry.
 const LIFETIME: Duration = Duration::from_secs(3600);
-/// It is renewed so long before its end, since a fetch may begin with it.
+/// How long before expiry a token is renewed, so that it outlasts a fetch that has just started.
 const MARGIN: Duration = Duration::from_secs(15 * 60);
-/// A failure is kept for so long, or each of a thousand fetches would ask again.
+/// How long a failure is cached, so that thousands of fetches do not each retry the request.
 const RETRY_AFTER: Duration = Duration::from_secs(10);
 
-/// The secret as it is now.
+/// Reads the current secret from the settings or the token file.
 pub(crate) async fn secret(given: &ConnectionSettings) -> Result<Option<String>, HostError> {
     if given.token_file.is_empty() {
         return Ok((!given.token.is_empty()).then(|| given.token.trim().to_owned()));
@@ -35,13 +35,13 @@ pub(crate) async fn secret(given: &ConnectionSettings) -> Result<Option<String>,
     let bytes =
         tokio::fs::read(&given.token_file).await.map_err(|it| unreadable(it.to_string()))?;
     match decode_saved_text(bytes).map_err(|it| unreadable(it.to_string()))?.trim() {
-        // A listing without the token would look complete, and lack all that is private.
-        "" => Err(unreadable("it is empty".to_owned())),
+        // A listing without the token would look complete, but omit all private repositories.
+        "" => Err(unreadable("the file is empty".to_owned())),
         secret => Ok(Some(secret.to_owned())),
     }
 }
 
-/// The current token of an App's installation.
+/// The cached installation token of a GitHub App.
 #[derive(Default)]
 pub(crate) struct InstallationToken(Mutex<Option<Issued>>);
 
@@ -74,13 +74,13 @@ impl InstallationToken {
         token
     }
 
-    /// Drops a token that the host refused.
+    /// Discards the cached token after the host has rejected it.
     pub async fn forget(&self) {
         self.0.lock().await.take_if(|issued| issued.token.is_ok());
     }
 }
 
-/// A new token, and how long it lasts.
+/// Requests a new token, and returns it with its lifetime.
 async fn issue(
     http: &Http,
     given: &ConnectionSettings,
@@ -89,7 +89,7 @@ async fn issue(
     let no_key = || {
         HostError::new(
             Code::HostRefused,
-            "the token of an App has to be its private RSA key in PEM",
+            "for a GitHub App, the token must be its RSA private key in PEM format",
         )
     };
     let authorization = Some(format!("Bearer {}", jwt(given.app_id, key).ok_or_else(no_key)?));
@@ -105,10 +105,13 @@ async fn issue(
     let left = end.and_then(|end| u64::try_from(end.as_millisecond() - now_ms()).ok());
     let lasts = left.map_or(LIFETIME, Duration::from_millis).min(LIFETIME);
     let token = answer["token"].as_str().map(|it| (it.to_owned(), lasts));
-    token.ok_or_else(|| HostError::failed("the host gave the App no token"))
+    token.ok_or_else(|| {
+        HostError::failed("the host did not return an installation token for the GitHub App")
+    })
 }
 
-/// A JSON Web Token (RFC 7519) of the App. GitHub allows ten minutes; a minute at each end is for clocks that differ.
+/// Signs a JSON Web Token (RFC 7519) for the App. GitHub allows ten minutes, and the window is
+/// moved back by one minute to tolerate clock skew.
 fn jwt(app_id: u64, key: &str) -> Option<String> {
     let key = match PrivateKeyDer::from_pem_slice(key.as_bytes()).ok()? {
         PrivateKeyDer::Pkcs1(key) => RsaKeyPair::from_der(key.secret_pkcs1_der()).ok()?,

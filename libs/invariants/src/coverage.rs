@@ -1,92 +1,112 @@
-//! What an answer says about its own origin: I6, I7, I8 and I13.
+//! Checks the shard coverage and versions that a response reports: I6, I7, I8 and I13.
 
 use crate::{Violation, check};
 use ax_model::{Code, Manifest, ShardId, Sharding, VersionToken};
 use serde::Deserialize;
 
-/// Which shards an answer covers. It can be read from the `summary` of the HTTP API.
+/// The shards that a response covers. Can be deserialised from `summary` in the HTTP API.
 #[derive(Debug, Clone, Deserialize)]
 pub struct Coverage {
-    /// The answer says that something is missing.
+    /// Whether the response is marked as partial.
     pub partial: bool,
-    /// Its version token.
+    /// Version token of the response.
     pub version: String,
-    /// The shards that answered.
+    /// The shards that responded.
     pub shards: Vec<Part>,
-    /// Those of which it may lack something.
+    /// The shards whose results may be incomplete.
     pub missing: Vec<Gap>,
 }
 
-/// Where the answer of one shard came from.
+/// The shard version that produced one part of a response.
 #[derive(Debug, Clone, Copy, Deserialize)]
 pub struct Part {
-    /// The shard.
+    /// Shard number.
     pub shard: u32,
-    /// Its generation; the HTTP API does not tell it.
+    /// Generation of the shard. The HTTP API does not report it.
     pub generation: Option<u32>,
-    /// Zero before the first manifest.
+    /// Manifest version, or zero before the first manifest is published.
     pub manifest_version: u64,
-    /// The epoch of that manifest.
+    /// Writer epoch of the manifest.
     pub epoch: u64,
-    /// Its position in the stream.
+    /// Position of the manifest in the change stream.
     pub position: u64,
 }
 
-/// A shard that is missing in an answer, incomplete or stale.
+/// A shard whose results are missing, incomplete or stale.
 #[derive(Debug, Clone, Deserialize)]
 pub struct Gap {
-    /// The shard.
+    /// Shard number.
     pub shard: u32,
-    /// The error code that says why.
+    /// Error code of the cause.
     pub code: String,
 }
 
 impl Coverage {
-    /// Checks the answer to a search in `sharding` that waited for `token`.
+    /// Checks the response to a search of `sharding` that waited for `token`.
     pub fn check(&self, sharding: Sharding, token: Option<&VersionToken>) -> Result<(), Violation> {
         let asked = sharding.generation;
         let mut has_answered = vec![false; sharding.shards as usize];
         for &Part { shard, generation, .. } in &self.shards {
             let generation = generation.unwrap_or(asked.0);
-            check!(generation == asked.0, I13, "generation {generation} answers for {asked}");
+            check!(
+                generation == asked.0,
+                I13,
+                "generation {generation} responded to a search of generation {asked}"
+            );
             check!(shard < sharding.shards, I13, "generation {asked} has no shard {shard}");
             let is_second = std::mem::replace(&mut has_answered[shard as usize], true);
-            check!(!is_second, I7, "shard {shard} answers twice");
+            check!(!is_second, I7, "shard {shard} appears twice in the response");
         }
         for (shard, has_answered) in (0..).zip(has_answered) {
-            check!(has_answered || self.admits(shard), I8, "shard {shard} is left out in silence");
+            check!(
+                has_answered || self.admits(shard),
+                I8,
+                "shard {shard} is missing, but is not reported as missing"
+            );
         }
         let given = self.token().unwrap_or_default();
         for &Part { shard, position, .. } in &self.shards {
             let wanted =
                 token.and_then(|token| least_position(token, sharding, shard)).unwrap_or(0);
-            check!(position >= wanted, I6, "shard {shard} is at {position}, before {wanted}");
+            check!(
+                position >= wanted,
+                I6,
+                "shard {shard} is at position {position}, behind the requested {wanted}"
+            );
             let given = given.positions.get(&ShardId(shard)).map(|at| at.0);
-            check!(given == Some(position), I6, "the token lacks {shard}:{position}");
+            check!(
+                given == Some(position),
+                I6,
+                "the version token does not contain {shard}:{position}"
+            );
         }
         Ok(())
     }
 
-    /// Compares a part with the manifest that is stored under the version which it names.
+    /// Compares a part with the stored manifest of the version that it reports.
     pub fn check_origin(&self, part: &Part, stored: Option<&Manifest>) -> Result<(), Violation> {
         check!(stored.is_some() || part.manifest_version == 0, I7, "{part} was never published");
         let published = stored.map_or((0, 0), |it| (it.epoch.0, it.position().0));
-        check!((part.epoch, part.position) == published, I7, "{part} is not the published one");
+        check!(
+            (part.epoch, part.position) == published,
+            I7,
+            "{part} does not match the published manifest"
+        );
         let is_fresh = stored.is_none_or(|it| it.rebuild.is_none());
         check!(
             is_fresh || self.admits(part.shard),
             I8,
-            "{part} does not say that it is being rebuilt"
+            "{part} is being rebuilt, but is not reported as stale"
         );
         Ok(())
     }
 
-    /// The token of what was read; `None` when it is not valid.
+    /// Parses the response's version token. Returns `None` if it is invalid.
     pub fn token(&self) -> Option<VersionToken> {
         self.version.parse().ok()
     }
 
-    /// Whether the deadline passed before all files of a shard were looked at.
+    /// Checks whether the deadline expired before all files of `shard` were searched.
     pub fn is_cut_short(&self, shard: u32) -> bool {
         self.missing
             .iter()
@@ -104,7 +124,8 @@ impl std::fmt::Display for Part {
     }
 }
 
-/// A token of another generation speaks of whole partitions.
+/// Returns the minimum position that `token` requires of `shard`. A token from another generation
+/// applies to whole partitions.
 fn least_position(token: &VersionToken, sharding: Sharding, shard: u32) -> Option<u64> {
     if token.generation == sharding.generation {
         return token.positions.get(&ShardId(shard)).map(|at| at.0);

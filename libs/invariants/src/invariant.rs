@@ -1,23 +1,24 @@
-//! The names and texts. A test compares them with the table in ARCHITECTURE.md.
+//! The names and descriptions of the invariants. A test compares them with the table in
+//! ARCHITECTURE.md.
 
 macro_rules! invariants {
     ($($name:ident $text:literal)+) => {
-        /// Something that holds always.
+        /// A property of the system that must always hold.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
         pub enum Invariant {
             $(#[doc = $text] $name,)+
         }
 
         impl Invariant {
-            /// All of them, in order.
+            /// All invariants, in order.
             pub const ALL: &[Self] = &[$(Self::$name),+];
 
-            /// Its name, as in `I8`.
+            /// Returns the name, such as `I8`.
             pub fn name(self) -> &'static str {
                 match self { $(Self::$name => stringify!($name),)+ }
             }
 
-            /// What it says, in Markdown.
+            /// Returns the description, in Markdown.
             pub fn text(self) -> &'static str {
                 match self { $(Self::$name => $text,)+ }
             }
@@ -26,35 +27,39 @@ macro_rules! invariants {
 }
 
 invariants! {
-    I1 "No acknowledged change is lost: a quiet index equals the fold of the stream up to the published offset"
-    I2 "After a delete is visible, no older version of that key ever is again"
+    I1 "No acknowledged change is lost: an idle index equals the result of replaying the stream \
+        up to the published offset"
+    I2 "Once a delete is visible, no older version of that key becomes visible again"
     I3 "Published offset ranges of a shard are contiguous and disjoint, per stream identity and rebuild number, as long as the stream loses no records"
-    I4 "One writer per (shard, epoch); epochs never go back"
-    I5 "A crash between any two steps replays, never skips"
-    I6 "With a version token, reads are monotone and see the caller's own writes, across failover"
-    I7 "Each shard's answer comes from exactly one manifest version, named in the response"
-    I8 "Every response is complete, or says what is missing"
-    I9 "No answer has anything of a repository that the caller may not read"
-    I10 "The collector deletes nothing that a manifest, a reader, a snapshot or the retention needs"
-    I11 "A restore at time T equals the model at T"
-    I12 "At most one coordinator leader per term; stale terms are refused"
+    I4 "One writer per (shard, epoch); epochs never decrease"
+    I5 "A crash between any two steps causes work to be replayed, never skipped"
+    I6 "With a version token, reads are monotonic and see the caller's own writes, even across \
+        failover"
+    I7 "Each shard's results come from exactly one manifest version, which the response identifies"
+    I8 "Every response is either complete or reports which parts are missing"
+    I9 "No response contains data from a repository that the caller may not read"
+    I10 "Garbage collection deletes nothing that a manifest, a reader, a snapshot or the \
+         retention policy needs"
+    I11 "A restore to time T equals the reference model at T"
+    I12 "At most one coordinator leader per term; stale terms are rejected"
     I13 "No query mixes two generations"
-    I14 "After faults heal, every shard is owned and lag reaches zero in bounded time"
-    I15 "A flipped bit in any stored object is found before use, repaired while a sound copy is left, and never served"
-    I16 "A plugin's fault changes no other query"
+    I14 "After faults are resolved, every shard has an owner and lag reaches zero in bounded time"
+    I15 "A flipped bit in any stored object is detected before use, repaired if an intact copy \
+         exists, and never served"
+    I16 "A plugin failure does not affect other queries"
 }
 
 /// Evidence that an invariant does not hold.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{}: {evidence}", invariant.name())]
 pub struct Violation {
-    /// Which one.
+    /// The violated invariant.
     pub invariant: Invariant,
-    /// What was seen.
+    /// A description of the observed behaviour.
     pub evidence: String,
 }
 
-/// Makes a [`Violation`] from the name of an invariant and the arguments of `format!`.
+/// Creates a [`Violation`] from an invariant name and `format!` arguments.
 #[macro_export]
 macro_rules! violation {
     ($name:ident, $($evidence:tt)+) => {
@@ -62,7 +67,7 @@ macro_rules! violation {
     };
 }
 
-/// Returns a [`Violation`] as the error unless a condition holds.
+/// Returns early with a [`Violation`] error if the condition is false.
 #[macro_export]
 macro_rules! check {
     ($condition:expr, $($violation:tt)+) => {

@@ -1,7 +1,10 @@
-//! What must always hold ([`Invariant`]), and the checks that the simulation, the drills and running nodes share: of
-//! what an answer says about itself ([`Coverage`]), of its files ([`Model`]), of manifests ([`check_order`]), of the
-//! store ([`check_kept`]) and of ownership ([`check_owned`]). They use none of the product's own rules, which may be what
-//! is wrong. Each caller runs those for which it sees enough, and decides what follows from a [`Violation`].
+//! The system's invariants ([`Invariant`]), and the checks that the simulation, the drills and
+//! running nodes share.
+//!
+//! There are checks for response metadata ([`Coverage`]), returned files ([`Model`]), manifests
+//! ([`check_order`]), the object store ([`check_kept`]) and shard ownership ([`check_owned`]). They
+//! do not reuse the product's own logic, because that is where the bug may be. Each caller runs the
+//! checks that it has enough data for, and decides how to handle a [`Violation`].
 
 mod coverage;
 mod invariant;

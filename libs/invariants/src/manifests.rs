@@ -1,16 +1,17 @@
-//! How the manifests of a shard follow one another: I2, I3 and I4.
+//! Checks the sequence of a shard's manifests: I2, I3 and I4.
 
 use crate::{Violation, check};
 use ax_model::Manifest;
 
-/// Checks a manifest against an earlier one of its shard. Positions are compared only if no version is between them.
+/// Checks a manifest against an earlier one of the same shard. Positions are compared only for
+/// consecutive versions.
 pub fn check_order(before: &Manifest, later: &Manifest) -> Result<(), Violation> {
     let Manifest { version, shard, generation, epoch, writer, applied, .. } = later;
     let name = format_args!("version {version} of shard {shard} in generation {generation}");
     check!(
         *epoch > before.epoch || (epoch, writer) == (&before.epoch, &before.writer),
         I4,
-        "{writer} writes {name} in epoch {epoch}, after {} in epoch {}",
+        "{writer} wrote {name} in epoch {epoch}, after {} in epoch {}",
         before.writer,
         before.epoch
     );

@@ -1,18 +1,18 @@
-//! What a partition holds after some changes, in the simplest way: a map.
+//! A reference model of a partition's contents, implemented as a simple map.
 
 use crate::{Violation, check};
 use ax_model::{Change, ChangeBody, Content, ContentHash, DocKey};
 use std::collections::BTreeMap;
 
-/// Git's id of the blob of each `repository/path`.
+/// Git blob ids, keyed by `repository/path`.
 pub type Files = BTreeMap<String, String>;
 
-/// The fold of a partition whose repositories have one branch each.
+/// The replayed state of a partition whose repositories have one branch each.
 #[derive(Default, Clone)]
 pub struct Model {
-    /// By `repository/path`.
+    /// Keyed by `repository/path`.
     documents: BTreeMap<String, Document>,
-    /// By repository: documents with a smaller number are gone.
+    /// Latest rewrite number of each repository. Documents with a lower `as_of` were deleted.
     rewritten: BTreeMap<String, u32>,
 }
 
@@ -21,15 +21,16 @@ struct Document {
     key: DocKey,
     blob: String,
     as_of: u32,
-    /// Of a text in the object store.
+    /// Content hash, if the text is in the object store.
     stored: Option<ContentHash>,
-    /// Its text is in the object store, and may have been swept because a later change replaces it. Or a stalled
-    /// ingest appended it after its repository was rewritten, so that it lives until some merge.
+    /// Whether the index may omit this document. Its text may have been garbage collected from the
+    /// object store because a later change replaces it. Or a stalled ingest process appended it
+    /// after its repository was rewritten, so it survives only until a merge removes it.
     may_be_missing: bool,
 }
 
 impl Model {
-    /// The large texts that a rebuild would need.
+    /// Returns the hashes of the large texts that a rebuild would need from the object store.
     pub fn stored_texts(&self) -> impl Iterator<Item = ContentHash> {
         self.documents.values().filter_map(|document| document.stored)
     }
@@ -63,7 +64,8 @@ impl Model {
         }
     }
 
-    /// Compares the files that `origin` has answered with. Its shard `keeps` some keys of the partition.
+    /// Compares the files returned by `origin` with the model. `keeps` selects the partition's keys
+    /// that belong to the shard.
     pub fn check(
         &self,
         origin: &str,
@@ -72,37 +74,37 @@ impl Model {
     ) -> Result<(), Violation> {
         for (path, blob) in found {
             let expected = self.documents.get(path).filter(|it| keeps(&it.key)).map(|it| &it.blob);
-            check!(expected.is_some(), I2, "{origin} shows {path}, which it must not have");
-            check!(expected == Some(blob), I7, "{origin} shows another version of {path}");
+            check!(expected.is_some(), I2, "{origin} returned {path}, which should not exist");
+            check!(expected == Some(blob), I7, "{origin} returned the wrong version of {path}");
         }
         for (path, document) in self.documents.iter().filter(|(_, it)| keeps(&it.key)) {
             check!(
                 document.may_be_missing || found.contains_key(path),
                 I1,
-                "{origin} lacks {path}"
+                "{origin} is missing {path}"
             );
         }
         Ok(())
     }
 }
 
-/// Collects the repository, path and blob of each file of an answer, in which none may be twice.
+/// Collects the repository, path and blob of each file in a response. Fails on duplicates.
 pub fn distinct_files<'a>(
     found: impl IntoIterator<Item = (&'a str, &'a str, &'a str)>,
 ) -> Result<Files, Violation> {
     let mut files = Files::new();
     for (repo, path, blob) in found {
         let is_new = files.insert(format!("{repo}/{path}"), blob.to_owned()).is_none();
-        check!(is_new, I7, "an answer has {repo}/{path} twice");
+        check!(is_new, I7, "the response contains {repo}/{path} twice");
     }
     Ok(files)
 }
 
-/// Compares what a node of a quiet cluster has found with what git holds.
+/// Compares the files found by a node of an idle cluster with the files in git.
 pub fn check_pushed(node: &str, found: &Files, pushed: &Files) -> Result<(), Violation> {
     for path in pushed.keys().chain(found.keys()) {
         let (found, pushed) = (found.get(path), pushed.get(path));
-        check!(found == pushed, I1, "{path} is {found:?} on {node}, and {pushed:?} in git");
+        check!(found == pushed, I1, "{path} is {found:?} on {node}, but {pushed:?} in git");
     }
     Ok(())
 }

@@ -1,31 +1,42 @@
-//! Who leads, and whether shards are worked on: I12 and I14.
+//! Checks leadership, shard ownership and indexing progress: I12 and I14.
 
 use crate::{Violation, check};
 use ax_model::Offset;
 use std::fmt::Display;
 
-/// Checks a write that only the leader may make. `leading` is the term of that moment; `None` while nobody leads.
+/// Checks a write that only the leader may make. `leading` is the current term, or `None` if there
+/// is no leader.
 pub fn check_term(key: &str, term: u64, leading: Option<u64>) -> Result<(), Violation> {
-    check!(leading == Some(term), I12, "term {term} writes {key} in term {leading:?}");
+    check!(
+        leading == Some(term),
+        I12,
+        "the leader of term {term} wrote {key} during term {leading:?}"
+    );
     Ok(())
 }
 
-/// Checks, after the faults, that the last `writer` of a shard is the indexer that it is assigned to, and runs.
+/// Checks that, once faults are resolved, a shard's last `writer` is its assigned indexer and is
+/// running.
 pub fn check_owned(
     shard: impl Display,
     writer: &str,
     running_owner: Option<&str>,
 ) -> Result<(), Violation> {
-    check!(running_owner == Some(writer), I14, "nobody has taken {shard} over from {writer}");
+    check!(running_owner == Some(writer), I14, "no indexer has taken over {shard} from {writer}");
     Ok(())
 }
 
-/// Checks, after the faults, that a shard has no lag. Its position is `None` while it serves none of today's stream.
+/// Checks that, once faults are resolved, a shard has no lag. `position` is `None` if the shard
+/// serves nothing from the current stream.
 pub fn check_caught_up(
     shard: impl Display,
     position: Option<Offset>,
     end: Offset,
 ) -> Result<(), Violation> {
-    check!(position == Some(end), I14, "{shard} stays at {position:?}; the stream ends at {end}");
+    check!(
+        position == Some(end),
+        I14,
+        "{shard} is stuck at {position:?}, but the stream ends at {end}"
+    );
     Ok(())
 }

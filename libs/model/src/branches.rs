@@ -1,50 +1,54 @@
-//! How branches were added, so that a new branch need not write every document again.
+//! Records how branches were added, so that adding a branch does not rewrite every document.
 //!
-//! A document names the branches that show it *as of* a number: the repository's count of branch
-//! additions when the document was written. A branch that is added later begins as a copy of another one.
-//! Only the paths that differ are written again; for all others this history tells that the new branch
-//! shows them, too. So a new branch of a large repository costs what it changes.
+//! A document lists the branches that contain it *as of* a number: the repository's count of branch
+//! additions when the document was written. A branch added later starts as a copy of another
+//! branch. Only the paths that differ are rewritten, and the history implies that the new branch
+//! contains all the others. The cost of a new branch is therefore proportional to its diff, not to
+//! the size of the repository.
 //!
-//! When ingest has lost track of the documents that exist, it writes the whole repository as of a new
-//! number. At the end, the history says that all older documents are gone. So nothing is missing meanwhile.
+//! If ingest loses track of which documents exist, it rewrites the whole repository as of a new
+//! number. The history marks the older documents as deleted only when that finishes, so no file is
+//! missing in the meantime.
 //!
-//! Rejected: documents that name all their branches as of now, since a new branch would write each of them
-//! again; and numbered sets of branches, since they need a table that no crash may separate from the
-//! documents.
+//! Two alternatives were rejected. If documents listed all their current branches, a new branch
+//! would rewrite all of them. Numbered branch sets would need a table that stays consistent with
+//! the documents across crashes.
 
 use serde::{Deserialize, Serialize};
 
-/// The origin of a branch: at addition `number`, `branch` showed the same as `from`.
+/// The origin of a branch: at addition `number`, `branch` had the same contents as `from`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BranchOrigin {
-    /// The count of additions, this one included. Documents as of this number or later name the branch themselves.
+    /// The count of additions, including this one. Documents written as of this number or later
+    /// list the branch explicitly.
     pub number: u32,
-    /// The branch.
+    /// The name of the new branch.
     pub branch: String,
-    /// The branch that it is a copy of; `None` when all of its paths were written.
+    /// The branch that it was copied from; `None` if all its paths were written explicitly.
     pub from: Option<String>,
 }
 
 /// The history of a repository's branches.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct BranchHistory {
-    /// The count of additions so far: documents written now are as of this number.
+    /// The count of additions so far. New documents are written as of this number.
     pub number: u32,
-    /// Everything was written anew as of this number, and older documents are gone.
+    /// The number at which the repository was last fully rewritten. Older documents are deleted.
     #[serde(default)]
     pub rewritten: u32,
-    /// The additions that are still needed, from old to new.
+    /// The additions that are still needed, oldest first.
     pub origins: Vec<BranchOrigin>,
 }
 
 impl BranchHistory {
-    /// The history after everything was written anew as of `number`.
+    /// Creates the history for a repository that was fully rewritten as of `number`.
     pub fn rewritten(number: u32) -> Self {
         Self { number, rewritten: number, origins: Vec::new() }
     }
 
-    /// The branch that stands for `branch` in a document as of `as_of`: itself, or the one that it is a copy of. `None`
-    /// when the document is older than the branch, and the branch is no copy.
+    /// Returns the name that represents `branch` in a document written as of `as_of`: either the
+    /// branch itself, or the branch it was copied from. Returns `None` if the document predates the
+    /// branch and the branch is not a copy.
     pub fn name_as_of<'a>(&'a self, branch: &'a str, as_of: u32) -> Option<&'a str> {
         let mut name = branch;
         let mut before = u32::MAX;
@@ -59,8 +63,8 @@ impl BranchHistory {
         Some(name)
     }
 
-    /// This history after addition `number`, which adds branches, each with the one that it is a copy of. Origins
-    /// that no branch of `heads` needs are dropped.
+    /// Returns the history after addition `number`. `added` pairs each new branch with the branch
+    /// it was copied from. Origins that no branch in `heads` needs are dropped.
     pub fn with<'a>(
         &self,
         number: u32,

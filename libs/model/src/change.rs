@@ -1,16 +1,16 @@
-//! One change of one document key, as it travels through the stream.
+//! A change to one document key, as carried by the change stream.
 
 use crate::{DocKey, RepositoryInfo};
 use bytes::Bytes;
 use std::fmt;
 
-/// The identity of a file's content: git's object id (20 or 32 bytes).
+/// The git object ID of a file's contents (20 or 32 bytes).
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct BlobId(pub Vec<u8>);
 
 impl fmt::Display for BlobId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // every file of an answer has one, and `hex::encode` goes character by character
+        // This runs for every file in a response, and `hex::encode` works one character at a time.
         self.0.chunks(32).try_for_each(|bytes| {
             let digits = &mut [0; 64][..2 * bytes.len()];
             hex::encode_to_slice(bytes, digits).map_err(|_| fmt::Error)?;
@@ -19,26 +19,27 @@ impl fmt::Display for BlobId {
     }
 }
 
-/// What a tree entry is.
+/// The type of a git tree entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub enum FileKind {
     /// An ordinary file.
     #[default]
     Regular,
-    /// A file with the executable bit.
+    /// A file with the executable bit set.
     Executable,
     /// A symbolic link.
     Symlink,
-    /// A commit of another repository.
+    /// A reference to a commit in another repository.
     Submodule,
 }
 
-/// Why a file's text is not searchable. Its path still is, and the API lists it with this reason.
+/// The reason a file's text is not searchable. Its path is still searchable, and the API lists the
+/// file with this reason.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum SkipReason {
-    /// Not text: NUL bytes near its start and no known encoding.
+    /// A binary file: it has NUL bytes near the start and no known encoding.
     Binary,
-    /// Over the configured size limit.
+    /// The file exceeds the configured size limit.
     TooLarge,
     /// A symbolic link; its target is searchable at its own path.
     Symlink,
@@ -46,18 +47,18 @@ pub enum SkipReason {
     Submodule,
     /// A Git LFS pointer whose content is not in the object database.
     LfsPointer,
-    /// Declared as UTF-16 or another encoding, but its bytes are not that.
+    /// The file is declared as UTF-16 or another encoding, but is not valid in that encoding.
     Undecodable,
     /// The object is missing or corrupt in the repository.
     Unreadable,
-    /// A filter has left it out.
+    /// A filter excluded the file.
     Filtered,
-    /// A filter failed on it.
+    /// A filter failed while processing the file.
     FilterFailed,
 }
 
 impl SkipReason {
-    /// Every reason, in the order of its wire number.
+    /// All reasons, ordered by wire number.
     pub const ALL: [Self; 9] = [
         Self::Binary,
         Self::TooLarge,
@@ -70,7 +71,7 @@ impl SkipReason {
         Self::FilterFailed,
     ];
 
-    /// The stable name used by the API, in metrics and on the command line.
+    /// Returns the stable name used in the API, in metrics and on the command line.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Binary => "binary",
@@ -92,74 +93,76 @@ impl fmt::Display for SkipReason {
     }
 }
 
-/// A blob too large for the stream, kept in the object store under its hash.
+/// A blob that is too large for the stream, and is stored in the object store under its hash.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct StoredBlob {
-    /// BLAKE3 of the bytes; the object's name and its checksum.
+    /// The BLAKE3 hash of the bytes, which is both the object's name and its checksum.
     pub hash: [u8; 32],
     /// Length in bytes.
     pub num_bytes: u64,
 }
 
-/// Where a version's text is.
+/// The location of a file version's text.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Content {
-    /// In the change itself, as UTF-8 (other encodings are converted by ingest).
+    /// The text is in the change itself, as UTF-8. Ingest converts other encodings.
     Inline(Bytes),
-    /// In the object store.
+    /// The text is in the object store.
     Stored(StoredBlob),
-    /// Nowhere, with the reason.
+    /// The text was skipped, for the given reason.
     Skipped(SkipReason),
 }
 
-/// One distinct blob that a path shows, with the branches that show it.
+/// One distinct blob at a path, with the branches that contain it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FileVersion {
-    /// Git's id of the blob, before any conversion.
+    /// The git blob ID, before any encoding conversion.
     pub blob: BlobId,
-    /// Branches that show this blob at this path, sorted.
+    /// The branches that have this blob at this path, sorted.
     pub branches: Vec<String>,
-    /// The repository's count of branch additions as of which `branches` speaks; see
+    /// The repository's count of branch additions when `branches` was recorded; see
     /// [`crate::BranchHistory`].
     pub as_of: u32,
-    /// The text, or why there is none.
+    /// The text, or the reason it was skipped.
     pub content: Content,
-    /// What the tree entry is.
+    /// The type of the tree entry.
     pub kind: FileKind,
-    /// Size of the blob as git stores it, in bytes.
+    /// The size of the git blob in bytes.
     pub num_bytes: u64,
-    /// The encoding that was converted to UTF-8, as in `utf-16le`; empty when it was UTF-8.
+    /// The original encoding, such as `utf-16le`; empty if it was already UTF-8.
     pub encoding: String,
-    /// `linguist-generated` by attribute.
+    /// Whether the `linguist-generated` attribute is set.
     pub generated: bool,
-    /// `linguist-vendored` by attribute.
+    /// Whether the `linguist-vendored` attribute is set.
     pub vendored: bool,
-    /// The language by attribute, as in `linguist-language=C++`; empty when it is to be detected.
+    /// The language set by an attribute such as `linguist-language=C++`; empty to detect it.
     pub language: String,
 }
 
-/// What happened to a key.
+/// The operation that a change applies to its key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ChangeBody {
-    /// These are now all live versions of the path; never empty.
+    /// Replaces all live versions of the path. The list is never empty.
     Put(Vec<FileVersion>),
-    /// The path is gone from every branch.
+    /// Deletes the path from every branch.
     Delete,
-    /// Everything of the repository before this change, in this shard, is gone. The key has no path.
+    /// Deletes all earlier data for the repository in this shard. The key has no path.
     DeleteRepository,
-    /// The repository's record. The key has no path.
+    /// Sets the repository record. The key has no path.
     Repository(RepositoryInfo),
 }
 
-/// One change: the whole live state of one key, so that the last one wins (the topic is compacted).
+/// A change to one key. It carries the key's full state, so the last change wins and the topic can
+/// be compacted.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Change {
-    /// What changed.
+    /// The key that changed.
     pub key: DocKey,
-    /// What it is now.
+    /// The key's new state.
     pub body: ChangeBody,
-    /// When the newest commit involved was made, in milliseconds since 1970; freshness starts here.
+    /// The time of the latest relevant commit, in milliseconds since the Unix epoch. Freshness is
+    /// measured from this time.
     pub committed_at_ms: i64,
-    /// When ingest emitted the change, in milliseconds since 1970.
+    /// The time at which ingest emitted the change, in milliseconds since the Unix epoch.
     pub emitted_at_ms: i64,
 }

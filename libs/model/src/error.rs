@@ -1,28 +1,29 @@
-//! The closed set of error codes that cross a boundary.
+//! The fixed set of error codes that a process can report to its callers.
 
 use std::fmt;
 
 macro_rules! codes {
     ($($(#[$doc:meta])* $name:ident = $text:literal, $http:literal, $meaning:literal;)*) => {
-        /// A stable error code. `docs/errors.md` lists each with what to do; a test compares them.
+        /// A stable error code. `docs/errors.md` lists each with a remedy, and a test keeps the two
+        /// in sync.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
         pub enum Code { $(#[doc = $meaning] $name,)* }
 
         impl Code {
-            /// Every code.
+            /// All error codes.
             pub const ALL: &[Self] = &[$(Self::$name,)*];
 
-            /// The stable text, as in `AX-Q001`.
+            /// Returns the code as a string, such as `AX-Q001`.
             pub fn as_str(self) -> &'static str {
                 match self { $(Self::$name => $text,)* }
             }
 
-            /// The HTTP status it maps to.
+            /// Returns the corresponding HTTP status code.
             pub fn http_status(self) -> u16 {
                 match self { $(Self::$name => $http,)* }
             }
 
-            /// One sentence of meaning.
+            /// Returns a one-sentence description of the error.
             pub fn meaning(self) -> &'static str {
                 match self { $(Self::$name => $meaning,)* }
             }
@@ -34,102 +35,102 @@ macro_rules! codes {
 codes! {
     QuerySyntax = "AX-Q001", 400, "The query cannot be parsed.";
     QueryRegex = "AX-Q002", 400, "A regular expression in the query is not valid.";
-    QueryTooLarge = "AX-Q003", 413, "The query, or a regular expression in it, is over its limit.";
-    QueryUnknownFilter = "AX-Q004", 400, "The query names a filter that does not exist.";
-    QueryBadValue = "AX-Q005", 400, "A filter or parameter has a value out of its range.";
-    QueryDeadline = "AX-Q006", 504, "The deadline passed before the whole answer was there.";
-    NotUtf8 = "AX-Q007", 400, "The request holds bytes that are not UTF-8.";
-    QueryUnavailable = "AX-Q008", 400, "The query uses a filter that other search engines have and this one does not.";
-    BadRequest = "AX-A001", 400, "The request cannot be understood.";
+    QueryTooLarge = "AX-Q003", 413, "The query, or a regular expression in it, exceeds a size limit.";
+    QueryUnknownFilter = "AX-Q004", 400, "The query uses an unknown filter.";
+    QueryBadValue = "AX-Q005", 400, "A filter or parameter has an invalid value.";
+    QueryDeadline = "AX-Q006", 504, "The search timed out before it was complete.";
+    NotUtf8 = "AX-Q007", 400, "The request is not valid UTF-8.";
+    QueryUnavailable = "AX-Q008", 400, "The query uses a filter from another search engine that is not supported here.";
+    BadRequest = "AX-A001", 400, "The request is malformed.";
     UnknownRepository = "AX-A002", 404, "No such repository.";
     UnknownFile = "AX-A003", 404, "No such file in that repository and branch.";
     NotFound = "AX-A004", 404, "No such page.";
-    MethodNotAllowed = "AX-A005", 405, "The page exists, but not with that method.";
-    TooLarge = "AX-A006", 413, "The request is larger than what is accepted.";
-    WaitTimedOut = "AX-A007", 504, "The version asked for by wait_for was not reached in time.";
-    Overloaded = "AX-A008", 503, "The node has as many requests as it can hold; try another, or later.";
-    SignatureInvalid = "AX-A009", 401, "The webhook's signature does not match its secret.";
-    NotReady = "AX-A010", 503, "The node is not ready to answer yet.";
-    ForeignOrigin = "AX-A011", 403, "The request would change something, and comes from a page of another site.";
-    NotJson = "AX-A012", 415, "The request would change something, and is not application/json.";
-    NoName = "AX-A013", 404, "No name stands at that place of the file.";
-    TokenNeeded = "AX-A014", 401, "The request needs a sign-in, a key or the admin token, and has none that is valid.";
-    NoHistory = "AX-A015", 404, "That part of the repository's history is not at hand.";
-    LastOfRole = "AX-A016", 409, "No other process could take over the work of that one.";
-    OutOfScope = "AX-A017", 403, "The caller's role, or the scope of the key, does not allow this.";
-    SignInRefused = "AX-A018", 403, "The sign-in was refused, or did not begin in this browser.";
-    ProviderFailed = "AX-A019", 502, "The provider of sign-ins cannot be reached, or its answer cannot be used.";
-    RateLimited = "AX-A020", 429, "The caller has sent more requests than its rate limit allows.";
-    PermissionsStale = "AX-A021", 503, "The node cannot tell who may read what: its permissions are too old.";
-    UnknownHost = "AX-A022", 421, "The request names a host that this server is not.";
-    AccessConflict = "AX-A023", 409, "Keys or grants cannot be changed in this way.";
-    UnknownSnapshot = "AX-B001", 404, "No such snapshot, or nothing is kept of that time.";
-    SnapshotExists = "AX-B002", 409, "Another snapshot has that name.";
-    RestoreRefused = "AX-B003", 409, "The snapshot cannot be restored into that place.";
-    PurgeIncomplete = "AX-B004", 503, "The purge has stopped before all copies were erased.";
-    GenerationRefused = "AX-G001", 409, "There is no such generation, or that cannot be done with it.";
+    MethodNotAllowed = "AX-A005", 405, "The HTTP method is not allowed for this URL.";
+    TooLarge = "AX-A006", 413, "The request is too large.";
+    WaitTimedOut = "AX-A007", 504, "Timed out waiting for the version given in wait_for.";
+    Overloaded = "AX-A008", 503, "The node is overloaded; try another node, or retry later.";
+    SignatureInvalid = "AX-A009", 401, "The webhook signature does not match the configured secret.";
+    NotReady = "AX-A010", 503, "The node is not ready to serve requests yet.";
+    ForeignOrigin = "AX-A011", 403, "Cross-origin requests that modify data are not allowed.";
+    NotJson = "AX-A012", 415, "Requests that modify data must have the content type application/json.";
+    NoName = "AX-A013", 404, "There is no identifier at that position in the file.";
+    TokenNeeded = "AX-A014", 401, "The request has no valid session, API key or admin token.";
+    NoHistory = "AX-A015", 404, "That part of the repository's history is not available.";
+    LastOfRole = "AX-A016", 409, "No other process is available to take over this process's work.";
+    OutOfScope = "AX-A017", 403, "The caller's role or the API key's scope does not allow this operation.";
+    SignInRefused = "AX-A018", 403, "The sign-in was rejected, or was not started in this browser.";
+    ProviderFailed = "AX-A019", 502, "The identity provider is unreachable or returned an invalid response.";
+    RateLimited = "AX-A020", 429, "The caller has exceeded its rate limit.";
+    PermissionsStale = "AX-A021", 503, "The node cannot check access because its copy of the permissions is out of date.";
+    UnknownHost = "AX-A022", 421, "The request is addressed to a host name that this server does not serve.";
+    AccessConflict = "AX-A023", 409, "This change to API keys or grants is not allowed.";
+    UnknownSnapshot = "AX-B001", 404, "No such snapshot, or no data is retained for that point in time.";
+    SnapshotExists = "AX-B002", 409, "A snapshot with that name already exists.";
+    RestoreRefused = "AX-B003", 409, "The snapshot cannot be restored to that destination.";
+    PurgeIncomplete = "AX-B004", 503, "The purge stopped before all copies were erased.";
+    GenerationRefused = "AX-G001", 409, "The generation does not exist, or does not allow this operation.";
     GenerationNotReady = "AX-G002", 409, "The generation cannot be served yet.";
-    OlderRelease = "AX-G003", 409, "A process of a release that cannot do this is still running.";
-    ShardUnavailable = "AX-S001", 503, "No replica of a shard answered.";
-    SegmentCorrupt = "AX-S002", 500, "A segment's bytes do not match their checksum.";
-    ManifestCorrupt = "AX-S003", 500, "A manifest's bytes cannot be read or do not follow its chain.";
+    OlderRelease = "AX-G003", 409, "A process is still running an older release that does not support this operation.";
+    ShardUnavailable = "AX-S001", 503, "No replica of a shard responded.";
+    SegmentCorrupt = "AX-S002", 500, "A segment does not match its checksum.";
+    ManifestCorrupt = "AX-S003", 500, "A manifest is unreadable or inconsistent with the manifest chain.";
     StoreUnavailable = "AX-S004", 503, "The object store cannot be reached.";
     StoreUnsafe = "AX-S005", 500, "The object store does not honour conditional writes.";
     Fenced = "AX-S006", 409, "Another writer has taken over the shard.";
-    StoreFull = "AX-S007", 507, "There is no space left to write.";
-    ShardRebuilding = "AX-S008", 503, "The shard is being rebuilt and answers as of before.";
-    SymbolsLag = "AX-S009", 503, "Definitions of some files are not extracted yet.";
-    ShardStalled = "AX-S010", 503, "A shard has changes to apply, and applies none.";
-    UnknownSet = "AX-S011", 409, "A leaf does not have the set of repositories that the call names.";
-    StoreRolledBack = "AX-S012", 503, "The object store has lost the newest versions of a shard.";
-    LogRecreated = "AX-C001", 500, "The change stream was deleted and created again.";
-    LogTruncated = "AX-C002", 500, "The change stream no longer holds the position to read from.";
+    StoreFull = "AX-S007", 507, "There is not enough storage space to write.";
+    ShardRebuilding = "AX-S008", 503, "The shard is being rebuilt, so its results are out of date.";
+    SymbolsLag = "AX-S009", 503, "Symbols have not been extracted from some files yet.";
+    ShardStalled = "AX-S010", 503, "A shard has pending changes but is not applying them.";
+    UnknownSet = "AX-S011", 409, "A leaf node does not have the repository set that the request refers to.";
+    StoreRolledBack = "AX-S012", 503, "The object store has lost the latest versions of a shard.";
+    LogRecreated = "AX-C001", 500, "The change stream was deleted and recreated.";
+    LogTruncated = "AX-C002", 500, "The change stream no longer contains the position that the shard needs.";
     LogUnavailable = "AX-C003", 503, "The change stream cannot be reached.";
-    ChangeMalformed = "AX-C004", 400, "A change cannot be decoded; it is set aside.";
-    ChangeMisrouted = "AX-C005", 400, "A change stands in a shard that it does not belong to; it is set aside.";
-    ChangeTooLarge = "AX-C006", 413, "A change is larger than the stream accepts.";
-    ChangeUnindexable = "AX-C007", 500, "A change cannot be indexed; it is set aside.";
-    LogUnreadable = "AX-C008", 500, "What the change stream holds next for a shard cannot be read.";
+    ChangeMalformed = "AX-C004", 400, "A change cannot be decoded and has been quarantined.";
+    ChangeMisrouted = "AX-C005", 400, "A change was sent to the wrong shard and has been quarantined.";
+    ChangeTooLarge = "AX-C006", 413, "A change exceeds the change stream's message size limit.";
+    ChangeUnindexable = "AX-C007", 500, "A change cannot be indexed and has been quarantined.";
+    LogUnreadable = "AX-C008", 500, "The shard's next record in the change stream cannot be read.";
     CoordinationUnavailable = "AX-K001", 503, "The coordination store cannot be reached.";
-    LeaseLost = "AX-K002", 409, "A lease ended before it was renewed.";
-    CoordinationBroken = "AX-K003", 500, "The coordination store's own data is broken, or it refuses us.";
-    RevisionCompacted = "AX-K004", 409, "A watch asked for changes that the coordination store has forgotten.";
-    CoordinationFull = "AX-K005", 507, "The coordination store is full and refuses writes.";
-    QuorumChangeRefused = "AX-K006", 409, "The members of the quorum cannot be changed in this way.";
-    RepositoryVanished = "AX-R001", 404, "The repository is not there any more.";
+    LeaseLost = "AX-K002", 409, "A lease expired before it was renewed.";
+    CoordinationBroken = "AX-K003", 500, "The coordination store is corrupt or has denied access.";
+    RevisionCompacted = "AX-K004", 409, "A watch requested a revision that the coordination store has already compacted.";
+    CoordinationFull = "AX-K005", 507, "The coordination store is full and is rejecting writes.";
+    QuorumChangeRefused = "AX-K006", 409, "This change to the quorum's membership is not allowed.";
+    RepositoryVanished = "AX-R001", 404, "The repository no longer exists at its source.";
     RepositoryCorrupt = "AX-R002", 422, "The repository has objects that cannot be read.";
     RepositoryUnreachable = "AX-R003", 502, "The repository's remote cannot be reached.";
     RepositoryNotGit = "AX-R004", 400, "The path is neither a repository nor a directory of files.";
-    RepositoryExists = "AX-R005", 409, "A repository of that name is registered with another source.";
-    RepositoryRefused = "AX-R006", 502, "The repository's remote does not let us in.";
+    RepositoryExists = "AX-R005", 409, "A repository with that name is already registered with a different source.";
+    RepositoryRefused = "AX-R006", 502, "The repository's remote denied access.";
     RepositoryUnconfirmed = "AX-R007", 409, "The code host has not confirmed the repository's identity and visibility.";
     RepositoryEmptied = "AX-R008", 409, "The source has lost nearly all its files, or is no longer a git repository.";
     IngestDown = "AX-R009", 503, "No ingest process is running, so recent pushes are missing.";
     RepositoryUnregistered = "AX-R010", 409, "The repository is in the index but is not registered, so it is never updated.";
     UnknownConnection = "AX-H001", 404, "No such connection.";
-    ConnectionDeclared = "AX-H002", 409, "The configuration declares that connection.";
-    HostRefused = "AX-H003", 502, "The code host does not accept the token, or the token cannot be read.";
-    HostLimited = "AX-H004", 503, "The code host's rate limit is reached.";
-    HostFailed = "AX-H005", 502, "The code host cannot be reached, or its answer cannot be used.";
-    UnknownOwner = "AX-H006", 502, "The code host knows no such organisation, group or user.";
-    ConnectionExists = "AX-H007", 409, "A connection of that name has other settings.";
+    ConnectionDeclared = "AX-H002", 409, "The connection is declared in the configuration.";
+    HostRefused = "AX-H003", 502, "The code host rejected the token, or the token cannot be read.";
+    HostLimited = "AX-H004", 503, "The code host's rate limit has been reached.";
+    HostFailed = "AX-H005", 502, "The code host is unreachable or returned an invalid response.";
+    UnknownOwner = "AX-H006", 502, "The organisation, group or user was not found on the code host.";
+    ConnectionExists = "AX-H007", 409, "A connection with that name already exists with different settings.";
     PluginInvalid = "AX-W001", 400, "The plugin's file, manifest or signature is not valid.";
-    UnknownPlugin = "AX-W002", 404, "No such plugin, or no such version of it.";
-    PluginRefused = "AX-W003", 409, "The policy or the registry does not allow this.";
-    PluginFailed = "AX-W004", 502, "The plugin trapped, or went over one of its limits.";
-    CommandRefused = "AX-W005", 422, "The plugin's command ended with an error of its own.";
-    PluginUnavailable = "AX-W006", 503, "The plugin is not loaded, is throttled, or is switched off.";
-    AnalysisLag = "AX-W007", 503, "The analysers that are installed have not seen all files yet.";
-    ConfigUnknownKey = "AX-F001", 400, "The configuration names a key that does not exist.";
-    ConfigBadValue = "AX-F002", 400, "A configuration value is out of its range or of the wrong type.";
+    UnknownPlugin = "AX-W002", 404, "No such plugin or plugin version.";
+    PluginRefused = "AX-W003", 409, "The plugin policy or registry does not allow this operation.";
+    PluginFailed = "AX-W004", 502, "The plugin trapped or exceeded one of its limits.";
+    CommandRefused = "AX-W005", 422, "The plugin's command returned an error.";
+    PluginUnavailable = "AX-W006", 503, "The plugin is not loaded, is throttled, or is disabled.";
+    AnalysisLag = "AX-W007", 503, "The installed analysers have not processed all files yet.";
+    ConfigUnknownKey = "AX-F001", 400, "The configuration contains an unknown key.";
+    ConfigBadValue = "AX-F002", 400, "A configuration value is out of range or has the wrong type.";
     ConfigUnreadable = "AX-F003", 400, "The configuration file cannot be read.";
-    PortTaken = "AX-F004", 500, "The address to listen on is taken.";
-    DataLocked = "AX-F005", 500, "Another process uses the data folder.";
-    DataFolderUnusable = "AX-F006", 500, "The data folder cannot be made or written.";
-    ProfilerUnavailable = "AX-F007", 503, "The process cannot be profiled here.";
+    PortTaken = "AX-F004", 500, "The listen address is already in use.";
+    DataLocked = "AX-F005", 500, "The data directory is in use by another process.";
+    DataFolderUnusable = "AX-F006", 500, "The data directory cannot be created or is not writable.";
+    ProfilerUnavailable = "AX-F007", 503, "Profiling is not available for this process.";
     JudgedSetMalformed = "AX-P001", 400, "A set of judged queries cannot be read.";
-    ResultsIncomparable = "AX-P002", 400, "Kept results cannot be read, or not be compared with these.";
-    Internal = "AX-X001", 500, "A fault of ours; the log has the details under the request's id.";
+    ResultsIncomparable = "AX-P002", 400, "The saved results are unreadable or cannot be compared with this run.";
+    Internal = "AX-X001", 500, "Internal error; search the log for the request ID to see the details.";
 }
 
 impl fmt::Display for Code {
@@ -138,24 +139,24 @@ impl fmt::Display for Code {
     }
 }
 
-/// A typed error as it crosses a boundary: code, what is wrong, where, and what to do.
+/// An error in the form reported to callers: a code, a message, a location and a hint.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{code}: {message}")]
 pub struct Fault {
     /// The stable code.
     pub code: Code,
-    /// What is wrong, in one sentence.
+    /// A one-sentence description of the problem.
     pub message: String,
-    /// The field, parameter or file concerned; empty when there is none.
+    /// The affected field, parameter or file; empty if there is none.
     pub field: String,
-    /// Byte span `[start, end)` in the field's text, when the fault has a place.
+    /// The `[start, end)` byte span in the field's text, if the error has a location.
     pub span: Option<(usize, usize)>,
-    /// What to do about it; empty when the message says it all.
+    /// The suggested remedy; empty if the message is sufficient.
     pub hint: String,
 }
 
 impl Fault {
-    /// A fault without place or hint.
+    /// Creates an error with no location or hint.
     pub fn new(code: Code, message: impl Into<String>) -> Self {
         Self {
             code,
@@ -166,19 +167,19 @@ impl Fault {
         }
     }
 
-    /// Names the field.
+    /// Sets the affected field.
     pub fn in_field(mut self, field: impl Into<String>) -> Self {
         self.field = field.into();
         self
     }
 
-    /// Names the place.
+    /// Sets the byte span within the field.
     pub fn at(mut self, start: usize, end: usize) -> Self {
         self.span = Some((start, end));
         self
     }
 
-    /// Says what to do.
+    /// Sets the suggested remedy.
     pub fn hint(mut self, hint: impl Into<String>) -> Self {
         self.hint = hint.into();
         self

@@ -1,48 +1,53 @@
-//! Facts of a repository beside its text, from whoever registers it or from its code host.
+//! Repository metadata, supplied at registration or by the code host.
 //!
-//! To add a fact (paths from the repository's root), add its field
+//! To add a metadata field (paths are relative to the repository root):
 //!
-//! 1. to the three messages that hold facts: `RepositoryInfo` in `proto/ax/changes/v1/changes.proto` (change stream),
-//!    `RepositoryFacts` in `proto/ax/cluster/v1/cluster.proto` (registrations and checkpoints), and `Repository` in
-//!    `proto/ax/search/v1/search.proto` (segments and answers);
-//! 2. here: to both structs, to [`copy_facts`](crate::copy_facts), and to [`RepositoryFacts::names`] if it is a flag;
-//! 3. to the body of a registration, `RegisterBody` in `services/query/src/http/repos.rs`.
+//! 1. Add it to the three messages that hold metadata: `RepositoryInfo` in
+//!    `proto/ax/changes/v1/changes.proto` (change stream), `RepositoryFacts` in
+//!    `proto/ax/cluster/v1/cluster.proto` (registrations and checkpoints), and `Repository` in
+//!    `proto/ax/search/v1/search.proto` (segments and responses).
+//! 2. Add it to both structs in this file, to [`copy_facts`](crate::copy_facts), and to
+//!    [`RepositoryFacts::names`] if it is a flag.
+//! 3. Add it to the registration request body, `RegisterBody` in
+//!    `services/query/src/http/repos.rs`.
 //!
-//! Now the API takes it, it is stored, and the API and `ax repos` show it. What else it may need:
+//! The API then accepts and stores the field, and both the API and `ax repos` show it. You may also
+//! need to:
 //!
-//! - an option of `ax repos add`: `services/ax/src/client/repos/mod.rs`;
-//! - so that it is found out: `services/ingest/src/source/git_config_facts.rs` and
+//! - add an option to `ax repos add`, in `services/ax/src/client/repos/mod.rs`;
+//! - detect the value, in `services/ingest/src/source/git_config_facts.rs` and
 //!   `services/ingest/src/webhook/payload.rs`;
-//! - so that queries can filter by it: `libs/query/src/fact_filter.rs`; `libs/query/src/filter.rs` lists what else a
-//!   filter needs;
-//! - so that it counts in the ranking: `libs/engine/src/rank/prior.rs`;
-//! - `docs/api.md`, `docs/query.md` and `docs/webhooks.md`.
+//! - add a query filter, in `libs/query/src/fact_filter.rs` (`libs/query/src/filter.rs` lists the
+//!   other steps for a new filter);
+//! - use it for ranking, in `libs/engine/src/rank/prior.rs`;
+//! - update `docs/api.md`, `docs/query.md` and `docs/webhooks.md`.
 
 use serde::{Deserialize, Serialize};
 
-/// Facts by which repositories are filtered and ranked. A fact that nobody knows counts as no, and a rank as 0.
-/// Records and segments written before a fact existed do not have it. It counts as unknown there, too.
+/// Metadata used to filter and rank repositories. An unknown flag is false, and an unknown rank
+/// is 0. A field is also unknown in records and segments written before it was introduced.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RepositoryFacts {
-    /// Nobody works on it any more.
+    /// Whether the repository is no longer maintained.
     pub archived: bool,
-    /// It began as a copy of another one.
+    /// Whether the repository is a fork of another.
     pub fork: bool,
-    /// Everybody may read it at its code host. This is no permission here: only the filter `public:` uses it.
+    /// Whether the repository is public on its code host. This grants no permissions: only the
+    /// `public:` filter uses it.
     pub public: bool,
-    /// How much it weighs in the ranking: as a rule, its number of stars at the code host.
+    /// The repository's ranking weight, usually its number of stars on the code host.
     pub rank: u32,
 }
 
 impl RepositoryFacts {
-    /// Names of the facts that hold, without the rank.
+    /// Returns the names of the flags that are set.
     pub fn names(self) -> impl Iterator<Item = &'static str> {
         let flags = [(self.archived, "archived"), (self.fork, "fork"), (self.public, "public")];
         flags.into_iter().filter_map(|(holds, name)| holds.then_some(name))
     }
 
-    /// The facts that differ from the default.
+    /// Returns only the values that differ from their defaults.
     pub fn without_defaults(self) -> PartialFacts {
         let known = |holds: bool| holds.then_some(true);
         PartialFacts {
@@ -54,7 +59,7 @@ impl RepositoryFacts {
     }
 }
 
-/// The same facts, each known or not.
+/// Repository metadata in which each field may be unknown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct PartialFacts {
     /// See [`RepositoryFacts::archived`].
@@ -68,7 +73,7 @@ pub struct PartialFacts {
 }
 
 impl PartialFacts {
-    /// These facts, and from `other` those that are not known here.
+    /// Fills in unknown values from `other`.
     pub fn or(self, other: Self) -> Self {
         Self {
             archived: self.archived.or(other.archived),
@@ -78,7 +83,7 @@ impl PartialFacts {
         }
     }
 
-    /// All facts, with the default for those that are not known.
+    /// Fills in unknown values with their defaults.
     pub fn with_defaults(self) -> RepositoryFacts {
         RepositoryFacts {
             archived: self.archived.unwrap_or_default(),
@@ -89,8 +94,9 @@ impl PartialFacts {
     }
 }
 
-/// Copies every fact from one value to another: `copy_facts!(message => facts)`. Messages and structs name them alike.
-/// This is a macro because the messages are types that this crate does not know.
+/// Copies every metadata field between values with the same field names:
+/// `copy_facts!(message => facts)`. This is a macro because the message types are defined outside
+/// this crate.
 #[macro_export]
 macro_rules! copy_facts {
     ($from:expr => $to:expr) => {

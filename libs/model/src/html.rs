@@ -1,6 +1,6 @@
-//! Text in HTML. It is here because the search page and the reports of `ax perf` have no other crate in common.
+//! HTML escaping. It lives here because the web UI and the `ax perf` reports share no other crate.
 
-/// Escapes text for the content and the quoted attributes of HTML and SVG.
+/// Escapes text for use in HTML or SVG content and quoted attributes.
 pub fn escape_html(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for c in text.chars() {

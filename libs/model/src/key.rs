@@ -3,43 +3,44 @@
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// The longest repository name or path accepted, in bytes. Kafka keys and index terms stay small.
+/// Maximum length of a repository name or path, in bytes. Keeps Kafka keys and index terms small.
 pub const MAX_KEY_PART_BYTES: usize = 4096;
 
-/// A name that cannot be a key, and why.
+/// The reason a name cannot be used in a key.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidKey {
     /// The repository name is empty.
     #[error("a repository name must not be empty")]
     EmptyRepo,
-    /// A part holds a NUL byte, which separates the parts of a key.
+    /// A part contains a NUL byte, which is the key separator.
     #[error("a repository name or path must not contain a NUL byte")]
     Nul,
     /// A part is longer than 4,096 bytes.
-    #[error("a repository name or path of {num_bytes} bytes is over the limit of 4096")]
+    #[error("repository name or path is {num_bytes} bytes long, which is over the limit of 4096")]
     TooLong {
-        /// The length that was given.
+        /// The actual length in bytes.
         num_bytes: usize,
     },
-    /// A repository name holds a control character: a line break in it would forge lines of output.
+    /// A repository name contains a control character. A line break could forge lines of output.
     #[error("a repository name must not contain control characters")]
     Control,
-    /// A part of a repository name, between slashes, is empty, `.` or `..`.
-    #[error("the parts of a repository name, between its slashes, must not be empty, `.` or `..`")]
+    /// A slash-separated component of a repository name is empty, `.` or `..`.
+    #[error("the slash-separated parts of a repository name must not be empty, `.` or `..`")]
     BadPart,
-    /// Encoded key bytes lack the separator or are not UTF-8.
-    #[error("key bytes are not `repo NUL path` in UTF-8")]
+    /// An encoded key has no separator, or is not valid UTF-8.
+    #[error("malformed key: expected `repo NUL path` in UTF-8")]
     Malformed,
 }
 
-/// The name of a repository, unique in a cluster: `github.com/acme/api`, or what `--name` said. Parts
-/// between slashes, none of them empty, `.` or `..`; no control characters.
+/// A repository name that is unique within a cluster, such as `github.com/acme/api` or the value of
+/// `--name`. It contains no control characters, and no slash-separated component is empty, `.` or
+/// `..`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct RepoName(String);
 
 impl RepoName {
-    /// Checks and wraps a name.
+    /// Validates and wraps a name.
     pub fn new(name: impl Into<String>) -> Result<Self, InvalidKey> {
         let name = name.into();
         if name.is_empty() {
@@ -56,7 +57,7 @@ impl RepoName {
         Ok(Self(name))
     }
 
-    /// The name as text.
+    /// Returns the name as a string slice.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -87,37 +88,38 @@ impl fmt::Display for RepoName {
     }
 }
 
-/// The identity of a document: one path of one repository, over all branches.
+/// Identifies a document: one path in one repository, across all branches.
 ///
-/// The empty path is the repository's own key: its [`crate::RepositoryInfo`] and its deletion.
-/// Encoded as `repo NUL path`, so that all keys of a repository share one prefix and sort together.
+/// The empty path is the repository's own key, used for its [`crate::RepositoryInfo`] and its
+/// deletion. Keys are encoded as `repo NUL path`, so all keys in a repository share a prefix and
+/// sort together.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct DocKey {
     /// The repository.
     pub repo: RepoName,
-    /// The path from the repository's root, `/`-separated, without a leading slash.
+    /// The `/`-separated path relative to the repository root, with no leading slash.
     pub path: String,
 }
 
 impl DocKey {
-    /// Checks and joins the two parts.
+    /// Validates the path and creates a key.
     pub fn new(repo: RepoName, path: impl Into<String>) -> Result<Self, InvalidKey> {
         let path = path.into();
         check_part(&path)?;
         Ok(Self { repo, path })
     }
 
-    /// The key of the repository itself.
+    /// Returns the key of the repository itself.
     pub fn of_repo(repo: RepoName) -> Self {
         Self { repo, path: String::new() }
     }
 
-    /// True for the repository's own key.
+    /// Checks whether this is the repository's own key.
     pub fn is_repo(&self) -> bool {
         self.path.is_empty()
     }
 
-    /// `repo NUL path`.
+    /// Encodes the key as `repo NUL path`.
     pub fn encode(&self) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(self.repo.0.len() + 1 + self.path.len());
         bytes.extend_from_slice(self.repo.0.as_bytes());
@@ -126,14 +128,14 @@ impl DocKey {
         bytes
     }
 
-    /// The inverse of [`DocKey::encode`].
+    /// Decodes a key produced by [`DocKey::encode`].
     pub fn decode(bytes: &[u8]) -> Result<Self, InvalidKey> {
         let text = std::str::from_utf8(bytes).map_err(|_| InvalidKey::Malformed)?;
         let end = bytes.iter().position(|byte| *byte == 0).ok_or(InvalidKey::Malformed)?;
         Self::new(RepoName::new(&text[..end])?, &text[end + 1..])
     }
 
-    /// The prefix that every key of `repo` starts with.
+    /// Returns the prefix shared by all encoded keys in `repo`.
     pub fn prefix_of(repo: &RepoName) -> Vec<u8> {
         Self::of_repo(repo.clone()).encode()
     }
@@ -149,7 +151,7 @@ fn check_part(part: &str) -> Result<(), InvalidKey> {
     if part.len() > MAX_KEY_PART_BYTES {
         return Err(InvalidKey::TooLong { num_bytes: part.len() });
     }
-    // each file of an answer comes here, and `contains` is slow for short texts
+    // This runs for every file in a response, and `contains` is slow on short strings.
     if part.bytes().fold(false, |any, byte| any | (byte == 0)) {
         return Err(InvalidKey::Nul);
     }

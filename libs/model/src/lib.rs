@@ -1,7 +1,7 @@
-//! The nouns of the system, as plain values: repository, path, document key, shard, epoch, offset,
-//! change and manifest. The main types are [`Change`] and [`Manifest`]. Nothing here does IO or draws
-//! random numbers, and only [`now_ms`] reads a clock. Bytes on the wire and on disk are left to `ax-proto`
-//! and to the crates that own each format.
+//! The system's core value types: repository, path, document key, shard, epoch, offset, change and
+//! manifest. The main types are [`Change`] and [`Manifest`]. This crate does no I/O and generates
+//! no random numbers, and only [`now_ms`] reads a clock. Wire and disk formats belong to `ax-proto`
+//! and to the crates that own them.
 
 mod branches;
 mod change;

@@ -1,9 +1,9 @@
-//! A shard's manifest: which segments it is made of, and how far it has read.
+//! A shard's manifest, which lists its segments and its position in the change stream.
 
 use crate::{Epoch, Generation, ManifestVersion, Offset, OffsetRange, RebuildNumber, ShardId};
 use std::fmt;
 
-/// BLAKE3 of some bytes.
+/// A BLAKE3 hash.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct ContentHash(pub [u8; 32]);
 
@@ -26,7 +26,7 @@ impl fmt::Debug for ContentHash {
     }
 }
 
-/// The name of a segment: unique for ever, chosen by its writer.
+/// A segment ID. It is chosen by the segment's writer and never reused.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SegmentId(pub String);
 
@@ -36,54 +36,56 @@ impl fmt::Display for SegmentId {
     }
 }
 
-/// How the object of a segment holds its bytes.
+/// The encoding of a segment in the object store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub enum Stored {
-    /// As they are. All segments of the first releases are stored so.
+    /// Uncompressed. The earliest releases stored all segments this way.
     #[default]
     Raw,
-    /// As frames of zstd, one behind the other.
+    /// Compressed as a sequence of zstd frames.
     Zstd {
-        /// Length of the object in bytes.
+        /// The compressed size in bytes.
         num_bytes: u64,
     },
 }
 
-/// One segment as its manifest names it.
+/// The manifest entry for one segment.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SegmentEntry {
-    /// The segment.
+    /// The segment ID.
     pub id: SegmentId,
-    /// Its length in bytes, as it is mapped. The object in the store may be shorter.
+    /// The uncompressed size in bytes. The stored object may be smaller.
     pub num_bytes: u64,
-    /// BLAKE3 of these bytes; checked before the segment is used.
+    /// The BLAKE3 hash of the uncompressed bytes, verified before the segment is used.
     pub checksum: ContentHash,
-    /// How its object holds them.
+    /// The encoding of the stored object.
     pub stored: Stored,
-    /// Documents inside, live or dead.
+    /// The number of documents, live or dead.
     pub num_docs: u64,
-    /// Bytes of text inside.
+    /// The total text size in bytes.
     pub text_bytes: u64,
-    /// Keys that it deletes without replacing them.
+    /// The number of keys that the segment deletes without replacing.
     pub num_tombstones: u64,
-    /// Documents inside whose definitions are not extracted yet.
+    /// The number of documents whose definitions have not been extracted yet.
     pub num_unparsed: u64,
-    /// Bytes of their text.
+    /// The total text size of the unparsed documents, in bytes.
     pub unparsed_bytes: u64,
-    /// The positions whose changes it holds; after a merge, from the first of its parts to the last.
+    /// The stream positions that the segment covers. For a merged segment, this spans all its
+    /// inputs.
     pub range: OffsetRange,
-    /// The position up to which changes were considered when dead documents were expunged from it; at least the end
-    /// of its range. Only compaction uses it.
+    /// The position up to which changes were considered when dead documents were last expunged.
+    /// Never before the end of `range`. Used only by compaction.
     pub expunged_to: Offset,
-    /// The stamp of the analysers that have seen all of its documents: zero for none, or [`Self::PARTLY_ANALYSED`].
+    /// The stamp of the analyser set that has processed every document: zero for no analysers, or
+    /// [`Self::PARTLY_ANALYSED`] if analysis is incomplete.
     pub analysed: u64,
 }
 
 impl SegmentEntry {
-    /// Is the stamp of no set of analysers.
+    /// The stamp for incomplete analysis. No analyser set has this stamp.
     pub const PARTLY_ANALYSED: u64 = 1;
 
-    /// The entry of an empty segment for the changes of `range`. The caller fills in the rest.
+    /// Creates the entry for an empty segment that covers `range`. The caller fills in the rest.
     pub fn new(id: SegmentId, range: OffsetRange) -> Self {
         Self {
             id,
@@ -101,7 +103,7 @@ impl SegmentEntry {
         }
     }
 
-    /// Length of its object in the store.
+    /// Returns the size of the stored object in bytes.
     pub fn stored_bytes(&self) -> u64 {
         match self.stored {
             Stored::Raw => self.num_bytes,
@@ -110,89 +112,91 @@ impl SegmentEntry {
     }
 }
 
-/// One link of a shard's chain. The segments are ordered from old to new, and newer ones supersede older ones.
+/// One version in a shard's manifest chain. Segments are ordered oldest first, and newer segments
+/// supersede older ones.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Manifest {
-    /// The shard.
+    /// The shard that this manifest describes.
     pub shard: ShardId,
-    /// Schema and shard count it belongs to.
+    /// The generation, which determines the schema and the number of shards.
     pub generation: Generation,
-    /// Place in the chain, from 1.
+    /// The 1-based position in the chain.
     pub version: ManifestVersion,
     /// The writer's epoch.
     pub epoch: Epoch,
-    /// Who wrote it, for people.
+    /// A human-readable name for the writer.
     pub writer: String,
-    /// Hash of the previous manifest's bytes; all zero for the first.
+    /// The hash of the previous manifest's bytes; all zeros for the first manifest.
     pub previous: ContentHash,
     /// The change stream that the positions belong to; empty before the first change is read.
     pub log_id: String,
-    /// What this link applied.
+    /// The range of changes that this version applied.
     pub applied: OffsetRange,
     /// Segments, oldest first.
     pub segments: Vec<SegmentEntry>,
-    /// Newest `committed_at_ms` among the changes applied so far.
+    /// The latest `committed_at_ms` among the changes applied so far.
     pub committed_at_ms: i64,
-    /// When it was written, in milliseconds since 1970, by the writer's clock.
+    /// The creation time by the writer's clock, in milliseconds since the Unix epoch.
     pub created_at_ms: i64,
-    /// Which rebuild the segments come from; zero for those built first.
+    /// The rebuild that produced the segments; zero for the initial build.
     pub rebuilt: RebuildNumber,
-    /// A moment, in milliseconds since 1970, when the stream held every deletion that a reader at the
-    /// position still needs. The retention of deletions counts from here. Zero when it is not known.
+    /// A time, in milliseconds since the Unix epoch, at which the stream still held every deletion
+    /// that a reader at this position needs. Tombstone retention is measured from this time. Zero
+    /// if unknown.
     pub complete_at_ms: i64,
-    /// A leader epoch in which the stream reached the position. By it one can tell whether the stream lost its end
-    /// since. `None` while it is unknown, and where the stream never loses its end.
+    /// A leader epoch in which the stream reached this position, used to detect whether the
+    /// stream's tail has since been lost. `None` if unknown, or if the stream cannot lose its tail.
     pub leader_epoch: Option<u32>,
-    /// How often the shard resumed at another position because the stream had lost records.
+    /// The number of times the shard resumed at another position because the stream lost records.
     pub resumptions: u64,
-    /// The rebuild under way, beside the segments that are served.
+    /// The rebuild in progress, if any. The existing segments are served in the meantime.
     pub rebuild: Option<Rebuild>,
 }
 
-/// A shard that is being built anew from the start of the stream. It is not served. Once it has reached its target, one
-/// manifest replaces the served segments by its own.
+/// The state of a shard that is being rebuilt from the start of the stream. Its segments are not
+/// served until it reaches its target, when a single manifest swaps them in.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Rebuild {
-    /// Which rebuild: greater than every earlier one of the shard.
+    /// The rebuild number, which is greater than that of any earlier rebuild of the shard.
     pub number: RebuildNumber,
-    /// The change stream that its positions belong to.
+    /// The change stream that the rebuild's positions belong to.
     pub log_id: String,
-    /// What this link applied to it.
+    /// The range of changes that this manifest version applied to the rebuild.
     pub applied: OffsetRange,
-    /// The end of the stream when it began.
+    /// The end of the stream at the time the rebuild started.
     pub target: Offset,
     /// Segments built so far, oldest first.
     pub segments: Vec<SegmentEntry>,
-    /// Newest `committed_at_ms` among the changes applied so far.
+    /// The latest `committed_at_ms` among the changes applied so far.
     pub committed_at_ms: i64,
-    /// As [`Manifest::complete_at_ms`], for its own position.
+    /// Like [`Manifest::complete_at_ms`], but for the rebuild's position.
     pub complete_at_ms: i64,
-    /// As [`Manifest::leader_epoch`], for its own position.
+    /// Like [`Manifest::leader_epoch`], but for the rebuild's position.
     pub leader_epoch: Option<u32>,
-    /// When it began, in milliseconds since 1970.
+    /// The start time, in milliseconds since the Unix epoch.
     pub began_at_ms: i64,
-    /// Why, for people: a stable code and a sentence.
+    /// A human-readable reason for the rebuild: an error code followed by a sentence.
     pub reason: String,
 }
 
 impl Rebuild {
-    /// The position to read on from.
+    /// Returns the position to resume reading from.
     pub fn position(&self) -> Offset {
         self.applied.to
     }
 
-    /// How much of the way to the target is done, in whole percent.
+    /// Returns the progress towards the target, as a whole percentage.
     pub fn percent(&self) -> u64 {
         percent(self.position(), self.target)
     }
 
-    /// True once everything is applied that the stream held when it began.
+    /// Checks whether the rebuild has reached its target.
     pub fn is_complete(&self) -> bool {
         self.position() >= self.target
     }
 }
 
-/// How much of the way to `target` is done at `position`, in whole percent; 100 when the target is zero.
+/// Returns the progress from zero to `target` as a whole percentage, or 100 if `target` is zero.
 pub fn percent(position: Offset, target: Offset) -> u64 {
     match target.0 {
         0 => 100,
@@ -202,33 +206,33 @@ pub fn percent(position: Offset, target: Offset) -> u64 {
 }
 
 impl Manifest {
-    /// The position to read on from: everything before it is applied to what is served.
+    /// Returns the position to resume from. The served segments include every change before it.
     pub fn position(&self) -> Offset {
         self.applied.to
     }
 
-    /// The segments that the next changes are added to: those of the rebuild while there is one.
+    /// Returns the segments that new changes are added to: the rebuild's, if one is in progress.
     pub fn growing(&self) -> &[SegmentEntry] {
         self.rebuild.as_ref().map_or(&self.segments, |rebuild| &rebuild.segments)
     }
 
-    /// The position that the next changes are read from.
+    /// Returns the position that the next changes are read from.
     pub fn reading_from(&self) -> Offset {
         self.rebuild.as_ref().map_or(self.position(), Rebuild::position)
     }
 
-    /// The leader epoch that belongs to [`Manifest::reading_from`].
+    /// Returns the leader epoch that corresponds to [`Manifest::reading_from`].
     pub fn reading_epoch(&self) -> Option<u32> {
         self.rebuild.as_ref().map_or(self.leader_epoch, |rebuild| rebuild.leader_epoch)
     }
 
-    /// The greatest number that a rebuild of the shard ever had; zero when there was none.
+    /// Returns the shard's highest rebuild number, or zero if it has never been rebuilt.
     pub fn last_rebuild(&self) -> RebuildNumber {
         let under_way = self.rebuild.as_ref().map_or(RebuildNumber(0), |rebuild| rebuild.number);
         self.rebuilt.max(under_way)
     }
 
-    /// The number of served documents whose definitions are not extracted yet, and the bytes of their text.
+    /// Returns the count and total text size of the served documents that are not parsed yet.
     pub fn unparsed(&self) -> (u64, u64) {
         let add = |(num, bytes), entry: &SegmentEntry| {
             (num + entry.num_unparsed, bytes + entry.unparsed_bytes)
@@ -236,7 +240,7 @@ impl Manifest {
         self.segments.iter().fold((0, 0), add)
     }
 
-    /// Every segment that it needs, served or being built.
+    /// Iterates over every segment that the manifest references, whether served or being rebuilt.
     pub fn all_segments(&self) -> impl Iterator<Item = &SegmentEntry> {
         let rebuilding = self.rebuild.iter().flat_map(|rebuild| &rebuild.segments);
         self.segments.iter().chain(rebuilding)

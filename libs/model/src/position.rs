@@ -1,4 +1,5 @@
-//! Numbers of shards, epochs, offsets and versions, and the token that names a moment in the stream.
+//! Newtypes for shards, epochs, offsets and versions, and the token that identifies a point in the
+//! change stream.
 
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, fmt, str::FromStr};
@@ -20,11 +21,11 @@ macro_rules! number {
 }
 
 number! {
-    /// A shard, or a partition of the change stream, from zero. In the first generation they are the same.
+    /// A zero-based shard or change stream partition. The two coincide in the first generation.
     ShardId(u32)
 }
 number! {
-    /// The time during which a shard has one writer. Each new writer has a greater one; zero means that nobody has written.
+    /// A writer's term on a shard. Each new writer has a higher epoch; zero means no writer yet.
     Epoch(u64)
 }
 number! {
@@ -32,56 +33,59 @@ number! {
     Offset(u64)
 }
 number! {
-    /// One schema and one number of shards; changing either builds the next generation.
+    /// A generation of the index, with a fixed schema and shard count. Changing either requires a
+    /// new generation.
     Generation(u32)
 }
 number! {
-    /// The place of a manifest in its shard's chain; the first is 1.
+    /// The 1-based position of a manifest in its shard's chain.
     ManifestVersion(u64)
 }
 
 number! {
-    /// The number of a shard's rebuild. It grows, with gaps; zero before the first rebuild.
+    /// The number of a shard's rebuild. It increases, possibly with gaps, and is zero before the
+    /// first.
     RebuildNumber(u64)
 }
 
 impl Generation {
-    /// The one that a cluster is formed with.
+    /// The generation that a new cluster starts with.
     pub const FIRST: Self = Self(1);
 
-    /// A shard of it as metrics name it: `3` in the first generation, `g2.3` in the second.
+    /// Returns a shard's metric label, such as `3` in the first generation or `g2.3` in the second.
     pub fn label(self, shard: ShardId) -> String {
         if self == Self::FIRST { shard.to_string() } else { format!("g{self}.{shard}") }
     }
 }
 
-/// Positions consumed, `[from, to)`. An empty range is legal: a fencing manifest applies nothing.
+/// A range of consumed positions, `[from, to)`. It may be empty: a fencing manifest applies
+/// nothing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub struct OffsetRange {
     /// The first position in the range.
     pub from: Offset,
-    /// The position after the last.
+    /// The exclusive end of the range.
     pub to: Offset,
 }
 
 impl OffsetRange {
-    /// `[from, to)`; `None` when `to` is before `from`.
+    /// Creates the range `[from, to)`. Returns `None` if `to` is before `from`.
     pub fn new(from: Offset, to: Offset) -> Option<Self> {
         (from <= to).then_some(Self { from, to })
     }
 
-    /// An empty range at a position.
+    /// Creates an empty range at `at`.
     pub fn empty_at(at: Offset) -> Self {
         Self { from: at, to: at }
     }
 
-    /// True when the range holds no position.
+    /// Checks whether the range is empty.
     pub fn is_empty(&self) -> bool {
         self.from == self.to
     }
 
-    /// True when `next` starts where this range ends (invariant I3, which holds
-    /// per stream identity and rebuild).
+    /// Checks whether `next` starts where this range ends. This is invariant I3, which holds within
+    /// one stream identity and rebuild.
     pub fn is_followed_by(&self, next: &Self) -> bool {
         self.to == next.from
     }
@@ -93,31 +97,32 @@ impl fmt::Display for OffsetRange {
     }
 }
 
-/// A moment in the change stream: for each shard named, the position that must be applied.
+/// A point in the change stream: the position that each listed shard must reach.
 ///
-/// Given by whoever produced changes, taken by `wait_for`, so that a caller sees its own write
-/// (invariant I6). Text form: `g1.0:42,3:7` — generation, then `shard:position` in shard order.
+/// A producer returns a token, and `wait_for` accepts it, so that callers can read their own writes
+/// (invariant I6). The text form is the generation followed by `shard:position` pairs in shard
+/// order, such as `g1.0:42,3:7`.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct VersionToken {
     /// The generation that the positions belong to.
     pub generation: Generation,
-    /// Position to reach per shard.
+    /// The position that each shard must reach.
     pub positions: BTreeMap<ShardId, Offset>,
 }
 
 impl VersionToken {
-    /// A token of `generation` that asks for nothing yet.
+    /// Creates an empty token for `generation`.
     pub fn new(generation: Generation) -> Self {
         Self { generation, positions: BTreeMap::new() }
     }
 
-    /// Asks for at least `position` of `shard`.
+    /// Requires `shard` to reach at least `position`.
     pub fn raise(&mut self, shard: ShardId, position: Offset) {
         let wanted = self.positions.entry(shard).or_default();
         *wanted = (*wanted).max(position);
     }
 
-    /// Raises every position to that of `other`.
+    /// Raises each position to at least the corresponding position in `other`.
     pub fn merge(&mut self, other: &Self) {
         for (shard, position) in &other.positions {
             self.raise(*shard, *position);
@@ -136,9 +141,11 @@ impl fmt::Display for VersionToken {
     }
 }
 
-/// Text that is not a version token.
+/// The error returned for a malformed version token.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("not a version token: expected `g<generation>.<shard>:<position>,…`, as in `g1.0:42,3:7`")]
+#[error(
+    "not a version token: expected `g<generation>.<shard>:<position>,…`, such as `g1.0:42,3:7`"
+)]
 pub struct InvalidToken;
 
 impl FromStr for VersionToken {

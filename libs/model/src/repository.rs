@@ -1,56 +1,58 @@
-//! What is known of a repository as a whole.
+//! Repository-level records.
 
 use crate::{BranchHistory, RepoName, RepositoryFacts};
 use serde::{Deserialize, Serialize};
 
-/// A branch and the commit it showed when its changes were emitted.
+/// A branch and the commit it pointed to when its changes were emitted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BranchHead {
-    /// Name without `refs/heads/`.
+    /// The branch name, without `refs/heads/`.
     pub name: String,
-    /// Commit id in hex; empty for a plain directory.
+    /// The commit ID in hex; empty for a plain directory.
     pub commit: String,
 }
 
-/// The repository's record: emitted after its files, and replaced by each later emission. It is in the repository's
-/// home shard. The other shards of its spread get a copy when branches come or go, and when its facts change.
+/// A repository record. Ingest emits it after the repository's files, replacing the previous
+/// record. It is stored in the repository's home shard. The repository's other shards receive a
+/// copy when branches are added or removed, or when its metadata changes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RepositoryInfo {
     /// The unique name.
     pub name: RepoName,
-    /// Where it was read from: a URL or a path.
+    /// The URL or path that the repository was read from.
     pub source: String,
-    /// The branch that HEAD names; empty for a plain directory.
+    /// The branch that HEAD points to; empty for a plain directory.
     pub default_branch: String,
-    /// The branches indexed.
+    /// The indexed branches.
     pub branches: Vec<BranchHead>,
-    /// How each branch began. Documents older than a branch need this to tell whether it shows them.
+    /// The origin of each branch. Determines whether a branch contains documents that predate it.
     pub history: BranchHistory,
-    /// Branches that exist and are left out, by configuration or by the limit on branches.
+    /// Branches that exist but are not indexed, because of the configuration or the branch limit.
     pub branches_left_out: Vec<String>,
-    /// Distinct paths over all branches.
+    /// The number of distinct paths across all branches.
     pub num_files: u64,
-    /// Bytes of text over all versions.
+    /// The total text size of all file versions, in bytes.
     pub num_bytes: u64,
-    /// Files whose text is left out, each with a reason of its own.
+    /// The number of files whose text was skipped, for any reason.
     pub num_skipped: u64,
-    /// Over how many shards the repository's paths are spread.
+    /// The number of shards that the repository's paths are spread across.
     pub spread: u32,
-    /// Time of the newest commit, in milliseconds since 1970.
+    /// The time of the latest commit, in milliseconds since the Unix epoch.
     pub committed_at_ms: i64,
-    /// Time of this emission, in milliseconds since 1970.
+    /// The time at which this record was emitted, in milliseconds since the Unix epoch.
     pub indexed_at_ms: i64,
-    /// Its facts: whether it is archived, and the like.
+    /// The repository's metadata, such as whether it is archived.
     #[serde(default)]
     pub facts: RepositoryFacts,
-    /// True in a shard that is not the repository's home. The copy tells the branches and facts of the documents
-    /// there. Listings ignore it, and its counts may be old.
+    /// Whether this is a copy outside the home shard. A copy supplies branches and metadata for
+    /// that shard's documents. Listings ignore it, and its counts may be stale.
     pub is_copy: bool,
 }
 
 impl RepositoryInfo {
-    /// The branches that show a document now, sorted by name. `named` are those that the document names, as of `as_of`.
-    /// `None` when this record cannot tell, since it is older than the document or about a plain directory.
+    /// Returns the sorted branches that currently contain a document, given the branches `named` in
+    /// it as of `as_of`. Returns `None` if this record is older than the document or describes a
+    /// plain directory.
     pub fn branches_of(&self, named: &[impl AsRef<str>], as_of: u32) -> Option<Vec<&str>> {
         if self.branches.is_empty() || as_of > self.history.number {
             return None;

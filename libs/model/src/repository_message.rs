@@ -1,10 +1,10 @@
-//! Converts the record of a repository to and from its messages.
+//! Converts repository records to and from protobuf messages.
 //!
-//! The change stream and segments each have a message of their own for it, with the same fields under other numbers.
-//! This is a macro because these messages are types that this crate does not know.
+//! The change stream and segments each have their own message, with the same fields but different
+//! field numbers. This is a macro because the message types are defined outside this crate.
 
-/// Defines `repository_to_message` and `repository_from_message` for a message, and for its messages of a branch and
-/// of a branch's origin. A name that the message may have is left to the caller.
+/// Defines `repository_to_message` and `repository_from_message`, given the message types for a
+/// repository, a branch and a branch origin. The caller handles the name field, if there is one.
 #[macro_export]
 macro_rules! repository_conversions {
     ($message:ident, $branch:ident, $origin:ident) => {

@@ -1,52 +1,52 @@
-//! From a document key to its shard.
+//! Routes document keys to shards.
 
 use crate::{DocKey, RepoName, ShardId};
 use xxhash_rust::xxh3::xxh3_64;
 
 /// Maps keys to shards: `shard = (hash(repo) + hash(path) mod spread) mod shards`.
 ///
-/// A query for one repository touches at most `spread` shards; a giant one is spread over many.
-/// The hash is XXH3-64 of the UTF-8 bytes: part of the stored format, never to be changed within a
-/// generation.
+/// A query for one repository touches at most `spread` shards, so only a very large repository is
+/// spread across many. The hash is XXH3-64 of the UTF-8 bytes. It is part of the storage format,
+/// and must never change within a generation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Router {
     shards: u32,
 }
 
 impl Router {
-    /// A router over `shards` shards.
+    /// Creates a router over `shards` shards.
     ///
     /// # Panics
-    /// When `shards` is zero: configuration refuses that before.
+    /// Panics if `shards` is zero, which configuration validation already rejects.
     pub fn new(shards: u32) -> Self {
-        assert!(shards > 0, "a cluster has at least one shard");
+        assert!(shards > 0, "a cluster must have at least one shard");
         Self { shards }
     }
 
-    /// The number of shards.
+    /// Returns the number of shards.
     pub fn shards(&self) -> u32 {
         self.shards
     }
 
-    /// The shard of one document. `spread` is clamped to `1..=shards`.
+    /// Returns the shard for a document. `spread` is clamped to `1..=shards`.
     pub fn shard_of(&self, key: &DocKey, spread: u32) -> ShardId {
         let spread = u64::from(spread.clamp(1, self.shards));
         let within = xxh3_64(key.path.as_bytes()) % spread;
         self.nth_of_repo(&key.repo, within)
     }
 
-    /// Every shard that may hold documents of `repo`, first its home, each once.
+    /// Returns the distinct shards that may hold documents from `repo`, home shard first.
     pub fn shards_of_repo(&self, repo: &RepoName, spread: u32) -> Vec<ShardId> {
         let spread = u64::from(spread.clamp(1, self.shards));
         (0..spread).map(|within| self.nth_of_repo(repo, within)).collect()
     }
 
-    /// The shard that has the repository's record.
+    /// Returns the repository's home shard, which holds its record.
     pub fn home_of_repo(&self, repo: &RepoName) -> ShardId {
         self.nth_of_repo(repo, 0)
     }
 
-    /// All shards.
+    /// Iterates over all shards.
     pub fn all(&self) -> impl Iterator<Item = ShardId> + use<> {
         (0..self.shards).map(ShardId)
     }
@@ -54,7 +54,7 @@ impl Router {
     fn nth_of_repo(&self, repo: &RepoName, within: u64) -> ShardId {
         let home = xxh3_64(repo.as_str().as_bytes()) % u64::from(self.shards);
         let shard = (home + within) % u64::from(self.shards);
-        ShardId(u32::try_from(shard).expect("a remainder of a u32 fits a u32"))
+        ShardId(u32::try_from(shard).expect("a value modulo a u32 fits in a u32"))
     }
 }
 

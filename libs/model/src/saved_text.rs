@@ -1,24 +1,28 @@
-//! Text files as people save them. It is here because the crates that read such files have no other one in common.
+//! Decodes text files saved by users. It lives here because the crates that need it share no other.
 
-/// Why the bytes of a file are no text, and what to do about it.
+/// The reason a file cannot be decoded as text. Each message includes a remedy.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NotText {
-    /// They are of an older encoding, as windows-1252. Which one, nothing in the file says.
+    /// The file uses a legacy encoding such as windows-1252, which cannot be identified from it.
     #[error("line {line} is not UTF-8; save the file in UTF-8")]
     NotUtf8 {
-        /// The first such line, from 1.
+        /// The 1-based number of the first invalid line.
         line: usize,
     },
-    /// The byte order mark says UTF-16, and they are none.
-    #[error("it begins as UTF-16 and is damaged; save the file in UTF-8")]
+    /// The file has a UTF-16 byte order mark, but is not valid UTF-16.
+    #[error(
+        "the file has a UTF-16 byte order mark but is not valid UTF-16; save the file in UTF-8"
+    )]
     NotUtf16,
-    /// They have NUL characters, as a binary file has, and UTF-16 without a byte order mark.
-    #[error("it is binary, or UTF-16 without its mark; save the file as text in UTF-8")]
+    /// The file contains NUL characters, so it is binary or is UTF-16 without a byte order mark.
+    #[error(
+        "the file is binary, or is UTF-16 without a byte order mark; save the file as UTF-8 text"
+    )]
     Binary,
 }
 
-/// Decodes a file that a person wrote, as editors and spreadsheets save it: UTF-8 with or without a byte order mark, or
-/// UTF-16 with one. The mark is left out, and each line ends with a line feed, also where it ended with CR LF or CR.
+/// Decodes a file as saved by an editor or spreadsheet: UTF-8 with or without a byte order mark, or
+/// UTF-16 with one. Strips the byte order mark, and converts CRLF and CR line endings to LF.
 pub fn decode_saved_text(bytes: Vec<u8>) -> Result<String, NotText> {
     let text = match bytes.as_slice() {
         [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes)?,

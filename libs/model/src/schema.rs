@@ -1,25 +1,25 @@
-//! What a generation fixes about its segments: their format and their tokenizer.
+//! The segment settings that are fixed for a generation: the format and the tokenizer.
 
 use crate::{Code, Fault};
 use std::{fmt, str::FromStr};
 
-/// The version of the segment format that this release writes and reads.
+/// The segment format version that this release reads and writes.
 pub const SEGMENT_FORMAT: u32 = 1;
 
-/// How texts are split into the words by which files are ranked. It never decides whether a file matches.
+/// The method used to split text into words for ranking. It never affects whether a file matches.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Tokenizer {
-    /// Identifiers, and their parts by case, digits and underscores.
+    /// Emits identifiers and their parts, split at case changes, digits and underscores.
     #[default]
     Code,
-    /// Besides, each two adjacent characters of Chinese, Japanese and Korean.
+    /// Like `Code`, but also emits pairs of adjacent Chinese, Japanese and Korean characters.
     Cjk,
 }
 
 impl Tokenizer {
     const ALL: [Self; 2] = [Self::Code, Self::Cjk];
 
-    /// As it is typed and stored.
+    /// Returns the name used in user input and in stored data.
     pub fn name(self) -> &'static str {
         match self {
             Self::Code => "code",
@@ -40,9 +40,9 @@ impl FromStr for Tokenizer {
     fn from_str(name: &str) -> Result<Self, Fault> {
         let found = Self::ALL.into_iter().find(|it| it.name().eq_ignore_ascii_case(name.trim()));
         found.ok_or_else(|| {
-            Fault::new(Code::BadRequest, format!("this release has no tokenizer `{name}`"))
+            Fault::new(Code::BadRequest, format!("unknown tokenizer `{name}`"))
                 .in_field("tokenizer")
-                .hint(format!("take one of: {}", Self::ALL.map(Self::name).join(", ")))
+                .hint(format!("use one of: {}", Self::ALL.map(Self::name).join(", ")))
         })
     }
 }
@@ -55,6 +55,6 @@ mod tests {
     fn a_name_is_read_as_people_type_it() {
         assert_eq!(" CJK\n".parse(), Ok(Tokenizer::Cjk));
         assert_eq!("code".parse(), Ok(Tokenizer::Code));
-        assert_eq!("jieba".parse::<Tokenizer>().unwrap_err().hint, "take one of: code, cjk");
+        assert_eq!("jieba".parse::<Tokenizer>().unwrap_err().hint, "use one of: code, cjk");
     }
 }

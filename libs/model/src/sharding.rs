@@ -1,42 +1,44 @@
-//! How the shards of a generation divide the partitions of the change stream.
+//! Maps the partitions of the change stream to the shards of a generation.
 
 use crate::{DocKey, Generation, ShardId, VersionToken};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-/// Makes the hash independent of the one that chose the partition. Part of the stored format.
+/// Makes this hash independent of the one that chose the partition. Part of the storage format.
 const SEED: u64 = 1;
 
-/// Shard `s` reads partition `s mod partitions`, and keeps the keys whose hash falls to it.
+/// A generation's shard layout: shard `s` reads partition `s mod partitions`, and keeps the keys
+/// that hash to it.
 ///
-/// So all generations share one stream, and a position means the same in each. Rejected: a stream for each generation.
-/// Ingest would have to write both, and no version token could outlive a switch.
+/// All generations therefore share one stream, and a position means the same in each. With a stream
+/// per generation, ingest would have to write to both, and version tokens would not survive a
+/// switch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Sharding {
     /// The generation.
     pub generation: Generation,
-    /// Its number of shards: a multiple of `partitions`.
+    /// The number of shards, which is a multiple of `partitions`.
     pub shards: u32,
-    /// Partitions of the stream, at least one.
+    /// The number of stream partitions; at least one.
     pub partitions: u32,
 }
 
 impl Sharding {
-    /// The first generation: a shard for each partition.
+    /// Returns the layout of the first generation, which has one shard per partition.
     pub fn first(partitions: u32) -> Self {
         Self { generation: Generation::FIRST, shards: partitions, partitions }
     }
 
-    /// All shards.
+    /// Iterates over all shards.
     pub fn all(&self) -> impl Iterator<Item = ShardId> + use<> {
         (0..self.shards).map(ShardId)
     }
 
-    /// The partition that a shard reads. The first shard of a partition has its number.
+    /// Returns the partition that a shard reads. A partition's first shard has the same number.
     pub fn partition_of(&self, shard: ShardId) -> ShardId {
         ShardId(shard.0 % self.partitions)
     }
 
-    /// Whether `shard` keeps a key of its partition.
+    /// Checks whether a key from the shard's partition belongs to `shard`.
     pub fn keeps(&self, shard: ShardId, key: &DocKey) -> bool {
         let parts = u64::from(self.shards / self.partitions);
         parts <= 1
@@ -44,12 +46,13 @@ impl Sharding {
                 == u64::from(shard.0 / self.partitions)
     }
 
-    /// The shard of another generation that has every key of `shard`. `None` unless this one has a multiple of its shards.
+    /// Returns the shard in `other` that holds every key of `shard`. Returns `None` unless this
+    /// generation's shard count is a multiple of `other`'s.
     pub fn parent_in(&self, other: Self, shard: ShardId) -> Option<ShardId> {
         self.shards.is_multiple_of(other.shards).then(|| ShardId(shard.0 % other.shards))
     }
 
-    /// A token of this generation that asks for at least what `token`, of any generation, does.
+    /// Converts a token from any generation to one for this generation that is at least as strict.
     pub fn translate(&self, token: VersionToken) -> VersionToken {
         if token.generation == self.generation {
             return token;

@@ -1,8 +1,8 @@
 //! Removes secrets from URLs that are shown or logged.
 
-/// Removes user names, passwords and tokens from all URLs in `text`, which may be a source or the message of an
-/// error that names one. A user name stays in `ssh` URLs and in `user@host:path`, where it is no secret; over HTTP
-/// it may be a token.
+/// Removes user names, passwords and tokens from every URL in `text`, which may be a repository
+/// source or an error message. User names are kept in `ssh` URLs and in `user@host:path`, where
+/// they are not secret. Over HTTP, a user name may be a token.
 pub fn without_secrets(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     let mut rest = text;
@@ -25,12 +25,12 @@ pub fn without_secrets(text: &str) -> String {
     shown
 }
 
-/// The part of a URL before the host, if there is one, and the rest from the host on.
+/// Splits a URL into its user info, if any, and the remainder starting at the host.
 fn split_userinfo(url: &str) -> (Option<&str>, &str) {
     let end = url.find(|c: char| c.is_whitespace() || "\"'`<>".contains(c)).unwrap_or(url.len());
     let authority_end = url[..end].find(['/', '?', '#']).unwrap_or(end);
-    // A password that should have been escaped may hold a slash: `user:pa/ss@host`. Then the part before the slash is
-    // no host with a port, and everything up to the last `@` counts as secret.
+    // An unescaped password may contain a slash, as in `user:pa/ss@host`. The part before the slash
+    // is then not a valid host and port, so treat everything up to the last `@` as secret.
     let is_host = |text: &str| {
         text.rsplit_once(':').is_none_or(|(_, port)| port.bytes().all(|b| b.is_ascii_digit()))
             || text.ends_with(']')

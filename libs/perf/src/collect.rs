@@ -1,4 +1,4 @@
-//! Computes the figures of a run from its single queries.
+//! Computes the statistics of a run from its per-query samples.
 
 use crate::{
     BaselineResult, ClassResult, Figures, Histogram, Latency, Samples, Slice, SlowQuery,
@@ -6,55 +6,55 @@ use crate::{
 };
 use std::{collections::BTreeMap, time::Duration};
 
-/// The number of slow queries that are kept.
+/// Number of slowest queries to report.
 const SLOWEST: usize = 10;
-/// The most time slices of a run.
+/// Maximum number of time slices in a run.
 const MAX_SLICES: f64 = 60.0;
-/// The shortest time slice in seconds. Shorter ones have too few queries.
+/// Minimum length of a time slice, in seconds. Shorter slices hold too few queries.
 const MIN_SLICE: f64 = 0.25;
 
-/// One query that was sent.
+/// The measurement of one query.
 #[derive(Debug, Clone, Default)]
 pub struct Sample {
-    /// Number of its class.
+    /// Index of the query's class.
     pub class: usize,
-    /// Its number within the class.
+    /// Index of the query within its class.
     pub query: u32,
-    /// Its intended start, from the beginning of the measurement.
+    /// Scheduled start, relative to the start of the measurement.
     pub at_us: u64,
-    /// The time from there to the last byte of the answer.
+    /// Time from the scheduled start to the last byte of the response.
     pub took_us: u64,
-    /// How late a client that was free sent it; `None` if it had to wait for one.
+    /// How late an idle client sent the query, or `None` if the query had to wait for a client.
     pub late_us: Option<u64>,
-    /// Its outcome.
+    /// Outcome of the query.
     pub outcome: Outcome,
 }
 
 /// The outcome of a query.
 #[derive(Debug, Clone)]
 pub enum Outcome {
-    /// An answer.
+    /// The server returned results.
     Answered(ServerReport),
-    /// A stable error code, or one word for the failure.
+    /// The query failed, with a stable error code or a one-word reason.
     Failed(String),
 }
 
-/// What the server reports with an answer.
+/// Statistics that the server reports in a response.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ServerReport {
-    /// The time that the server measured.
+    /// Latency as measured by the server.
     pub server_us: u64,
-    /// Matching files.
+    /// Number of matching files.
     pub files: u64,
-    /// Matched lines.
+    /// Number of matching lines.
     pub lines: u64,
-    /// Documents verified.
+    /// Number of documents verified.
     pub candidates: u64,
-    /// Bytes verified.
+    /// Number of bytes verified.
     pub bytes_verified: u64,
-    /// The answer is incomplete.
+    /// Whether the results are partial.
     pub partial: bool,
-    /// Correlation id.
+    /// Correlation ID.
     pub request_id: String,
 }
 
@@ -64,25 +64,25 @@ impl Default for Outcome {
     }
 }
 
-/// The figures of all samples.
+/// Statistics aggregated from all samples.
 #[derive(Debug, Clone)]
 pub struct Collected {
-    /// All classes together.
+    /// Statistics across all classes.
     pub overall: Figures,
-    /// Each class, in order.
+    /// Per-class results, in workload order.
     pub classes: Vec<ClassResult>,
-    /// Over time.
+    /// Statistics for each time slice.
     pub series: Vec<Slice>,
-    /// The slowest, slowest first.
+    /// The slowest queries, slowest first.
     pub slowest: Vec<SlowQuery>,
-    /// Each stage, in order.
+    /// Per-stage results, in order.
     pub stages: Vec<StageResult>,
     /// See [`RunResult::late_p99_us`](crate::RunResult::late_p99_us).
     pub late_p99_us: Option<u64>,
 }
 
-/// Computes the figures of a measurement of length `over`. `names` has the names of the classes, and `text` returns a
-/// query's text by class and number.
+/// Computes the statistics of a measurement that lasted for `over`. `names` holds the class names,
+/// and `text` returns a query's text given its class and index.
 pub fn collect(
     mut samples: Vec<Sample>,
     names: &[String],
@@ -160,7 +160,7 @@ fn figures<'a>(samples: impl Iterator<Item = &'a Sample>, seconds: f64) -> Figur
     figures
 }
 
-/// The figures of a histogram.
+/// Summarises a histogram as mean, percentiles and maximum.
 pub fn latency(times: &Histogram) -> Latency {
     Latency {
         mean: times.mean(),
@@ -199,7 +199,7 @@ fn series(samples: &[Sample], seconds: f64) -> Vec<Slice> {
     finished.collect()
 }
 
-/// The slowest queries. Each comes once, with its slowest time.
+/// Returns the slowest queries. Each query is listed once, with its highest latency.
 fn slowest(
     samples: &[Sample],
     names: &[String],
@@ -234,7 +234,7 @@ fn slowest(
     shown.collect()
 }
 
-/// The median time of each query of a class, by its number.
+/// Returns the median latency of each query in a class, keyed by query index.
 pub fn medians(samples: &Samples) -> BTreeMap<u32, u64> {
     let mut by_query: BTreeMap<u32, Vec<u64>> = BTreeMap::new();
     for (query, took) in samples.query.iter().zip(&samples.took_us) {
@@ -247,8 +247,8 @@ pub fn medians(samples: &Samples) -> BTreeMap<u32, u64> {
     by_query.into_iter().map(|(query, times)| (query, median(times))).collect()
 }
 
-/// Compares our median times of a class with another tool's. `theirs` has the number, the text and the time per
-/// pattern.
+/// Compares our median latencies for a class with another tool's. `theirs` holds the index, text
+/// and latency of each pattern.
 pub fn beside(tool: &str, class: &ClassResult, theirs: &[(u32, String, u64)]) -> BaselineResult {
     let ours = medians(&class.samples);
     let mut ratios: Vec<(f64, &str)> = theirs

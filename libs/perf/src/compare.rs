@@ -1,15 +1,15 @@
-//! Decides whether one run is faster than another by more than noise.
+//! Decides whether the difference between two runs is statistically significant.
 //!
-//! Each measure gets a 99 % interval of its relative difference ([`crate::stats`]). The verdict depends on the
-//! interval, on the difference `d`, on the threshold `t`, and on the most noise `n`:
+//! Each metric gets a 99% confidence interval for its relative difference ([`crate::stats`]). The
+//! verdict depends on that interval, the difference `d`, the threshold `t` and the noise limit `n`:
 //!
 //! | interval | verdict |
 //! |---|---|
-//! | all of it worse than 0, and `d` worse than `t` | worse |
-//! | all of it better than 0, and `d` better than `t` | better |
-//! | within ± `t` | the same |
-//! | otherwise, half its width at most `n` | the same within noise |
-//! | otherwise | too noisy to say |
+//! | entirely worse than 0, and `d` worse than `t` | worse |
+//! | entirely better than 0, and `d` better than `t` | better |
+//! | within ± `t` | no change |
+//! | otherwise, half-width at most `n` | within noise |
+//! | otherwise | too noisy |
 
 use crate::{
     ClassResult, Figures, RunResult,
@@ -19,21 +19,21 @@ use crate::{
 use ax_model::{Code, Fault};
 use serde::Serialize;
 
-/// The confidence of each interval.
+/// Confidence level of each interval.
 const CONFIDENCE: f64 = 0.99;
-/// The same confidence as a quantile of the normal distribution.
+/// The z-score that corresponds to `CONFIDENCE`.
 const Z: f64 = 2.576;
-/// The fewest answers of a class in each run for a verdict.
+/// Minimum number of responses per class and run needed for a verdict.
 const LEAST: usize = 20;
 
-/// What counts as a difference.
+/// Criteria for a significant difference.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize)]
 pub struct Rules {
-    /// A smaller relative difference does not matter: 0.05 is 5 %.
+    /// Relative differences below this value are ignored. 0.05 means 5%.
     pub threshold: f64,
-    /// With a larger half width of the interval, there is no verdict.
+    /// Maximum half-width of an interval. Above it, a metric is too noisy for a verdict.
     pub noise: f64,
-    /// The seed of the random draws.
+    /// Seed for bootstrap resampling.
     pub seed: u64,
 }
 
@@ -43,68 +43,68 @@ impl Default for Rules {
     }
 }
 
-/// The verdict on a measure.
+/// The verdict for one metric.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Verdict {
-    /// Better.
+    /// The second run is better.
     Better,
-    /// No difference that matters.
+    /// The difference is within the threshold.
     Same,
-    /// No difference that noise would not explain.
+    /// The difference can be explained by noise.
     SameWithinNoise,
-    /// Too much noise for a verdict.
+    /// The data is too noisy for a verdict.
     TooNoisy,
-    /// Worse.
+    /// The second run is worse.
     Worse,
 }
 
-/// One measure of one class.
+/// The comparison of one metric for one class.
 #[derive(Debug, Clone, Serialize)]
 pub struct Row {
-    /// The class.
+    /// Name of the query class.
     pub class: String,
-    /// The measure: `p50`, `p95`, `p99`, `throughput` or `errors`.
+    /// Name of the metric: `p50`, `p95`, `p99`, `throughput` or `errors`.
     pub measure: &'static str,
-    /// Its value in the first run: microseconds, answers per second, or a share.
+    /// Value in the first run: microseconds, responses per second, or an error rate.
     pub before: f64,
-    /// Its value in the second run.
+    /// Value in the second run.
     pub after: f64,
-    /// The relative difference; for shares, the absolute one.
+    /// Relative difference, or the absolute difference for error rates.
     pub difference: f64,
-    /// The ends of the interval of the difference.
+    /// Confidence interval of the difference.
     pub interval: (f64, f64),
-    /// The verdict.
+    /// Verdict for this metric.
     pub verdict: Verdict,
-    /// If this measure is too noisy, the whole comparison cannot tell.
+    /// Whether too much noise in this metric makes the whole comparison inconclusive.
     pub must_tell: bool,
 }
 
-/// Two runs side by side.
+/// A comparison of two runs.
 #[derive(Debug, Clone, Serialize)]
 pub struct Comparison {
-    /// What counts as a difference.
+    /// Criteria for a significant difference.
     pub rules: Rules,
-    /// Differences of the runs that make them incomparable, if they were compared by force.
+    /// Mismatches that make the runs incomparable. Empty unless the comparison was forced.
     pub unlike: Vec<String>,
-    /// Every measure.
+    /// One row per class and metric.
     pub rows: Vec<Row>,
 }
 
-/// How a comparison ends.
+/// The overall outcome of a comparison.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Outcome {
-    /// Nothing is worse.
+    /// No metric regressed.
     NotWorse,
-    /// Something is worse.
+    /// At least one metric regressed.
     Worse,
-    /// An important measure is too noisy.
+    /// An important metric is too noisy for a verdict.
     CannotTell,
 }
 
 impl Comparison {
-    /// The outcome of all rows together. A worse row wins over a noisy one.
+    /// Returns the overall outcome. A regression takes precedence over a noisy metric.
     pub fn outcome(&self) -> Outcome {
         if self.rows.iter().any(|row| row.verdict == Verdict::Worse) {
             Outcome::Worse
@@ -116,7 +116,7 @@ impl Comparison {
     }
 }
 
-/// Reads a result that `ax perf run --json` wrote. `name` is the file's name for error messages.
+/// Parses a result written by `ax perf run --json`. `name` is the file name for errors.
 pub fn read(name: &str, text: &str) -> Result<RunResult, Fault> {
     #[derive(serde::Deserialize)]
     struct Form {
@@ -124,17 +124,20 @@ pub fn read(name: &str, text: &str) -> Result<RunResult, Fault> {
     }
     let bad = |why: String| {
         let fault = Fault::new(Code::ConfigUnreadable, format!("{name}: {why}"));
-        fault.in_field(name).hint("give files that `ax perf run --json FILE` wrote")
+        fault.in_field(name).hint("pass files written by `ax perf run --json FILE`")
     };
     let form: Form = serde_json::from_str(text)
-        .map_err(|error| bad(format!("it is no result of a run: {error}")))?;
+        .map_err(|error| bad(format!("not a benchmark result: {error}")))?;
     if form.format != FORMAT {
-        return Err(bad(format!("it has format {}; this version reads {FORMAT}", form.format)));
+        return Err(bad(format!(
+            "unsupported result format {}; this version reads format {FORMAT}",
+            form.format
+        )));
     }
     serde_json::from_str(text).map_err(|error| bad(error.to_string()))
 }
 
-/// Lists the differences of two runs that make their times incomparable.
+/// Lists the mismatches between two runs that make their latencies incomparable.
 pub fn unlike(a: &RunResult, b: &RunResult) -> Vec<String> {
     let mut found = Vec::new();
     let mut check = |what: &str, a: String, b: String| {
@@ -143,7 +146,7 @@ pub fn unlike(a: &RunResult, b: &RunResult) -> Vec<String> {
         }
     };
     check("corpus", a.corpus.label.clone(), b.corpus.label.clone());
-    check("revision of the corpus", a.corpus.revision.clone(), b.corpus.revision.clone());
+    check("corpus revision", a.corpus.revision.clone(), b.corpus.revision.clone());
     check("files indexed", a.corpus.num_files.to_string(), b.corpus.num_files.to_string());
     let (wa, wb) = (&a.workload, &b.workload);
     check("pace", wa.pace.clone(), wb.pace.clone());
@@ -159,7 +162,7 @@ pub fn unlike(a: &RunResult, b: &RunResult) -> Vec<String> {
     found
 }
 
-/// Compares two runs. Refuses incomparable ones unless `force` is set.
+/// Compares two runs. Fails if they are not comparable, unless `force` is set.
 pub fn compare(
     a: &RunResult,
     b: &RunResult,
@@ -168,9 +171,9 @@ pub fn compare(
 ) -> Result<Comparison, Fault> {
     let unlike = unlike(a, b);
     if !unlike.is_empty() && !force {
-        let message = format!("the runs are not alike: {}", unlike.join("; "));
+        let message = format!("the runs are not comparable: {}", unlike.join("; "));
         let fault = Fault::new(Code::BadRequest, message);
-        return Err(fault.hint("--force compares them nevertheless"));
+        return Err(fault.hint("use --force to compare them anyway"));
     }
     let mut rows = Vec::new();
     for before in &a.classes {
@@ -182,8 +185,8 @@ pub fn compare(
     Ok(Comparison { rules, unlike, rows })
 }
 
-/// Compares the answers per second of all classes together: they take turns, so that a slow class slows all. `None` in
-/// an open loop, where the workload sets the rate.
+/// Compares the combined throughput of all classes. Classes are interleaved, so one slow class
+/// slows down the rest. Returns `None` for an open loop, where the workload fixes the rate.
 fn throughput_row(a: &RunResult, b: &RunResult, rules: Rules) -> Option<Row> {
     if !a.workload.pace.starts_with("closed") {
         return None;
@@ -213,7 +216,7 @@ fn class_rows(
     };
     let (of_a, of_b) = (blocks(before, seconds.0), blocks(after, seconds.1));
     let mut rows = match of_a.is_empty() && of_b.is_empty() {
-        true => Vec::new(), // there are only errors, which have a row of their own
+        true => Vec::new(), // only errors, which get their own row
         false => latency_rows(&before.name, &of_a, &of_b, rules),
     };
     rows.push(error_row(&before.name, &before.figures, &after.figures, rules));
@@ -257,12 +260,13 @@ fn row(
         difference: after / before - 1.0,
         interval: (interval.low, interval.high),
         verdict,
-        // the p99 of a short run is mostly noise: it may be worse, but need not be known
+        // The p99 of a short run is mostly noise. It can report a regression, but a noisy p99 does
+        // not make the comparison inconclusive.
         must_tell: measure != "p99",
     }
 }
 
-/// `sign` is 1 if more is worse, and -1 if more is better.
+/// Classifies a difference. `sign` is 1 if higher is worse, and -1 if higher is better.
 fn verdict(difference: f64, interval: Interval, sign: f64, rules: Rules) -> Verdict {
     let t = rules.threshold;
     let (d, ends) = (difference * sign, [interval.low * sign, interval.high * sign]);
@@ -280,8 +284,8 @@ fn verdict(difference: f64, interval: Interval, sign: f64, rules: Rules) -> Verd
     }
 }
 
-/// Compares the shares of failures and partial answers together. An increase that chance does not explain is worse,
-/// whatever the threshold is.
+/// Compares the combined rate of errors and partial results. Any statistically significant increase
+/// is a regression, regardless of the threshold.
 fn error_row(class: &str, before: &Figures, after: &Figures, rules: Rules) -> Row {
     let failed = |figures: &Figures| (figures.num_errors() + figures.partial, figures.asked);
     let (a, b) = (failed(before), failed(after));

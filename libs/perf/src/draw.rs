@@ -1,18 +1,18 @@
 //! Chooses the next query.
 //!
-//! Classes take turns by weight, without randomness (smooth weighted round robin, as in nginx). Each class uses all its
-//! queries in a shuffled order before any comes again. So two runs of a workload have the same mix, and differ less
-//! than with random choices.
+//! Classes are interleaved deterministically by weight (smooth weighted round robin, as in nginx).
+//! Each class goes through all its queries in shuffled order before repeating any. Two runs of a
+//! workload therefore have the same mix, and vary less than with random sampling.
 
 use rand::{SeedableRng, seq::SliceRandom};
 use rand_chacha::ChaCha8Rng;
 
-/// A query of a class, both by number.
+/// A query, identified by its class and its index in that class.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Pick {
-    /// The class.
+    /// Index of the class.
     pub class: usize,
-    /// The query within it.
+    /// Index of the query within the class.
     pub query: usize,
 }
 
@@ -32,7 +32,7 @@ struct Turn {
 }
 
 impl Draw {
-    /// A sequence over classes, each with its weight and its number of queries, which must not be zero.
+    /// Creates a sequence from each class's weight and query count. Counts must not be zero.
     pub fn new(classes: &[(f64, usize)], seed: u64) -> Self {
         let mut rng = ChaCha8Rng::seed_from_u64(seed);
         let turns = classes.iter().map(|&(weight, num)| {
@@ -44,7 +44,7 @@ impl Draw {
         Self { turns, rng }
     }
 
-    /// The next query; `None` if there are no queries at all.
+    /// Returns the next query, or `None` if there are no queries.
     pub fn next_pick(&mut self) -> Option<Pick> {
         let total: f64 = self.turns.iter().map(|turn| turn.weight).sum();
         self.turns.iter_mut().for_each(|turn| turn.credit += turn.weight);

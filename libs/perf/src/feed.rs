@@ -1,4 +1,4 @@
-//! Tells clients what to send next and when, from an endless draw or from a record.
+//! Supplies clients with queries and send times, either generated or replayed from a recording.
 
 use crate::{Draw, Pick, Schedule};
 use std::time::Duration;
@@ -6,9 +6,9 @@ use std::time::Duration;
 /// One query to send.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Due {
-    /// The query.
+    /// The query to send.
     pub pick: Pick,
-    /// When to send it, from the beginning of the run; `None` for now.
+    /// Send time relative to the start of the run, or `None` to send immediately.
     pub at: Option<Duration>,
 }
 
@@ -19,20 +19,20 @@ pub enum Feed {
     Closed(Draw),
     /// Queries are sent at scheduled times.
     Open(Draw, Box<Schedule>),
-    /// Recorded queries, each once. Query `n` of class 0 is the record's `n`-th.
+    /// Recorded queries, each sent once. Query `n` of class 0 is entry `n` of the recording.
     Recorded {
-        /// The time of each; `None` for as fast as possible.
+        /// Send time of each query, or `None` to send them as fast as possible.
         due: Option<Vec<Duration>>,
         /// The number of queries.
         num: usize,
-        /// The next one.
+        /// Index of the next query.
         next: usize,
     },
 }
 
 impl Feed {
-    /// A replay. `at_ms` has the times in milliseconds of any clock, in any order. A `speed` of 2 halves every gap;
-    /// `None` leaves no gaps.
+    /// Creates a replay. `at_ms` holds timestamps in milliseconds, with any epoch and in any order.
+    /// A `speed` of 2 halves every gap, and `None` removes the gaps.
     pub fn recorded(at_ms: &[u64], speed: Option<f64>) -> Self {
         let first = at_ms.iter().min().copied().unwrap_or(0);
         let due = speed.map(|speed| {
@@ -42,7 +42,7 @@ impl Feed {
         Self::Recorded { due, num: at_ms.len(), next: 0 }
     }
 
-    /// The next query; `None` after the last one.
+    /// Returns the next query, or `None` after the last one.
     pub fn next_due(&mut self) -> Option<Due> {
         match self {
             Self::Closed(draw) => Some(Due { pick: draw.next_pick()?, at: None }),

@@ -1,47 +1,47 @@
-//! Counts times with three significant figures, in bounded memory (HdrHistogram).
+//! Records latencies to three significant digits, in bounded memory (HdrHistogram).
 
 use hdrhistogram::Histogram as Hdr;
 
-/// The longest time in microseconds. It is longer than any deadline.
+/// Maximum recordable latency in microseconds. It exceeds any query deadline.
 const MAX_US: u64 = 3_600_000_000;
 
-/// The count of each time.
+/// A histogram of latencies.
 #[derive(Debug, Clone)]
 pub struct Histogram(Hdr<u64>);
 
 impl Default for Histogram {
     fn default() -> Self {
-        Self(Hdr::new_with_bounds(1, MAX_US, 3).expect("the bounds are constants that it takes"))
+        Self(Hdr::new_with_bounds(1, MAX_US, 3).expect("the constant histogram bounds are valid"))
     }
 }
 
 impl Histogram {
-    /// Counts a time. One that is out of range counts as the nearest in range.
+    /// Records a latency. Values that are out of range are clamped.
     pub fn record(&mut self, micros: u64) {
         self.0.saturating_record(micros.max(1));
     }
 
-    /// The number of times.
+    /// Returns the number of recorded values.
     pub fn count(&self) -> u64 {
         self.0.len()
     }
 
-    /// The time that a share `q` of all does not exceed; 0 if there are none.
+    /// Returns the latency at quantile `q`, or 0 if the histogram is empty.
     pub fn quantile(&self, q: f64) -> u64 {
         if self.0.is_empty() { 0 } else { self.0.value_at_quantile(q).min(self.0.max()) }
     }
 
-    /// The mean; 0 if there are none.
+    /// Returns the mean, or 0 if the histogram is empty.
     pub fn mean(&self) -> f64 {
         self.0.mean()
     }
 
-    /// The longest time; 0 if there are none.
+    /// Returns the maximum, or 0 if the histogram is empty.
     pub fn max(&self) -> u64 {
         self.0.max()
     }
 
-    /// Ascending times, each with the share of times that do not exceed it.
+    /// Returns the cumulative distribution as ascending `(latency, fraction)` pairs.
     pub fn cumulative(&self) -> Vec<(u64, f64)> {
         let total = self.count().max(1) as f64;
         let mut seen = 0;

@@ -1,4 +1,4 @@
-//! Decides whether a run kept its thresholds, and whether it can tell at all.
+//! Decides whether a run is valid, and whether it met its thresholds.
 
 use crate::{
     Figures, RunResult,
@@ -6,38 +6,38 @@ use crate::{
 };
 use serde::{Deserialize, Serialize};
 
-/// A client that was free and still sent one query in a hundred this much too late had no processor time, in microseconds.
+/// Maximum p99 send delay of idle clients, in microseconds. Above it, they were starved of CPU.
 pub const MOST_LATE_US: u64 = 20_000;
 
-/// A threshold, and what came out.
+/// A threshold and the value measured against it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Judged {
-    /// The stage, as in `200/s`; empty for the whole run.
+    /// Stage label, such as `200/s`. Empty if the threshold applies to the whole run.
     pub stage: String,
-    /// What was measured.
+    /// Name of the metric.
     pub what: String,
     /// The threshold.
     pub limit: String,
-    /// What came out.
+    /// The measured value.
     pub found: String,
-    /// It was kept.
+    /// Whether the threshold was met.
     pub is_kept: bool,
-    /// Whether it decides. Stages over `thresholds.up_to_rate` are only told.
+    /// Whether this affects the verdict. Stages above `thresholds.up_to_rate` are informational.
     pub decides: bool,
 }
 
 /// The verdict of a run with thresholds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
-    /// All thresholds that decide were kept.
+    /// All required thresholds were met.
     Passed,
-    /// One was not.
+    /// At least one required threshold was not met.
     Failed,
-    /// The clients sent their queries too late, so that the figures are theirs and not the server's.
+    /// The clients sent queries too late, so the results measure the clients, not the server.
     Invalid,
 }
 
-/// Holds a run against its thresholds, stage by stage if it has any.
+/// Checks a run against its thresholds, separately for each stage if it has stages.
 pub fn judge(thresholds: &Thresholds, result: &RunResult) -> Vec<Judged> {
     if result.stages.is_empty() {
         return judged(thresholds, &result.overall, "", true);
@@ -49,7 +49,7 @@ pub fn judge(thresholds: &Thresholds, result: &RunResult) -> Vec<Judged> {
     result.stages.iter().flat_map(of_stage).collect()
 }
 
-/// The verdict of what [`judge`] returned.
+/// Returns the overall verdict from the results of [`judge`].
 pub fn verdict(result: &RunResult) -> Verdict {
     if result.late_p99_us.is_some_and(|late| late > MOST_LATE_US) {
         return Verdict::Invalid;
@@ -74,7 +74,7 @@ fn judged(thresholds: &Thresholds, figures: &Figures, stage: &str, decides: bool
     ];
     let times = times.into_iter().filter_map(|(what, limit, found)| {
         let limit = limit?.as_micros();
-        // Without an answer there is no time, and no threshold is kept.
+        // Without any responses there is no latency, so the threshold is not met.
         let is_kept = u128::from(found) <= limit && figures.answered > 0;
         Some(judged(what, spelt(limit as f64), spelt(found as f64), is_kept))
     });

@@ -1,8 +1,9 @@
-//! The logic of the benchmark tool `ax perf`: workloads, the order and times of queries, the figures of a run,
-//! comparisons of two runs, and reports.
+//! The logic of the `ax perf` benchmark tool: workloads, query scheduling, statistics, comparison
+//! of runs, and reports.
 //!
-//! The main types are [`workload::Workload`], [`Feed`], [`RunResult`] and [`compare::Comparison`]. Functions are pure:
-//! they use no clock, network or files, and random numbers come from seeds. The `ax` binary sends the queries.
+//! The main types are [`workload::Workload`], [`Feed`], [`RunResult`] and [`compare::Comparison`].
+//! Functions are pure: they use no clock, network or files, and all randomness is seeded. The `ax`
+//! binary sends the queries.
 
 pub mod collect;
 pub mod compare;
@@ -31,7 +32,7 @@ pub use result::{
 };
 pub use schedule::Schedule;
 
-/// Hashes texts in their order. Returns 16 hex digits.
+/// Hashes a sequence of strings, in order. Returns 16 hex digits.
 pub fn digest(texts: &[&str]) -> String {
     format!("{:016x}", xxhash_rust::xxh3::xxh3_64(texts.join("\0").as_bytes()))
 }

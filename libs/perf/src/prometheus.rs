@@ -1,14 +1,14 @@
-//! Reads single values from Prometheus' text format.
+//! Reads individual values from the Prometheus text format.
 
 use crate::CostPoint;
 
-/// The value of a metric without labels.
+/// Returns the value of a metric that has no labels.
 pub fn value(text: &str, name: &str) -> Option<f64> {
     let lines = text.lines().filter_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
     lines.filter_map(|rest| rest.split_whitespace().next()?.parse().ok()).next()
 }
 
-/// The resources that a server's process has used; `None` if it does not tell.
+/// Returns the resource usage of a server process, or `None` if the server does not report it.
 pub fn cost(text: &str, at_seconds: f64) -> Option<CostPoint> {
     let bytes = |name| value(text, name).unwrap_or(0.0) as u64;
     Some(CostPoint {

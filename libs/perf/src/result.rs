@@ -1,5 +1,6 @@
-//! The result of a run, as the JSON that `ax perf run --json` writes and `ax perf compare` reads. Times are in
-//! microseconds unless their name tells another unit. Fields with `at` count from the beginning of the measurement.
+//! The JSON result that `ax perf run --json` writes and `ax perf compare` reads. Times are in
+//! microseconds unless the field name gives another unit. `at_us` and `at_seconds` are relative to
+//! the start of the measurement.
 
 use crate::{
     judge::Judged,
@@ -11,209 +12,209 @@ use std::collections::BTreeMap;
 /// The result of a run.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct RunResult {
-    /// The version of this format. Others are refused.
+    /// Format version. Results in any other version are rejected.
     pub format: u32,
     /// The version of `ax`.
     pub ax: String,
-    /// The start of the run, in milliseconds since 1970.
+    /// Start time of the run, in milliseconds since the Unix epoch.
     pub started_at_ms: u64,
     /// The workload.
     pub workload: WorkloadFacts,
-    /// The searched corpus.
+    /// The corpus that was searched.
     pub corpus: CorpusFacts,
-    /// The server.
+    /// The server under test.
     pub server: ServerFacts,
-    /// The machine of the client.
+    /// The client machine.
     pub machine: MachineFacts,
-    /// The length of the measurement.
+    /// Duration of the measurement.
     pub seconds: f64,
-    /// All classes together.
+    /// Statistics across all classes.
     pub overall: Figures,
-    /// Each class.
+    /// Per-class results.
     pub classes: Vec<ClassResult>,
-    /// The server's resources; `None` if it does not tell.
+    /// The server's resource usage, or `None` if the server does not report it.
     pub cost: Option<Cost>,
-    /// The figures over time.
+    /// Statistics for each time slice.
     pub series: Vec<Slice>,
     /// The slowest queries, slowest first.
     pub slowest: Vec<SlowQuery>,
-    /// Other tools with the same patterns; empty without a baseline.
+    /// Results of other tools on the same patterns. Empty if there is no baseline.
     pub baseline: Vec<BaselineResult>,
-    /// The stages of an open loop whose rate changed.
+    /// Per-stage results, for an open loop with a varying rate.
     #[serde(default)]
     pub stages: Vec<StageResult>,
-    /// The thresholds, and what came out.
+    /// Results of the threshold checks.
     #[serde(default)]
     pub judged: Vec<Judged>,
-    /// 99 of 100 queries of an open loop were sent no later than this, if a client was free for them.
+    /// The p99 send delay in an open loop, over queries that did not have to wait for a client.
     #[serde(default)]
     pub late_p99_us: Option<u64>,
 }
 
-/// A stage of an open loop.
+/// The results of one stage of an open loop.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct StageResult {
-    /// Its start.
+    /// Start time of the stage.
     pub at_seconds: f64,
-    /// Its length.
+    /// Duration of the stage.
     pub seconds: f64,
-    /// Queries that were due per second.
+    /// Scheduled rate, in queries per second.
     pub rate: f64,
-    /// What came out.
+    /// Statistics for the stage.
     pub figures: Figures,
 }
 
-/// The format that this version writes.
+/// The format version that this build writes.
 pub const FORMAT: u32 = 1;
 
-/// The facts of a workload. Runs are compared only if they are equal.
+/// Workload metadata. Runs are comparable only if pace, clients, cache and classes match.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct WorkloadFacts {
-    /// Its name.
+    /// Name of the workload.
     pub name: String,
-    /// The pace in words, as in `closed loop` or `open loop, 50/s, even`.
+    /// Description of the pacing, such as `closed loop` or `open loop, 50/s, even`.
     pub pace: String,
-    /// The most queries at the same time.
+    /// Maximum number of concurrent queries.
     pub clients: usize,
-    /// Seconds of queries before the measurement.
+    /// Duration of the warm-up before the measurement.
     pub warm_up_seconds: f64,
-    /// The deadline of a query.
+    /// Timeout for each query.
     pub timeout_ms: u64,
-    /// The server might answer from its cache.
+    /// Whether the server was allowed to use its result cache.
     pub cache: bool,
-    /// The seed of all random numbers.
+    /// Seed for all random numbers.
     pub seed: u64,
-    /// The classes.
+    /// The query classes.
     pub classes: Vec<ClassFacts>,
 }
 
-/// A class of queries.
+/// Metadata about a query class.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ClassFacts {
-    /// Its name.
+    /// Name of the class.
     pub name: String,
-    /// Its frequency relative to the others.
+    /// Frequency relative to the other classes.
     pub weight: f64,
     /// How patterns become queries.
     pub kind: Kind,
-    /// What the answer should have.
+    /// The kind of results requested.
     pub ask: Ask,
-    /// The number of different queries.
+    /// Number of distinct queries.
     pub num_queries: usize,
     /// A hash of all queries.
     pub digest: String,
 }
 
-/// The searched corpus.
+/// Metadata about the corpus that was searched.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CorpusFacts {
-    /// Its name in the workload.
+    /// The corpus label from the workload.
     pub label: String,
-    /// The commit of the corpus's folder; empty if it is not a git work tree.
+    /// Commit of the corpus directory, or empty if the directory is not a git work tree.
     pub revision: String,
-    /// The number of files that the server has.
+    /// Number of files that the server has indexed.
     pub num_files: u64,
 }
 
-/// The server.
+/// Metadata about the server under test.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ServerFacts {
-    /// Its address.
+    /// URL of the server.
     pub url: String,
-    /// It was started for this run.
+    /// Whether the server was started for this run.
     pub started_here: bool,
-    /// The version token of its last answer.
+    /// Version token from the server's last response.
     pub version: String,
 }
 
-/// The machine of the client, and of the server if that is local.
+/// Metadata about the client machine, which also runs the server if the server is local.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct MachineFacts {
-    /// Cores.
+    /// Number of CPU cores.
     pub cores: usize,
-    /// Memory.
+    /// Total memory.
     pub memory_bytes: u64,
-    /// The kernel, as in `uname -sr`.
+    /// Kernel name and release, as printed by `uname -sr`.
     pub kernel: String,
-    /// The processor, as the kernel names it.
+    /// CPU model, as reported by the kernel.
     pub processor: String,
-    /// The load average over one minute before the run. Over zero, other programs were running.
+    /// One-minute load average before the run. Above zero, other programs were running.
     pub load_before: f64,
 }
 
-/// Counts and times.
+/// Query counts, throughput and latency.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Figures {
-    /// Queries that were sent.
+    /// Number of queries sent.
     pub asked: u64,
-    /// Queries with a complete or partial answer.
+    /// Number of queries that returned complete or partial results.
     pub answered: u64,
-    /// Answers that were marked as incomplete.
+    /// Number of responses marked as partial.
     pub partial: u64,
-    /// Failures by code.
+    /// Number of failures, by error code.
     pub errors: BTreeMap<String, u64>,
-    /// Answers per second.
+    /// Successful responses per second.
     pub throughput: f64,
-    /// The times of answered queries.
+    /// Latency of successful queries.
     pub latency: Latency,
 }
 
 impl Figures {
-    /// Failures of all codes.
+    /// Returns the total number of failures.
     pub fn num_errors(&self) -> u64 {
         self.errors.values().sum()
     }
 }
 
-/// Times in microseconds.
+/// A latency summary, in microseconds.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 pub struct Latency {
     /// Arithmetic mean.
     pub mean: f64,
-    /// Half of the queries take no longer.
+    /// Median.
     pub p50: u64,
-    /// 90 of 100 take no longer.
+    /// 90th percentile.
     pub p90: u64,
-    /// 95 of 100 take no longer.
+    /// 95th percentile.
     pub p95: u64,
-    /// 99 of 100 take no longer.
+    /// 99th percentile.
     pub p99: u64,
-    /// The longest time.
+    /// Maximum.
     pub max: u64,
 }
 
-/// One class.
+/// The results of one query class.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct ClassResult {
-    /// Its name.
+    /// Name of the class.
     pub name: String,
-    /// Its figures.
+    /// Statistics for the class.
     pub figures: Figures,
-    /// All times, for comparisons and plots.
+    /// Raw latency samples, for comparisons and plots.
     pub samples: Samples,
 }
 
-/// Columns of equal length, sorted by intended start.
+/// Latency samples as parallel columns, sorted by scheduled start.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Samples {
-    /// Intended start.
+    /// Scheduled start time.
     pub at_us: Vec<u64>,
-    /// The time from there to the last byte of the answer.
+    /// Time from the scheduled start to the last byte of the response.
     pub took_us: Vec<u64>,
-    /// The number of the query within its class.
+    /// Index of the query within its class.
     pub query: Vec<u32>,
 }
 
-/// The resources that the server's process used during the measurement.
+/// The resources that the server process used during the measurement.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Cost {
-    /// Processor time on all cores.
+    /// CPU time, summed over all cores.
     pub cpu_seconds: f64,
-    /// The peak of resident memory at any reading, with mapped files.
+    /// Peak resident memory across all readings, including mapped files.
     pub peak_resident_bytes: u64,
-    /// The peak of memory that no file backs at any reading.
+    /// Peak anonymous (not file-backed) memory across all readings.
     pub peak_anonymous_bytes: u64,
-    /// Bytes read from disks, without the page cache.
+    /// Bytes read from disk, excluding page cache hits.
     pub read_bytes: u64,
     /// All readings.
     pub looks: Vec<CostPoint>,
@@ -224,77 +225,78 @@ pub struct Cost {
 pub struct CostPoint {
     /// The time of the reading.
     pub at_seconds: f64,
-    /// Processor time since the start of the process.
+    /// CPU time since the process started.
     pub cpu_seconds: f64,
-    /// Resident memory, with mapped files.
+    /// Resident memory, including mapped files.
     pub resident_bytes: u64,
-    /// Memory that no file backs.
+    /// Anonymous (not file-backed) memory.
     pub anonymous_bytes: u64,
-    /// Bytes read from disks since the start of the process.
+    /// Bytes read from disk since the process started.
     pub read_bytes: u64,
 }
 
 /// A time slice of the measurement.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 pub struct Slice {
-    /// Its start.
+    /// Start time of the slice.
     pub at_seconds: f64,
-    /// Its length.
+    /// Duration of the slice.
     pub seconds: f64,
-    /// Answered queries with their intended start in it.
+    /// Number of successful queries that were scheduled to start in this slice.
     pub answered: u64,
-    /// Failed queries.
+    /// Number of failed queries.
     pub errors: u64,
-    /// The median time; 0 if none was answered.
+    /// Median latency, or 0 if no query succeeded.
     pub p50_us: u64,
-    /// 95 of 100 took no longer.
+    /// 95th percentile latency.
     pub p95_us: u64,
-    /// The longest time.
+    /// Maximum latency.
     pub max_us: u64,
 }
 
-/// A slow query, with the server's figures.
+/// A slow query, with the statistics that the server reported for it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SlowQuery {
-    /// Its class.
+    /// Name of the query's class.
     pub class: String,
-    /// Its text.
+    /// Query text.
     pub query: String,
-    /// Intended start.
+    /// Scheduled start time.
     pub at_us: u64,
-    /// The time that the client measured.
+    /// Latency as measured by the client.
     pub took_us: u64,
-    /// The time that the server measured. The rest is waiting, the network, and reading the answer.
+    /// Latency as measured by the server. Excludes queueing, the network and reading the response.
     pub server_us: u64,
-    /// Matching files.
+    /// Number of matching files.
     pub files: u64,
-    /// Matched lines.
+    /// Number of matching lines.
     pub lines: u64,
-    /// Documents whose text was verified.
+    /// Number of documents verified.
     pub candidates: u64,
-    /// Bytes of text that were verified.
+    /// Number of bytes verified.
     pub bytes_verified: u64,
-    /// The answer was incomplete.
+    /// Whether the results were partial.
     pub partial: bool,
-    /// Correlation id, for the server's log.
+    /// Correlation ID, for finding the query in the server's log.
     pub request_id: String,
 }
 
-/// The figures of another tool with the same patterns.
+/// The results of another tool on the same patterns.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct BaselineResult {
-    /// Its name.
+    /// Name of the tool.
     pub tool: String,
-    /// The class.
+    /// Name of the query class.
     pub class: String,
     /// The number of patterns, each searched once.
     pub num_queries: u64,
-    /// Its times.
+    /// The tool's latency.
     pub latency: Latency,
-    /// The median over all patterns of our median time divided by the tool's time. Under 1, we are faster.
+    /// Our median latency divided by the tool's, as a median over all patterns. Below 1, we are
+    /// faster.
     pub ratio_median: f64,
-    /// The same ratio of the worst pattern.
+    /// The highest ratio for any pattern.
     pub ratio_worst: f64,
-    /// The pattern of the worst ratio.
+    /// The pattern with the highest ratio.
     pub worst_query: String,
 }

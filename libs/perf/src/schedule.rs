@@ -1,24 +1,25 @@
 //! Schedules the queries of an open loop.
 //!
-//! The times do not depend on the server. A query that waits for a free client is timed from its scheduled start, so
-//! that a stall of the server counts for every query that should have started meanwhile. A loop that waits for each
-//! answer sends fewer queries while the server is slow, and hides the stall (G. Tene calls that coordinated omission).
+//! The schedule does not depend on the server. A query that waits for a free client is timed from
+//! its scheduled start, so a server stall affects every query that should have started during it. A
+//! closed loop sends fewer queries while the server is slow, which hides the stall (G. Tene calls
+//! this coordinated omission).
 
 use crate::workload::{Arrivals, Stage};
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use std::time::Duration;
 
-/// An endless sequence of intended starts from the beginning of the run, in ascending order.
+/// An endless, ascending sequence of start times, relative to the start of the run.
 #[derive(Debug, Clone)]
 pub struct Schedule {
     rate: f64,
-    /// Where other rates begin, in ascending order.
+    /// Points at which the rate changes, in ascending order.
     changes: Vec<Change>,
     arrivals: Arrivals,
     rng: ChaCha8Rng,
     asked: u64,
-    /// Queries until now, as a sum of random gaps between them.
+    /// Position in the Poisson schedule, in queries: the sum of the random gaps so far.
     drawn: f64,
 }
 
@@ -26,19 +27,19 @@ pub struct Schedule {
 #[derive(Debug, Clone, Copy)]
 struct Change {
     at_seconds: f64,
-    /// Queries that are due before it.
+    /// Number of queries due before this stage.
     before: f64,
     rate: f64,
 }
 
 impl Schedule {
-    /// Schedules `rate` queries per second, which must be over zero.
+    /// Schedules `rate` queries per second. `rate` must be positive.
     pub fn new(rate: f64, arrivals: Arrivals, seed: u64) -> Self {
         let rng = ChaCha8Rng::seed_from_u64(seed ^ 0x5c4e_d01e);
         Self { rate, changes: Vec::new(), arrivals, rng, asked: 0, drawn: 0.0 }
     }
 
-    /// The same with stages, of which the first one begins at `start`. The last one does not end.
+    /// Adds stages. The first stage begins at `start`, and the last one never ends.
     pub fn with_stages(mut self, start: Duration, stages: &[Stage]) -> Self {
         let (mut at_seconds, mut before) = (start.as_secs_f64(), start.as_secs_f64() * self.rate);
         for stage in stages {
@@ -49,20 +50,20 @@ impl Schedule {
         self
     }
 
-    /// The next intended start.
+    /// Returns the next scheduled start time.
     pub fn next_start(&mut self) -> Duration {
         let number = match self.arrivals {
-            // computed from the count, since a sum of millions of gaps would drift
+            // Computed from the count, because a sum of millions of gaps would drift.
             Arrivals::Even => self.asked as f64,
             Arrivals::Poisson => self.drawn,
         };
         self.asked += 1;
         let uniform: f64 = self.rng.random();
-        self.drawn += -(1.0 - uniform).ln(); // exponential by inversion; 1 - u is not 0
+        self.drawn += -(1.0 - uniform).ln(); // inverse transform sampling; 1 - u is never 0
         Duration::from_secs_f64(self.time_of(number))
     }
 
-    /// When so many queries are due before.
+    /// Returns the time, in seconds, by which `number` queries have become due.
     fn time_of(&self, number: f64) -> f64 {
         match self.changes.iter().rfind(|change| change.before <= number) {
             Some(change) => change.at_seconds + (number - change.before) / change.rate,

@@ -1,49 +1,50 @@
-//! Computes confidence intervals for the difference of two measurements.
+//! Computes confidence intervals for the difference between two measurements.
 //!
-//! Times of one run are not independent: a busy neighbour or a merge slows all queries of a second. Therefore the
-//! bootstrap draws whole blocks of time, not single queries (block bootstrap; H. Künsch, "The jackknife and the
-//! bootstrap for general stationary observations", 1989). The interval comes from the percentiles of the draws (B.
-//! Efron and R. Tibshirani, "An Introduction to the Bootstrap", 1993, chapter 13). Shares of failures are compared by
-//! Newcombe's score interval ("Interval estimation for the difference between independent proportions", 1998, method
-//! 10).
+//! Latencies within a run are not independent: a noisy neighbour or a merge slows down all queries
+//! in the same second. The bootstrap therefore resamples whole blocks of time rather than single
+//! queries (block bootstrap; H. Künsch, "The jackknife and the bootstrap for general stationary
+//! observations", 1989). The interval comes from the percentiles of the resamples (B. Efron and R.
+//! Tibshirani, "An Introduction to the Bootstrap", 1993, chapter 13). Error rates are compared
+//! using Newcombe's score interval ("Interval estimation for the difference between independent
+//! proportions", 1998, method 10).
 
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-/// Draws per interval. Enough for an interval of 99 %.
+/// Number of bootstrap resamples per interval. This is enough for 99% confidence.
 const DRAWS: usize = 1000;
-/// The most blocks.
+/// Maximum number of blocks.
 const MAX_BLOCKS: usize = 50;
-/// The fewest values per block.
+/// Minimum average number of values per block.
 const MIN_PER_BLOCK: usize = 5;
 
 /// A confidence interval.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Interval {
-    /// Its lower end.
+    /// Lower bound.
     pub low: f64,
-    /// Its upper end.
+    /// Upper bound.
     pub high: f64,
 }
 
 impl Interval {
-    /// Half its width.
+    /// Returns half the width of the interval.
     pub fn half_width(&self) -> f64 {
         (self.high - self.low) / 2.0
     }
 }
 
-/// Values, each with the block of time that it belongs to.
+/// Values grouped into blocks of time.
 #[derive(Debug, Clone)]
 pub struct Blocks {
-    /// Each value with its block, in ascending order of values.
+    /// `(value, block)` pairs, sorted by value.
     sorted: Vec<(u64, u32)>,
     /// The number of values per block.
     counts: Vec<u64>,
 }
 
 impl Blocks {
-    /// Groups `values` by their times `at`. `length` is the whole time, in the unit of `at`.
+    /// Groups `values` by their timestamps `at`. `length` is the total duration, in the same unit.
     pub fn new(at: &[u64], values: &[u64], length: u64) -> Self {
         let num = (values.len() / MIN_PER_BLOCK).clamp(1, MAX_BLOCKS);
         let mut counts = vec![0; num];
@@ -62,22 +63,22 @@ impl Blocks {
         Self { sorted, counts }
     }
 
-    /// The number of values.
+    /// Returns the number of values.
     pub fn len(&self) -> usize {
         self.sorted.len()
     }
 
-    /// Whether there are none.
+    /// Checks whether there are no values.
     pub fn is_empty(&self) -> bool {
         self.sorted.is_empty()
     }
 
-    /// The quantiles of the ascending shares `qs`.
+    /// Returns the values at the quantiles `qs`, which must be ascending.
     pub fn quantiles(&self, qs: &[f64]) -> Vec<f64> {
         self.weighted(&vec![1; self.counts.len()], qs)
     }
 
-    /// The same, if each block counts as often as its weight says.
+    /// Like `quantiles`, but counts each block as many times as its weight.
     fn weighted(&self, weights: &[u64], qs: &[f64]) -> Vec<f64> {
         let total: u64 =
             self.counts.iter().zip(weights).map(|(count, weight)| count * weight).sum();
@@ -99,7 +100,7 @@ impl Blocks {
         found
     }
 
-    /// Draws as many blocks as there are. Returns how often each one came.
+    /// Resamples the blocks with replacement. Returns how many times each block was picked.
     fn draw(&self, rng: &mut ChaCha8Rng) -> Vec<u64> {
         let num = self.counts.len();
         let mut weights = vec![0; num];
@@ -110,8 +111,8 @@ impl Blocks {
     }
 }
 
-/// For each of the ascending `qs`, the interval of the relative difference of `b`'s quantile to `a`'s; 0.1 is a tenth
-/// more.
+/// Returns a confidence interval for the relative change from `a` to `b` at each of the ascending
+/// quantiles `qs`. 0.1 means 10% higher.
 pub fn quantile_differences(
     a: &Blocks,
     b: &Blocks,
@@ -131,8 +132,8 @@ pub fn quantile_differences(
     draws.into_iter().map(|draws| percentiles(draws, confidence)).collect()
 }
 
-/// The interval of the relative difference of `b`'s rate of values to `a`'s. `seconds` has the length of each
-/// measurement.
+/// Returns a confidence interval for the relative change in values per second from `a` to `b`.
+/// `seconds` holds the duration of each measurement.
 pub fn rate_difference(
     a: &Blocks,
     b: &Blocks,
@@ -154,7 +155,8 @@ pub fn rate_difference(
     percentiles(draws.collect(), confidence)
 }
 
-/// The interval between the percentiles of the draws. Draws without a value, as from empty blocks, are ignored.
+/// Returns the percentile interval of the resamples. Ignores non-finite ones, e.g. from empty
+/// blocks.
 fn percentiles(mut draws: Vec<f64>, confidence: f64) -> Interval {
     draws.retain(|draw| draw.is_finite());
     draws.sort_by(f64::total_cmp);
@@ -166,8 +168,8 @@ fn percentiles(mut draws: Vec<f64>, confidence: f64) -> Interval {
     Interval { low: at(tail), high: at(1.0 - tail) }
 }
 
-/// The interval of the share `b.0 / b.1` minus the share `a.0 / a.1`, by Newcombe's method 10. `z` is the quantile of
-/// the normal distribution, 2.576 for 99 %.
+/// Returns a confidence interval for the difference of proportions `b.0 / b.1 - a.0 / a.1`, using
+/// Newcombe's method 10. `z` is the z-score (2.576 for 99%).
 pub fn share_difference(a: (u64, u64), b: (u64, u64), z: f64) -> Interval {
     let (wilson_a, wilson_b) = (wilson(a, z), wilson(b, z));
     let share = |(part, all): (u64, u64)| part as f64 / all.max(1) as f64;
@@ -177,7 +179,7 @@ pub fn share_difference(a: (u64, u64), b: (u64, u64), z: f64) -> Interval {
     Interval { low: pb - pa - low, high: pb - pa + high }
 }
 
-/// Wilson's score interval of a share.
+/// Returns the Wilson score interval of a proportion.
 fn wilson((part, all): (u64, u64), z: f64) -> Interval {
     let n = all.max(1) as f64;
     let p = part as f64 / n;

@@ -1,4 +1,4 @@
-//! Formats results as cells of tables. The caller aligns the columns.
+//! Formats results as table cells. The caller aligns the columns.
 
 use crate::{
     Figures, RunResult,
@@ -6,14 +6,14 @@ use crate::{
     workload::spelt,
 };
 
-/// The names of the columns of [`class_rows`]. All but the first have numbers.
+/// Column names for [`class_rows`]. All columns except the first are numeric.
 pub const CLASS_COLUMNS: [&str; 10] =
-    ["class", "asked", "p50", "p90", "p95", "p99", "max", "answers/s", "partial", "errors"];
+    ["class", "sent", "p50", "p90", "p95", "p99", "max", "responses/s", "partial", "errors"];
 
-/// The cell for a missing measure.
+/// Placeholder for a missing value.
 pub const NONE: &str = "–";
 
-/// A row per class, and one for all of them if there are several.
+/// Returns one row per class, plus a total row if there are several classes.
 pub fn class_rows(result: &RunResult) -> Vec<Vec<String>> {
     let row = |name: &str, figures: &Figures| {
         let latency = &figures.latency;
@@ -33,18 +33,18 @@ pub fn class_rows(result: &RunResult) -> Vec<Vec<String>> {
     rows
 }
 
-/// Other facts of a run, as names and values. Empty values may be left out.
+/// Returns the run's metadata as name-value pairs. The caller may omit empty values.
 pub fn facts(result: &RunResult) -> Vec<(&'static str, String)> {
     let machine = &result.machine;
     let mut facts = vec![
         ("server", result.server.url.clone()),
-        ("searched", result.server.version.clone()),
+        ("index version", result.server.version.clone()),
         ("corpus", result.corpus.label.clone()),
         ("revision", result.corpus.revision.clone()),
         ("files", nonzero(result.corpus.num_files)),
         ("ax", result.ax.clone()),
         ("pace", format!("{}, {} clients", result.workload.pace, result.workload.clients)),
-        ("kept answers", if result.workload.cache { "allowed" } else { "off" }.to_owned()),
+        ("result cache", if result.workload.cache { "allowed" } else { "off" }.to_owned()),
         (
             "machine",
             format!(
@@ -55,21 +55,21 @@ pub fn facts(result: &RunResult) -> Vec<(&'static str, String)> {
                 machine.kernel
             ),
         ),
-        ("load before", format!("{:.2}", machine.load_before)),
+        ("load before run", format!("{:.2}", machine.load_before)),
     ];
     if let Some(cost) = &result.cost {
         let per_answer = cost.cpu_seconds * 1e6 / result.overall.answered.max(1) as f64;
         facts.extend([
-            ("CPU", format!("{:.2} s, {} per answer", cost.cpu_seconds, spelt(per_answer))),
+            ("CPU", format!("{:.2} s, {} per response", cost.cpu_seconds, spelt(per_answer))),
             (
                 "memory",
                 format!(
-                    "peak {} anonymous, {} with mapped files",
+                    "peak {} anonymous, {} including mapped files",
                     bytes(cost.peak_anonymous_bytes),
                     bytes(cost.peak_resident_bytes)
                 ),
             ),
-            ("read from disks", bytes(cost.read_bytes)),
+            ("read from disk", bytes(cost.read_bytes)),
         ]);
     }
     facts
@@ -79,7 +79,7 @@ fn nonzero(number: u64) -> String {
     if number == 0 { String::new() } else { number.to_string() }
 }
 
-/// The cells of a comparison's row: class, measure, before, after, difference, interval, verdict.
+/// Formats a comparison row: class, metric, before, after, difference, interval and verdict.
 pub fn comparison_cells(row: &Row) -> Vec<String> {
     let figure = |value: f64| match row.measure {
         "throughput" => format!("{}/s", rate(value)),
@@ -102,35 +102,35 @@ pub fn comparison_cells(row: &Row) -> Vec<String> {
     ]
 }
 
-/// The words for a verdict.
+/// Returns the label for a row's verdict.
 pub fn verdict_words(row: &Row) -> &'static str {
     match (row.verdict, row.measure) {
         (Verdict::Worse, "errors") => "more errors",
         (Verdict::Better, "errors") => "fewer errors",
         (Verdict::Worse, _) => "slower",
         (Verdict::Better, _) => "faster",
-        (Verdict::Same, _) => "the same",
-        (Verdict::SameWithinNoise, _) => "the same within noise",
-        (Verdict::TooNoisy, _) => "too noisy to say",
+        (Verdict::Same, _) => "no change",
+        (Verdict::SameWithinNoise, _) => "within noise",
+        (Verdict::TooNoisy, _) => "too noisy",
     }
 }
 
-/// The words for an outcome.
+/// Returns the label for an outcome.
 pub fn outcome_words(outcome: Outcome) -> &'static str {
     match outcome {
-        Outcome::NotWorse => "not worse",
-        Outcome::Worse => "worse",
-        Outcome::CannotTell => "cannot tell",
+        Outcome::NotWorse => "no regression",
+        Outcome::Worse => "regression",
+        Outcome::CannotTell => "inconclusive",
     }
 }
 
-/// Formats a number per second, with about three figures.
+/// Formats a per-second rate to about three significant digits.
 pub fn rate(per_second: f64) -> String {
     let decimals = if per_second < 10.0 { 2 } else { usize::from(per_second < 100.0) };
     format!("{per_second:.decimals$}")
 }
 
-/// Formats a size, in powers of 1,000.
+/// Formats a size in decimal units (powers of 1,000).
 pub fn bytes(number: u64) -> String {
     const UNITS: [&str; 5] = ["B", "kB", "MB", "GB", "TB"];
     let (mut value, mut unit) = (number as f64, 0);

@@ -1,21 +1,21 @@
-//! Draws words from a text by frequency: takes a random place, and the first word that starts after it.
+//! Samples words from a text by frequency, by taking the first word after a random position.
 
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-/// The lengths of words in bytes. Shorter ones are noise, and longer ones are data.
+/// Accepted word lengths in bytes. Shorter words are noise, and longer ones are data.
 const LENGTHS: std::ops::RangeInclusive<usize> = 4..=30;
 
-/// Random places in files. Every byte is equally likely.
+/// A sampler of positions in a set of files. Every byte is equally likely.
 #[derive(Debug)]
 pub struct Places {
-    /// The end of each file, if all files were joined.
+    /// End offset of each file in the concatenation of all files.
     ends: Vec<u64>,
     rng: ChaCha8Rng,
 }
 
 impl Places {
-    /// Places in files of these sizes in bytes.
+    /// Creates a sampler for files with the given sizes in bytes.
     pub fn new(sizes: &[u64], seed: u64) -> Self {
         let ends = sizes.iter().scan(0, |end, size| {
             *end += size;
@@ -24,7 +24,7 @@ impl Places {
         Self { ends: ends.collect(), rng: ChaCha8Rng::seed_from_u64(seed ^ 0x0076_0a0d) }
     }
 
-    /// The number of a file and an offset in it; `None` if there is no text.
+    /// Returns a random file index and an offset in that file, or `None` if there is no text.
     pub fn draw(&mut self) -> Option<(usize, u64)> {
         let total = *self.ends.last().filter(|total| **total > 0)?;
         let at = self.rng.random_range(0..total);
@@ -34,14 +34,14 @@ impl Places {
     }
 }
 
-/// The first whole word of `text`. The text may start anywhere, so that everything before the first gap is ignored as
-/// the rest of a word.
+/// Returns the first complete word in `text`. The text may start in the middle of a word, so
+/// everything before the first separator is skipped.
 pub fn first_word(text: &[u8]) -> Option<&str> {
     let is_word = |byte: &u8| byte.is_ascii_alphanumeric() || *byte == b'_';
     let mut words = text.split(|byte| !is_word(byte));
-    words.next(); // the rest of a word, or nothing
+    words.next(); // the tail of a word, or empty
     let mut whole: Vec<&[u8]> = words.collect();
-    whole.pop(); // may be cut
+    whole.pop(); // may be truncated
     let word = whole
         .into_iter()
         .find(|word| LENGTHS.contains(&word.len()) && !word.iter().all(u8::is_ascii_digit))?;

@@ -1,24 +1,24 @@
-//! What a plugin may cost one process. Pure.
+//! Per-process resource budget for a plugin. Performs no I/O.
 //!
-//! Each time that it uses up its budget within a minute, it goes a step down, and the minute begins anew. A minute within
-//! the budget takes it a step back, unless it is off.
+//! Each time a plugin exhausts its budget within a minute, it moves one state down the table and a
+//! new minute starts. After a minute within budget, it moves one state back up, unless it is off.
 //!
-//! | step | a ranker or a command | an analyser or a filter |
+//! | state | ranker or command | analyser or filter |
 //! |---|---|---|
-//! | warned | runs | runs |
-//! | throttled | ten calls a second; others are refused | one call at a time |
-//! | off | is refused | is refused: files wait |
+//! | warned | runs normally | runs normally |
+//! | throttled | ten calls a second; others are rejected | one call at a time |
+//! | off | calls are rejected | calls are rejected, and files wait |
 
 use crate::Policy;
 use std::time::{Duration, Instant};
 
 const MINUTE: Duration = Duration::from_secs(60);
-/// Least time between two calls of a throttled ranker or command.
+/// Minimum interval between calls to a throttled ranker or command.
 const PAUSE: Duration = Duration::from_millis(100);
-/// Lines of a plugin in the log of a minute.
+/// Maximum log lines per plugin per minute.
 const MAX_LINES: u64 = 200;
 
-/// How a plugin stands.
+/// The budget state of a plugin.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Standing {
     Running,
@@ -87,21 +87,21 @@ impl Budget {
         self.standing
     }
 
-    /// Whether a throttled ranker or command has paused long enough.
+    /// Admits a call to a throttled ranker or command if enough time has passed since the last one.
     pub(crate) fn take_turn(&mut self, now: Instant) -> bool {
         let has_paused = now >= self.last_call + PAUSE;
         self.last_call = if has_paused { now } else { self.last_call };
         has_paused
     }
 
-    /// Whether another line may go to the log.
+    /// Counts a log line, and returns whether it is within the limit.
     pub(crate) fn take_line(&mut self) -> bool {
         self.minute.num_lines += 1;
         self.minute.num_lines <= MAX_LINES
     }
 
-    /// Counts a call. Says what was used up, if it goes a step down. Failures count only if most calls fail: a large
-    /// import has many odd files.
+    /// Charges a call to the budget. Returns the reason if the plugin moves down a state. Failures
+    /// only count if most calls fail, because a large import contains many unusual files.
     pub(crate) fn spend(
         &mut self,
         time: Duration,
@@ -116,10 +116,10 @@ impl Budget {
         let why = match minute.num_failures {
             _ if standing == Standing::Off => return None,
             _ if minute.time > self.time => {
-                format!("it took over {:?} of processor time in a minute", self.time)
+                format!("the plugin used more than {:?} of CPU time in one minute", self.time)
             }
             num if num > self.num_failures && num * 2 > minute.num_calls => {
-                format!("{num} calls failed in a minute")
+                format!("{num} calls failed in one minute")
             }
             _ => return None,
         };

@@ -1,8 +1,9 @@
-//! Compiles components in a child process with bounds, and keeps the code on the local disk, signed with a key of this
-//! machine. Wasmtime promises nothing about the time and memory of a compilation.
+//! Compiles components in a resource-limited child process, because Wasmtime does not bound
+//! compilation time or memory. The output is cached on local disk, signed with a per-machine key.
 //!
-//! Each machine compiles for itself. Rejected: machine code in the object store, by which whoever may write there could
-//! run anything in every process; and it fits neither other processors nor the next release.
+//! Each machine compiles its own code. If machine code were shared through the object store, anyone
+//! with write access could run arbitrary code in every process. It would also be incompatible with
+//! other CPUs and releases.
 
 use crate::{
     Manifest, Package, Policy, catalogue::MAX_INSTALLED, invalid, package::digest_of, printable,
@@ -23,25 +24,26 @@ use std::{
 };
 use tokio::{io::AsyncWriteExt, process::Command, sync::Semaphore};
 
-/// Files that are kept: those that were used last.
+/// Number of cache files to retain. The least recently used are evicted.
 const KEPT: usize = MAX_INSTALLED + 14;
 const TAG_BYTES: usize = 32;
 
-/// Compiles by `ax plugin compile`. Cheap to clone.
+/// Compiles plugins by running `ax plugin compile`. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Compiler {
     folder: PathBuf,
     seconds: u64,
     max_bytes: u64,
     threads: usize,
-    /// One at a time.
+    /// Allows one compilation at a time.
     turn: Arc<Semaphore>,
-    /// It keeps the code of each function of a plugin, for its next version.
+    /// Whether to cache each function's code for reuse by the plugin's next version.
     is_incremental: bool,
 }
 
 impl Compiler {
-    /// One that keeps its key and the code in `folder`, and takes so many threads. The running program has to be `ax`.
+    /// Creates a compiler that uses `threads` threads and stores its key and cache in `folder`. The
+    /// current executable must be `ax`.
     pub fn new(folder: PathBuf, policy: &Policy, threads: usize) -> Self {
         let (seconds, max_bytes) = (policy.compile_seconds, policy.compile_bytes);
         Self {
@@ -54,19 +56,20 @@ impl Compiler {
         }
     }
 
-    /// One for authors, which compiles only those functions of a plugin again that have changed.
+    /// Enables incremental compilation for plugin authors: only changed functions are recompiled.
     #[must_use]
     pub fn incremental(self) -> Self {
         Self { is_incremental: true, ..self }
     }
 
-    /// The code of the package with this digest and manifest, if it is kept and its signature is ours.
+    /// Returns the cached code for this digest and manifest, if it exists and its signature is
+    /// valid.
     pub async fn kept(&self, digest: &str, manifest: &Manifest) -> Option<Compiled> {
         let (this, digest) = (self.clone(), with_manifest(digest, manifest));
         blocking(move || this.read(&digest).ok().map(Compiled)).await.ok()?
     }
 
-    /// Compiles, and keeps the code if the disk takes it.
+    /// Compiles a package and caches the code. A failure to write the cache is only logged.
     pub async fn compile_and_keep(&self, package: &Package) -> Result<Compiled, Fault> {
         let (compiled, this, digest) = (
             self.compile(package).await?,
@@ -75,17 +78,17 @@ impl Compiler {
         );
         let keep = move || {
             if let Err(error) = this.write(&digest, &compiled.0) {
-                tracing::warn!(%error, "a compiled plugin cannot be kept; the next start compiles it again");
+                tracing::warn!(%error, "cannot cache a compiled plugin; it will be recompiled at the next start");
             }
             compiled
         };
         Ok(blocking(keep).await?)
     }
 
-    /// Compiles.
+    /// Compiles a package in a child process.
     pub async fn compile(&self, package: &Package) -> Result<Compiled, Fault> {
         let _turn = self.turn.acquire().await;
-        // No digest begins so.
+        // The prefix ensures that this name cannot collide with a digest.
         let name = format!("functions-{}", package.manifest.name);
         let (this, kept) = (self.clone(), name.clone());
         let read = move || this.is_incremental.then(|| this.read(&kept).unwrap_or_default());
@@ -94,8 +97,10 @@ impl Compiler {
         let running = tokio::time::timeout(Duration::from_secs(self.seconds), running);
         let over = || {
             let (seconds, bytes) = (self.seconds, self.max_bytes);
-            invalid(format!("it cannot be compiled in {seconds} s and {bytes} bytes of memory"))
-                .hint("`plugins.compile_seconds` and `plugins.compile_bytes` set these")
+            invalid(format!(
+                "the plugin cannot be compiled within {seconds} s and {bytes} bytes of memory"
+            ))
+            .hint("raise `plugins.compile_seconds` or `plugins.compile_bytes`")
         };
         let ended = running.await.map_err(|_| over())?.map_err(|error| {
             Fault::new(Code::PluginUnavailable, format!("the compiler cannot be run: {error}"))
@@ -105,7 +110,7 @@ impl Compiler {
                 let (code, functions) = parts(ended.stdout).ok_or_else(over)?;
                 if let Some(functions) = functions {
                     let this = self.clone();
-                    let _ = blocking(move || this.write(&name, &functions)).await; // else the next takes longer
+                    let _ = blocking(move || this.write(&name, &functions)).await; // best effort
                 }
                 Ok(Compiled(code))
             }
@@ -119,7 +124,7 @@ impl Compiler {
         package: &Package,
         functions: Option<&[u8]>,
     ) -> io::Result<std::process::Output> {
-        // The file that this process runs, also after another release has taken its name.
+        // This is the running binary, even if an upgrade has since replaced it on disk.
         let mut command = Command::new("/proc/self/exe");
         let processor_seconds = self.seconds * self.threads as u64;
         command.args([
@@ -133,13 +138,14 @@ impl Compiler {
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
         if let Some(mut input) = child.stdin.take() {
             for part in [&package.bytes[..], functions.unwrap_or_default(), &trailer(functions)] {
-                let _ = input.write_all(part).await; // if it has ended, its status says why
+                let _ = input.write_all(part).await; // if the child exited, its status explains why
             }
         }
         child.wait_with_output().await
     }
 
-    /// The file of a digest, and the key that signs it. The key depends on the name, so that no file stands for another.
+    /// Returns the cache path and signing key for a digest. The key is derived from the file name,
+    /// so that one cache file cannot be substituted for another.
     fn place(&self, digest: &str) -> io::Result<(PathBuf, hmac::Key)> {
         let name =
             format!("{digest}-{:016x}.code", Compiled::compatibility().map_err(io::Error::other)?);
@@ -153,10 +159,10 @@ impl Compiler {
         let mut code = fs::read(&path)?;
         let tag = code.split_off(code.len().saturating_sub(TAG_BYTES));
         if hmac::verify(&key, &code, &tag).is_err() {
-            tracing::warn!(?path, "a compiled plugin is not as we signed it; compiling it again");
+            tracing::warn!(?path, "a cached plugin has an invalid signature; recompiling it");
             return Err(io::ErrorKind::InvalidData.into());
         }
-        let _ = fs::File::open(&path).and_then(|file| file.set_modified(SystemTime::now())); // else it goes sooner
+        let _ = fs::File::open(&path).and_then(|file| file.set_modified(SystemTime::now())); // for LRU eviction
         Ok(code)
     }
 
@@ -173,17 +179,19 @@ impl Compiler {
     }
 }
 
-/// A digest of both, so that kept code vouches for the manifest that a catalogue shows.
+/// Hashes the digest and manifest together, so that a cache hit also proves that the catalogue's
+/// manifest belongs to the package.
 fn with_manifest(digest: &str, manifest: &Manifest) -> String {
     digest_of(serde_json::json!([digest, manifest]).to_string().as_bytes())
 }
 
-/// Both ways, the pipes carry a component or its code, perhaps functions, and this: their length, or -1.
+/// Encodes the length of the function cache, or -1 if there is none. In both directions, the pipe
+/// carries the component or its code, the optional function cache, and then this trailer.
 fn trailer(functions: Option<&[u8]>) -> [u8; 8] {
     functions.map_or(-1, |it| it.len() as i64).to_le_bytes()
 }
 
-/// What came before the [`trailer`].
+/// Splits a message into its payload and optional function cache, using the [`trailer`].
 fn parts(mut bytes: Vec<u8>) -> Option<(Vec<u8>, Option<Vec<u8>>)> {
     let trailer = bytes.split_off(bytes.len().checked_sub(8)?);
     let Ok(len) = usize::try_from(i64::from_le_bytes(trailer.try_into().ok()?)) else {
@@ -193,8 +201,8 @@ fn parts(mut bytes: Vec<u8>) -> Option<(Vec<u8>, Option<Vec<u8>>)> {
     Some((bytes, Some(functions)))
 }
 
-/// The child's side: compiles standard input to standard output. The kernel ends it at its bounds, also when its parent
-/// has died.
+/// Runs in the child process, and compiles standard input to standard output. The kernel enforces
+/// the resource limits even if the parent has died.
 pub fn compile_as_child(processor_seconds: u64, max_bytes: u64) -> Result<(), String> {
     let bounds = [
         (Resource::RLIMIT_CPU, processor_seconds),
@@ -202,11 +210,11 @@ pub fn compile_as_child(processor_seconds: u64, max_bytes: u64) -> Result<(), St
         (Resource::RLIMIT_CORE, 0),
     ];
     for (resource, most) in bounds {
-        let _ = setrlimit(resource, most, most); // fails where the bound is lower already
+        let _ = setrlimit(resource, most, most); // fails if the limit is already lower
     }
     let mut input = Vec::new();
     io::stdin().read_to_end(&mut input).map_err(|error| error.to_string())?;
-    let compiled = match parts(input).ok_or("the input has ended early")? {
+    let compiled = match parts(input).ok_or("the input is truncated")? {
         (component, None) => Compiled::of(&component).map(|code| (code, None)),
         (component, Some(known)) => {
             Compiled::again(&component, &known).map(|(code, functions)| (code, Some(functions)))

@@ -1,4 +1,5 @@
-//! Sends texts through all filters, in the order of their names. Each sees what those before it have left.
+//! Runs file contents through all filters in name order. Each filter sees the previous one's
+//! output.
 
 use crate::{
     Plugin, State, World,
@@ -8,39 +9,41 @@ use crate::{
 use ax_model::{Code, Fault, SkipReason};
 use bytes::Bytes;
 
-/// A text as it may be indexed, with its former length; or why it may not.
+/// The filtered text, with its length unchanged, or the reason why it must not be indexed.
 pub type Filtered = Result<Bytes, SkipReason>;
 use std::collections::BTreeSet;
 
 impl State {
-    /// Whether texts have to go through [`State::filter`].
+    /// Checks whether file contents must go through [`State::filter`].
     pub fn has_filters(&self) -> bool {
         self.catalogue.is_err()
             || !self.required.is_empty()
             || self.of(World::Filter).next().is_some()
     }
 
-    /// The names of the filters that were installed at any time, according to the catalogue.
+    /// Returns the names of all filters that were ever installed, according to the catalogue.
     pub fn filters_ever_installed(&self) -> BTreeSet<String> {
         let releases = self.catalogue.iter().flat_map(|it| &it.releases);
         let filters = releases.filter(|it| it.manifest.world == World::Filter && it.installs > 0);
         filters.map(|it| it.manifest.name.clone()).collect()
     }
 
-    /// Fails unless it is known which filters there are, the required ones are among them, and all can be called.
+    /// Checks that the catalogue is loaded, the required filters are enabled, and every filter can
+    /// be called.
     pub fn require_filters(&self) -> Result<(), Fault> {
         self.catalogue.as_ref().map_err(Fault::clone)?;
         let is_there = |name: &&String| self.of(World::Filter).any(|it| it.manifest.name == **name);
         if let Some(name) = self.required.iter().find(|name| !is_there(name)) {
             let message = format!(
-                "`plugins.required` names `{name}`; `ax plugin install {name}` installs it"
+                "`plugins.required` lists `{name}`, which is not an enabled filter; install it \
+                 with `ax plugin install {name}`"
             );
             return Err(Fault::new(Code::PluginUnavailable, message));
         }
         self.of(World::Filter).try_for_each(|it| it.plugin().map(drop))
     }
 
-    /// What is left of each text of a repository. Fails if a filter cannot be called. Blocks.
+    /// Filters files from one repository. Fails if a filter cannot be called. This call blocks.
     pub fn filter(&self, repo: &str, files: Vec<(String, Bytes)>) -> Result<Vec<Filtered>, Fault> {
         self.require_filters()?;
         let mut files: Vec<(String, Filtered)> =
@@ -62,7 +65,8 @@ impl State {
                     Fault::new(
                         Code::PluginUnavailable,
                         format!(
-                            "the filter `{}` is switched off, or gets no processor or no answer",
+                            "the filter `{}` is switched off, or timed out waiting for CPU time \
+                             or a response",
                             slot.manifest.name
                         ),
                     )
@@ -92,7 +96,8 @@ fn carry_out(
     }
 }
 
-/// Lines and places stay. Each byte is written once, however the spans overlap.
+/// Masks the spans with `*`, preserving line breaks and offsets. Each byte is written at most once,
+/// even if spans overlap.
 fn redacted(text: &[u8], mut spans: Vec<Span>) -> Vec<u8> {
     spans.sort_by_key(|span| span.start);
     let (mut text, mut done) = (text.to_vec(), 0);

@@ -1,5 +1,6 @@
-//! Keeps the plugins of a process as the catalogue says. A new version is loaded beside the old one, which is called until
-//! then, and ends its calls afterwards. While the store is away, all stays as it is.
+//! Keeps a process's plugins in sync with the catalogue. The old version of a plugin serves calls
+//! until the new one has loaded, and then finishes its calls in progress. Nothing changes while the
+//! store is unavailable.
 
 use crate::{
     Catalogue, Change, Compiler, Install, Package, Plugin, Policy, Release, Signature, Slot, State,
@@ -18,19 +19,19 @@ use std::{
 };
 use tokio::sync::{Mutex, Notify, watch};
 
-/// Time between two tries to load a plugin.
+/// Interval between attempts to load a plugin.
 const RETRY: Duration = Duration::from_secs(20);
-/// Of so many looks at the store, one makes sure that it still has the known catalogue.
+/// Number of polls between checks that the store still has the current catalogue.
 const CHECK_EVERY: u64 = 15;
 
-/// How a process runs plugins.
+/// Settings for running plugins in a process.
 #[derive(Debug, Clone)]
 pub struct HostSettings {
-    /// What is allowed.
+    /// The operator's plugin policy.
     pub policy: Policy,
-    /// Compiles, and keeps the code.
+    /// Compiles plugins and caches their code.
     pub compiler: Compiler,
-    /// The worlds that its roles call.
+    /// The worlds that this process's roles call.
     pub worlds: Vec<World>,
 }
 
@@ -41,17 +42,17 @@ pub struct Plugins(Arc<Inner>);
 struct Inner {
     store: Store,
     settings: HostSettings,
-    /// `None` before the first look at the store.
+    /// The current state, or `None` before the first poll of the store.
     state: watch::Sender<Option<Arc<State>>>,
-    /// The first catalogue, with none of its plugins loaded.
+    /// Placeholder state for the first catalogue, with no plugins loaded.
     loading: OnceLock<Arc<State>>,
-    /// Held while the next state is made.
+    /// Locked while the next state is being built.
     sources: Mutex<Sources>,
-    /// This process has changed the catalogue.
+    /// Notified when this process changes the catalogue.
     changed: Notify,
 }
 
-/// What a state is made of.
+/// The inputs from which a `State` is built.
 struct Sources {
     catalogue: Result<Catalogue, Fault>,
     installed: BTreeMap<String, Slot>,
@@ -66,10 +67,10 @@ impl Sources {
 }
 
 impl Plugins {
-    /// Knows nothing until [`Plugins::follow`] runs.
+    /// Creates an empty plugin host. Nothing is loaded until [`Plugins::follow`] runs.
     pub fn new(store: Store, settings: HostSettings) -> Self {
         let unread =
-            Fault::new(ax_model::Code::NotReady, "the catalogue of plugins is not read yet");
+            Fault::new(ax_model::Code::NotReady, "the plugin catalogue has not been read yet");
         let (installed, on_trial) = Default::default();
         let sources = Mutex::new(Sources {
             catalogue: Err(unread),
@@ -87,23 +88,24 @@ impl Plugins {
         }))
     }
 
-    /// What is in force now; `None` while the first plugins are loaded.
+    /// Returns the current state, or `None` while the initial plugins are loading.
     pub fn now(&self) -> Option<Arc<State>> {
         self.0.state.borrow().clone()
     }
 
-    /// For those who do not wait: as [`Plugins::now`], but the first plugins are there, and say that they are not loaded.
+    /// Returns the current state like [`Plugins::now`], for callers that cannot wait. During
+    /// startup, it includes the initial plugins, marked as not loaded.
     pub fn now_or_loading(&self) -> Option<Arc<State>> {
         let now = self.now().filter(|it| it.catalogue.is_ok());
         now.or_else(|| self.0.loading.get().cloned())
     }
 
-    /// Each state from now on.
+    /// Subscribes to state changes.
     pub fn watch(&self) -> watch::Receiver<Option<Arc<State>>> {
         self.0.state.subscribe()
     }
 
-    /// Follows the catalogue, for ever.
+    /// Polls the catalogue and applies its changes. Never returns.
     pub async fn follow(self) {
         let every = Duration::from_millis(self.0.settings.policy.poll_ms);
         let (mut last_problem, mut was_changed) = (None, false);
@@ -111,7 +113,7 @@ impl Plugins {
             let is_checked = look % CHECK_EVERY == 0 || was_changed || last_problem.is_some();
             let problem = self.refresh(is_checked).await.err();
             if let Some(fault) = problem.as_ref().filter(|_| last_problem.is_none()) {
-                tracing::warn!(%fault, "the catalogue of plugins cannot be read; what is known stays");
+                tracing::warn!(%fault, "cannot read the plugin catalogue; keeping the current plugins");
             }
             let is_unwell = |state: &str| ["throttled", "off", "broken"].contains(&state);
             let used = self.now().map(|it| it.used()).unwrap_or_default();
@@ -125,7 +127,7 @@ impl Plugins {
         }
     }
 
-    /// The newest catalogue in the store.
+    /// Reads the newest catalogue from the store.
     pub async fn catalogue(&self) -> Result<Catalogue, Fault> {
         self.read(true).await
     }
@@ -141,7 +143,7 @@ impl Plugins {
         }
     }
 
-    /// Adds a release to the registry, once it has been compiled and started here.
+    /// Publishes a release, after checking that it compiles and starts in this process.
     pub async fn publish(
         &self,
         package: Package,
@@ -151,7 +153,7 @@ impl Plugins {
         let (HostSettings { policy, compiler, .. }, digest) = (&self.0.settings, &package.digest);
         let release = Release::new(&package, signature, (who, now_ms()));
         let known = self.catalogue().await?;
-        known.clone().with_bundled().add(release.clone(), policy)?; // before the work
+        known.clone().with_bundled().add(release.clone(), policy)?; // fail before compiling
         let compiled = match compiler.kept(digest, &package.manifest).await {
             Some(kept) => kept,
             None => compiler.compile_and_keep(&package).await?,
@@ -168,7 +170,8 @@ impl Plugins {
         Ok(release)
     }
 
-    /// Changes the catalogue, and returns it. Each process takes the change when it has read it.
+    /// Applies a change and returns the new catalogue. Other processes pick it up at their next
+    /// poll.
     pub async fn change(&self, name: &str, change: &Change, who: &str) -> Result<Catalogue, Fault> {
         let (known, by) = (self.catalogue().await?, (who, now_ms()));
         let apply = |it: &mut Catalogue| it.apply(name, change, by, &self.0.settings.policy);
@@ -177,7 +180,8 @@ impl Plugins {
         Ok(catalogue)
     }
 
-    /// Runs a plugin in this process alone, with all that it asks for, in the place of any other of its name.
+    /// Runs a plugin on trial in this process only, with all the capabilities that it requests. It
+    /// replaces any plugin with the same name.
     pub async fn begin_trial(
         &self,
         package: Package,
@@ -186,19 +190,21 @@ impl Plugins {
         let (HostSettings { policy, compiler, worlds }, manifest) =
             (&self.0.settings, &package.manifest);
         if worlds.len() < World::ALL.len() || !policy.authors.is_empty() || policy.approved_only {
-            let fault =
-                refused("a plugin is tried only in an `ax serve` whose policy takes any author's");
+            let fault = refused(
+                "plugin trials require an `ax serve` process whose policy allows any author",
+            );
             return Err(fault.hint(
-                "start one with `ax serve --repo .`; a cluster gets it by `ax plugin publish`",
+                "start one with `ax serve --repo .`, or use `ax plugin publish` to deploy to a \
+                 cluster",
             ));
         }
         let name = &manifest.name;
         let may_replace = |sources: &Sources| {
-            let fault = refused(format!("a trial does not replace the filter `{name}`"));
+            let fault = refused(format!("a trial plugin cannot replace the filter `{name}`"));
             let is_filter = policy.required.contains(name) || sources.has_filter(name);
-            if is_filter { Err(fault.hint("give it another name")) } else { Ok(()) }
+            if is_filter { Err(fault.hint("give the plugin a different name")) } else { Ok(()) }
         };
-        may_replace(&*self.0.sources.lock().await)?; // before the work
+        may_replace(&*self.0.sources.lock().await)?; // fail before compiling
         policy.allow_grants(manifest, &manifest.capabilities)?;
         let config = config_for(manifest, &Install { config, ..Install::default() }, None)?;
         let slot =
@@ -213,7 +219,7 @@ impl Plugins {
         Ok(())
     }
 
-    /// Ends the trial of a plugin. False if there is none.
+    /// Ends a plugin's trial. Returns false if the plugin is not on trial.
     pub async fn end_trial(&self, name: &str) -> bool {
         let mut sources = self.0.sources.lock().await;
         let was_on_trial = sources.on_trial.remove(name).is_some();
@@ -235,9 +241,13 @@ impl Plugins {
                 return Err(fault);
             }
         };
-        // An older catalogue, as in a bucket that was rolled back, can lack a filter.
+        // Reject an older catalogue, for example from a rolled-back bucket: it could lack a filter.
         if let Some(known) = sources.catalogue.iter().find(|it| it.number > catalogue.number) {
-            let how = if catalogue.number == 0 { "is lost, with all before it" } else { "is lost" };
+            let how = if catalogue.number == 0 {
+                "is missing, along with all earlier versions"
+            } else {
+                "is missing"
+            };
             return Err(registry::damaged(known.number, how));
         }
         let is_broken = sources.installed.values().any(|it| matches!(it.loaded, Some(Err(_))));
@@ -265,7 +275,8 @@ impl Plugins {
         Ok(())
     }
 
-    /// The plugin of `before` if that is the same, with its budget and counts.
+    /// Loads a plugin. If it is unchanged, reuses the one in `before`, with its budget and
+    /// counters.
     async fn load(
         &self,
         slot: &Slot,
@@ -286,19 +297,19 @@ impl Plugins {
                     let package = registry::package(&self.0.store, &release.digest).await?;
                     if package.manifest != release.manifest {
                         return Err(refused(
-                            "the catalogue has another manifest than the one that is signed",
+                            "the manifest in the catalogue differs from the signed manifest",
                         ));
                     }
                     compiler.compile_and_keep(&package).await?
                 }
             };
             let started = self.start(slot, compiled).await?;
-            tracing::info!(plugin, "a plugin is loaded");
+            tracing::info!(plugin, "loaded a plugin");
             Ok(Arc::new(started))
         };
         loading.await.inspect_err(|fault: &Fault| {
             if !matches!(same, Some(Err(_))) {
-                tracing::error!(plugin, %fault, "a plugin cannot be loaded");
+                tracing::error!(plugin, %fault, "failed to load a plugin");
             }
         })
     }
@@ -325,7 +336,7 @@ impl Plugins {
     }
 }
 
-/// Each plugin that is enabled, by its name and not loaded.
+/// Returns the name, release and an unloaded slot for each enabled plugin.
 fn enabled(catalogue: &Catalogue) -> impl Iterator<Item = (&String, &Release, Slot)> {
     catalogue.installed.iter().filter(|(_, it)| it.enabled).filter_map(|(name, it)| {
         let release = catalogue.release(name, &it.version)?;
@@ -335,7 +346,7 @@ fn enabled(catalogue: &Catalogue) -> impl Iterator<Item = (&String, &Release, Sl
 }
 
 fn loading(catalogue: &Catalogue) -> State {
-    let not_yet = Fault::new(ax_model::Code::NotReady, "this process has only just started");
+    let not_yet = Fault::new(ax_model::Code::NotReady, "this process is still starting");
     let slots = enabled(catalogue).map(|(name, _, mut slot)| {
         slot.loaded = Some(Err(not_yet.clone()));
         (name.clone(), slot)

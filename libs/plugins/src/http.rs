@@ -1,20 +1,20 @@
-//! The capability `http`: a GET of a host that the manifest names. A name alone stands for HTTPS on its usual port; with a
-//! port, plain HTTP will do.
+//! The `http` capability: GET requests to hosts listed in the manifest. A bare host name allows
+//! HTTPS on port 443. A host with an explicit port also allows plain HTTP.
 
 use crate::interface::Response;
 use reqwest::{Client, Url, redirect};
 use std::{sync::OnceLock, time::Instant};
 
-/// Whether the text names a host as [`allowed`] compares them.
+/// Checks whether `text` is a host in the normalised form that [`allowed`] compares.
 pub(crate) fn is_host(text: &str) -> bool {
     let url = |scheme: &str| allowed(&format!("{scheme}://{text}/"), &[text.to_owned()]);
     url("https").is_ok() && !text.contains('*')
 }
 
-/// The address, if it is of one of the hosts.
+/// Parses `url`, and checks that it points to one of `hosts`.
 pub(crate) fn allowed(url: &str, hosts: &[String]) -> Result<Url, String> {
-    let url = Url::parse(url)
-        .map_err(|error| format!("it asked `http` for what is no address: {error}"))?;
+    let url =
+        Url::parse(url).map_err(|error| format!("the plugin requested an invalid URL: {error}"))?;
     let (name, port) =
         (url.host_str().unwrap_or_default(), url.port_or_known_default().unwrap_or(0));
     let is_named = |host: &String| match url.scheme() {
@@ -25,18 +25,18 @@ pub(crate) fn allowed(url: &str, hosts: &[String]) -> Result<Url, String> {
     match hosts.iter().any(is_named) {
         true => Ok(url),
         false => Err(format!(
-            "it asked `http` for {}://{name}:{port}, which is none of its hosts",
+            "the plugin requested {}://{name}:{port}, which is not in its `hosts` list",
             url.scheme()
         )),
     }
 }
 
-/// Follows no redirect, which could lead anywhere.
+/// Sends a GET request. Redirects are not followed, because they could lead to any host.
 pub(crate) async fn get(url: &str, max_bytes: u64, deadline: Instant) -> Result<Response, String> {
     static CLIENT: OnceLock<Option<Client>> = OnceLock::new();
     let client =
         CLIENT.get_or_init(|| client(|| Client::builder().redirect(redirect::Policy::none())).ok());
-    let request = client.as_ref().ok_or("there is no client for HTTP")?.get(url);
+    let request = client.as_ref().ok_or("the HTTP client could not be created")?.get(url);
     let response = request.timeout(deadline.saturating_duration_since(Instant::now())).send().await;
     let response = response.map_err(reason)?;
     let status = response.status().as_u16();
@@ -44,7 +44,7 @@ pub(crate) async fn get(url: &str, max_bytes: u64, deadline: Instant) -> Result<
     Ok(Response { status, body: String::from_utf8_lossy(&body).into_owned() })
 }
 
-/// Where a system has no authorities to trust, plain HTTP still works.
+/// Builds a client. If the system has no CA certificates, plain HTTP still works.
 pub(crate) fn client(builder: impl Fn() -> reqwest::ClientBuilder) -> Result<Client, String> {
     builder().build().or_else(|_| builder().tls_certs_only([]).build()).map_err(reason)
 }
@@ -56,14 +56,14 @@ pub(crate) async fn body_of(
     let mut body = Vec::new();
     while let Some(chunk) = response.chunk().await.map_err(reason)? {
         if body.len() + chunk.len() > max_bytes {
-            return Err(format!("the answer is over {max_bytes} bytes"));
+            return Err(format!("the response exceeds {max_bytes} bytes"));
         }
         body.extend_from_slice(&chunk);
     }
     Ok(body)
 }
 
-/// The innermost error says what happened; the outer ones repeat the address.
+/// Returns the message of the root cause. The outer errors only repeat the URL.
 pub(crate) fn reason(error: reqwest::Error) -> String {
     let error = error.without_url();
     let chain = std::iter::successors(Some(&error as &dyn std::error::Error), |it| it.source());

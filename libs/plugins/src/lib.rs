@@ -1,6 +1,7 @@
-//! Plugins: WebAssembly components that analyse, filter, rank or are a command, run in a sandbox. [`Plugins`] follows the
-//! [`Catalogue`] in the object store and keeps each installed [`Plugin`] loaded; a [`Package`] is one version as a file.
-//! Where plugins are called is left to the roles, and the author's tools to `ax`.
+//! Sandboxed WebAssembly plugins: analysers, filters, rankers and commands. [`Plugins`] follows the
+//! [`Catalogue`] in the object store and keeps each installed [`Plugin`] loaded. A [`Package`] is
+//! the file for one version. The roles decide when to call plugins, and the authoring tools are in
+//! `ax`.
 
 mod budget;
 mod bundled;
@@ -41,7 +42,7 @@ fn refused(message: impl Into<String>) -> Fault {
     Fault::new(Code::PluginRefused, message)
 }
 
-/// A plugin's text as a part of ours: on one line, and of at most 500 characters.
+/// Sanitises a plugin's text for use in our messages: one line of at most 500 characters.
 fn printable(text: &str) -> String {
     text.chars().take(500).map(|c| if c.is_control() { ' ' } else { c }).collect()
 }

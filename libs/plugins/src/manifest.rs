@@ -1,4 +1,4 @@
-//! `plugin.toml`: what a plugin is, and what it asks for.
+//! The `plugin.toml` manifest, which describes a plugin and the capabilities that it requests.
 
 use crate::{interface, invalid};
 use ax_model::Fault;
@@ -10,37 +10,37 @@ use std::{
     fmt,
 };
 
-/// Every catalogue has the manifests of all releases.
+/// Maximum manifest size. Every catalogue contains the manifests of all releases.
 const MAX_BYTES: usize = 16 << 10;
 
-/// Where a plugin is called.
+/// The kind of plugin, which determines when it is called.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum World {
-    /// When files are indexed.
+    /// Called when files are indexed.
     #[serde(alias = "analyzer")]
     Analyser,
-    /// Before texts are stored.
+    /// Called before file contents are stored.
     Filter,
-    /// When a search is answered.
+    /// Called to rank search results.
     Ranker,
-    /// When somebody runs it.
+    /// Called when a user runs the command.
     Command,
 }
 
-/// What a plugin can ask of the server.
+/// A host feature that a plugin can request.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
 #[serde(rename_all = "snake_case")]
 pub enum Capability {
-    /// Lines for the log.
+    /// Writing to the log.
     Log,
-    /// Its settings.
+    /// Reading the plugin's settings.
     Config,
-    /// Searches.
+    /// Running searches.
     Search,
-    /// Requests to the hosts that it names.
+    /// Sending HTTP requests to the hosts listed in the manifest.
     Http,
 }
 
@@ -48,59 +48,60 @@ pub enum Capability {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Manifest {
-    /// Small letters, digits and `-`.
+    /// Plugin name, consisting of lowercase letters, digits and `-`.
     pub name: String,
-    /// By semantic versioning.
+    /// Semantic version.
     pub version: String,
-    /// Where it is called.
+    /// The kind of plugin.
     pub world: World,
-    /// The version of `ax:plugin` that it is built against.
+    /// The version of `ax:plugin` that the plugin is built against.
     pub interface: String,
-    /// What it does, in a sentence.
+    /// One-sentence description.
     #[serde(default)]
     pub description: String,
-    /// Globs of the paths that an analyser or a filter concerns; none for all.
+    /// Globs for the paths that an analyser or filter applies to. Empty means all paths.
     #[serde(default)]
     pub files: Vec<String>,
-    /// What it asks for.
+    /// The capabilities that the plugin requests.
     #[serde(default)]
     pub capabilities: BTreeSet<Capability>,
-    /// What it reaches with `http`, as in `tickets.example.com` or `10.0.0.7:8080`.
+    /// Hosts that the plugin contacts with `http`, such as `tickets.example.com` or
+    /// `10.0.0.7:8080`.
     #[serde(default)]
     pub hosts: Vec<String>,
-    /// Limits that it sets itself.
+    /// The plugin's own resource limits.
     #[serde(default)]
     pub limits: WantedLimits,
-    /// Its settings, with their defaults.
+    /// The plugin's settings and their default values.
     #[serde(default)]
     pub config: BTreeMap<String, String>,
 }
 
-/// Limits of one call. Where the policy's is smaller, that counts.
+/// Per-call limits. If the policy has a lower limit, that limit applies.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct WantedLimits {
-    /// About one for each instruction.
+    /// Maximum fuel. An instruction costs about one unit.
     pub fuel: Option<u64>,
-    /// Time in milliseconds.
+    /// Timeout in milliseconds.
     pub call_ms: Option<u64>,
-    /// Bytes of all its memories.
+    /// Maximum total size of all memories, in bytes.
     pub memory_bytes: Option<u64>,
-    /// Elements of all its tables.
+    /// Maximum total number of table elements.
     pub table_elements: Option<u64>,
-    /// Bytes of stack.
+    /// Maximum stack size, in bytes.
     pub stack_bytes: Option<u64>,
-    /// Bytes of what it returns.
+    /// Maximum output size, in bytes.
     pub answer_bytes: Option<u64>,
-    /// Lines for the log.
+    /// Maximum number of log lines.
     pub log_lines: Option<u64>,
 }
 
 impl World {
-    /// Every world.
+    /// All worlds.
     pub const ALL: [Self; 4] = [Self::Analyser, Self::Filter, Self::Ranker, Self::Command];
 
-    /// Its name in the interface.
+    /// Returns the world's name in the interface.
     pub fn name(self) -> &'static str {
         match self {
             Self::Analyser => "analyser",
@@ -110,7 +111,7 @@ impl World {
         }
     }
 
-    /// Whether a person waits for its calls.
+    /// Checks whether this world is called on the query path, while a user is waiting.
     pub(crate) fn is_of_queries(self) -> bool {
         matches!(self, Self::Ranker | Self::Command)
     }
@@ -125,10 +126,10 @@ impl World {
 }
 
 impl Capability {
-    /// Every capability.
+    /// All capabilities.
     pub const ALL: [Self; 4] = [Self::Log, Self::Config, Self::Search, Self::Http];
 
-    /// Its name in the interface.
+    /// Returns the capability's name in the interface.
     pub fn name(self) -> &'static str {
         match self {
             Self::Log => "log",
@@ -138,7 +139,7 @@ impl Capability {
         }
     }
 
-    /// Names with commas between them.
+    /// Formats capabilities as a comma-separated list.
     pub fn list<'a>(all: impl IntoIterator<Item = &'a Self>) -> String {
         all.into_iter().map(|it| it.name()).collect::<Vec<_>>().join(",")
     }
@@ -151,11 +152,14 @@ impl fmt::Display for Capability {
 }
 
 impl Manifest {
-    /// Reads and checks the text of a `plugin.toml`.
+    /// Parses and validates the contents of a `plugin.toml`.
     pub fn parse(text: &str) -> Result<Self, Fault> {
         let bad = |why: String| invalid(format!("plugin.toml: {why}"));
         if text.len() > MAX_BYTES {
-            return Err(bad(format!("it has {} bytes; the most is {MAX_BYTES}", text.len())));
+            return Err(bad(format!(
+                "the file is {} bytes, but the limit is {MAX_BYTES}",
+                text.len()
+            )));
         }
         let manifest: Self = toml::from_str(text).map_err(|error| {
             let before = text.get(..error.span().map_or(0, |span| span.start)).unwrap_or_default();
@@ -165,7 +169,7 @@ impl Manifest {
         Ok(manifest)
     }
 
-    /// Name and version, as in `secrets@1.0.0`.
+    /// Returns the name and version, such as `secrets@1.0.0`.
     pub fn id(&self) -> String {
         format!("{}@{}", self.name, self.version)
     }
@@ -174,7 +178,7 @@ impl Manifest {
         self.version.parse().ok()
     }
 
-    /// Its `files`. A glob without a slash matches in every folder.
+    /// Compiles the `files` globs. A glob without a slash matches in any directory.
     pub(crate) fn globs(&self) -> Result<GlobSet, globset::Error> {
         let mut set = GlobSetBuilder::new();
         for glob in &self.files {
@@ -191,28 +195,33 @@ impl Manifest {
             && self.name.chars().all(is_of_name);
         if !is_name || self.name.len() > 40 {
             return Err(
-                "`name` is a small letter, then at most 39 small letters, digits and `-`".into()
+                "`name` must start with a lowercase letter, followed by at most 39 lowercase \
+                 letters, digits or `-`"
+                    .into(),
             );
         }
         if self.semver().is_none() || self.version.len() > 64 {
-            return Err("`version` is three numbers, as in 0.1.0".into());
+            return Err("`version` must be a semantic version, such as 0.1.0".into());
         }
         if !interface::VERSIONS.contains(&self.interface.as_str()) {
             let known = interface::VERSIONS.join(", ");
             return Err(format!(
-                "it needs the interface {:?}; this release has {known}",
+                "the plugin requires interface version {:?}, but this release supports {known}",
                 self.interface
             ));
         }
         if let Some(foreign) = self.capabilities.iter().find(|it| !self.world.imports(**it)) {
-            return Err(format!("the world `{}` has no capability `{foreign}`", self.world.name()));
+            return Err(format!(
+                "the `{}` world does not support the `{foreign}` capability",
+                self.world.name()
+            ));
         }
         if self.capabilities.contains(&Capability::Http) == self.hosts.is_empty() {
-            return Err("the capability `http` and `hosts` go together".into());
+            return Err("the `http` capability and `hosts` must be set together".into());
         }
         if let Some(host) = self.hosts.iter().find(|it| !crate::http::is_host(it)) {
             return Err(format!(
-                "{host:?} is not a host in small letters, as in example.com or example.com:8080"
+                "{host:?} is not a valid lowercase host, such as example.com or example.com:8080"
             ));
         }
         self.globs().map(drop).map_err(|error| format!("`files`: {error}"))

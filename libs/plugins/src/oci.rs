@@ -1,5 +1,6 @@
-//! Plugins in a registry of the Open Container Initiative, as artifacts of WebAssembly: one layer, and the signature in
-//! the manifest's annotations. Four requests of the distribution specification, and its tokens, are all that it takes.
+//! Pushes and pulls plugins as WebAssembly artifacts in an OCI registry. An artifact has one layer,
+//! and the signature is in the manifest's annotations. This needs only four requests from the OCI
+//! distribution specification, plus token authentication.
 
 use crate::{MAX_PACKAGE_BYTES, Package, Signature, http, invalid, package::digest_of};
 use ax_model::{Code, Fault};
@@ -18,11 +19,11 @@ const AUTHOR: &str = "dev.automatosx.plugin.author";
 const SIGNATURE: &str = "dev.automatosx.plugin.signature";
 const MAX_JSON_BYTES: usize = 1 << 20;
 
-/// One repository of a registry, and a tag or a digest in it.
+/// A repository in an OCI registry, with an optional tag or digest.
 pub struct Remote {
-    /// With its port, if it has one.
+    /// Registry host name, including the port if there is one.
     pub host: String,
-    /// User and password in base64, as Docker keeps them.
+    /// Base64-encoded username and password, as stored by Docker.
     pub credentials: Option<String>,
     base: Url,
     reference: Option<String>,
@@ -31,12 +32,13 @@ pub struct Remote {
 }
 
 impl Remote {
-    /// Of `oci://HOST/NAME`, perhaps with `:TAG` or `@sha256:…`. Only this machine is asked without TLS.
+    /// Parses `oci://HOST/NAME`, optionally followed by `:TAG` or `@sha256:…`. TLS is used for
+    /// every host except localhost.
     pub fn new(address: &str) -> Result<Self, Fault> {
         let bad = || {
             Fault::new(
                 Code::BadRequest,
-                "the address is not as in oci://registry.example/team/plugin:1.0.0",
+                "invalid address; expected the form oci://registry.example/team/plugin:1.0.0",
             )
         };
         let (host, rest) =
@@ -46,7 +48,7 @@ impl Remote {
         let is_plain = |text: &str, more: &str| {
             text.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c) || more.contains(c))
         };
-        // Another kind of digest would not be checked.
+        // Only SHA-256 digests can be verified, so reject other algorithms.
         let is_sha256 = |it: &str| it.strip_prefix("sha256:").is_some_and(|it| is_plain(it, ""));
         if !is_plain(host, ":[]")
             || !is_plain(name, "/")
@@ -74,7 +76,8 @@ impl Remote {
         })
     }
 
-    /// Stores a package, by default under its version. Returns the digest of the manifest, which names it for ever.
+    /// Uploads a package, tagged with its version by default. Returns the manifest digest, which is
+    /// an immutable reference to it.
     pub async fn push(
         &mut self,
         package: &Package,
@@ -94,10 +97,10 @@ impl Remote {
         Ok(format!("sha256:{}", digest_of(&body)))
     }
 
-    /// Fetches a package, and checks its digest and its signature.
+    /// Downloads a package, and verifies its digest and signature.
     pub async fn pull(&mut self) -> Result<(Package, Signature), Fault> {
         let reference = self.reference.clone().ok_or_else(|| {
-            Fault::new(Code::BadRequest, "the address needs :VERSION or @DIGEST at its end")
+            Fault::new(Code::BadRequest, "the address must end with :VERSION or @DIGEST")
         })?;
         let manifest = self.fetch("manifests", &reference, MAX_JSON_BYTES).await?;
         let manifest: Value = serde_json::from_slice(&manifest).unwrap_or_default();
@@ -105,7 +108,7 @@ impl Remote {
             value
                 .as_str()
                 .map(str::to_owned)
-                .ok_or_else(|| invalid("what is there is no signed plugin"))
+                .ok_or_else(|| invalid("the artifact is not a signed plugin"))
         };
         let notes = &manifest["annotations"];
         let signature =
@@ -126,11 +129,13 @@ impl Remote {
         let bytes = http::body_of(response, max_bytes).await.map_err(failed)?;
         match name.strip_prefix("sha256:").is_none_or(|digest| digest == digest_of(&bytes)) {
             true => Ok(bytes),
-            false => Err(invalid(format!("the registry has other bytes than {name}"))),
+            false => Err(invalid(format!(
+                "the content from the registry does not match the digest {name}"
+            ))),
         }
     }
 
-    /// Returns the descriptor of the blob.
+    /// Uploads a blob, and returns its descriptor.
     async fn upload(&mut self, media_type: &str, bytes: Bytes) -> Result<Value, Fault> {
         let (digest, size, binary) =
             (format!("sha256:{}", digest_of(&bytes)), bytes.len(), "application/octet-stream");
@@ -148,7 +153,7 @@ impl Remote {
         self.base.join(relative).map_err(|error| failed(error.to_string()))
     }
 
-    /// Answers a challenge once.
+    /// Sends a request, and retries it once after an authentication challenge.
     async fn send(
         &mut self,
         method: Method,
@@ -172,7 +177,8 @@ impl Remote {
                 request = request.header(AUTHORIZATION, authorization);
             }
             let response = request.send().await.map_err(|error| failed(http::reason(error)))?;
-            // Only the registry says who gets the credentials.
+            // Only accept challenges from the registry itself, because a challenge decides where
+            // the credentials are sent.
             let is_own = response.url().origin() == self.base.origin();
             match response.status() {
                 status if status.is_success() => return Ok(response),
@@ -182,16 +188,16 @@ impl Remote {
                     self.authorization = self.answer(challenge.unwrap_or_default()).await?;
                 }
                 status @ (StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN) => {
-                    return Err(failed(format!("it answers {status}"))
+                    return Err(failed(format!("it returned {status}"))
                         .hint(format!("sign in with `docker login {}`", self.host)));
                 }
                 StatusCode::NOT_FOUND => {
                     return Err(Fault::new(
                         Code::UnknownPlugin,
-                        "the registry has nothing of that name",
+                        "the artifact was not found in the registry",
                     ));
                 }
-                status => return Err(failed(format!("it answers {status}"))),
+                status => return Err(failed(format!("it returned {status}"))),
             }
         }
     }
@@ -224,7 +230,7 @@ impl Remote {
 }
 
 fn failed(why: String) -> Fault {
-    Fault::new(Code::PluginUnavailable, format!("the registry cannot be used: {why}"))
+    Fault::new(Code::PluginUnavailable, format!("cannot access the registry: {why}"))
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
-//! One version of a plugin as one file: a component whose last section, `ax-plugin`, is its manifest. So its digest
-//! covers what it asks for, and any tool for components reads it.
+//! The plugin package format: a WebAssembly component whose last section, `ax-plugin`, holds the
+//! manifest. The digest therefore covers the requested capabilities, and standard component tools
+//! can read the file.
 
 use crate::{Manifest, interface, invalid};
 use ax_model::{Code, Fault};
@@ -9,42 +10,45 @@ use std::fmt::Display;
 use wit_component::{ComponentEncoder, StringEncoding, embed_component_metadata};
 use wit_parser::Resolve;
 
-/// Most bytes of a package. One with an interpreter of Python has 20 MB.
+/// Maximum package size. A package that embeds a Python interpreter is about 20 MB.
 pub const MAX_PACKAGE_BYTES: usize = 64 << 20;
 
 const COMPONENT: &[u8] = b"\0asm\x0d\0\x01\0";
-/// The name of the section, after its length.
+/// The length-prefixed name of the manifest section.
 const SECTION: &[u8] = b"\x09ax-plugin";
 
-/// A plugin's file. Its code is checked only when it is compiled.
+/// A plugin package. Its code is not validated until it is compiled.
 #[derive(Debug, Clone)]
 pub struct Package {
-    /// What it says of itself.
+    /// The plugin's manifest.
     pub manifest: Manifest,
     /// SHA-256 of the bytes, in hex.
     pub digest: String,
-    /// The file.
+    /// The contents of the package file.
     pub bytes: Bytes,
 }
 
 impl Package {
-    /// Reads a file.
+    /// Parses a package file.
     pub fn read(bytes: Bytes) -> Result<Self, Fault> {
         if bytes.len() > MAX_PACKAGE_BYTES {
-            let message =
-                format!("the plugin has {} bytes; the most is {MAX_PACKAGE_BYTES}", bytes.len());
+            let message = format!(
+                "the plugin is {} bytes, but the limit is {MAX_PACKAGE_BYTES}",
+                bytes.len()
+            );
             return Err(Fault::new(Code::TooLarge, message));
         }
         let text = manifest_in(&bytes).ok_or_else(|| {
-            invalid("this is no plugin: a component with a manifest in it")
-                .hint("`ax plugin build` makes one")
+            invalid("the file is not a plugin: expected a component with an embedded manifest")
+                .hint("build the plugin with `ax plugin build`")
         })?;
         Ok(Self { manifest: Manifest::parse(text)?, digest: digest_of(&bytes), bytes })
     }
 
-    /// Packs a component, or a module that carries its interface as `wit-bindgen` makes it.
+    /// Packages a component, or a core module with interface metadata embedded by `wit-bindgen`.
     pub fn of_code(manifest: &str, code: Vec<u8>) -> Result<Self, Fault> {
         let mut bytes = if code.starts_with(COMPONENT) { code } else { component_of(&code)? };
+        // Append a custom section: ID 0, its length in LEB128, its name, and the manifest.
         bytes.push(0);
         let mut len = SECTION.len() + manifest.len();
         while len >= 0x80 {
@@ -56,7 +60,8 @@ impl Package {
         Self::read(bytes.into())
     }
 
-    /// Packs WebAssembly as text: a component, or a module by the canonical ABI of the manifest's world.
+    /// Packages WebAssembly text: either a component, or a core module that follows the canonical
+    /// ABI of the manifest's world.
     pub fn of_text(manifest: &str, text: &str) -> Result<Self, Fault> {
         let mut code = wat::parse_str(text).map_err(unfit)?;
         if !code.starts_with(COMPONENT) {
@@ -88,13 +93,14 @@ fn component_of(module: &[u8]) -> Result<Vec<u8>, Fault> {
 }
 
 fn unfit(error: impl Display) -> Fault {
-    invalid(format!("no component can be made of it: {error:#}"))
+    invalid(format!("cannot build a component from the code: {error:#}"))
 }
 
-/// The text of the last section, if that is the manifest.
+/// Returns the manifest text, if the last section is the manifest.
 fn manifest_in(bytes: &[u8]) -> Option<&str> {
     let mut rest = bytes.strip_prefix(COMPONENT)?;
     loop {
+        // Each section is an ID byte, a LEB128 length of up to five bytes, and the contents.
         let (id, after) = rest.split_first()?;
         let (digits, after) =
             after.split_at(after.iter().take(5).position(|byte| *byte < 0x80)? + 1);

@@ -1,4 +1,4 @@
-//! A plugin that is loaded: its calls go through its budget, and are counted and logged.
+//! A loaded plugin, with budget enforcement, metrics and logging for its calls.
 
 use crate::{
     Capability, Limits, Manifest, Policy,
@@ -22,21 +22,21 @@ use std::{
 };
 use tokio::{runtime::Handle, sync::Semaphore};
 
-/// Calls that are kept of a plugin on trial.
+/// Number of recent calls recorded for a plugin on trial.
 const KEPT_CALLS: usize = 20;
-/// Calls with more JSON are not kept.
+/// Maximum JSON size of a recorded call. Larger calls are not recorded.
 const KEPT_BYTES: usize = 1 << 20;
-/// How often files are shown to a plugin that is late for want of a processor.
+/// Maximum attempts for a call that times out because it was starved of CPU.
 const STARVED_TRIES: usize = 3;
-/// Calls of one command at once, so that it leaves turns to others.
+/// Maximum concurrent calls to one command, so that it cannot starve other commands.
 const COMMAND_TURNS: usize = 2;
 
-/// Searches for a command, with a query and a limit, before a deadline. Blocks.
+/// A blocking search callback for commands. Takes a query, a limit and a deadline.
 pub type Searcher = Box<dyn FnMut(&str, u32, Instant) -> Result<Answer, String> + Send>;
 
-/// A loaded plugin. Who has it can end a call to it after it was replaced.
+/// A loaded plugin. Calls in progress can finish even after the plugin has been replaced.
 pub struct Plugin {
-    /// Whoever runs it as a command takes one.
+    /// Concurrency limit. Callers take a permit before running the plugin as a command.
     pub turns: Arc<Semaphore>,
     manifest: Manifest,
     program: Program,
@@ -44,14 +44,14 @@ pub struct Plugin {
     runtime: Handle,
     budget: Mutex<Budget>,
     used: Mutex<PluginUse>,
-    /// Held during the calls of a throttled analyser or filter.
+    /// Serialises the calls of a throttled analyser or filter.
     turn: Mutex<()>,
-    /// The last calls as fixtures, while it is on trial.
+    /// Recent calls as fixtures, recorded while the plugin is on trial.
     calls: Option<Mutex<VecDeque<Value>>>,
 }
 
 impl Plugin {
-    /// To be called within a runtime, which makes its requests.
+    /// Creates a plugin. Must be called within a Tokio runtime, which runs its HTTP requests.
     pub fn new(manifest: Manifest, program: Program, grants: Arc<Grants>, policy: &Policy) -> Self {
         let budget = Mutex::new(Budget::new(policy, Instant::now()));
         let used = Mutex::default();
@@ -68,22 +68,22 @@ impl Plugin {
         }
     }
 
-    /// The same, and it keeps its last calls.
+    /// Marks the plugin as on trial, which records its recent calls.
     pub(crate) fn on_trial(self) -> Self {
         Self { calls: Some(Mutex::default()), ..self }
     }
 
-    /// The limits of each call.
+    /// Returns the per-call limits.
     pub fn limits(&self) -> Limits {
         self.program.limits()
     }
 
-    /// Calls it. Blocks, and must not be called by an async task.
+    /// Calls the plugin. This blocks, so it must not be called from an async task.
     pub fn call(&self, input: &Input, searcher: Option<Searcher>) -> Result<Output, Failure> {
         self.try_call(input, searcher).0
     }
 
-    /// Also tells whether the call was late only because it had no processor.
+    /// Calls the plugin, and also returns whether it timed out only because of CPU starvation.
     fn try_call(
         &self,
         input: &Input,
@@ -96,7 +96,8 @@ impl Plugin {
             other => other == Standing::Off,
         };
         if is_refused {
-            let failure = Failure::new(Cause::Budget, format!("it is {}", self.why_not(standing)));
+            let failure =
+                Failure::new(Cause::Budget, format!("the plugin is {}", self.why_not(standing)));
             self.count_failure(&failure);
             return (Err(failure), false);
         }
@@ -115,9 +116,9 @@ impl Plugin {
         (run.output, was_starved)
     }
 
-    /// The output for each file of `input`. After a failure each is tried alone, with the same limits, so that its outcome
-    /// does not depend on its neighbours. `None` for a file that has no outcome yet, since the time was up, the plugin is
-    /// off, or it got no processor.
+    /// Returns the output for each file in `input`. If the batch fails, each file is retried alone
+    /// with the same limits, so that its result does not depend on the other files. `None` means no
+    /// result yet: time ran out, the plugin is off, or it was starved of CPU.
     pub fn call_for_each(
         &self,
         input: &Input,
@@ -135,7 +136,7 @@ impl Plugin {
         match call(input) {
             Some(Ok(output)) => output.each_alone().into_iter().map(|it| Some(Ok(it))).collect(),
             Some(Err(_)) if input.num_files() > 1 => input.each_alone().iter().map(call).collect(),
-            // Together they may wait longer for a host than a call has.
+            // The batch may have timed out waiting for HTTP responses, so try each file alone.
             None if input.num_files() > 1 => {
                 let alone = input.each_alone();
                 let mut outcomes: Vec<_> = alone.iter().map_while(call).map(Some).collect();
@@ -146,18 +147,18 @@ impl Plugin {
         }
     }
 
-    /// Why it is off, if it is.
+    /// Returns the reason why the plugin is switched off, or `None` if it is not.
     pub(crate) fn why_off(&self) -> Option<String> {
         (self.standing() == Standing::Off).then(|| self.why_not(Standing::Off))
     }
 
-    /// How it has fared.
+    /// Returns the plugin's state and usage statistics.
     pub(crate) fn used(&self) -> PluginUse {
         let state = self.standing().name().to_owned();
         PluginUse { state, ..self.used.lock().clone() }
     }
 
-    /// Its last calls, oldest first, if it is on trial.
+    /// Returns the recent calls, oldest first, if the plugin is on trial.
     pub(crate) fn last_calls(&self) -> Option<Vec<Value>> {
         Some(self.calls.as_ref()?.lock().iter().cloned().collect())
     }
@@ -168,7 +169,7 @@ impl Plugin {
 
     fn why_not(&self, standing: Standing) -> String {
         format!(
-            "{} for being over its budget",
+            "{} because it exceeded its budget",
             if standing == Standing::Off { "switched off" } else { "throttled" }
         )
     }
@@ -181,7 +182,7 @@ impl Plugin {
                 return runtime.block_on(http::get(url, max_bytes, deadline)).map(|it| json!(it));
             }
             let (query, limit) = (argument["query"].as_str(), argument["limit"].as_u64());
-            let search = searcher.as_mut().ok_or("only a command searches")?;
+            let search = searcher.as_mut().ok_or("only command plugins can search")?;
             search(query.unwrap_or_default(), limit.unwrap_or(0) as u32, deadline)
                 .map(|it| json!(it))
         })
@@ -214,8 +215,9 @@ impl Plugin {
         metrics::counter!("ax_plugin_failures_total", "plugin" => plugin, "world" => world, "cause" => cause).increment(1);
     }
 
-    /// An import may take all the time that it needs, so that only the failed calls of analysers and filters cost any. A
-    /// call that was late because it had no processor is no failure of the plugin, nor is a batch that is tried again.
+    /// Charges a call to the budget. Imports may take as long as they need, so analysers and
+    /// filters are only charged time for failed calls. A timeout from CPU starvation does not count
+    /// as a failure, and neither does a batch that will be retried.
     fn spend(&self, input: &Input, run: &Run, time: Duration) {
         let failure = run.output.as_ref().err();
         let has_failed = failure.is_some() && !was_starved(run, time) && input.num_files() <= 1;
@@ -227,26 +229,27 @@ impl Plugin {
             tracing::error!(
                 plugin,
                 why,
-                "a plugin is switched off; `ax plugin enable` gives it another chance"
+                "a plugin was switched off; run `ax plugin enable` to restart it"
             );
         } else {
-            tracing::warn!(plugin, state, why, "a plugin is over its budget");
+            tracing::warn!(plugin, state, why, "a plugin exceeded its budget");
         }
         let mut used = self.used.lock();
-        used.reason = failure.map_or(why.clone(), |it| format!("{why}; last, {it}"));
+        used.reason = failure.map_or(why.clone(), |it| format!("{why}; last failure: {it}"));
     }
 
     fn log(&self, run: &Run) {
         let (plugin, may_log) = (&self.manifest.name, || self.budget.lock().take_line());
         for step in run.steps.iter().filter(|it| it.call == Capability::Log && may_log()) {
-            tracing::info!(plugin, line = step.argument.as_str(), "a plugin says");
+            tracing::info!(plugin, line = step.argument.as_str(), "plugin log message");
         }
         if let Some(failure) = run.output.as_ref().err().filter(|_| may_log()) {
-            tracing::warn!(plugin, %failure, "a call of a plugin failed");
+            tracing::warn!(plugin, %failure, "a plugin call failed");
         }
     }
 
-    /// The reason is the plugin's text, and may be the file's: it needs the grant `log`.
+    /// Logs a skipped file. The reason comes from the plugin and may quote the file, so it is only
+    /// logged if the plugin has the `log` capability.
     pub(crate) fn log_skip(&self, repo: &str, path: &str, reason: &str) {
         if self.budget.lock().take_line() {
             let reason =
@@ -256,7 +259,7 @@ impl Plugin {
                 repo,
                 path,
                 reason,
-                "a filter has left a text out"
+                "a filter excluded a file's contents"
             );
         }
     }
@@ -279,7 +282,7 @@ fn was_starved(run: &Run, processor_time: Duration) -> bool {
         && processor_time < run.took / 2
 }
 
-/// Of this thread so far.
+/// Returns the CPU time used by this thread so far.
 fn processor_time() -> Duration {
     let micros = getrusage(UsageWho::RUSAGE_THREAD)
         .map_or(0, |it| (it.user_time() + it.system_time()).num_microseconds());

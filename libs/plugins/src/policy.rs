@@ -1,73 +1,73 @@
-//! `[plugins]`: what the operator allows.
+//! The `[plugins]` configuration section, in which the operator restricts plugins.
 
 use crate::{Capability, Manifest, Release, Review, World, bundled, refused};
 use ax_model::Fault;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// Fuel that a ranker gets for each millisecond of its time.
+/// Fuel given to a ranker per millisecond of its timeout.
 const RANKER_FUEL_PER_MS: u64 = 4_000_000;
-/// Less is not enough to enter a component.
+/// The minimum stack size needed to enter a component.
 const MIN_STACK_BYTES: u64 = 16 << 10;
 
-/// The operator's policy. `docs/configuration.md` has each key.
+/// The operator's plugin policy. `docs/configuration.md` describes each key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Policy {
-    /// Public keys of the authors whose plugins may run; none for any.
+    /// Public keys of the authors whose plugins may run. Empty allows any author.
     pub authors: Vec<String>,
-    /// Only releases that an admin has approved may run.
+    /// Whether to run only releases that an admin has approved.
     pub approved_only: bool,
-    /// What may be granted.
+    /// Capabilities that may be granted.
     pub capabilities: Vec<Capability>,
-    /// What `http` may reach.
+    /// Hosts that plugins may contact with `http`.
     pub hosts: Vec<String>,
-    /// Filters without which ingest emits nothing.
+    /// Filters that must be running before ingest emits any changes.
     pub required: Vec<String>,
-    /// Time between two looks at the catalogue, in milliseconds.
+    /// Interval between catalogue polls, in milliseconds.
     pub poll_ms: u64,
-    /// Of one call.
+    /// Maximum fuel per call.
     pub fuel: u64,
-    /// Of one call, in milliseconds.
+    /// Timeout per call, in milliseconds.
     pub call_ms: u64,
-    /// The same for a ranker.
+    /// Timeout per ranker call, in milliseconds.
     pub ranker_ms: u64,
-    /// Of one call.
+    /// Maximum memory per call, in bytes.
     pub memory_bytes: u64,
-    /// Of one call.
+    /// Maximum number of table elements per call.
     pub table_elements: u64,
-    /// Of one call.
+    /// Maximum stack size per call, in bytes.
     pub stack_bytes: u64,
-    /// Of one call.
+    /// Maximum output size per call, in bytes.
     pub answer_bytes: u64,
-    /// Of one call.
+    /// Maximum number of log lines per call.
     pub log_lines: u64,
-    /// Processor time of a plugin in a minute, in each process.
+    /// CPU seconds that a plugin may use per minute in each process.
     pub budget_seconds: u64,
-    /// Its failed calls in a minute.
+    /// Number of failed calls allowed per plugin per minute.
     pub budget_failures: u64,
-    /// Longest compilation.
+    /// Compilation timeout, in seconds.
     pub compile_seconds: u64,
-    /// Most memory of a compilation.
+    /// Maximum memory for a compilation, in bytes.
     pub compile_bytes: u64,
 }
 
-/// The limits of one call.
+/// The effective limits for one call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Limits {
-    /// About one for each instruction.
+    /// Maximum fuel. An instruction costs about one unit.
     pub fuel: u64,
-    /// From its start, with the time that the host takes for it.
+    /// Wall-clock timeout, including time spent in host calls.
     pub time: Duration,
-    /// Of all its memories.
+    /// Maximum total size of all memories.
     pub memory_bytes: u64,
-    /// Of all its tables.
+    /// Maximum total number of table elements.
     pub table_elements: u64,
-    /// Of its stack.
+    /// Maximum stack size.
     pub stack_bytes: u64,
-    /// Of what it returns, or passes to the host at once.
+    /// Maximum size of the output, or of the arguments of one host call.
     pub answer_bytes: u64,
-    /// Further ones are dropped.
+    /// Maximum number of log lines. Further lines are dropped.
     pub log_lines: u64,
 }
 
@@ -97,7 +97,7 @@ impl Default for Policy {
 }
 
 impl Policy {
-    /// The smaller of each of its limits and the manifest's.
+    /// Returns the effective limits: the lower of the policy's and the manifest's value for each.
     pub fn limits(&self, manifest: &Manifest) -> Limits {
         let least = |wanted: Option<u64>, most: u64| wanted.map_or(most, |it| it.min(most));
         let (wanted, is_ranker) = (manifest.limits, manifest.world == World::Ranker);
@@ -118,7 +118,7 @@ impl Policy {
         }
     }
 
-    /// Refuses a release that is not signed by an allowed author.
+    /// Checks that a release is signed by an allowed author.
     pub(crate) fn allow_author(&self, release: &Release) -> Result<(), Fault> {
         if bundled::has(&release.digest) {
             return Ok(());
@@ -130,10 +130,10 @@ impl Policy {
         }
         let fault =
             refused(format!("the author of {} is not in `plugins.authors`", release.manifest.id()));
-        Err(fault.hint(format!("the key is {author}")))
+        Err(fault.hint(format!("the author's key is {author}")))
     }
 
-    /// Refuses a release that may not run with these capabilities.
+    /// Checks that a release may run with the given capabilities.
     pub(crate) fn allow<'a>(
         &self,
         release: &Release,
@@ -142,11 +142,12 @@ impl Policy {
         self.allow_author(release)?;
         let id = release.manifest.id();
         match release.review {
-            Review::Rejected => Err(refused(format!("{id} was rejected in its review"))),
+            Review::Rejected => Err(refused(format!("{id} was rejected in review"))),
             Review::Unreviewed if self.approved_only && !bundled::has(&release.digest) => {
                 let fault =
                     refused(format!("{id} is not approved, and `plugins.approved_only` is set"));
-                Err(fault.hint(format!("an admin does that with `ax plugin review {id} approved`")))
+                Err(fault
+                    .hint(format!("an admin can approve it with `ax plugin review {id} approved`")))
             }
             _ => self.allow_grants(&release.manifest, grants),
         }

@@ -1,5 +1,6 @@
-//! The registry in the object store. A change reads the newest catalogue and creates the next; of two writers one wins,
-//! and the other begins again. A component is stored before a catalogue names it, so that a crash leaves an orphan at most.
+//! The plugin registry in the object store. A change reads the newest catalogue and creates the
+//! next one. If two writers race, one wins and the other retries. Components are stored before a
+//! catalogue refers to them, so a crash leaves at most an orphaned component.
 //!
 //! ```text
 //! catalogue := {"format":1,"sha256":"<of the bytes of BODY>","catalogue":BODY}
@@ -9,10 +10,10 @@ use crate::{Catalogue, MAX_PACKAGE_BYTES, Package, bundled, package::digest_of};
 use ax_model::{Code, Fault};
 use ax_store::Store;
 
-/// Writers that may come between before a change is given up.
+/// Maximum attempts at a change that conflicts with other writers.
 const MAX_RACES: usize = 10;
 
-/// The catalogue after `known`, or else that one; `None` looks for the newest.
+/// Reads the newest catalogue, starting from `known`, or from a store listing if it is `None`.
 pub(crate) async fn newest(store: &Store, known: Option<&Catalogue>) -> Result<Catalogue, Fault> {
     let mut newest = match known {
         Some(known) => known.clone(),
@@ -20,7 +21,7 @@ pub(crate) async fn newest(store: &Store, known: Option<&Catalogue>) -> Result<C
             0 => return Ok(Catalogue::default()),
             number => read(store, number)
                 .await?
-                .ok_or_else(|| damaged(number, "is listed, and not there"))?,
+                .ok_or_else(|| damaged(number, "is listed but does not exist"))?,
         },
     };
     while let Some(next) = read(store, newest.number + 1).await? {
@@ -29,7 +30,7 @@ pub(crate) async fn newest(store: &Store, known: Option<&Catalogue>) -> Result<C
     Ok(newest)
 }
 
-/// The same, and it looks for the newest if the store has lost `known`.
+/// Reads the newest catalogue, falling back to a store listing if the store has lost `known`.
 pub(crate) async fn checked(store: &Store, known: Option<&Catalogue>) -> Result<Catalogue, Fault> {
     let stored = match known {
         Some(known) if known.number > 0 => read(store, known.number).await?,
@@ -38,7 +39,7 @@ pub(crate) async fn checked(store: &Store, known: Option<&Catalogue>) -> Result<
     newest(store, stored.as_ref()).await
 }
 
-/// Changes the newest catalogue, and returns the outcome.
+/// Applies `change` to the newest catalogue, and returns the result.
 pub(crate) async fn update(
     store: &Store,
     known: Option<&Catalogue>,
@@ -65,10 +66,10 @@ pub(crate) async fn update(
             return Ok(after);
         }
     }
-    Err(Fault::new(Code::Overloaded, "too many change the plugins at once"))
+    Err(Fault::new(Code::Overloaded, "too many concurrent changes to the plugin catalogue"))
 }
 
-/// The file of a release.
+/// Fetches the package with the given digest.
 pub(crate) async fn package(store: &Store, digest: &str) -> Result<Package, Fault> {
     if let Some(package) = bundled::all().find(|it| it.digest == digest) {
         return Ok(package);
@@ -77,7 +78,7 @@ pub(crate) async fn package(store: &Store, digest: &str) -> Result<Package, Faul
     let lost = || {
         Fault::new(
             Code::PluginUnavailable,
-            format!("plugins/components/{digest}.wasm is missing or damaged in the store"),
+            format!("plugins/components/{digest}.wasm is missing or corrupt in the store"),
         )
     };
     Package::read(bytes.filter(|it| digest_of(it) == digest).ok_or_else(lost)?)
@@ -88,7 +89,8 @@ async fn read(store: &Store, number: u64) -> Result<Option<Catalogue>, Fault> {
     let parts = bytes.strip_suffix(b"}").and_then(|it| it.split_at_checked(head(b"").len()));
     let body =
         parts.filter(|(before, body)| *before == head(body).as_bytes()).map(|(_, body)| body);
-    let body = body.ok_or_else(|| damaged(number, "is damaged, or of a later release"))?;
+    let body =
+        body.ok_or_else(|| damaged(number, "is corrupt, or was written by a newer release"))?;
     let catalogue: Catalogue = serde_json::from_slice(body)
         .map_err(|error| damaged(number, &format!("cannot be read: {error}")))?;
     Ok(Some(Catalogue { number, ..catalogue }))
@@ -99,5 +101,5 @@ fn head(body: &[u8]) -> String {
 }
 
 pub(crate) fn damaged(number: u64, how: &str) -> Fault {
-    Fault::new(Code::PluginUnavailable, format!("the catalogue of plugins number {number} {how}"))
+    Fault::new(Code::PluginUnavailable, format!("version {number} of the plugin catalogue {how}"))
 }

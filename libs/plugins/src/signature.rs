@@ -1,4 +1,4 @@
-//! Who has published a release: Ed25519 over its digest.
+//! Author signatures for releases: Ed25519 over the package digest.
 
 use crate::invalid;
 use aws_lc_rs::signature::{ED25519, Ed25519KeyPair, KeyPair, UnparsedPublicKey};
@@ -17,18 +17,18 @@ const PREFIX: &str = "ed25519:";
 /// An author's private key.
 pub struct AuthorKey(Ed25519KeyPair);
 
-/// An author's word for a digest.
+/// An author's signature of a package digest.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Signature {
-    /// The public key, as in `ed25519:…`; empty for a plugin that comes with `ax`.
+    /// The author's public key, as `ed25519:…`. Empty for a plugin bundled with `ax`.
     pub author: String,
-    /// In base64 for URLs.
+    /// The signature, in URL-safe base64.
     pub value: String,
 }
 
 impl AuthorKey {
-    /// The key in a file, which is made if it is missing.
+    /// Loads the key from a file, generating a new one if the file does not exist.
     pub fn open(path: &Path) -> Result<Self, Fault> {
         let unusable =
             |why: String| Fault::new(Code::ConfigUnreadable, format!("{}: {why}", path.display()));
@@ -38,7 +38,7 @@ impl AuthorKey {
             .map_err(|error| unusable(error.to_string()))
     }
 
-    /// The public key, as `plugins.authors` has it.
+    /// Returns the public key in the format used by `plugins.authors`.
     pub fn author(&self) -> String {
         format!("{PREFIX}{}", BASE64.encode(self.0.public_key()))
     }
@@ -50,18 +50,18 @@ impl AuthorKey {
 }
 
 impl Signature {
-    /// Whether the text is a public key.
+    /// Checks whether `text` is a well-formed public key.
     pub fn is_author(text: &str) -> bool {
         key_of(text).is_some()
     }
 
-    /// Fails unless its author has signed this digest.
+    /// Verifies that the author signed `digest`.
     pub fn verify(&self, digest: &str) -> Result<(), Fault> {
         let verified = || {
             let (key, value) = (key_of(&self.author)?, BASE64.decode(&self.value).ok()?);
             UnparsedPublicKey::new(&ED25519, key).verify(&signed(digest), &value).ok()
         };
-        verified().ok_or_else(|| invalid("the signature is not its author's for this file"))
+        verified().ok_or_else(|| invalid("the signature does not match this file and author"))
     }
 }
 
@@ -73,14 +73,16 @@ fn signed(digest: &str) -> Vec<u8> {
     format!("ax-plugin sha256:{digest}").into_bytes()
 }
 
-/// The random bytes in a file that only its owner reads. It is made if it is missing; of two makers one wins.
+/// Reads a random secret from a file, creating it with owner-only permissions if it does not exist.
+/// If two processes race to create it, both use the winner's secret.
 pub(crate) fn secret_in(path: &Path) -> io::Result<[u8; 32]> {
     if !path.exists() {
         let folder =
             path.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
         fs::create_dir_all(folder)?;
         let mut secret = [0; 32];
-        aws_lc_rs::rand::fill(&mut secret).map_err(|_| io::Error::other("no random bytes"))?;
+        aws_lc_rs::rand::fill(&mut secret)
+            .map_err(|_| io::Error::other("cannot generate random bytes"))?;
         let mut file = tempfile::NamedTempFile::new_in(folder)?;
         writeln!(file, "{}", hex::encode(secret))?;
         file.as_file().sync_all()?;
@@ -93,5 +95,5 @@ pub(crate) fn secret_in(path: &Path) -> io::Result<[u8; 32]> {
     }
     let text = ax_model::decode_saved_text(fs::read(path)?).map_err(io::Error::other)?;
     let secret = hex::decode(text.trim()).ok().and_then(|bytes| bytes.try_into().ok());
-    secret.ok_or_else(|| io::Error::other("it is no key: 64 hexadecimal digits"))
+    secret.ok_or_else(|| io::Error::other("invalid key: expected 64 hexadecimal digits"))
 }

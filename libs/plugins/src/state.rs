@@ -1,4 +1,4 @@
-//! The plugins that are in force in a process at one moment.
+//! A snapshot of the plugins that are active in a process.
 
 use crate::{Capability, Catalogue, Manifest, Plugin, World, package::digest_of, sandbox::Grants};
 use ax_model::{Code, Fault};
@@ -12,41 +12,42 @@ use std::{
     },
 };
 
-/// What a process knows and runs. It never changes; [`crate::Plugins`] replaces it.
+/// An immutable snapshot of the catalogue and active plugins. [`crate::Plugins`] replaces it on
+/// each change.
 pub struct State {
-    /// What is published and installed, or why that is not known.
+    /// The catalogue, or the error that prevented reading it.
     pub catalogue: Result<Catalogue, Fault>,
     /// The plugins that are enabled or on trial, by name.
     pub slots: BTreeMap<String, Slot>,
-    /// Filters without which nothing is emitted.
+    /// Filters that must be running before any changes are emitted.
     pub(crate) required: Vec<String>,
 }
 
-/// A plugin that is in force, whether it could be loaded or not. Cheap to clone.
+/// An active plugin, which may or may not have loaded successfully. Cheap to clone.
 #[derive(Clone)]
 pub struct Slot {
-    /// What it says of itself.
+    /// The plugin's manifest.
     pub manifest: Arc<Manifest>,
-    /// Its name, its digest, and a hash of all else that its output depends on.
+    /// The plugin's name and digest, plus a hash of everything else that affects its output.
     pub id: String,
-    /// `ax plugin dev` has put it here, and no catalogue.
+    /// Whether the plugin comes from `ax plugin dev` rather than the catalogue.
     pub is_on_trial: bool,
     pub(crate) grants: Arc<Grants>,
     files: Arc<GlobSet>,
-    /// Counted where searches are, also for an analyser.
+    /// Number of searches involving the plugin. Counted on query nodes, even for analysers.
     pub(crate) searches: Arc<AtomicU64>,
-    /// `None` where its world is not called.
+    /// The result of loading the plugin, or `None` if this process does not call its world.
     pub(crate) loaded: Option<Result<Arc<Plugin>, Fault>>,
 }
 
 impl State {
-    /// The plugins of a world, in the order of their names.
+    /// Returns the plugins of a world, sorted by name.
     pub fn of(&self, world: World) -> impl Iterator<Item = &Slot> {
         self.slots.values().filter(move |it| it.manifest.world == world)
     }
 
-    /// Names the plugins of a world, with all that their output depends on. Zero for none, else at least two; odd
-    /// if all are on trial.
+    /// Returns a fingerprint of a world's plugins and everything that affects their output. It is
+    /// zero if there are none, and otherwise at least two. It is odd if all of them are on trial.
     pub fn stamp(&self, world: World) -> u64 {
         let ids: Vec<_> = self.of(world).map(|it| it.id.as_str()).collect();
         let hash = u64::from_str_radix(&digest_of(ids.join(" ").as_bytes())[..16], 16).unwrap_or(0);
@@ -54,7 +55,7 @@ impl State {
         if ids.is_empty() { 0 } else { hash.max(2) & !1 | u64::from(is_odd) }
     }
 
-    /// How each has fared here. One that this process does not run has no state.
+    /// Returns each plugin's usage in this process. The state is empty for plugins not run here.
     pub fn used(&self) -> Vec<PluginUse> {
         let used = |slot: &Slot| {
             let used = match &slot.loaded {
@@ -77,7 +78,7 @@ impl State {
 }
 
 impl Slot {
-    /// One that is not loaded yet. `config` comes over the manifest's.
+    /// Creates a slot that is not loaded yet. `config` overrides the manifest's defaults.
     pub(crate) fn new(
         (manifest, digest): (&Manifest, &str),
         capabilities: BTreeSet<Capability>,
@@ -95,29 +96,29 @@ impl Slot {
             id: format!("{}@sha256:{digest}+{settings:.16}", manifest.name),
             is_on_trial: false,
             grants: Arc::new(Grants { capabilities, hosts: manifest.hosts.clone(), config }),
-            files: Arc::new(manifest.globs().unwrap_or_default()), // checked when it was read
+            files: Arc::new(manifest.globs().unwrap_or_default()), // already validated
             manifest: Arc::new(manifest.clone()),
             searches: Arc::default(),
             loaded: None,
         }
     }
 
-    /// Whether it wants to see the file of this path.
+    /// Checks whether the plugin applies to the file at `path`.
     pub fn concerns(&self, path: &str) -> bool {
         self.files.is_empty() || self.files.is_match(path)
     }
 
-    /// Counts a search that it has a part in.
+    /// Counts a search that involves this plugin.
     pub fn count_search(&self) {
         self.searches.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Its last calls as fixtures, oldest first, if it is on trial.
+    /// Returns the recent calls as fixtures, oldest first, if the plugin is on trial.
     pub fn last_calls(&self) -> Option<Vec<serde_json::Value>> {
         self.loaded.as_ref()?.as_ref().ok()?.last_calls()
     }
 
-    /// The plugin, unless it is not loaded or is switched off.
+    /// Returns the plugin, or an error if it is not loaded or is switched off.
     pub fn plugin(&self) -> Result<&Arc<Plugin>, Fault> {
         let why = match &self.loaded {
             Some(Ok(plugin)) => match plugin.why_off() {
@@ -130,7 +131,6 @@ impl Slot {
         let Manifest { name, world, .. } = &*self.manifest;
         let fault =
             Fault::new(Code::PluginUnavailable, format!("the {} `{name}` is {why}", world.name()));
-        Err(fault
-            .hint("`ax plugin` shows how it fares; `ax plugin enable` gives it another chance"))
+        Err(fault.hint("run `ax plugin` to see its status, or `ax plugin enable` to restart it"))
     }
 }

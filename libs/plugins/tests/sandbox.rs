@@ -132,7 +132,7 @@ fn a_capability_is_refused_by_name() {
     let run = program.call(&input_of(World::Command), Call::with(only_log.into()));
     assert_eq!(
         run.output.unwrap_err().message,
-        "it used the capability `search`, which it is not granted"
+        "the plugin used the `search` capability, which it has not been granted"
     );
     assert_eq!(run.steps[0].argument, "word");
     let (program, grants) = loaded(&guests::fetcher("a.example"));
@@ -142,7 +142,7 @@ fn a_capability_is_refused_by_name() {
         run.output
             .unwrap_err()
             .message
-            .contains("https://b.example:443, which is none of its hosts")
+            .contains("https://b.example:443, which is not in its `hosts` list")
     );
 }
 
@@ -229,20 +229,23 @@ async fn files_that_wait_too_long_together_are_tried_alone() {
 fn a_manifest_names_what_is_wrong() {
     let good = guest("analyser", "", "").manifest;
     for (text, expected) in [
-        (good.replace("guest", "Guest"), "`name` is a small letter"),
-        (good.replacen("1.0.0", "1.0", 1), "`version` is three numbers"),
+        (good.replace("guest", "Guest"), "`name` must start with a lowercase letter"),
+        (good.replacen("1.0.0", "1.0", 1), "`version` must be a semantic version"),
         (
             good.replace("interface = '1", "interface = '2"),
-            "it needs the interface \"2.0.0\"; this release has 1.0.0",
+            "requires interface version \"2.0.0\", but this release supports 1.0.0",
         ),
         (good.clone() + "capabilites = []", "line 5: unknown field `capabilites`"),
         (
             good.clone() + "capabilities = ['search']",
-            "the world `analyser` has no capability `search`",
+            "the `analyser` world does not support the `search` capability",
         ),
-        (good.clone() + "hosts = ['a.example']", "`http` and `hosts` go together"),
+        (
+            good.clone() + "hosts = ['a.example']",
+            "`http` capability and `hosts` must be set together",
+        ),
         (good.clone() + "files = ['[']", "`files`:"),
-        (good.clone() + &"#".repeat(1 << 20), "the most is 16384"),
+        (good.clone() + &"#".repeat(1 << 20), "the limit is 16384"),
     ] {
         let message = Manifest::parse(&text).unwrap_err().message;
         assert!(message.contains(expected), "{message}");

@@ -1,7 +1,7 @@
-//! Types generated from `proto/`, and nothing else: no logic, no conversion. Each package is a
-//! module; the documentation of every field stands in its `.proto` file.
+//! Types generated from `proto/`. This crate contains no logic or conversions. Each protobuf
+//! package is a module, and the fields are documented in the `.proto` files.
 
-/// `ax.access.v1`: people, keys, sessions and grants.
+/// `ax.access.v1`: users, keys, sessions and grants.
 pub mod access {
     #![allow(missing_docs)] // generated; documented in the .proto files
     tonic::include_proto!("ax.access.v1");
@@ -19,7 +19,7 @@ pub mod connections {
     tonic::include_proto!("ax.connections.v1");
 }
 
-/// `ax.jobs.v1`: what operators ask of the leader.
+/// `ax.jobs.v1`: jobs that operators submit to the leader.
 pub mod jobs {
     #![allow(missing_docs)] // generated; documented in the .proto files
     tonic::include_proto!("ax.jobs.v1");
@@ -31,7 +31,7 @@ pub mod manifest {
     tonic::include_proto!("ax.manifest.v1");
 }
 
-/// `ax.plugins.v1`: how plugins fare in each process.
+/// `ax.plugins.v1`: the status of plugins in each process.
 pub mod plugins {
     #![allow(missing_docs)] // generated; documented in the .proto files
     tonic::include_proto!("ax.plugins.v1");
@@ -43,7 +43,7 @@ pub mod search {
     tonic::include_proto!("ax.search.v1");
 }
 
-/// `ax.cluster.v1`: what roles write into the coordination store.
+/// `ax.cluster.v1`: the records that each role writes to the coordination store.
 pub mod cluster {
     #![allow(missing_docs)] // generated; documented in the .proto files
     tonic::include_proto!("ax.cluster.v1");

@@ -7,24 +7,25 @@ use crate::{FactFilter, KindFilter, LabelFilter, Matcher, OutputOptions, Pattern
 /// A parsed query. `Display` prints its canonical form, which parses to an equal query.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Query {
-    /// What must hold of a file. Never an empty `And` or `Or`.
+    /// The condition that a file must satisfy. Never an empty `And` or `Or`.
     pub expr: Expr,
-    /// The value of `case:`; the patterns have it applied already.
+    /// The value of `case:`. It has already been applied to the patterns.
     pub case: CaseMode,
-    /// What the query says about its answer, such as the order.
+    /// Output options set in the query, such as the sort order.
     pub shape: OutputOptions,
 }
 
-/// A boolean formula over [`Atom`]s. `And` and `Or` have at least two members, none of the same kind.
+/// A boolean formula over [`Atom`]s. `And` and `Or` have at least two operands, and never directly
+/// contain a node of their own kind.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Expr {
-    /// All members hold for the same file.
+    /// Matches if all operands match the same file.
     And(Vec<Expr>),
-    /// At least one member holds.
+    /// Matches if at least one operand matches.
     Or(Vec<Expr>),
-    /// The expression does not hold.
+    /// Matches if the operand does not match.
     Not(Box<Expr>),
-    /// One condition.
+    /// A single condition.
     Atom(Atom),
 }
 
@@ -33,68 +34,68 @@ pub enum Expr {
 pub enum Atom {
     /// The pattern matches in the field.
     Text {
-        /// What to look for; it knows its case sensitivity.
+        /// The pattern to search for, including its case sensitivity.
         pattern: Pattern,
-        /// Where to look.
+        /// The field to search.
         field: Field,
     },
     /// The repository's name matches (`repo:`).
     Repo(Matcher),
     /// The file's path matches (`file:`).
     File(Matcher),
-    /// The file is of a language (`lang:`).
+    /// The file is written in the given language (`lang:`).
     Lang(LangFilter),
     /// The file is on a branch whose name matches (`branch:`), or on the default branch of its repository if the
     /// value [`is_head`](Matcher::is_head).
     Branch(Matcher),
     /// The name of a symbol defined in the file matches (`sym:`).
     Sym {
-        /// What to look for in names.
+        /// The pattern to match against symbol names.
         pattern: Pattern,
-        /// The symbol's kind must be in each of these (`symkind:`).
+        /// Filters that the symbol's kind must all satisfy (`symkind:`).
         kinds: Vec<KindFilter>,
     },
     /// The file's size is within the range (`size:`).
     Size(SizeRange),
-    /// The repository has this fact, or has it not (`archived:`, `fork:`, `public:`, `visibility:`).
+    /// The repository's metadata matches (`archived:`, `fork:`, `public:`, `visibility:`).
     Fact(FactFilter),
-    /// An analyser has given the file such a tag or field (`tag:`, `field.NAME:`).
+    /// An analyser attached a matching tag or field to the file (`tag:`, `field.NAME:`).
     Label(LabelFilter),
 }
 
 /// Where a text pattern is searched.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Field {
-    /// In the content (`content:`).
+    /// The file content (`content:`).
     Content,
-    /// In the content or in the path: the default of a pattern without a filter.
+    /// The file content or path. This is the default for a pattern without a filter.
     Either,
 }
 
-/// Whether upper and lower case differ in patterns.
+/// The case sensitivity of patterns.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub enum CaseMode {
-    /// Sensitive if some text or `sym:` pattern of the query has an upper-case letter.
+    /// Case-sensitive if any text or `sym:` pattern in the query contains an upper-case letter.
     #[default]
     Auto,
-    /// Always sensitive.
+    /// Always case-sensitive.
     Yes,
-    /// Never sensitive.
+    /// Always case-insensitive.
     No,
 }
 
-/// The value of a `lang:` filter: a name, alias or extension. This crate knows no languages: the caller looks
-/// it up.
+/// The value of a `lang:` filter: a name, alias or extension. This crate has no list of languages,
+/// so the caller resolves the value.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct LangFilter {
-    /// As typed, unquoted.
+    /// The value as typed, without quotes.
     pub name: String,
-    /// The value's place in the query, so that an error about an unknown name can point at it.
+    /// Position of the value in the query, for errors about unknown languages.
     pub place: QuerySpan,
 }
 
-/// Bytes `[start, end)` of the query's text. All places are equal, so that two queries with the same meaning
-/// are equal, too.
+/// The byte range `[start, end)` in the query text. All spans compare equal, so that positions do
+/// not affect the equality of queries.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct QuerySpan {
     /// First byte.
@@ -122,15 +123,16 @@ impl From<Range<usize>> for QuerySpan {
 }
 
 impl Query {
-    /// Every atom in the order of the text, and whether it is negated (under an odd number of negations).
+    /// Returns all atoms in source order, each with a flag that is true if the atom is under an odd
+    /// number of negations.
     pub fn atoms(&self) -> Vec<(&Atom, bool)> {
         let mut found = Vec::new();
         self.expr.collect(false, &mut found);
         found
     }
 
-    /// Whether the query has a pattern that matches in a file's bytes and is not negated. A query without one lists
-    /// files.
+    /// Checks whether the query has a non-negated pattern that can match file content. A query
+    /// without one only lists files.
     pub fn has_text(&self) -> bool {
         let is_text = |atom: &Atom| matches!(atom, Atom::Text { .. } | Atom::Sym { .. });
         self.atoms().into_iter().any(|(atom, negated)| !negated && is_text(atom))
@@ -138,7 +140,7 @@ impl Query {
 }
 
 impl Expr {
-    /// The members of a conjunction, or the expression itself.
+    /// Returns the operands of a conjunction, or else the expression itself.
     pub fn into_conjuncts(self) -> Vec<Expr> {
         match self {
             Expr::And(members) => members,
@@ -146,7 +148,7 @@ impl Expr {
         }
     }
 
-    /// The members of a disjunction, or the expression itself.
+    /// Returns the operands of a disjunction, or else the expression itself.
     pub fn into_disjuncts(self) -> Vec<Expr> {
         match self {
             Expr::Or(members) => members,
@@ -154,7 +156,7 @@ impl Expr {
         }
     }
 
-    /// The negation; a double negation is removed.
+    /// Negates the expression, removing a double negation.
     pub fn negate(self) -> Expr {
         match self {
             Expr::Not(inner) => *inner,

@@ -1,13 +1,14 @@
-//! Estimates the size of a regular expression's automaton from its syntax tree.
+//! Estimates the size of a regex's NFA from its syntax tree.
 
 use regex_syntax::hir::{Class, Hir, HirKind, Repetition};
 
-/// What an optional part costs, in states: planning combines all that comes before it with all that comes
-/// after it. Measured: nine thousand optional parts take 130 ms, as many plain ones 8 ms.
+/// Cost of an optional part, in states. It is high because planning combines everything before the
+/// part with everything after it: 9,000 optional parts take 130 ms, and 9,000 plain ones 8 ms.
 const OPTIONAL: usize = 16;
 
-/// The estimated number of states; saturates. It takes as long as reading the tree, whatever the counts in it,
-/// so that `((a{999}){999}){999}` is refused before anything compiles it.
+/// Estimates the number of NFA states, saturating on overflow. Runs in time linear in the tree
+/// size, regardless of repetition counts, so `((a{999}){999}){999}` is rejected before it is
+/// compiled.
 pub(crate) fn num_states(hir: &Hir) -> usize {
     match hir.kind() {
         HirKind::Empty => OPTIONAL,
@@ -22,9 +23,10 @@ pub(crate) fn num_states(hir: &Hir) -> usize {
     }
 }
 
-/// A class of bytes is one state. A class of characters is a small automaton over their UTF-8, whose states
-/// share their ends: the 796 ranges of `\w` become 317 states. But such a state takes as long to make as two
-/// and a half others, and ranges chosen to share nothing need more, so each range counts as one state.
+/// Estimates the states of a character class. A byte class is one state. A Unicode class is a small
+/// UTF-8 automaton with shared suffixes: the 796 ranges of `\w` become 317 states. However, these
+/// states take 2.5 times as long to build, and ranges chosen to share nothing need more of them, so
+/// we charge one state per range.
 fn class_states(class: &Class) -> usize {
     match class {
         Class::Bytes(_) => 1,
@@ -34,7 +36,7 @@ fn class_states(class: &Class) -> usize {
 }
 
 fn repetition_states(repetition: &Repetition) -> usize {
-    // without an upper bound, the last copy is a loop
+    // Without an upper bound, the last copy is a loop.
     let copies = repetition.max.unwrap_or(repetition.min).max(1);
     let more = if (repetition.min, repetition.max) == (0, Some(1)) { OPTIONAL } else { 1 };
     num_states(&repetition.sub).saturating_add(more).saturating_mul(copies as usize)

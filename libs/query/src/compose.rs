@@ -1,5 +1,6 @@
-//! Makes queries from values and from other queries. A value becomes a condition, never a piece of text: whatever it
-//! holds, it cannot turn into a filter or an operator. The canonical form of the result is what is sent.
+//! Builds queries from values and from other queries. Values become syntax tree nodes rather than
+//! query text, so they cannot inject filters or operators. Callers send the result's canonical
+//! form.
 
 use crate::glob::{glob_to_regex, rooted_glob_to_regex};
 use crate::pattern::{BadRegex, ParsedRegex};
@@ -8,19 +9,19 @@ use crate::{CaseMode, PatternSyntax, Query, QueryError, QueryErrorKind, QuerySpa
 use regex_syntax::escape;
 
 impl Pattern {
-    /// This text as it stands.
+    /// Creates a pattern that matches `text` literally.
     pub fn text(text: &str) -> Self {
         Self::of_literal(text.to_owned(), true)
     }
 
-    /// A regular expression.
+    /// Creates a pattern from a regex.
     ///
     /// # Errors
     ///
-    /// When it is not valid, or over the limits.
+    /// Fails if the regex is invalid or exceeds the limits.
     pub fn regex(source: &str) -> Result<Self, QueryError> {
         let bad = |bad: BadRegex| QueryError::new(QueryErrorKind::Regex, bad.span, bad.message);
-        // Before white space, a slash opens no expression.
+        // A slash followed by whitespace does not start a regex, so insert an empty group.
         let first = if source.starts_with(char::is_whitespace) { "(?:)" } else { "" };
         let limits = Limits::default();
         let parsed = ParsedRegex::parse(format!("{first}{source}"), &limits).map_err(bad)?;
@@ -28,7 +29,7 @@ impl Pattern {
             return Err(QueryError::new(
                 QueryErrorKind::TooLarge,
                 0..source.len(),
-                "it is too large",
+                "the regex is too large",
             ));
         }
         Self::of_regex(&parsed, true).map_err(bad)
@@ -36,13 +37,14 @@ impl Pattern {
 }
 
 impl Matcher {
-    /// Matches this name and no longer one. `None` if it is over the limits.
+    /// Creates a matcher for exactly this name. Returns `None` if it exceeds the limits.
     pub fn whole(name: &str) -> Option<Self> {
         Self::plain(format!("^{}$", escape(name)), MatcherSyntax::Regex, true)
     }
 
-    /// Matches the paths of a glob, the files of that very name, and all in the folders of that name; after `/` or
-    /// `./`, from the root only. Brackets are also text, as in `app/[id]/*`. `None` if it is over the limits.
+    /// Creates a matcher for paths that match a glob, files with exactly that name, and everything
+    /// in directories with that name. A leading `/` or `./` anchors it at the root. Brackets also
+    /// match literally, as in `app/[id]/*`. Returns `None` if it exceeds the limits.
     pub fn path(typed: &str) -> Option<Self> {
         let is_rooted = typed.starts_with('/') || typed.starts_with("./");
         let glob = typed.trim_start_matches("./").trim_matches('/');
@@ -56,27 +58,27 @@ impl Matcher {
         Self::plain(regex, MatcherSyntax::Regex, true)
     }
 
-    /// Matches the default branch of each repository.
+    /// Creates a matcher for each repository's default branch.
     pub fn head() -> Option<Self> {
         Self::plain(crate::matcher::HEAD.to_owned(), MatcherSyntax::Literal, true)
     }
 }
 
 impl Atom {
-    /// The file is of that language.
+    /// Creates a `lang:` condition.
     pub fn language(name: &str) -> Self {
         Self::Lang(LangFilter { name: name.to_owned(), place: QuerySpan::default() })
     }
 }
 
 impl Expr {
-    /// All of them; `None` of none.
+    /// Returns the conjunction of `members`, or `None` if there are none.
     pub fn all(members: impl IntoIterator<Item = Expr>) -> Option<Self> {
         let mut members: Vec<Expr> = members.into_iter().flat_map(Expr::into_conjuncts).collect();
         if members.len() > 1 { Some(Expr::And(members)) } else { members.pop() }
     }
 
-    /// Any of them; `None` of none.
+    /// Returns the disjunction of `members`, or `None` if there are none.
     pub fn any(members: impl IntoIterator<Item = Expr>) -> Option<Self> {
         let mut members: Vec<Expr> = members.into_iter().flat_map(Expr::into_disjuncts).collect();
         if members.len() > 1 { Some(Expr::Or(members)) } else { members.pop() }
@@ -94,7 +96,7 @@ impl Expr {
         }
     }
 
-    /// A regular expression that each name matches for which this holds.
+    /// Returns a regex that matches every symbol name that satisfies this expression.
     fn needed_of_names(&self) -> Option<String> {
         match self {
             Expr::And(members) => members.iter().find_map(Self::needed_of_names),
@@ -112,27 +114,28 @@ impl Expr {
 }
 
 impl Query {
-    /// The query of a condition, without settings.
+    /// Creates a query from a condition, with default settings.
     pub fn of(expr: Expr) -> Self {
         Self { expr, case: CaseMode::Auto, shape: OutputOptions::default() }
     }
 
-    /// The same with more conditions.
+    /// Adds more conditions to the query.
     pub fn and(self, more: impl IntoIterator<Item = Atom>) -> Self {
         let members = std::iter::once(self.expr.clone()).chain(more.into_iter().map(Expr::Atom));
         Self { expr: Expr::all(members).unwrap_or(self.expr), ..self }
     }
 
-    /// Its text: `typed` without the word `dropped` if that means the same, else the canonical form. People know their
-    /// own.
+    /// Returns the query as text, preserving the user's spelling where possible: `typed` without
+    /// the word `dropped` if that parses to this query, and the canonical form otherwise.
     pub fn written_like(&self, typed: &str, dropped: &str) -> String {
         let text = typed.split(' ').filter(|word| *word != dropped).collect::<Vec<_>>().join(" ");
         let limits = Limits { max_bytes: 256, ..Limits::default() };
         if crate::parse(&text, &limits).as_ref() == Ok(self) { text } else { self.to_string() }
     }
 
-    /// The search for definitions whose names have this query's words, within its filters. One `sym:` of it must hold
-    /// whatever else does, so that an index can find the names.
+    /// Converts the query to a search for symbol definitions whose names contain its words, with
+    /// the same filters. The result always has a top-level `sym:` condition, so that an index can
+    /// find the symbols.
     pub fn of_names(&self) -> Self {
         let names = Self { case: self.case, ..Self::of(self.expr.clone().in_names()) };
         let members = names.expr.clone().into_conjuncts();

@@ -1,10 +1,10 @@
-//! Estimates from its syntax tree what a regular expression costs, and keeps a query within its budget.
+//! Estimates the cost of a regex from its syntax tree, and enforces the query's budget.
 //!
-//! A short text can grow when it is translated: `\pL` becomes 659 ranges, and ignoring case visits every
-//! character of a class, again for each bracket around it. So the syntax tree is checked before it is
-//! translated, and the result before it is compiled. The limits are sums over the query, because three
-//! hundred expressions cost as much as one that is three hundred times as large. Measured at the limits,
-//! optimised: 40 ms to translate, 50 ms to compile; what people write takes less than one.
+//! A short regex can grow a lot during translation: `\pL` becomes 659 ranges, and case folding
+//! visits every character of a class, once for each enclosing bracket. We therefore check the
+//! syntax tree before translation, and the result before compilation. The limits apply to the whole
+//! query, because 300 regexes cost as much as one that is 300 times as large. At the limits, an
+//! optimised build takes 40 ms to translate and 50 ms to compile. Typical queries take under 1 ms.
 
 use regex_syntax::ast::{self, Ast, ClassPerlKind, ClassSetItem};
 use regex_syntax::hir::{Class, Hir, HirKind, translate::Translator};
@@ -12,25 +12,25 @@ use regex_syntax::hir::{Class, Hir, HirKind, translate::Translator};
 use crate::Limits;
 use crate::automaton_size::num_states;
 
-/// All characters of Unicode: about as many as a negated class holds.
+/// Number of Unicode code points, which is roughly the size of a negated class.
 const ALL_CHARS: usize = 0x11_0000;
-/// Characters of `\w`, roughly.
+/// Approximate number of characters in `\w`.
 const WORD_CHARS: usize = 140_000;
 
-/// What it costs to translate one expression.
+/// The cost of translating one regex.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Cost {
-    /// Unicode classes, as `\w` and `\pL`.
+    /// Number of Unicode classes, such as `\w` and `\pL`.
     classes: usize,
-    /// Steps to combine the members of bracketed classes.
+    /// Steps needed to merge the items of bracketed classes.
     steps: usize,
-    /// Characters that are visited to ignore case.
+    /// Number of characters that case folding visits.
     folded: usize,
-    /// Whether the expression has flags, which may ignore case in a part of it.
+    /// Whether the regex has inline flags, which may make part of it case-insensitive.
     has_flags: bool,
 }
 
-/// The limit that keeps an expression from being translated or compiled.
+/// The limit that prevents a regex from being translated or compiled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum LimitExceeded {
     /// [`Limits::max_classes`].
@@ -43,7 +43,7 @@ pub(crate) enum LimitExceeded {
     States,
 }
 
-/// What the expressions of a query cost so far.
+/// The accumulated cost of a query's regexes.
 #[derive(Debug)]
 pub(crate) struct Budget<'a> {
     pub(crate) limits: &'a Limits,
@@ -57,7 +57,7 @@ impl<'a> Budget<'a> {
         Self { limits, classes: 0, steps: 0, states: 0 }
     }
 
-    /// Adds the cost of a translation, before it is made.
+    /// Charges the cost of a translation. Call this before translating.
     pub(crate) fn add_translation(
         &mut self,
         cost: &Cost,
@@ -76,7 +76,7 @@ impl<'a> Budget<'a> {
         }
     }
 
-    /// Adds the states of a translated expression, before it is compiled.
+    /// Charges the NFA states of a translated regex. Call this before compiling.
     pub(crate) fn add_states(&mut self, hir: &Hir) -> Result<(), LimitExceeded> {
         let states = num_states(hir);
         self.states = self.states.saturating_add(states);
@@ -89,7 +89,7 @@ impl<'a> Budget<'a> {
 }
 
 impl Cost {
-    /// Counts the cost of `ast`. This takes as long as reading the tree and looking up the classes that it names.
+    /// Computes the cost of `ast`. This only walks the tree and looks up its named classes.
     pub(crate) fn of(ast: &Ast, limits: &Limits) -> Self {
         let counter = Counter { cost: Self::default(), depth: 0, most: limits.max_classes };
         let Ok(cost) = ast::visit(ast, counter);
@@ -99,9 +99,9 @@ impl Cost {
 
 struct Counter {
     cost: Cost,
-    /// Brackets and operators around the current place.
+    /// Number of brackets and set operators that enclose the current node.
     depth: usize,
-    /// Classes that are looked up; an expression with more is refused anyway.
+    /// Maximum number of classes to look up. A regex with more is rejected anyway.
     most: usize,
 }
 
@@ -111,7 +111,8 @@ impl Counter {
         self.fold(chars);
     }
 
-    /// Adds characters once for each bracket around them, since each ignores case again for all that it holds.
+    /// Charges `chars` once per enclosing bracket, since each bracket case-folds its contents
+    /// again.
     fn fold(&mut self, chars: usize) {
         let folded = chars.saturating_mul(self.depth.max(1));
         self.cost.folded = self.cost.folded.saturating_add(folded);
@@ -132,7 +133,7 @@ impl Counter {
 
     fn open(&mut self, negated: bool) {
         if negated && self.depth > 0 {
-            self.fold(ALL_CHARS); // the brackets around it ignore case for its characters, too
+            self.fold(ALL_CHARS); // the enclosing brackets case-fold its characters too
         }
         self.depth += 1;
     }
@@ -149,7 +150,7 @@ impl ast::Visitor for Counter {
     fn visit_pre(&mut self, ast: &Ast) -> Result<(), Self::Err> {
         match ast {
             Ast::ClassUnicode(class) => self.named(class),
-            Ast::ClassPerl(_) => self.cost.classes += 1, // its table has both cases already
+            Ast::ClassPerl(_) => self.cost.classes += 1, // its table already has both cases
             Ast::ClassBracketed(class) => self.open(class.negated),
             Ast::Flags(_) => self.cost.has_flags = true,
             Ast::Group(group) => self.cost.has_flags |= group.flags().is_some(),
@@ -175,7 +176,7 @@ impl ast::Visitor for Counter {
             ClassSetItem::Unicode(class) => self.named(class),
             ClassSetItem::Perl(class) => self.perl(class),
             ClassSetItem::Bracketed(class) => self.open(class.negated),
-            // each member is inserted among those before it
+            // Quadratic, because each item is inserted among the previous ones.
             ClassSetItem::Union(union) => {
                 let steps = union.items.len().saturating_mul(union.items.len());
                 self.cost.steps = self.cost.steps.saturating_add(steps);
@@ -206,7 +207,7 @@ impl ast::Visitor for Counter {
     }
 }
 
-/// How many characters a named class holds; zero for an unknown one, which the translation reports.
+/// Returns the size of a named class, or zero if it is unknown (translation reports that error).
 fn num_chars(class: &ast::ClassUnicode) -> usize {
     let hir = Translator::new().translate("", &Ast::class_unicode(class.clone()));
     match hir.as_ref().map(Hir::kind) {

@@ -5,7 +5,7 @@ use std::fmt::{self, Display, Formatter, Write};
 use crate::matcher::may_be_name;
 use crate::{Atom, CaseMode, Expr, Field, Matcher, MatcherSyntax, Pattern, PatternSyntax, Query};
 
-/// Words that the grammar reads as operators.
+/// Words that the grammar treats as operators.
 const KEYWORDS: [&str; 3] = ["and", "or", "not"];
 
 impl Display for Query {
@@ -69,7 +69,7 @@ impl Display for Atom {
             Atom::Text { pattern, field: Field::Content } => write!(f, "content:{pattern}"),
             Atom::Repo(matcher) => write!(f, "repo:{matcher}"),
             Atom::File(matcher) => match matcher.to_string().strip_prefix("./") {
-                Some(rest) => write!(f, "file:.\\/{rest}"), // else a path from the root
+                Some(rest) => write!(f, "file:.\\/{rest}"), // otherwise it would parse as a rooted path
                 None => write!(f, "file:{matcher}"),
             },
             Atom::Lang(lang) => {
@@ -102,12 +102,12 @@ impl Display for Pattern {
 impl Display for Matcher {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         match self.syntax() {
-            // A backslash says that the value is only a pattern.
+            // The backslash marks the value as a pattern only, not also a literal.
             MatcherSyntax::Glob if !self.literal_too() && may_be_name(self.source()) => {
                 f.write_str(&self.source().replace('/', "\\/"))
             }
             MatcherSyntax::Regex if !self.literal_too() => regex(f, self.source()),
-            // A slash at the beginning would begin a regular expression, or a path from the root.
+            // A leading slash would start a regex or a rooted path.
             MatcherSyntax::Glob | MatcherSyntax::Regex if self.source().starts_with('/') => {
                 write!(f, "\\{}", self.source())
             }
@@ -117,7 +117,7 @@ impl Display for Matcher {
     }
 }
 
-/// Prints a literal without quotes if it can only be read as a word.
+/// Prints a literal, without quotes if it can only be parsed as a word.
 fn literal(f: &mut Formatter<'_>, text: &str) -> fmt::Result {
     let is_plain = text.chars().all(|c| c.is_alphanumeric() || matches!(c, '_' | '.'))
         && text.starts_with(|c: char| c.is_alphanumeric() || c == '_')

@@ -1,39 +1,40 @@
-//! Errors in a query.
+//! Query errors.
 
 use std::ops::Range;
 
 use ax_model::{Code, Fault};
 
-/// A query that cannot be run: what is wrong, where in the text, and what to type instead.
+/// An error in a query, with its position and a suggested fix.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct QueryError {
     /// The kind of error.
     pub kind: QueryErrorKind,
-    /// The bytes of the query that are wrong: on character boundaries, and empty at the end of the text.
+    /// The offending byte range, on character boundaries. Empty for an error at the end of the
+    /// text.
     pub span: Range<usize>,
-    /// What is wrong, in one sentence.
+    /// A one-sentence description of the problem.
     pub message: String,
-    /// What to type instead; empty when the message says it all.
+    /// A suggested fix. Empty if the message is sufficient.
     pub hint: String,
 }
 
 /// The kind of a [`QueryError`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum QueryErrorKind {
-    /// The query has nothing to look for.
+    /// The query has nothing to search for.
     Empty,
     /// The text does not follow the grammar.
     Syntax,
-    /// A regular expression or glob is not valid.
+    /// A regex or glob is invalid.
     Regex,
-    /// The text, its nesting, or a regular expression is over its limit.
+    /// The query's length or nesting, or a regex, exceeds a limit.
     TooLarge,
-    /// No filter has this name.
+    /// The filter name is unknown.
     UnknownFilter,
-    /// A filter's value is missing or out of its range.
+    /// A filter's value is missing or invalid.
     BadValue,
-    /// Another engine has this filter or value, and this one does not.
+    /// The filter or value belongs to another search engine and is not supported here.
     Unavailable,
 }
 
@@ -51,7 +52,7 @@ impl QueryError {
         self
     }
 
-    /// The stable code.
+    /// Returns the stable error code.
     pub fn code(&self) -> Code {
         match self.kind {
             QueryErrorKind::Empty | QueryErrorKind::Syntax => Code::QuerySyntax,
@@ -63,7 +64,7 @@ impl QueryError {
         }
     }
 
-    /// Never: the same text gives the same error.
+    /// Always returns `false`, because the same query fails in the same way.
     pub fn is_retryable(&self) -> bool {
         false
     }

@@ -1,8 +1,9 @@
-//! Filters on facts of the repository: `archived:`, `fork:`, `public:` and `visibility:`.
+//! Filters on repository metadata: `archived:`, `fork:`, `public:` and `visibility:`.
 //!
-//! By default nothing is left out, so `archived:yes` ("these, too") changes nothing. Sourcegraph leaves archived
-//! repositories and forks out by default, so people type it often there. Zoekt means "only these" by it. Zoekt
-//! users get too many results and notice. With Zoekt's meaning, Sourcegraph users would get too few and not notice.
+//! Nothing is excluded by default, so `archived:yes` ("include these") has no effect. Sourcegraph
+//! excludes archived repositories and forks by default, so its users often type this. In Zoekt it
+//! means "only these". With our meaning, Zoekt users get too many results, which they notice. With
+//! Zoekt's meaning, Sourcegraph users would get too few results without noticing.
 
 use std::fmt::{self, Display, Formatter};
 
@@ -12,39 +13,40 @@ use crate::QueryError;
 use crate::filter::Filter;
 use crate::settings::{ValueSpans, choose};
 
-/// A condition on one fact of a file's repository.
+/// A condition on one attribute of a file's repository.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct FactFilter {
-    /// The fact.
+    /// The attribute to test.
     pub fact: Fact,
-    /// What it must be; `None` for either, so that the condition always holds.
+    /// The required value. `None` accepts both values, so the condition is always true.
     pub wanted: Option<bool>,
 }
 
-/// A fact that a query can ask about.
+/// A repository attribute that a query can filter on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Fact {
-    /// Nobody works on the repository any more.
+    /// The repository is archived.
     Archived,
-    /// It began as a copy of another one.
+    /// The repository is a fork.
     Fork,
-    /// Everybody may read it at its code host.
+    /// The repository is public on its code host.
     Public,
 }
 
-/// The fact that a filter asks about, and the filter's values. `None` is a value for either.
+/// The attribute that a filter tests, and the filter's accepted values. `None` matches either
+/// state.
 pub(crate) type FactValues = (Fact, &'static [(&'static str, Option<bool>)]);
 
-/// `archived:`
+/// The attribute and values of `archived:`.
 pub(crate) const ARCHIVED: FactValues = (Fact::Archived, INCLUSIVE);
-/// `fork:`
+/// The attribute and values of `fork:`.
 pub(crate) const FORK: FactValues = (Fact::Fork, INCLUSIVE);
-/// `public:`
+/// The attribute and values of `public:`.
 pub(crate) const PUBLIC: FactValues = (Fact::Public, EXCLUSIVE);
-/// `visibility:`
+/// The attribute and values of `visibility:`.
 pub(crate) const VISIBILITY: FactValues = (Fact::Public, VISIBILITIES);
 
-/// Values of `archived:` and `fork:`. Here `yes` means "these, too".
+/// Values of `archived:` and `fork:`. Here `yes` means "include these".
 const INCLUSIVE: &[(&str, Option<bool>)] = &[
     ("yes", None),
     ("no", Some(false)),
@@ -65,7 +67,7 @@ const VISIBILITIES: &[(&str, Option<bool>)] =
     &[("public", Some(true)), ("private", Some(false)), ("any", None)];
 
 impl FactFilter {
-    /// Reads the value of a filter that takes the values `known`.
+    /// Parses the value of a filter that accepts the values in `known`.
     pub(crate) fn parse(
         filter: Filter,
         (fact, known): FactValues,
@@ -75,7 +77,7 @@ impl FactFilter {
         Ok(Self { fact, wanted: choose(filter, value, at, known)? })
     }
 
-    /// Whether it holds for a repository.
+    /// Checks whether a repository satisfies the filter.
     pub fn holds(self, facts: &RepositoryFacts) -> bool {
         let is_so = match self.fact {
             Fact::Archived => facts.archived,

@@ -1,21 +1,24 @@
-//! The filters: their names, and which one a misspelt name may mean.
+//! Filter names, and suggestions for misspelt ones.
 //!
-//! To add a filter (paths from the repository's root):
+//! To add a filter, update these files (paths are relative to the repository root):
 //!
-//! 1. `libs/query/src/filter.rs`: a variant of [`Filter`], its names in [`NAMES`], and an example.
-//! 2. `libs/query/src/parser.rs`: how its value is read; `libs/query/src/values.rs`: a type for the value, if it needs
-//!    one of its own.
-//! 3. `libs/query/src/ast.rs` and `libs/query/src/resolve.rs`: the condition, as a variant of [`crate::Atom`] and of
-//!    `RawAtom`; `libs/query/src/display.rs`: how it is printed.
-//! 4. `libs/query/src/suggestions/relaxed.rs`: whether case counts in it, and how else it may be meant when nothing is found.
-//! 5. `libs/engine/src/search/compile.rs`: how files are chosen by it; `libs/engine/src/navigate/symbol_query.rs`:
-//!    whether a search for names takes it.
+//! 1. `libs/query/src/filter.rs`: add a variant of [`Filter`], its names in [`NAMES`], and an
+//!    example.
+//! 2. `libs/query/src/parser.rs`: parse its value. If the value needs its own type, add it to
+//!    `libs/query/src/values.rs`.
+//! 3. `libs/query/src/ast.rs` and `libs/query/src/resolve.rs`: add variants of [`crate::Atom`] and
+//!    `RawAtom`. Print the atom in `libs/query/src/display.rs`.
+//! 4. `libs/query/src/suggestions/relaxed.rs`: define whether it is case-sensitive, and what to
+//!    suggest when there are no results.
+//! 5. `libs/engine/src/search/compile.rs`: define how it selects files. In
+//!    `libs/engine/src/navigate/symbol_query.rs`, define whether symbol search accepts it.
 //! 6. `libs/query/tests/all/parse.rs`, `libs/engine/tests/all/atoms.rs` and `docs/query.md`.
 //!
-//! To add a setting of the whole query: a variant of [`Setting`] with names and example in `libs/query/src/filter.rs`,
-//! its value in `libs/query/src/settings.rs` and `libs/query/src/output_options.rs`, a test and `docs/query.md`.
+//! To add a query-wide setting, add a variant of [`Setting`] with its names and an example in
+//! `libs/query/src/filter.rs`, and its value in `libs/query/src/settings.rs` and
+//! `libs/query/src/output_options.rs`. Then add a test and update `docs/query.md`.
 
-/// What a name and a colon stand for: a condition on files, or a setting.
+/// The meaning of a `name:` prefix: either a condition on files or a setting.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Filter {
     Repo,
@@ -30,12 +33,12 @@ pub(crate) enum Filter {
     Fork,
     Public,
     Visibility,
-    /// `tag:`, and `field.NAME:`.
+    /// `tag:` or `field.NAME:`.
     Label,
     Setting(Setting),
 }
 
-/// A setting of the whole query.
+/// A setting that applies to the whole query.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Setting {
     Case,
@@ -47,7 +50,7 @@ pub(crate) enum Setting {
     Timeout,
 }
 
-/// Every name, with the filter that it stands for.
+/// All filter names and aliases.
 const NAMES: &[(&str, Filter)] = &[
     ("repo", Filter::Repo),
     ("r", Filter::Repo),
@@ -85,7 +88,7 @@ const NAMES: &[(&str, Filter)] = &[
 ];
 
 impl Filter {
-    /// The filter of that name, whatever its case.
+    /// Looks up a filter by name, ignoring case.
     pub(crate) fn find(name: &str) -> Option<Filter> {
         if crate::label_filter::field_name_len(name) == Some(name.len()) {
             return Some(Filter::Label);
@@ -93,13 +96,13 @@ impl Filter {
         NAMES.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, filter)| *filter)
     }
 
-    /// The first name of the filter.
+    /// Returns the filter's canonical name.
     pub(crate) fn name(self) -> &'static str {
         NAMES.iter().find(|(_, filter)| *filter == self).map_or("", |(name, _)| name)
     }
 
-    /// Whether its name and a colon are text when no value follows: pasted code often has `type: object`,
-    /// `timeout: 30` or `public: int`.
+    /// Checks whether `name:` without a value is treated as text. Pasted code often contains
+    /// `type: object`, `timeout: 30` or `public: int`.
     pub(crate) fn is_text_without_value(self) -> bool {
         match self {
             Filter::Repo | Filter::File | Filter::Lang | Filter::Branch => false,
@@ -109,7 +112,7 @@ impl Filter {
         }
     }
 
-    /// An example of a value, for error messages.
+    /// Returns an example of the filter, for error messages.
     pub(crate) fn example(self) -> &'static str {
         match self {
             Filter::Repo => "repo:linux",
@@ -136,22 +139,22 @@ impl Filter {
     }
 }
 
-/// The filter's name that is most like an unknown one.
+/// Returns the filter name that is closest to an unknown name.
 pub(crate) fn nearest_name(unknown: &str) -> Option<&'static str> {
     let unknown = unknown.to_ascii_lowercase();
     nearest(&unknown, NAMES.iter().map(|(name, _)| *name).filter(|name| name.len() > 1))
 }
 
-/// The filter whose name the unknown one is but for one letter, which is hardly chance.
+/// Returns a filter name that is one edit away from `unknown`, which suggests a typo.
 pub(crate) fn misspelt_name(unknown: &str) -> Option<&'static str> {
     let unknown = unknown.to_ascii_lowercase();
-    // Too many words of code are one letter away from `tag`.
+    // Too many identifiers are one edit away from `tag`.
     let names = NAMES.iter().map(|(name, _)| *name).filter(|name| name.len() > 2 && *name != "tag");
     let mut near = names.filter(|name| strsim::damerau_levenshtein(&unknown, name) == 1);
     near.next().filter(|_| unknown.len() > 2)
 }
 
-/// The candidate that is most like the text, for a hint; none if all are too different.
+/// Returns the candidate closest to `text` for use in a hint, or `None` if none is close enough.
 pub fn nearest<'a>(text: &str, candidates: impl Iterator<Item = &'a str>) -> Option<&'a str> {
     let scored = candidates.map(|name| (strsim::damerau_levenshtein(text, name), name));
     let (distance, name) = scored.min_by_key(|(distance, _)| *distance)?;

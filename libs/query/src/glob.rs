@@ -1,19 +1,19 @@
-//! Translates globs to regular expressions. Crates for globs make expressions over bytes without Unicode,
-//! which cannot ignore the case of non-ASCII letters.
+//! Translates globs to regexes. Existing glob crates produce byte regexes without Unicode support,
+//! which cannot match non-ASCII letters case-insensitively.
 
 use std::iter::Peekable;
 use std::str::CharIndices;
 
-/// A glob that is not valid.
+/// An error in a glob.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct GlobError {
-    /// The byte of the glob that is wrong.
+    /// Byte offset of the error in the glob.
     pub at: usize,
-    /// What is wrong with it.
+    /// Description of the problem.
     pub message: &'static str,
 }
 
-/// The regular expression of a glob: `*`, `**`, `?`, `[a-z]`, `[!a]`, `{this,that}`.
+/// Translates a glob to a regex. Supports `*`, `**`, `?`, `[a-z]`, `[!a]` and `{this,that}`.
 pub(crate) fn glob_to_regex(glob: &str) -> Result<String, GlobError> {
     let body = translate(glob)?;
     match glob.contains('/') {
@@ -22,7 +22,7 @@ pub(crate) fn glob_to_regex(glob: &str) -> Result<String, GlobError> {
     }
 }
 
-/// The regular expression of a glob that begins at the root.
+/// Translates a glob to a regex that is anchored at the root.
 pub(crate) fn rooted_glob_to_regex(glob: &str) -> Result<String, GlobError> {
     translate(glob).map(|body| format!(r"\A(?:{body})\z"))
 }
@@ -41,7 +41,7 @@ fn translate(glob: &str) -> Result<String, GlobError> {
 
 struct Translator<'a> {
     rest: Peekable<CharIndices<'a>>,
-    /// Bytes of the open braces.
+    /// Byte offsets of the braces that are still open.
     open: Vec<usize>,
 }
 
@@ -62,8 +62,8 @@ impl Translator<'_> {
         Ok(())
     }
 
-    /// One star matches within a path component, two match across components. Two stars include the slash after
-    /// them, so that `**/x` matches `x` as well.
+    /// Translates `*`, which matches within a path component, or `**`, which matches across
+    /// components. `**` absorbs a following slash, so that `**/x` also matches `x`.
     fn star(&mut self) -> &'static str {
         if self.rest.next_if(|(_, c)| *c == '*').is_none() {
             return "[^/]*";

@@ -1,18 +1,19 @@
-//! The filters on what analysers say of a file: `tag:VALUE` and `field.NAME:VALUE`.
+//! Filters on the labels that analysers attach to a file: `tag:VALUE` and `field.NAME:VALUE`.
 
 use std::fmt::{self, Display, Formatter};
 
-/// What the name of a filter on a field begins with.
+/// The name prefix of field filters.
 const FIELD: &str = "field.";
 
-/// A condition on the labels of a file. A label is written as its filter is: `tag:generated`, `field.team:web`.
+/// A condition on a file's labels. Labels use the same syntax as their filters, such as
+/// `tag:generated` or `field.team:web`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LabelFilter {
-    /// `tag`, or `field.NAME`; in lower case.
+    /// `tag` or `field.NAME`, in lower case.
     name: String,
-    /// Case does not count in it.
+    /// The value to match, ignoring case.
     value: String,
-    /// A label's value only has to begin with it.
+    /// Whether `value` only has to match a prefix of the label's value.
     is_prefix: bool,
 }
 
@@ -21,13 +22,13 @@ impl LabelFilter {
         Self { name: name.to_ascii_lowercase(), value, is_prefix }
     }
 
-    /// The filter for the files with this label.
+    /// Creates a filter that matches files with this label.
     pub fn of_label(label: &str) -> Self {
         let (name, value) = label.split_once(':').unwrap_or(("tag", label));
         Self::new(name, value.to_owned(), false)
     }
 
-    /// Whether a label satisfies it.
+    /// Checks whether a label satisfies the filter.
     pub fn holds(&self, label: &str) -> bool {
         let value = label.strip_prefix(self.name.as_str()).and_then(|rest| rest.strip_prefix(':'));
         let Some(value) = value else { return false };
@@ -52,7 +53,7 @@ impl Display for LabelFilter {
     }
 }
 
-/// The length of `field.NAME`, if the text begins so.
+/// Returns the length of the `field.NAME` prefix of `text`, if there is one.
 pub(crate) fn field_name_len(text: &str) -> Option<usize> {
     text.get(..FIELD.len()).filter(|start| start.eq_ignore_ascii_case(FIELD))?;
     let is_of_name = |byte: &u8| byte.is_ascii_alphanumeric() || b"_-".contains(byte);

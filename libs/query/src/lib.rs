@@ -1,7 +1,9 @@
-//! The query language: text to syntax tree to n-gram plan. The main entry is [`parse`], which gives a
-//! [`Query`] whose patterns are already compiled to the regex syntax tree ([`Pattern::hir`]), and the
-//! pure planner [`grams::plan`], which turns such a tree into a formula over trigrams. What a language
-//! name means, which files exist and how a plan is run are left to `ax-syntax` and `ax-engine`.
+//! The query language: parses text into a syntax tree, and plans n-gram lookups.
+//!
+//! The main entry point is [`parse`], which returns a [`Query`] whose patterns are already compiled
+//! to regex syntax trees ([`Pattern::hir`]). The pure planner [`grams::plan`] turns such a tree
+//! into a trigram formula. Resolving language names, listing files and executing plans are left to
+//! `ax-syntax` and `ax-engine`.
 
 mod ast;
 mod automaton_size;

@@ -1,23 +1,24 @@
 //! Limits on the cost of a query.
 
-/// Limits on a query's text and on what it compiles to.
+/// Limits on the size of a query's text and of its compiled form.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Limits {
-    /// Bytes of the text. A longer one is refused without being read.
+    /// Maximum query length in bytes. Longer queries are rejected without being parsed.
     pub max_bytes: usize,
-    /// Depth of parentheses and negations.
+    /// Maximum nesting depth of parentheses and negations.
     pub max_depth: usize,
-    /// Words, patterns and filters in all.
+    /// Maximum total number of words, patterns and filters.
     pub max_atoms: usize,
-    /// Depth of groups in one regular expression.
+    /// Maximum nesting depth of groups in one regex.
     pub max_regex_depth: u32,
-    /// Unicode classes, as `\w` and `\pL`, in all regular expressions.
+    /// Maximum number of Unicode classes, such as `\w` and `\pL`, across all regexes.
     pub max_classes: usize,
-    /// Steps to translate bracketed classes in all regular expressions; most of them are to ignore case.
+    /// Maximum steps to translate bracketed classes across all regexes. Most steps are case
+    /// folding.
     pub max_class_steps: usize,
-    /// Estimated automaton states of one regular expression.
+    /// Maximum estimated number of NFA states for one regex.
     pub max_regex_states: usize,
-    /// Estimated automaton states of all patterns together.
+    /// Maximum estimated number of NFA states across all patterns.
     pub max_states: usize,
 }
 
@@ -30,7 +31,7 @@ impl Default for Limits {
             max_regex_depth: 100,
             max_classes: 1_000,
             max_class_steps: 12_000_000,
-            // about 4 MB of automaton, and 50 ms to compile it
+            // An NFA of about 4 MB, which takes 50 ms to compile.
             max_regex_states: 80_000,
             max_states: 160_000,
         }

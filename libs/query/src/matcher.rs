@@ -1,4 +1,4 @@
-//! The value of a filter on names: a glob, a regular expression or a literal.
+//! The value of a repository, path or branch filter: a glob, a regex or a literal.
 
 use regex_automata::meta::{BuildError, Regex};
 use regex_syntax::hir::Hir;
@@ -11,43 +11,44 @@ use crate::pattern::{BadRegex, ParsedRegex};
 use crate::scanner::Scanner;
 use crate::{Limits, Pattern};
 
-/// Matches names: of repositories, paths or branches.
+/// A matcher for repository names, paths or branch names.
 ///
-/// A regular expression or literal may match anywhere in the name. A glob matches the whole name if it
-/// holds a slash, else one whole component of it at any depth; `*` stops at slashes, `**` does not.
+/// A regex or literal can match anywhere in the name. A glob that contains a slash must match the
+/// whole name. Other globs must match one whole component, at any depth. `*` stops at slashes, but
+/// `**` does not.
 ///
-/// Names may have characters that mean something else in a pattern: `app/[id]/page.tsx`, `libstdc++`. So a value
-/// without quotes or slashes also matches names in which it stands as typed. A slash at the beginning of a literal is also
-/// the beginning of the name, before which there is none.
+/// Names can contain metacharacters, as in `app/[id]/page.tsx` and `libstdc++`. A value that is not
+/// enclosed in quotes or slashes therefore also matches literally. A leading slash in a literal
+/// also matches the start of the name.
 #[derive(Debug, Clone)]
 pub struct Matcher {
     source: String,
     syntax: MatcherSyntax,
-    /// Also matches the source as it stands.
+    /// Whether the source also matches literally.
     literal_too: bool,
     pattern: Pattern,
-    /// Compiled at its first use, so that only reading a query does not take the time for it.
+    /// Compiled on first use, so that parsing a query does not pay for compilation.
     regex: OnceLock<Regex>,
 }
 
-/// How a [`Matcher`] was written.
+/// The syntax in which a [`Matcher`] was written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum MatcherSyntax {
-    /// With `*`, `?` or `{a,b}`, and without what only a regular expression has.
+    /// A value with `*`, `?` or `{a,b}`, and no regex-only syntax.
     Glob,
-    /// The default, and anything between slashes.
+    /// A value between slashes. This is also the default for bare values.
     Regex,
-    /// In quotes.
+    /// A quoted value.
     Literal,
 }
 
-/// The value of `branch:` that stands for each repository's default branch.
+/// The `branch:` value that selects each repository's default branch.
 pub(crate) const HEAD: &str = "HEAD";
 
-/// Most bytes of a compiled filter, in case the estimate of its states is too low.
+/// Maximum size of a compiled filter in bytes, in case the state estimate is too low.
 const NFA_SIZE_LIMIT: usize = 8 << 20;
 
-/// Why a value cannot become a [`Matcher`].
+/// An error in building a [`Matcher`].
 #[derive(Debug)]
 pub(crate) enum MatcherError {
     Regex(BadRegex),
@@ -56,65 +57,69 @@ pub(crate) enum MatcherError {
 }
 
 impl Matcher {
-    /// Whether the name matches; false if the filter does not [compile](Self::compile).
+    /// Checks whether `name` matches. Returns `false` if the filter does not
+    /// [compile](Self::compile).
     pub fn is_match(&self, name: &[u8]) -> bool {
         self.compile().is_ok_and(|regex| regex.is_match(name))
     }
 
-    /// The regular expression that [`is_match`](Self::is_match) runs. The first call compiles it, in milliseconds.
+    /// Returns the regex that [`is_match`](Self::is_match) runs. The first call compiles it, which
+    /// takes milliseconds.
     ///
     /// # Errors
     ///
-    /// When it takes more bytes than its estimated states, which are limited, let expect.
+    /// Fails if the compiled regex exceeds the size limit, despite passing the state estimate.
     pub fn compile(&self) -> Result<&Regex, Box<BuildError>> {
         if let Some(regex) = self.regex.get() {
             return Ok(regex);
         }
-        // compiled from the tree, not the text, so that `hir` shows exactly what runs
+        // Compile from the tree rather than the text, so that `hir` is exactly what runs.
         let config = Regex::config().utf8_empty(false).nfa_size_limit(Some(NFA_SIZE_LIMIT));
         let regex = Regex::builder().configure(config).build_from_hir(self.hir())?;
         Ok(self.regex.get_or_init(|| regex))
     }
 
-    /// The text as typed, without quotes or slashes.
+    /// Returns the text as typed, without enclosing quotes or slashes.
     pub fn source(&self) -> &str {
         &self.source
     }
 
-    /// How it was written.
+    /// Returns the syntax in which the value was written.
     pub fn syntax(&self) -> MatcherSyntax {
         self.syntax
     }
 
-    /// Whether it is `HEAD`, which in [`Atom::Branch`](crate::Atom::Branch) stands for the default branch of
-    /// each repository.
+    /// Checks whether the value is `HEAD`, which in [`Atom::Branch`](crate::Atom::Branch) selects
+    /// each repository's default branch.
     pub fn is_head(&self) -> bool {
         self.syntax == MatcherSyntax::Literal && self.source == HEAD
     }
 
-    /// Whether case counts.
+    /// Checks whether matching is case-sensitive.
     pub fn case_sensitive(&self) -> bool {
         self.pattern.case_sensitive()
     }
 
-    /// The expression that [`is_match`](Self::is_match) runs, to plan it over n-grams.
+    /// Returns the syntax tree of the regex that [`is_match`](Self::is_match) runs, for n-gram
+    /// planning.
     pub fn hir(&self) -> &Hir {
         self.pattern.hir()
     }
 
-    /// A value that was made here. `None` if it is not valid.
+    /// Creates a matcher from a generated value. Returns `None` if the value is invalid.
     pub(crate) fn plain(source: String, syntax: MatcherSyntax, case: bool) -> Option<Self> {
         let limits = Limits::default();
         let literal_too = syntax == MatcherSyntax::Glob && may_be_name(&source);
         Self::new(source, syntax, literal_too, Some(case), &mut Budget::new(&limits)).ok()
     }
 
-    /// Whether it was written without quotes or slashes and also matches its source as it stands.
+    /// Checks whether this is a bare value that also matches its source literally.
     pub(crate) fn literal_too(&self) -> bool {
         self.literal_too
     }
 
-    /// Parses a value. With `case_sensitive` of `None`, case counts if the value has an upper-case letter.
+    /// Parses a value. If `case_sensitive` is `None`, matching is case-sensitive only if the value
+    /// contains an upper-case letter.
     pub(crate) fn new(
         mut source: String,
         syntax: MatcherSyntax,
@@ -124,7 +129,7 @@ impl Matcher {
     ) -> Result<Self, MatcherError> {
         let escapes = source.bytes().rev().take_while(|byte| *byte == b'\\').count();
         if syntax == MatcherSyntax::Glob && escapes % 2 == 1 {
-            source.push('\\'); // the last backslash is text, also where words follow it
+            source.push('\\'); // a trailing backslash is literal, even if more words follow
         }
         let expression = match syntax {
             MatcherSyntax::Glob => glob_to_regex(&source).map_err(MatcherError::Glob)?,
@@ -137,7 +142,7 @@ impl Matcher {
             }
         };
         if expression.len() > budget.limits.max_bytes {
-            return Err(MatcherError::TooLarge(LimitExceeded::RegexStates)); // a glob's wildcards are short
+            return Err(MatcherError::TooLarge(LimitExceeded::RegexStates)); // globs can expand a lot
         }
         let mut compile = |expression| -> Result<Pattern, MatcherError> {
             let parsed =
@@ -169,15 +174,16 @@ impl Matcher {
     }
 }
 
-/// The same expression with letters and accents composed, or decomposed if they are composed; `None` without any. Systems
-/// write the names of files in either form.
+/// Converts the text to the other Unicode normalisation form (NFC or NFD), since file systems use
+/// either. Returns `None` if both forms are the same.
 pub(crate) fn other_form(expression: &str) -> Option<String> {
     let composed: String = expression.nfc().collect();
     let other = if composed == expression { expression.nfd().collect() } else { composed };
     (other != expression).then_some(other)
 }
 
-/// Whether a class such as `[éè]` has a letter that could be decomposed: it would then be two letters of the class.
+/// Checks whether a class such as `[éè]` contains a non-ASCII letter. Decomposing the letter could
+/// turn it into two separate items of the class.
 fn has_letter_in_class(expression: &str) -> bool {
     let (mut is_in_class, mut is_escaped) = (false, false);
     expression.chars().any(|c| {
@@ -191,8 +197,8 @@ fn has_letter_in_class(expression: &str) -> bool {
     })
 }
 
-/// The regular expression that finds a value as it stands. Its backslashes may be those of the name or, in a path as
-/// Windows writes it, slashes.
+/// Returns a regex that matches the value literally. Backslashes may be part of the name, or
+/// Windows path separators.
 fn as_it_stands(value: &str) -> String {
     match without_backslashes(value) {
         Some(name) => format!("{}|{}", as_name(&name), regex_syntax::escape(value)),
@@ -200,8 +206,8 @@ fn as_it_stands(value: &str) -> String {
     }
 }
 
-/// The regular expression that finds a name as it stands, with `^` and `$` at its ends also in their usual meaning. Only
-/// `*` keeps its meaning in a glob: `app/[id]/*`, `users.$id.*`.
+/// Returns a regex that matches a name literally. A leading `^` or trailing `$` may also act as an
+/// anchor. A name with `*` is treated as a glob with literal brackets: `app/[id]/*`, `users.$id.*`.
 fn as_name(value: &str) -> String {
     if value.contains('*')
         && let Ok(glob) = glob_to_regex(&value.replace('[', "[[]"))
@@ -217,14 +223,15 @@ fn as_name(value: &str) -> String {
     format!("{literal}|{start}{}{end}", regex_syntax::escape(core))
 }
 
-/// The name that a value with backslashes is, if it is a path as Windows writes it (`src\main.rs`, `C:\web\x.rs`) or as a
-/// shell completes it (`foo\ (1).txt`). `None` if its backslashes belong to a regular expression.
+/// Converts a Windows path (`src\main.rs`, `C:\web\x.rs`) or a shell-escaped path (`foo\ (1).txt`)
+/// to a plain name. Returns `None` if the backslashes are regex escapes.
 fn without_backslashes(value: &str) -> Option<String> {
     if value.contains(r"\ ") {
         return Some(Scanner::new(value).word().text);
     }
     let is_word = |c: char| c.is_alphanumeric() || c == '_';
-    // `\d` and its like have no word behind them, and no name has the star of `\*`. `\d.txt` may be either.
+    // Escapes such as `\d` are not followed by a word, and no name contains the literal star of
+    // `\*`. `\d.txt` is ambiguous.
     let is_part = |part: &str| {
         let mut chars = part.chars();
         let first = [chars.next(), chars.next(), chars.next()].map(Option::unwrap_or_default);
@@ -239,8 +246,8 @@ fn without_backslashes(value: &str) -> Option<String> {
     (is_plain(path) && !first.is_empty() && has_parts).then(|| path.replace('\\', "/"))
 }
 
-/// Whether a value without quotes or slashes may stand in names that it does not match as a pattern. A bar shows that it
-/// is meant as one, and so does a backslash, unless it belongs to a path.
+/// Checks whether a bare value could occur literally in names that it does not match as a pattern.
+/// A `|` marks the value as a pattern, and so does a backslash that is not part of a path.
 pub(crate) fn may_be_name(value: &str) -> bool {
     if value.contains(['\\', '|']) {
         return !value.contains('|') && without_backslashes(value).is_some();
@@ -256,14 +263,14 @@ impl PartialEq for Matcher {
     }
 }
 
-/// Guesses whether a value without quotes or slashes is a glob or a regular expression: a glob if it has a
-/// wildcard and nothing that only a regular expression has, or if it has what only a glob has.
+/// Guesses whether a bare value is a glob or a regex. It is a glob if it has glob-only syntax, or
+/// if it has a wildcard and no regex-only syntax.
 pub(crate) fn guess_syntax(value: &str) -> MatcherSyntax {
     let counts = |at: usize| value[at + 1..].starts_with(|c: char| c.is_ascii_digit());
     let has_wildcard =
         value.contains(['*', '?']) || value.match_indices('{').any(|(at, _)| !counts(at));
     const REGEX_ONLY: [&str; 10] = [".*", ".?", ".+", "]*", "]?", "]+", ")*", ")?", ")+", "(?"];
-    // Names have brackets, plus signs and dollars, too: `app/(shop)/*.tsx`, `c++*`.
+    // Names can contain brackets, plus signs and dollar signs too: `app/(shop)/*.tsx`, `c++*`.
     let regex_only = value.contains(['\\', '|'])
         || value.starts_with('^')
         || value.ends_with('$')

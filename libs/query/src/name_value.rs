@@ -1,5 +1,5 @@
-//! Reads the values of `repo:`, `file:` and `branch:`: a text in quotes, a regular expression, a glob, a path from the root,
-//! or a branch as git names it.
+//! Parses the values of `repo:`, `file:` and `branch:`: a quoted string, a regex, a glob, a rooted
+//! path, or a git ref.
 
 use crate::QueryErrorKind::Regex;
 use crate::filter::Filter;
@@ -9,7 +9,7 @@ use crate::resolve::RawMatcher;
 use crate::scanner::{RegexLiteral, Scanner, Word};
 use crate::{MatcherSyntax, QueryError, unsupported};
 
-/// The value of a filter on paths. After `path:`, a glob also matches in deeper folders, as at GitHub.
+/// Parses the value of a path filter. As on GitHub, a glob after `path:` matches at any depth.
 pub(crate) fn read_path(scanner: &mut Scanner<'_>, name: &str) -> Result<RawMatcher, QueryError> {
     let mut path = read(scanner, Filter::File)?;
     let glob = &path.value.source;
@@ -20,7 +20,7 @@ pub(crate) fn read_path(scanner: &mut Scanner<'_>, name: &str) -> Result<RawMatc
     Ok(path)
 }
 
-/// The value of a filter on names of repositories, files or branches.
+/// Parses the value of a repository, file or branch filter.
 pub(crate) fn read(scanner: &mut Scanner<'_>, filter: Filter) -> Result<RawMatcher, QueryError> {
     let is_branch = filter == Filter::Branch;
     match scanner.peek() {
@@ -40,7 +40,7 @@ pub(crate) fn read(scanner: &mut Scanner<'_>, filter: Filter) -> Result<RawMatch
         Some('/') if scanner.at_rooted_path() => {
             let word = scanner.word();
             if filter != Filter::File && guess_syntax(word.raw) != MatcherSyntax::Glob {
-                // `/web` is a part of `acme/web`; only paths have a root
+                // Only paths have a root, so `/web` is a substring of `acme/web`.
                 let value = RegexLiteral::plain(word.text.clone(), word.span);
                 return Ok(RawMatcher {
                     value,
@@ -50,7 +50,7 @@ pub(crate) fn read(scanner: &mut Scanner<'_>, filter: Filter) -> Result<RawMatch
             }
             rooted(word)
         }
-        // no name begins with a slash, so this is a regular expression
+        // No name starts with a slash, so this is a regex.
         Some('/') => {
             let value = scanner.regex()?;
             Ok(RawMatcher { value, syntax: MatcherSyntax::Regex, literal_too: false })
@@ -60,7 +60,7 @@ pub(crate) fn read(scanner: &mut Scanner<'_>, filter: Filter) -> Result<RawMatch
             if filter == Filter::File && word.raw.starts_with("./") {
                 return rooted(word);
             }
-            // An address stays one with escapes in it, since it is printed without them.
+            // A URL with escapes is still treated as a URL, because it is printed without them.
             let is_text =
                 word.text.contains("://") || guess_syntax(word.raw) == MatcherSyntax::Literal;
             let unescaped = || repository_of_address(&word.text).filter(|_| is_text);
@@ -91,7 +91,7 @@ pub(crate) fn read(scanner: &mut Scanner<'_>, filter: Filter) -> Result<RawMatch
             };
             let is_of_owner = syntax == MatcherSyntax::Glob && word.raw.contains('/');
             if filter == Filter::Repo && is_of_owner && !word.raw.starts_with("**") {
-                // `acme/*` is what people know of `github.com/acme/*`
+                // Users write `acme/*` to mean `github.com/acme/*`.
                 value = RegexLiteral::plain(format!("**/{}", value.source), word.span.clone());
             }
             Ok(RawMatcher { value, syntax, literal_too: may_be_name(word.raw) })
@@ -99,7 +99,7 @@ pub(crate) fn read(scanner: &mut Scanner<'_>, filter: Filter) -> Result<RawMatch
     }
 }
 
-/// A path from the root, as in `/src/*.rs` and `./src`.
+/// Parses a path that is anchored at the root, such as `/src/*.rs` or `./src`.
 fn rooted(word: Word<'_>) -> Result<RawMatcher, QueryError> {
     let path = rooted_path(&word).map_err(|error| {
         let at = word.span.start + word.raw.len() - below_root(word.raw).len() + error.at;
@@ -122,16 +122,17 @@ fn below_root(path: &str) -> &str {
     path.strip_prefix("./").unwrap_or(path).trim_start_matches('/')
 }
 
-/// The pattern for the repository at an address that people clone or open: `https://github.com/acme/web.git`,
-/// `git@github.com:acme/web`, `github.com/acme/web/`, or one of its pages. Its name here may lack the host, or the owner as
-/// well. `None` for other values.
+/// Converts a clone or web URL to a pattern for its repository. Accepts
+/// `https://github.com/acme/web.git`, `git@github.com:acme/web`, `github.com/acme/web/`, or a page
+/// within the repository. The indexed name may omit the host, or both the host and the owner.
+/// Returns `None` for other values.
 fn repository_of_address(value: &str) -> Option<String> {
     let path = match (value.split_once("://"), value.strip_prefix("git@")) {
         _ if value.starts_with('/') => return None,
         (Some((scheme, _)), _) if scheme.contains('/') => return None, // a pattern
         (Some((_, rest)), _) => rest.split_once('/')?.1,
         (_, Some(rest)) => rest.split_once(':')?.1,
-        // Others are parts of names, but these have ends that no name has.
+        // No name ends in `/` or `.git`. Any other value is a substring of a name.
         _ if !value.ends_with(['/']) && !value.ends_with(".git") => return None,
         _ if may_be_pattern(value) => return None,
         _ => match value.split_once('/')? {
@@ -144,12 +145,12 @@ fn repository_of_address(value: &str) -> Option<String> {
     let path = folder.strip_suffix(".git").unwrap_or(folder);
     let (_, name) = path.rsplit_once('/')?;
     let [path, name] = [path, name].map(|part| regex_syntax::escape(&part.to_lowercase()));
-    // What ends with a slash may be a group of repositories.
+    // A trailing slash may denote a group of repositories.
     let end = if value.ends_with('/') { "(/|$)" } else { "$" };
     Some(format!("(^|/){path}{end}|^{name}$"))
 }
 
-/// What follows a repository in the addresses of its pages.
+/// Strings that follow the repository name in the URLs of its web pages.
 const PAGES: [&str; 10] =
     ["#", "?", "/-/", "/tree/", "/blob/", "/issues", "/pull", "/src/", "/commit", "/releases"];
 
@@ -157,22 +158,22 @@ fn may_be_pattern(value: &str) -> bool {
     value.contains(['*', '^', '$', '|', '(', '[', '\\', '+', '?'])
 }
 
-/// What git prints before the name of a branch, longer forms first.
+/// Prefixes that git puts before a branch name, longer forms first.
 const REF_PREFIXES: [&str; 5] =
     ["refs/heads/", "heads/", "refs/remotes/origin/", "remotes/origin/", "origin/"];
 
-/// The pattern for a branch that is named as a ref, such as `refs/heads/main`, `origin/main` or `*refs/heads/*`. Names
-/// that hold the value as it stands match, too. `None` for other values.
+/// Converts a ref such as `refs/heads/main`, `origin/main` or `*refs/heads/*` to a pattern for its
+/// branch. Names that contain the value literally also match. Returns `None` for other values.
 fn branch_of_ref(value: &str) -> Option<String> {
     let value = value.strip_prefix('^').unwrap_or(value);
     let value = value.strip_suffix('$').unwrap_or(value);
     let of_prefix = |prefix| value.strip_prefix('*').unwrap_or(value).strip_prefix(prefix);
     let name = REF_PREFIXES.iter().find_map(of_prefix).filter(|name| !name.is_empty())?;
     let escaped = |text: &str| regex_syntax::escape(text).replace(r"\*", ".*");
-    // No branch has these in its name.
+    // Branch names cannot contain these.
     let is_regex =
         name.starts_with('.') || name.contains(['\\', '|', '[', '^']) || name.contains(".*");
-    let regex = RegexLiteral::from_raw(name, 0).source; // `\/` is `/`, as in every expression
+    let regex = RegexLiteral::from_raw(name, 0).source; // `\/` means `/`, as in any regex
     let pattern = if is_regex { format!("(?:{regex})") } else { escaped(name) };
     Some(format!("{}|^{pattern}$", escaped(value)))
 }

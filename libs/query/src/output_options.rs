@@ -1,62 +1,63 @@
-//! The shape of an answer: how many results, in which order, and whether files, repositories or languages.
+//! Output options: how many results to return, their order, and whether to list files, repositories
+//! or languages.
 
 use std::fmt::{self, Display, Formatter};
 use std::time::Duration;
 
 use crate::QuerySpan;
 
-/// The shape of the answer, as far as the query itself sets it. The caller checks the numbers against its own
-/// limits; each has its place, so that an error can point at it.
+/// The output options that are set in the query text. The caller checks the numbers against its own
+/// limits, and can use their spans in errors.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct OutputOptions {
-    /// Most files, repositories or languages to return (`count:`).
+    /// Maximum number of files, repositories or languages to return (`count:`).
     pub count: Option<Spanned<Count>>,
-    /// Deadline, at least a millisecond (`timeout:`).
+    /// Search timeout, at least one millisecond (`timeout:`).
     pub timeout: Option<Spanned<Duration>>,
-    /// Lines before and after each matched line (`context:`).
+    /// Number of lines to show before and after each matching line (`context:`).
     pub context: Option<Spanned<u32>>,
-    /// The order (`sort:`).
+    /// Sort order (`sort:`).
     pub sort: Sort,
-    /// What is listed (`type:`, `select:`).
+    /// The kind of results to list (`type:`, `select:`).
     pub select: Select,
 }
 
-/// A value that is set in the query.
+/// A setting's value with its position in the query.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Spanned<T> {
     /// The value.
     pub value: T,
-    /// Where the setting's name and value are in the query.
+    /// Span of the setting's name and value in the query.
     pub place: QuerySpan,
 }
 
-/// How much to return.
+/// The number of results to return.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Count {
-    /// Everything.
+    /// All results.
     All,
-    /// At most so many; not zero.
+    /// At most this many results. Never zero.
     Most(u32),
 }
 
-/// The order of an answer. Equal results are in order of rank, then of repository and path.
+/// The sort order of results. Ties are broken by rank, then by repository and path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub enum Sort {
-    /// Best first.
+    /// Best match first.
     #[default]
     Relevance,
-    /// What changed last comes first.
+    /// Most recently changed first.
     Recency,
-    /// By repository, then path, both by bytes.
+    /// By repository and then by path, in byte order.
     Path,
     /// Largest first.
     Size,
 }
 
-/// What an answer lists.
+/// The kind of results to list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub enum Select {
-    /// Files with their matched lines.
+    /// Files with their matching lines.
     #[default]
     Match,
     /// Files without lines.
@@ -78,7 +79,7 @@ impl Sort {
     ];
 }
 
-/// Prints the settings as a query has them, each after a space, without those that are the default.
+/// Prints the non-default settings in query syntax, each preceded by a space.
 impl Display for OutputOptions {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         f.write_str(match self.select {

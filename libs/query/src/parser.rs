@@ -1,14 +1,14 @@
-//! The parser, by recursive descent: a method of `Parser` for each rule of the grammar.
+//! A recursive descent parser, with one `Parser` method per grammar rule.
 //!
 //! ```text
 //! disjunction := conjunction { "or" conjunction }
 //! conjunction := term { [ "and" ] term }
 //! term        := ( "not" | "-" ) term | "(" disjunction ")" | filter | pattern
-//! filter      := name ":" value                 as file:*.rs; no space beside the colon
+//! filter      := name ":" value                 e.g. file:*.rs; no spaces around the colon
 //! pattern     := word | '"' text '"' | "/" regular expression "/"
 //! ```
 //!
-//! `docs/query.md` has the whole grammar, with the values of each filter.
+//! See `docs/query.md` for the full grammar and the values of each filter.
 
 use std::ops::Range;
 
@@ -25,39 +25,39 @@ use crate::{Field, LabelFilter, LangFilter, Limits, Query, QueryError};
 
 /// Parses a query and compiles its patterns.
 ///
-/// | text | finds files |
+/// | query | finds files that |
 /// |---|---|
-/// | `parse_config` | with this word in the content or in the path |
-/// | `"return nil, err"` | with exactly this text |
-/// | `/fn\s+\w+_config/` | with a match of this regular expression |
-/// | `parse config` | with both words |
-/// | `parse (config or settings)` | with the first word and one of the others |
-/// | `parse -test` | with the first word and without the second |
-/// | `parse file:*.go lang:go` | with the word, of this name and language |
-/// | `sym:^parse$` | that define this name |
+/// | `parse_config` | have this word in their content or path |
+/// | `"return nil, err"` | contain exactly this text |
+/// | `/fn\s+\w+_config/` | match this regex |
+/// | `parse config` | contain both words |
+/// | `parse (config or settings)` | contain the first word and either of the others |
+/// | `parse -test` | contain the first word but not the second |
+/// | `parse file:*.go lang:go` | contain the word, and match the path and language |
+/// | `sym:^parse$` | define this symbol |
 ///
 /// # Examples
 ///
-/// A query prints its canonical form, which shows how the text was read:
+/// A query prints in canonical form, which shows how the text was parsed:
 ///
 /// ```
 /// use ax_query::{Limits, parse};
 ///
 /// let read = |text: &str| parse(text, &Limits::default()).map(|query| query.to_string());
 /// assert_eq!(read("parse and not test")?, "parse -test");
-/// assert_eq!(read("(a or b) c")?, "(a or b) c"); // `or` binds less than `and`
+/// assert_eq!(read("(a or b) c")?, "(a or b) c"); // `and` binds tighter than `or`
 /// assert_eq!(read("l:rust sym:^parse$")?, "lang:rust sym:/^parse$/");
 /// assert_eq!(read("a->b")?, "\"a->b\""); // most code needs no quotes
 /// # Ok::<(), ax_query::QueryError>(())
 /// ```
 ///
-/// The parts of a query are a tree, and an error points at its place:
+/// A parsed query is a tree, and an error carries the span of the offending text:
 ///
 /// ```
 /// use ax_query::{Atom, Expr, Limits, parse};
 ///
 /// let query = parse("kmalloc -file:*.md", &Limits::default())?;
-/// let Expr::And(members) = &query.expr else { panic!("two conditions are a conjunction") };
+/// let Expr::And(members) = &query.expr else { panic!("expected a conjunction") };
 /// assert!(matches!(&members[0], Expr::Atom(Atom::Text { .. })));
 /// assert!(matches!(&members[1], Expr::Not(_)));
 ///
@@ -70,8 +70,8 @@ use crate::{Field, LabelFilter, LangFilter, Limits, Query, QueryError};
 ///
 /// # Errors
 ///
-/// When the text does not follow the grammar, has an invalid regular expression, has nothing to look for, or
-/// is over one of the limits. The error says where, and what to type instead.
+/// Fails if the text has a syntax error or an invalid regex, has nothing to search for, or exceeds
+/// a limit. The error includes the position and a suggested fix.
 pub fn parse(text: &str, limits: &Limits) -> Result<Query, QueryError> {
     if text.len() > limits.max_bytes {
         return Err(too_long(text.len(), limits));
@@ -82,19 +82,19 @@ pub fn parse(text: &str, limits: &Limits) -> Result<Query, QueryError> {
     let expr = parser.disjunction()?;
     if let Some(')') = parser.scanner.peek() {
         let at = parser.scanner.pos;
-        return Err(QueryError::new(Syntax, at..at + 1, "this parenthesis closes nothing")
+        return Err(QueryError::new(Syntax, at..at + 1, "unmatched closing parenthesis")
             .hint("remove it, or put the text in quotes: \")\""));
     }
     let Some(expr) = expr else {
-        return Err(QueryError::new(Empty, 0..text.len(), "the query has nothing to look for")
-            .hint("type a word, a \"text\", a /regex/ or a filter such as file:*.rs"));
+        return Err(QueryError::new(Empty, 0..text.len(), "the query has nothing to search for")
+            .hint("enter a word, a \"phrase\", a /regex/ or a filter such as file:*.rs"));
     };
     resolve(expr, parser.settings, limits)
 }
 
 fn too_long(num_bytes: usize, limits: &Limits) -> QueryError {
-    let message = format!("the query has {num_bytes} bytes; {} are accepted", limits.max_bytes);
-    QueryError::new(TooLarge, 0..0, message).hint("search for a part of the text")
+    let message = format!("the query is {num_bytes} bytes long; the limit is {}", limits.max_bytes);
+    QueryError::new(TooLarge, 0..0, message).hint("search for a shorter part of the text")
 }
 
 struct Parser<'a> {
@@ -105,7 +105,7 @@ struct Parser<'a> {
     settings: Settings,
 }
 
-/// A part of the query; `None` if it only has settings of the whole query.
+/// A subexpression, or `None` if it consists only of query-wide settings.
 type Part = Option<RawExpr>;
 
 impl<'a> Parser<'a> {
@@ -135,7 +135,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// Whether the conjunction has no further term.
+    /// Checks whether the current conjunction has no more terms.
     fn at_end(&mut self) -> bool {
         self.scanner.skip_space();
         matches!(self.scanner.peek(), None | Some(')'))
@@ -177,8 +177,10 @@ impl<'a> Parser<'a> {
                 Err(negates_nothing(operator.start..self.scanner.pos, filter))
             }
             Some(inner) => Ok(Some(RawExpr::Not(Box::new(inner)))),
-            None => Err(QueryError::new(Syntax, operator, "a setting cannot be negated")
-                .hint("case:, type: and their like hold for the whole query: write another value")),
+            None => Err(QueryError::new(Syntax, operator, "a setting cannot be negated").hint(
+                "settings such as case: and type: apply to the whole query; use a different \
+                 value instead",
+            )),
         }
     }
 
@@ -196,7 +198,7 @@ impl<'a> Parser<'a> {
         self.depth -= 1;
         if self.num_atoms == before {
             let span = open.start..self.scanner.pos;
-            return Err(QueryError::new(Syntax, span, "there is nothing in these parentheses")
+            return Err(QueryError::new(Syntax, span, "these parentheses are empty")
                 .hint("remove them, or put the text in quotes: \"()\""));
         }
         Ok(inner)
@@ -207,7 +209,8 @@ impl<'a> Parser<'a> {
         if self.depth <= self.limits.max_depth {
             return Ok(());
         }
-        let message = format!("the query is nested deeper than {}", self.limits.max_depth);
+        let message =
+            format!("the query is nested more than {} levels deep", self.limits.max_depth);
         Err(QueryError::new(TooLarge, at.clone(), message).hint("use fewer parentheses"))
     }
 
@@ -223,10 +226,10 @@ impl<'a> Parser<'a> {
         }
         let message = format!("the query has more than {} terms", self.limits.max_atoms);
         Err(QueryError::new(TooLarge, start..self.scanner.pos, message)
-            .hint("put alternatives into one /regex/"))
+            .hint("combine alternatives into one /regex/"))
     }
 
-    /// Whether a name and its colon are a filter. They are text if they look like `TODO:` or an address.
+    /// Checks whether `name:` starts a filter. Strings such as `TODO:` and URLs are plain text.
     fn is_filter(&self, name: &str) -> Result<bool, QueryError> {
         let after = self.scanner.rest()[name.len() + 1..].chars().next();
         let has_value = after.is_some_and(|c| !c.is_whitespace() && c != ')');
@@ -240,10 +243,10 @@ impl<'a> Parser<'a> {
         if let Some((why, hint)) =
             unsupported::find_filter(name, &self.scanner.rest()[name.len() + 1..])
         {
-            let message = format!("there is no filter {name}: here: {why}");
+            let message = format!("the {name}: filter is not supported: {why}");
             return Err(QueryError::new(Unavailable, span, message).hint(hint));
         }
-        let error = QueryError::new(UnknownFilter, span, format!("there is no filter {name}:"));
+        let error = QueryError::new(UnknownFilter, span, format!("unknown filter {name}:"));
         Err(error.hint(match nearest_name(name) {
             Some(known) => {
                 format!("did you mean {known}: ? To search for the text, put it in quotes")
@@ -259,7 +262,7 @@ impl<'a> Parser<'a> {
         if self.scanner.peek().is_none_or(|c| c.is_whitespace() || c == ')') {
             let message = format!("{}: has no value", filter.name());
             return Err(QueryError::new(BadValue, start..self.scanner.pos, message)
-                .hint(format!("write it without a space, as in {}", filter.example())));
+                .hint(format!("omit the space after the colon, as in {}", filter.example())));
         }
         let atom = match filter {
             Filter::Content => return self.text(Field::Content).map(Some),
@@ -288,8 +291,8 @@ impl<'a> Parser<'a> {
         Ok(RawExpr::Atom(RawAtom::Text(pattern, field)))
     }
 
-    /// A pattern right after a filter's colon. There a slash before white space opens a regular expression;
-    /// elsewhere it is text, as in a division.
+    /// Parses a pattern that directly follows a filter's colon. Here a slash followed by whitespace
+    /// starts a regex. Elsewhere it is text, as in a division.
     fn value_pattern(&mut self) -> Result<RawPattern, QueryError> {
         if self.scanner.at_spaced_regex() {
             return RawPattern::regex(self.scanner.regex()?, self.limits);
@@ -297,8 +300,8 @@ impl<'a> Parser<'a> {
         self.pattern()
     }
 
-    /// A pattern for names of definitions. Here a word may have `^` and `$` for the beginning and the end of a
-    /// name, as people know it from engines where every pattern is a regular expression.
+    /// Parses a symbol pattern. A bare word may use `^` and `$` as anchors, as in search engines
+    /// that treat every pattern as a regex.
     fn name_pattern(&mut self) -> Result<RawPattern, QueryError> {
         if self.scanner.at_spaced_regex() || self.scanner.at_regex() {
             return self.value_pattern();
@@ -308,15 +311,19 @@ impl<'a> Parser<'a> {
         }
         let Word { raw, text, span } = self.scanner.word();
         if [".*", ".+", "|"].iter().any(|part| raw.contains(part)) {
-            // No name has these, and other engines take them so.
+            // Symbol names never contain these, and other engines treat them as regex syntax.
             return RawPattern::regex(RegexLiteral::from_raw(raw, span.start), self.limits);
         }
         let Some((core, regex)) = anchored(raw, &text) else {
             return Ok(RawPattern::Literal { text, span });
         };
         if core.is_empty() {
-            return Err(QueryError::new(BadValue, span, "there is no name beside ^ and $")
-                .hint("write sym:^main$ for exactly that name, or sym:/./ for any"));
+            return Err(QueryError::new(
+                BadValue,
+                span,
+                "the symbol name is missing; only ^ or $ was given",
+            )
+            .hint("use sym:^main$ to match an exact name, or sym:/./ to match any symbol"));
         }
         RawPattern::regex(RegexLiteral::plain(regex, span), self.limits)
     }
@@ -327,13 +334,13 @@ impl<'a> Parser<'a> {
         }
         let (text, span) = self.plain()?;
         if text.is_empty() {
-            return Err(QueryError::new(Syntax, span, "there is no text in these quotes")
-                .hint("remove them, or write \\\" to search for a quote"));
+            return Err(QueryError::new(Syntax, span, "the quoted string is empty")
+                .hint("remove the quotes, or use \\\" to search for a quote character"));
         }
         Ok(RawPattern::Literal { text, span })
     }
 
-    /// A quoted string or a word, without its escapes.
+    /// Reads a quoted string or a word, and unescapes it.
     fn plain(&mut self) -> Result<(String, Range<usize>), QueryError> {
         if self.scanner.at_quote() {
             return self.scanner.quoted();
@@ -352,7 +359,7 @@ impl<'a> Parser<'a> {
         Ok(LangFilter { name, place: span.into() })
     }
 
-    /// A star at the end of a word stands for any ending.
+    /// Parses a label filter. A trailing `*` in a bare word makes it a prefix match.
     fn label(&mut self, name: &str) -> Result<LabelFilter, QueryError> {
         if !self.scanner.at_quote() {
             let Word { raw, mut text, .. } = self.scanner.word();
@@ -363,7 +370,7 @@ impl<'a> Parser<'a> {
         match self.scanner.quoted()? {
             (text, span) if text.is_empty() => {
                 let error = QueryError::new(BadValue, span, format!("{name}: has no value"));
-                Err(error.hint(format!("{name}:* finds the files that have any")))
+                Err(error.hint(format!("use {name}:* to match any value")))
             }
             (text, _) => Ok(LabelFilter::new(name, text, false)),
         }
@@ -377,7 +384,7 @@ impl<'a> Parser<'a> {
 
     fn size(&mut self) -> Result<RawAtom, QueryError> {
         let (value, span) = self.plain()?;
-        let accepted = "a size as >10k, <=2m or 1k..5k, and one that a file can have";
+        let accepted = "a size or a non-empty range, such as >10k, <=2m or 1k..5k";
         let range = SizeRange::parse(&value);
         range.map(RawAtom::Size).ok_or_else(|| out_of_range(Filter::Size, accepted, &span))
     }
@@ -400,8 +407,8 @@ impl<'a> Parser<'a> {
     }
 }
 
-/// A word without the `^` before it and the `$` behind it, and the regular expression that it stands for;
-/// `None` for a word that has neither. With a backslash they are text.
+/// Strips a leading `^` and a trailing `$` from a word. Returns the remaining text and the
+/// equivalent regex, or `None` if there is no anchor. Escaped anchors are literal text.
 fn anchored<'t>(raw: &str, text: &'t str) -> Option<(&'t str, String)> {
     let from_start = raw.starts_with('^');
     let before_end = raw.strip_suffix('$');
@@ -412,28 +419,30 @@ fn anchored<'t>(raw: &str, text: &'t str) -> Option<(&'t str, String)> {
     (from_start || to_end).then(|| (core, format!("{start}{}{end}", regex_syntax::escape(core))))
 }
 
-/// Whether what follows the text is escaped.
+/// Checks whether the text ends with an unescaped backslash.
 fn ends_in_escape(text: &str) -> bool {
     text.bytes().rev().take_while(|byte| *byte == b'\\').count() % 2 == 1
 }
 
-/// The error for the negation of a condition that always holds.
+/// Returns the error for negating a condition that is always true.
 fn negates_nothing(span: Range<usize>, filter: FactFilter) -> QueryError {
-    let message = format!("{filter} leaves no repository out, so that nothing is left without it");
+    let message = format!("{filter} matches every repository, so its negation matches nothing");
     let hint = match filter.fact {
         Fact::Archived => {
-            "write archived:no for those that are not, archived:only for those that are"
+            "use archived:no to exclude archived repositories, or archived:only to select them"
         }
-        Fact::Fork => "write fork:no for those that are none, fork:only for those that are",
-        Fact::Public => "write public:no for those that are not, public:yes for those that are",
+        Fact::Fork => "use fork:no to exclude forks, or fork:only to select them",
+        Fact::Public => {
+            "use public:no to exclude public repositories, or public:yes to select them"
+        }
     };
     QueryError::new(BadValue, span, message).hint(hint)
 }
 
 fn lone_operator(span: Range<usize>, name: &str) -> QueryError {
     let message = match name {
-        "not" => "`not` needs something after it".to_owned(),
-        _ => format!("`{name}` needs something to look for on both sides"),
+        "not" => "`not` needs a search term after it".to_owned(),
+        _ => format!("`{name}` needs a search term on both sides"),
     };
     QueryError::new(Syntax, span, message)
         .hint(format!("to search for the word, put it in quotes: \"{name}\""))

@@ -1,4 +1,4 @@
-//! Text patterns, compiled to the syntax tree of a regular expression.
+//! Text patterns, compiled to regex syntax trees.
 
 use std::ops::Range;
 
@@ -9,14 +9,15 @@ use regex_syntax::hir::{Class, ClassBytes, ClassBytesRange, ClassUnicode, ClassU
 use crate::Limits;
 use crate::cost::Cost;
 
-/// What to look for in a text: a literal or a regular expression.
+/// A search pattern: either a literal or a regex.
 ///
-/// `^` and `$` match at the ends of each line, `.` does not match a newline, Unicode is on, and `(?-u:…)` can match
-/// bytes that are not UTF-8. As in ripgrep, a pattern that does not name the newline cannot match one: `\s` and
-/// `[^a]` exclude it. A literal newline, `\n`, `(?s:.)` or `[\s\S]` makes the pattern
-/// [`multi_line`](Self::multi_line); then these classes include it.
+/// `^` and `$` match at line boundaries, `.` does not match a newline, Unicode is enabled, and
+/// `(?-u:…)` can match bytes that are not valid UTF-8. As in ripgrep, a pattern cannot match a
+/// newline unless it does so explicitly, so `\s` and `[^a]` exclude newlines. A literal newline,
+/// `\n`, `(?s:.)` or `[\s\S]` makes the pattern [`multi_line`](Self::multi_line), and those classes
+/// then include newlines.
 ///
-/// Texts are kept with `\n` at the end of each line, so `\r\n` means the same as `\n`.
+/// Content is stored with `\n` line endings, so `\r\n` is equivalent to `\n`.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Pattern {
     source: String,
@@ -27,7 +28,7 @@ pub struct Pattern {
     multi_line: bool,
 }
 
-/// How a pattern was written.
+/// The syntax in which a pattern was written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum PatternSyntax {
     /// A bare word or a quoted string.
@@ -36,13 +37,13 @@ pub enum PatternSyntax {
     Regex,
 }
 
-/// A regular expression that is not valid.
+/// An error in a regex.
 #[derive(Debug)]
 pub(crate) struct BadRegex {
-    /// The bytes of the expression that are wrong.
+    /// The offending byte range in the regex.
     pub span: Range<usize>,
     pub message: String,
-    /// Whether the only fault is that it is nested too deep.
+    /// Whether the only problem is that the regex is nested too deeply.
     pub too_deep: bool,
 }
 
@@ -65,33 +66,33 @@ fn range(span: &ast::Span) -> Range<usize> {
 }
 
 impl Pattern {
-    /// The text as typed, without quotes, slashes and their escapes.
+    /// Returns the text as typed, without enclosing quotes or slashes and their escapes.
     pub fn source(&self) -> &str {
         &self.source
     }
 
-    /// How it was written.
+    /// Returns the syntax in which the pattern was written.
     pub fn syntax(&self) -> PatternSyntax {
         self.syntax
     }
 
-    /// Whether case counts; [`hir`](Self::hir) has it applied already.
+    /// Checks whether the pattern is case-sensitive. [`hir`](Self::hir) already reflects this.
     pub fn case_sensitive(&self) -> bool {
         self.case_sensitive
     }
 
-    /// The regular expression to run, over bytes, with case and newline rules applied.
+    /// Returns the byte-oriented regex to run, with the case and newline rules applied.
     pub fn hir(&self) -> &Hir {
         &self.hir
     }
 
-    /// The bytes to look for, if the pattern is one plain string (also if written as a regex). Unless the pattern
-    /// is case-sensitive, they match in any case.
+    /// Returns the bytes to search for if the pattern is a plain string, even one written as a
+    /// regex. They match in any case unless the pattern is case-sensitive.
     pub fn literal(&self) -> Option<&[u8]> {
         self.literal.as_deref()
     }
 
-    /// Whether a match may hold a newline; if not, each line can be searched alone.
+    /// Checks whether a match can contain a newline. If not, lines can be searched separately.
     pub fn multi_line(&self) -> bool {
         self.multi_line
     }
@@ -104,14 +105,14 @@ impl Pattern {
         Self { source, syntax: PatternSyntax::Literal, case_sensitive, hir, literal, multi_line }
     }
 
-    /// Matches where one of the two does. The source stays that of `self`.
+    /// Returns a pattern that matches either `self` or `other`, with the source text of `self`.
     pub(crate) fn or(self, other: Self) -> Self {
         let hir = Hir::alternation(vec![self.hir, other.hir]);
         let multi_line = self.multi_line || other.multi_line;
         Self { hir, multi_line, literal: None, ..self }
     }
 
-    /// Translates an expression. The caller has checked its [`cost`](ParsedRegex::cost).
+    /// Translates a parsed regex. The caller must have checked its [`cost`](ParsedRegex::cost).
     pub(crate) fn of_regex(regex: &ParsedRegex, case_sensitive: bool) -> Result<Self, BadRegex> {
         let exact = regex.translate(true)?;
         let literal = match exact.kind() {
@@ -127,11 +128,11 @@ impl Pattern {
     }
 }
 
-/// A regular expression before it is known whether case counts.
+/// A parsed regex whose case sensitivity has not been decided yet.
 #[derive(Debug)]
 pub(crate) struct ParsedRegex {
     source: String,
-    /// Where backslashes were added to `source`, in order.
+    /// Offsets at which backslashes were inserted into `source`, in order.
     escapes: Vec<usize>,
     ast: Ast,
     cost: Cost,
@@ -140,7 +141,8 @@ pub(crate) struct ParsedRegex {
 }
 
 impl ParsedRegex {
-    /// A brace that repeats nothing, as in `/interface{}/`, is text, as in Go and other engines.
+    /// Parses a regex. As in Go and other engines, a brace that is not a valid repetition is
+    /// literal text, as in `/interface{}/`.
     pub(crate) fn parse(mut source: String, limits: &Limits) -> Result<Self, BadRegex> {
         let mut parser = ast::parse::ParserBuilder::new();
         parser.nest_limit(limits.max_regex_depth);
@@ -165,12 +167,12 @@ impl ParsedRegex {
         Ok(Self { source, escapes, ast, cost, names_newline, has_upper })
     }
 
-    /// Whether it has an upper-case letter. Escapes such as `\W` do not count.
+    /// Checks whether the regex contains an upper-case letter, ignoring escapes such as `\W`.
     pub(crate) fn has_upper(&self) -> bool {
         self.has_upper
     }
 
-    /// What it costs to translate it.
+    /// Returns the cost of translating the regex.
     pub(crate) fn cost(&self) -> &Cost {
         &self.cost
     }
@@ -186,30 +188,30 @@ impl ParsedRegex {
     }
 }
 
-/// Most braces that are taken for text in one expression, since each takes another look at it.
+/// Maximum number of braces to treat as literal in one regex, since each requires a reparse.
 const MAX_BRACES: usize = 32;
 
-/// The error with its place in the expression as typed, before backslashes were added.
+/// Maps the error's span back to the regex as typed, before backslashes were inserted.
 fn without_escapes(mut error: BadRegex, escapes: &[usize]) -> BadRegex {
     let typed = |offset: usize| offset - escapes.iter().filter(|at| **at < offset).count();
     error.span = typed(error.span.start)..typed(error.span.end);
     error
 }
 
-/// The brace at which the expression is wrong; `None` if it is wrong for another reason.
+/// Returns the offset of the brace that caused `error`, or `None` if the cause is not a brace.
 fn brace_to_escape(source: &str, error: &ast::Error) -> Option<usize> {
     use ast::ErrorKind::{RepetitionCountDecimalEmpty, RepetitionCountUnclosed, RepetitionMissing};
     let is_of_brace = matches!(
         error.kind(),
         RepetitionCountDecimalEmpty | RepetitionCountUnclosed | RepetitionMissing
     );
-    // The span begins at the brace, or at what should be a number after it.
+    // The span starts at the brace, or where a number was expected after it.
     let before = &source[..source.ceil_char_boundary(error.span().start.offset + 1)];
     let at = before.rfind('{').filter(|at| before[at + 1..].trim_start().chars().count() <= 1);
     at.filter(|_| is_of_brace)
 }
 
-/// Drops each carriage return right before a newline. No deeper than the parser went.
+/// Removes carriage returns that directly precede a newline. The parser bounds the recursion depth.
 fn drop_returns(ast: &mut Ast) {
     let is = |ast: &Ast, c: char| matches!(ast, Ast::Literal(literal) if literal.c == c);
     match ast {
@@ -229,7 +231,7 @@ fn drop_returns(ast: &mut Ast) {
     }
 }
 
-/// Notes which literal characters a regular expression has.
+/// A visitor that records whether a regex contains literal newlines or upper-case letters.
 #[derive(Default)]
 struct Literals {
     newline: bool,
@@ -298,14 +300,14 @@ fn literal_hir(source: &str, case_sensitive: bool) -> Hir {
     Hir::concat(source.chars().map(any_case).collect())
 }
 
-/// One character in each of its cases, by Unicode's simple folding.
+/// Returns a class of all case variants of a character, using Unicode simple case folding.
 fn any_case(c: char) -> Hir {
     let mut class = ClassUnicode::new([ClassUnicodeRange::new(c, c)]);
     class.case_fold_simple();
     Hir::class(Class::Unicode(class))
 }
 
-/// Whether some class holds all characters, as `(?s:.)` and `[\s\S]` do.
+/// Checks whether any class matches every character, as `(?s:.)` and `[\s\S]` do.
 fn holds_any_char(hir: &Hir) -> bool {
     match hir.kind() {
         HirKind::Class(class) => is_full(class),
@@ -327,12 +329,12 @@ fn is_full(class: &Class) -> bool {
     }
 }
 
-/// Removes the newline from the classes of an expression.
+/// Removes the newline character from all classes in a regex.
 fn without_newline(hir: Hir) -> Hir {
     match hir.into_kind() {
         HirKind::Empty => Hir::empty(),
         HirKind::Look(look) => Hir::look(look),
-        // a class of the newline alone
+        // This came from a class that contains only the newline.
         HirKind::Literal(literal) if literal.0.contains(&b'\n') => Hir::fail(),
         HirKind::Literal(literal) => Hir::literal(literal.0),
         HirKind::Class(class) => Hir::class(class_without_newline(class)),

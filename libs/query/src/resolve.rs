@@ -1,4 +1,4 @@
-//! Turns the tree as written into a query: decides whether case counts, and compiles the patterns.
+//! Turns the raw syntax tree into a query: decides case sensitivity and compiles the patterns.
 
 use std::ops::Range;
 
@@ -13,7 +13,7 @@ use crate::values::{KindFilter, SizeRange};
 use crate::{Atom, CaseMode, Expr, Field, LangFilter, Limits, Matcher, MatcherSyntax, Pattern};
 use crate::{LabelFilter, Query, QueryError, rewrite};
 
-/// A query as it is written: before its settings are applied and its patterns compiled.
+/// A query as written, before settings are applied and patterns are compiled.
 #[derive(Debug)]
 pub(crate) enum RawExpr {
     And(Vec<RawExpr>),
@@ -22,12 +22,13 @@ pub(crate) enum RawExpr {
     Atom(RawAtom),
 }
 
-/// A condition as it is written.
+/// A condition as written.
 #[derive(Debug)]
 pub(crate) enum RawAtom {
     Text(RawPattern, Field),
     Sym(RawPattern, Vec<KindFilter>),
-    /// With its place. [`rewrite::apply_settings`] moves it into the patterns that it restricts.
+    /// A `symkind:` filter and its span. [`rewrite::apply_settings`] moves it into the patterns
+    /// that it restricts.
     SymKind(KindFilter, Range<usize>),
     Size(SizeRange),
     Fact(FactFilter),
@@ -38,7 +39,7 @@ pub(crate) enum RawAtom {
     Lang(LangFilter),
 }
 
-/// A pattern before it is known whether case counts.
+/// A pattern whose case sensitivity has not been decided yet.
 #[derive(Debug)]
 pub(crate) enum RawPattern {
     Literal { text: String, span: Range<usize> },
@@ -51,12 +52,12 @@ impl Default for RawPattern {
     }
 }
 
-/// The value of a filter on names.
+/// The value of a repository, path or branch filter.
 #[derive(Debug)]
 pub(crate) struct RawMatcher {
     pub value: RegexLiteral,
     pub syntax: MatcherSyntax,
-    /// Also matches the value as it stands.
+    /// Whether the value also matches literally.
     pub literal_too: bool,
 }
 
@@ -115,18 +116,18 @@ pub(crate) fn resolve(
 }
 
 struct Resolver<'a> {
-    /// The value of `case:`; none for `auto`.
+    /// The value of `case:`, or `None` for `auto`.
     forced: Option<bool>,
-    /// Whether case counts in text and `sym:` patterns.
+    /// Whether text and `sym:` patterns are case-sensitive.
     sensitive: bool,
-    /// The limits of all patterns together.
+    /// The budget shared by all patterns.
     budget: Budget<'a>,
 }
 
 impl Resolver<'_> {
     fn expr(&mut self, raw: RawExpr) -> Result<Expr, QueryError> {
         Ok(match raw {
-            // a `symkind:` that was moved into its pattern leaves a conjunction of one
+            // Moving a `symkind:` into its pattern can leave a conjunction with one operand.
             RawExpr::And(mut members) if members.len() == 1 => self.expr(members.remove(0))?,
             RawExpr::And(members) => Expr::And(self.exprs(members, Expr::into_conjuncts)?),
             RawExpr::Or(members) => Expr::Or(self.exprs(members, Expr::into_disjuncts)?),
@@ -138,7 +139,7 @@ impl Resolver<'_> {
         })
     }
 
-    /// The members; `flatten` replaces a member of the same kind as its parent by its own members.
+    /// Resolves the operands. `flatten` inlines any operand that is of the same kind as its parent.
     fn exprs(
         &mut self,
         members: Vec<RawExpr>,
@@ -185,7 +186,7 @@ impl Resolver<'_> {
         let RawMatcher { value, syntax, literal_too } = raw;
         if value.source.is_empty() {
             return Err(QueryError::new(BadValue, value.span, "this filter has no value")
-                .hint("remove the filter, or write a name, a glob or a /regex/"));
+                .hint("remove the filter, or give it a name, a glob or a /regex/"));
         }
         Matcher::new(value.source.clone(), syntax, literal_too, self.forced, &mut self.budget)
             .map_err(|error| bad_matcher(&error, &value, syntax))
@@ -193,32 +194,32 @@ impl Resolver<'_> {
 }
 
 fn lonely_kind(span: Range<usize>) -> QueryError {
-    QueryError::new(BadValue, span, "symkind: has no sym: beside it that it could restrict")
-        .hint("write them together, as in sym:main symkind:function")
+    QueryError::new(BadValue, span, "symkind: requires an accompanying sym: filter")
+        .hint("use them together, as in sym:main symkind:function")
 }
 
 fn negated_kind(span: Range<usize>) -> QueryError {
     QueryError::new(BadValue, span, "symkind: cannot be negated")
-        .hint("name the kinds that are wanted, as in sym:main symkind:struct,enum")
+        .hint("list the kinds that you want, as in sym:main symkind:struct,enum")
 }
 
 fn too_large(exceeded: LimitExceeded, span: Range<usize>) -> QueryError {
     let (message, hint) = match exceeded {
         LimitExceeded::Classes => (
-            "with this regular expression, the query has too many classes such as \\w and \\pL",
-            "count instead of repeating, as in \\w{3}, or name ASCII letters only, as in [a-z]",
+            "the query has too many Unicode classes such as \\w and \\pL",
+            "use a repetition count, as in \\w{3}, or an ASCII class such as [a-z]",
         ),
         LimitExceeded::ClassSteps => (
-            "with this regular expression, the classes in brackets become too large",
-            "list fewer characters; case:yes makes classes smaller, and so does one . for [\\s\\S]",
+            "the query's bracketed character classes are too large",
+            "use smaller classes, add case:yes, or replace [\\s\\S] with (?s:.)",
         ),
         LimitExceeded::RegexStates => (
-            "this regular expression becomes too large",
-            "use smaller counts in {…}, or \\w with (?-u) for ASCII letters only",
+            "this regular expression is too large",
+            "use smaller counts in {…}, or add (?-u) to restrict \\w to ASCII",
         ),
         LimitExceeded::States => (
-            "the patterns of the query are too large together",
-            "leave some out, or ask for them in a second query",
+            "the combined size of the query's patterns is too large",
+            "remove some patterns, or split them across several queries",
         ),
     };
     QueryError::new(TooLarge, span, message).hint(hint)
@@ -226,7 +227,7 @@ fn too_large(exceeded: LimitExceeded, span: Range<usize>) -> QueryError {
 
 fn bad_matcher(error: &MatcherError, value: &RegexLiteral, syntax: MatcherSyntax) -> QueryError {
     match error {
-        // its places are those of the expression that the glob became
+        // The error's span refers to the generated regex, so mark the whole glob instead.
         MatcherError::Regex(BadRegex { message, too_deep, .. })
             if syntax == MatcherSyntax::Glob =>
         {
@@ -244,14 +245,13 @@ fn bad_matcher(error: &MatcherError, value: &RegexLiteral, syntax: MatcherSyntax
 
 fn bad_regex(error: &BadRegex, literal: &RegexLiteral) -> QueryError {
     let kind = if error.too_deep { TooLarge } else { Regex };
-    let message = format!("regular expression: {}", error.message);
+    let message = format!("invalid regular expression: {}", error.message);
     let span = literal.place(marked(&error.span, &literal.source));
-    QueryError::new(kind, span, message).hint(
-        "put the text in quotes to search for it as it stands; write \\/ for a slash in a regex",
-    )
+    QueryError::new(kind, span, message)
+        .hint("put the text in quotes to search for it literally; use \\/ for a slash in a regex")
 }
 
-/// The span, or the character at it where it is empty.
+/// Returns the span, widened to one character if it is empty.
 fn marked(span: &Range<usize>, source: &str) -> Range<usize> {
     let next = source.get(span.start..).and_then(|rest| rest.chars().next());
     let len = next.map_or(0, char::len_utf8);

@@ -1,5 +1,5 @@
-//! Applies settings to a query as written: where patterns without a filter look, and which definitions a `symkind:`
-//! restricts.
+//! Applies settings to the raw syntax tree: which fields bare patterns search, and which `sym:`
+//! patterns a `symkind:` restricts.
 
 use crate::resolve::{RawAtom, RawExpr, RawPattern};
 use crate::scanner::RegexLiteral;
@@ -7,9 +7,8 @@ use crate::settings::{PatternScope, ResolvedSettings};
 use crate::values::KindFilter;
 use crate::{Field, Limits, QueryError};
 
-/// Applies the settings of the whole query, and moves each `symkind:` into the `sym:` patterns that it
-/// restricts: all those of its own conjunction, and of the parentheses in it. A `symkind:` without such a
-/// pattern stays where it is.
+/// Applies the query-wide settings, and moves each `symkind:` into the `sym:` patterns of its
+/// conjunction, including nested ones. A `symkind:` without any such pattern is left in place.
 pub(crate) fn apply_settings(
     mut expr: RawExpr,
     settings: &ResolvedSettings,
@@ -31,8 +30,8 @@ pub(crate) fn apply_settings(
     Ok(expr)
 }
 
-/// Lets each bare pattern look in names of definitions. An expression that then asks for no name gets a
-/// pattern that every definition matches.
+/// Turns each bare pattern into a symbol pattern. If the result has no positive symbol pattern,
+/// adds one that matches every symbol.
 fn in_symbols(mut expr: RawExpr, limits: &Limits) -> Result<RawExpr, QueryError> {
     expr.each_atom(&mut |atom| {
         if let RawAtom::Text(pattern, Field::Either) = atom {
@@ -78,7 +77,7 @@ impl RawExpr {
         }
     }
 
-    /// Restricts every pattern over names of definitions; false if there is none.
+    /// Restricts every symbol pattern to `kinds`. Returns `false` if there is no such pattern.
     fn restrict(&mut self, kinds: &KindFilter) -> bool {
         let mut any = false;
         self.each_atom(&mut |atom| {
@@ -90,7 +89,7 @@ impl RawExpr {
         any
     }
 
-    /// Whether a name of a definition is sought, not only ruled out.
+    /// Checks whether the expression has a symbol pattern that is not negated.
     fn wants_symbol(&self) -> bool {
         match self {
             RawExpr::And(members) | RawExpr::Or(members) => {

@@ -16,42 +16,42 @@ pub(crate) enum Keyword {
 /// A bare word.
 #[derive(Debug)]
 pub(crate) struct Word<'a> {
-    /// As it is written.
+    /// The word as written.
     pub raw: &'a str,
-    /// Without the backslashes that escape a character.
+    /// The word with escaping backslashes removed.
     pub text: String,
-    /// Its bytes in the query.
+    /// Byte range in the query.
     pub span: Range<usize>,
 }
 
-/// A regular expression between slashes, or another value that is compiled as one. It maps each of its
-/// bytes to its place in the query, for errors.
+/// A regex between slashes, or another value that is compiled as a regex. It maps its byte offsets
+/// back to the query for error reporting.
 #[derive(Debug)]
 pub(crate) struct RegexLiteral {
-    /// Without the slashes, and with `\/` as `/`.
+    /// The regex without its enclosing slashes, and with `\/` unescaped to `/`.
     pub source: String,
-    /// Its bytes in the query, slashes included.
+    /// Byte range in the query, including the slashes.
     pub span: Range<usize>,
-    /// Offsets in `source` before which a backslash was removed. `None` if `source` was made here, so that no byte of it
-    /// has a place.
+    /// Offsets in `source` at which a backslash was removed. `None` if `source` was generated, in
+    /// which case its offsets do not map to the query.
     dropped: Option<Vec<usize>>,
-    /// Where `source` begins in the query.
+    /// Offset in the query at which `source` starts.
     start: usize,
 }
 
 impl RegexLiteral {
-    /// A value without slashes that is a regular expression or a glob.
+    /// Creates a literal from a bare regex or glob, without enclosing slashes.
     pub(crate) fn from_raw(raw: &str, start: usize) -> Self {
         let (source, dropped) = without_slash_escapes(raw);
         Self { source, span: start..start + raw.len(), dropped: Some(dropped), start }
     }
 
-    /// A value whose text is not escaped: a quoted name, or an expression that was made here.
+    /// Creates a literal from text that needs no unescaping: a quoted name or a generated regex.
     pub(crate) fn plain(source: String, span: Range<usize>) -> Self {
         Self { source, start: span.start, span, dropped: None }
     }
 
-    /// From offsets in `source` to offsets in the query.
+    /// Maps offsets in `source` to offsets in the query.
     pub(crate) fn place(&self, offsets: Range<usize>) -> Range<usize> {
         let Some(dropped) = &self.dropped else { return self.span.clone() };
         let place_of =
@@ -60,11 +60,11 @@ impl RegexLiteral {
     }
 }
 
-/// Reads a query from the left.
+/// A cursor that reads a query from left to right.
 #[derive(Debug)]
 pub(crate) struct Scanner<'a> {
     text: &'a str,
-    /// Byte of the text to read next.
+    /// Offset of the next byte to read.
     pub pos: usize,
 }
 
@@ -85,7 +85,7 @@ impl<'a> Scanner<'a> {
         self.pos = self.text.len() - self.rest().trim_start().len();
     }
 
-    /// The next token and its length, if it is a keyword.
+    /// Returns the next token and its length if the token is a keyword.
     pub(crate) fn keyword(&self) -> Option<(Keyword, usize)> {
         let rest = self.rest();
         let len = rest.bytes().take(4).take_while(u8::is_ascii_alphabetic).count();
@@ -99,7 +99,7 @@ impl<'a> Scanner<'a> {
         ends.then_some((keyword, len))
     }
 
-    /// Whether a minus here negates what follows it, rather than being part of a word as in `->`.
+    /// Checks whether the next character is a negating minus, rather than part of a word like `->`.
     pub(crate) fn at_negation(&self) -> bool {
         let mut chars = self.rest().chars();
         chars.next() == Some('-')
@@ -108,8 +108,8 @@ impl<'a> Scanner<'a> {
             })
     }
 
-    /// Whether a slash here opens a regular expression, rather than being text as in `// note`, `/* note */` or
-    /// `/usr/include`, where none closes one.
+    /// Checks whether a regex starts here. The slashes in `// note`, `/* note */` and
+    /// `/usr/include` (which has no closing slash) are text.
     pub(crate) fn at_regex(&self) -> bool {
         self.rest().strip_prefix('/').is_some_and(|body| {
             body.starts_with(|c: char| !matches!(c, '/' | '*') && !is_delimiter(c))
@@ -117,18 +117,20 @@ impl<'a> Scanner<'a> {
         })
     }
 
-    /// Whether a slash and white space come next.
+    /// Checks whether the next characters are a slash and whitespace.
     pub(crate) fn at_spaced_regex(&self) -> bool {
         let mut chars = self.rest().chars();
         chars.next() == Some('/') && chars.next().is_some_and(char::is_whitespace)
     }
 
-    /// Whether a quoted string begins here. Word processors and chats turn straight quotes into curly ones.
+    /// Checks whether a quoted string starts here. Curly quotes are accepted, because word
+    /// processors and chat apps substitute them for straight ones.
     pub(crate) fn at_quote(&self) -> bool {
         self.rest().starts_with('"') || self.rest().starts_with('“') && self.rest().contains('”')
     }
 
-    /// The filter's name if one begins here: letters or `_`, or `field.NAME`, then a colon.
+    /// Returns the filter name that starts here, if any: letters and `_`, or `field.NAME`, then a
+    /// colon.
     pub(crate) fn filter_name(&self) -> Option<&'a str> {
         let rest = self.rest();
         let len = rest.bytes().take_while(|b| b.is_ascii_alphabetic() || *b == b'_').count();
@@ -137,7 +139,7 @@ impl<'a> Scanner<'a> {
         is_filter.then(|| &rest[..len])
     }
 
-    /// Reads to white space, or to a parenthesis that the word itself did not open.
+    /// Reads up to whitespace, or up to a closing parenthesis that the word did not open.
     pub(crate) fn word(&mut self) -> Word<'a> {
         let start = self.pos;
         let mut text = String::new();
@@ -160,14 +162,14 @@ impl<'a> Scanner<'a> {
         Word { raw: &self.text[start..self.pos], text, span: start..self.pos }
     }
 
-    /// Reads the character that a backslash escapes; none if the backslash is text.
+    /// Reads the character escaped by a backslash. Returns `None` if the backslash is literal.
     fn escaped_in_word(&mut self) -> Option<char> {
         let c = self.peek().filter(|c| c.is_ascii_punctuation() || c.is_whitespace())?;
         self.pos += c.len_utf8();
         Some(c)
     }
 
-    /// Reads a quoted string, from its opening quote.
+    /// Reads a quoted string, starting at its opening quote.
     pub(crate) fn quoted(&mut self) -> Result<(String, Range<usize>), QueryError> {
         let start = self.pos;
         let mut text = String::new();
@@ -182,7 +184,7 @@ impl<'a> Scanner<'a> {
             }
         }
         let error = QueryError::new(Syntax, start..self.text.len(), "this quote is not closed");
-        Err(error.hint("end the text with \", or write \\\" to search for a quote"))
+        Err(error.hint("add a closing \", or use \\\" to search for a quote character"))
     }
 
     fn escaped_in_quotes(&mut self) -> Result<char, QueryError> {
@@ -195,10 +197,12 @@ impl<'a> Scanner<'a> {
             'r' => Ok('\r'),
             't' => Ok('\t'),
             'u' => self.escaped_scalar(start),
-            c => Err(QueryError::new(Syntax, start..self.pos, format!("\\{c} is not an escape"))
-                .hint(
-                    "write \\\\ for a backslash; the escapes are \\\" \\\\ \\n \\r \\t \\u{1F600}",
-                )),
+            c => Err(QueryError::new(
+                Syntax,
+                start..self.pos,
+                format!("\\{c} is not a valid escape sequence"),
+            )
+            .hint("use \\\\ for a backslash; valid escapes are \\\" \\\\ \\n \\r \\t \\u{1F600}")),
         }
     }
 
@@ -211,12 +215,12 @@ impl<'a> Scanner<'a> {
             .and_then(char::from_u32);
         self.pos += digits.map_or(0, |digits| digits.len() + 2);
         value.ok_or_else(|| {
-            QueryError::new(Syntax, start..self.pos, "this is not a character's number")
-                .hint("write it in hexadecimal, as in \\u{e9}")
+            QueryError::new(Syntax, start..self.pos, "invalid Unicode escape")
+                .hint("give the code point in hexadecimal, as in \\u{e9}")
         })
     }
 
-    /// Whether a slash here begins a path, as in `/src/*.rs`: no regular expression is closed.
+    /// Checks whether a rooted path such as `/src/*.rs` starts here: a slash with no closing slash.
     pub(crate) fn at_rooted_path(&self) -> bool {
         self.rest().strip_prefix('/').is_some_and(|body| {
             body.starts_with(|c: char| c != '/' && !is_delimiter(c))
@@ -224,14 +228,15 @@ impl<'a> Scanner<'a> {
         })
     }
 
-    /// Reads a regular expression, from its opening slash to the slash with a delimiter after it.
+    /// Reads a regex, from its opening slash to the first slash that is followed by a delimiter.
     pub(crate) fn regex(&mut self) -> Result<RegexLiteral, QueryError> {
         let start = self.pos;
         let body = &self.text[start + 1..];
         let Some(len) = closing_slash(body) else {
             let word = self.word();
             let hint = format!(
-                "end it with / (and write \\/ for a slash inside), or search for the text: {:?}",
+                "add a closing / (use \\/ for a slash inside the regex), or search for the \
+                 literal text: {:?}",
                 word.raw
             );
             return Err(QueryError::new(
@@ -248,7 +253,7 @@ impl<'a> Scanner<'a> {
     }
 }
 
-/// Whether a character ends a word, a keyword or a regular expression.
+/// Checks whether a character ends a word, a keyword or a regex.
 fn is_delimiter(c: char) -> bool {
     c.is_whitespace() || c == ')'
 }
@@ -265,7 +270,7 @@ fn closing_slash(body: &str) -> Option<usize> {
     None
 }
 
-/// The text with `\/` as `/`, and the offsets in it where a backslash was removed.
+/// Unescapes `\/` to `/`. Also returns the offsets in the result where a backslash was removed.
 fn without_slash_escapes(raw: &str) -> (String, Vec<usize>) {
     let mut source = String::with_capacity(raw.len());
     let mut dropped = Vec::new();

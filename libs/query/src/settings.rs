@@ -1,4 +1,4 @@
-//! Settings of the whole query: `case:`, and those that shape the answer. Each may be used once.
+//! Query-wide settings: `case:` and the output options. Each setting can have only one value.
 
 use std::fmt::Display;
 use std::ops::Range;
@@ -10,7 +10,7 @@ use crate::output_options::Spanned;
 use crate::values::{self, KindFilter};
 use crate::{CaseMode, Count, OutputOptions, QueryError, Select, Sort};
 
-/// The settings that were read so far.
+/// The settings parsed so far.
 #[derive(Debug, Default)]
 pub(crate) struct Settings {
     case: Slot<CaseMode>,
@@ -22,10 +22,10 @@ pub(crate) struct Settings {
     timeout: Slot<Duration>,
 }
 
-/// A value, and the place of the setting's name and value.
+/// A setting's value, with the span of its name and value.
 type Slot<T> = Option<(T, Range<usize>)>;
 
-/// What `type:` asks for.
+/// The value of `type:`.
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Kind {
     Match,
@@ -34,7 +34,7 @@ enum Kind {
     Symbol,
 }
 
-/// What `select:` asks for.
+/// The value of `select:`.
 #[derive(Debug, Clone, PartialEq)]
 enum Selected {
     File,
@@ -45,28 +45,28 @@ enum Selected {
     Symbol(Option<KindFilter>),
 }
 
-/// Where patterns without a filter look.
+/// The fields that bare patterns search.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum PatternScope {
-    /// In content and path.
+    /// Content and path.
     Anything,
-    /// In the content only.
+    /// Content only.
     Content,
-    /// In names of definitions.
+    /// Symbol names.
     Symbols,
 }
 
-/// The settings together, with defaults for those that are not in the query.
+/// The combined settings, with defaults for any that the query does not set.
 #[derive(Debug)]
 pub(crate) struct ResolvedSettings {
     pub case: CaseMode,
     pub pattern_scope: PatternScope,
-    /// What every definition sought must be (`select:symbol.KIND`).
+    /// The symbol kinds required by `select:symbol.KIND`.
     pub kinds: Option<KindFilter>,
     pub shape: OutputOptions,
 }
 
-/// The place of a filter's value in the query.
+/// The position of a filter and its value in the query.
 #[derive(Debug, Clone)]
 pub(crate) struct ValueSpans {
     /// The filter's name and value.
@@ -76,11 +76,11 @@ pub(crate) struct ValueSpans {
 }
 
 impl Settings {
-    /// Reads the value of a setting.
+    /// Parses and stores the value of a setting.
     ///
     /// # Errors
     ///
-    /// When the value is out of range, or the same setting was read before with another value.
+    /// Fails if the value is invalid, or if the setting already has a different value.
     pub(crate) fn set(
         &mut self,
         setting: Setting,
@@ -98,15 +98,16 @@ impl Settings {
                 fill(&mut self.sort, filter, sort, at)
             }
             Setting::Count => {
-                let count = values::count(value).ok_or_else(|| wrong("all or a number from 1"));
+                let count = values::count(value).ok_or_else(|| wrong("all or a positive number"));
                 fill(&mut self.count, filter, count?, at)
             }
-            // Sourcegraph adds it to each of its queries; here everything is searched anyway
+            // Sourcegraph adds this to every query. We search everything anyway.
             Setting::Context if value.eq_ignore_ascii_case("global") => Ok(()),
             Setting::Context => fill(&mut self.context, filter, lines_of(value, at)?, at),
             Setting::Timeout => {
                 let time = values::time(value);
-                let time = time.ok_or_else(|| wrong("a time with its unit, as 500ms, 2s or 1m"));
+                let time =
+                    time.ok_or_else(|| wrong("a duration with a unit, such as 500ms, 2s or 1m"));
                 fill(&mut self.timeout, filter, time?, at)
             }
         }
@@ -116,7 +117,7 @@ impl Settings {
     ///
     /// # Errors
     ///
-    /// When `type:` and `select:` ask for different things.
+    /// Fails if `type:` and `select:` conflict.
     pub(crate) fn resolve(self) -> Result<ResolvedSettings, QueryError> {
         let kind = self.kind.as_ref().map_or(Kind::Match, |(kind, _)| *kind);
         let selected = self.select.as_ref().map(|(selected, _)| selected);
@@ -127,8 +128,10 @@ impl Settings {
             _ => true,
         };
         if let (false, Some((_, span))) = (fits, &self.select) {
-            let message = "type: and select: ask for different things";
-            return Err(QueryError::new(BadValue, span.clone(), message).hint("keep one of them"));
+            let message = "type: and select: have conflicting values";
+            return Err(
+                QueryError::new(BadValue, span.clone(), message).hint("keep only one of them")
+            );
         }
         let select = match (kind, selected) {
             (_, Some(Selected::File)) | (Kind::File, None) => Select::File,
@@ -161,7 +164,7 @@ impl Settings {
 const CASES: &[(&str, CaseMode)] =
     &[("yes", CaseMode::Yes), ("no", CaseMode::No), ("auto", CaseMode::Auto)];
 
-/// The last two names are Zoekt's.
+/// Values of `type:`. The last two are Zoekt's names.
 const KINDS: &[(&str, Kind)] = &[
     ("file", Kind::File),
     ("repo", Kind::Repo),
@@ -171,13 +174,17 @@ const KINDS: &[(&str, Kind)] = &[
     ("filematch", Kind::Match),
 ];
 
-/// A number of lines. What looks like the name of a search context, as Sourcegraph has them, gets an error of its
-/// own.
+/// Parses a number of context lines. A value that looks like the name of a Sourcegraph search
+/// context gets a specific error.
 fn lines_of(value: &str, at: &ValueSpans) -> Result<u32, QueryError> {
     if value.starts_with(|c: char| c == '@' || c.is_alphabetic()) {
-        let message = format!("there is no search context {value}: context: is a number of lines");
-        return Err(QueryError::new(Unavailable, at.value.clone(), message)
-            .hint("leave it out, and name repositories with repo:; context:3 shows three lines"));
+        let message = format!(
+            "search contexts such as {value} are not supported: context: takes a number of lines"
+        );
+        return Err(QueryError::new(Unavailable, at.value.clone(), message).hint(
+            "omit it and select repositories with repo:, or use context:3 to show three lines of \
+             context",
+        ));
     }
     let lines = values::number(value).and_then(|lines| u32::try_from(lines).ok());
     lines.ok_or_else(|| {
@@ -187,11 +194,13 @@ fn lines_of(value: &str, at: &ValueSpans) -> Result<u32, QueryError> {
 
 fn kind_of(value: &str, at: &ValueSpans) -> Result<Kind, QueryError> {
     let hint = match value.to_ascii_lowercase().as_str() {
-        "path" => "to look in paths only, write file:NAME",
-        "commit" | "diff" => "commits are not searched; sort:recency puts new files first",
+        "path" => "to search paths only, use file:NAME",
+        "commit" | "diff" => {
+            "commits are not searchable; use sort:recency to list recently changed files first"
+        }
         _ => return choose(Filter::Setting(Setting::Type), value, at, KINDS),
     };
-    let message = format!("there is no type:{value}");
+    let message = format!("type:{value} is not supported");
     Err(QueryError::new(BadValue, at.value.clone(), message).hint(hint))
 }
 
@@ -199,7 +208,8 @@ fn selected_of(value: &str, at: &ValueSpans) -> Result<Selected, QueryError> {
     if let Some((name, kind)) = value.split_once('.')
         && name.eq_ignore_ascii_case("symbol")
     {
-        // With quotes or escapes, the place of the kind within the value is not known: then the whole value is marked.
+        // With quotes or escapes, the kind's offset in the value is unknown, so mark the whole
+        // value.
         let is_plain = at.value.len() == value.len();
         let start = if is_plain { at.value.end - kind.len() } else { at.value.start };
         let kinds = KindFilter::parse(kind, (start..at.value.end).into());
@@ -219,20 +229,21 @@ fn selected_of(value: &str, at: &ValueSpans) -> Result<Selected, QueryError> {
     choose(Filter::Setting(Setting::Select), value, at, &known)
 }
 
-/// The error for a value that names no kind of definition.
+/// Returns the error for a malformed symbol kind.
 pub(crate) fn no_kind(span: Range<usize>) -> QueryError {
-    QueryError::new(BadValue, span, "this names no kind of definition")
-        .hint("write a name, or several with commas: symkind:function,method")
+    QueryError::new(BadValue, span, "invalid symbol kind")
+        .hint("give one kind or a comma-separated list, as in symkind:function,method")
 }
 
-/// The error for a value that is out of a filter's range.
+/// Returns the error for a value that a filter does not accept.
 pub(crate) fn out_of_range(filter: Filter, accepted: &str, span: &Range<usize>) -> QueryError {
-    let message = format!("{}: is {accepted}", filter.name());
-    let hint = format!("as in {}; to search for the text, put it in quotes", filter.example());
+    let message = format!("{}: must be {accepted}", filter.name());
+    let hint =
+        format!("for example, {}; to search for the text, put it in quotes", filter.example());
     QueryError::new(BadValue, span.clone(), message).hint(hint)
 }
 
-/// The value that `value` names, out of `known`. The error proposes the first names, since the rest are aliases.
+/// Looks up `value` in `known`. The error lists only the first few names, as the rest are aliases.
 pub(crate) fn choose<T: Clone>(
     filter: Filter,
     value: &str,
@@ -282,9 +293,9 @@ fn fill<T: PartialEq>(
 }
 
 fn twice(name: impl Display, at: &ValueSpans) -> QueryError {
-    let message = format!("{name}: stands twice, with different values");
+    let message = format!("{name}: is given twice with different values");
     QueryError::new(BadValue, at.whole.clone(), message)
-        .hint("it counts for the whole query: keep one of them")
+        .hint("this setting applies to the whole query; keep only one of them")
 }
 
 fn given<T>(slot: Slot<T>) -> Option<Spanned<T>> {

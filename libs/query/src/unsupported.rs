@@ -1,5 +1,5 @@
-//! Refuses filters and values that only other engines know, most of them Sourcegraph's, and says what to type instead.
-//! Read as names, the values would find nothing, silently.
+//! Rejects filters and values from other search engines (mostly Sourcegraph) and suggests
+//! alternatives. If the values were parsed as names, they would silently match nothing.
 
 use crate::QueryErrorKind::Unavailable;
 use crate::filter::Filter;
@@ -7,22 +7,26 @@ use crate::matcher::guess_syntax;
 use crate::scanner::Word;
 use crate::{MatcherSyntax, QueryError};
 
-const NO_COMMITS: &str = "commits are not searched";
-const SORT_BY_RECENCY: &str = "remove it; sort:recency puts files that changed last first";
-const BY_NAME: &str = "who owns a repository is a part of its name";
-const NO_TOPICS: &str = "what a repository is about is not kept";
-const OWN_FILTERS: &str = "each fact has a filter of its own";
-const OTHER_FILE: &str = "a condition on another file of the repository cannot be asked";
+const NO_COMMITS: &str = "commits are not searchable";
+const SORT_BY_RECENCY: &str = "remove it; use sort:recency to list recently changed files first";
+const BY_NAME: &str = "the owner is part of the repository name";
+const NO_TOPICS: &str = "repository topics and licences are not indexed";
+const OWN_FILTERS: &str = "each repository attribute has its own filter";
+const OTHER_FILE: &str = "a query cannot depend on other files in the repository";
 
-/// Filters: the name, or the name with a value; why there is none here; and what to type, in which `NAME` stands for the
-/// value.
+/// Unsupported filters, as `(name or name:value, reason, hint)`. `NAME` in a hint is replaced by
+/// the value. `corrections` parses hints that start with `write` or `remove it`.
 const FILTERS: &[(&str, &str, &str)] = &[
     (
         "patterntype",
-        "each pattern says by itself what it is",
-        "remove it: a word and a \"text\" are literal, a /regex/ stands between slashes",
+        "each pattern's syntax determines its type",
+        "remove it: words and \"quoted text\" are literal, and a /regex/ goes between slashes",
     ),
-    ("regex", "a regular expression needs no filter", "write it between slashes: /regex/"),
+    (
+        "regex",
+        "regular expressions do not need a filter",
+        "put the regular expression between slashes: /regex/",
+    ),
     ("author", NO_COMMITS, SORT_BY_RECENCY),
     ("committer", NO_COMMITS, SORT_BY_RECENCY),
     ("before", NO_COMMITS, SORT_BY_RECENCY),
@@ -30,33 +34,33 @@ const FILTERS: &[(&str, &str, &str)] = &[
     ("after", NO_COMMITS, SORT_BY_RECENCY),
     ("since", NO_COMMITS, SORT_BY_RECENCY),
     ("message", NO_COMMITS, SORT_BY_RECENCY),
-    ("index", "everything that is searched is in the index", "remove it"),
+    ("index", "all searches use the index", "remove it"),
     ("org", BY_NAME, "write repo:NAME/"),
     ("user", BY_NAME, "write repo:NAME/"),
     ("owner", BY_NAME, "write repo:NAME/"),
-    ("extension", "it is a part of the path", "write file:*.NAME"),
-    ("ext", "it is a part of the path", "write file:*.NAME"),
-    ("defs", "definitions have a filter of another name", "write sym:NAME"),
-    ("def", "definitions have a filter of another name", "write sym:NAME"),
-    ("refs", "references are words", "write NAME alone"),
-    ("full", "a word needs no filter", "write NAME alone"),
-    ("in", "a word is searched for in texts and paths", "remove it"),
-    ("license", NO_TOPICS, "remove it, and search for a part of the licence"),
+    ("extension", "the extension is part of the path", "write file:*.NAME"),
+    ("ext", "the extension is part of the path", "write file:*.NAME"),
+    ("defs", "symbol definitions are searched with sym:", "write sym:NAME"),
+    ("def", "symbol definitions are searched with sym:", "write sym:NAME"),
+    ("refs", "references are found by plain text search", "write NAME alone"),
+    ("full", "full-text search is the default", "write NAME alone"),
+    ("in", "both content and paths are searched by default", "remove it"),
+    ("license", NO_TOPICS, "remove it, and search for part of the licence text"),
     ("topic", NO_TOPICS, "remove it"),
     ("is:archived", OWN_FILTERS, "write archived:only"),
     ("is:fork", OWN_FILTERS, "write fork:only"),
     ("is:public", OWN_FILTERS, "write public:yes"),
     ("is:private", OWN_FILTERS, "write public:no"),
-    ("is", OWN_FILTERS, "there are archived:only, fork:only and public:yes"),
+    ("is", OWN_FILTERS, "use archived:only, fork:only or public:yes"),
     ("date", NO_COMMITS, SORT_BY_RECENCY),
     ("created", NO_COMMITS, SORT_BY_RECENCY),
     ("pushed", NO_COMMITS, SORT_BY_RECENCY),
     ("hist", NO_COMMITS, SORT_BY_RECENCY),
-    ("stars", "what a repository weighs is a part of the ranking", "remove it"),
+    ("stars", "repository popularity only affects ranking", "remove it"),
     ("repohasfile", OTHER_FILE, "list the repositories with file:NAME select:repo first"),
 ];
 
-/// Values with parentheses: the filter, their names, why there is none here, and what to type.
+/// Unsupported predicates, as `(filter, predicate names, reason, hint)`.
 const PREDICATES: &[(Filter, &[&str], &str, &str)] = &[
     (
         Filter::Repo,
@@ -74,31 +78,31 @@ const PREDICATES: &[(Filter, &[&str], &str, &str)] = &[
     (
         Filter::Repo,
         &["has", "has.topic", "has.tag", "has.key", "has.meta", "has.description"],
-        "no topics, keys or descriptions of repositories are kept",
-        "name the repositories, as in repo:acme/, or ask for archived:no, fork:no or public:yes",
+        "repository topics, keys and descriptions are not indexed",
+        "select repositories by name, as in repo:acme/, or use archived:no, fork:no or public:yes",
     ),
     (
         Filter::File,
         &["has.content", "contains.content"],
-        "what stands in a file needs no condition on its path",
-        "write the words beside the filter: WORDS file:NAME",
+        "file content is searched by default",
+        "put the search terms next to the filter: WORDS file:NAME",
     ),
     (
         Filter::File,
         &["has.owner", "has.owners", "has.contributor"],
-        "it is not kept who owns or wrote a file",
-        "remove it; NAME file:CODEOWNERS finds where owners are named",
+        "file owners and contributors are not indexed",
+        "remove it; to find an owner, search for NAME file:CODEOWNERS",
     ),
     (
         Filter::Branch,
         &["at.time"],
-        "only what branches show now is searched",
-        "remove it, or name a branch, as in branch:main",
+        "only the current state of each branch is searchable",
+        "remove it, or specify a branch, as in branch:main",
     ),
 ];
 
-/// Why another engine's filter does not exist here, and what to type instead; `None` for any other name. `rest` begins
-/// with its value.
+/// Returns the reason and hint for a filter from another search engine, or `None` for any other
+/// name. `rest` is the query text starting at the filter's value.
 pub(crate) fn find_filter(name: &str, rest: &str) -> Option<(&'static str, String)> {
     let quoted = rest.strip_prefix('"').and_then(|rest| rest.split_once('"'));
     let value = match quoted {
@@ -115,11 +119,12 @@ pub(crate) fn find_filter(name: &str, rest: &str) -> Option<(&'static str, Strin
     found.map(|(_, why, hint)| (*why, hint.replace("NAME", value)))
 }
 
-/// Refuses a value that only another engine's filter of this name takes. `word` is what follows the colon.
+/// Rejects a value that only another engine's filter of the same name accepts. `word` is the text
+/// after the colon.
 ///
 /// # Errors
 ///
-/// With the place, and what to type instead.
+/// Fails for such a value, with its span and a suggested alternative.
 pub(crate) fn check_value(filter: Filter, word: &Word<'_>) -> Result<(), QueryError> {
     let refused = predicate(filter, word).or_else(|| match filter {
         Filter::Repo => name_at_revision(word),
@@ -134,13 +139,13 @@ fn predicate(filter: Filter, word: &Word<'_>) -> Option<QueryError> {
     let is_named = |names: &[&str]| names.iter().any(|known| known.eq_ignore_ascii_case(name));
     let found = PREDICATES.iter().find(|(of, names, ..)| *of == filter && is_named(names));
     let (.., why, hint) = found?;
-    let message = format!("there is no {}:{name}(…) here: {why}", filter.name());
+    let message = format!("{}:{name}(…) is not supported: {why}", filter.name());
     let start = word.span.start;
     Some(QueryError::new(Unavailable, start..start + name.len(), message).hint(*hint))
 }
 
-/// Refuses `NAME@REVISION`. An `@` at the beginning, or right after `/` or `\`, belongs to the name; a glob has
-/// no revision, but a name may have one that is a glob over refs: `shop@*refs/heads/*`.
+/// Rejects `NAME@REVISION`. An `@` at the start, or directly after `/` or `\`, is part of the name.
+/// A glob has no revision, but the revision itself may be a glob over refs: `shop@*refs/heads/*`.
 fn name_at_revision(word: &Word<'_>) -> Option<QueryError> {
     let (name, revision) = word.raw.rsplit_once('@')?;
     let is_name = !name.is_empty() && !name.ends_with(['/', '\\']);
@@ -151,28 +156,29 @@ fn name_at_revision(word: &Word<'_>) -> Option<QueryError> {
         return None;
     }
     let at = word.span.end - revision.len() - 1;
-    let message = "repo: takes no revision: branches are searched, neither tags nor single commits";
+    let message =
+        "repo: does not accept a revision: only branches are searchable, not tags or commits";
     let branches = branches(revision);
-    let hint = format!("write repo:{name} {branches}; a name with @ in it stands in quotes");
+    let hint = format!("write repo:{name} {branches}; if the name contains @, put it in quotes");
     Some(QueryError::new(Unavailable, at..word.span.end, message).hint(hint))
 }
 
-/// Refuses `REVISION:REVISION`; no branch has a colon in its name.
+/// Rejects `REVISION:REVISION`. Branch names cannot contain a colon.
 fn several_revisions(word: &Word<'_>) -> Option<QueryError> {
     let is_list = word.raw.contains(':') && is_revision(word.raw);
     is_list.then(|| {
-        QueryError::new(Unavailable, word.span.clone(), "branch: takes one name or pattern")
+        QueryError::new(Unavailable, word.span.clone(), "branch: accepts only one name or pattern")
             .hint(format!("write {}", branches(word.raw)))
     })
 }
 
-/// Whether the text can be a revision, or several with colons between them, and not a regular expression.
+/// Checks whether the text looks like one or more colon-separated revisions rather than a regex.
 fn is_revision(text: &str) -> bool {
     text.starts_with(char::is_alphanumeric)
         && text.chars().all(|c| c.is_alphanumeric() || "._-/:".contains(c))
 }
 
-/// The `branch:` filters for revisions with colons between them.
+/// Converts colon-separated revisions to `branch:` filters.
 fn branches(revisions: &str) -> String {
     let names = revisions.split(':').filter(|name| !name.is_empty());
     let filters: Vec<String> = names

@@ -1,4 +1,4 @@
-//! Parses values of filters that are numbers with units, or lists of names.
+//! Parses filter values that are numbers with units, or lists of names.
 
 use std::fmt::{self, Display, Formatter};
 use std::time::Duration;
@@ -8,29 +8,30 @@ use crate::{Count, QuerySpan};
 /// A range of file sizes in bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct SizeRange {
-    /// The smallest size.
+    /// Minimum size, inclusive.
     pub min: u64,
-    /// The largest size; not less than `min`.
+    /// Maximum size, inclusive. Never less than `min`.
     pub max: u64,
 }
 
-/// Kinds of definitions, as the value of a `symkind:` names them. This crate knows no languages: the caller
-/// looks the names up.
+/// The symbol kinds listed in a `symkind:` filter. This crate has no list of kinds, so the caller
+/// resolves the names.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KindFilter {
-    /// At least one name, in lower case, in the order of the text.
+    /// One or more kind names, in lower case and in source order.
     pub names: Vec<String>,
-    /// The value's place in the query, so that an error about an unknown name can point at it.
+    /// Position of the value in the query, for errors about unknown kinds.
     pub place: QuerySpan,
 }
 
 impl SizeRange {
-    /// Whether a file of `num_bytes` is within the range.
+    /// Checks whether a file of `num_bytes` is within the range.
     pub fn holds(self, num_bytes: u64) -> bool {
         (self.min..=self.max).contains(&num_bytes)
     }
 
-    /// Parses `>10k`, `<=2m`, `1k..5k`, `..5k` or `100`; `None` for other text and for a range without any size.
+    /// Parses `>10k`, `<=2m`, `1k..5k`, `..5k` or `100`. Returns `None` for invalid or empty
+    /// ranges.
     pub(crate) fn parse(value: &str) -> Option<Self> {
         let all = Self { min: 0, max: u64::MAX };
         let range = if let Some(rest) = value.strip_prefix(">=") {
@@ -65,7 +66,7 @@ impl Display for SizeRange {
 }
 
 impl KindFilter {
-    /// Parses names with commas between them; `None` if one is empty or not a name.
+    /// Parses comma-separated names. Returns `None` if any name is empty or malformed.
     pub(crate) fn parse(value: &str, place: QuerySpan) -> Option<Self> {
         let is_name = |name: &&str| {
             !name.is_empty() && name.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-')
@@ -78,8 +79,8 @@ impl KindFilter {
     }
 }
 
-/// Parses a number with an optional unit: `k`, `m` or `g` for powers of 1,024, in any case, also with `b` or `ib`
-/// after it.
+/// Parses a number with an optional, case-insensitive unit: `k`, `m` or `g` for powers of 1,024,
+/// optionally followed by `b` or `ib`.
 fn num_bytes(text: &str) -> Option<u64> {
     let text = text.to_ascii_lowercase();
     let digits = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
@@ -93,7 +94,7 @@ fn num_bytes(text: &str) -> Option<u64> {
     number(digits)?.checked_mul(1 << shift)
 }
 
-/// Parses a time with its unit: `500ms`, `2s`, `1m`. Zero is refused.
+/// Parses a non-zero duration with a unit, such as `500ms`, `2s` or `1m`.
 pub(crate) fn time(text: &str) -> Option<Duration> {
     let text = text.to_ascii_lowercase();
     let digits = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
@@ -107,7 +108,7 @@ pub(crate) fn time(text: &str) -> Option<Duration> {
     (ms > 0).then(|| Duration::from_millis(ms))
 }
 
-/// Parses `all`, or a number that is not zero.
+/// Parses `all` or a positive number.
 pub(crate) fn count(text: &str) -> Option<Count> {
     if text.eq_ignore_ascii_case("all") {
         return Some(Count::All);
@@ -116,7 +117,7 @@ pub(crate) fn count(text: &str) -> Option<Count> {
     (most > 0).then_some(Count::Most(most))
 }
 
-/// Parses a number of digits only, without a sign.
+/// Parses an unsigned number that consists only of digits.
 pub(crate) fn number(text: &str) -> Option<u64> {
     text.bytes().all(|b| b.is_ascii_digit()).then(|| text.parse().ok()).flatten()
 }

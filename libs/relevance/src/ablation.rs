@@ -1,24 +1,24 @@
-//! Measures the value of each signal: the results without it, compared with those with all signals.
+//! Measures each ranking signal's contribution by comparing results with and without it.
 
 use crate::{Estimate, Half, Measure, QueryResult, paired};
 use serde::Serialize;
 
-/// The comparison of the ranking without one signal and with all.
+/// A comparison of the ranking with and without one signal.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Ablation {
     /// The parameter that was set to 0.
     pub parameter: String,
-    /// Its usual value.
+    /// The parameter's normal value.
     pub value: f32,
-    /// Difference in MRR on the half for tuning. Below zero if the signal helps.
+    /// Change in MRR on the tuning half. Negative if the signal helps.
     pub tune_mrr: Estimate,
-    /// Difference in nDCG@10 there.
+    /// Change in nDCG@10 on the tuning half.
     pub tune_ndcg: Estimate,
-    /// Difference in MRR on the half for testing.
+    /// Change in MRR on the test half.
     pub test_mrr: Estimate,
-    /// Difference in nDCG@10 there.
+    /// Change in nDCG@10 on the test half.
     pub test_ndcg: Estimate,
-    /// Difference in MRR of each set, on the half for testing.
+    /// Change in MRR for each query set, on the test half.
     pub sets: Vec<(String, Estimate)>,
     /// The verdict on the signal.
     pub verdict: Verdict,
@@ -28,29 +28,30 @@ pub struct Ablation {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Verdict {
-    /// Without it, the ranking is worse by more than noise.
+    /// The ranking is significantly worse without the signal.
     Helps,
-    /// Without it, the ranking is better by more than noise.
+    /// The ranking is significantly better without the signal.
     Harms,
     /// The difference is within noise.
     Unclear,
-    /// No query changes.
+    /// The signal does not affect any query.
     Nothing,
 }
 
 impl Verdict {
-    /// The words for it in reports.
+    /// Returns the label used in reports.
     pub fn words(self) -> &'static str {
         match self {
             Self::Helps => "helps",
             Self::Harms => "harms",
             Self::Unclear => "unclear",
-            Self::Nothing => "changes nothing",
+            Self::Nothing => "no effect",
         }
     }
 }
 
-/// Compares the results `with` all signals and `without` one. Both have the same queries in the same order.
+/// Compares the results `with` all signals to those `without` one of them. Both must contain the
+/// same queries in the same order.
 pub fn ablation(
     parameter: &str,
     value: f32,

@@ -1,72 +1,75 @@
-//! Compares results with saved ones.
+//! Compares results with a saved baseline.
 //!
-//! The verdict uses the test half: it is the difference in MRR of the same queries before and after, with its interval.
-//! The ranking is worse only if the whole interval is below zero.
+//! The verdict is based on the paired difference in MRR on the test half. The ranking is considered
+//! worse only if the whole confidence interval is below zero.
 
 use crate::{Estimate, Half, Measure, QueryResult, Results, paired};
 use ax_model::{Code, Fault};
 use serde::Serialize;
 use std::collections::HashMap;
 
-/// The comparison of two results, over the queries that both have.
+/// A comparison of two runs over the queries that they share.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Comparison {
-    /// The number of queries that both have.
+    /// Number of queries in both runs.
     pub num_common: usize,
-    /// The number of queries that only one of them has. They do not count.
+    /// Number of queries in only one of the runs. These are ignored.
     pub num_single: usize,
-    /// The increase of each measure on the test half, in the order of [`Measure::ALL`].
+    /// Change in each metric on the test half, in the order of [`Measure::ALL`].
     pub differences: Vec<Estimate>,
-    /// Queries whose first right file now comes earlier, the largest gain first.
+    /// Queries whose first expected file now ranks higher, largest gain first.
     pub better: Vec<Change>,
-    /// Queries whose first right file now comes later or not at all, the largest loss first.
+    /// Queries whose first expected file now ranks lower or is missing, largest loss first.
     pub worse: Vec<Change>,
-    /// Parameters that differ: name, before, now.
+    /// Parameters that differ, as `(name, before, now)`.
     pub parameters: Vec<(String, Option<f32>, Option<f32>)>,
-    /// The searched files are not the same.
+    /// Whether the runs searched different corpora.
     pub other_corpus: bool,
 }
 
 /// A query whose rank changed.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Change {
-    /// Its set.
+    /// Name of the query set.
     pub set: String,
-    /// Its half.
+    /// The half that the query belongs to.
     pub half: Half,
-    /// The query.
+    /// Query text.
     pub query: String,
-    /// The first file that it should find.
+    /// The first expected file.
     pub file: String,
-    /// The rank before; `None` if it was not found.
+    /// Rank in the baseline, or `None` if no expected file was found.
     pub before: Option<u32>,
-    /// The rank now.
+    /// Rank in the current run.
     pub after: Option<u32>,
 }
 
 impl Comparison {
-    /// Whether the MRR fell by more than noise.
+    /// Checks whether MRR dropped significantly.
     pub fn is_worse(&self) -> bool {
         self.differences.first().is_some_and(Estimate::is_negative)
     }
 }
 
-/// Reads saved results.
+/// Parses saved results.
 ///
 /// # Errors
-/// AX-P002 if the text has no results.
+/// AX-P002 if the text is not a valid results file.
 pub fn read(name: &str, text: &[u8]) -> Result<Results, Fault> {
     serde_json::from_slice(text).map_err(|error| {
-        Fault::new(Code::ResultsIncomparable, format!("{name} holds no results: {error}"))
-            .in_field("--baseline")
-            .hint("name a file that `ax perf relevance run --save` wrote")
+        Fault::new(
+            Code::ResultsIncomparable,
+            format!("{name} is not a valid results file: {error}"),
+        )
+        .in_field("--baseline")
+        .hint("pass a file written by `ax perf relevance run --save`")
     })
 }
 
-/// Compares results with earlier ones.
+/// Compares results with a baseline.
 ///
 /// # Errors
-/// AX-P002 if they have no query in common, or if the files differ and `forced` is not set.
+/// AX-P002 if they have no query in common, or if the corpora differ and `forced` is not set.
 pub fn compare(before: &Results, now: &Results, forced: bool) -> Result<Comparison, Fault> {
     let refuse = |what: &str, hint: &str| {
         Fault::new(Code::ResultsIncomparable, what).in_field("--baseline").hint(hint)
@@ -74,15 +77,15 @@ pub fn compare(before: &Results, now: &Results, forced: bool) -> Result<Comparis
     let other_corpus = before.corpus != now.corpus;
     if other_corpus && !forced {
         return Err(refuse(
-            "the baseline is of other files than these",
-            "make a new one, or compare all the same with --force",
+            "the baseline was measured on a different corpus",
+            "save a new baseline, or use --force to compare anyway",
         ));
     }
     let pairs = pairs(before, now);
     if pairs.is_empty() {
         return Err(refuse(
-            "the baseline has no query in common with these",
-            "give the same sets, seed and number of queries as then",
+            "the baseline has no query in common with this run",
+            "use the same sets, seed and number of queries as the baseline",
         ));
     }
     let tested: Vec<_> = pairs.iter().copied().filter(|pair| pair.1.half() == Half::Test).collect();
@@ -99,7 +102,7 @@ pub fn compare(before: &Results, now: &Results, forced: bool) -> Result<Comparis
     })
 }
 
-/// Pairs equal queries with equal expected files.
+/// Pairs up the queries that have the same set, text and expected files.
 fn pairs<'a>(before: &'a Results, now: &'a Results) -> Vec<(&'a QueryResult, &'a QueryResult)> {
     let key = |query: &'a QueryResult| (query.set.as_str(), query.query.as_str());
     let old: HashMap<_, _> = before.queries.iter().map(|query| (key(query), query)).collect();
@@ -213,7 +216,10 @@ mod tests {
         now.queries.iter_mut().for_each(|query| query.set = "t".into());
         assert!(compare(&before, &now, true).unwrap_err().message.contains("no query in common"));
         let fault = read("a.json", b"{}").unwrap_err();
-        assert!(fault.message.starts_with("a.json holds no results: missing field"), "{fault}");
+        assert!(
+            fault.message.starts_with("a.json is not a valid results file: missing field"),
+            "{fault}"
+        );
     }
 
     #[test]

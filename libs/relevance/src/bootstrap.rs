@@ -1,10 +1,10 @@
-//! Computes means over queries with confidence intervals.
+//! Computes means over queries, with confidence intervals.
 //!
-//! The intervals are percentiles of the bootstrap with 2,000 draws (B. Efron and R. Tibshirani, "An Introduction to the
-//! Bootstrap", 1993, chapter 13). Queries for one file are drawn together, since they depend on each other and would
-//! otherwise count as too much evidence. Differences are taken between the same query before and after, so that the
-//! differences between queries do not hide them (T. Sakai, "Evaluating evaluation metrics based on the bootstrap",
-//! 2006).
+//! The intervals come from a percentile bootstrap with 2,000 resamples (B. Efron and R. Tibshirani,
+//! "An Introduction to the Bootstrap", 1993, chapter 13). Queries for the same file are correlated,
+//! so they are resampled together to avoid overstating the evidence. Differences are paired by
+//! query, so that the variation between queries does not hide them (T. Sakai, "Evaluating
+//! evaluation metrics based on the bootstrap", 2006).
 
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -13,33 +13,34 @@ use std::collections::BTreeMap;
 
 const DRAWS: usize = 2000;
 const CONFIDENCE: f64 = 0.95;
-/// Fixed, so that the same queries always give the same figures.
+/// A fixed seed, so that the same queries always give the same intervals.
 const SEED: u64 = 1;
 
-/// A mean with its 95 % confidence interval.
+/// A mean with its 95% confidence interval.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Estimate {
     /// The mean.
     pub value: f64,
-    /// The lower end of the interval.
+    /// Lower bound of the interval.
     pub low: f64,
-    /// The upper end of the interval.
+    /// Upper bound of the interval.
     pub high: f64,
 }
 
 impl Estimate {
-    /// Whether it is below zero by more than noise.
+    /// Checks whether the whole interval is below zero.
     pub fn is_negative(&self) -> bool {
         self.high < 0.0
     }
 
-    /// Whether it is above zero by more than noise.
+    /// Checks whether the whole interval is above zero.
     pub fn is_positive(&self) -> bool {
         self.low > 0.0
     }
 }
 
-/// The mean of values, each with its group. Values of a group are drawn together. Zero if there are no values.
+/// Estimates the mean of `(group, value)` pairs, resampling each group as a unit. Returns zero if
+/// there are no values.
 pub fn mean(values: impl IntoIterator<Item = (u64, f64)>) -> Estimate {
     let mut groups: BTreeMap<u64, (f64, f64)> = BTreeMap::new();
     for (group, value) in values {

@@ -1,23 +1,23 @@
-//! Computes the measures of each set, and of all sets together.
+//! Computes ranking metrics for each query set and overall.
 
 use crate::{Estimate, Half, Measure, QueryResult, bootstrap};
 use serde::Serialize;
 
-/// The measures of one set.
+/// The metrics of one query set.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Row {
-    /// The set; `all` for all sets.
+    /// Name of the set, or `all` for the overall row.
     pub set: String,
-    /// The number of its queries.
+    /// Number of queries in the set.
     pub num_queries: usize,
     /// The number of queries that found no expected file.
     pub num_missed: usize,
-    /// The measures, in the order of [`Measure::ALL`].
+    /// Metric values, in the order of [`Measure::ALL`].
     pub measures: Vec<Estimate>,
 }
 
-/// A row per set with queries, in order of appearance, and one for all sets if there are several. With `half`, only
-/// queries of that half count.
+/// Returns one row per non-empty set in order of appearance, plus an overall row if there are
+/// several sets. If `half` is given, only queries in that half are included.
 pub fn figures(queries: &[QueryResult], half: Option<Half>) -> Vec<Row> {
     let wanted: Vec<&QueryResult> =
         queries.iter().filter(|query| half.is_none_or(|half| query.half() == half)).collect();

@@ -1,8 +1,8 @@
-//! Queries with known right answers.
+//! Queries with relevance judgements.
 //!
-//! Queries are split into two halves, by a hash of the file that they should find. Parameters are tuned on one half,
-//! and rankings are measured on the other one, so that the tuning cannot fit the measured queries. All queries for a
-//! file are in the same half, also those of different sets.
+//! Queries are split into two halves by a hash of their expected file. Parameters are tuned on one
+//! half and rankings are evaluated on the other, so that tuning cannot overfit the evaluation
+//! queries. All queries for a file are in the same half, even across sets.
 
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -11,9 +11,9 @@ use xxhash_rust::xxh3::xxh3_64;
 /// A file in search results.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct FileId {
-    /// Its repository.
+    /// Repository name.
     pub repo: String,
-    /// Its path.
+    /// Path within the repository.
     pub path: String,
 }
 
@@ -22,25 +22,25 @@ pub struct FileId {
 pub struct Expected {
     /// The file.
     pub file: FileId,
-    /// Its grade: 1 for helpful, 2 for good, 3 for exactly what was meant.
+    /// Relevance grade: 1 for helpful, 2 for good, 3 for exactly what was meant.
     pub grade: u8,
 }
 
-/// A query and its right answers.
+/// A query and its expected results.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Judged {
     /// The query, in the query language.
     pub query: String,
-    /// The files that it should find; not empty.
+    /// The files that the query should find. Never empty.
     pub expected: Vec<Expected>,
-    /// Its line in the set's file, from 1; 0 for a generated query.
+    /// One-based line number in the set's file, or 0 for a generated query.
     pub line: usize,
 }
 
 /// A named set of judged queries.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct JudgedSet {
-    /// Its name in reports.
+    /// Name shown in reports.
     pub name: String,
     /// The queries.
     pub queries: Vec<Judged>,
@@ -50,19 +50,19 @@ pub struct JudgedSet {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Half {
-    /// For tuning parameters.
+    /// The half used to tune parameters.
     Tune,
-    /// For measuring rankings.
+    /// The held-out half used to evaluate rankings.
     Test,
 }
 
 impl FileId {
-    /// The file at `path` of `repo`.
+    /// Creates the ID of the file at `path` in `repo`.
     pub fn new(repo: impl Into<String>, path: impl Into<String>) -> Self {
         Self { repo: repo.into(), path: path.into() }
     }
 
-    /// Repository and path with a NUL between them, which is in neither.
+    /// Returns the repository and path joined by a NUL byte, which neither can contain.
     pub(crate) fn bytes(&self) -> Vec<u8> {
         [self.repo.as_bytes(), self.path.as_bytes()].join(&0)
     }
@@ -75,13 +75,14 @@ impl fmt::Display for FileId {
 }
 
 impl Half {
-    /// The half of a query for `expected`. It depends on the file with the best grade, and among equals on its name.
+    /// Assigns a query to a half, based on its highest-graded expected file. Ties are broken by
+    /// name.
     pub fn of(expected: &[Expected]) -> Self {
         if main_hash(expected) & 1 == 0 { Self::Tune } else { Self::Test }
     }
 }
 
-/// A hash of the best expected file. Queries with the same hash stay together.
+/// Hashes the highest-graded expected file. Queries with the same hash are grouped together.
 pub(crate) fn main_hash(expected: &[Expected]) -> u64 {
     let better = |a: &&Expected, b: &&Expected| a.grade.cmp(&b.grade).then(b.file.cmp(&a.file));
     expected.iter().max_by(better).map_or(0, |best| xxh3_64(&best.file.bytes()))

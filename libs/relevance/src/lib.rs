@@ -1,11 +1,12 @@
 //! Evaluates the ranking of search results.
 //!
-//! A [`JudgedSet`] has queries with known right answers, written by hand or generated from a corpus ([`generate`]).
-//! [`Measure`] and [`Results`] score what a search returns for them. On top of that are sweeps over parameters
-//! ([`sweep`]), the value of each signal ([`ablation`]), and comparisons with earlier results ([`baseline`]).
+//! A [`JudgedSet`] holds queries with known correct results, either loaded from a file or generated
+//! from a corpus ([`generate`]). [`Measure`] and [`Results`] score what a search returns for them.
+//! Parameter sweeps ([`sweep`]), signal ablation ([`ablation`]) and comparisons with earlier
+//! results ([`baseline`]) build on these.
 //!
-//! Functions are pure: they use no files and no clock, and random numbers come from seeds. The crate does not depend on
-//! the search engine.
+//! Functions are pure: they use no files or clock, and all randomness is seeded. The crate does not
+//! depend on the search engine.
 
 pub mod ablation;
 pub mod baseline;

@@ -1,48 +1,48 @@
-//! Scores a search result.
+//! Scores the results of a search.
 //!
-//! | measure | value for one query |
+//! | metric | value for one query |
 //! |---|---|
-//! | MRR | 1 / rank of the first expected file, 0 if it is not among the first 50 (E. Voorhees, "The TREC-8 Question Answering Track Report", 1999) |
-//! | recall@k | the share of the expected files that are among the first k |
-//! | nDCG@10 | Σ (2^grade − 1) / log2(rank + 1) over the first ten, divided by the same of the best order (K. Järvelin and J. Kekäläinen, "Cumulated gain-based evaluation of IR techniques", 2002; gains as C. Burges et al., "Learning to rank using gradient descent", 2005) |
+//! | MRR | 1 / rank of the first expected file, or 0 if it is not in the top 50 (E. Voorhees, "The TREC-8 Question Answering Track Report", 1999) |
+//! | recall@k | the fraction of expected files that are in the top k |
+//! | nDCG@10 | Σ (2^grade − 1) / log2(rank + 1) over the top ten, divided by the same sum for the ideal order (K. Järvelin and J. Kekäläinen, "Cumulated gain-based evaluation of IR techniques", 2002; gains as in C. Burges et al., "Learning to rank using gradient descent", 2005) |
 
 use crate::{Expected, FileId};
 use serde::{Deserialize, Serialize};
 
-/// The number of files of a result that count.
+/// Number of top-ranked files that are evaluated.
 pub const DEPTH: usize = 50;
-/// The number of files that count for nDCG.
+/// Rank cutoff for nDCG.
 const NDCG_DEPTH: u32 = 10;
 
-/// A measure of a ranking, from 0 to 1, which is best.
+/// A ranking metric, from 0 (worst) to 1 (best).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Measure {
-    /// The reciprocal of the first right rank. Its mean is the MRR.
+    /// Reciprocal rank of the first expected file. Its mean over queries is the MRR.
     #[serde(rename = "mrr")]
     Mrr,
-    /// The share of expected files at rank 1.
+    /// Fraction of the expected files found at rank 1.
     #[serde(rename = "recall@1")]
     Recall1,
-    /// The share among the first five.
+    /// Fraction of the expected files found in the top 5.
     #[serde(rename = "recall@5")]
     Recall5,
-    /// The share among the first ten.
+    /// Fraction of the expected files found in the top 10.
     #[serde(rename = "recall@10")]
     Recall10,
-    /// The share among the first fifty.
+    /// Fraction of the expected files found in the top 50.
     #[serde(rename = "recall@50")]
     Recall50,
-    /// The discounted gain of the first ten by grade, relative to the best order.
+    /// Normalised discounted cumulative gain of the top 10.
     #[serde(rename = "ndcg@10")]
     Ndcg10,
 }
 
 impl Measure {
-    /// Every measure, in the order of columns.
+    /// All metrics, in column order.
     pub const ALL: [Self; 6] =
         [Self::Mrr, Self::Recall1, Self::Recall5, Self::Recall10, Self::Recall50, Self::Ndcg10];
 
-    /// The usual name.
+    /// Returns the metric's conventional name.
     pub fn name(self) -> &'static str {
         match self {
             Self::Mrr => "MRR",
@@ -55,12 +55,12 @@ impl Measure {
     }
 }
 
-/// The scores of a result by each measure, in the order of [`Measure::ALL`].
+/// A query's score for each metric, in the order of [`Measure::ALL`].
 pub type Scores = [f64; Measure::ALL.len()];
 
-/// The rank of each expected file, from 1, if it is among the first [`DEPTH`].
+/// Returns the one-based rank of each expected file, if it is in the top [`DEPTH`].
 ///
-/// A file that comes again with another version does not take a second rank.
+/// Multiple versions of the same file occupy a single rank.
 pub fn ranks(expected: &[Expected], answer: &[FileId]) -> Vec<Option<u32>> {
     let mut distinct: Vec<&FileId> = Vec::new();
     for file in answer {
@@ -72,7 +72,7 @@ pub fn ranks(expected: &[Expected], answer: &[FileId]) -> Vec<Option<u32>> {
     expected.iter().map(|one| rank(&one.file).map(|place| place as u32 + 1)).collect()
 }
 
-/// The scores of a result with the expected files at `ranks`.
+/// Computes all metrics for a query whose expected files were found at `ranks`.
 pub fn scores(expected: &[Expected], ranks: &[Option<u32>]) -> Scores {
     let first = ranks.iter().flatten().min();
     let recall = |depth: u32| {

@@ -1,4 +1,4 @@
-//! Plots the MRR by the value of a parameter, as SVG.
+//! Plots MRR against a parameter's value, as SVG.
 
 use crate::sweep::Trial;
 use ax_model::escape_html;
@@ -13,7 +13,7 @@ const BOTTOM: f64 = 30.0;
 
 /// The trials of one parameter.
 pub(crate) struct Panel {
-    /// The parameter.
+    /// Name of the parameter.
     pub(crate) name: String,
     /// Value and MRR of each trial.
     pub(crate) points: Vec<(f32, f64)>,
@@ -23,8 +23,9 @@ pub(crate) struct Panel {
     pub(crate) best: f32,
 }
 
-/// A panel for each parameter that was changed. For a grid, it shows all trials. For a descent, it shows the trials of
-/// the parameter's last turn and their start: nothing else changed between them, so that they can be compared.
+/// Returns one panel per parameter that varied. For a grid search, a panel shows all trials. For
+/// coordinate descent, it shows the parameter's last round and that round's starting point. These
+/// trials are comparable because no other parameter changed between them.
 pub(crate) fn panels(trials: &[Trial], best: &BTreeMap<String, f32>) -> Vec<Panel> {
     let Some(first) = trials.first() else { return Vec::new() };
     let is_descent = trials.iter().any(|trial| trial.moved.is_some());
@@ -42,7 +43,8 @@ pub(crate) fn panels(trials: &[Trial], best: &BTreeMap<String, f32>) -> Vec<Pane
     panels
 }
 
-/// The last trials that changed a parameter, and the best one before them, from which they started.
+/// Returns the last round of trials for a parameter, and the best earlier trial that it started
+/// from.
 fn last_turn<'a>(trials: &'a [Trial], name: &str) -> Vec<&'a Trial> {
     let moved = |trial: &Trial| trial.moved.as_deref() == Some(name);
     let Some(last) = trials.iter().rposition(moved) else { return Vec::new() };
@@ -52,7 +54,7 @@ fn last_turn<'a>(trials: &'a [Trial], name: &str) -> Vec<&'a Trial> {
     best.into_iter().chain(turn).collect()
 }
 
-/// The range of the MRR over all panels, with some margin. It is common, so that panels can be compared.
+/// Returns the MRR range across all panels, with a margin. A shared range makes panels comparable.
 pub(crate) fn range(panels: &[Panel]) -> (f64, f64) {
     let scores = || panels.iter().flat_map(|panel| &panel.points).map(|point| point.1);
     let (low, high) = (scores().fold(1.0, f64::min), scores().fold(0.0, f64::max));
@@ -60,12 +62,12 @@ pub(crate) fn range(panels: &[Panel]) -> (f64, f64) {
     ((low - room).max(0.0), (high + room).min(1.0))
 }
 
-/// Draws a panel. `range` is the range of the MRR.
+/// Draws a panel. `range` is the range of the MRR axis.
 pub(crate) fn svg(panel: &Panel, range: (f64, f64)) -> String {
     let (right, bottom) = (WIDTH - RIGHT, HEIGHT - BOTTOM);
     let most = panel.points.last().map_or(1.0, |point| f64::from(point.0)).max(1e-6);
     let least = panel.points.first().map_or(0.0, |point| f64::from(point.0));
-    // values are spread over decades: a root spreads them out and can show 0, unlike a logarithm
+    // Values span orders of magnitude. Unlike a log scale, a square-root scale can show 0.
     let root = |value: f64| value.max(0.0).sqrt();
     let share =
         |value: f32| (root(f64::from(value)) - root(least)) / (root(most) - root(least)).max(1e-9);
@@ -95,7 +97,7 @@ pub(crate) fn svg(panel: &Panel, range: (f64, f64)) -> String {
     out
 }
 
-/// The values below the axis, as many as fit.
+/// Draws as many x-axis labels as fit.
 fn labels(panel: &Panel, x: impl Fn(f32) -> f64, bottom: f64) -> String {
     let (mut out, mut end) = (String::new(), f64::NEG_INFINITY);
     for (value, _) in &panel.points {
@@ -113,7 +115,8 @@ fn labels(panel: &Panel, x: impl Fn(f32) -> f64, bottom: f64) -> String {
     out
 }
 
-/// Draws a dot per trial, a line through the best of each value, and a ring around the best of all.
+/// Draws a dot per trial, a line through each value's best trial, and a ring around the overall
+/// best.
 fn line(panel: &Panel, x: impl Fn(f32) -> f64, y: impl Fn(f64) -> f64) -> String {
     let mut tops: Vec<(f32, f64)> = Vec::new();
     for &(value, score) in &panel.points {

@@ -1,4 +1,4 @@
-//! The results of all judged queries, as they are saved for later comparisons.
+//! The results of all judged queries, in the form that is saved for later comparison.
 
 use crate::{Estimate, Expected, Half, Measure, Scores, bootstrap, judged::main_hash, scores};
 use serde::{Deserialize, Serialize};
@@ -9,61 +9,61 @@ use std::collections::BTreeMap;
 pub struct Results {
     /// The version of `ax`.
     pub ax: String,
-    /// An identifier of the searched content. It is equal only for equal files.
+    /// A fingerprint of the corpus. It is equal only if the files are identical.
     pub corpus: String,
-    /// The number of searched files; 0 if unknown.
+    /// Number of files searched, or 0 if unknown.
     pub num_files: u64,
-    /// The ranking's parameters; empty for a server with its own.
+    /// Ranking parameters. Empty when testing a server, which uses its own.
     pub parameters: BTreeMap<String, f32>,
-    /// All queries, in the order of the sets.
+    /// Per-query results, ordered by set.
     pub queries: Vec<QueryResult>,
 }
 
 /// The result of one query.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct QueryResult {
-    /// Its set.
+    /// Name of the query set.
     pub set: String,
-    /// The query.
+    /// Query text.
     pub query: String,
-    /// The files that it should find.
+    /// The files that the query should find.
     pub expected: Vec<Expected>,
-    /// Their ranks from 1, if they were among the first fifty.
+    /// One-based rank of each expected file, if it was in the top 50.
     pub ranks: Vec<Option<u32>>,
-    /// A part of the index could not be searched.
+    /// Whether part of the index could not be searched.
     #[serde(default)]
     pub partial: bool,
 }
 
 impl QueryResult {
-    /// Its scores by all measures.
+    /// Returns the query's score for every metric.
     pub fn scores(&self) -> Scores {
         scores(&self.expected, &self.ranks)
     }
 
-    /// Its score by one measure.
+    /// Returns the query's score for one metric.
     pub fn score(&self, measure: Measure) -> f64 {
         let place = Measure::ALL.iter().position(|other| *other == measure);
         place.map_or(0.0, |place| self.scores()[place])
     }
 
-    /// The best rank of an expected file.
+    /// Returns the best rank of any expected file.
     pub fn first_rank(&self) -> Option<u32> {
         self.ranks.iter().flatten().min().copied()
     }
 
-    /// Its half.
+    /// Returns the half that the query belongs to.
     pub fn half(&self) -> Half {
         Half::of(&self.expected)
     }
 
-    /// Queries with the same group are drawn together.
+    /// Returns the bootstrap group. Queries in the same group are resampled together.
     pub(crate) fn group(&self) -> u64 {
         main_hash(&self.expected)
     }
 }
 
-/// The mean increase of a measure from before to after, over the same queries.
+/// Estimates the mean change in a metric over `(before, after)` pairs of the same query.
 pub fn paired<'a>(
     pairs: impl IntoIterator<Item = (&'a QueryResult, &'a QueryResult)>,
     measure: Measure,
@@ -79,7 +79,7 @@ pub(crate) mod tests {
     use super::*;
     use crate::FileId;
 
-    /// A query for file `number`, found at `rank` or not at all.
+    /// Creates a result for file `number`, found at `rank` or not at all.
     pub(crate) fn result(set: &str, number: usize, rank: Option<u32>) -> QueryResult {
         let file = FileId::new("r", format!("src/{number}.c"));
         QueryResult {
@@ -93,7 +93,7 @@ pub(crate) mod tests {
 
     #[test]
     fn a_steady_gain_is_seen_through_a_wide_spread() {
-        // ranks differ a lot, but each improves by one: the gain is surely above zero
+        // Ranks vary widely, but each improves by one, so the gain is clearly positive.
         let ranks = |by: u32| (0..80).map(move |i| 1 + by + (i as u32 * 7) % 30);
         let all = |by| ranks(by).enumerate().map(|(i, rank)| result("s", i, Some(rank)));
         let (before, after): (Vec<_>, Vec<_>) = (all(1).collect(), all(0).collect());

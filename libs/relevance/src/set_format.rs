@@ -1,14 +1,15 @@
-//! The text format of judged sets, which can be written by hand.
+//! The hand-editable text format for judged query sets.
 //!
 //! ```text
 //! set      := { line LF }
 //! line     := "" | "#" comment | query TAB expected { TAB expected }
 //! expected := repo ":" path [ "=" grade ]
-//! grade    := "1" | "2" | "3"                  3 if it is left out
+//! grade    := "1" | "2" | "3"                  defaults to 3
 //! ```
 //!
-//! Spaces around queries and files are ignored. A path that ends with `=` and digits needs a grade behind it.
-//! Spreadsheets put some fields in quotes and double those within: such fields and comments are read as they were.
+//! Spaces around queries and files are ignored. A path that ends in `=` and digits must be followed
+//! by an explicit grade. Spreadsheets quote some fields and double any quotes inside them. The
+//! parser undoes this, and also recognises quoted comments.
 
 use crate::{Expected, FileId, Judged, JudgedSet};
 use ax_model::{Code, Fault};
@@ -16,10 +17,10 @@ use std::{borrow::Cow, fmt::Write as _};
 
 const BEST_GRADE: u8 = 3;
 
-/// Parses the set `name`.
+/// Parses the set called `name`.
 ///
 /// # Errors
-/// AX-P001 with the line and what is expected there.
+/// AX-P001 with the line number and a description of the problem.
 pub fn parse(name: &str, text: &str) -> Result<JudgedSet, Fault> {
     let mut queries: Vec<Judged> = Vec::new();
     for (number, line) in (1..).zip(text.lines()) {
@@ -29,12 +30,12 @@ pub fn parse(name: &str, text: &str) -> Result<JudgedSet, Fault> {
         let at = |what: String| malformed(name, number, what);
         let (query, expected) = judged(line).map_err(at)?;
         if let Some(earlier) = queries.iter().find(|judged| judged.query == query) {
-            return Err(at(format!("the query stands in line {} already", earlier.line)));
+            return Err(at(format!("duplicate query, first given on line {}", earlier.line)));
         }
         queries.push(Judged { query, expected, line: number });
     }
     if queries.is_empty() {
-        return Err(malformed(name, 1, "at least one query is expected".to_owned()));
+        return Err(malformed(name, 1, "the set contains no queries".to_owned()));
     }
     Ok(JudgedSet { name: name.to_owned(), queries })
 }
@@ -55,19 +56,20 @@ pub fn print(set: &JudgedSet, comments: &[String]) -> String {
     out
 }
 
-/// Whether a line is a comment, also if it is in quotes. A phrase that begins with `#` has files after it.
+/// Checks whether a line is a comment, possibly quoted. A quoted phrase that starts with `#` is not
+/// a comment if files follow it.
 fn is_comment(line: &str) -> bool {
     let is_alone = || line.split('\t').skip(1).all(|field| field.trim().is_empty());
     line.starts_with('#') || line.starts_with("\"#") && is_alone()
 }
 
-/// A file without the quotes of a spreadsheet, which are there if its path has a comma.
+/// Removes the quotes that a spreadsheet adds around a path that contains a comma.
 fn unquoted_file(field: &str) -> Cow<'_, str> {
     let within = field.strip_prefix('"').and_then(|field| field.strip_suffix('"'));
     within.map_or(field.into(), |text| text.replace("\"\"", "\"").into())
 }
 
-/// A query without the quotes of a spreadsheet, which are there if those within are doubled.
+/// Removes spreadsheet quoting from a query, which is detected by its doubled inner quotes.
 fn unquoted(query: &str) -> Cow<'_, str> {
     let within = query.strip_prefix('"').and_then(|query| query.strip_suffix('"'));
     match within.filter(|text| text.contains("\"\"") && !text.replace("\"\"", "").contains('"')) {
@@ -80,18 +82,18 @@ fn judged(line: &str) -> Result<(String, Vec<Expected>), String> {
     let mut fields = line.split('\t').map(str::trim);
     let query = unquoted(fields.next().unwrap_or_default());
     if query.is_empty() {
-        return Err("a query is expected before the tab".to_owned());
+        return Err("expected a query before the tab".to_owned());
     }
     let mut expected: Vec<Expected> = Vec::new();
     for field in fields.filter(|field| !field.is_empty()) {
         let one = one_expected(&unquoted_file(field))?;
         if expected.iter().any(|other| other.file == one.file) {
-            return Err(format!("`{}` is named twice", one.file));
+            return Err(format!("`{}` is listed twice", one.file));
         }
         expected.push(one);
     }
     if expected.is_empty() {
-        return Err("a tab and a file, as in `kmalloc<TAB>linux:mm/slub.c=3`, are expected".into());
+        return Err("expected a tab and a file, as in `kmalloc<TAB>linux:mm/slub.c=3`".into());
     }
     Ok((query.into_owned(), expected))
 }
@@ -105,7 +107,7 @@ fn one_expected(field: &str) -> Result<Expected, String> {
         Some((repo, path)) if !repo.is_empty() && !path.is_empty() => {
             Ok(Expected { file: FileId::new(repo, path), grade })
         }
-        _ => Err(format!("`{field}`: `REPO:PATH` or `REPO:PATH=GRADE` is expected")),
+        _ => Err(format!("`{field}`: expected `REPO:PATH` or `REPO:PATH=GRADE`")),
     }
 }
 
@@ -117,7 +119,8 @@ fn grade(field: &str, digits: &str) -> Result<u8, String> {
     let grade = digits.parse().ok().filter(|grade| (1..=BEST_GRADE).contains(grade));
     grade.ok_or_else(|| {
         format!(
-            "`{field}`: a grade from 1 to 3 is expected; a path that ends so needs one after it"
+            "`{field}`: expected a grade from 1 to 3; if the number is part of the path, add a \
+             grade after it"
         )
     })
 }
@@ -125,7 +128,7 @@ fn grade(field: &str, digits: &str) -> Result<u8, String> {
 fn malformed(name: &str, line: usize, what: String) -> Fault {
     Fault::new(Code::JudgedSetMalformed, format!("{name}, line {line}: {what}"))
         .in_field(name.to_owned())
-        .hint("docs/relevance.md has the format")
+        .hint("see docs/relevance.md for the format")
 }
 
 #[cfg(test)]
@@ -165,18 +168,18 @@ mod tests {
     #[test]
     fn mistakes_name_their_line_and_what_is_expected() {
         for (text, expected) in [
-            ("", "line 1: at least one query is expected"),
-            ("# only\n", "line 1: at least one query"),
-            ("a\tr:p\nkmalloc", "line 2: a tab and a file"),
-            ("kmalloc linux:slab.h", "line 1: a tab and a file"),
-            ("\tr:p", "line 1: a query is expected before the tab"),
-            ("a\tpath", "line 1: `path`: `REPO:PATH` or"),
-            ("a\t:p", "line 1: `:p`: `REPO:PATH` or"),
-            ("a\tr:p=4", "line 1: `r:p=4`: a grade from 1 to 3"),
+            ("", "line 1: the set contains no queries"),
+            ("# only\n", "line 1: the set contains no queries"),
+            ("a\tr:p\nkmalloc", "line 2: expected a tab and a file"),
+            ("kmalloc linux:slab.h", "line 1: expected a tab and a file"),
+            ("\tr:p", "line 1: expected a query before the tab"),
+            ("a\tpath", "line 1: `path`: expected `REPO:PATH` or"),
+            ("a\t:p", "line 1: `:p`: expected `REPO:PATH` or"),
+            ("a\tr:p=4", "line 1: `r:p=4`: expected a grade from 1 to 3"),
             ("a\tr:p=0", "a grade from 1 to 3"),
             ("a\tr:p=99999999999", "a grade from 1 to 3"),
-            ("a\tr:p\tr:p=1", "line 1: `r:p` is named twice"),
-            ("a\tr:p\nb\tr:p\na\tr:q", "line 3: the query stands in line 1 already"),
+            ("a\tr:p\tr:p=1", "line 1: `r:p` is listed twice"),
+            ("a\tr:p\nb\tr:p\na\tr:q", "line 3: duplicate query, first given on line 1"),
         ] {
             let fault = parse("s.set", text).unwrap_err();
             assert_eq!(fault.code, Code::JudgedSetMalformed, "{text:?}");

@@ -1,8 +1,8 @@
-//! Formats results as cells of tables. The caller aligns the columns.
+//! Formats results as table cells. The caller aligns the columns.
 
 use crate::{Estimate, Measure, Results, Row, ablation::Ablation, baseline::Change, sweep::Trial};
 
-/// The columns of [`figure_cells`]. All but the first have numbers.
+/// Column names for [`figure_cells`]. All columns except the first are numeric.
 pub const FIGURES: [&str; 9] = [
     "set",
     "queries",
@@ -15,18 +15,18 @@ pub const FIGURES: [&str; 9] = [
     "nDCG@10",
 ];
 
-/// The columns of [`ablation_cells`]. The first and the last have text.
+/// Column names for [`ablation_cells`]. The first and last columns are text.
 pub const ABLATION: [&str; 7] =
-    ["without", "value", "MRR, tune", "nDCG, tune", "MRR, test", "nDCG, test", "the signal"];
+    ["without", "value", "MRR, tune", "nDCG, tune", "MRR, test", "nDCG, test", "verdict"];
 
-/// A row of figures, each with half the width of its interval.
+/// Formats a row of metrics, each with the half-width of its confidence interval.
 pub fn figure_cells(row: &Row) -> Vec<String> {
     let mut cells = vec![row.set.clone(), row.num_queries.to_string(), row.num_missed.to_string()];
     cells.extend(row.measures.iter().map(with_margin));
     cells
 }
 
-/// A row of an ablation.
+/// Formats an ablation as a row.
 pub fn ablation_cells(found: &Ablation) -> Vec<String> {
     let mut cells = vec![found.parameter.clone(), number(found.value)];
     let differences = [found.tune_mrr, found.tune_ndcg, found.test_mrr, found.test_ndcg];
@@ -35,13 +35,13 @@ pub fn ablation_cells(found: &Ablation) -> Vec<String> {
     cells
 }
 
-/// A changed query: set, query, ranks, file.
+/// Formats a changed query as a row: set, ranks, query and file.
 pub fn change_cells(change: &Change) -> Vec<String> {
     let Change { set, query, file, before, after, .. } = change;
     vec![set.clone(), format!("{} → {}", rank(*before), rank(*after)), query.clone(), file.clone()]
 }
 
-/// The names of the columns of [`trial_cells`]: the parameters in which the trials differ.
+/// Returns the column names for [`trial_cells`]: the parameters that vary between trials.
 pub fn trial_columns(trials: &[Trial]) -> Vec<String> {
     let Some(first) = trials.first() else { return Vec::new() };
     let differs = |name: &&String| {
@@ -50,7 +50,7 @@ pub fn trial_columns(trials: &[Trial]) -> Vec<String> {
     first.setting.keys().filter(differs).cloned().collect()
 }
 
-/// The values of these parameters, and the MRR.
+/// Formats a trial as a row: the values of the parameters in `columns`, then the MRR.
 pub fn trial_cells(trial: &Trial, columns: &[String]) -> Vec<String> {
     let value = |name: &String| trial.setting.get(name).map_or_else(String::new, |v| number(*v));
     let mut cells: Vec<String> = columns.iter().map(value).collect();
@@ -58,7 +58,7 @@ pub fn trial_cells(trial: &Trial, columns: &[String]) -> Vec<String> {
     cells
 }
 
-/// The queries that found no expected file: set, query, first expected file.
+/// Returns a row for each query that found no expected file: set, query and first expected file.
 pub fn missed(results: &Results, half: Option<crate::Half>) -> Vec<Vec<String>> {
     let missed = results.queries.iter().filter(|query| {
         query.first_rank().is_none() && half.is_none_or(|half| query.half() == half)
@@ -70,18 +70,18 @@ pub fn missed(results: &Results, half: Option<crate::Half>) -> Vec<Vec<String>> 
     cells.collect()
 }
 
-/// A row per measure, with its increase.
+/// Returns one row per metric, with the change in that metric.
 pub fn difference_cells(differences: &[Estimate]) -> Vec<Vec<String>> {
     let names = Measure::ALL.iter().map(|measure| measure.name().to_owned());
     names.zip(differences).map(|(name, found)| vec![name, difference(found)]).collect()
 }
 
-/// Formats a mean with half the width of its interval.
+/// Formats a mean with the half-width of its confidence interval.
 pub fn with_margin(estimate: &Estimate) -> String {
     format!("{:.3} ±{:.3}", estimate.value, (estimate.high - estimate.low) / 2.0)
 }
 
-/// Formats a difference with its interval.
+/// Formats a difference with its confidence interval.
 pub fn difference(estimate: &Estimate) -> String {
     let Estimate { value, low, high } = estimate;
     if [value, low, high].iter().all(|end| **end == 0.0) {
@@ -90,7 +90,7 @@ pub fn difference(estimate: &Estimate) -> String {
     format!("{value:+.4} ({low:+.4} … {high:+.4})")
 }
 
-/// Formats a rank; a dash if there is none.
+/// Formats a rank, or a dash if there is none.
 pub fn rank(rank: Option<u32>) -> String {
     rank.map_or_else(|| "–".to_owned(), |rank| rank.to_string())
 }

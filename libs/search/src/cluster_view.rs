@@ -1,4 +1,5 @@
-//! The last known records of coordination, which stay available while it is not.
+//! A local copy of the coordination store's records, which remains readable during an outage of
+//! that store.
 
 use crate::source_freshness::SourceFreshness;
 use ax_cluster::{
@@ -8,33 +9,33 @@ use ax_cluster::{
 use ax_model::Generation;
 use std::sync::Arc;
 
-/// Live copies of the records that a query node shows or acts on.
+/// Live copies of the coordination records that a query node displays or acts on.
 #[derive(Clone)]
 pub struct ClusterView {
-    /// The store that has them.
+    /// The coordination store.
     pub cluster: Cluster,
-    /// What operators have asked for.
+    /// Jobs submitted by operators.
     pub jobs: Table<Job>,
-    /// Every process of the cluster.
+    /// All processes in the cluster.
     pub members: Table<Member>,
-    /// Which indexer has which shard.
+    /// Assignments of shards to indexers.
     pub assignments: Table<Assignment>,
-    /// Repositories that the cluster is told to keep.
+    /// Registered repositories.
     pub registrations: Table<Registration>,
     /// Progress of imports.
     pub progress: Table<IngestProgress>,
-    /// Hints of new manifests.
+    /// Publish notifications for new manifests.
     pub published: Table<Published>,
-    /// Whether coordination lost records, and whether they are restored.
+    /// Whether the coordination store lost records, and whether they have been restored.
     pub kept: Table<KeptState>,
-    /// How full the coordination store is.
+    /// Space usage of the coordination store.
     pub usage: Arc<UsageWatch>,
-    /// Why the index may be older than the repositories.
+    /// Reasons why the index may lag behind the repositories.
     pub sources: Arc<SourceFreshness>,
 }
 
 impl ClusterView {
-    /// Starts following `cluster`. To be called within a tokio runtime.
+    /// Starts watching `cluster`. Must be called within a tokio runtime.
     pub fn follow(cluster: &Cluster) -> Self {
         Self {
             cluster: cluster.clone(),
@@ -50,7 +51,7 @@ impl ClusterView {
         }
     }
 
-    /// The same with the assignments and hints of a generation.
+    /// Returns a view with the assignments and publish notifications of `generation`.
     pub fn of_generation(&self, generation: Generation) -> Self {
         if generation == Generation::FIRST {
             return self.clone();

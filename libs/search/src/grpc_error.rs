@@ -1,11 +1,12 @@
-//! Converts faults to gRPC statuses and back. The status has an [`ax_proto::search::Fault`] in its details.
+//! Converts errors to and from gRPC statuses. The status details contain an
+//! [`ax_proto::search::Fault`].
 
 use ax_model::{Code, Fault};
 use ax_proto::search as pb;
 use prost::Message;
 use tonic::{Code as Grpc, Status};
 
-/// A fault as a gRPC status.
+/// Converts a `Fault` to a gRPC status.
 pub fn to_status(fault: &Fault) -> Status {
     let detail = pb::Fault {
         code: fault.code.as_str().to_owned(),
@@ -18,7 +19,8 @@ pub fn to_status(fault: &Fault) -> Status {
     Status::with_details(grpc_code(fault.code), fault.message.clone(), details)
 }
 
-/// The fault in a status; `None` when the transport or a foreign server made the status.
+/// Extracts the `Fault` from a status. Returns `None` if the status came from the transport or a
+/// third-party server.
 pub fn from_status(status: &Status) -> Option<Fault> {
     if status.details().is_empty() {
         return None;
@@ -34,8 +36,8 @@ pub fn from_status(status: &Status) -> Option<Fault> {
     })
 }
 
-/// Adds a fault to errors that the gRPC library returns before our code sees the call: for a message over
-/// the limit, or bytes that are no message.
+/// Attaches a `Fault` to errors that the gRPC library returns before our handler runs: oversized or
+/// undecodable messages.
 pub fn add_missing_fault<B>(mut answer: http::Response<B>) -> http::Response<B> {
     let status = Status::from_header_map(answer.headers());
     let fault = status.filter(|status| status.details().is_empty()).and_then(|status| {
@@ -47,13 +49,13 @@ pub fn add_missing_fault<B>(mut answer: http::Response<B>) -> http::Response<B> 
         Some(Fault::new(code, status.message()))
     });
     if let Some(fault) = fault {
-        // This fails for values that do not fit into a header, and then leaves the status as it was.
+        // This fails if a value is not valid in a header, in which case the status is unchanged.
         let _ = to_status(&fault).add_header(answer.headers_mut());
     }
     answer
 }
 
-/// The gRPC code follows from the HTTP status, so that both are mapped once.
+/// Derives the gRPC code from the HTTP status, so that each error code is mapped only once.
 fn grpc_code(code: Code) -> Grpc {
     match code.http_status() {
         400 | 413 | 415 | 422 => Grpc::InvalidArgument,
@@ -73,31 +75,34 @@ fn to_u32(position: usize) -> u32 {
     u32::try_from(position).unwrap_or(u32::MAX)
 }
 
-/// Why a call to a leaf failed.
+/// An error from a call to a leaf.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error("{fault}")]
 pub struct LeafError {
-    /// What is wrong.
+    /// The underlying error.
     pub fault: Fault,
-    /// The node could not be reached, or the connection broke: it is asked last for a while.
+    /// Whether the node was unreachable or the connection broke. If so, it is temporarily tried
+    /// last.
     pub unreachable: bool,
 }
 
 impl LeafError {
-    /// True when another replica would fail alike, since the request is at fault or its deadline has passed.
+    /// Checks whether retrying on another replica is pointless, because the request is invalid or
+    /// its deadline has expired.
     pub fn is_final(&self) -> bool {
         !self.unreachable && is_final(self.fault.code)
     }
 
-    /// The error of a gRPC call to `node`.
+    /// Converts the status of a failed gRPC call to `node`.
     pub fn of_status(status: &Status, node: &str) -> Self {
         if let Some(fault) = from_status(status) {
             return Self { fault, unreachable: false };
         }
         if status.code() == Grpc::OutOfRange {
-            // The node is healthy, and the answer of any other would be as large.
-            let message = format!("node {node}: its answer is too large: {}", status.message());
-            let fault = Fault::new(Code::TooLarge, message).hint("ask for fewer files or lines");
+            // The node is healthy, and any other node's response would be just as large.
+            let message =
+                format!("the response from node {node} is too large: {}", status.message());
+            let fault = Fault::new(Code::TooLarge, message).hint("request fewer files or lines");
             return Self { fault, unreachable: false };
         }
         let (code, unreachable) = match status.code() {
@@ -115,7 +120,8 @@ impl From<Fault> for LeafError {
     }
 }
 
-/// True for faults of the request itself, which fail the whole answer and not only one shard.
+/// Checks whether an error is caused by the request itself, and so fails the whole search instead
+/// of one shard.
 pub fn is_of_request(code: Code) -> bool {
     matches!(code.http_status(), 400 | 404 | 413) || code == Code::WaitTimedOut
 }

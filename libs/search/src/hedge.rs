@@ -1,13 +1,13 @@
-//! Decides how long to wait for a slow replica before another one is asked, too.
+//! Computes the hedging delay: how long to wait for a slow replica before also calling another one.
 
 use std::{collections::VecDeque, time::Duration};
 
-/// How long to wait before the second replica is asked.
+/// Bounds on the delay before a hedged request is sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct HedgeRule {
-    /// Wait at least this long.
+    /// Minimum delay.
     pub floor: Duration,
-    /// Wait at most this long, and this long while too few answers were seen.
+    /// Maximum delay. Also used until there are enough latency samples.
     pub ceiling: Duration,
 }
 
@@ -18,25 +18,26 @@ impl Default for HedgeRule {
 }
 
 impl HedgeRule {
-    /// Always the same delay.
+    /// Returns a rule with a constant delay.
     pub fn fixed(delay: Duration) -> Self {
         Self { floor: delay, ceiling: delay }
     }
 }
 
-/// Number of answers that count: enough for a 95th percentile, few enough to follow a change of load.
+/// Size of the sample window: large enough for a 95th percentile, and small enough to track changes
+/// in load.
 const WINDOW: usize = 256;
-/// Below this number of answers, a percentile means nothing.
+/// Minimum number of samples for a meaningful percentile.
 const MIN_ANSWERS: usize = 20;
 
-/// The times of recent answers. It has no clock: the caller measures.
+/// A sliding window of response latencies, as measured by the caller.
 #[derive(Debug, Default)]
 pub struct RecentTimes {
     times: VecDeque<Duration>,
 }
 
 impl RecentTimes {
-    /// Notes one answer's time.
+    /// Records the latency of one response.
     pub fn note(&mut self, time: Duration) {
         if self.times.len() == WINDOW {
             self.times.pop_front();
@@ -44,7 +45,7 @@ impl RecentTimes {
         self.times.push_back(time);
     }
 
-    /// The 95th percentile of the noted times, within the rule's bounds.
+    /// Returns the 95th percentile latency, clamped to the rule's bounds.
     pub fn delay(&self, rule: HedgeRule) -> Duration {
         if self.times.len() < MIN_ANSWERS {
             return rule.ceiling;

@@ -1,11 +1,14 @@
-//! Distributed search: the [`root::Root`] sends a query to a replica of every shard and merges the results, and a
-//! [`leaf::Leaf`] searches the shards that are open on its node. The caches of segments and results are here too.
-//! `ax-query-node` adds listeners, routes, authentication and the web UI.
+//! Distributed search. The [`root::Root`] sends a query to one replica of every shard and merges
+//! the results. A [`leaf::Leaf`] searches the shards that are open on its node. This crate also
+//! contains the segment cache and the result cache. `ax-query-node` adds listeners, routes,
+//! authentication and the web UI.
 //!
-//! Every search runs through this crate, so the everyday build optimises it, but not the rest of the query node. The
-//! entry points of a search return boxed futures, because an `async fn` would be compiled as part of its caller.
+//! Every search runs through this crate, so development builds optimise it, unlike the rest of the
+//! query node. The search entry points return boxed futures, because an `async fn` would be
+//! compiled as part of its caller.
 //!
-//! The crate's name starts with that of the query node, so that the log filter `ax_query_node=debug` covers both.
+//! The crate name starts with the query node's crate name, so that the log filter
+//! `ax_query_node=debug` covers both.
 
 pub mod cluster_view;
 pub mod grpc_error;

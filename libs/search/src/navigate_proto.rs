@@ -1,37 +1,37 @@
-//! Converts navigation results to messages and back: the root orders the results of all shards by the
-//! engine's own rule.
+//! Converts navigation results to and from protobuf, so that the root can sort the results of all
+//! shards with the engine's own ordering.
 
 use ax_engine::{
     FileReferences, FoundSymbols, NameAtPosition, NameClass, Occurrence, Origin, References, Symbol,
 };
 use ax_proto::search as pb;
 
-/// The message of an origin.
+/// Converts an `Origin` to protobuf.
 pub(crate) fn origin_to_wire(origin: &Origin) -> pb::Origin {
     let Origin { repo, path, branch, language, scopes, imports } = origin.clone();
     pb::Origin { repo, path, branch, language, scopes, imports }
 }
 
-/// An origin from its message; without one it is empty.
+/// Converts an `Origin` from protobuf. A missing message yields an empty origin.
 pub(crate) fn origin_of(origin: Option<pb::Origin>) -> Origin {
     let pb::Origin { repo, path, branch, language, scopes, imports } = origin.unwrap_or_default();
     Origin { repo, path, branch, language, scopes, imports }
 }
 
-/// The message of a place.
+/// Converts the identifier at a position to protobuf.
 pub(crate) fn place_to_wire(place: NameAtPosition) -> pb::Place {
     let origin = Some(origin_to_wire(&place.origin));
     let NameAtPosition { name, column, end_column, blob, .. } = place;
     pb::Place { name, column, end_column, blob, origin }
 }
 
-/// A place from its message.
+/// Converts the identifier at a position from protobuf.
 pub(crate) fn place_of(place: pb::Place) -> NameAtPosition {
     let pb::Place { name, column, end_column, blob, origin } = place;
     NameAtPosition { name, column, end_column, blob, origin: origin_of(origin) }
 }
 
-/// The message of the definitions in a shard.
+/// Converts a shard's symbol definitions to protobuf.
 pub(crate) fn symbols_to_wire(found: FoundSymbols) -> pb::NavigateResponse {
     pb::NavigateResponse {
         more: found.more,
@@ -61,7 +61,8 @@ fn symbol_to_wire(symbol: Symbol) -> pb::Symbol {
     }
 }
 
-/// A definition from its message. An unknown class, from a later version, counts as the lowest.
+/// Converts a symbol from protobuf. An unknown match class from a newer release is treated as the
+/// lowest.
 pub(crate) fn symbol_of(symbol: pb::Symbol) -> Symbol {
     let class = NameClass::ALL.into_iter().find(|class| class.as_str() == symbol.r#match);
     Symbol {
@@ -83,7 +84,7 @@ pub(crate) fn symbol_of(symbol: pb::Symbol) -> Symbol {
     }
 }
 
-/// The message of the uses of a name in a shard.
+/// Converts a shard's references to protobuf.
 pub(crate) fn references_to_wire(found: References) -> pb::NavigateResponse {
     pb::NavigateResponse {
         more: found.more,
@@ -111,7 +112,7 @@ fn file_to_wire(file: FileReferences) -> pb::ReferenceFile {
     }
 }
 
-/// The uses in a file, from their message.
+/// Converts a file's references from protobuf.
 pub(crate) fn file_of(file: pb::ReferenceFile) -> FileReferences {
     let occurrence = |one: pb::Occurrence| {
         let pb::Occurrence { line, column, end_column, text, indent, is_definition } = one;

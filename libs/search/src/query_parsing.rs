@@ -1,9 +1,10 @@
-//! Parses the text of a query on a thread that may block.
+//! Parses queries on blocking threads.
 //!
-//! `ax_query::Limits` bounds what parsing may cost, but the bound is tens of milliseconds: on a thread of
-//! the runtime, that would delay every other request. So as many texts are parsed at once as there are cores,
-//! and short ones do not wait behind long ones. Results are cached for a moment, since another node sends
-//! the same text once for each shard that it asks for, and a page uses it more than once.
+//! `ax_query::Limits` bounds the cost of parsing, but still allows tens of milliseconds, which
+//! would delay other requests on a runtime thread. Concurrency is limited to the number of cores,
+//! separately for short and long queries, so that short ones do not wait behind long ones. Recent
+//! results are cached, because a remote root sends the same query once per shard, and the web UI
+//! uses it several times per page.
 
 use ax_model::{Code, Fault};
 use ax_query::{Interpretation, Limits, Location, Query, Suggestion};
@@ -15,25 +16,26 @@ use std::{
 };
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// Most bytes of a text that counts as short.
+/// Maximum length of a short query, in bytes.
 const MAX_SHORT_BYTES: usize = 512;
-/// Short queries that are cached. The worst of them takes 1.5 MB for its character classes.
+/// Number of short queries to cache. In the worst case, the character classes of one query take 1.5
+/// MB.
 const CACHED: usize = 64;
 
-/// A text as it is searched for.
+/// The interpretation of a query string.
 #[derive(Debug)]
 pub struct ParsedText {
-    /// What `query` was parsed from: the text itself, or what it was taken for.
+    /// The text that `query` was parsed from: either the input or its reinterpretation.
     pub text: String,
     /// The parsed query.
     pub query: Arc<Query>,
-    /// The place in a file that the text names, if it was taken for one.
+    /// The file location that the input refers to, if it was interpreted as one.
     pub place: Option<Location>,
-    /// What else it may have meant.
+    /// Alternative interpretations of the input.
     pub others: Vec<Suggestion>,
 }
 
-/// What all roots and leaves of the process share.
+/// Parser state shared by all roots and leaves in the process.
 struct Parser {
     cache: Cache<Box<str>, Arc<ParsedText>>,
     short: Arc<Semaphore>,
@@ -46,22 +48,24 @@ static PARSER: LazyLock<Parser> = LazyLock::new(|| {
     Parser { cache: Cache::new(CACHED), short: permits(), long: permits() }
 });
 
-/// Parses `text` and checks that the names in it exist. `AX-Q006` when the deadline comes first.
+/// Parses `text` and checks that the names it uses exist. Fails with `AX-Q006` if the deadline
+/// expires.
 pub async fn parse(text: &str, deadline: Instant) -> Result<Arc<Query>, Fault> {
     interpret(text, deadline).await.map(|parsed| parsed.query.clone())
 }
 
-/// The same, with what else the text may have meant.
+/// Like `parse`, but also returns alternative interpretations.
 pub async fn interpret(text: &str, deadline: Instant) -> Result<Arc<ParsedText>, Fault> {
     if let Some(query) = PARSER.cache.get(text) {
         return Ok(query);
     }
     if text.len() > Limits::default().max_bytes {
-        return parse_now(text); // refused by its length alone
+        return parse_now(text); // rejected immediately as too long
     }
     let parsing = parse_on_blocking_thread(text.to_owned());
     let query = tokio::time::timeout_at(deadline.into(), parsing).await;
-    let late = || Fault::new(Code::QueryDeadline, "the deadline passed before the query was read");
+    let late =
+        || Fault::new(Code::QueryDeadline, "the deadline expired before the query was parsed");
     let query = query.map_err(|_| late())??;
     if text.len() <= MAX_SHORT_BYTES {
         PARSER.cache.insert(text.into(), query.clone());
@@ -71,7 +75,7 @@ pub async fn interpret(text: &str, deadline: Instant) -> Result<Arc<ParsedText>,
 
 async fn parse_on_blocking_thread(text: String) -> Result<Arc<ParsedText>, Fault> {
     let permits = if text.len() <= MAX_SHORT_BYTES { &PARSER.short } else { &PARSER.long };
-    // The permit moves into the task, which may outlive a caller that gave up.
+    // Move the permit into the task, which may outlive a cancelled caller.
     let permit: Option<OwnedSemaphorePermit> = permits.clone().acquire_owned().await.ok();
     blocking_briefly(move || {
         let _permit = permit;

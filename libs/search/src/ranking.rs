@@ -1,8 +1,8 @@
-//! The ranking's parameters, from a file that is read again when it changes.
+//! Loads the ranking parameters from a file, and reloads them when the file changes.
 //!
-//! The file is TOML: `name = number` for each parameter that differs from its default
-//! ([`RankingParameters::ALL`]). A file that cannot be read or holds anything else is refused as a whole:
-//! a running node keeps the parameters that it has, and a new one does not start.
+//! The file is TOML, with a `name = number` line for each parameter that differs from its default
+//! ([`RankingParameters::ALL`]). An unreadable or invalid file is rejected as a whole: a running
+//! node keeps its current parameters, and a new node fails to start.
 
 use arc_swap::ArcSwap;
 use ax_engine::{ParameterError, RankingParameters};
@@ -17,26 +17,26 @@ use std::{
 };
 use toml::{Table, Value};
 
-/// Most bytes of the file; a real one is much shorter.
+/// Maximum file size. Real files are much smaller.
 const MAX_BYTES: u64 = 64 << 10;
-/// Time between two checks whether the file has changed.
+/// Interval between checks for changes to the file.
 const CHECK_EVERY: Duration = Duration::from_secs(1);
 
-/// The active ranking. Cheap to clone; all clones see a change at once.
+/// A handle to the active ranking parameters. Cheap to clone; all clones see changes immediately.
 #[derive(Debug, Clone, Default)]
 pub struct Ranking(Arc<ArcSwap<ActiveRanking>>);
 
-/// Parameters and their version, which is part of the keys of cached answers.
+/// Ranking parameters and their version, which is part of the result cache key.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct ActiveRanking {
     /// The weight of each signal.
     pub parameters: Arc<RankingParameters>,
-    /// Grows with each change.
+    /// Incremented on every change.
     pub version: u64,
 }
 
 impl Ranking {
-    /// The parameters to use now.
+    /// Returns the current parameters.
     pub fn active(&self) -> Arc<ActiveRanking> {
         self.0.load_full()
     }
@@ -47,10 +47,10 @@ impl Ranking {
     }
 }
 
-/// A file whose changes are applied.
+/// A ranking file that is watched for changes.
 pub struct RankingFile {
     path: PathBuf,
-    /// What it held when it was last read, valid or not.
+    /// The result of the last read, whether or not the contents were valid.
     last_read: Result<String, Fault>,
     ranking: Ranking,
 }
@@ -64,12 +64,12 @@ impl RankingFile {
         Ok(Self { path, last_read: Ok(text), ranking })
     }
 
-    /// The ranking that follows the file.
+    /// Returns a handle to the parameters, which is updated when the file changes.
     pub fn ranking(&self) -> Ranking {
         self.ranking.clone()
     }
 
-    /// Applies changes of the file until dropped.
+    /// Polls the file and applies changes until the future is dropped.
     pub async fn follow(mut self) {
         loop {
             tokio::time::sleep(CHECK_EVERY).await;
@@ -86,19 +86,19 @@ impl RankingFile {
             Ok(parameters) => {
                 self.ranking.activate(parameters);
                 metrics::counter!("ax_query_ranking_changes_total").increment(1);
-                tracing::info!(file = %self.path.display(), "the ranking's parameters have changed");
+                tracing::info!(file = %self.path.display(), "reloaded the ranking parameters");
             }
             Err(fault) => {
                 metrics::counter!("ax_query_ranking_refused_total").increment(1);
                 let file = self.path.display();
-                tracing::warn!(%file, %fault, "refused: the ranking stays as it was");
+                tracing::warn!(%file, %fault, "cannot load the ranking file; keeping the current parameters");
             }
         }
         self.last_read = current;
     }
 }
 
-/// Refuses a file that a node would not start with.
+/// Validates a ranking file in the same way as a node does at startup.
 pub fn check(path: &Path) -> Result<(), Fault> {
     parse_file(path, &read_now(path)?).map(drop)
 }
@@ -124,16 +124,16 @@ fn read_now(path: &Path) -> Result<String, Fault> {
     let read = file.take(MAX_BYTES + 1).read_to_end(&mut bytes);
     read.map_err(|error| unreadable(error.to_string()))?;
     if bytes.len() as u64 > MAX_BYTES {
-        return Err(unreadable(format!("longer than {MAX_BYTES} bytes")));
+        return Err(unreadable(format!("the file is larger than {MAX_BYTES} bytes")));
     }
     ax_model::decode_saved_text(bytes).map_err(|error| unreadable(error.to_string()))
 }
 
-/// Parameters from the text of a file.
+/// Parses the contents of a ranking file.
 ///
 /// # Errors
-/// `AX-F003` if it is no TOML, `AX-F001` for a name that no parameter has, `AX-F002` for a value that is
-/// no number or out of bounds.
+/// `AX-F003` for invalid TOML, `AX-F001` for an unknown parameter, and `AX-F002` for a value that
+/// is not a number or is out of range.
 pub fn parse(text: &str) -> Result<RankingParameters, Fault> {
     let table: Table = text.parse().map_err(|error: toml::de::Error| {
         Fault::new(Code::ConfigUnreadable, error.to_string().trim_end().to_owned())

@@ -3,10 +3,11 @@
 use ax_access::{Digest, Readable};
 use quick_cache::{Weighter, sync::Cache};
 
-/// Maximum size of all cached sets. A set of 100,000 repositories has 1.6 MB, and users with the same grants share it.
+/// Maximum size of all cached sets. A set of 100,000 repositories takes 1.6 MB, and is shared by
+/// users with the same grants.
 const MAX_BYTES: u64 = 256 << 20;
 
-/// Sets of readable repositories by their digest.
+/// Sets of readable repositories, keyed by digest.
 pub type ReadableCache = Cache<Digest, Readable, ByBytes>;
 
 /// Creates an empty cache. It has few shards, because each set has to fit into one shard.

@@ -1,9 +1,9 @@
-//! Bounds the bytes of all responses of a node that wait for their readers.
+//! Limits the total memory used by responses that clients have not read yet.
 //!
-//! Admission bounds the work on a response; a finished one is only memory, for as long as its reader
-//! likes. So its bytes are reserved here until they are read. When there is no room for another response,
-//! the reader who has been idle for longest is cut off. Rejected: refusing new responses instead, since
-//! then a few clients that read nothing would stop the node for everybody.
+//! Admission control limits the work of computing a response, but a finished response stays in
+//! memory until the client reads it. Its bytes are therefore reserved here until they are read.
+//! When a new response does not fit, the client that has been idle the longest is disconnected.
+//! Simply rejecting new responses would let a few stalled clients block the node for everyone.
 
 use ax_model::{Code, Fault};
 use parking_lot::Mutex;
@@ -14,20 +14,20 @@ use std::{
 };
 use tokio_util::sync::CancellationToken;
 
-/// A reader is cut off to make room only after it has been idle for this long.
+/// Minimum idle time before a client can be disconnected to free memory.
 pub const MIN_IDLE: Duration = Duration::from_secs(1);
 
-/// Whoever reads a response.
+/// The client that reads a response.
 #[derive(Debug, Clone, Default)]
 pub struct Reader {
-    /// Cancelled to cut the reader off. The owner of its connection then closes it.
+    /// Cancelled to disconnect the client. The owner of the connection then closes it.
     pub cancel: CancellationToken,
-    /// A stream's reader is cut off when it takes no event for this long. `None` where the connection
-    /// has a timeout of its own.
+    /// How long a streaming client may go without reading an event before it is disconnected.
+    /// `None` if the connection has its own timeout.
     pub timeout: Option<Duration>,
 }
 
-/// The bytes of all responses of a node that wait to be read.
+/// A node's memory budget for unread responses.
 #[derive(Debug)]
 pub struct ResponseBudget {
     max_bytes: usize,
@@ -45,19 +45,20 @@ struct State {
 #[derive(Debug)]
 struct Entry {
     bytes: usize,
-    /// When the reader last read something, or when there was first something to read.
+    /// Time of the client's last read, or the time when data first became available.
     last_read: Instant,
-    /// Cuts the reader off; `None` while the response is still being made.
+    /// Disconnects the client. `None` while the response is still being computed.
     cancel: Option<CancellationToken>,
 }
 
 impl ResponseBudget {
-    /// Room for `max_bytes`. A reader is cut off only after it has been idle for `min_idle`.
+    /// Creates a budget of `max_bytes`. Clients are disconnected only after being idle for
+    /// `min_idle`.
     pub fn new(max_bytes: usize, min_idle: Duration) -> Arc<Self> {
         Arc::new(Self { max_bytes, min_idle, state: Mutex::default() })
     }
 
-    /// An empty reservation for one response.
+    /// Creates an empty reservation for one response.
     pub fn reserve(self: &Arc<Self>) -> Reservation {
         let mut state = self.state.lock();
         let id = state.next_id;
@@ -67,15 +68,15 @@ impl ResponseBudget {
         Reservation { budget: self.clone(), id }
     }
 
-    /// Bytes that are reserved now.
+    /// Returns the number of bytes currently reserved.
     pub fn used(&self) -> usize {
         self.state.lock().used
     }
 }
 
 impl State {
-    /// Makes room by cutting off the reader who has been idle for longest. False when none has been idle
-    /// for `min_idle`.
+    /// Frees memory by disconnecting the client that has been idle the longest. Returns false if no
+    /// client has been idle for `min_idle`.
     fn cut_off_idlest(&mut self, except: u64, min_idle: Duration) -> bool {
         let readers = self.reservations.iter().filter(|(id, entry)| {
             **id != except
@@ -91,7 +92,7 @@ impl State {
             tracing::warn!(
                 bytes,
                 ?idle,
-                "cut off a client that takes nothing, to make room for others"
+                "disconnected an idle client to free memory for other responses"
             );
             metrics::counter!("ax_query_readers_cut_total").increment(1);
             cancel.cancel();
@@ -115,8 +116,8 @@ pub struct Reservation {
 }
 
 impl Reservation {
-    /// Reserves `bytes` more. `AX-A008` when there is no room and nobody to cut off, or when this
-    /// response's own reader was cut off.
+    /// Reserves `bytes` more. Fails with `AX-A008` if the budget is exhausted and no client can be
+    /// disconnected, or if this response's own client was disconnected.
     pub fn grow(&self, bytes: usize) -> Result<(), Fault> {
         let state = &mut *self.budget.state.lock();
         while state.used.saturating_add(bytes) > self.budget.max_bytes {
@@ -134,7 +135,8 @@ impl Reservation {
         Ok(())
     }
 
-    /// Notes that the response is ready to be read. From now on its reader can be cut off by `cancel`.
+    /// Marks the response as ready to read. From now on, its client can be disconnected through
+    /// `cancel`.
     pub fn start_reading(&self, cancel: CancellationToken) {
         if let Some(entry) = self.budget.state.lock().reservations.get_mut(&self.id) {
             entry.last_read = Instant::now();
@@ -142,7 +144,7 @@ impl Reservation {
         }
     }
 
-    /// Notes that the reader read something, and releases `bytes`.
+    /// Records a read by the client, and releases `bytes`.
     pub fn release(&self, bytes: usize) {
         let state = &mut *self.budget.state.lock();
         let Some(entry) = state.reservations.get_mut(&self.id) else { return };
@@ -160,14 +162,15 @@ impl Drop for Reservation {
 }
 
 fn no_room(max_bytes: usize) -> Fault {
-    let message = format!("answers that are being read fill the {max_bytes} bytes kept for them");
-    Fault::new(Code::Overloaded, message).hint("try again, or ask another node")
+    let message =
+        format!("the memory limit for unread responses ({max_bytes} bytes) has been reached");
+    Fault::new(Code::Overloaded, message).hint("retry later, or use another node")
 }
 
-/// What a reader is told after it was cut off.
+/// Returns the error for a client that was disconnected for being idle.
 pub(crate) fn cut_off() -> Fault {
-    let message = "the answer was not taken in time, and is cut off";
-    Fault::new(Code::Overloaded, message).hint("read faster, or ask for less")
+    let message = "the response was aborted because the client did not read it in time";
+    Fault::new(Code::Overloaded, message).hint("read the response faster, or request fewer results")
 }
 
 #[cfg(test)]

@@ -1,9 +1,9 @@
-//! Slowly verifies the segments in use, in rounds. A bit that flips in a mapped file is found within a round,
-//! not at the next opening (I15). A damaged segment is taken out of service at once and fetched again,
-//! without a restart.
+//! Scrubs open segments in the background, in slow rounds. A flipped bit in a mapped file is
+//! detected within one round, instead of when the file is next opened (I15). A corrupt segment is
+//! immediately taken out of service and downloaded again, without a restart.
 //!
-//! It reads through the kernel's page cache, and so verifies the very pages that queries use. A round reads
-//! from the disk only what no query has used lately.
+//! The scrubber reads through the kernel's page cache, so it verifies the same pages that queries
+//! use. Only pages that no query has used recently are read from disk.
 
 use crate::{
     segment_cache::OpenSegment,
@@ -19,17 +19,17 @@ use std::{
 };
 use tokio::time::{Instant, sleep_until};
 
-/// Bytes that are read and hashed at a time: about a millisecond of work.
+/// Number of bytes to read and hash at a time, about a millisecond of work.
 const CHUNK_BYTES: usize = 1 << 20;
-/// Lowest rate. A small node has read everything long before the round ends.
+/// Minimum read rate. A small node finishes long before the end of the round.
 const LEAST_BYTES_PER_SECOND: u64 = 4 << 20;
 
-/// How often segments are verified, and how fast at most.
+/// The frequency and rate limit of scrubbing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ScrubRules {
-    /// Duration of a round, in which each open segment is read once. Zero turns it off.
+    /// Duration of a round, in which each open segment is read once. Zero disables scrubbing.
     pub every: Duration,
-    /// Highest rate; a round takes longer if it needs to.
+    /// Maximum read rate. A round takes longer if necessary.
     pub max_bytes_per_second: u64,
 }
 
@@ -40,14 +40,14 @@ impl Default for ScrubRules {
 }
 
 impl ScrubRules {
-    /// The rate at which reading `num_bytes` takes one round.
+    /// Returns the rate that spreads `num_bytes` over one round, within the rate limits.
     fn bytes_per_second(&self, num_bytes: u64) -> u64 {
         let even = num_bytes.div_ceil(self.every.as_secs().max(1));
         even.max(LEAST_BYTES_PER_SECOND).min(self.max_bytes_per_second.max(1))
     }
 }
 
-/// Runs rounds until dropped.
+/// Runs scrub rounds until the future is dropped.
 pub async fn run(shards: Arc<Shards>, rules: ScrubRules) {
     if rules.every.is_zero() {
         return;
@@ -59,7 +59,7 @@ pub async fn run(shards: Arc<Shards>, rules: ScrubRules) {
     }
 }
 
-/// Verifies all segments that are open now. Later ones are verified when they are opened.
+/// Verifies all currently open segments. Other segments are verified when they are opened.
 async fn scrub_all(shards: &Arc<Shards>, rules: ScrubRules) {
     let views = shards.open_views();
     let open: Vec<(ShardId, Weak<OpenSegment>)> = views
@@ -67,7 +67,7 @@ async fn scrub_all(shards: &Arc<Shards>, rules: ScrubRules) {
         .flat_map(|view| view.segments().iter().map(|open| (view.shard(), Arc::downgrade(open))))
         .collect();
     let num_bytes = views.iter().map(|view| view.num_bytes()).sum();
-    drop(views); // a round is long, and must not keep segments that newer views do not need
+    drop(views); // a round is long, so it must not pin obsolete segments
     let mut rate_limit = RateLimit::new(rules.bytes_per_second(num_bytes));
     for (shard, open) in open {
         let Some(open) = open.upgrade() else { continue };
@@ -78,12 +78,13 @@ async fn scrub_all(shards: &Arc<Shards>, rules: ScrubRules) {
     metrics::counter!("ax_query_scrub_rounds_total").increment(1);
 }
 
-/// Describes what is wrong with a file.
+/// A description of a file's corruption.
 type Damage = String;
 
 async fn verify(open: &OpenSegment, rate_limit: &mut RateLimit) -> Result<(), Damage> {
     let mut file = match File::open(open.path()) {
-        // Somebody deleted it. The mapped file stays intact, and the next opening fetches it again.
+        // The file was deleted. The mapping remains valid, and the file is downloaded again when it
+        // is next opened.
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
         opened => opened.map_err(|error| error.to_string())?,
     };
@@ -104,11 +105,11 @@ async fn verify(open: &OpenSegment, rate_limit: &mut RateLimit) -> Result<(), Da
     let found = ContentHash(*hasher.finalize().as_bytes());
     match num_bytes == open.entry().num_bytes && found == open.entry().checksum {
         true => Ok(()),
-        false => Err("its bytes do not match the manifest".to_owned()),
+        false => Err("the file's size or checksum does not match the manifest".to_owned()),
     }
 }
 
-/// Reads and hashes the next chunk; zero bytes at the end of the file.
+/// Reads and hashes the next chunk. Reads zero bytes at the end of the file.
 fn read_chunk(
     mut file: File,
     mut hasher: blake3::Hasher,
@@ -127,11 +128,13 @@ async fn replace_damaged(
 ) {
     metrics::counter!("ax_query_scrub_corrupt_total").increment(1);
     let path = open.path();
-    tracing::warn!(%shard, ?path, wrong = %damage, "a segment in use is damaged; fetching it again");
+    tracing::warn!(%shard, ?path, wrong = %damage, "an open segment is corrupt; downloading it again");
     match shards.replace_damaged(shard, open).await {
-        Ok(view) => tracing::info!(%shard, version = %view.version(), "shown again, whole"),
-        // The shard stays closed, and requests for it fail until one of them opens it again.
-        Err(error) => tracing::warn!(%shard, %error, "a damaged segment cannot be fetched"),
+        Ok(view) => {
+            tracing::info!(%shard, version = %view.version(), "reopened the shard with an intact segment")
+        }
+        // The shard stays closed, and its requests fail until one of them succeeds in reopening it.
+        Err(error) => tracing::warn!(%shard, %error, "cannot replace a corrupt segment"),
     }
 }
 

@@ -10,7 +10,7 @@ use ax_proto::search::StaleSource;
 use parking_lot::Mutex;
 use std::{sync::Arc, time::Duration};
 
-/// Time between two updates of the list.
+/// Interval between updates of the list.
 const UPDATE_EVERY: Duration = Duration::from_secs(1);
 
 /// The current causes of staleness.
@@ -21,17 +21,18 @@ pub struct SourceFreshness {
 }
 
 impl SourceFreshness {
-    /// The causes that affect all repositories, and then those of single repositories, oldest first.
+    /// Returns the cluster-wide causes, followed by the per-repository causes, oldest first.
     pub fn stale(&self) -> arc_swap::Guard<Arc<Vec<StaleSource>>> {
         self.stale.load()
     }
 
-    /// The names of the repositories that are in the index but are not registered.
+    /// Returns the names of the repositories that are indexed but not registered.
     pub fn unregistered(&self) -> Vec<String> {
         self.unregistered.lock().iter().map(|source| source.repo.clone()).collect()
     }
 
-    /// Replaces those repositories. Each comes with the time of its last update, in milliseconds since 1970.
+    /// Replaces the list of unregistered repositories. Each entry has its last update time in Unix
+    /// milliseconds.
     pub fn set_unregistered(&self, repositories: Vec<(String, i64)>) {
         let code = Code::RepositoryUnregistered;
         let sources =
@@ -40,7 +41,8 @@ impl SourceFreshness {
     }
 }
 
-/// Updates the list of `view` until it is dropped. A cause is only listed when it has lasted for `grace`.
+/// Updates `view.sources` until the future is dropped. A cause is listed only after it has lasted
+/// for `grace`.
 pub async fn follow(view: ClusterView, grace: Duration) {
     let mut without_ingest_since = None;
     loop {
@@ -75,11 +77,12 @@ pub async fn follow(view: ClusterView, grace: Duration) {
 
 fn failing(progress: &IngestProgress) -> Option<StaleSource> {
     let since_ms = match progress.failing_since_ms {
-        0 if progress.phase == "failed" => progress.started_at_ms, // An older release wrote it.
+        0 if progress.phase == "failed" => progress.started_at_ms, // Written by an older release.
         0 => return None,
         since_ms => since_ms,
     };
-    // The failure is empty while ingest tries again. The message is left out, because it can name paths and servers.
+    // `failure` is empty while ingest retries. Omit the message, because it can reveal paths and
+    // servers.
     let code = progress.failure.split(':').next().filter(|code| code.starts_with("AX-"));
     Some(stale(progress.name.clone(), code.unwrap_or_default(), since_ms))
 }

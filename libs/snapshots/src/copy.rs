@@ -1,18 +1,21 @@
-//! Copies snapshots between stores. Segments keep their names, so that copies share them as snapshots do.
+//! Copies snapshots between stores. Segments keep their names, so copied snapshots share segments
+//! just as the originals do.
 
 use crate::{Progress, take::exists};
 use ax_model::{ContentHash, Fault, Generation, SegmentEntry};
 use ax_store::{Snapshot, Store};
 
-/// Segments copied at the same time. Each holds up to 56 MiB in memory.
+/// Number of concurrent segment copies. Each one buffers up to 56 MiB.
 const COPIES: usize = 4;
-/// Segments looked for at the same time.
+/// Number of concurrent segment existence checks.
 const LOOKS: usize = 32;
 
-/// Copies a snapshot; returns how many segments were not there yet. It appears in `to` when all of it is there.
+/// Copies a snapshot and returns the number of segments copied. The snapshot only becomes visible
+/// in `to` once it is complete.
 ///
-/// Of the segments that are there, one in `read_one_in` is read back, others for each snapshot. Otherwise one that is
-/// damaged would spoil every later snapshot that shares it.
+/// One in `read_one_in` of the segments that `to` already has is verified, with a different sample
+/// for each snapshot. Otherwise a damaged segment would corrupt every later snapshot that shares
+/// it.
 pub(crate) async fn copy(
     from: &Store,
     snapshot: &Snapshot,
@@ -42,11 +45,11 @@ pub(crate) async fn copy(
     if !to.snapshots().create(snapshot).await? {
         return Err(exists(&snapshot.name));
     }
-    // Until now nothing pinned them: some may have gone with another snapshot.
+    // The segments were not pinned until now, so deleting another snapshot may have removed some.
     Ok(copied + copy_segments(from, snapshot, place, &Progress::default()).await?)
 }
 
-/// Copies the segments that a generation of `to` lacks; returns their number.
+/// Copies the segments that are missing from a generation of `to`, and returns their count.
 pub(crate) async fn copy_segments(
     from: &Store,
     snapshot: &Snapshot,
@@ -65,7 +68,7 @@ pub(crate) async fn copy_segments(
         .count())
 }
 
-/// Whether a store has every segment of a snapshot. Reads none.
+/// Checks whether a store has every segment of a snapshot, without reading their contents.
 pub(crate) async fn is_whole(store: &Store, snapshot: &Snapshot) -> Result<bool, Fault> {
     let look = |shard, entry| async move {
         Ok(store.shard(snapshot.sharding.generation, shard).has_segment(&entry).await?)

@@ -1,11 +1,12 @@
-//! Deletes snapshots: one by its name, or those that are too many or too old.
+//! Deletes snapshots, either by name or according to retention rules.
 
 use crate::named;
 use ax_cluster::jobs::CreateSnapshot;
 use ax_model::{Code, Fault};
 use ax_store::{Snapshot, Store};
 
-/// Deletes a snapshot, a damaged one too. The collector deletes its segments; where none runs, this does.
+/// Deletes a snapshot, even a damaged one. Its segments are left to the garbage collector, unless
+/// the store has no cluster to run one, in which case they are deleted here.
 pub(crate) async fn delete(store: &Store, name: &str) -> Result<(), Fault> {
     let manifests = match named(store, name).await {
         Err(fault) if fault.code == Code::ManifestCorrupt => Vec::new(),
@@ -19,7 +20,7 @@ pub(crate) async fn delete(store: &Store, name: &str) -> Result<(), Fault> {
     for manifest in manifests {
         let shard = store.shard(manifest.generation, manifest.shard);
         if shard.head().await?.is_some() {
-            continue; // a restore into this store is under way
+            continue; // a restore into this store is in progress
         }
         let pinned = snapshots.pinned(&shard).await?;
         for entry in manifest.segments {
@@ -31,7 +32,8 @@ pub(crate) async fn delete(store: &Store, name: &str) -> Result<(), Fault> {
     Ok(())
 }
 
-/// Deletes the automatic snapshots of the cluster of `newest` that `rules` do not keep; returns their number.
+/// Applies the retention `rules` to the automatic snapshots from the same cluster as `newest`.
+/// Returns the number of snapshots deleted.
 pub(crate) async fn expire(
     store: &Store,
     newest: &Snapshot,

@@ -1,7 +1,8 @@
-//! Snapshots of a cluster, and the way back. The main type is [`Backups`], which takes, copies, verifies, expires and
-//! restores them. It needs the object store alone, so that it does the same in the leading coordinator and in a command
-//! while no cluster runs. Each step may be cut off and repeated. How a snapshot is stored, and how it holds the collector
-//! back, is left to `ax-store`.
+//! Cluster backup and restore. The main type is [`Backups`], which takes, copies, verifies, expires
+//! and restores snapshots. It only needs the object store, so it works the same way in the leading
+//! coordinator and from the command line when no cluster is running. Every step can safely be
+//! interrupted and retried. `ax-store` defines how snapshots are stored and how they protect
+//! segments from garbage collection.
 
 mod copy;
 mod expire;

@@ -1,4 +1,4 @@
-//! Works through the segments of a snapshot, and counts how far that is.
+//! Processes the segments of a snapshot and tracks progress.
 
 use ax_model::{Fault, SegmentEntry, ShardId};
 use ax_store::Snapshot;
@@ -9,7 +9,7 @@ use std::{
     sync::atomic::{AtomicU64, Ordering::Relaxed},
 };
 
-/// How many stored bytes are done and how many there are, and the step of a job that has several.
+/// The progress of a job in stored bytes, and its current step if it has several.
 #[derive(Debug, Default)]
 pub struct Progress {
     done: AtomicU64,
@@ -18,29 +18,30 @@ pub struct Progress {
 }
 
 impl Progress {
-    /// Bytes done, and bytes in all.
+    /// Returns the completed and total byte counts.
     pub fn bytes(&self) -> (u64, u64) {
         (self.done.load(Relaxed), self.total.load(Relaxed))
     }
 
-    /// The current step. Empty for a job without steps.
+    /// Returns the current step, or an empty string if the job has no steps.
     pub fn step(&self) -> String {
         self.step.lock().clone()
     }
 
-    /// Begins a step of `total` bytes, or of an unknown size if that is zero.
+    /// Starts a step of `total` bytes. Pass zero if the size is unknown.
     pub fn begin(&self, step: impl Into<String>, total: u64) {
         *self.step.lock() = step.into();
         self.done.store(0, Relaxed);
         self.total.store(total, Relaxed);
     }
 
-    /// Counts bytes of the current step as done.
+    /// Adds completed bytes to the current step.
     pub fn advance(&self, num_bytes: u64) {
         self.done.fetch_add(num_bytes, Relaxed);
     }
 
-    /// Calls `work` for each segment, `at_once` of them at a time. The largest come first, so that none is left to run alone.
+    /// Calls `work` for each segment, with up to `at_once` calls in flight. The largest segments
+    /// start first, so that a large one does not end up running alone at the end.
     pub(crate) async fn each_segment<T, F>(
         &self,
         snapshot: &Snapshot,

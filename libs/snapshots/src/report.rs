@@ -1,4 +1,4 @@
-//! Snapshots as the API and `--json` show them.
+//! The representation of snapshots in the API and in `--json` output.
 
 use crate::{named, schedule};
 use ax_cluster::jobs::Schedule;
@@ -7,22 +7,22 @@ use ax_store::{Snapshot, Snapshots, Store};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-/// The snapshots of a store.
+/// The snapshots in a store.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct SnapshotList {
-    /// Oldest first.
+    /// The snapshots, oldest first.
     snapshots: Vec<SnapshotSummary>,
-    /// What is wrong with those that cannot be read. No garbage is collected until they are deleted.
+    /// Errors for unreadable snapshots. Garbage collection is blocked until they are deleted.
     damaged: Vec<String>,
     schedule: Option<Schedule>,
 }
 
-/// One snapshot, with what is in it.
+/// A snapshot and its contents.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct SnapshotDetails {
     snapshot: SnapshotSummary,
     shards: Vec<SnapshotShard>,
-    /// Their names.
+    /// The repository names.
     repositories: Vec<String>,
 }
 
@@ -30,12 +30,12 @@ pub struct SnapshotDetails {
 struct SnapshotSummary {
     name: String,
     at_ms: i64,
-    /// Nobody named it, so that it expires.
+    /// Whether the snapshot was created without a name. Such snapshots expire.
     automatic: bool,
     generation: u32,
     num_shards: u32,
     num_segments: usize,
-    /// Of its segments, which it shares with the index and with other snapshots.
+    /// Total size of the segments, which are shared with the index and with other snapshots.
     stored_bytes: u64,
 }
 

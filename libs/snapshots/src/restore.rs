@@ -1,7 +1,9 @@
-//! Restores a snapshot: as a new generation of a cluster that runs, or into a store on which a cluster then starts.
+//! Restores a snapshot, either as a new generation of a running cluster or into the store of a new
+//! cluster.
 //!
-//! Neither changes or deletes anything that is served. The manifests keep their positions, so that indexers read on from
-//! there, and rebuild a shard whose stream is gone or has forgotten deletions.
+//! Neither mode changes or deletes data that is being served. The manifests keep their stream
+//! positions, so indexers resume from there. They rebuild a shard if its stream no longer exists or
+//! has expired deletions that the shard still needs.
 
 use crate::{
     Backups, Progress, at_time, copy, named,
@@ -19,12 +21,13 @@ use ax_model::{Code, Fault, Generation, ShardId, Sharding, now_ms};
 use ax_store::{Snapshot, Store};
 use std::collections::BTreeMap;
 
-/// Most repositories that are named in a summary.
+/// Maximum number of repositories listed in a summary.
 const NAMED: usize = 20;
 
 impl Backups {
-    /// Makes a new generation of the cluster, which is not served yet. Unless it is frozen, repositories that were
-    /// removed since are registered again: catching up would remove them once more.
+    /// Restores a snapshot as a new generation, which is not served yet. Unless the generation is
+    /// frozen, repositories removed since the snapshot are registered again, because catching up
+    /// would otherwise remove them.
     pub async fn restore_in_place(
         &self,
         wanted: &Restore,
@@ -35,7 +38,7 @@ impl Backups {
         let (from, snapshot) = self.find(wanted).await?;
         let partitions = snapshot.sharding.partitions;
         if shape_of(&self.store).await?.is_none_or(|shape| shape.id != snapshot.cluster) {
-            let message = "the snapshot is of another cluster";
+            let message = "the snapshot belongs to a different cluster";
             return Err(Fault::new(Code::RestoreRefused, message).hint("restore it with --into"));
         }
         let store = self.store_for_restore(partitions).await?;
@@ -59,8 +62,10 @@ impl Backups {
             tell_nodes(records).await;
             seeded.and(ended)?;
         }
-        let mut summary =
-            format!("generation {generation} has the index of {}", time::show(snapshot.at_ms));
+        let mut summary = format!(
+            "restored the index as of {} into generation {generation}",
+            time::show(snapshot.at_ms)
+        );
         let again = register_again(
             records,
             if wanted.frozen { Vec::new() } else { snapshot.registrations },
@@ -68,12 +73,16 @@ impl Backups {
         .await?;
         if !again.is_empty() {
             let names = again[..again.len().min(NAMED)].join(", ");
-            summary += &format!("; removed since, and registered again ({}): {names}", again.len());
+            summary += &format!(
+                "; re-registered repositories that were removed after the snapshot ({}): {names}",
+                again.len()
+            );
         }
         Ok(Outcome { summary, snapshot: snapshot.name, generation: generation.0, purge: None })
     }
 
-    /// Makes the store at `url` that of a new cluster. The shape is written last: until then this can be repeated.
+    /// Restores a snapshot into the store at `url`, for use by a new cluster. The `Shape` record is
+    /// written last, and the restore can be retried until then.
     pub async fn restore_into(
         &self,
         wanted: &Restore,
@@ -104,14 +113,16 @@ impl Backups {
         write_all(&to, vec![Shape { id, generation: Generation::FIRST.0, shards: partitions }])
             .await?;
         let summary = format!(
-            "{url} has the index of {}: start a cluster with this `store.url`, `cluster.shards = {partitions}` and empty coordination",
+            "restored the index as of {} into {url}: start a cluster with this `store.url`, \
+             `cluster.shards = {partitions}` and an empty coordination store",
             time::show(snapshot.at_ms)
         );
         let summary = [summary].into_iter().chain(notes).collect::<Vec<_>>().join("\n");
         Ok(Outcome { summary, snapshot: snapshot.name, generation: generation.0, purge: None })
     }
 
-    /// Where the served generation is; but the cluster's own store if that has nothing, which may be why somebody restores.
+    /// Returns the URL of the served generation's store. Falls back to the cluster's own store if
+    /// that store has no readable manifest, which may be the reason for the restore.
     async fn store_for_restore(&self, partitions: u32) -> Result<String, Fault> {
         let all = Generations::read(&self.store, partitions).await?;
         let (url, shard) =
@@ -131,7 +142,7 @@ impl Backups {
             return Ok((from, snapshot));
         }
         let snapshot = at_time(&from, wanted.at_ms).await?;
-        // An archive may outlive its segments, for the sake of a snapshot.
+        // An archive can outlive its segments if it is retained for a snapshot.
         if copy::is_whole(&from, &snapshot).await? {
             Ok((from, snapshot))
         } else {
@@ -140,13 +151,14 @@ impl Backups {
     }
 }
 
-/// Only saves time, so that its failure must not leave a restore half done: nodes also read the generations in the object
-/// store, and the leader reconciles them by itself.
+/// Notifies nodes that the generations have changed. Errors are ignored so that they cannot leave a
+/// restore half done. This only saves time: nodes also read the generations from the object store,
+/// and the leader reconciles them automatically.
 async fn tell_nodes(records: &Replicator) {
     _ = records.reconcile_generations().await;
 }
 
-/// Copies all segments, and then begins the chains.
+/// Copies all segments, and then creates each shard's first manifest.
 async fn seed(
     from: &Store,
     snapshot: &Snapshot,
@@ -162,10 +174,12 @@ async fn seed(
     Ok(())
 }
 
-/// Writes registrations and checkpoints. A cluster that catches up also gets those that `from` has gained since.
+/// Writes the registrations and checkpoints. Unless the restore is frozen, this includes
+/// repositories registered in `from` after the snapshot.
 ///
-/// Nobody knows what the stream got after the snapshot, and the large texts that it names stay behind. So each
-/// checkpoint says that its repository has to be emitted again.
+/// The changes appended to the stream after the snapshot are unknown, and the blobs that they
+/// reference are not copied. Each checkpoint is therefore marked so that its repository is
+/// re-emitted.
 async fn restore_repositories(
     from: &Store,
     snapshot: &Snapshot,
@@ -201,8 +215,9 @@ async fn restore_settings(
     let current = if is_own { Some(settings::read(from).await?) } else { None };
     let Some(restored) = current.as_ref().or(snapshot.settings.as_ref()) else {
         return Ok(vec![
-            "An older release took this snapshot, so it has no plugins, grants, keys, connections or schedule. Add them \
-             again. If the cluster had filters, ingest waits until you install them."
+            "This snapshot was taken by an older release, so it has no plugins, grants, keys, \
+             connections or schedule. Add them again. If the cluster had filters, ingest waits \
+             until you install them."
                 .to_owned(),
         ]);
     };
@@ -213,7 +228,8 @@ async fn restore_settings(
     settings::restore_access(restored, to).await?;
     if !is_own && (!restored.grants.is_empty() || !restored.keys.is_empty()) {
         notes.push(
-            "Grants and keys are as of the snapshot. Repeat any later revocations.".to_owned(),
+            "Grants and keys were restored from the snapshot. Repeat any later revocations."
+                .to_owned(),
         );
     }
     if is_own && !wanted.frozen {
@@ -229,7 +245,8 @@ async fn restore_settings(
     }
     if !wanted.frozen && settings::restore_schedule(restored, to).await? {
         notes.push(
-            "Scheduled snapshots continue. For a trial, run `ax snapshot schedule --off`."
+            "Scheduled snapshots are still enabled. If this is a test restore, run `ax snapshot \
+             schedule --off`."
                 .to_owned(),
         );
     }
@@ -246,13 +263,13 @@ async fn register_again(
 ) -> Result<Vec<String>, Fault> {
     let mut names = Vec::new();
     for mut registration in registrations.into_iter().filter(|it| !it.removed) {
-        // Again after a conflict, as with a removal that has just ended.
+        // Retry on conflict, for example with a removal that has just finished.
         loop {
             let found = records.find_registration(&registration.name).await?;
             if found.value.as_ref().is_some_and(|now| !now.removed) {
                 break;
             }
-            // A connection that was removed would take it away again.
+            // Detach it from a removed connection, which would otherwise remove it again.
             if !registration.connection.is_empty()
                 && let Some(owner) =
                     records.cluster().get::<Connection>(&registration.connection).await?
@@ -286,6 +303,9 @@ fn state_of(wanted: &Restore) -> State {
 }
 
 pub(crate) fn taken() -> Fault {
-    Fault::new(Code::RestoreRefused, "that store has a cluster, or a part of another snapshot")
-        .hint("restore into an empty prefix, or leave --into out to restore within the cluster that runs")
+    Fault::new(
+        Code::RestoreRefused,
+        "the target store already contains a cluster or part of another snapshot",
+    )
+    .hint("restore into an empty prefix, or omit --into to restore into the running cluster")
 }

@@ -1,5 +1,5 @@
-//! The schedule of snapshots, a record in the object store. A frozen restore leaves it behind, because a cluster that is
-//! restored for a trial must not write to the backups of the real one.
+//! The snapshot schedule, stored as a record in the object store. A frozen restore does not copy
+//! it, because a test cluster must not write to the production cluster's backups.
 
 use ax_cluster::jobs::Schedule;
 use ax_model::{Code, Fault};
@@ -8,12 +8,12 @@ use prost::Message;
 
 const KIND: &str = "schedule";
 
-/// The schedule; `None` when there is none.
+/// Returns the schedule, or `None` if there is none.
 pub async fn read(store: &Store) -> Result<Option<Schedule>, Fault> {
     let value =
         store.newest_record(KIND, RecordId::of(KIND)).await?.and_then(|record| record.value);
     value.map(Schedule::decode).transpose().map_err(|error| {
-        Fault::new(Code::ManifestCorrupt, format!("the schedule of snapshots: {error}"))
+        Fault::new(Code::ManifestCorrupt, format!("cannot decode the snapshot schedule: {error}"))
     })
 }
 

@@ -1,8 +1,9 @@
-//! The part of a snapshot that decides what is indexed and who may read it: plugins, grants, keys, people, connections and
-//! the schedule of snapshots.
+//! The part of a snapshot that controls what is indexed and who may read it: plugins, grants, keys,
+//! users, connections and the snapshot schedule.
 //!
-//! A snapshot never contains a code host's token. A connection that had one is restored as paused, because a listing without
-//! the token would lack the private repositories and remove them.
+//! A snapshot never contains a code host's token. A connection that had one is restored as paused,
+//! because a listing without the token would omit the private repositories and cause them to be
+//! removed.
 
 use crate::schedule;
 use ax_cluster::{
@@ -21,9 +22,9 @@ use futures::{TryStreamExt, stream};
 use prost::Message;
 use sha2::{Digest, Sha256};
 
-/// Maximum size of a plugin's component that is copied. It is above the limit for publishing one.
+/// Maximum size of a plugin component to copy. This is higher than the limit for publishing.
 const MAX_COMPONENT_BYTES: u64 = 256 << 20;
-/// Records written at the same time.
+/// Number of concurrent record writes.
 const AT_ONCE: usize = 32;
 
 /// Reads the current settings of the cluster in `store`.
@@ -41,7 +42,8 @@ pub(crate) async fn read(store: &Store) -> Result<SnapshotSettings, Fault> {
             connections_with_token.push(name.clone());
         }
     }
-    // A component is stored before the catalogue that names it, so this later listing has all of them.
+    // A component is stored before the catalogue that references it, so listing them after reading
+    // the catalogue finds them all.
     let mut components = store.component_digests().await?;
     let named = String::from_utf8_lossy(&catalogue);
     components.retain(|digest| named.contains(digest));
@@ -58,7 +60,7 @@ pub(crate) async fn read(store: &Store) -> Result<SnapshotSettings, Fault> {
     })
 }
 
-/// Copies the plugins' components that `to` lacks.
+/// Copies the plugin components that are missing from `to`.
 pub(crate) async fn copy_components(
     from: &Store,
     settings: &SnapshotSettings,
@@ -104,7 +106,7 @@ pub(crate) async fn restore_plugins(
     Ok(notes)
 }
 
-/// Restores the grants, keys and people.
+/// Restores the grants, keys and users.
 pub(crate) async fn restore_access(settings: &SnapshotSettings, to: &Store) -> Result<(), Fault> {
     write_all(to, decode::<NamedGrant>(&settings.grants)?).await?;
     write_all(to, decode::<ApiKey>(&settings.keys)?).await?;
@@ -125,7 +127,7 @@ pub(crate) async fn restore_connections(
     write_all(to, connections).await
 }
 
-/// Restores the schedule of snapshots. Returns false if there is none.
+/// Restores the snapshot schedule. Returns false if there is none.
 pub(crate) async fn restore_schedule(
     settings: &SnapshotSettings,
     to: &Store,

@@ -1,6 +1,7 @@
-//! Finds the state of a cluster: now, at a point in time, or under a name.
+//! Captures or looks up the state of a cluster: now, at a point in time, or by snapshot name.
 //!
-//! Each shard contributes one manifest. A key lives in one shard, so that every file is as it was at that moment.
+//! Each shard contributes one manifest. A key belongs to exactly one shard, so every file is
+//! captured as it was at that moment.
 
 use crate::time;
 use ax_cluster::{Generations, Registration, Shape, replication::read_all};
@@ -8,23 +9,24 @@ use ax_model::{Code, Fault, Generation, Manifest, now_ms};
 use ax_store::{ShardStore, Snapshot, Store, StoreError, is_snapshot_name};
 use futures::{StreamExt, TryStreamExt, stream};
 
-/// Shards read at the same time.
+/// Number of shards read concurrently.
 const AT_ONCE: usize = 16;
 
-/// The snapshot of this name.
+/// Loads the snapshot with the given name.
 pub async fn named(store: &Store, name: &str) -> Result<Snapshot, Fault> {
     check_name(name)?;
     let snapshot = store.snapshots().get(name).await?.ok_or_else(|| {
-        Fault::new(Code::UnknownSnapshot, format!("there is no snapshot `{name}`"))
-            .hint("`ax snapshot list` shows them")
+        Fault::new(Code::UnknownSnapshot, format!("snapshot `{name}` does not exist"))
+            .hint("run `ax snapshot list` to see the available snapshots")
     })?;
     if snapshot.sharding.generation != Generation::FIRST {
-        Generations::read(store, snapshot.sharding.partitions).await?; // they say where its segments are
+        Generations::read(store, snapshot.sharding.partitions).await?; // mounts the segments' store
     }
     Ok(snapshot)
 }
 
-/// The cluster as it was at `at_ms` (invariant I11), with the checkpoints of today. Nothing pins it but the retention.
+/// Returns the state of the cluster at `at_ms` (invariant I11), with the current checkpoints. Its
+/// segments are not pinned: only the retention period protects them.
 pub async fn at_time(store: &Store, at_ms: i64) -> Result<Snapshot, Fault> {
     if at_ms > now_ms() {
         return Err(Fault::new(
@@ -35,7 +37,7 @@ pub async fn at_time(store: &Store, at_ms: i64) -> Result<Snapshot, Fault> {
     gather(store, Some(at_ms)).await
 }
 
-/// Takes a snapshot, unless `job` has taken it before.
+/// Takes a snapshot, unless `job` has already taken it.
 pub(crate) async fn take(
     store: &Store,
     name: &str,
@@ -65,6 +67,8 @@ pub(crate) async fn take(
         if is_new && !snapshots.create(&snapshot).await? {
             continue;
         }
+        // Read the GC watermarks only after storing the snapshot. The collector does the reverse,
+        // so either it sees the pin, or this check fails and the snapshot is taken again.
         let is_late = is_new && !is_pinned_in_time(store, &snapshot).await?;
         if !is_late && crate::copy::is_whole(store, &snapshot).await? {
             return Ok(snapshot);
@@ -73,14 +77,14 @@ pub(crate) async fn take(
         if is_new && !is_late {
             return Err(Fault::new(
                 Code::SegmentCorrupt,
-                "segments of the index are missing in the store",
+                "some index segments are missing from the store",
             )
             .hint("restore an earlier snapshot, or use `ax shards rebuild --all`"));
         }
     }
 }
 
-/// Fails while a shard is being rebuilt because one of the segments that it serves is damaged.
+/// Fails if a shard is being rebuilt because one of its served segments is damaged.
 fn refuse_known_damage(snapshot: &Snapshot) -> Result<(), Fault> {
     for Manifest { shard, rebuild, .. } in &snapshot.manifests {
         let reason = rebuild.as_ref().map_or("", |rebuild| &rebuild.reason);
@@ -89,13 +93,14 @@ fn refuse_known_damage(snapshot: &Snapshot) -> Result<(), Fault> {
                 Code::SegmentCorrupt,
                 format!("shard {shard} is damaged ({reason})"),
             )
-            .hint("take the snapshot when `ax status` no longer shows the shard's rebuild"));
+            .hint("retry when `ax status` shows that the shard's rebuild has finished"));
         }
     }
     Ok(())
 }
 
-/// Whether no collector can have passed a manifest of a snapshot that was just stored, without seeing it.
+/// Checks that a newly stored snapshot was pinned in time. If a GC watermark has already passed one
+/// of its manifests, a collector may have run without seeing the snapshot.
 async fn is_pinned_in_time(store: &Store, snapshot: &Snapshot) -> Result<bool, Fault> {
     for manifest in &snapshot.manifests {
         if store.shard(manifest.generation, manifest.shard).boundary().await? > manifest.version {
@@ -105,15 +110,17 @@ async fn is_pinned_in_time(store: &Store, snapshot: &Snapshot) -> Result<bool, F
     Ok(true)
 }
 
-/// The cluster that a store belongs to; `None` when it has only copies of snapshots, or nothing.
+/// Returns the cluster that owns a store, or `None` if the store is empty or only holds copied
+/// snapshots.
 pub(crate) async fn shape_of(store: &Store) -> Result<Option<Shape>, Fault> {
     Ok(read_all::<Shape>(store, u64::MAX).await?.pop())
 }
 
 async fn gather(store: &Store, at_ms: Option<i64>) -> Result<Snapshot, Fault> {
     let shape = shape_of(store).await?.ok_or_else(|| {
-        Fault::new(Code::UnknownSnapshot, "this store belongs to no cluster")
-            .hint("check its URL; of copies, only snapshots can be restored, by their names")
+        Fault::new(Code::UnknownSnapshot, "this store does not belong to a cluster").hint(
+            "check the store URL; from a backup store, you can only restore a snapshot by name",
+        )
     })?;
     let latest_ms = at_ms.unwrap_or(i64::MAX);
     let generations = Generations::read(store, shape.shards).await?;
@@ -132,21 +139,23 @@ async fn gather(store: &Store, at_ms: Option<i64>) -> Result<Snapshot, Fault> {
         sharding,
         schema: generations.entry(sharding.generation).and_then(|entry| entry.schema.clone()),
         manifests,
-        // The number of a registration is its time.
+        // A registration's version number is its timestamp.
         registrations: read_all::<Registration>(store, latest_ms.cast_unsigned()).await?,
         checkpoints: read_all(store, u64::MAX).await?,
         settings: Some(crate::settings::read(store).await?),
     })
 }
 
-/// A shard without a manifest is an error: restored, it would look complete and empty.
+/// Returns a shard's manifest at `at_ms`, or its latest one. A missing manifest is an error,
+/// because the restored shard would look complete but empty.
 async fn manifest_of(shard: ShardStore, at_ms: Option<i64>) -> Result<Manifest, Fault> {
     let Some(at_ms) = at_ms else {
         let lacking = || {
             Fault::new(
                 Code::NotReady,
                 format!(
-                    "shard {} has no manifest: no indexer has begun it, or it is lost",
+                    "shard {} has no manifest: either no indexer has initialised it yet, or the \
+                     manifest was lost",
                     shard.shard()
                 ),
             )
@@ -163,16 +172,23 @@ pub(crate) fn check_name(name: &str) -> Result<(), Fault> {
     if is_snapshot_name(name) {
         return Ok(());
     }
-    let message = "a snapshot's name has 1 to 128 of a-z, A-Z, 0-9, `.`, `_` and `-`, and begins with a letter or digit";
+    let message = "a snapshot name must have 1 to 128 characters from a-z, A-Z, 0-9, `.`, `_` \
+                   and `-`, and start with a letter or digit";
     Err(Fault::new(Code::BadRequest, message).in_field("name"))
 }
 
 pub(crate) fn exists(name: &str) -> Fault {
-    Fault::new(Code::SnapshotExists, format!("another snapshot is called `{name}`"))
-        .hint("take another name, or delete that one")
+    Fault::new(Code::SnapshotExists, format!("a snapshot named `{name}` already exists"))
+        .hint("choose another name, or delete the existing snapshot")
 }
 
 pub(crate) fn not_kept(at_ms: i64) -> Fault {
-    Fault::new(Code::UnknownSnapshot, format!("nothing is kept of {}", time::show(at_ms)))
-        .hint("that is before the cluster began, longer ago than `store.retention_seconds`, or was purged; `ax snapshot list` may have a snapshot")
+    Fault::new(
+        Code::UnknownSnapshot,
+        format!("no index data is available for {}", time::show(at_ms)),
+    )
+    .hint(
+        "the time is before the cluster was created, is older than `store.retention_seconds`, or \
+         its data was purged; run `ax snapshot list` to look for a snapshot",
+    )
 }

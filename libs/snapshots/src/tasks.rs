@@ -1,4 +1,4 @@
-//! Carries out what operators ask about snapshots.
+//! Runs the snapshot jobs that operators request.
 
 use crate::{
     Progress,
@@ -17,38 +17,39 @@ use ax_model::{Code, Fault};
 use ax_store::{Snapshot, Store};
 use std::path::PathBuf;
 
-/// With each new snapshot, one in so many of the segments that its copy shares with earlier ones is read back.
+/// When a new snapshot is copied, one in this many of the segments that it shares with earlier
+/// copies is verified.
 const READ_ONE_IN: u8 = 16;
 
-/// The snapshots of one store.
+/// Snapshot operations on one store.
 #[derive(Clone)]
 pub struct Backups {
-    /// The store.
+    /// The object store.
     pub store: Store,
-    /// A folder for the segments that are being verified.
+    /// A directory for segments that are being verified.
     pub scratch: PathBuf,
 }
 
-/// Refuses a task that could never be done.
+/// Validates a task, and rejects it if it can never succeed.
 pub fn check_task(task: &Task) -> Result<(), Fault> {
     match task {
         Task::CreateSnapshot(CreateSnapshot { name, .. }) if !name.is_empty() => check_name(name),
         Task::CopySnapshot(CopySnapshot { to, .. }) if ax_model::without_secrets(to) != *to => {
-            let fault = Fault::new(Code::BadRequest, "the address of a store has no password");
-            Err(fault.in_field("to").hint("the coordinator's configuration has the credentials"))
+            let fault = Fault::new(Code::BadRequest, "the store URL must not contain a password");
+            Err(fault.in_field("to").hint("set the credentials in the coordinator's configuration"))
         }
         Task::CopySnapshot(CopySnapshot { name, .. })
         | Task::VerifySnapshot(NamedSnapshot { name })
         | Task::DeleteSnapshot(NamedSnapshot { name }) => check_name(name),
-        Task::Restore(restore) if restore.name.is_empty() == (restore.at_ms == 0) => {
-            Err(Fault::new(Code::BadRequest, "a restore needs either `name` or `at_ms`"))
-        }
+        Task::Restore(restore) if restore.name.is_empty() == (restore.at_ms == 0) => Err(
+            Fault::new(Code::BadRequest, "a restore requires exactly one of `name` and `at_ms`"),
+        ),
         _ => Ok(()),
     }
 }
 
 impl Backups {
-    /// Does a job that needs the store alone: any about snapshots but a restore.
+    /// Runs a job that only needs the store, which is any snapshot job except a restore.
     pub async fn run(&self, job: &Job, progress: &Progress) -> Result<Outcome, Fault> {
         job.task.iter().try_for_each(check_task)?;
         let store = &self.store;
@@ -57,27 +58,32 @@ impl Backups {
             Some(Task::CopySnapshot(CopySnapshot { name, to })) => {
                 let snapshot = named(store, name).await?;
                 let num_new = copy(store, &snapshot, &self.store.other(to)?, 1, progress).await?;
-                (name.clone(), format!("snapshot {name} is {}", copied(&snapshot, to, num_new)))
+                (name.clone(), format!("snapshot {name} {}", copied(&snapshot, to, num_new)))
             }
             Some(Task::VerifySnapshot(NamedSnapshot { name })) => {
                 let snapshot = named(store, name).await?;
                 verify(store, &snapshot, &self.scratch, progress).await?;
                 let num = snapshot.segments().count();
-                (name.clone(), format!("snapshot {name} is sound; segments read and opened: {num}"))
+                (name.clone(), format!("snapshot {name} is intact; segments verified: {num}"))
             }
             Some(Task::DeleteSnapshot(NamedSnapshot { name })) => {
                 delete(store, name).await?;
-                (name.clone(), format!("snapshot {name} is deleted"))
+                (name.clone(), format!("snapshot {name} deleted"))
             }
             Some(Task::ScheduleSnapshots(wanted)) => {
                 (String::new(), self.schedule(wanted).await?.to_owned())
             }
-            _ => return Err(Fault::new(Code::OlderRelease, "this release does not know the task")),
+            _ => {
+                return Err(Fault::new(
+                    Code::OlderRelease,
+                    "this release does not support the requested task",
+                ));
+            }
         };
         Ok(Outcome { summary, snapshot, ..Outcome::default() })
     }
 
-    /// Returns the snapshot's name, and what was done.
+    /// Creates a snapshot, and returns its name and a summary.
     async fn create(
         &self,
         wanted: &CreateSnapshot,
@@ -92,26 +98,30 @@ impl Backups {
             wanted.name.clone()
         };
         let snapshot = take(&self.store, &name, is_automatic, &job.id).await?;
-        let mut summary = format!("snapshot {name} is taken");
-        // A snapshot of a frozen past must not push out those of later times.
+        let mut summary = format!("snapshot {name} created");
+        // A snapshot of a frozen generation must not cause snapshots of newer data to expire.
         let all = Generations::read(&self.store, snapshot.sharding.partitions).await?;
         let is_frozen = all.frozen_as_of_ms(snapshot.sharding.generation).is_some();
         let rules = if is_frozen { &CreateSnapshot::default() } else { wanted };
-        // Before the copy, so that this store does not fill up while the other is away.
+        // Expire before copying, so that this store does not fill up while the other store is
+        // unavailable.
         let mut num_expired = expire(&self.store, &snapshot, rules).await?;
         if let Some(other) = other {
             let num_new = copy(&self.store, &snapshot, &other, READ_ONE_IN, progress)
                 .await
                 .map_err(|fault| Fault {
                     message: format!("{summary}, but not copied: {}", fault.message),
-                    hint: format!("`ax snapshot copy {name} --to {}` goes on", wanted.to),
+                    hint: format!(
+                        "run `ax snapshot copy {name} --to {}` to resume the copy",
+                        wanted.to
+                    ),
                     ..fault
                 })?;
             summary += &format!(" and {}", copied(&snapshot, &wanted.to, num_new));
             num_expired += expire(&other, &snapshot, rules).await?;
         }
         if num_expired > 0 {
-            summary += &format!("; older ones deleted: {num_expired}");
+            summary += &format!("; expired snapshots deleted: {num_expired}");
         }
         Ok((name, summary))
     }
@@ -120,8 +130,8 @@ impl Backups {
         self.open_if_named(&wanted.to)?;
         schedule::write(&self.store, wanted).await?;
         Ok(match wanted.every_seconds {
-            0 => "no more snapshots are scheduled",
-            _ => "snapshots are scheduled; `ax status` says when one fails",
+            0 => "scheduled snapshots are disabled",
+            _ => "scheduled snapshots are enabled; `ax status` reports any failures",
         })
     }
 
@@ -131,8 +141,5 @@ impl Backups {
 }
 
 fn copied(snapshot: &Snapshot, url: &str, num_new: usize) -> String {
-    format!(
-        "copied to {url} ({num_new} of {} segments were new there)",
-        snapshot.segments().count()
-    )
+    format!("copied to {url} ({num_new} of {} segments transferred)", snapshot.segments().count())
 }

@@ -1,19 +1,21 @@
-//! Times as people read and type them.
+//! Formats and parses human-readable timestamps.
 
 use jiff::Timestamp;
 
-/// A time in milliseconds since 1970, as in `2026-12-01T10:00:00Z`.
+/// Formats a Unix time in milliseconds, for example as `2026-12-01T10:00:00Z`.
 pub fn show(at_ms: i64) -> String {
     Timestamp::from_millisecond(at_ms).map_or_else(|_| at_ms.to_string(), |at| format!("{at:.0}"))
 }
 
-/// Reads a time with its offset, as in `2026-12-01T10:00Z` or `2026-12-01 11:00:00 +0100`. One without is refused: the
-/// wrong guess would restore another hour.
+/// Parses a time with a UTC offset, such as `2026-12-01T10:00Z` or `2026-12-01 11:00:00 +0100`. The
+/// offset is required, because a wrong guess would restore the wrong hour.
 pub fn parse(text: &str) -> Result<i64, String> {
     let text = text.trim().to_uppercase().replace("UTC", "Z");
     let text = text.replace(" Z", "Z").replace(" +", "+").replace(" -", "-");
     text.parse().map(Timestamp::as_millisecond).map_err(|_| {
-        "expected a date, a time and its offset, as in 2026-12-01T10:00Z or 2026-12-01T11:00+01:00".to_owned()
+        "expected a date and time with a UTC offset, such as 2026-12-01T10:00Z or \
+         2026-12-01T11:00+01:00"
+            .to_owned()
     })
 }
 

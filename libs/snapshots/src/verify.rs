@@ -1,4 +1,5 @@
-//! Reads a snapshot back: every segment is fetched, checked against its checksum and opened, as a query node would.
+//! Verifies a snapshot. Every segment is downloaded, checked against its checksum and opened, just
+//! as on a query node.
 
 use crate::Progress;
 use ax_engine::Segment;
@@ -7,12 +8,12 @@ use ax_store::{ShardStore, Snapshot, Store};
 use ax_telemetry::blocking;
 use std::path::Path;
 
-/// Segments that are on the disk at the same time.
+/// Maximum number of segments on disk at a time.
 const AT_ONCE: usize = 2;
-/// Most damaged segments that are named; the others are counted.
+/// Maximum number of damaged segments to list. The rest are only counted.
 const NAMED: usize = 10;
 
-/// Fails, after it has read everything, if a segment is damaged or missing.
+/// Reads every segment, and then fails if any were damaged or missing.
 pub(crate) async fn verify(
     store: &Store,
     snapshot: &Snapshot,
@@ -50,7 +51,7 @@ async fn open(shard: ShardStore, entry: SegmentEntry, folder: &Path) -> Result<(
     shard.fetch_segment(&entry, &file).await?;
     let opened = blocking(move || {
         let opened = Segment::open(&file).map(drop);
-        let _ = std::fs::remove_file(&file); // or it goes with its folder
+        let _ = std::fs::remove_file(&file); // otherwise removed with the directory
         opened.map_err(|error| Fault::new(error.code(), format!("{}: {error}", entry.id)))
     });
     opened.await.map_err(|panic| Fault::new(Code::Internal, panic.to_string()))?

@@ -1,8 +1,9 @@
-//! The past of a shard: which manifest it had at a point in time.
+//! A shard's manifest history, for point-in-time restores.
 //!
-//! Before the collector takes links out of the chain, it packs them into an archive, which stays for the retention with
-//! the segments that it names. Rejected: to keep the chain itself for so long. Each node that opens a shard lists it,
-//! and a week has hundreds of thousands of links.
+//! Before the collector removes manifests from the chain, it writes them to an archive. The archive
+//! and the segments that it references are retained for the retention period. Retaining the chain
+//! itself would be too expensive: every node that opens a shard lists the chain, and a week
+//! produces hundreds of thousands of manifests.
 
 use crate::{
     Link, ShardStore, StoreError, layout,
@@ -12,31 +13,31 @@ use ax_model::{Manifest, ManifestVersion};
 use ax_proto::manifest::{Archive, ArchivedManifest};
 use futures::{StreamExt, TryStreamExt, stream};
 
-/// Most links in one archive.
+/// Maximum number of manifests in an archive.
 const MAX_LINKS: usize = 1000;
-/// Links read at the same time.
+/// Number of manifests read concurrently.
 const AT_ONCE: usize = 8;
 
-/// The name of an archive. Times are in milliseconds since 1970.
+/// The name of an archive. Times are in milliseconds since the Unix epoch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ArchiveId {
-    /// Its first link.
+    /// The version of the first manifest.
     pub first: ManifestVersion,
-    /// When that was written.
+    /// The time when the first manifest was written.
     pub from_ms: i64,
-    /// When its last link was replaced.
+    /// The time when the last manifest was superseded.
     pub until_ms: i64,
 }
 
 impl ShardStore {
-    /// The manifest that was the newest at `at_ms`, by its writer's clock; `None` when the shard had none yet. Fails
-    /// with [`StoreError::Collected`] when it is not kept.
+    /// Returns the manifest that was current at `at_ms` by its writer's clock, or `None` if the
+    /// shard had none yet. Fails with [`StoreError::Collected`] if it is no longer retained.
     pub async fn manifest_at(&self, at_ms: i64) -> Result<Option<Manifest>, StoreError> {
         let boundary = loop {
             let boundary = self.boundary().await?;
             let found = self.in_chain_at(boundary, at_ms).await;
             if self.boundary().await? != boundary {
-                continue; // the collector took links meanwhile
+                continue; // the collector removed manifests during the search
             }
             match found? {
                 None if boundary.0 > 1 => break boundary,
@@ -59,8 +60,8 @@ impl ShardStore {
         Err(StoreError::Collected { shard: self.shard(), version, boundary })
     }
 
-    /// Searches the chain by halving. A damaged link is in the way only if it may be the one that is wanted: later
-    /// damage is a usual reason for a restore.
+    /// Binary-searches the chain. A corrupt manifest only causes an error if it could be the one
+    /// wanted, because later corruption is a common reason for a restore.
     async fn in_chain_at(
         &self,
         boundary: ManifestVersion,
@@ -84,7 +85,7 @@ impl ShardStore {
         Ok(found)
     }
 
-    /// All archives, oldest first.
+    /// Lists all archives, oldest first.
     pub(crate) async fn archives(&self) -> Result<Vec<ArchiveId>, StoreError> {
         let found = self.objects.list(&self.layout.archives(), None).await?;
         let mut ids: Vec<_> =
@@ -93,7 +94,8 @@ impl ShardStore {
         Ok(ids)
     }
 
-    /// The manifests of an archive, each with the time when it was replaced; none when it is gone.
+    /// Returns the manifests in an archive, each with the time when it was superseded. The result
+    /// is empty if the archive no longer exists.
     pub(crate) async fn read_archive(
         &self,
         id: ArchiveId,
@@ -107,8 +109,9 @@ impl ShardStore {
         archive.unwrap_or_default().manifests.into_iter().map(decode).collect()
     }
 
-    /// Archives each of `versions` that the next one follows. So a name that a stalled writer has created again is left
-    /// out. The last one is archived only if the chain `ends_at_ms`.
+    /// Archives each of `versions` whose hash is referenced by the next manifest. This skips
+    /// versions that a stalled writer has recreated. The last version is only archived if the chain
+    /// has ended, at `ends_at_ms`.
     pub(crate) async fn archive(
         &self,
         versions: &[ManifestVersion],
@@ -128,7 +131,8 @@ impl ShardStore {
         Ok(())
     }
 
-    /// A link, unless it is damaged: that moment is lost already, and must not keep later ones from being archived.
+    /// Reads a manifest, or returns `None` if it is corrupt. That point in time is already lost,
+    /// and must not prevent later manifests from being archived.
     pub(crate) async fn read_sound_link(
         &self,
         version: ManifestVersion,
@@ -157,7 +161,7 @@ impl ShardStore {
     }
 }
 
-/// The links that the next one follows, and when it did.
+/// Returns the manifests that have a valid successor, each with its successor's creation time.
 fn replaced(links: &[Link]) -> Vec<(&Manifest, i64)> {
     let pairs = links.windows(2).filter(|pair| pair[1].manifest.previous == pair[0].hash);
     pairs.map(|pair| (&pair[0].manifest, pair[1].manifest.created_at_ms)).collect()

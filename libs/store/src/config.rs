@@ -1,9 +1,9 @@
-//! Where the store is, and how to reach it.
+//! The store's location and connection settings.
 
 use crate::{Backend, Compression, RetryPolicy};
 use std::{fmt, path::PathBuf, time::Duration};
 
-/// A text that is not shown.
+/// A string that is redacted in debug output.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Secret(pub String);
 
@@ -13,35 +13,36 @@ impl fmt::Debug for Secret {
     }
 }
 
-/// A store's place, and what is the same for every kind of place. The time-outs and retries of requests concern all
-/// places but a directory.
+/// A store's location and the settings common to all backends. Request timeouts and retries do not
+/// apply to the directory backend.
 ///
-/// `connect_timeout < request_timeout < completion_timeout`. A request that the server refuses for now is repeated for
-/// up to `retry_timeout`. So one call takes at most `request_timeout + retry_timeout`. What outlasts that is tried
-/// again by [`RetryPolicy`].
+/// `connect_timeout < request_timeout < completion_timeout`. A request that fails with a transient
+/// error is retried for up to `retry_timeout`, so one call takes at most
+/// `request_timeout + retry_timeout`. After that, the whole call is retried according to
+/// [`RetryPolicy`].
 #[derive(Debug, Clone)]
 pub struct StoreConfig {
-    /// Where the store is.
+    /// The location of the store.
     pub backend: Backend,
-    /// Longest time to connect.
+    /// Timeout for establishing a connection.
     pub connect_timeout: Duration,
-    /// Longest silence of the server within a request. What sends a body has a second more for each 256 KiB.
+    /// Idle timeout for a request. Requests with a body get one extra second per 256 KiB.
     pub request_timeout: Duration,
-    /// Longest time for the end of an upload in parts, which takes S3 minutes when it is large, and so for
-    /// any request.
+    /// Timeout for completing a multipart upload, which can take minutes on S3. This is also the
+    /// upper limit for any request.
     pub completion_timeout: Duration,
-    /// How long requests that fail for now are repeated.
+    /// How long to retry a request after transient errors.
     pub retry_timeout: Duration,
-    /// How often requests that fail for now are repeated.
+    /// Maximum number of retries for a request after transient errors.
     pub max_retries: usize,
-    /// How calls that fail as a whole are repeated.
+    /// The policy for retrying a whole call after its request retries are exhausted.
     pub retry_policy: RetryPolicy,
-    /// Whether segments and blobs are packed.
+    /// The compression for segments and blobs.
     pub compression: Compression,
 }
 
 impl StoreConfig {
-    /// The store at `backend`, with the defaults of everything else.
+    /// Creates a default configuration for `backend`.
     pub fn new(backend: Backend) -> Self {
         Self {
             backend,
@@ -55,7 +56,7 @@ impl StoreConfig {
         }
     }
 
-    /// The store in the directory at `path`, which is absolute, with the defaults of everything else.
+    /// Creates a default configuration for the directory at the absolute `path`.
     pub fn directory(path: impl Into<PathBuf>) -> Self {
         Self::new(Backend::Directory(path.into()))
     }

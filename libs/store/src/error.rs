@@ -1,114 +1,121 @@
-//! The errors of this crate.
+//! The error type of this crate.
 
 use crate::chain::BrokenChain;
 use ax_model::{Code, ContentHash, Epoch, Fault, ManifestVersion, ShardId};
 use ax_telemetry::Panicked;
 use std::{error::Error, io, path::PathBuf};
 
-/// A failure of the store, told apart by what the caller can do about it.
+/// A store error, classified by how the caller can handle it.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
-    /// Another writer owns the shard. The caller must stop writing it, at once and for good.
-    #[error("shard {shard} belongs to `{writer}` with epoch {epoch}, seen at version {version}")]
+    /// Another writer owns the shard. The caller must stop writing immediately and permanently.
+    #[error(
+        "shard {shard} is owned by `{writer}` in epoch {epoch}, as of manifest version {version}"
+    )]
     Fenced {
         /// The shard.
         shard: ShardId,
-        /// Where the other writer was seen.
+        /// The manifest version that the other writer published.
         version: ManifestVersion,
         /// The other writer's epoch.
         epoch: Epoch,
         /// The other writer.
         writer: String,
     },
-    /// The version is taken by an earlier attempt of this writer, or by the former owner's last
-    /// link. The caller is not fenced; it reads the head again and goes on from there.
-    #[error("shard {shard} already has a version {version}; read its head again")]
+    /// The version was taken by an earlier attempt of this writer, or by the previous owner's last
+    /// manifest. The caller is not fenced, and should re-read the head and continue from there.
+    #[error(
+        "manifest version {version} of shard {shard} already exists; re-read the latest manifest"
+    )]
     Conflict {
         /// The shard.
         shard: ShardId,
         /// The version that is taken.
         version: ManifestVersion,
     },
-    /// The link was collected: its name lies before the oldest version kept.
-    #[error("version {version} of shard {shard} was collected; the oldest kept is {boundary}")]
+    /// The manifest was garbage collected: its version is below the GC watermark.
+    #[error(
+        "version {version} of shard {shard} was garbage collected; the oldest retained version \
+         is {boundary}"
+    )]
     Collected {
         /// The shard.
         shard: ShardId,
-        /// The version asked for.
+        /// The requested version.
         version: ManifestVersion,
-        /// The oldest version kept.
+        /// The oldest retained version.
         boundary: ManifestVersion,
     },
-    /// There is no such object.
-    #[error("`{path}` is not in the store")]
+    /// The object does not exist.
+    #[error("`{path}` was not found in the store")]
     NotFound {
-        /// Its name.
+        /// The object's path.
         path: String,
     },
-    /// A manifest, or another framed object, cannot be read or does not follow its chain.
+    /// A manifest or other framed object is unreadable, or violates the chain rules.
     #[error("`{path}` is corrupt: {reason}")]
     ManifestCorrupt {
-        /// Its name.
+        /// The object's path.
         path: String,
-        /// What is wrong with it.
+        /// A description of the problem.
         reason: String,
     },
-    /// The bytes of a segment or blob are not those that its checksum names.
+    /// A segment or blob does not match its checksum.
     #[error("`{path}` is corrupt: {reason}")]
     SegmentCorrupt {
-        /// Its name.
+        /// The object's path.
         path: String,
-        /// What is wrong with it.
+        /// A description of the problem.
         reason: String,
     },
-    /// The caller's manifest does not follow the link that it names: a bug.
-    #[error("the manifest does not follow its chain: {0}")]
+    /// The caller's manifest is not a valid successor of the previous one. This indicates a bug.
+    #[error("the manifest violates the chain rules: {0}")]
     Chain(#[from] BrokenChain),
-    /// The store lets two writers create one name; nothing built on it would be safe.
+    /// The store lets two writers create the same object, so it cannot be used safely.
     #[error("the object store is not safe to use: {reason}")]
     Unsafe {
-        /// What was seen.
+        /// The unsafe behaviour that was observed.
         reason: String,
     },
-    /// No space is left, in the store or on the local disk.
-    #[error("no space is left to write `{path}`: {source}")]
+    /// The store or the local disk is out of space.
+    #[error("no space left to write `{path}`: {source}")]
     Full {
-        /// What was being written.
+        /// The path that was being written.
         path: String,
         /// The cause.
         source: Box<dyn Error + Send + Sync>,
     },
-    /// The store cannot be reached or answered with a failure that may pass. For a write this also
-    /// means that its outcome is not known.
-    #[error("the object store failed at `{path}`: {source}")]
+    /// The store is unreachable or returned a transient error. For a write, the outcome is unknown.
+    #[error("object store request for `{path}` failed: {source}")]
     Unavailable {
-        /// What was being read or written.
+        /// The path that was being read or written.
         path: String,
         /// The cause.
         source: Box<dyn Error + Send + Sync>,
     },
-    /// The store refused: credentials, permissions, or an operation that it does not know.
-    #[error("the object store refused `{path}`: {source}")]
+    /// The store rejected the request: invalid credentials, missing permissions, or an unsupported
+    /// operation.
+    #[error("the object store rejected the request for `{path}`: {source}")]
     Refused {
-        /// What was being read or written.
+        /// The path that was being read or written.
         path: String,
         /// The cause.
         source: Box<dyn Error + Send + Sync>,
     },
     /// A local file could not be read or written.
-    #[error("the local file {path:?} failed: {source}")]
+    #[error("I/O error on local file {path:?}: {source}")]
     Local {
         /// The file.
         path: PathBuf,
         /// The cause.
         source: io::Error,
     },
-    /// The configuration cannot be used.
-    #[error("the store's `{field}` is not usable: {message}")]
+    /// The configuration is invalid.
+    #[error("invalid store setting `{field}`: {message}")]
     Config {
-        /// The configuration key below `store`.
+        /// The configuration key within the `store` section.
         field: &'static str,
-        /// What is wrong, and what is expected.
+        /// A description of the problem and of the expected value.
         message: String,
     },
 }
@@ -126,18 +133,18 @@ impl From<Panicked> for StoreError {
 }
 
 impl StoreError {
-    /// True when the same call may succeed later without anyone's help. After a write that failed
-    /// this way the caller reads the head again, since the write may have taken effect.
+    /// Checks whether the error is transient. After a write fails this way, the caller must re-read
+    /// the head, because the write may have taken effect.
     pub fn is_retryable(&self) -> bool {
         matches!(self, Self::Unavailable { .. })
     }
 
-    /// True when the caller has lost the shard.
+    /// Checks whether the caller has lost ownership of the shard.
     pub fn is_fenced(&self) -> bool {
         matches!(self, Self::Fenced { .. })
     }
 
-    /// The stable code.
+    /// Returns the stable error code.
     pub fn code(&self) -> Code {
         match self {
             Self::Fenced { .. } => Code::Fenced,
@@ -155,7 +162,7 @@ impl StoreError {
         }
     }
 
-    /// Sorts a failure of the back end.
+    /// Classifies a backend error.
     pub(crate) fn of(path: &object_store::path::Path, error: object_store::Error) -> Self {
         use object_store::Error as E;
         let path = path.to_string();
@@ -171,8 +178,9 @@ impl StoreError {
         }
     }
 
-    /// Sorts a failure of a write. Here "not found" does not mean that data is missing: an upload in parts was ended
-    /// by the server, or there is no such bucket. It may pass.
+    /// Classifies a write error. For a write, "not found" does not mean that data is missing:
+    /// either the server aborted a multipart upload, or the bucket does not exist. It is treated as
+    /// transient.
     pub(crate) fn of_write(path: &object_store::path::Path, error: object_store::Error) -> Self {
         match error {
             object_store::Error::NotFound { .. } => {
@@ -182,7 +190,7 @@ impl StoreError {
         }
     }
 
-    /// Sorts a failure of a local file.
+    /// Classifies a local I/O error.
     pub(crate) fn local(path: &std::path::Path, source: io::Error) -> Self {
         match is_full(&source) {
             true => Self::Full { path: path.display().to_string(), source: source.into() },
@@ -190,21 +198,21 @@ impl StoreError {
         }
     }
 
-    /// A segment or blob whose bytes have another hash.
+    /// Creates the error for a segment or blob with the wrong hash.
     pub(crate) fn wrong_hash(path: &str, expected: ContentHash, found: ContentHash) -> Self {
-        let reason = format!("expected the checksum {expected}, found {found}");
+        let reason = format!("expected checksum {expected}, found {found}");
         Self::SegmentCorrupt { path: path.to_owned(), reason }
     }
 
-    /// A segment or blob whose bytes have another length.
+    /// Creates the error for a segment or blob with the wrong size.
     pub(crate) fn wrong_size(path: &str, expected: u64, found: u64) -> Self {
         let reason = format!("expected {expected} bytes, found {found}");
         Self::SegmentCorrupt { path: path.to_owned(), reason }
     }
 }
 
-/// True when some cause says that no space is left. A server's status 507 is recognised by its text, since the
-/// library does not return the number.
+/// Checks whether the error or any of its causes means "out of space". HTTP 507 is detected from
+/// the message, because the library does not expose the status code.
 fn is_full(error: &(dyn Error + 'static)) -> bool {
     let mut cause = Some(error);
     while let Some(error) = cause {
@@ -220,7 +228,8 @@ fn is_full(error: &(dyn Error + 'static)) -> bool {
     false
 }
 
-/// S3 repeats a request's session token when it refuses that or the signature. Of such an answer only the code is kept.
+/// Redacts session tokens. S3 echoes the token when it rejects the token or the signature, so only
+/// the status and error code of such a response are preserved.
 fn told(error: object_store::Error) -> Box<dyn Error + Send + Sync> {
     let text = error.to_string();
     let lower = text.to_ascii_lowercase();

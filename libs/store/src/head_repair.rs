@@ -1,23 +1,25 @@
-//! Checks a shard's newest manifest, and continues the chain if that manifest is corrupt or gone.
+//! Checks a shard's newest manifest, and continues the chain if that manifest is corrupt or
+//! missing.
 //!
-//! A repair never overwrites a manifest. It creates the next version, so that it fences other writers like any takeover.
+//! A repair never overwrites a manifest. It creates the next version, so it fences other writers
+//! like any takeover.
 
 use crate::{Link, ShardStore, StoreError, chain, manifest, shard::CLOSED};
 use ax_model::{Epoch, Manifest, ManifestVersion};
 use std::sync::Arc;
 
-/// What the store has at the end of a shard's chain.
+/// The state of the newest manifest in the store.
 #[derive(Debug)]
 pub enum HeadState {
     /// The newest manifest is readable, or the shard was never written.
     Intact(Option<Arc<Link>>),
     /// The newest manifest is readable, but this process has seen a later one.
     RolledBack(Option<Arc<Link>>),
-    /// The newest manifest is corrupt, or the collector's boundary is all that is left of the chain.
+    /// The newest manifest is corrupt, or only the GC watermark remains of the chain.
     Unreadable {
         /// The newest version that is known to have existed.
         version: ManifestVersion,
-        /// That version from this process's memory.
+        /// This process's cached copy of that version.
         copy: Option<Arc<Link>>,
     },
 }
@@ -60,11 +62,13 @@ impl ShardStore {
             self.forget_head();
             return Ok(HeadState::RolledBack(found));
         }
-        let source = "the newest manifest was gone each time it was read".into();
+        let source =
+            "the newest manifest disappeared between listing and reading on every attempt".into();
         Err(StoreError::Unavailable { path: self.layout.manifests().to_string(), source })
     }
 
-    /// Such a manifest is not damaged, and must not be skipped.
+    /// Checks whether a newer release wrote the manifest. If so, it is not corrupt and must not be
+    /// skipped.
     async fn is_of_later_release(&self, version: ManifestVersion) -> Result<bool, StoreError> {
         match self.objects.read(&self.layout.manifest(version), manifest::MAX_BYTES).await {
             Err(StoreError::ManifestCorrupt { .. }) => Ok(false),
@@ -72,7 +76,7 @@ impl ShardStore {
         }
     }
 
-    /// The newest readable manifest that the collector keeps.
+    /// Returns the newest readable manifest at or above the GC watermark.
     pub async fn last_readable_link(&self) -> Result<Option<Link>, StoreError> {
         let boundary = self.boundary().await?;
         for version in self.versions().await?.split_off(&boundary).into_keys().rev() {
@@ -119,7 +123,7 @@ mod tests {
         let later = Frame(Kind::Manifest).wrap(9, b"unknown");
         shard.objects.replace(&path, later.clone()).await.unwrap();
         let error = shard.check_head().await.unwrap_err();
-        assert!(error.to_string().contains("its format is version 9"), "{error}");
+        assert!(error.to_string().contains("unsupported format version 9"), "{error}");
 
         shard.objects.replace(&path, later.slice(..later.len() - 1)).await.unwrap();
         let state = shard.check_head().await.unwrap();

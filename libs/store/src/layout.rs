@@ -1,21 +1,21 @@
-//! The names of objects. Numbers have twenty digits, so that the order of names is that of numbers.
+//! The naming scheme for objects. Numbers are padded to 20 digits, so names sort numerically.
 //!
 //! ```text
-//! g{generation}/s{shard:05}/manifests/{version:020}.pb    one link of the chain
-//! g{generation}/s{shard:05}/boundary/{version:020}        the greatest is the oldest link kept
-//! g{generation}/s{shard:05}/archive/{version:020}-{from}-{until}.pb   links that have left the chain
-//! g{generation}/s{shard:05}/segments/{id}.seg             one segment
+//! g{generation}/s{shard:05}/manifests/{version:020}.pb    a manifest
+//! g{generation}/s{shard:05}/boundary/{version:020}        the highest number is the GC watermark
+//! g{generation}/s{shard:05}/archive/{version:020}-{from}-{until}.pb   manifests removed from the chain
+//! g{generation}/s{shard:05}/segments/{id}.seg             a segment
 //! g{generation}/s{shard:05}/repairs/{id}.seg              a query node's copy of a damaged segment, uncompressed
-//! g{generation}/s{shard:05}/quarantine/{offset:020}.pb    one quarantined change
-//! blobs/{first two digits}/{blake3 in hex}                one blob too large for the stream, of era zero
-//! copies/{first two digits}/{blake3 in hex}/{era:020}     the same of a later era
-//! eras/{era:020}                                          the greatest is the era of blobs written now
-//! records/{kind}/{name's hash}/{number:020}.pb            one version of a record that coordination has, too
-//! snapshots/{name}.pb                                     one snapshot
-//! plugins/catalogue/{number:020}.json                     the greatest says what is published and installed
-//! plugins/components/{sha256 in hex}.wasm                 one version of a plugin
-//! probe/{random}                                          used and removed at start-up
-//! marker                                                  only in another store than the cluster's, that has generations
+//! g{generation}/s{shard:05}/quarantine/{offset:020}.pb    a quarantined change
+//! blobs/{first two digits}/{blake3 in hex}                a blob too large for the stream, from era zero
+//! copies/{first two digits}/{blake3 in hex}/{era:020}     a blob from a later era
+//! eras/{era:020}                                          the highest number is the current blob era
+//! records/{kind}/{name's hash}/{number:020}.pb            a version of a record mirrored in the coordination store
+//! snapshots/{name}.pb                                     a snapshot
+//! plugins/catalogue/{number:020}.json                     the highest number lists published and installed plugins
+//! plugins/components/{sha256 in hex}.wasm                 a version of a plugin
+//! probe/{random}                                          a temporary object for the start-up probe
+//! marker                                                  marks an external store that holds generations
 //! ```
 
 use crate::{ArchiveId, RecordId};
@@ -23,31 +23,32 @@ use ax_model::{Epoch, Generation, ManifestVersion, Offset, SegmentId, ShardId, S
 use object_store::path::Path;
 use uuid::Uuid;
 
-/// Most characters in a segment's name.
+/// Maximum length of a segment ID.
 const MAX_SEGMENT_ID: usize = 128;
 
-/// A new, unique name for a segment written in `epoch`: `{epoch:016x}-{unique}`.
+/// Returns a new, unique ID for a segment written in `epoch`: `{epoch:016x}-{unique}`.
 ///
-/// By the epoch the collector tells an upload that may still be published from one whose writer was fenced. A
-/// grace period alone would not do: a writer may be stopped for longer than any period, go on, and publish.
+/// The epoch lets the collector distinguish an upload that may still be published from one whose
+/// writer was fenced. A grace period alone is not enough, because a writer can pause indefinitely
+/// and then publish.
 pub fn segment_id(epoch: Epoch, unique: Uuid) -> SegmentId {
     SegmentId(format!("{:016x}-{}", epoch.0, unique.simple()))
 }
 
-/// The epoch in a segment's name; `None` for a name that [`segment_id`] did not make.
+/// Extracts the epoch from a segment ID. Returns `None` if [`segment_id`] did not create the ID.
 pub fn epoch_of_segment(id: &SegmentId) -> Option<Epoch> {
     let (epoch, unique) = id.0.split_once('-')?;
     let is_ours = epoch.len() == 16 && Uuid::try_parse(unique).is_ok();
     is_ours.then(|| u64::from_str_radix(epoch, 16).ok().map(Epoch)).flatten()
 }
 
-/// True for names that are safe as one part of a path, whatever the back end.
+/// Checks whether `id` is safe to use as a path component on every backend.
 pub(crate) fn is_segment_id(id: &str) -> bool {
     let safe = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     !id.is_empty() && id.len() <= MAX_SEGMENT_ID && id.chars().all(safe)
 }
 
-/// The names of one shard's objects.
+/// The paths of one shard's objects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct ShardLayout {
     pub(crate) generation: Generation,
@@ -112,19 +113,19 @@ impl ShardLayout {
     }
 }
 
-/// The number at the end of a name; `None` for an object that is not ours.
+/// Parses the number at the end of a path. Returns `None` for an unrecognised object.
 pub(crate) fn number_of(path: &Path, ending: &str) -> Option<u64> {
     let digits = path.filename()?.strip_suffix(ending)?;
     (digits.len() == 20).then(|| digits.parse().ok()).flatten()
 }
 
-/// The segment that a name stands for; `None` for an object that is not ours.
+/// Parses the segment ID from a path. Returns `None` for an unrecognised object.
 pub(crate) fn segment_of(path: &Path) -> Option<SegmentId> {
     let id = path.filename()?.strip_suffix(".seg")?;
     is_segment_id(id).then(|| SegmentId(id.to_owned()))
 }
 
-/// The archive that a name stands for; `None` for an object that is not ours.
+/// Parses the archive ID from a path. Returns `None` for an unrecognised object.
 pub(crate) fn archive_of(path: &Path) -> Option<ArchiveId> {
     let (first, times) = path.filename()?.strip_suffix(".pb")?.split_once('-')?;
     let (from, until) = times.split_once('-')?;
@@ -144,7 +145,7 @@ pub(crate) fn snapshot(name: &str) -> Path {
     snapshots().join(format!("{name}.pb"))
 }
 
-/// A blob's copy of one era.
+/// Returns the path of a blob's copy for `era`.
 pub(crate) fn blob(blob: &StoredBlob, era: u64) -> Path {
     if era > 0 {
         return blob_copies(blob).join(format!("{era:020}"));
@@ -153,18 +154,18 @@ pub(crate) fn blob(blob: &StoredBlob, era: u64) -> Path {
     Path::from(format!("blobs/{}/{name}", &name[..2]))
 }
 
-/// The folder of a blob's copies, except that of era zero.
+/// Returns the directory that holds a blob's copies from all eras except era zero.
 pub(crate) fn blob_copies(blob: &StoredBlob) -> Path {
     let name = ax_model::ContentHash(blob.hash).to_string();
     Path::from(format!("copies/{}/{name}", &name[..2]))
 }
 
-/// Where every copy of every blob is.
+/// Returns the directories that together hold all copies of all blobs.
 pub(crate) fn blob_folders() -> [Path; 2] {
     ["blobs", "copies"].map(Path::from)
 }
 
-/// The hash of a blob and the era that a name stands for; `None` for an object that is not ours.
+/// Parses the blob hash and era from a path. Returns `None` for an unrecognised object.
 pub(crate) fn blob_of(path: &Path) -> Option<([u8; 32], u64)> {
     let parts: Vec<_> = path.parts().collect();
     let (hash, era) = match parts.as_slice() {
@@ -184,7 +185,7 @@ pub(crate) fn era(era: u64) -> Path {
     eras().join(format!("{era:020}"))
 }
 
-/// The folder of all records of a kind.
+/// Returns the directory that holds all records of a kind.
 pub(crate) fn records(kind: &str) -> Path {
     Path::from("records").join(kind)
 }
@@ -197,7 +198,7 @@ pub(crate) fn record_version(kind: &str, id: RecordId, number: u64) -> Path {
     record_versions(kind, id).join(format!("{number:020}.pb"))
 }
 
-/// The record and the number of a version; `None` for an object that is not ours.
+/// Parses the record ID and version number from a path. Returns `None` for an unrecognised object.
 pub(crate) fn record_version_of(path: &Path) -> Option<(RecordId, u64)> {
     let folder = path.parts().rev().nth(1)?;
     Some((RecordId::from_hex(folder.as_ref())?, number_of(path, ".pb")?))

@@ -1,7 +1,8 @@
-//! A shard's segments and its chain of manifests in an object store: a directory, or a bucket of a cloud. The main
-//! types are [`Store`], opened from a [`StoreConfig`], and [`ShardStore`], which publishes, reads and
-//! collects one shard. [`chain`] has the rules by which only one writer can publish, through conditional
-//! creation and epochs. Who should write, when, and what a segment holds is left to other crates.
+//! Stores each shard's segments and manifest chain in an object store: a local directory or a cloud
+//! bucket. The main types are [`Store`], opened from a [`StoreConfig`], and [`ShardStore`], which
+//! publishes, reads and garbage collects one shard. [`chain`] defines how conditional creates and
+//! epochs ensure that only one writer can publish. Shard assignment, the timing of writes and the
+//! segment format belong to other crates.
 
 mod archive;
 mod backends;

@@ -1,10 +1,11 @@
-//! Segments shared by the roles of one machine: each role links the file of another one, so that the disk holds the
-//! segment once beside the store's own copy.
+//! Shares segment files between the roles on one machine. A role hard-links another role's file, so
+//! the disk holds only one copy of the segment in addition to the store's.
 //!
-//! A new link first gets a temporary name. Its bytes are checked, and then it is renamed. After a crash in between, the
-//! owner of the folder removes the temporary name. Each role removes its own names when it likes; the bytes go with the
-//! last name. A flipped bit is in the file under all of its names. So the file of another role is checked like a
-//! download, and a damaged one is replaced from the store, never from another name of the same file.
+//! A hard link is created under a temporary name, verified, and then renamed. After a crash, the
+//! directory's owner removes the temporary name. Each role removes its own links independently, and
+//! the data is freed with the last link. Corruption affects every link to a file, so another role's
+//! file is verified like a download, and a damaged file is replaced from the store, never from
+//! another link.
 
 use crate::{ShardStore, StoreError, segments::Partial};
 use ax_model::{ContentHash, Generation, SegmentEntry, ShardId};
@@ -14,13 +15,14 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The folder below `root` where a role keeps the segments of a shard; they may also be in folders right below it. It
-/// is the same for all roles, so that they find one another's segments.
+/// Returns the directory under `root` where a role stores a shard's segments, either directly or in
+/// immediate subdirectories. All roles use this layout so that they can find each other's segments.
 pub fn local_folder(root: &Path, generation: Generation, shard: ShardId) -> PathBuf {
     root.join(format!("g{generation}")).join(format!("s{shard}"))
 }
 
-/// True when the file has the bytes that `entry` says. Reads all of it, and blocks.
+/// Checks whether the file matches the size and checksum in `entry`. Blocks while it reads the
+/// whole file.
 pub fn has_bytes_of(path: &Path, entry: &SegmentEntry) -> io::Result<bool> {
     let mut file = fs::File::open(path)?;
     if file.metadata()?.len() != entry.num_bytes {
@@ -31,17 +33,18 @@ pub fn has_bytes_of(path: &Path, entry: &SegmentEntry) -> io::Result<bool> {
     Ok(ContentHash(*hasher.finalize().as_bytes()) == entry.checksum)
 }
 
-/// Folders in which other roles of this machine keep segments. None by default.
+/// The directories where other roles on this machine store segments. Empty by default.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct LocalSegmentSources(Vec<PathBuf>);
 
 impl LocalSegmentSources {
-    /// The roles that keep their segments in the [`local_folder`] below one of `roots`. The folders need not exist.
+    /// Creates a source for the [`local_folder`] under each of `roots`. The directories do not have
+    /// to exist.
     pub fn new(roots: impl IntoIterator<Item = PathBuf>) -> Self {
         Self(roots.into_iter().collect())
     }
 
-    /// A file of the segment in one of the folders. Its length is checked, its bytes are not.
+    /// Finds a local file for the segment. Checks its size, but not its checksum.
     pub fn find(
         &self,
         generation: Generation,
@@ -54,7 +57,7 @@ impl LocalSegmentSources {
         files.find(|file| fs::metadata(file).is_ok_and(|facts| facts.len() == entry.num_bytes))
     }
 
-    /// Links the segment to `dest`; false when no folder has it undamaged.
+    /// Hard-links the segment to `dest`. Returns false if no directory has an intact copy.
     fn link_to(
         &self,
         generation: Generation,
@@ -70,12 +73,11 @@ impl LocalSegmentSources {
                     metrics::counter!("ax_store_linked_bytes_total").increment(entry.num_bytes);
                     return true;
                 }
-                Ok(false) => tracing::warn!(
-                    ?source,
-                    "another role's copy of a segment is damaged; not taken"
-                ),
+                Ok(false) => {
+                    tracing::warn!(?source, "ignoring another role's damaged copy of a segment")
+                }
                 Err(error) => {
-                    tracing::debug!(?source, %error, "another role's copy of a segment cannot be linked")
+                    tracing::debug!(?source, %error, "cannot link another role's copy of a segment")
                 }
             }
         }
@@ -84,9 +86,9 @@ impl LocalSegmentSources {
 }
 
 impl ShardStore {
-    /// Brings a segment to `dest`, which appears only when its bytes are right. If another role of this machine has the
-    /// segment, it is linked, or copied from another file system. Otherwise it comes from the store, as with
-    /// [`ShardStore::fetch_segment`].
+    /// Makes a segment available at `dest`, which is only created once the content is verified. If
+    /// another role on this machine has the segment, it is hard-linked, or copied if it is on
+    /// another file system. Otherwise it is downloaded with [`ShardStore::fetch_segment`].
     pub async fn obtain_segment(
         &self,
         entry: &SegmentEntry,
@@ -101,7 +103,7 @@ impl ShardStore {
     }
 }
 
-/// The files of this name in `folder` and the folders right below it.
+/// Returns the files called `name` in `folder` and its immediate subdirectories.
 fn files_named(folder: &Path, name: &str) -> Vec<PathBuf> {
     let below = fs::read_dir(folder).into_iter().flatten().filter_map(Result::ok);
     let below = below.filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir()));
@@ -109,19 +111,21 @@ fn files_named(folder: &Path, name: &str) -> Vec<PathBuf> {
     std::iter::once(folder.join(name)).chain(below).filter(|file| file.is_file()).collect()
 }
 
-/// Links `source` to `dest` if its bytes are right; false when they are not.
+/// Hard-links `source` to `dest`. Returns false if the content does not match `entry`.
 fn link(source: &Path, entry: &SegmentEntry, dest: &Path) -> io::Result<bool> {
     let partial = Partial::beside(dest);
     match fs::hard_link(source, &partial.0) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Err(error),
-        // It is on another file system, or the file system allows no link, or no further one.
+        // The source is on another file system, hard links are unsupported, or the link limit is
+        // reached.
         Err(_) => fs::copy(source, &partial.0).map(drop)?,
         Ok(()) => {}
     }
     if !has_bytes_of(&partial.0, entry)? {
         return Ok(false);
     }
-    // If both are names of one file already, this does nothing, and `partial` is removed when dropped.
+    // If both paths already link to the same file, this is a no-op, and `partial` is removed on
+    // drop.
     fs::rename(&partial.0, dest)?;
     Ok(true)
 }

@@ -1,5 +1,5 @@
-//! Reads, lists, creates, replaces and deletes small objects, and retries each call within bounds. The rest of the
-//! crate uses the back end only through this, except for the bodies of segments.
+//! Reads, lists, creates, replaces and deletes small objects, with bounded retries. The rest of the
+//! crate accesses the backend only through this module, except to transfer segment data.
 
 use crate::{Compression, StoreError, backends::directory::LocalDir};
 use bytes::Bytes;
@@ -7,17 +7,17 @@ use futures::TryStreamExt;
 use object_store::{Error, ObjectMeta, ObjectStore, ObjectStoreExt, PutMode, path::Path};
 use std::{sync::Arc, time::Duration};
 
-/// How often and how long to retry a call that failed for now.
+/// The policy for retrying a call after a transient error.
 ///
-/// It comes on top of the HTTP client's own retries of single requests: a call lasts at most
+/// This applies on top of the HTTP client's per-request retries, so a call takes at most
 /// `attempts * (request_timeout + retry_timeout) + attempts * longest_wait`.
 #[derive(Debug, Clone, Copy)]
 pub struct RetryPolicy {
-    /// Tries in all, at least one.
+    /// Total number of attempts. At least one is always made.
     pub attempts: u32,
-    /// Wait before the second try; doubles with each.
+    /// Delay before the first retry. It doubles after each attempt.
     pub first_wait: Duration,
-    /// Longest single wait.
+    /// Maximum delay between attempts.
     pub longest_wait: Duration,
 }
 
@@ -32,12 +32,12 @@ impl Default for RetryPolicy {
 }
 
 impl RetryPolicy {
-    /// Retries without waits, for tests on stores in memory.
+    /// Creates a policy without delays, for tests with in-memory stores.
     pub fn without_waits(attempts: u32) -> Self {
         Self { attempts, first_wait: Duration::ZERO, longest_wait: Duration::ZERO }
     }
 
-    /// The numbers of the tries.
+    /// Returns the range of attempt numbers.
     pub(crate) fn tries(&self) -> std::ops::Range<u32> {
         0..self.attempts.max(1)
     }
@@ -46,7 +46,7 @@ impl RetryPolicy {
         self.first_wait.saturating_mul(1 << attempt.min(16)).min(self.longest_wait)
     }
 
-    /// Waits before the try after `attempt`; not at all after the last.
+    /// Waits before the retry that follows `attempt`. Returns immediately after the last attempt.
     pub(crate) async fn wait(&self, attempt: u32) {
         if attempt + 1 >= self.attempts {
             return;
@@ -58,32 +58,34 @@ impl RetryPolicy {
     }
 }
 
-/// The outcome of one conditional creation.
+/// The outcome of one conditional create.
 #[derive(Debug)]
 pub(crate) enum Created {
-    /// It is there, made by this call.
+    /// This call created the object.
     Yes,
-    /// The store says that the name is taken: perhaps by this very call, if the client below tried twice.
+    /// The store reports that the object exists. This call may have created it, if the HTTP client
+    /// retried.
     Exists,
-    /// No clear answer came: it may be there, or appear later.
+    /// The outcome is unknown: the object may exist, or may appear later.
     Unknown(StoreError),
-    /// It was refused for good, and is not there.
+    /// The call failed permanently, and did not create the object.
     No(StoreError),
 }
 
-/// A back end whose calls are retried.
+/// A backend with retries.
 #[derive(Debug, Clone)]
 pub(crate) struct Objects {
     pub(crate) inner: Arc<dyn ObjectStore>,
     pub(crate) retry_policy: RetryPolicy,
-    /// The directory that the store is in, if it is one.
+    /// The root directory, if this is a local store.
     pub(crate) local: Option<LocalDir>,
-    /// For what is large: segments and blobs.
+    /// The compression for segments and blobs.
     pub(crate) compression: Compression,
 }
 
 impl Objects {
-    /// The whole object; `None` when there is none. An object over `max_bytes` is refused unread.
+    /// Reads a whole object, or returns `None` if it does not exist. An object larger than `max`
+    /// bytes is rejected without being read.
     pub(crate) async fn read(&self, path: &Path, max: u64) -> Result<Option<Bytes>, StoreError> {
         self.with_retries(|| self.read_once(path, max)).await
     }
@@ -94,14 +96,15 @@ impl Objects {
             result => result.map_err(|e| StoreError::of(path, e))?,
         };
         if result.meta.size > max {
-            let reason = format!("{} bytes are over the limit of {max}", result.meta.size);
+            let reason =
+                format!("its size of {} bytes exceeds the limit of {max}", result.meta.size);
             return Err(StoreError::ManifestCorrupt { path: path.to_string(), reason });
         }
         let bytes = result.bytes().await.map_err(|e| StoreError::of(path, e))?;
         Ok(Some(bytes))
     }
 
-    /// What is known of an object without reading it; `None` when there is none.
+    /// Returns an object's metadata, or `None` if it does not exist.
     pub(crate) async fn stat(&self, path: &Path) -> Result<Option<ObjectMeta>, StoreError> {
         let once = || async {
             match self.inner.head(path).await {
@@ -112,7 +115,7 @@ impl Objects {
         self.with_retries(once).await
     }
 
-    /// The objects below `prefix` whose names are greater than `after`, in no order.
+    /// Lists the objects under `prefix` whose names sort after `after`, in unspecified order.
     pub(crate) async fn list(
         &self,
         prefix: &Path,
@@ -128,14 +131,15 @@ impl Objects {
         self.with_retries(once).await
     }
 
-    /// One conditional creation, without retries: only the caller knows what an unknown outcome means.
+    /// Attempts one conditional create. Does not retry, because an unknown outcome has to be
+    /// handled by the caller.
     pub(crate) async fn create(&self, path: &Path, bytes: Bytes) -> Created {
         let mode =
             if ax_planted::bug("unconditional-put") { PutMode::Overwrite } else { PutMode::Create };
         match self.inner.put_opts(path, bytes.into(), mode.into()).await {
             Ok(_) => Created::Yes,
-            // A stale 412, or S3's 409 for two requests at once. Both mean that the name may be taken. Neither proves
-            // that the object exists.
+            // Either a stale 412, or S3's 409 for concurrent requests. Both mean that the name may
+            // be taken, but neither proves that the object exists.
             Err(Error::AlreadyExists { .. } | Error::Precondition { .. }) => Created::Exists,
             Err(error) => match StoreError::of_write(path, error) {
                 error if error.is_retryable() => Created::Unknown(error),
@@ -144,9 +148,9 @@ impl Objects {
         }
     }
 
-    /// Makes sure that an object exists whose name determines its content. True when this call made it. When
-    /// the store says that it exists, that is checked: a store may say so after two requests at once, both of
-    /// which failed.
+    /// Ensures that an object exists, where the name determines the content. Returns true if this
+    /// call created it. An "already exists" response is verified, because a store can send it for
+    /// two concurrent requests that both failed.
     pub(crate) async fn ensure(&self, path: &Path, bytes: Bytes) -> Result<bool, StoreError> {
         self.with_retries(|| async {
             match self.create(path, bytes.clone()).await {
@@ -162,7 +166,7 @@ impl Objects {
         .await
     }
 
-    /// Writes an object whatever was there.
+    /// Writes an object, overwriting any existing one.
     pub(crate) async fn replace(&self, path: &Path, bytes: Bytes) -> Result<(), StoreError> {
         self.with_retries(|| async {
             let put = self.inner.put(path, bytes.clone().into()).await;
@@ -171,7 +175,7 @@ impl Objects {
         .await
     }
 
-    /// Removes an object, or finds that it is gone.
+    /// Deletes an object if it exists.
     pub(crate) async fn delete(&self, path: &Path) -> Result<(), StoreError> {
         self.with_retries(|| async {
             match self.inner.delete(path).await {
@@ -182,7 +186,8 @@ impl Objects {
         .await
     }
 
-    /// Syncs the folder of an object whose write had no clear outcome. Otherwise a power cut could remove its name.
+    /// Syncs an object's directory after a write with an unknown outcome. Otherwise a power failure
+    /// could lose the directory entry.
     pub(crate) async fn make_durable(&self, path: &Path) -> Result<(), StoreError> {
         match &self.local {
             Some(dir) => dir.sync_folder_of(path).await,
@@ -190,7 +195,7 @@ impl Objects {
         }
     }
 
-    /// Calls `once` until it succeeds, fails for good, or the retries are used up.
+    /// Calls `once` until it succeeds, fails permanently, or runs out of retries.
     pub(crate) async fn with_retries<T, F>(&self, once: impl Fn() -> F) -> Result<T, StoreError>
     where
         F: Future<Output = Result<T, StoreError>>,
@@ -199,7 +204,7 @@ impl Objects {
         loop {
             match once().await {
                 Err(error) if error.is_retryable() && attempt + 1 < self.retry_policy.attempts => {
-                    tracing::debug!(%error, attempt, "trying again");
+                    tracing::debug!(%error, attempt, "retrying an object store call");
                     self.retry_policy.wait(attempt).await;
                     attempt += 1;
                 }
@@ -209,9 +214,9 @@ impl Objects {
     }
 }
 
-/// The failure of a store that says that a name exists, and has no object of that name.
+/// Creates the error for an object that the store reports as existing but cannot return.
 pub(crate) fn exists_but_missing(path: &Path) -> StoreError {
-    let source = "it says that the name exists, and shows nothing under it".into();
+    let source = "the store reports that the object exists, but does not return it".into();
     StoreError::Unavailable { path: path.to_string(), source }
 }
 

@@ -1,4 +1,4 @@
-//! Generations whose shards are in another store than the cluster's own.
+//! Support for generations whose shards are outside the cluster's own store.
 
 use crate::{Store, StoreError, layout, objects::Objects};
 use async_trait::async_trait;
@@ -16,10 +16,10 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-/// Opens another store by its URL, or refuses to.
+/// A function that opens another store by URL, or rejects the URL.
 pub type OpenStore = Arc<dyn Fn(&str) -> Result<Store, Fault> + Send + Sync>;
 
-/// The way to other stores, and the generations that are known to be in one.
+/// The opener for other stores, and the generations that are mounted from them.
 #[derive(Clone, Default)]
 pub(crate) struct OtherStores {
     open: Option<OpenStore>,
@@ -27,33 +27,33 @@ pub(crate) struct OtherStores {
 }
 
 impl Store {
-    /// The same store, which reaches others by `open`. Without that it reaches none.
+    /// Enables access to other stores through `open`. By default, none can be accessed.
     pub fn with_others(self, open: OpenStore) -> Self {
         Self { others: OtherStores { open: Some(open), ..OtherStores::default() }, ..self }
     }
 
-    /// Another store, as for the copy of a snapshot.
+    /// Opens another store, for example to copy a snapshot to it.
     pub fn other(&self, url: &str) -> Result<Self, Fault> {
-        let open = self
-            .others
-            .open
-            .clone()
-            .ok_or_else(|| Fault::new(Code::BadRequest, "no other store can be used"))?;
+        let open =
+            self.others.open.clone().ok_or_else(|| {
+                Fault::new(Code::BadRequest, "access to other stores is not enabled")
+            })?;
         Ok(open(url)?.with_others(open))
     }
 
-    /// Probes this store, and marks it as one that generations may be in.
+    /// Probes this store, and writes the marker that allows generations to be mounted from it.
     pub async fn prepare_for_mount(&self) -> Result<(), StoreError> {
         self.probe().await?;
         self.objects.ensure(&layout::marker(), "shards of AutomatosX\n".into()).await.map(drop)
     }
 
-    /// From now on [`Store::shard`] of all clones finds a generation at `url`, or here if that is empty. Until that store
-    /// has been opened and its marker seen, every call to the shards fails: they must not look empty.
+    /// Makes [`Store::shard`] on all clones access `generation` at `url`, or in this store if `url`
+    /// is empty. Until the other store has been opened and its marker found, all calls to its
+    /// shards fail, so that they are not mistaken for empty shards.
     pub fn mount(&self, generation: Generation, url: &str) {
         let mut mounted = self.others.of_generations.lock();
         if url.is_empty() {
-            mounted.remove(&generation); // a node's disk may have told of an earlier cluster
+            mounted.remove(&generation); // local state may be from an earlier cluster
         } else if mounted.get(&generation).is_none_or(|(known, _)| known != url) {
             let inner = Arc::new(Mounted {
                 open: self.others.open.clone(),
@@ -68,7 +68,7 @@ impl Store {
         }
     }
 
-    /// Where the shards of a generation are.
+    /// Returns the backend that holds a generation's shards.
     pub(crate) fn objects_of(&self, generation: Generation) -> Objects {
         self.others
             .of_generations
@@ -85,7 +85,7 @@ impl fmt::Debug for OtherStores {
     }
 }
 
-/// A store that is opened by the first call that finds it with its marker.
+/// A store that is opened lazily, by the first call that finds its marker.
 #[derive(Clone)]
 struct Mounted {
     open: Option<OpenStore>,
@@ -99,12 +99,14 @@ impl Mounted {
             return Ok(opened);
         }
         let refused = |why: String| Error::Generic { store: "store", source: why.into() };
-        let open = self.open.as_ref().ok_or_else(|| refused(format!("`{self}` cannot be used")))?;
+        let open = self.open.as_ref().ok_or_else(|| {
+            refused(format!("cannot open `{self}`: access to other stores is not enabled"))
+        })?;
         let inner = open(&self.url).map_err(|fault| refused(fault.message))?.objects.inner;
         match inner.head(&layout::marker()).await {
-            Err(Error::NotFound { .. }) => {
-                Err(refused(format!("`{self}` has no marker: it is lost, or not mounted")))
-            }
+            Err(Error::NotFound { .. }) => Err(refused(format!(
+                "`{self}` has no marker object: the store was lost or is not mounted"
+            ))),
             found => found.map(|_| self.opened.get_or_init(|| inner)),
         }
     }

@@ -1,4 +1,4 @@
-//! Quarantined changes: they could not be applied, and are kept where people can see and replay them.
+//! Stores changes that could not be applied, so that operators can inspect and replay them.
 
 use crate::{
     ShardStore, StoreError, layout,
@@ -9,36 +9,37 @@ use ax_proto::manifest as wire;
 use bytes::Bytes;
 use prost::Message;
 
-/// A quarantined change: the record as it was, and the reason.
+/// A quarantined change: the original record, and the reason why it failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Quarantined {
-    /// The shard, which is also the partition that it was in.
+    /// The shard, which is also the record's partition.
     pub shard: ShardId,
-    /// Its position.
+    /// The record's offset.
     pub offset: Offset,
-    /// Identity of the change stream.
+    /// The ID of the change stream.
     pub log_id: String,
-    /// Stable code of the fault, as in `AX-C004`.
+    /// The stable error code, such as `AX-C004`.
     pub code: String,
-    /// What was wrong, for people.
+    /// A human-readable description of the error.
     pub reason: String,
     /// The record's key.
     pub key: Bytes,
     /// The record's value.
     pub value: Bytes,
-    /// When it was quarantined, in milliseconds since 1970.
+    /// The time when the change was quarantined, in Unix milliseconds.
     pub at_ms: i64,
 }
 
 impl ShardStore {
-    /// Quarantines a change. If it is quarantined again, as after a replay, the same object is replaced.
+    /// Quarantines a change. Quarantining it again, for example after a replay, overwrites the same
+    /// object.
     pub async fn quarantine(&self, record: &Quarantined) -> Result<(), StoreError> {
         let path = self.layout.quarantined(record.offset);
         let payload = to_wire(record).encode_to_vec();
         self.objects.replace(&path, Frame(Kind::Quarantined).wrap(1, &payload)).await
     }
 
-    /// The positions of the first `limit` quarantined changes, in order, and the number of all.
+    /// Returns the offsets of the first `limit` quarantined changes in order, and the total count.
     pub async fn quarantined_offsets(
         &self,
         limit: usize,
@@ -52,7 +53,7 @@ impl ShardStore {
         Ok((offsets, total))
     }
 
-    /// One quarantined change; `None` when there is none at that position.
+    /// Reads the quarantined change at `offset`, or returns `None` if there is none.
     pub async fn quarantined(&self, offset: Offset) -> Result<Option<Quarantined>, StoreError> {
         let path = self.layout.quarantined(offset);
         let Some(bytes) = self.objects.read(&path, MAX_BYTES).await? else { return Ok(None) };
@@ -62,7 +63,7 @@ impl ShardStore {
         })
     }
 
-    /// Removes a quarantined change: it was replayed, or given up.
+    /// Removes a quarantined change after it has been replayed or discarded.
     pub async fn remove_quarantined(&self, offset: Offset) -> Result<(), StoreError> {
         self.objects.delete(&self.layout.quarantined(offset)).await
     }

@@ -1,4 +1,31 @@
-//! One shard: its newest link, and how a writer takes over and publishes.
+//! Reads and publishes a shard's manifests, and fences stale writers.
+//!
+//! A shard must have only one writer, but a lease cannot guarantee that: a paused process can
+//! resume after its lease has expired. **Fencing** makes the object store reject such a writer.
+//! Each manifest version is a separate object, written with a conditional create that fails if the
+//! object exists, so only one writer can publish version `n + 1`. Each manifest also records its
+//! writer's **epoch**, which increases with every assignment and may never decrease along the
+//! chain. A new owner starts by publishing a manifest with the same content and its own epoch.
+//!
+//! # Example
+//!
+//! 1. Indexer A owns the shard in epoch 3. It publishes version 41, and then pauses.
+//! 2. The coordinator assigns the shard to indexer B in epoch 4. B calls `take_over`, which
+//!    publishes version 42 with epoch 4 and the same segments and position as version 41.
+//! 3. A resumes and tries to publish its own version 42. The create fails, so A reads version 42
+//!    back, finds epoch 4, and gets a `Fenced` error. B indexes A's unpublished changes, because it
+//!    reads the stream from the position in the manifest.
+//!
+//! If A publishes version 42 first, B's create fails instead. B finds a lower epoch there, so it
+//! retries the takeover as version 43, on top of A's changes. Neither order loses a change.
+//!
+//! # Fencing after garbage collection
+//!
+//! Suppose that A pauses until B has reached version 90 and the collector has deleted everything
+//! below 80. A's create of version 42 now succeeds, because the name is free again. To catch this,
+//! a writer reads the GC watermark *after* every create, and the collector advances the watermark
+//! *before* it deletes anything. A finds that 42 is below 80, deletes its manifest, and gets
+//! `Fenced`. Readers ignore versions below the watermark, so they never use A's manifest.
 
 use crate::{
     Link, StoreError,
@@ -13,24 +40,24 @@ use object_store::path::Path;
 use parking_lot::Mutex;
 use std::sync::Arc;
 
-/// How often a take-over starts again because the former owner published in between. The owner needs a whole segment
-/// for each publication, so it cannot be first many times in a row.
+/// Maximum number of takeover attempts, each lost to a publish by the previous owner. That owner
+/// has to build a segment for each publish, so it cannot win many times in a row.
 const TAKE_OVER_ROUNDS: usize = 64;
 
-/// The boundary of a shard whose generation was dropped.
+/// The GC watermark of a shard whose generation was dropped.
 pub(crate) const CLOSED: ManifestVersion = ManifestVersion(u64::MAX);
 
-/// A shard's objects: its chain of manifests, its segments, and its quarantined changes. Cheap to clone;
-/// clones share the newest link that they have seen.
+/// A handle to a shard's manifest chain, segments and quarantined changes. Cheap to clone. Clones
+/// share the cached head, which is the newest link seen.
 ///
-/// A writer takes over first ([`ShardStore::take_over`]), then uploads each segment before the
-/// manifest that names it ([`ShardStore::publish`]). It stops for good at
-/// [`StoreError::Fenced`], and reads the head again after any other failure.
+/// A writer first takes over the shard ([`ShardStore::take_over`]), and then uploads each segment
+/// before the manifest that references it ([`ShardStore::publish`]). It must stop permanently on
+/// [`StoreError::Fenced`], and re-read the head after any other error.
 #[derive(Debug, Clone)]
 pub struct ShardStore {
     pub(crate) objects: Objects,
     pub(crate) layout: ShardLayout,
-    /// The newest link seen. Links never change, so it is not read again while it is the newest. Listings start at it.
+    /// The cached head. Manifests are immutable, so it is never re-read. Listings start from it.
     newest: Arc<Mutex<Option<Arc<Link>>>>,
 }
 
@@ -39,18 +66,18 @@ impl ShardStore {
         Self { objects, layout, newest: Arc::default() }
     }
 
-    /// Its number.
+    /// Returns the shard number.
     pub fn shard(&self) -> ShardId {
         self.layout.shard
     }
 
-    /// Its generation.
+    /// Returns the shard's generation.
     pub fn generation(&self) -> Generation {
         self.layout.generation
     }
 
-    /// The newest link; `None` while nobody has ever written the shard. Costs one listing, and one
-    /// read when it has changed.
+    /// Returns the newest link, or `None` if the shard has never been written. Costs one listing,
+    /// plus one read if the head has changed.
     pub async fn head(&self) -> Result<Option<Arc<Link>>, StoreError> {
         for _ in self.objects.retry_policy.tries() {
             let Some(version) = self.newest_version().await? else { return Ok(None) };
@@ -58,17 +85,19 @@ impl ShardStore {
             if let Some(known) = known.filter(|link| link.version() == version) {
                 return Ok(Some(known));
             }
-            // It was collected since it was listed, so there is a newer one.
+            // If the manifest was collected after the listing, a newer one exists, so list again.
             if let Some(link) = self.read_link(version).await? {
                 return Ok(Some(self.remember(link)));
             }
         }
-        let source = "the newest manifest was gone each time it was read".into();
+        let source =
+            "the newest manifest disappeared between listing and reading on every attempt".into();
         Err(StoreError::Unavailable { path: self.layout.manifests().to_string(), source })
     }
 
-    /// Detects that the store has lost the newest link that this process has seen, for example because the bucket was
-    /// restored from a backup. If so, [`Self::head`] returns the store's older link from now on, instead of failing.
+    /// Checks whether the store has lost the newest link that this process has seen, for example
+    /// because the bucket was restored from a backup. If so, [`Self::head`] returns the store's
+    /// older link from now on, instead of failing.
     pub async fn accept_rollback(&self) -> Result<bool, StoreError> {
         let Some(known) = self.newest.lock().as_ref().map(|link| link.version()) else {
             return Ok(false);
@@ -81,7 +110,7 @@ impl ShardStore {
         Ok(is_lost)
     }
 
-    /// The newest link that this process has seen.
+    /// Returns the newest link that this process has seen.
     pub(crate) fn known_head(&self) -> Option<Arc<Link>> {
         self.newest.lock().clone()
     }
@@ -91,11 +120,12 @@ impl ShardStore {
         *self.newest.lock() = None;
     }
 
-    /// One link. Fails with [`StoreError::Collected`] when it is older than the oldest one kept, even if a stalled
-    /// writer has created the name again.
+    /// Reads one link. Fails with [`StoreError::Collected`] if the version is below the GC
+    /// watermark, even if a stalled writer has recreated the object.
     pub async fn link(&self, version: ManifestVersion) -> Result<Link, StoreError> {
         let link = self.read_link(version).await?;
-        // The boundary is read after the link, since a name before the boundary counts for nothing.
+        // Read the watermark after the manifest. In the opposite order, the version could be
+        // collected and then recreated by a stalled writer between the two reads.
         let boundary = self.boundary().await?;
         if version < boundary {
             let shard = self.shard();
@@ -105,16 +135,17 @@ impl ShardStore {
         link.ok_or(StoreError::NotFound { path })
     }
 
-    /// The oldest version kept. Objects with smaller versions count for nothing. Zero while nothing was collected.
+    /// Returns the GC watermark: the oldest retained version, or zero if nothing has been
+    /// collected. Manifests below it are invalid.
     pub async fn boundary(&self) -> Result<ManifestVersion, StoreError> {
         let found = self.objects.list(&self.layout.boundaries(), None).await?;
         let numbers = found.iter().filter_map(|meta| layout::number_of(&meta.location, ""));
         Ok(ManifestVersion(numbers.max().unwrap_or(0)))
     }
 
-    /// Makes `writer` the owner with `epoch`: publishes a link with the same content, after which no writer with a
-    /// smaller epoch can publish. Nobody else may use the same epoch. A second call with the same arguments returns
-    /// the existing link. `now_ms` is for people.
+    /// Makes `writer` the owner in `epoch` by publishing a manifest with the same content. After
+    /// that, no writer with a lower epoch can publish. The epoch must be unique to this writer. A
+    /// second call with the same arguments returns the existing link. `now_ms` is informational.
     pub async fn take_over(
         &self,
         epoch: Epoch,
@@ -133,16 +164,19 @@ impl ShardStore {
                 None => chain::first(self.shard(), self.generation(), epoch, writer, now_ms),
             };
             match self.append(head.as_deref(), fence).await {
-                Err(StoreError::Conflict { .. }) => {} // the former owner published: once more
+                Err(StoreError::Conflict { .. }) => {} // the previous owner published first: retry
                 result => return result,
             }
         }
-        let source = "the former owner published each time".into();
+        let source =
+            "cannot take over the shard: the previous owner published first on every attempt"
+                .into();
         Err(StoreError::Unavailable { path: self.layout.manifests().to_string(), source })
     }
 
-    /// Begins the chain with what `restored` serves, whose segments must be here. False when the shard has other
-    /// content already. The link has the first epoch, so that indexers need a greater one.
+    /// Starts the chain with the segments that `restored` serves, which must already be in this
+    /// shard. Returns false if the shard already has different content. The manifest has epoch 1,
+    /// so indexers need a higher epoch.
     pub async fn seed(&self, restored: &Manifest, now_ms: i64) -> Result<bool, StoreError> {
         if let Some(head) = self.head().await? {
             return Ok(head.manifest.segments == restored.segments);
@@ -157,17 +191,19 @@ impl ShardStore {
         self.create_link(&link, bytes).await.map(|()| true)
     }
 
-    /// Ends the chain for good. Who still reads or writes it gets an error, never an empty shard.
+    /// Closes the chain permanently. Remaining readers and writers get an error, never an empty
+    /// shard.
     pub async fn close(&self) -> Result<(), StoreError> {
         self.advance_boundary(CLOSED).await
     }
 
-    /// Publishes `next` after `previous`, the head that the caller knows.
+    /// Publishes `next` as the successor of `previous`, the caller's current head.
     ///
     /// - [`StoreError::Fenced`]: another writer owns the shard.
-    /// - [`StoreError::Conflict`]: an earlier attempt of the caller took the version; read the head.
-    /// - [`StoreError::Unavailable`]: the outcome is not known; read the head. The link may also
-    ///   appear later; then the next attempt meets it as a conflict.
+    /// - [`StoreError::Conflict`]: an earlier attempt by the caller took the version. Re-read the
+    ///   head.
+    /// - [`StoreError::Unavailable`]: the outcome is unknown. Re-read the head. The manifest may
+    ///   also appear later, in which case the next attempt gets a conflict.
     pub async fn publish(&self, previous: &Link, next: Manifest) -> Result<Arc<Link>, StoreError> {
         let result = self.append(Some(previous), next).await;
         let outcome = match &result {
@@ -180,7 +216,7 @@ impl ShardStore {
         result
     }
 
-    /// Checks the manifest, creates its link, and makes sure that its name was not collected before.
+    /// Validates the manifest, creates it, and checks that its version was not already collected.
     async fn append(
         &self,
         previous: Option<&Link>,
@@ -193,11 +229,13 @@ impl ShardStore {
     pub(crate) async fn store_link(&self, manifest: Manifest) -> Result<Arc<Link>, StoreError> {
         let (link, bytes) = Link::seal(manifest);
         self.create_link(&link, bytes).await?;
+        // This must follow the create. If it came first, the writer could pause between the two
+        // steps while the collector frees the name.
         self.check_not_collected(&link).await?;
         Ok(self.remember(link))
     }
 
-    /// Checks the rules of the chain. A manifest that breaks one about epochs is not wrong but late: its writer was
+    /// Checks the chain rules. Violating an epoch rule is not a bug: it means that the writer was
     /// fenced.
     pub(crate) fn check(&self, previous: Option<&Link>, next: &Manifest) -> Result<(), StoreError> {
         if (next.shard, next.generation) != (self.shard(), self.generation()) {
@@ -212,7 +250,8 @@ impl ShardStore {
         }
     }
 
-    /// Creates the link. If the outcome is not clear, it reads the name back and follows the table of [`chain::judge`].
+    /// Creates the manifest object. If the outcome is unclear, reads it back and follows the table
+    /// in [`chain::judge`].
     async fn create_link(&self, link: &Link, bytes: Bytes) -> Result<(), StoreError> {
         let path = self.layout.manifest(link.version());
         let mut failure = None;
@@ -244,25 +283,28 @@ impl ShardStore {
         Err(failure.unwrap_or_else(|| exists_but_missing(&path)))
     }
 
-    /// Fails when the link's name was collected before this writer created it, as after a long stop. The collector
-    /// moves its boundary before it deletes, so the boundary tells, if it is read after the creation.
+    /// Fails if the version had already been collected when this writer created it, for example
+    /// after a long pause. The collector advances the watermark before it deletes, so reading the
+    /// watermark after the create always detects this.
     async fn check_not_collected(&self, link: &Link) -> Result<(), StoreError> {
         if link.version() >= self.boundary().await? || ax_planted::bug("boundary-unread") {
             return Ok(());
         }
-        // Nobody reads a name before the boundary, so a failure to remove it does no harm.
+        // Readers ignore versions below the watermark, so a failed delete is harmless.
         if let Err(error) = self.objects.delete(&self.layout.manifest(link.version())).await {
-            tracing::debug!(%error, "a name before the boundary stays until it is collected");
+            tracing::debug!(%error, "cannot delete a manifest below the GC watermark; leaving it for the collector");
         }
         match self.head().await? {
             Some(head) => Err(self.lost_to(&head, &link.manifest)),
-            None => Err(self.corrupt(link.version(), "the boundary stands, the chain is gone")),
+            None => Err(self
+                .corrupt(link.version(), "the GC watermark exists, but all manifests are missing")),
         }
     }
 
-    /// The failure of the writer of `ours` when the chain went on to `head` without it.
+    /// Returns the error for the writer of `ours`, after the chain has advanced to `head` without
+    /// it.
     fn lost_to(&self, head: &Link, ours: &Manifest) -> StoreError {
-        // After a rollback of the store, a former owner can get ahead with a smaller epoch.
+        // After a store rollback, a previous owner with a lower epoch can get ahead.
         let is_ours = (head.manifest.epoch, &head.manifest.writer) == (ours.epoch, &ours.writer);
         match is_ours || head.manifest.epoch < ours.epoch {
             true => self.conflict(ours.version),
@@ -270,7 +312,7 @@ impl ShardStore {
         }
     }
 
-    /// The newest version. Lists only names from the newest known one on.
+    /// Returns the newest version. The listing starts at the cached head, if there is one.
     async fn newest_version(&self) -> Result<Option<ManifestVersion>, StoreError> {
         let known = self.newest.lock().as_ref().map(|link| link.version());
         let from = match known {
@@ -281,12 +323,13 @@ impl ShardStore {
             Some(newest) => Ok(Some(newest)),
             None if from.0 == 0 => Ok(None),
             _ if from == CLOSED => Err(self.corrupt(from, "its generation was dropped")),
-            // The collector never deletes the newest link. To go on with an older one would show old data as new.
-            _ => Err(self.corrupt(from, "it was the newest link and is gone, with nothing newer")),
+            // The collector never deletes the newest manifest. Falling back to an older one would
+            // serve stale data as current.
+            _ => Err(self.corrupt(from, "the manifest is missing, and there is no newer one")),
         }
     }
 
-    /// The greatest version in the store that is at least `from`.
+    /// Returns the highest version in the store that is at least `from`.
     pub(crate) async fn last_version_from(
         &self,
         from: ManifestVersion,
@@ -297,7 +340,7 @@ impl ShardStore {
         Ok(numbers.map(ManifestVersion).filter(|version| *version >= from).max())
     }
 
-    /// Reads and checks one link. Damaged bytes are read again a few times before this fails.
+    /// Reads and verifies one link. Retries a few times if the data is corrupt.
     pub(crate) async fn read_link(
         &self,
         version: ManifestVersion,
@@ -314,30 +357,33 @@ impl ShardStore {
             }
             self.objects.retry_policy.wait(attempt).await;
         }
-        Err(failure.unwrap_or_else(|| self.corrupt(version, "it was never read")))
+        Err(failure.unwrap_or_else(|| self.corrupt(version, "no read was attempted")))
     }
 
     fn check_bytes(&self, version: ManifestVersion, bytes: &Bytes) -> Result<Link, String> {
         let manifest = manifest::decode(bytes).map_err(|e| e.to_string())?;
         let place = (manifest.generation, manifest.shard, manifest.version);
         if place != (self.generation(), self.shard(), version) {
-            return Err(format!("it says that it is {place:?}"));
+            return Err(format!(
+                "its generation, shard and version {place:?} do not match its path"
+            ));
         }
         Ok(Link { manifest, hash: ContentHash::of(bytes) })
     }
 
     fn refetch(&self, path: &Path, reason: String) -> StoreError {
         metrics::counter!("ax_store_refetch_total", "kind" => "manifest").increment(1);
-        tracing::warn!(%path, reason, "a manifest is not what it should be; reading it again");
+        tracing::warn!(%path, reason, "read a corrupt manifest; retrying");
         StoreError::ManifestCorrupt { path: path.to_string(), reason }
     }
 
-    /// Remembers `link` if it is the newest one seen, and returns it. One that cannot follow the last is reported.
+    /// Caches `link` if it is the newest one seen, and returns it. Reports an invariant violation
+    /// if it cannot follow the cached head.
     fn remember(&self, link: Link) -> Arc<Link> {
         let link = Arc::new(link);
         let mut newest = self.newest.lock();
         if newest.as_ref().is_none_or(|known| known.version() < link.version()) {
-            // The repair of a corrupt manifest continues from an earlier one.
+            // The repair of a corrupt manifest continues from an earlier manifest.
             let is_repair = |known: &Link| {
                 known.version().0 + 1 == link.version().0 && known.hash != link.manifest.previous
             };

@@ -1,7 +1,8 @@
-//! Snapshots as they are stored: one object each, which pins the segments that it names.
+//! Snapshot storage. Each snapshot is one object, which pins the segments that it references.
 //!
-//! A snapshot's writer creates the object, and then reads the boundaries. The collector moves a boundary, and then
-//! lists the snapshots. So one of the two sees the other, and no snapshot names a segment that is being deleted.
+//! A snapshot's writer creates the object and then reads the GC watermarks. The collector advances
+//! a watermark and then lists the snapshots. At least one of them therefore sees the other's write,
+//! so no snapshot references a segment that is being deleted.
 
 use crate::{
     ShardStore, Store, StoreError, layout,
@@ -17,53 +18,54 @@ use std::{
 };
 use tokio::sync::Mutex;
 
-/// A cluster at one moment.
+/// The state of a cluster at a point in time.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Snapshot {
-    /// Its name; empty for a point in time.
+    /// The snapshot name. Empty for a point-in-time restore.
     pub name: String,
-    /// The moment, in milliseconds since 1970.
+    /// The time of the captured state, in Unix milliseconds.
     pub at_ms: i64,
-    /// Id of the cluster.
+    /// The cluster ID.
     pub cluster: String,
-    /// The job that took it.
+    /// The ID of the job that took the snapshot.
     pub job: String,
-    /// Nobody named it, so that it expires.
+    /// Whether the snapshot was created without a name. Such snapshots expire.
     pub is_automatic: bool,
-    /// The generation that was served.
+    /// The generation that was being served.
     pub sharding: Sharding,
-    /// How its segments are written, if its record says so.
+    /// The generation's segment schema, if it was recorded.
     pub schema: Option<Schema>,
     /// The manifest of each shard that had one.
     pub manifests: Vec<Manifest>,
     /// The repositories, with their settings.
     pub registrations: Vec<Registration>,
-    /// How far each was emitted.
+    /// The ingest checkpoint of each repository.
     pub checkpoints: Vec<IngestCheckpoint>,
     /// Plugins, permissions, connections and the schedule. `None` if an older release took the snapshot.
     pub settings: Option<SnapshotSettings>,
 }
 
 impl Snapshot {
-    /// Its segments, each with its manifest.
+    /// Returns all segments, each with its manifest.
     pub fn segments(&self) -> impl Iterator<Item = (&Manifest, &SegmentEntry)> {
         self.manifests.iter().flat_map(|it| it.segments.iter().map(move |entry| (it, entry)))
     }
 
-    /// What its segments take in a store.
+    /// Returns the total stored size of the segments.
     pub fn stored_bytes(&self) -> u64 {
         self.segments().map(|(_, entry)| entry.stored_bytes()).sum()
     }
 }
 
-/// True for names that are the same in every store, and in a URL.
+/// Checks whether `name` is a valid snapshot name, usable as is in every store and in URLs.
 pub fn is_snapshot_name(name: &str) -> bool {
     name.starts_with(|c: char| c.is_ascii_alphanumeric())
         && name.len() <= 128
         && name.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c))
 }
 
-/// The snapshots of a store. Cheap to clone; clones share what was read, so that a listing reads only new ones.
+/// The snapshots in a store. Cheap to clone. Clones share a cache, so a listing only reads new
+/// snapshots.
 #[derive(Debug, Clone)]
 pub struct Snapshots {
     objects: Objects,
@@ -73,14 +75,14 @@ pub struct Snapshots {
 type Listed = (ObjectMeta, Arc<Snapshot>);
 
 impl Store {
-    /// Its snapshots.
+    /// Returns a handle to the store's snapshots.
     pub fn snapshots(&self) -> Snapshots {
         Snapshots { objects: self.objects.clone(), listed: Arc::default() }
     }
 }
 
 impl Snapshots {
-    /// Stores a snapshot. False when another one has its name.
+    /// Stores a snapshot. Returns false if a different snapshot has the same name.
     pub async fn create(&self, snapshot: &Snapshot) -> Result<bool, StoreError> {
         let Snapshot {
             name,
@@ -114,7 +116,7 @@ impl Snapshots {
             || self.get(&name).await?.as_ref() == Some(snapshot))
     }
 
-    /// One snapshot; `None` when there is none of that name.
+    /// Reads a snapshot, or returns `None` if it does not exist.
     pub async fn get(&self, name: &str) -> Result<Option<Snapshot>, StoreError> {
         let path = layout::snapshot(name);
         let read = packed::read::<wire::Snapshot>(&self.objects, Kind::Snapshot, &path).await?;
@@ -139,7 +141,8 @@ impl Snapshots {
         }))
     }
 
-    /// All snapshots, oldest first, without their registrations and checkpoints; and the errors of damaged ones.
+    /// Lists all snapshots, oldest first, without their registrations, checkpoints and settings.
+    /// Also returns an error for each corrupt snapshot.
     pub async fn list(&self) -> Result<(Vec<Arc<Snapshot>>, Vec<StoreError>), StoreError> {
         let found = self.objects.list(&layout::snapshots(), None).await?;
         let mut listed = self.listed.lock().await;
@@ -162,12 +165,13 @@ impl Snapshots {
         Ok((all, damaged))
     }
 
-    /// Deletes a snapshot, and none of its segments.
+    /// Deletes a snapshot, but not its segments.
     pub async fn delete(&self, name: &str) -> Result<(), StoreError> {
         self.objects.delete(&layout::snapshot(name)).await
     }
 
-    /// The segments of a shard that snapshots name. Fails while one is damaged: nobody knows what that names.
+    /// Returns the segments of a shard that snapshots reference. Fails if any snapshot is corrupt,
+    /// because its segments are unknown.
     pub async fn pinned(&self, shard: &ShardStore) -> Result<BTreeSet<SegmentId>, StoreError> {
         let (all, mut damaged) = self.list().await?;
         if let Some(error) = damaged.pop() {

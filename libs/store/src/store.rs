@@ -1,4 +1,4 @@
-//! The object store as a whole.
+//! The top-level handle to an object store.
 
 use crate::{
     Compression, RetryPolicy, ShardStore, StoreConfig, StoreError, layout::ShardLayout,
@@ -8,7 +8,7 @@ use ax_model::{Generation, ShardId};
 use object_store::ObjectStore;
 use std::{sync::Arc, time::Duration};
 
-/// An object store as this project uses it. Cheap to clone.
+/// A handle to an object store. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Store {
     pub(crate) objects: Objects,
@@ -22,15 +22,15 @@ impl From<Objects> for Store {
 }
 
 impl Store {
-    /// Opens the store that `config` names; a missing directory is made, no network is used. Call
-    /// [`Store::probe`] before anything is written.
+    /// Opens the configured store, creating its directory if necessary. Makes no network calls.
+    /// Call [`Store::probe`] before writing anything.
     pub fn open(config: &StoreConfig) -> Result<Self, StoreError> {
         let (inner, local) = config.backend.open(config)?;
         let (retry_policy, compression) = (config.retry_policy, config.compression);
         Ok(Self::from(Objects { inner, retry_policy, local, compression }))
     }
 
-    /// A store over any client of `object_store`, such as one in memory or a decorator.
+    /// Wraps any `object_store` client, such as an in-memory store or a decorator.
     pub fn over(inner: Arc<dyn ObjectStore>, retry_policy: RetryPolicy) -> Self {
         Self::from(Objects {
             inner,
@@ -40,12 +40,12 @@ impl Store {
         })
     }
 
-    /// The same store, with another compression for what is written.
+    /// Returns a handle to the same store that writes with a different compression.
     pub fn packing(&self, compression: Compression) -> Self {
         Self { objects: Objects { compression, ..self.objects.clone() }, ..self.clone() }
     }
 
-    /// The same store behind a decorator, for fault injection.
+    /// Returns a handle to the same store wrapped in a decorator, for fault injection.
     pub fn decorated(
         &self,
         decorate: impl FnOnce(Arc<dyn ObjectStore>) -> Arc<dyn ObjectStore>,
@@ -55,24 +55,27 @@ impl Store {
         Self { objects: Objects { inner, retry_policy, ..self.objects.clone() }, ..self.clone() }
     }
 
-    /// Checks that the store honours conditional creation: several writers race for the same name. Fails with
-    /// [`StoreError::Unsafe`] when two of them win, or when the store does not show what was written.
+    /// Checks that the store honours conditional creates, by racing several writers for the same
+    /// name. Fails with [`StoreError::Unsafe`] if two of them win, or if a write cannot be read
+    /// back.
     pub async fn probe(&self) -> Result<(), StoreError> {
         probe::run(&self.objects).await
     }
 
-    /// Whether the store is a directory on this machine.
+    /// Checks whether the store is a local directory.
     pub fn is_directory(&self) -> bool {
         self.objects.local.is_some()
     }
 
-    /// One shard of one generation: here, or where that is [mounted](Store::mount).
+    /// Returns a shard of a generation, in this store or in the one where the generation is
+    /// [mounted](Store::mount).
     pub fn shard(&self, generation: Generation, shard: ShardId) -> ShardStore {
         ShardStore::new(self.objects_of(generation), ShardLayout { generation, shard })
     }
 
-    /// Removes files that killed processes left half-written and that are older than `age`; returns their number.
-    /// Only a directory needs it. In S3, let the bucket's lifecycle rules end unfinished uploads.
+    /// Removes partial files older than `age` that killed processes left behind, and returns their
+    /// count. Only local directories need this. On S3, use lifecycle rules to abort incomplete
+    /// uploads.
     pub async fn sweep(&self, age: Duration) -> Result<u64, StoreError> {
         match &self.objects.local {
             Some(dir) => dir.sweep(age).await,

@@ -1,9 +1,9 @@
-//! Finds the comments and strings of a text.
+//! Finds the comments and strings in a text.
 
 use std::cmp::Reverse;
 use std::ops::Range;
 
-/// A range of a text that a grammar's query captured.
+/// A byte range captured by a grammar's query.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Mark {
     pub range: Range<usize>,
@@ -11,8 +11,8 @@ pub(crate) struct Mark {
     pub is_text: bool,
 }
 
-/// Returns the ascending ranges of bytes whose innermost mark is text. Neighbours are merged if no name can be between
-/// them, as in a block of line comments or around an escape.
+/// Returns the ascending byte ranges whose innermost mark is text. Adjacent ranges are merged if no
+/// identifier lies between them, such as consecutive line comments or the parts around an escape.
 pub(crate) fn comments_and_strings(mut marks: Vec<Mark>, text: &[u8]) -> Vec<Range<usize>> {
     marks.sort_by_key(|mark| (mark.range.start, Reverse(mark.range.end)));
     let mut prose = CommentsAndStrings { text, ranges: Vec::new() };
@@ -40,7 +40,7 @@ struct CommentsAndStrings<'a> {
 }
 
 impl CommentsAndStrings<'_> {
-    /// Moves `at` to `end`. The bytes between them are in `mark`, and in no mark within it.
+    /// Advances `at` to `end`. `mark` is the innermost mark for the bytes in between.
     fn add(&mut self, mark: &Mark, at: &mut usize, end: usize) {
         let start = std::mem::replace(at, end.max(*at));
         if !mark.is_text || start >= end {

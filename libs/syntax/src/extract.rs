@@ -14,40 +14,40 @@ use crate::grammar::{Compiled, Grammar, Role};
 use crate::thread_timer::ThreadTimer;
 use crate::{Kind, Language};
 
-/// A definition in a file.
+/// A symbol definition in a file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Definition {
-    /// Its name. Bytes that are not UTF-8 are replaced.
+    /// The symbol name, with invalid UTF-8 replaced.
     pub name: String,
-    /// Its kind.
+    /// The symbol kind.
     pub kind: Kind,
-    /// First byte of the name in the text.
+    /// The byte offset of the name in the text.
     pub start: usize,
     /// One past the last byte of the name.
     pub end: usize,
     /// One past the last byte of the whole definition.
     pub whole_end: usize,
-    /// Name of the definition that encloses it, or of the type that it is declared for.
+    /// The name of the enclosing definition, or of the type that this symbol is declared for.
     pub container: Option<String>,
 }
 
-/// The definitions, comments and strings of a text.
+/// The definitions, comments and strings in a text.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Outline {
-    /// In order of their names' positions.
+    /// The definitions, ordered by the position of their names.
     pub definitions: Vec<Definition>,
-    /// Comments and strings as ascending ranges of bytes, with code between any two. Code that is interpolated into a
-    /// string counts as code.
+    /// The ascending byte ranges of comments and strings, with code between any two ranges. Code
+    /// interpolated into a string is treated as code.
     pub prose: Vec<Range<usize>>,
 }
 
 /// Limits for parsing a text.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Budget {
-    /// The most bytes of a text. A longer one is not parsed.
+    /// Maximum text size in bytes. Larger texts are not parsed.
     pub max_bytes: usize,
-    /// The most processor time of the calling thread, for parsing and the search for definitions together. Elapsed
-    /// time, if the system does not tell a thread's processor time.
+    /// Maximum CPU time of the calling thread, for parsing and extraction combined. Wall-clock time
+    /// is used if the system does not report per-thread CPU time.
     pub timeout: Duration,
 }
 
@@ -57,13 +57,13 @@ impl Default for Budget {
     }
 }
 
-/// The reason why a text of a language with a grammar was not parsed.
+/// The reason a text was not parsed, even though its language has a grammar.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum OutlineError {
-    /// Over [`Budget::max_bytes`].
+    /// The text exceeds [`Budget::max_bytes`].
     #[error("the file is too big to parse")]
     TooBig,
-    /// Over [`Budget::timeout`].
+    /// Parsing exceeded [`Budget::timeout`].
     #[error("the file took too long to parse")]
     TooSlow,
     /// The parser returned no tree.
@@ -72,7 +72,7 @@ pub enum OutlineError {
 }
 
 impl OutlineError {
-    /// The stable name.
+    /// Returns the stable name of the error.
     pub fn as_str(self) -> &'static str {
         match self {
             OutlineError::TooBig => "too-big",
@@ -82,13 +82,14 @@ impl OutlineError {
     }
 }
 
-/// Extracts the definitions, comments and strings of a text. Returns `None` for a language without a grammar. A text
-/// with syntax errors or invalid UTF-8 gives what can be recognized.
+/// Extracts the definitions, comments and strings from a text. Returns `None` if the language has
+/// no grammar. For a text with syntax errors or invalid UTF-8, the result is best effort.
 ///
 /// # Errors
 ///
-/// [`OutlineError`] if the text exceeds the budget. The time is checked between steps of the parser. A step over a
-/// hostile text (a million open brackets) is slow, so that a call may take up to twice the timeout.
+/// Returns [`OutlineError`] if the text exceeds the budget. The time is only checked between parser
+/// steps, and a step can be slow on pathological input (such as a million open brackets), so a call
+/// may take up to twice the timeout.
 pub fn outline(
     language: &Language,
     text: &[u8],
@@ -97,17 +98,17 @@ pub fn outline(
     let Some(grammar) = language.grammar else {
         return Ok(None);
     };
-    // tree-sitter counts bytes in 32 bits
+    // tree-sitter uses 32-bit byte offsets.
     if text.len() > budget.max_bytes || u32::try_from(text.len()).is_err() {
         return Err(OutlineError::TooBig);
     }
-    // compiled before the timer starts, so that the first text of a language has its whole time
+    // Compile before starting the timer, so that a language's first text gets its full budget.
     let compiled = grammar.compiled();
     let read = if grammar == Grammar::C { read_skeleton } else { read };
     read(compiled, text, &ThreadTimer::start(budget.timeout)).map(Some)
 }
 
-/// The same as [`read`] for C, in a fraction of the time.
+/// A much faster equivalent of [`read`] for C.
 fn read_skeleton(
     compiled: &Compiled,
     text: &[u8],
@@ -139,7 +140,7 @@ fn read(compiled: &Compiled, text: &[u8], timer: &ThreadTimer) -> Result<Outline
 }
 
 thread_local! {
-    // both have buffers that are worth reusing
+    // Both hold buffers that are worth reusing.
     static PARSER: RefCell<Parser> = RefCell::new(Parser::new());
     static CURSOR: RefCell<QueryCursor> = RefCell::new(QueryCursor::new());
 }
@@ -156,7 +157,7 @@ pub(crate) fn parse(
         let options = ParseOptions::new().progress_callback(&mut progress);
         let mut read = |at: usize, _| text.get(at..).unwrap_or_default();
         let tree = parser.parse_with_options(&mut read, None, Some(options));
-        // otherwise the next call would continue with this text
+        // Otherwise, the next call would resume parsing this text.
         parser.reset();
         tree.ok_or(if late { OutlineError::TooSlow } else { OutlineError::ParseFailed })
     })
@@ -169,14 +170,14 @@ fn check(timer: &ThreadTimer, late: &mut bool) -> ControlFlow<()> {
 
 /// A match of a grammar's query.
 struct Found {
-    /// The kind; `None` for a scope, which only gives its name to the definitions in it.
+    /// The symbol kind; `None` for a scope, which only acts as a container for other definitions.
     kind: Option<Kind>,
-    /// Bytes of the whole definition.
+    /// The byte range of the whole definition.
     whole: Range<usize>,
     name: Range<usize>,
-    /// The container's name, if the definition itself has it.
+    /// The range of the container's name, if the definition itself specifies it.
     container: Option<Range<usize>>,
-    /// The index of its pattern in the query.
+    /// The index of the matching pattern in the query.
     pattern: usize,
 }
 
@@ -202,7 +203,7 @@ fn find(
     })
 }
 
-/// The most incomplete matches at once. Limits the memory of a search in a hostile tree.
+/// Maximum number of in-progress matches. Bounds memory use on a pathological tree.
 const MAX_OPEN_MATCHES: u32 = 4096;
 
 fn read_match(
@@ -229,7 +230,7 @@ fn read_match(
 
 /// Converts matches to definitions, and finds the container of each.
 fn nest(mut found: Vec<Found>, text: &[u8]) -> Vec<Definition> {
-    // outer before inner; if a name matches twice, the first pattern of the query wins
+    // Sort outer before inner. If a name matches twice, the query's first pattern wins.
     found.sort_by_key(|one| (one.whole.start, Reverse(one.whole.end), one.pattern));
     let mut open: Vec<(Range<usize>, Kind, String)> = Vec::new();
     let mut result: Vec<Definition> = Vec::with_capacity(found.len());
@@ -245,7 +246,7 @@ fn nest(mut found: Vec<Found>, text: &[u8]) -> Vec<Definition> {
         };
         let in_type =
             one.container.is_some() || enclosing.is_some_and(|(_, kind, _)| kind.has_methods());
-        // a scope counts as a type
+        // A scope is treated as a type.
         let kind = match one.kind {
             Some(Kind::Function) if in_type => Kind::Method,
             kind => kind.unwrap_or(Kind::Class),
@@ -262,8 +263,8 @@ fn nest(mut found: Vec<Found>, text: &[u8]) -> Vec<Definition> {
     result
 }
 
-/// Whether a definition encloses one that does not start before it. The names of one declaration, as in `int a, b`, do
-/// not enclose each other.
+/// Checks whether `outer` encloses `inner`, which must not start before it. Names in the same
+/// declaration, such as `int a, b`, do not enclose each other.
 fn encloses(outer: &Range<usize>, inner: &Range<usize>) -> bool {
     inner.end <= outer.end && inner != outer
 }

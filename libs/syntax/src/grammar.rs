@@ -9,12 +9,12 @@ use crate::Kind;
 
 macro_rules! grammars {
     ($($name:ident = $language:expr, $query:literal;)*) => {
-        /// A grammar that is built in.
+        /// A built-in grammar.
         #[derive(Debug, Clone, Copy, PartialEq, Eq)]
         pub(crate) enum Grammar { $($name,)* }
 
         impl Grammar {
-            /// Every grammar.
+            /// All grammars.
             #[cfg(test)]
             pub(crate) const ALL: &[Grammar] = &[$(Grammar::$name,)*];
 
@@ -26,7 +26,7 @@ macro_rules! grammars {
                 match self { $(Grammar::$name => include_str!(concat!("../queries/", $query)),)* }
             }
 
-            /// The compiled grammar. Compiled on first use.
+            /// Returns the compiled grammar, compiling it on first use.
             pub(crate) fn compiled(self) -> &'static Compiled {
                 match self {
                     $(Grammar::$name => {
@@ -68,7 +68,8 @@ grammars! {
 }
 
 impl Grammar {
-    /// The time of parsing and of the search for definitions, as measured for whole texts in C. Assumed for all others.
+    /// Returns the cost of parsing and extraction. It was measured on unstripped C files, and is
+    /// assumed to be the same for other languages.
     pub(crate) fn nanos_per_byte(self) -> u64 {
         130
     }
@@ -79,27 +80,27 @@ impl Grammar {
 pub(crate) struct Compiled {
     pub language: tree_sitter::Language,
     pub query: Query,
-    /// The role of each capture of the query, by index.
+    /// The role of each capture in the query, by capture index.
     pub roles: Vec<Role>,
 }
 
-/// The role of a capture. The queries use `@name`, `@container`, `@scope`, `@KIND`, `@text` and `@code`. Captures that
-/// start with `_` are for conditions of patterns.
+/// The role of a capture. Queries use `@name`, `@container`, `@scope`, `@KIND`, `@text` and
+/// `@code`. Captures that start with `_` are used in pattern predicates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Role {
     /// The name of the definition.
     Name,
-    /// The name of the type that it belongs to, if the definition has it.
+    /// The name of the owning type, if the definition specifies it.
     Container,
     /// The whole definition.
     Definition(Kind),
-    /// Contains definitions under its name, but is not a definition itself.
+    /// A named container for definitions that is not itself a definition.
     Scope,
-    /// A comment or a string, or a part of one.
+    /// All or part of a comment or string.
     Text,
     /// Code within a string.
     Code,
-    /// Only for a condition of the pattern.
+    /// A capture used only in a pattern predicate.
     Condition,
 }
 
@@ -107,7 +108,7 @@ impl Compiled {
     fn new(grammar: Grammar) -> Self {
         let language = tree_sitter::Language::new(grammar.language());
         let query = Query::new(&language, grammar.query())
-            .expect("the queries are part of the program, and a test compiles each");
+            .expect("built-in queries are valid; a test compiles each one");
         let roles = query.capture_names().iter().map(|name| role(name)).collect();
         Self { language, query, roles }
     }
@@ -122,7 +123,8 @@ fn role(capture: &str) -> Role {
         "code" => Role::Code,
         condition if condition.starts_with('_') => Role::Condition,
         kind => Role::Definition(
-            Kind::from_name(kind).expect("captures are named for kinds, and a test compiles each"),
+            Kind::from_name(kind)
+                .expect("other captures are named after symbol kinds; a test compiles each query"),
         ),
     }
 }

@@ -1,7 +1,7 @@
-//! Finds the tokens that a page shows in colours, by the names that grammars give their nodes.
+//! Syntax highlighting for the web UI, based on the names of the grammars' nodes.
 //!
-//! Rejected: the grammars' own queries for colours. Not all crates have one, and each must be compiled before the first
-//! page in its language can be shown.
+//! The grammars' own highlight queries are not used: some crates have none, and each query would
+//! have to be compiled before the first file in its language could be shown.
 
 use std::ops::Range;
 
@@ -9,27 +9,27 @@ use tree_sitter::{Node, TreeCursor};
 
 use crate::{Budget, Language, extract::parse, thread_timer::ThreadTimer};
 
-/// What a token is.
+/// The highlighting category of a token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TokenKind {
     /// A comment.
     Comment,
-    /// A string or a character.
+    /// A string or character literal.
     String,
-    /// A word of the language.
+    /// A language keyword.
     Keyword,
-    /// A number, a truth value, or null.
+    /// A number, boolean or null literal.
     Constant,
     /// The name of a type.
     Type,
-    /// A name before a parenthesis.
+    /// An identifier followed by an opening parenthesis.
     Function,
 }
 
-/// Bytes of a text, and what they are.
+/// A byte range and its highlighting category.
 pub type Token = (Range<usize>, TokenKind);
 
-/// The tokens of a text, in order. None without a grammar, or over the budget.
+/// Returns the tokens in order, or an empty list if there is no grammar or the budget is exceeded.
 pub fn highlight(language: &Language, text: &[u8], budget: &Budget) -> Vec<Token> {
     let timer = ThreadTimer::start(budget.timeout);
     let grammar = language.grammar.filter(|_| text.len() <= budget.max_bytes && !timer.is_over());

@@ -1,11 +1,11 @@
-//! The kinds of definitions.
+//! Symbol kinds.
 
-/// The kind of a definition.
+/// The kind of a symbol definition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Kind {
     /// A free function.
     Function,
-    /// A function of a type.
+    /// A function that belongs to a type.
     Method,
     /// A class or singleton object.
     Class,
@@ -25,7 +25,7 @@ pub enum Kind {
     Module,
     /// A constant.
     Constant,
-    /// A variable outside functions.
+    /// A variable declared outside any function.
     Variable,
     /// A macro.
     Macro,
@@ -36,7 +36,7 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// Every kind.
+    /// All kinds.
     pub const ALL: &[Kind] = &[
         Kind::Function,
         Kind::Method,
@@ -55,7 +55,7 @@ impl Kind {
         Kind::Field,
     ];
 
-    /// The stable name, in lower case.
+    /// Returns the stable, lower-case name.
     pub fn as_str(self) -> &'static str {
         match self {
             Kind::Function => "function",
@@ -76,12 +76,12 @@ impl Kind {
         }
     }
 
-    /// The kind with this name.
+    /// Looks up a kind by name.
     pub fn from_name(name: &str) -> Option<Kind> {
         Kind::ALL.iter().copied().find(|kind| kind.as_str() == name)
     }
 
-    /// Whether functions inside of it are methods.
+    /// Checks whether functions nested in this kind are methods.
     pub(crate) fn has_methods(self) -> bool {
         use Kind::{Class, Enum, Interface, Struct, Trait, Union};
         matches!(self, Class | Struct | Union | Enum | Trait | Interface)

@@ -1,4 +1,4 @@
-//! The type of languages, the table of all of them, and the search for one by name.
+//! The `Language` type, the table of all languages, and lookup by name.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::LazyLock;
@@ -9,37 +9,37 @@ use linguist::definitions;
 use crate::grammar::Grammar;
 use crate::languages::{GRAMMARS, MORE_NAMES, USUAL};
 
-/// A programming or text language. Two are equal if their names are.
+/// A programming or text language. Languages are compared by name.
 #[derive(Debug)]
 pub struct Language {
-    /// The name that is shown, and stored in indexes.
+    /// The display name, which is also stored in indexes.
     pub name: &'static str,
-    /// Other names.
+    /// Alternative names.
     pub aliases: Vec<&'static str>,
-    /// Extensions of files, in lower case, without the dot. Languages may share one.
+    /// File extensions, in lower case and without the dot. Languages may share an extension.
     pub extensions: Vec<String>,
-    /// Whole names of files.
+    /// Exact file names.
     pub file_names: Vec<&'static str>,
-    /// Programs in a `#!` line, without version numbers.
+    /// Interpreter names in a `#!` line, without version numbers.
     pub interpreters: Vec<&'static str>,
-    /// The name of the language that this one counts as, too, as TSX does as TypeScript.
+    /// The parent language, which this one also matches as. For example, TSX belongs to TypeScript.
     pub group: Option<&'static str>,
     pub(crate) grammar: Option<Grammar>,
 }
 
 impl Language {
-    /// Whether [`outline`](crate::outline) can find definitions in it.
+    /// Checks whether [`outline`](crate::outline) can extract definitions for this language.
     pub fn has_definitions(&self) -> bool {
         self.grammar.is_some()
     }
 
-    /// Whether a search for `wanted` finds files of this language.
+    /// Checks whether a search for `wanted` matches files in this language.
     pub fn counts_as(&self, wanted: &Language) -> bool {
         self == wanted || self.group == Some(wanted.name)
     }
 
-    /// Estimates the time that [`outline`](crate::outline) takes for a text of `num_bytes` on one core of today's
-    /// machines. Zero without a grammar.
+    /// Estimates the time that [`outline`](crate::outline) takes for `num_bytes` of text on one
+    /// modern core. Returns zero if there is no grammar.
     pub fn parsing_time(&self, num_bytes: usize) -> Duration {
         let nanos = self.grammar.map_or(0, |grammar| grammar.nanos_per_byte());
         Duration::from_nanos(nanos.saturating_mul(num_bytes as u64))
@@ -54,7 +54,7 @@ impl PartialEq for Language {
 
 impl Eq for Language {}
 
-/// All known languages, in the order of their names: those of github-linguist, and a few more.
+/// Returns all known languages, sorted by name: github-linguist's, plus a few more.
 pub fn languages() -> &'static [Language] {
     static ALL: LazyLock<Vec<Language>> = LazyLock::new(|| {
         let grammars: HashMap<&str, Grammar> = GRAMMARS.iter().copied().collect();
@@ -105,10 +105,10 @@ fn empty(name: &'static str) -> Language {
     }
 }
 
-/// Languages by one of their names.
+/// A map from an extension, file name or interpreter to the languages that use it.
 pub(crate) type Index = HashMap<&'static str, Vec<&'static Language>>;
 
-/// Makes an index of `names`, in which languages are in the order of their own names.
+/// Builds an index keyed by `names`. Each entry lists its languages sorted by name.
 pub(crate) fn index<N: AsRef<str> + 'static>(
     names: fn(&'static Language) -> &'static [N],
 ) -> Index {
@@ -124,13 +124,13 @@ pub(crate) fn index<N: AsRef<str> + 'static>(
     index
 }
 
-/// The languages that have an extension, which is in lower case and without a dot.
+/// Returns the languages that use `extension`, which must be lower case and have no dot.
 pub(crate) fn by_extension(extension: &str) -> &'static [&'static Language] {
     static INDEX: LazyLock<Index> = LazyLock::new(|| index(|one| one.extensions.as_slice()));
     INDEX.get(extension).map_or(&[], Vec::as_slice)
 }
 
-/// The language that an extension usually stands for.
+/// Returns the default language for an extension.
 pub(crate) fn usual(extension: &str) -> Option<&'static Language> {
     let having = by_extension(extension);
     let named = USUAL.iter().find(|(known, _)| *known == extension);
@@ -144,17 +144,18 @@ pub(crate) fn usual(extension: &str) -> Option<&'static Language> {
         .copied()
 }
 
-/// Finds a language by name, alias or extension, in any case, with spaces or dashes. A leading dot is ignored.
+/// Finds a language by name, alias or extension. Ignores case and a leading dot, and treats spaces
+/// and dashes as equivalent.
 pub fn find_language(name: &str) -> Option<&'static Language> {
     static BY_NAME: LazyLock<HashMap<String, &'static Language>> = LazyLock::new(|| {
         let aliases = languages()
             .iter()
             .flat_map(|language| language.aliases.iter().map(move |name| (plain(name), language)));
         let names = languages().iter().map(|language| (plain(language.name), language));
-        // names win over aliases, since later entries replace earlier ones
+        // Names take precedence over aliases, because later entries replace earlier ones.
         aliases.chain(names).collect()
     });
-    // `lang:m` means files that end in `.m`, and `lang:M` the language of that name.
+    // `lang:m` means files that end in `.m`, whereas `lang:M` means the language named M.
     if let Ok(place) = languages().binary_search_by_key(&name, |language| language.name) {
         return Some(&languages()[place]);
     }
@@ -166,7 +167,7 @@ pub fn find_language(name: &str) -> Option<&'static Language> {
     found(&name).or_else(|| found(name.strip_prefix('.')?))
 }
 
-/// A name as it is compared.
+/// Normalises a name for comparison.
 fn plain(name: &str) -> String {
     name.trim().to_lowercase().replace(' ', "-")
 }

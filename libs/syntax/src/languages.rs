@@ -1,9 +1,9 @@
-//! What is known of languages beside the data of github-linguist: grammars, more names, and which language an extension
-//! usually stands for.
+//! Language data that supplements github-linguist: grammars, extra names, and the default language
+//! for ambiguous extensions.
 
 use crate::grammar::Grammar;
 
-/// The grammar of a language, by linguist's name.
+/// The grammar for each language, keyed by its linguist name.
 pub(crate) const GRAMMARS: &[(&str, Grammar)] = &[
     ("Alpine Abuild", Grammar::Bash),
     ("C", Grammar::C),
@@ -37,8 +37,9 @@ pub(crate) const GRAMMARS: &[(&str, Grammar)] = &[
     ("Zig", Grammar::Zig),
 ];
 
-/// The language of an extension that several share, where the text does not tell. Without a row, the first one with a
-/// grammar, else the first that names it first.
+/// The default language for a shared extension when the content is inconclusive. An unlisted
+/// extension uses the first language with a grammar, or else the first that has it as its primary
+/// extension.
 pub(crate) const USUAL: &[(&str, &str)] = &[
     ("as", "ActionScript"),
     ("asm", "Assembly"),
@@ -74,7 +75,7 @@ pub(crate) const USUAL: &[(&str, &str)] = &[
 
 type Names = &'static [&'static str];
 
-/// Names that linguist lacks.
+/// Additional names that are missing from linguist.
 pub(crate) struct MoreNames {
     pub(crate) name: &'static str,
     pub(crate) aliases: Names,
@@ -94,7 +95,7 @@ const fn row(
 }
 
 // tidy: table. One row per language: name, aliases, extensions, file names, interpreters.
-#[rustfmt::skip] // a row that breaks into ten lines cannot be compared with its neighbours
+#[rustfmt::skip] // one line per row keeps the table easy to scan
 pub(crate) const MORE_NAMES: &[MoreNames] = &[
     row("Ada", &[], &["gpr"], &[], &[]),
     row("Assembly", &["assembler"], &[], &[], &[]),

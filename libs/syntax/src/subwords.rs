@@ -2,21 +2,21 @@
 
 use std::ops::Range;
 
-/// A word of an identifier.
+/// One word in an identifier.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Subword {
-    /// In lower case.
+    /// The word in lower case.
     pub text: String,
-    /// Its range of bytes in the input.
+    /// The word's byte range in the input.
     pub place: Range<usize>,
 }
 
-/// The classes of characters that matter for splitting.
+/// The character classes that affect splitting.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Class {
     Lower,
     Upper,
-    /// A letter of a script without cases.
+    /// A letter from a script that has no case.
     Letter,
     Digit,
     Other,
@@ -24,8 +24,8 @@ enum Class {
 
 /// Splits a text into lower-case words. `parseHTTPServer2_now` gives parse, http, server, 2, now.
 ///
-/// Words end at characters that are neither letters nor digits, between a lower-case and an upper-case letter, before
-/// the last capital of an acronym that a word follows, and around numbers.
+/// Words are split at non-alphanumeric characters, between a lower-case and an upper-case letter,
+/// between an acronym and the capitalised word that follows it, and around numbers.
 pub fn subwords(text: &str) -> impl Iterator<Item = Subword> + '_ {
     let mut from = 0;
     std::iter::from_fn(move || {
@@ -35,7 +35,7 @@ pub fn subwords(text: &str) -> impl Iterator<Item = Subword> + '_ {
     })
 }
 
-/// Whether a word of [`subwords`] starts at byte `at`, which must be between characters.
+/// Checks whether [`subwords`] starts a word at byte `at`, which must be a character boundary.
 pub fn starts_subword(text: &str, at: usize) -> bool {
     let mut rest = text[at..].chars().map(class_of);
     let Some(first) = rest.next().filter(|class| *class != Class::Other) else { return false };
@@ -45,7 +45,7 @@ pub fn starts_subword(text: &str, at: usize) -> bool {
     }
 }
 
-/// The length in bytes of the first word of a text.
+/// Returns the length in bytes of the first word in `text`.
 fn word_len(text: &str) -> usize {
     let mut chars = text.char_indices().map(|(at, c)| (at, class_of(c))).peekable();
     while let Some((_, class)) = chars.next() {
@@ -58,7 +58,7 @@ fn word_len(text: &str) -> usize {
     text.len()
 }
 
-/// Whether a word ends between two characters. `after` is the class of the character behind them.
+/// Checks for a word boundary between two characters. `after` is the class of the one after them.
 fn splits(class: Class, next: Class, after: Option<Class>) -> bool {
     use Class::{Digit, Lower, Other, Upper};
     match (class, next) {

@@ -1,15 +1,15 @@
-//! Limits the processor time that a thread spends on a text.
+//! Limits the CPU time that a thread spends on a text.
 
 use std::time::{Duration, Instant};
 
-/// Measures the processor time of the thread that starts it. Time in which other threads use its core does not count,
-/// since a thread of the lowest priority may get a hundredth of a core. If the system does not tell a thread's
-/// processor time, all elapsed time counts.
+/// Measures the CPU time of the thread that starts it. Time used by other threads is excluded,
+/// because a lowest-priority thread may get only 1% of a core. Falls back to wall-clock time if the
+/// system does not report per-thread CPU time.
 #[derive(Debug)]
 pub(crate) struct ThreadTimer {
     limit: Duration,
     began: Instant,
-    /// The thread's processor time at the start.
+    /// The thread's CPU time when the timer started.
     own: Option<Duration>,
 }
 
@@ -19,9 +19,9 @@ impl ThreadTimer {
         Self { limit, began: Instant::now(), own: own_time() }
     }
 
-    /// Whether the limit is reached. Call it on the thread that started the timer.
+    /// Checks whether the limit has been reached. Call this on the thread that started the timer.
     pub(crate) fn is_over(&self) -> bool {
-        // elapsed time is never less than processor time, and reading it takes no system call
+        // Check wall-clock time first: it is never less than CPU time, and needs no system call.
         self.began.elapsed() >= self.limit && self.is_own_over()
     }
 
@@ -31,7 +31,7 @@ impl ThreadTimer {
     }
 }
 
-/// The processor time of the calling thread.
+/// Returns the CPU time of the calling thread.
 #[cfg(any(target_os = "linux", target_os = "macos"))]
 fn own_time() -> Option<Duration> {
     let clock = nix::time::ClockId::CLOCK_THREAD_CPUTIME_ID;
@@ -47,7 +47,7 @@ fn own_time() -> Option<Duration> {
 pub(crate) mod tests {
     use super::*;
 
-    /// Lets this thread sleep for `time`.
+    /// Puts this thread to sleep for `time`.
     pub(crate) fn while_others_work(time: Duration) {
         let (_held, nothing) = std::sync::mpsc::channel::<()>();
         assert!(nothing.recv_timeout(time).is_err());
@@ -59,7 +59,7 @@ pub(crate) mod tests {
         let timer = ThreadTimer::start(limit);
         assert!(!ThreadTimer::start(Duration::from_secs(3600)).is_over());
         while !timer.is_over() {
-            assert!(began.elapsed() < Duration::from_secs(60), "nobody stops a hostile text");
+            assert!(began.elapsed() < Duration::from_secs(60), "the timer never expired");
         }
         assert!(began.elapsed() >= limit);
     }

@@ -1,4 +1,4 @@
-//! Runs work that blocks or takes CPU time on threads of its own, so that async tasks go on meanwhile.
+//! Runs blocking or CPU-heavy work on separate threads, so that it does not stall async tasks.
 
 use crate::warm_threads::WarmThreads;
 use ax_model::{Code, Fault};
@@ -14,18 +14,19 @@ use tokio::{
 };
 use tracing::Span;
 
-/// From 0 to 99; ordinary is 49. On Linux this is a niceness of 15: beside an ordinary thread, one with it gets a
-/// thirtieth of a core.
+/// Background thread priority, on a scale from 0 to 99 where 49 is normal. On Linux, this is
+/// niceness 15, which gets about a thirtieth of a core when competing with a normal thread.
 const LOW: u8 = 8;
-/// Further brief work goes to the threads of the runtime, where it may have to wait.
+/// Maximum number of warm threads. Further work goes to the runtime's blocking pool, where it may
+/// have to wait.
 const MAX_WARM_THREADS: usize = 64;
 
-/// A task ended without a result: it panicked, or the runtime stopped.
+/// The error for a task that produced no result, because it panicked or the runtime shut down.
 #[derive(Debug, thiserror::Error)]
 #[error("{message}")]
 pub struct Panicked {
     message: String,
-    /// As at the end of a process, which is no reason for an alarm.
+    /// Whether the task was cancelled, for example at shutdown. This is not logged as an error.
     is_cancelled: bool,
 }
 
@@ -41,7 +42,7 @@ impl From<JoinError> for Panicked {
     }
 }
 
-/// Logs the panic. The fault does not contain the panic's message, which is not for clients.
+/// Logs the panic. The `Fault` omits the panic message, which clients must not see.
 impl From<Panicked> for Fault {
     fn from(panic: Panicked) -> Self {
         if !panic.is_cancelled {
@@ -51,7 +52,8 @@ impl From<Panicked> for Fault {
     }
 }
 
-/// Starts `work` at once on a thread that may block, within the current span. A panic in it fails only this call.
+/// Starts `work` immediately on a blocking thread, in the current span. A panic fails only this
+/// call.
 pub fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> impl Future<Output = Result<T, Panicked>> + Send {
@@ -60,15 +62,18 @@ pub fn blocking<T: Send + 'static>(
     async move { Ok(task.await?) }
 }
 
-/// The same as [`blocking`] for work that a client waits for, that takes milliseconds as a rule, and needs no runtime.
+/// Like [`blocking`], but for latency-sensitive work that usually takes milliseconds and does not
+/// need the runtime.
 pub fn blocking_briefly<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> impl Future<Output = Result<T, Panicked>> + Send {
     static THREADS: WarmThreads = WarmThreads::new(Duration::from_secs(10));
     static PERMITS: Semaphore = Semaphore::const_new(MAX_WARM_THREADS);
-    // A runtime with one thread may have a simulated clock, which waits for its own threads only.
+    // A single-threaded runtime may use a simulated clock, which waits only for the runtime's own
+    // threads.
     let is_real = Handle::current().runtime_flavor() == RuntimeFlavor::MultiThread;
-    // Outside of a task this may be a thread in the background, whose priority a new one would keep for all later work.
+    // Outside a task, this may be a background thread. A new thread would inherit its low priority
+    // permanently.
     let is_real = is_real && tokio::task::try_id().is_some();
     let (span, (done, outcome)) = (Span::current(), oneshot::channel());
     let other = match PERMITS.try_acquire().ok().filter(|_| is_real) {
@@ -78,7 +83,7 @@ pub fn blocking_briefly<T: Send + 'static>(
                 let result = catch_unwind(AssertUnwindSafe(move || span.in_scope(work)));
                 is_done();
                 drop(permit);
-                let _ = done.send(result.ok()); // fails when the caller has given up
+                let _ = done.send(result.ok()); // fails if the caller was cancelled
             };
             THREADS.start(Box::new(job)).map(|()| None)
         }
@@ -86,14 +91,16 @@ pub fn blocking_briefly<T: Send + 'static>(
     async move {
         match other.map_err(Panicked::new)? {
             Some(other) => other.await,
-            None => {
-                outcome.await.ok().flatten().ok_or_else(|| Panicked::new("brief work panicked"))
-            }
+            None => outcome
+                .await
+                .ok()
+                .flatten()
+                .ok_or_else(|| Panicked::new("a blocking task panicked")),
         }
     }
 }
 
-/// The same as [`blocking`] for work that can fail: a panic becomes an error of the same type.
+/// Like [`blocking`], but for fallible work. A panic is converted to the same error type.
 pub fn try_blocking<T: Send + 'static, E: From<Panicked> + Send + 'static>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
 ) -> impl Future<Output = Result<T, E>> + Send {
@@ -101,8 +108,8 @@ pub fn try_blocking<T: Send + 'static, E: From<Panicked> + Send + 'static>(
     async move { done.await? }
 }
 
-/// The same as [`try_blocking`] on a thread of its own, which leaves the cores to others: for work that nobody waits
-/// for.
+/// Like [`try_blocking`], but on a dedicated low-priority thread, for work that no client is
+/// waiting for.
 pub fn in_background<T: Send + 'static, E: From<Panicked> + Send + 'static>(
     name: &str,
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
@@ -114,13 +121,13 @@ pub fn in_background<T: Send + 'static, E: From<Panicked> + Send + 'static>(
         let _runtime = runtime.enter();
         let low = ThreadPriorityValue::try_from(LOW).map(ThreadPriority::Crossplatform);
         if let Err(error) = low.unwrap_or(ThreadPriority::Min).set_for_current() {
-            tracing::warn!(%error, "a thread that should give way has the priority of all others");
+            tracing::warn!(%error, "cannot lower the priority of a background thread");
         }
-        let _ = done.send(span.in_scope(work)); // fails when the caller has given up
+        let _ = done.send(span.in_scope(work)); // fails if the caller was cancelled
     });
     async move {
         started.map_err(Panicked::new)?;
-        outcome.await.map_err(|_| Panicked::new("a thread in the background panicked"))?
+        outcome.await.map_err(|_| Panicked::new("a background thread panicked"))?
     }
 }
 

@@ -1,29 +1,30 @@
-//! Reads the names and meanings of all metrics from `docs/metrics.md`, so that each text is in one place.
+//! Reads the names and descriptions of all metrics from `docs/metrics.md`, so that each is written
+//! only once.
 
 use std::borrow::Cow;
 
 const PAGE: &str = include_str!("../../../docs/metrics.md");
 
-/// A metric, as its row has it.
+/// One row of the metrics table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Metric {
     pub name: &'static str,
     /// `counter`, `gauge` or `histogram`.
     pub kind: &'static str,
     labels: &'static str,
-    /// Who has it: a role, or `any`.
+    /// The role that exports the metric, or `any`.
     pub role: &'static str,
     meaning: &'static str,
 }
 
 impl Metric {
-    /// Its labels, in the order of the page.
+    /// Returns the label names, in documented order.
     pub fn labels(&self) -> impl Iterator<Item = &'static str> {
         let labels = self.labels.split(',').map(|label| label.trim().trim_matches('`'));
         labels.filter(|label| !label.is_empty())
     }
 
-    /// Its meaning without the page's markup.
+    /// Returns the description without Markdown formatting.
     pub fn help(&self) -> Cow<'static, str> {
         if self.meaning.contains('`') {
             Cow::Owned(self.meaning.replace('`', ""))
@@ -32,13 +33,14 @@ impl Metric {
         }
     }
 
-    /// Whether a process of `role` has it. `serve` is all roles in one process.
+    /// Checks whether a process with `role` exports the metric. `serve` runs all roles in one
+    /// process.
     pub fn is_of(&self, role: &str) -> bool {
         role == "serve" || [role, "any"].contains(&self.role)
     }
 }
 
-/// Every metric.
+/// Returns all documented metrics.
 pub(crate) fn metrics() -> impl Iterator<Item = Metric> {
     PAGE.lines().filter_map(|line| {
         let mut cells = line.strip_prefix("| `")?.splitn(6, '|').map(str::trim);

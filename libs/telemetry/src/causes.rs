@@ -5,22 +5,23 @@ use std::{
     hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher},
 };
 
-/// Distinct trace contexts. The first ones are kept, the rest are counted.
+/// A set of distinct trace contexts. Stores the first few, and only counts the rest.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Causes {
     contexts: Vec<String>,
-    /// Hashes of those beyond [`Causes::MAX`].
+    /// Hashes of the contexts beyond [`Causes::MAX`].
     beyond: HashSet<u64>,
     hasher: BuildHasherDefault<DefaultHasher>,
 }
 
 impl Causes {
-    /// Most contexts that are kept: people read traces, and a batch may hold the changes of thousands of pushes.
+    /// Maximum number of contexts to store. A batch can contain thousands of pushes, which would
+    /// make a trace unreadable.
     pub const MAX: usize = 32;
 
-    /// Adds a `traceparent`, unless it is there already.
+    /// Adds a `traceparent` unless it is already present.
     pub fn note(&mut self, context: &str) {
-        // The last one is compared first, since changes of one push follow one another.
+        // Search from the end, because the changes of one push are consecutive.
         if self.contexts.iter().rev().any(|known| known == context) {
             return;
         }
@@ -31,12 +32,12 @@ impl Causes {
         }
     }
 
-    /// Those that are kept, in the order in which they came.
+    /// Returns the stored contexts, in insertion order.
     pub fn contexts(&self) -> &[String] {
         &self.contexts
     }
 
-    /// How many more there were.
+    /// Returns the number of contexts that were omitted.
     pub fn left_out(&self) -> usize {
         self.beyond.len()
     }

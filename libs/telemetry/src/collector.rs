@@ -1,28 +1,29 @@
-//! Where spans go: what the configuration says, or else the usual `OTEL_` variables.
+//! Determines the OTLP collector from the configuration, falling back to the standard `OTEL_`
+//! variables.
 
 use crate::{TelemetryConfig, TelemetryError};
 use opentelemetry_otlp::tonic_types::transport::{Certificate, ClientTlsConfig, Identity};
 use std::fs;
 
-/// A collector of spans.
+/// The connection settings for an OTLP collector.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Collector {
-    /// Its address, as in `https://collector:4317`.
+    /// Collector URL, as in `https://collector:4317`.
     pub(crate) endpoint: String,
-    /// PEM file of the authorities to trust; empty takes the system's.
+    /// PEM file of trusted CA certificates. If empty, the system's CAs are used.
     ca_file: String,
-    /// PEM files with a certificate of ours and its key, where the collector wants one.
+    /// PEM files of the client certificate and key, if the collector requires them.
     identity: Option<(String, String)>,
 }
 
-/// Reads a variable of the process.
-#[allow(clippy::disallowed_methods)] // they belong to OpenTelemetry, and its library reads the others
+/// Reads an environment variable.
+#[allow(clippy::disallowed_methods)] // standard OpenTelemetry variables; the SDK reads the rest
 pub(crate) fn variable(name: &str) -> Option<String> {
     std::env::var(name).ok().map(|value| value.trim().to_owned()).filter(|value| !value.is_empty())
 }
 
 impl Collector {
-    /// The collector to send to; `None` when there is none.
+    /// Returns the collector to export to, or `None` if none is configured.
     pub(crate) fn find(
         config: &TelemetryConfig,
         variable: impl Fn(&str) -> Option<String>,
@@ -48,7 +49,7 @@ impl Collector {
         })
     }
 
-    /// How to speak to it over TLS; `None` for a plain address.
+    /// Returns the TLS settings, or `None` if the endpoint does not use HTTPS.
     pub(crate) fn tls(&self) -> Result<Option<ClientTlsConfig>, TelemetryError> {
         if !self.endpoint.starts_with("https://") {
             return Ok(None);

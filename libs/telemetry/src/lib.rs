@@ -1,6 +1,9 @@
-//! Logs, metrics and traces: set up once by the binary, used everywhere through `tracing` and
-//! `metrics`. The main type is [`Telemetry`], a guard that flushes the last spans on exit;
-//! [`propagation`] carries a trace across Kafka and gRPC, and [`blocking()`] to another thread. What is measured is left to the roles.
+//! Sets up logs, metrics and traces once per process. Other crates use them through `tracing` and
+//! `metrics`, and each role defines its own metrics.
+//!
+//! The main type is [`Telemetry`], a guard that flushes the remaining spans on exit. The
+//! [`propagation`] module carries a trace across Kafka and gRPC, and [`blocking()`] carries it to
+//! another thread.
 
 mod blocking;
 mod catalogue;
@@ -26,18 +29,19 @@ use misspelt::Misspelt;
 use serde::{Deserialize, Serialize};
 use tracing_subscriber::{Layer, layer::SubscriberExt, util::SubscriberInitExt};
 
-/// What to log, and where to send spans.
+/// Logging and tracing settings.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct TelemetryConfig {
-    /// Form of the log lines on standard error.
+    /// Format of the log lines on standard error.
     pub log_format: LogFormat,
     /// Filter directives, as in `info,ax_indexer=debug`.
     pub log_filter: String,
-    /// OTLP endpoint over gRPC, as in `http://127.0.0.1:4317`; empty takes what the usual `OTEL_` variables say, if
-    /// anything. What is logged does not change which spans are sent.
+    /// OTLP gRPC endpoint, as in `http://127.0.0.1:4317`. If empty, the standard `OTEL_` variables
+    /// are used, if set. The log filter does not affect which spans are exported.
     pub otlp_endpoint: String,
-    /// PEM file of the authorities to trust at an `https://` endpoint; empty takes the system's.
+    /// PEM file of the CA certificates to trust for an `https://` endpoint. If empty, the system's
+    /// CAs are used.
     pub ca_file: String,
 }
 
@@ -53,53 +57,57 @@ impl Default for TelemetryConfig {
 }
 
 impl TelemetryConfig {
-    /// Refuses a filter that is not valid, or in which a level is misspelt. A process starts with the latter, and logs by
-    /// the level that was meant: otherwise it would be silent, or not there.
+    /// Rejects a filter that is invalid or has a misspelt level. At startup, a misspelt level is
+    /// corrected instead, because the process would otherwise log nothing or fail to start.
     pub fn check_filter(&self) -> Result<(), TelemetryError> {
         let (corrected, misspelt) = misspelt::correct(&self.log_filter);
         if let Some(first) = misspelt.first() {
             return Err(TelemetryError::Filter {
                 filter: self.log_filter.clone(),
-                reason: format!("`{}` is no level; did you mean `{}`?", first.word, first.level),
+                reason: format!(
+                    "`{}` is not a log level; did you mean `{}`?",
+                    first.word, first.level
+                ),
             });
         }
         logs::filter(&corrected).map(drop)
     }
 }
 
-/// Why telemetry could not be set up.
+/// An error from setting up telemetry.
 #[derive(Debug, thiserror::Error)]
 pub enum TelemetryError {
     /// The filter directives cannot be parsed.
     #[error("log_filter `{filter}` is not valid: {reason}")]
     Filter {
-        /// What was given.
+        /// The configured filter.
         filter: String,
-        /// Why it is refused.
+        /// The reason why the filter is invalid.
         reason: String,
     },
     /// The OTLP endpoint is not usable.
     #[error("otlp_endpoint `{endpoint}` is not usable: {reason}")]
     Otlp {
-        /// What was given.
+        /// The configured endpoint.
         endpoint: String,
-        /// Why it is refused.
+        /// The reason why the endpoint is unusable.
         reason: String,
     },
-    /// Another subscriber or recorder is installed already.
-    #[error("telemetry is set up already: {0}")]
+    /// Another subscriber or recorder is already installed.
+    #[error("telemetry is already initialised: {0}")]
     Installed(String),
 }
 
-/// Keeps telemetry going; on drop, spans not yet sent are flushed.
+/// A guard that keeps telemetry running, and flushes pending spans when dropped.
 pub struct Telemetry {
     metrics: MetricsHandle,
     _traces: Option<traces::TraceGuard>,
 }
 
 impl Telemetry {
-    /// Sets up logs on standard error, the metrics recorder and, when configured, spans over OTLP.
-    /// `service` names the role; `node` the process. To be called once, within a tokio runtime.
+    /// Sets up logging to standard error, the metrics recorder and, if configured, OTLP span
+    /// export. `service` is the role, and `node` identifies the process. Call this once, within a
+    /// tokio runtime.
     pub fn install(
         config: &TelemetryConfig,
         service: &str,
@@ -121,20 +129,24 @@ impl Telemetry {
         };
         installed.map_err(|error| TelemetryError::Installed(error.to_string()))?;
         for Misspelt { word, level } in misspelt {
-            tracing::warn!(word, taken = level, "a word of telemetry.log_filter is no level");
+            tracing::warn!(
+                word,
+                taken = level,
+                "corrected an unknown log level in telemetry.log_filter"
+            );
         }
         if let Some(word) = misspelt::foreign_module(&directives) {
             let levels = "off, error, warn, info, debug, trace";
             tracing::error!(
                 word,
                 levels,
-                "telemetry.log_filter: taken for a module, as it is no level"
+                "telemetry.log_filter: unknown log level; treating it as a module name"
             );
         }
         Ok(Self { metrics: metric::install(service)?, _traces: guard })
     }
 
-    /// Renders the metrics of this process.
+    /// Returns a handle that renders this process's metrics.
     pub fn metrics(&self) -> MetricsHandle {
         self.metrics.clone()
     }

@@ -1,24 +1,24 @@
-//! Log lines on standard error: readable for a person, JSON for a machine.
+//! Writes logs to standard error, as human-readable text or as JSON.
 
 use crate::TelemetryError;
 use serde::{Deserialize, Serialize};
 use std::io::IsTerminal;
 use tracing_subscriber::{EnvFilter, Layer, fmt, registry::LookupSpan};
 
-/// The form of log lines.
+/// The format of log lines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum LogFormat {
     /// Text on a terminal, JSON otherwise.
     #[default]
     Auto,
-    /// Readable text.
+    /// Human-readable text.
     Text,
     /// One JSON object per line.
     Json,
 }
 
-/// Parses filter directives. None of them turns the audit log off.
+/// Parses filter directives. The audit log is always enabled, regardless of the directives.
 pub(crate) fn filter(directives: &str) -> Result<EnvFilter, TelemetryError> {
     EnvFilter::try_new(with_moved_modules(directives))
         .and_then(|it| Ok(it.add_directive("audit=info".parse()?)))
@@ -28,8 +28,8 @@ pub(crate) fn filter(directives: &str) -> Result<EnvFilter, TelemetryError> {
         })
 }
 
-/// Repeats each directive for a module of the query node, for the case that the module is in its search crate.
-/// Filters such as `ax_query_node::root=warn` were released, and must keep working.
+/// Duplicates each `ax_query_node::` directive for the search crate, in case the module lives
+/// there. Filters such as `ax_query_node::root=warn` from earlier releases must keep working.
 fn with_moved_modules(directives: &str) -> String {
     let aliases = directives.split(',').filter_map(|directive| {
         let rest = directive.trim().strip_prefix("ax_query_node::")?;
@@ -38,7 +38,7 @@ fn with_moved_modules(directives: &str) -> String {
     std::iter::once(directives.to_owned()).chain(aliases).collect()
 }
 
-/// The layer that writes lines.
+/// Creates the layer that writes log lines.
 pub(crate) fn layer<S>(format: LogFormat) -> Box<dyn Layer<S> + Send + Sync>
 where
     S: tracing::Subscriber + for<'a> LookupSpan<'a>,

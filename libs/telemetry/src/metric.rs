@@ -4,17 +4,17 @@ use crate::{TelemetryError, catalogue};
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
 use std::time::Duration;
 
-/// How often the samples of histograms go into their buckets.
+/// Interval at which histogram samples are aggregated into buckets.
 const UPKEEP_INTERVAL: Duration = Duration::from_secs(5);
 
-/// Bucket bounds of durations, in seconds: from a cached answer to a long import. The alerts need 0.1 and 2, which are
-/// the objectives for speed and freshness.
+/// Histogram buckets for durations in seconds, ranging from a cache hit to a long import. The
+/// alerts need 0.1 and 2, which are the latency and freshness SLOs.
 const SECONDS: &[f64] = &[
     0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.0, 2.5, 5.0, 10.0, 30.0,
 ];
 
-/// Labelled counters that begin at zero, with the label values that alerts use: a word for each label. When a series
-/// begins at one, Prometheus does not count that first event.
+/// Labelled counters to initialise to zero, with the label values that alerts use (space-separated,
+/// one per label). Prometheus misses the first event of a series that starts at one.
 const FROM_ZERO: &[(&str, &[&str])] = &[
     ("ax_query_errors_total", &["AX-Q006", "AX-S001", "AX-A007", "AX-A008", "AX-X001"]),
     ("ax_query_leaf_errors_total", &["AX-Q006", "AX-S002", "AX-S003", "AX-S004", "AX-X001"]),
@@ -65,7 +65,7 @@ const FROM_ZERO: &[(&str, &[&str])] = &[
 pub struct MetricsHandle(PrometheusHandle);
 
 impl MetricsHandle {
-    /// The text for `/metrics`. The figures of the process are read from the kernel now.
+    /// Returns the body for `/metrics`, with process statistics freshly read from the kernel.
     pub fn render(&self) -> String {
         crate::process::note();
         self.0.run_upkeep();
@@ -73,15 +73,15 @@ impl MetricsHandle {
     }
 }
 
-/// Counts and logs the violation of an invariant, which is named as in `I8`.
+/// Counts and logs an invariant violation. `invariant` is a name such as `I8`.
 pub fn report_violation(invariant: &'static str, evidence: &str) {
     metrics::counter!("ax_invariant_violations_total", "invariant" => invariant).increment(1);
     tracing::error!(invariant, evidence, "an invariant is violated");
 }
 
-/// Removes gauges from the page: all those of `role` whose `label` has this value, such as the number of a shard that
-/// has moved away. Their last values, and alerts on them, would else stay for ever. A gauge that is set again comes
-/// back.
+/// Removes from `/metrics` all gauges of `role` whose `label` has this value, such as those of a
+/// shard that has moved to another node. Otherwise, their last values and any alerts on them would
+/// persist indefinitely. A gauge reappears if it is set again.
 pub fn retire(role: &str, label: &'static str, value: &str) {
     let gauges =
         catalogue::metrics().filter(|metric| metric.kind == "gauge" && metric.role == role);
@@ -97,8 +97,8 @@ fn without_retired(page: &str) -> String {
     page.split_inclusive('\n').filter(|line| !line.ends_with(" NaN\n")).collect()
 }
 
-/// Installs the recorder for a process of `role`, with each metric's text, and its counters at zero.
-/// Histograms whose name ends in `_seconds` get buckets in seconds.
+/// Installs the recorder for a process of `role`, registers the metric descriptions, and
+/// initialises counters to zero. Histograms whose names end in `_seconds` get duration buckets.
 pub(crate) fn install(role: &str) -> Result<MetricsHandle, TelemetryError> {
     let handle = PrometheusBuilder::new()
         .set_buckets_for_metric(Matcher::Suffix("_seconds".to_owned()), SECONDS)
@@ -106,7 +106,7 @@ pub(crate) fn install(role: &str) -> Result<MetricsHandle, TelemetryError> {
         .map_err(|error| TelemetryError::Installed(error.to_string()))?;
     catalogue::metrics().filter(|metric| metric.is_of(role)).for_each(begin);
     crate::process::begin();
-    // The recorder keeps each sample until it is told to count them, and many a server is never scraped.
+    // The recorder buffers every sample until upkeep runs, and many servers are never scraped.
     let (recorder, mut ticks) = (handle.clone(), tokio::time::interval(UPKEEP_INTERVAL));
     tokio::spawn(async move {
         loop {

@@ -1,11 +1,11 @@
-//! Misspelt levels in filter directives, and other separators than commas.
+//! Corrects misspelt levels and wrong separators in log filter directives.
 //!
-//! A filter takes a lone word that is no level for the name of a module, and logs nothing of all others. So `warning`
-//! would silence every error.
+//! A filter treats an unknown word as a module name, and disables logging for all other modules.
+//! Without correction, `warning` would silence every error.
 
 const LEVELS: [&str; 6] = ["off", "error", "warn", "info", "debug", "trace"];
 
-/// Levels of other programs.
+/// Level names used by other programs, and their equivalents.
 const OTHERS: [(&str, &str); 10] = [
     ("all", "trace"),
     ("critical", "error"),
@@ -19,19 +19,19 @@ const OTHERS: [(&str, &str); 10] = [
     ("verbose", "debug"),
 ];
 
-/// Names that other programs give the level.
+/// Keys that other programs use for the log level, as in `level=info`.
 const KEYS: [&str; 5] = ["level", "log", "log_level", "default", "root"];
 
-/// A word that was meant as a level.
+/// A misspelt log level.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Misspelt {
-    /// The word as it stands.
+    /// The word as written.
     pub word: String,
-    /// The level that it reads like.
+    /// The level that was probably intended.
     pub level: &'static str,
 }
 
-/// The directives with the levels that were meant, and the words that stood in their places.
+/// Returns the corrected directives, and the misspelt words that were replaced.
 pub(crate) fn correct(directives: &str) -> (String, Vec<Misspelt>) {
     let mut found = Vec::new();
     let mut corrected = |word: &str| match meant(word) {
@@ -41,7 +41,7 @@ pub(crate) fn correct(directives: &str) -> (String, Vec<Misspelt>) {
         }
         None => word.to_owned(),
     };
-    let has_span = directives.contains('['); // its fields may have such characters
+    let has_span = directives.contains('['); // span fields may contain separators
     let ends = |c: char| c == ',' || !has_span && (";|/".contains(c) || c.is_whitespace());
     let words = directives.split(ends).map(str::trim).filter(|word| !word.is_empty());
     let words = words.flat_map(|word| if has_span { vec![word.to_owned()] } else { parts(word) });
@@ -49,7 +49,8 @@ pub(crate) fn correct(directives: &str) -> (String, Vec<Misspelt>) {
     (words.join(","), found)
 }
 
-/// A word with colons for other signs, or with a name for the level: `info:ax=debug`, `ax:debug`, `level=info`.
+/// Normalises a directive that misuses colons or has a key for the level: `info:ax=debug`,
+/// `ax:debug`, `level=info`.
 fn parts(word: &str) -> Vec<String> {
     let is_level = |word: &str| LEVELS.iter().any(|level| level.eq_ignore_ascii_case(word));
     match word.split_once(':') {
@@ -64,8 +65,8 @@ fn parts(word: &str) -> Vec<String> {
     }
 }
 
-/// The directives with errors of whatever they do not name. Nobody who asks for more of one module means to miss them; who
-/// does says `off`.
+/// Adds `error` as the default level if the directives have none. Enabling one module should not
+/// hide errors from the others; use `off` for that.
 pub(crate) fn with_errors(directives: &str) -> String {
     let is_general = |word: &str| {
         LEVELS.contains(&word.to_ascii_lowercase().as_str()) || word.parse::<u8>().is_ok()
@@ -76,7 +77,7 @@ pub(crate) fn with_errors(directives: &str) -> String {
     }
 }
 
-/// The first word that is taken for the name of a module, and is none of ours.
+/// Returns the first bare word that is treated as a module name but is not one of our modules.
 pub(crate) fn foreign_module(directives: &str) -> Option<&str> {
     let is_word = |word: &&str| word.bytes().all(|byte| byte.is_ascii_alphanumeric());
     let is_level = |word: &str| {
@@ -85,7 +86,7 @@ pub(crate) fn foreign_module(directives: &str) -> Option<&str> {
     directives.split(',').filter(is_word).find(|word| !is_level(word) && *word != "ax")
 }
 
-/// The level that a lone word was meant as, if it is none.
+/// Returns the level that a misspelt word probably stands for, or `None` if it needs no correction.
 fn meant(word: &str) -> Option<&'static str> {
     let word = word.to_ascii_lowercase();
     if LEVELS.contains(&word.as_str()) || !word.bytes().all(|byte| byte.is_ascii_alphanumeric()) {

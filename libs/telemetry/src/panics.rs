@@ -1,4 +1,4 @@
-//! Keeps secrets out of the messages of panics, which libraries make of whatever they were given.
+//! Redacts secrets from panic messages, in which libraries may include any of their inputs.
 
 use std::{
     backtrace::{Backtrace, BacktraceStatus},
@@ -6,9 +6,10 @@ use std::{
 };
 
 const HIDDEN: &str = "(hidden)";
-/// Shorter secrets are parts of ordinary words.
+/// Minimum length of a secret to redact. Shorter ones would match parts of ordinary words.
 const MIN_SECRET_BYTES: usize = 6;
-/// What follows these is a secret: schemes of `Authorization`, our keys, JSON Web Tokens, and tokens of code hosts.
+/// Prefixes that mark a secret: `Authorization` schemes, our API keys, JSON Web Tokens and code
+/// host tokens.
 const MARKS: [&str; 12] = [
     "Bearer ",
     "bearer ",
@@ -26,12 +27,12 @@ const MARKS: [&str; 12] = [
 
 static SECRETS: OnceLock<Vec<String>> = OnceLock::new();
 
-/// From now on panics are printed without these texts, and without what has the form of a secret.
+/// Installs a panic hook that redacts `secrets`, and anything else that looks like a secret.
 pub fn hide_in_panics(secrets: impl IntoIterator<Item = String>) {
     let lines = |secret: String| secret.lines().map(|it| it.trim().to_owned()).collect::<Vec<_>>();
     let mut secrets: Vec<_> =
         secrets.into_iter().flat_map(lines).filter(|it| it.len() >= MIN_SECRET_BYTES).collect();
-    secrets.sort_by_key(|it| std::cmp::Reverse(it.len())); // one may be a part of another
+    secrets.sort_by_key(|it| std::cmp::Reverse(it.len())); // one secret may contain another
     let _ = SECRETS.set(secrets);
     std::panic::set_hook(Box::new(|panic| {
         let thread = std::thread::current();
@@ -47,7 +48,8 @@ pub fn hide_in_panics(secrets: impl IntoIterator<Item = String>) {
     }));
 }
 
-/// A text without the secrets of [`hide_in_panics`], and without what has the form of one.
+/// Redacts the secrets registered with [`hide_in_panics`], and anything else that looks like a
+/// secret.
 pub fn without_secrets(message: &str) -> String {
     let mut text = message.to_owned();
     for secret in SECRETS.get().into_iter().flatten() {
@@ -58,7 +60,8 @@ pub fn without_secrets(message: &str) -> String {
         let mut pieces = text.split(mark);
         let first = pieces.next().unwrap_or_default().to_owned();
         pieces.fold(first, |shown, piece| {
-            // Within a word it is chance, as in `SurveyJS`; but not after an escape, as in `\neyJ` and `%20eyJ`.
+            // A prefix inside a word is a coincidence, as in `SurveyJS`, unless it follows an
+            // escape, as in `\neyJ` or `%20eyJ`.
             let is_in_word =
                 shown.len() >= 3 && shown.bytes().rev().take(3).all(|it| it.is_ascii_alphabetic());
             match is_in_word {

@@ -1,20 +1,21 @@
-//! Gauges of this process: CPU time, memory, reads. They come from `/proc` on Linux. What cannot be read there is left
-//! out, as on other systems.
+//! Process gauges for CPU time, memory and disk reads. They come from `/proc` on Linux. Unavailable
+//! values are omitted, for example on other operating systems.
 
 use nix::sys::resource::{Resource, UsageWho, getrlimit, getrusage};
 use std::{fs, time::SystemTime};
 
-/// Sets the start time of the process to now: telemetry is the first thing that a server sets up.
+/// Records the current time as the process start time. Telemetry is the first thing that a server
+/// sets up.
 pub(crate) fn begin() {
     if let Ok(since) = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH) {
         metrics::gauge!("process_start_time_seconds").set(since.as_secs_f64());
     }
 }
 
-/// Sets the gauges. Costs a few small reads of `/proc`, some tens of microseconds.
+/// Updates the gauges. This takes a few small reads of `/proc`, or tens of microseconds.
 pub(crate) fn note() {
     if let Some(seconds) = cpu_seconds() {
-        // A gauge, since a counter of this library holds only whole numbers.
+        // Use a gauge, because counters in the `metrics` crate hold only integers.
         metrics::gauge!("process_cpu_seconds_total").set(seconds);
     }
     let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
@@ -38,7 +39,7 @@ pub(crate) fn note() {
         metrics::gauge!("process_read_bytes_total").set(bytes);
     }
     if let Ok(files) = fs::read_dir("/proc/self/fd") {
-        let num_open = files.count().saturating_sub(1); // without the one for this folder
+        let num_open = files.count().saturating_sub(1); // exclude the descriptor for this listing
         metrics::gauge!("process_open_fds").set(num_open as f64);
     }
     if let Ok((soft, _)) = getrlimit(Resource::RLIMIT_NOFILE) {
@@ -46,7 +47,7 @@ pub(crate) fn note() {
     }
 }
 
-/// User and system time on all cores, to the microsecond.
+/// Returns the total user and system CPU time, with microsecond precision.
 fn cpu_seconds() -> Option<f64> {
     let usage = getrusage(UsageWho::RUSAGE_SELF).ok()?;
     let seconds =
@@ -54,7 +55,7 @@ fn cpu_seconds() -> Option<f64> {
     Some(seconds(usage.user_time()) + seconds(usage.system_time()))
 }
 
-/// The number behind `name`, as in `VmRSS:     1234 kB`, in bytes.
+/// Parses a line such as `VmRSS:     1234 kB`, and returns the value in bytes.
 fn kilobytes(text: &str, name: &str) -> Option<f64> {
     field(text, name).map(|number| number * 1024.0)
 }

@@ -1,34 +1,36 @@
-//! A trace across processes: the W3C `traceparent` header, as text.
+//! Propagates traces between processes with the W3C `traceparent` header.
 
 use opentelemetry::propagation::{Extractor, Injector, TextMapPropagator};
 use opentelemetry_sdk::propagation::TraceContextPropagator;
 use tracing::Span;
 use tracing_opentelemetry::OpenTelemetrySpanExt;
 
-/// Name of the header, in Kafka, gRPC and HTTP alike.
+/// Name of the header in Kafka, gRPC and HTTP.
 pub const TRACEPARENT: &str = "traceparent";
 
-/// The current span as a `traceparent`; `None` when spans are not recorded.
+/// Returns the current span's `traceparent`, or `None` if tracing is disabled.
 pub fn current() -> Option<String> {
     of(&Span::current())
 }
 
-/// `span` as a `traceparent`; `None` when spans are not recorded.
+/// Returns the `traceparent` of `span`, or `None` if tracing is disabled.
 pub fn of(span: &Span) -> Option<String> {
     let mut carrier = Single::default();
     TraceContextPropagator::new().inject_context(&span.context(), &mut carrier);
     carrier.0
 }
 
-/// Makes `span` a child of `traceparent`. Text that is no trace context is ignored; only its sender's trace is lost.
+/// Makes `span` a child of `traceparent`. An invalid context is ignored, which affects only the
+/// sender's trace.
 pub fn set_parent(span: &Span, traceparent: &str) {
     let carrier = Single(Some(traceparent.to_owned()));
     let parent = TraceContextPropagator::new().extract(&carrier);
-    // It fails when spans are not recorded, and then nothing is missed.
+    // This fails if tracing is disabled, which is harmless.
     let _ = span.set_parent(parent);
 }
 
-/// Links `span` to the trace of `traceparent`. A span has one parent, but a segment may come of many pushes.
+/// Links `span` to the trace of `traceparent`. A span has only one parent, but a segment may
+/// contain many pushes.
 pub fn follows(span: &Span, traceparent: &str) {
     use opentelemetry::trace::TraceContextExt;
     let carrier = Single(Some(traceparent.to_owned()));
@@ -36,7 +38,7 @@ pub fn follows(span: &Span, traceparent: &str) {
     span.add_link(cause.span().span_context().clone());
 }
 
-/// A carrier of one header.
+/// A carrier that holds a single header.
 #[derive(Default)]
 struct Single(Option<String>);
 

@@ -1,4 +1,4 @@
-//! Sends spans over OTLP: all of our own and no others, whatever the filter of the log.
+//! Exports the spans of our own crates over OTLP, regardless of the log filter.
 
 use crate::{
     TelemetryConfig, TelemetryError,
@@ -20,19 +20,20 @@ use tracing_subscriber::{
     registry::LookupSpan,
 };
 
-/// End of the target of spans that are in log lines but are not sent, as in `ax_ingest::untraced`: checks of a
-/// repository mostly find nothing, and are not worth a trace.
+/// Target suffix for spans that appear in logs but are not exported, as in `ax_ingest::untraced`.
+/// Most repository polls find no changes, and are not worth tracing.
 const UNTRACED: &str = "::untraced";
 
-/// Most spans that wait for the collector, of about a kilobyte each. Further ones are lost, which is logged.
+/// Maximum number of spans awaiting export, at about a kilobyte each. Further spans are dropped,
+/// and the loss is logged.
 const MAX_WAITING: usize = 4096;
-/// Spans sent at once.
+/// Maximum number of spans per batch.
 const MAX_BATCH: usize = 512;
-/// Longest time that a span waits for others.
+/// Maximum time that a span waits for its batch to fill.
 const SEND_EVERY: Duration = Duration::from_secs(1);
-/// A collector that takes longer than this for one batch counts as away.
+/// Timeout for exporting one batch, after which the collector is considered unavailable.
 const SEND_WITHIN: Duration = Duration::from_secs(3);
-/// Longest delay of the process's end: enough for one batch that the collector does not take, but not for two.
+/// Maximum delay at shutdown. This allows one batch to time out, but not two.
 const FLUSH_WITHIN: Duration = Duration::from_secs(4);
 
 /// Flushes spans on drop.
@@ -48,8 +49,8 @@ impl Drop for TraceGuard {
 
 type BoxedLayer<S> = Box<dyn Layer<S> + Send + Sync>;
 
-/// A layer that sends spans to the collector; none when there is none. Spans are sent by a thread of its own, so that a
-/// collector that is away or slow costs spans, but never time.
+/// Creates the layer that exports spans, or `None` if no collector is configured. Export runs on a
+/// dedicated thread, so a slow or unavailable collector causes lost spans but never adds latency.
 pub(crate) fn layer<S>(
     config: &TelemetryConfig,
     service: &str,
@@ -90,10 +91,11 @@ where
     Ok((Some(layer.with_filter(OwnSpansOnly).boxed()), Some(TraceGuard(provider))))
 }
 
-/// Accepts only spans of our crates. The client that sends spans makes some, too: to send those would never end.
+/// Accepts only spans from our crates. The OTLP client creates spans too, and exporting those would
+/// loop forever.
 ///
-/// The filter is asked before each span, so it has no `callsite_enabled`. A cached answer could belong to another
-/// callsite and drop the span.
+/// The filter deliberately omits `callsite_enabled`, so that it is evaluated for every span. A
+/// cached result could belong to another callsite and drop the span.
 struct OwnSpansOnly;
 
 impl<S> Filter<S> for OwnSpansOnly {

@@ -1,10 +1,12 @@
-//! Threads for short work that somebody waits for.
+//! A thread pool for short, latency-sensitive jobs.
 //!
-//! The thread that fell asleep last takes the next job. tokio takes the one that has been idle longest, so that jobs go round
-//! all its threads: each begins with cold caches, and often on the core of another while the next core is idle.
+//! The thread that went to sleep most recently takes the next job (LIFO). tokio picks the thread
+//! that has been idle the longest, so jobs rotate through all of its threads. Each job then starts
+//! with cold CPU caches, and often shares a core with another job while a different core is idle.
 //!
-//! A thread that is not asleep yet comes after all others. As a rule, whom it woke with its result has taken its core, and
-//! it would wait there while another core is idle.
+//! A thread that has finished but is not yet asleep is picked last. The thread that it woke with
+//! its result has usually taken over its core, so the job would wait there while another core is
+//! idle.
 
 use std::{
     io,
@@ -16,21 +18,22 @@ use std::{
     time::Duration,
 };
 
-/// Works, and calls its argument before it hands the result over. So the thread is there for the job that follows from it.
+/// A job. It must call its argument before it delivers its result, so that the thread is available
+/// for any follow-up job.
 pub(crate) type Job = Box<dyn FnOnce(&dyn Fn()) + Send>;
 
-/// A thread that can take a job.
+/// A thread that is available for a job.
 struct Idle {
     id: ThreadId,
     jobs: SyncSender<Job>,
-    /// It has handed its last result over.
+    /// Whether the thread has delivered its last result.
     is_asleep: bool,
 }
 
-/// As many threads as there are jobs at a time.
+/// A pool that grows to one thread per concurrent job.
 pub(crate) struct WarmThreads {
     idle: Mutex<Vec<Idle>>,
-    /// A thread ends when it has been idle for so long.
+    /// Idle time after which a thread exits.
     keep: Duration,
 }
 
@@ -42,7 +45,9 @@ impl WarmThreads {
     /// Starts a job, which must not panic.
     pub(crate) fn start(&'static self, job: Job) -> io::Result<()> {
         match self.take() {
-            Some(idle) => idle.jobs.send(job).map_err(|_| io::Error::other("a thread has ended")),
+            Some(idle) => {
+                idle.jobs.send(job).map_err(|_| io::Error::other("a worker thread has exited"))
+            }
             None => thread::Builder::new()
                 .name("ax-search".to_owned())
                 .spawn(|| self.work(job))
@@ -64,7 +69,8 @@ impl WarmThreads {
             if let Some(this) = self.idle().iter_mut().rfind(|it| it.id == id) {
                 this.is_asleep = true;
             }
-            // Who has taken it off the list is about to send.
+            // If this thread is no longer on the idle list after the timeout, a job is about to
+            // arrive.
             next = jobs
                 .recv_timeout(self.keep)
                 .ok()
@@ -72,7 +78,7 @@ impl WarmThreads {
         }
     }
 
-    /// Whether the thread was still on the list.
+    /// Removes a thread from the idle list. Returns whether it was still on the list.
     fn leave(&self, id: ThreadId) -> bool {
         let mut idle = self.idle();
         idle.iter().position(|it| it.id == id).map(|place| idle.remove(place)).is_some()

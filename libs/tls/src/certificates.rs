@@ -1,4 +1,5 @@
-//! Reads certificates and keys as people and other programs save them.
+//! Reads certificates and keys from PEM files, tolerating the different ways that editors and tools
+//! save them.
 
 use ax_model::{Code, decode_saved_text};
 use std::path::{Path, PathBuf};
@@ -8,22 +9,22 @@ use tokio_rustls::rustls::{
 };
 use x509_cert::{Certificate, der::Decode};
 
-/// The files with what a server or client shows of itself.
+/// The certificate and key files that identify a server or client.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CertificateFiles {
-    /// The certificate in PEM, and behind it those that lead to the authority's.
+    /// PEM file with the certificate, followed by any intermediate certificates.
     pub certificate: PathBuf,
-    /// Its private key in PEM.
+    /// PEM file with the certificate's private key.
     pub key: PathBuf,
 }
 
-/// Why a file cannot be used.
+/// An error in a certificate or key file.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{path}: {reason}", path = path.display())]
 pub struct TlsError {
-    /// The file.
+    /// Path of the file.
     pub path: PathBuf,
-    /// What is wrong with it.
+    /// Description of the problem.
     pub reason: String,
 }
 
@@ -32,25 +33,25 @@ impl TlsError {
         Self { path: path.to_owned(), reason: reason.to_string() }
     }
 
-    /// The stable code.
+    /// Returns the stable error code.
     pub fn code(&self) -> Code {
         Code::ConfigBadValue
     }
 
-    /// True when another attempt may succeed without anyone's help.
+    /// Checks whether a retry may succeed without intervention.
     pub fn is_retryable(&self) -> bool {
         false
     }
 }
 
-/// The certificates of a file, in their order.
+/// Reads the certificates in a file, in order.
 pub(crate) fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, TlsError> {
     let text = text(path)?;
     let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(text.as_bytes()).collect();
     let found = found.map_err(|error| TlsError::new(path, error))?;
     match found.is_empty() {
         true => {
-            Err(TlsError::new(path, "it has no certificate in PEM (`-----BEGIN CERTIFICATE-----`)"))
+            Err(TlsError::new(path, "no PEM certificate found (`-----BEGIN CERTIFICATE-----`)"))
         }
         false => Ok(found),
     }
@@ -59,16 +60,16 @@ pub(crate) fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, 
 pub(crate) fn key(path: &Path) -> Result<PrivateKeyDer<'static>, TlsError> {
     let text = text(path)?;
     if text.contains("ENCRYPTED") {
-        let hint =
-            "the key has a passphrase; `openssl pkey -in FILE -out NEW` saves it without one";
+        let hint = "the key is protected by a passphrase; remove it with `openssl pkey -in FILE \
+                    -out NEW`";
         return Err(TlsError::new(path, hint));
     }
     PrivateKeyDer::from_pem_slice(text.as_bytes()).map_err(|_| {
-        TlsError::new(path, "it has no private key in PEM (`-----BEGIN PRIVATE KEY-----`)")
+        TlsError::new(path, "no PEM private key found (`-----BEGIN PRIVATE KEY-----`)")
     })
 }
 
-/// The authorities of a file.
+/// Reads the CA certificates in a file.
 pub(crate) fn authorities(path: &Path) -> Result<RootCertStore, TlsError> {
     let mut roots = RootCertStore::empty();
     for authority in certificates(path)? {
@@ -82,11 +83,11 @@ fn text(path: &Path) -> Result<String, TlsError> {
     decode_saved_text(bytes).map_err(|error| TlsError::new(path, error))
 }
 
-/// Notes when the certificates of a file end, as the metric `ax_certificate_expires_seconds`.
+/// Records the expiry time of a file's certificates in the metric `ax_certificate_expires_seconds`.
 ///
 /// # Errors
 ///
-/// When the file has none.
+/// Fails if the file cannot be read or contains no certificates.
 pub fn note_end(path: &Path) -> Result<(), TlsError> {
     if let Some(end) = end_of(path)? {
         let file = path.display().to_string();
@@ -95,12 +96,13 @@ pub fn note_end(path: &Path) -> Result<(), TlsError> {
     Ok(())
 }
 
-/// When the certificates of a file end, as a Unix time. In a chain the first one that ends counts. Of authorities it is
-/// the last one: among those of a system, some have always ended.
+/// Returns the expiry time of a file's certificates as a Unix timestamp. For a chain, this is the
+/// earliest expiry. For a CA bundle it is the latest, because system bundles always contain some
+/// expired certificates.
 ///
 /// # Errors
 ///
-/// When the file has none.
+/// Fails if the file cannot be read or contains no certificates.
 pub fn end_of(path: &Path) -> Result<Option<u64>, TlsError> {
     let (mut ends, mut is_of_authorities) = (Vec::new(), true);
     for certificate in certificates(path)? {

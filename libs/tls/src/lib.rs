@@ -1,5 +1,6 @@
-//! TLS for listeners, and between nodes. Certificates are files that something else renews, so they are read again when
-//! they change. [`ServerCertificates`] are for everybody who connects, [`PeerCertificates`] for nodes that know one another.
+//! TLS for listeners and between nodes. Certificates are renewed externally, so their files are
+//! reloaded when they change. Use [`ServerCertificates`] for listeners that accept any client, and
+//! [`PeerCertificates`] for mutual TLS between nodes.
 
 mod certificates;
 mod peers;

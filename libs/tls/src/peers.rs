@@ -1,5 +1,5 @@
-//! Mutual TLS between nodes: each shows a certificate of one authority, with the name of its role in it. Addresses play no
-//! part, since nodes move.
+//! Mutual TLS between nodes. Each node presents a certificate that is signed by a shared CA and
+//! contains its role's DNS name. Addresses are not verified, because nodes move.
 
 use crate::{
     CertificateFiles, TlsError,
@@ -33,20 +33,21 @@ use tokio_rustls::{
 };
 use tokio_stream::{Stream, wrappers::ReceiverStream};
 
-/// The DNS name that the certificate of each query node has.
+/// The DNS name in the certificate of every query node.
 pub const PEER_NAME: &str = "query.automatosx";
 
-/// The DNS name that the certificate of each member of the quorum has.
+/// The DNS name in the certificate of every quorum member.
 pub const COORDINATOR_NAME: &str = "coordinator.automatosx";
 /// The DNS name in the certificate of a process that is only a client of the quorum.
 pub const NODE_NAME: &str = "node.automatosx";
 
-/// What nodes connect to. It decides which names their certificates need.
+/// The kind of port that nodes connect to. It determines the names that their certificates must
+/// have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Port {
-    /// That of a query node, for other query nodes.
+    /// A query node's port, used by other query nodes.
     Query,
-    /// That of a member of the quorum, for all roles.
+    /// A quorum member's port, used by all roles.
     Quorum,
 }
 
@@ -73,17 +74,18 @@ impl Port {
     }
 }
 
-/// Whether a certificate in DER is for the DNS name `name`. Its signature is not checked.
+/// Checks whether a DER certificate is valid for the DNS name `name`. Does not verify the
+/// signature.
 pub fn has_name(certificate: &[u8], name: &str) -> bool {
     verify_name(&CertificateDer::from(certificate), name).is_ok()
 }
 
-/// Greetings that go on at the same time.
+/// Maximum number of concurrent TLS handshakes.
 const MOST_GREETINGS: usize = 256;
-/// Pause after a connection that could not be accepted.
+/// Delay after a failure to accept a connection.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// What nodes show one another.
+/// The certificates that nodes use to authenticate each other.
 #[derive(Clone)]
 pub struct PeerCertificates {
     server: Arc<Reloaded<ServerConfig>>,
@@ -92,20 +94,20 @@ pub struct PeerCertificates {
 }
 
 impl PeerCertificates {
-    /// Reads the files: those of this node, and `authority`, whose certificates are trusted.
+    /// Loads this node's certificate and key, and the trusted CA certificates in `authority`.
     ///
     /// # Errors
     ///
-    /// When one of them cannot be read, or they do not belong together.
+    /// Fails if a file cannot be read, or the key does not match the certificate.
     pub fn open(authority: PathBuf, files: CertificateFiles) -> Result<Self, TlsError> {
         Self::open_for(Port::Query, authority, files)
     }
 
-    /// As [`open`](Self::open), which is for [`Port::Query`].
+    /// Like [`open`](Self::open), but for any port instead of [`Port::Query`].
     ///
     /// # Errors
     ///
-    /// The same.
+    /// Fails if a file cannot be read, or the key does not match the certificate.
     pub fn open_for(
         port: Port,
         authority: PathBuf,
@@ -118,11 +120,12 @@ impl PeerCertificates {
         Ok(Self { server: Arc::new(server), client: Arc::new(client), port })
     }
 
-    /// Greets the node at the other end of a connection that this one has made.
+    /// Performs the TLS handshake on an outgoing connection to another node.
     ///
     /// # Errors
     ///
-    /// When the other lacks the name for the port, or is of another authority.
+    /// Fails if the peer's certificate lacks the name for this port, or is signed by a different
+    /// CA.
     pub async fn connect(&self, stream: TcpStream) -> io::Result<client::TlsStream<TcpStream>> {
         let connector = TlsConnector::from(self.client.get());
         let name = ServerName::try_from(self.port.server_name()).map_err(io::Error::other)?;
@@ -130,7 +133,8 @@ impl PeerCertificates {
         tokio::time::timeout(HANDSHAKE_WITHIN, greeting).await?
     }
 
-    /// The connections of other nodes. Whoever has no certificate for the port is refused, which is logged.
+    /// Accepts connections from other nodes. Clients without a valid certificate for this port are
+    /// rejected and logged.
     pub fn incoming(
         &self,
         listener: TcpListener,
@@ -148,8 +152,8 @@ impl PeerCertificates {
                 let (config, accepted) = (config.clone(), accepted.clone());
                 match connection {
                     Err(error) => {
-                        // Out of file descriptors, most likely: a pause lets some connections end.
-                        tracing::warn!(%error, "cannot accept a connection of another node");
+                        // Most likely out of file descriptors. Wait for some connections to close.
+                        tracing::warn!(%error, "cannot accept a connection from another node");
                         tokio::time::sleep(PAUSE).await;
                     }
                     Ok((stream, address)) => {
@@ -159,7 +163,7 @@ impl PeerCertificates {
                                 Ok(stream) => drop(accepted.send(Ok(stream)).await),
                                 Err(error) => {
                                     port.count_refusal();
-                                    tracing::warn!(%address, %error, "refused a connection to the port for nodes");
+                                    tracing::warn!(%address, %error, "rejected a connection to the peer port");
                                 }
                             }
                         });
@@ -211,7 +215,8 @@ fn client_config(ca: &Path, own: &CertificateFiles) -> Result<ClientConfig, TlsE
     Ok(config)
 }
 
-/// Takes certificates of an authority only if they have a name that may use the port.
+/// Accepts a client certificate only if the CA signed it and it has a name that is allowed on this
+/// port.
 #[derive(Debug)]
 struct PeerVerifier(Arc<dyn ClientCertVerifier>, Port);
 

@@ -1,4 +1,4 @@
-//! A value made of files, which is made anew after they change.
+//! A value that is loaded from files, and reloaded when they change.
 
 use crate::TlsError;
 use arc_swap::ArcSwap;
@@ -9,12 +9,13 @@ use std::{
     time::{Duration, Instant, SystemTime},
 };
 
-/// Files are looked at again after this, when a connection is made.
+/// Minimum interval between checks for changes. Checks run when a connection is made.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
 type Make<T> = Box<dyn Fn() -> Result<T, TlsError> + Send + Sync>;
 
-/// Keeps the last value that could be made: a file may be half written, and the next look is soon.
+/// Holds the last value that loaded successfully. A failed reload may be due to a half-written
+/// file, which is checked again soon.
 pub(crate) struct Reloaded<T> {
     files: Vec<PathBuf>,
     make: Make<T>,
@@ -24,7 +25,7 @@ pub(crate) struct Reloaded<T> {
 
 struct Look {
     at: Instant,
-    /// Time and length of each file.
+    /// Modification time and size of each file.
     seen: Vec<Option<(SystemTime, u64)>>,
 }
 
@@ -38,7 +39,7 @@ impl<T> Reloaded<T> {
         Ok(Self { files, make: Box::new(make), current, last_look })
     }
 
-    /// The value for a new connection.
+    /// Returns the current value for a new connection, reloading it first if necessary.
     pub(crate) fn get(&self) -> Arc<T> {
         if let Some(mut last) = self.last_look.try_lock()
             && last.at.elapsed() >= LOOK_EVERY
@@ -57,10 +58,10 @@ impl<T> Reloaded<T> {
         match (self.make)() {
             Ok(value) => {
                 self.current.store(Arc::new(value));
-                tracing::info!(files = ?self.files, "certificates changed, and are in use");
+                tracing::info!(files = ?self.files, "reloaded the TLS certificates");
             }
             Err(error) => {
-                tracing::error!(%error, "certificates changed and cannot be used; the old ones stay in use");
+                tracing::error!(%error, "cannot reload the TLS certificates; still using the previous ones");
             }
         }
     }

@@ -1,4 +1,4 @@
-//! HTTPS.
+//! TLS for HTTPS listeners.
 
 use crate::{
     CertificateFiles, TlsError,
@@ -9,19 +9,19 @@ use std::{fmt, io, sync::Arc, time::Duration};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_rustls::{TlsAcceptor, rustls::ServerConfig, server::TlsStream};
 
-/// Longest time for a handshake.
+/// Timeout for a TLS handshake.
 pub(crate) const HANDSHAKE_WITHIN: Duration = Duration::from_secs(5);
 
-/// The certificates of a listener that takes everybody.
+/// The certificates of a listener that does not require client certificates.
 #[derive(Clone)]
 pub struct ServerCertificates(Arc<Reloaded<ServerConfig>>);
 
 impl ServerCertificates {
-    /// Reads the files.
+    /// Loads the certificate and key.
     ///
     /// # Errors
     ///
-    /// When one of them cannot be read, or they do not belong together.
+    /// Fails if a file cannot be read, or the key does not match the certificate.
     pub fn open(files: CertificateFiles) -> Result<Self, TlsError> {
         let watched = vec![files.certificate.clone(), files.key.clone()];
         let make = move || {
@@ -35,11 +35,11 @@ impl ServerCertificates {
         Ok(Self(Arc::new(Reloaded::new(watched, make)?)))
     }
 
-    /// Greets a client.
+    /// Performs the TLS handshake with a client.
     ///
     /// # Errors
     ///
-    /// When it speaks no TLS, or takes too long.
+    /// Fails if the client does not use TLS, or the handshake times out.
     pub async fn accept<S>(&self, stream: S) -> io::Result<TlsStream<S>>
     where
         S: AsyncRead + AsyncWrite + Unpin,

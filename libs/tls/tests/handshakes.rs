@@ -118,8 +118,10 @@ fn files_that_cannot_be_used_are_named() {
     assert_eq!(open(&identity.certificate, &identity.key), Ok(()), "as an editor saves it");
     let other = authority.sign("other", &["localhost"]).unwrap();
     assert!(open(&identity.certificate, &other.key).unwrap_err().contains("node.pem"));
-    assert!(open(&identity.key, &identity.key).unwrap_err().contains("no certificate"));
+    assert!(open(&identity.key, &identity.key).unwrap_err().contains("no PEM certificate"));
     assert!(
-        open(&identity.certificate, &identity.certificate).unwrap_err().contains("no private key")
+        open(&identity.certificate, &identity.certificate)
+            .unwrap_err()
+            .contains("no PEM private key")
     );
 }

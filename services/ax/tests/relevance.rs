@@ -159,7 +159,7 @@ fn sets_by_hand_are_asked_and_checked() {
 
     for (content, expected) in [
         ("QueryErrorKind\tlibs:query/src/eror.rs\n", "hand.set, line 1: no corpus has"),
-        ("# note\nwilson libs:a\n", "hand.set, line 2: a tab and a file"),
+        ("# note\nwilson libs:a\n", "hand.set, line 2: expected a tab and a file"),
         ("lnag:c\tlibs:query/src/error.rs\n", "hand.set, line 1: `lnag:c`: "),
     ] {
         set(content);
@@ -167,7 +167,7 @@ fn sets_by_hand_are_asked_and_checked() {
         assert!(refused.contains(expected) && refused.contains("AX-"), "{refused}");
     }
     let refused = text(&bench.run(&["--param", "bb=1"]), 2);
-    assert!(refused.contains("no ranking parameter is called bb"), "{refused}");
+    assert!(refused.contains("unknown ranking parameter bb"), "{refused}");
     let refused = text(&bench.relevance(&["run"]), 2);
     assert!(refused.contains("--corpus"), "{refused}");
 }

@@ -1,4 +1,4 @@
-//! Assigns shards as leader: plans, and writes the assignments that differ.
+//! The leader's shard assigner, which computes a plan and writes the changed assignments.
 
 use crate::assign;
 use ax_cluster::{Assignment, Cluster, ClusterError, Member, Published, PutOutcome, Role, Stored};
@@ -6,17 +6,17 @@ use ax_coordination::{Expect, Guard, Revision};
 use ax_model::{Code, Sharding};
 use std::collections::BTreeMap;
 
-/// Writes the assignments of one generation in one term of a leader.
+/// Writes one generation's assignments during one leader term.
 pub(crate) struct Assigner {
-    /// With the records of the generation.
+    /// The cluster view, scoped to the generation.
     pub cluster: Cluster,
     pub sharding: Sharding,
-    /// A restore has taken the first epoch of each shard.
+    /// Whether a restore has already used the first epoch of each shard.
     pub is_restored: bool,
-    /// Indexers below it get none of the shards.
+    /// The minimum feature level that an indexer needs to be assigned shards.
     pub level: u32,
     pub term: u64,
-    /// Prevents every write once another one leads (invariant I12).
+    /// Blocks all writes once another coordinator is leader (invariant I12).
     pub guard: Guard,
 }
 
@@ -25,7 +25,7 @@ pub(crate) struct Assigner {
 pub(crate) struct Assigned {
     pub num_indexers: usize,
     pub num_written: usize,
-    /// Somebody wrote in between: run again.
+    /// Whether a concurrent write occurred, so that the assigner must run again.
     pub conflict: bool,
 }
 
@@ -64,8 +64,9 @@ impl Assigner {
         Ok(indexers.map(|member| (member.id.clone(), member)).collect())
     }
 
-    /// Epochs in the manifest chains, as the indexers report them. When a chain refused the assigned epoch, another
-    /// writer has it: coordination lost its data, and counted from one again.
+    /// Returns the epochs in the manifest chains, as reported by the indexers. If a chain rejected
+    /// the assigned epoch, another writer has used it: the coordination store lost its data and
+    /// restarted from epoch 1.
     async fn seen_epochs(
         &self,
         current: &BTreeMap<u32, Assignment>,

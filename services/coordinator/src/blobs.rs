@@ -1,9 +1,10 @@
-//! Deletes large texts that no record of the change stream names any more. `ax-store` makes that safe; this module
-//! decides when to do it, and reads the stream.
+//! Deletes large texts that the change stream no longer references. `ax-store` makes this safe.
+//! This module schedules the sweeps and reads the stream.
 //!
-//! A sweep reads the whole stream. So it is rare, and skipped while no text is old enough. It deletes nothing while the
-//! stream is not the one that the shards were built from, since a person may be about to repair that. Nor
-//! does it begin beside an older release, whose indexers would not find the texts of the new era.
+//! A sweep reads the entire stream, so it runs rarely, and is skipped if no text is old enough. It
+//! deletes nothing if the stream is not the one that the shards were built from, because an
+//! operator may be about to repair that. It also does not start while an older release is running,
+//! because that release's indexers would not find the texts of the new era.
 
 use crate::CoordinatorConfig;
 use ax_changes::{ChangeLog, LogError, ReadLimits};
@@ -13,25 +14,25 @@ use ax_store::{BlobSweep, ShardStore, Store, StoreError, SweptBlobs};
 use futures::future::BoxFuture;
 use std::{sync::Arc, time::Duration};
 
-/// Opens the change stream. Only a sweep opens it, so that a coordinator works without the stream.
+/// Opens the change stream on demand, so that a coordinator can run without it.
 pub type OpenLog =
     Arc<dyn Fn() -> BoxFuture<'static, Result<Arc<dyn ChangeLog>, String>> + Send + Sync>;
 
-/// Wait after a sweep that failed.
+/// Delay before retrying a failed sweep.
 const RETRY_AFTER: Duration = Duration::from_secs(10 * 60);
-/// Longest time between two checks whether a sweep is due.
+/// Maximum interval between checks for a due sweep.
 const CHECK_EVERY: Duration = Duration::from_secs(3600);
 pub(crate) const LIMITS: ReadLimits =
     ReadLimits { max_records: 1_000, max_bytes: 8 << 20, max_wait: Duration::from_secs(10) };
 
-/// Settings of the sweeps.
+/// Sweep settings.
 #[derive(Clone)]
 pub(crate) struct BlobSweeps {
     pub(crate) every: Duration,
     pub(crate) open: OpenLog,
 }
 
-/// Why a sweep deleted nothing, or not all.
+/// An error that prevented a sweep from completing.
 #[derive(Debug, thiserror::Error)]
 enum SweepError {
     #[error(transparent)]
@@ -42,15 +43,15 @@ enum SweepError {
     Log(#[from] LogError),
     #[error(transparent)]
     Members(Fault),
-    #[error("the change stream cannot be opened: {0}")]
+    #[error("cannot open the change stream: {0}")]
     Closed(String),
-    #[error("shard {0} was built from another change stream, or from more of it than there is")]
+    #[error("shard {0} was built from a different change stream, or is ahead of the stream's end")]
     OtherStream(ShardId),
-    #[error("the stream of shard {shard} is silent at {at}, before its end")]
+    #[error("the stream of shard {shard} returned no records at {at}, before its end")]
     Silent { shard: ShardId, at: Offset },
 }
 
-/// Sweeps whenever it is due, until dropped.
+/// Runs a sweep whenever one is due, until dropped.
 pub(crate) async fn run(
     cluster: &Cluster,
     store: &Store,
@@ -62,7 +63,7 @@ pub(crate) async fn run(
             Ok(()) => sweeps.every.min(CHECK_EVERY),
             Err(error) => {
                 metrics::counter!("ax_coordinator_collect_errors_total").increment(1);
-                tracing::warn!(%error, "no large text is collected; trying again later");
+                tracing::warn!(%error, "cannot garbage-collect large texts; retrying later");
                 RETRY_AFTER.min(sweeps.every)
             }
         };
@@ -85,29 +86,32 @@ async fn sweep_if_due(
         if why.code != Code::OlderRelease {
             return Err(SweepError::Members(why));
         }
-        tracing::info!(%why, "large texts are collected later");
+        tracing::info!(%why, "postponing garbage collection of large texts");
         return Ok(());
     }
     let mut sweep = store.sweep_blobs().await?;
     if sweep.is_empty() {
         return Ok(());
     }
-    // The era has begun. The sweep is repeated within it until it succeeds, so that no retry begins another era.
+    // A new era has begun. Retry within it until the sweep succeeds, so that retries do not start
+    // further eras.
     while let Err(error) = finish(store, config.partitions, &mut sweep, &sweeps.open).await {
         metrics::counter!("ax_coordinator_collect_errors_total").increment(1);
-        tracing::warn!(%error, "no large text is collected; trying again later");
+        tracing::warn!(%error, "cannot garbage-collect large texts; retrying later");
         tokio::time::sleep(RETRY_AFTER.min(sweeps.every)).await;
     }
     Ok(())
 }
 
-/// Deletes every large text that no change names, however young it is. An emission that is uploading one starts again.
+/// Deletes every unreferenced large text, regardless of age. An emission that is uploading one
+/// restarts.
 pub(crate) async fn sweep_now(
     store: &Store,
     partitions: u32,
     open: &OpenLog,
 ) -> Result<SweptBlobs, Fault> {
-    // A sweep spares the two newest eras. If there was no era yet, the first sweep only begins era zero.
+    // A sweep spares the two newest eras. If no era exists yet, the first sweep only starts era
+    // zero.
     store.sweep_blobs().await?;
     store.sweep_blobs().await?;
     let mut sweep = store.sweep_blobs().await?;
@@ -130,7 +134,8 @@ async fn finish(
         .into_iter()
         .flat_map(|of| of.all().map(move |shard| store.shard(of.generation, shard)))
         .collect();
-    // Quarantined changes first: a replay appends a change to the stream before it takes it out of quarantine.
+    // Read quarantined changes first, because a replay appends a change to the stream before
+    // removing it from quarantine.
     for shard in &shards {
         for offset in shard.quarantined_offsets(usize::MAX).await?.0 {
             if let Some(change) = shard.quarantined(offset).await? {
@@ -144,11 +149,11 @@ async fn finish(
             .await?;
     }
     let swept = sweep.finish().await?;
-    tracing::info!(?swept, "collected large texts that no change names");
+    tracing::info!(?swept, "deleted unreferenced large texts");
     Ok(swept)
 }
 
-/// Notes the texts that the records of one partition name, from its start to its current end.
+/// Marks the texts that one partition references, from its start to its current end.
 async fn read(
     log: &dyn ChangeLog,
     shard: &ShardStore,

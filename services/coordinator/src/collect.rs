@@ -1,4 +1,4 @@
-//! Deletes segments and manifests from the object store that nobody needs: the leader's work.
+//! Garbage-collects unneeded segments and manifests from the object store. Runs on the leader.
 
 use crate::CoordinatorConfig;
 use ax_cluster::{GenerationEntry, GenerationState, GenerationWatch};
@@ -6,16 +6,18 @@ use ax_model::now_ms;
 use ax_store::{CollectPolicy, Collector, Pins, ShardStore, Store};
 use std::collections::BTreeMap;
 
-/// A dropped generation is collected in one of so many rounds: only the end of an archive or a snapshot frees more of it.
+/// A dropped generation is collected only once in this many rounds, because more of it is freed
+/// only when an archive or snapshot expires.
 const DROPPED_ONCE_IN: u64 = 10;
-/// Half-written files are looked for in one of so many rounds: only a kill leaves them, and the look reads every folder.
+/// Partially written files are swept only once in this many rounds, because only a killed process
+/// leaves them, and the sweep reads every directory.
 const SWEEP_ONCE_IN: u64 = 100;
 
-/// A copy of a segment that no indexer has taken in this time is no longer needed.
+/// How long an uploaded segment copy is retained if no indexer uses it.
 const OFFER_LASTS_MS: i64 = 3_600_000;
 
-/// Collects the garbage of every shard, again and again, until dropped. Logs a failure and tries again in the next
-/// round, since nothing waits for it.
+/// Garbage-collects every shard periodically, until dropped. Nothing waits on this, so failures are
+/// logged and retried in the next round.
 pub(crate) async fn run(
     store: &Store,
     config: &CoordinatorConfig,
@@ -30,7 +32,7 @@ pub(crate) async fn run(
         if round % SWEEP_ONCE_IN == 0
             && let Err(error) = store.sweep(orphan_grace).await
         {
-            tracing::warn!(%error, "half-written files stay in the store's folder for now");
+            tracing::warn!(%error, "cannot remove partially written files from the store directory");
         }
         for entry in all.entries() {
             let (sharding, is_unread) = (all.sharding(entry), is_unread(entry, config));
@@ -57,7 +59,7 @@ pub(crate) async fn run(
     }
 }
 
-/// Whether a generation was dropped so long ago that its last readers are done.
+/// Checks whether a generation was dropped long enough ago that its last readers have finished.
 fn is_unread(entry: &GenerationEntry, config: &CoordinatorConfig) -> bool {
     let waited =
         u128::try_from(now_ms() - entry.since_ms).is_ok_and(|ms| ms >= config.keep.as_millis());
@@ -69,12 +71,12 @@ async fn collect(shard: &str, collector: &mut Collector) {
         Ok(report) => tracing::debug!(shard, ?report, "collected"),
         Err(error) => {
             metrics::counter!("ax_coordinator_collect_errors_total").increment(1);
-            tracing::warn!(shard, %error, "collection failed; the next round tries again");
+            tracing::warn!(shard, %error, "garbage collection failed; retrying in the next round");
         }
     }
 }
 
-/// Deletes the copies that query nodes uploaded too late for a repair.
+/// Deletes segment copies that query nodes uploaded too late for a repair.
 async fn remove_old_offers(shard: &ShardStore) {
     if let Err(error) = shard.remove_offered_copies(now_ms() - OFFER_LASTS_MS).await {
         tracing::warn!(shard = %shard.shard(), %error, "cannot delete old copies in repairs/");

@@ -1,32 +1,33 @@
-//! Compacts the history of the coordination store, so that it does not fill up: the store keeps each replaced value for
-//! watches until somebody asks it not to.
+//! Compacts the coordination store's history, so that the store does not fill up. It retains every
+//! overwritten value for watches until it is compacted.
 
 use ax_coordination::{Coordination, CoordinationError, Revision};
 use std::{collections::VecDeque, time::Duration};
 use tokio::time::Instant;
 
-/// Revisions noted within the time that history is kept. History lasts longer than that time by up to one part in this
-/// many.
+/// Number of revisions sampled per retention period. History may outlive the period by up to
+/// `1 / NOTES` of it.
 const NOTES: u32 = 5;
-/// Longest time between two compactions.
+/// Maximum interval between compactions.
 const COMPACT_EVERY: Duration = Duration::from_secs(10);
 
-/// Drops history older than `keep`, again and again, until the call is dropped. Every coordinator does so, whether it
-/// leads or not, since nobody can become leader on a full store. A second compaction does no harm.
+/// Periodically discards history older than `keep`, until dropped. Every coordinator runs this,
+/// because no leader can be elected on a full store. Duplicate compactions are harmless.
 pub(crate) async fn run(store: &dyn Coordination, keep: Duration) {
     if keep.is_zero() {
-        return std::future::pending().await; // somebody else compacts
+        return std::future::pending().await; // compaction is managed externally
     }
     let mut notes = VecDeque::new();
     loop {
         if let Err(error) = compact(store, keep, &mut notes).await {
-            tracing::warn!(%error, "the coordination store's history is not compacted; trying again");
+            tracing::warn!(%error, "cannot compact the coordination store's history; retrying");
         }
         tokio::time::sleep((keep / NOTES).min(COMPACT_EVERY)).await;
     }
 }
 
-/// Notes the newest revision now and then, and drops the history before the newest note that is old enough.
+/// Samples the current revision periodically, and compacts up to the newest sample that is old
+/// enough.
 async fn compact(
     store: &dyn Coordination,
     keep: Duration,
@@ -39,7 +40,7 @@ async fn compact(
         return store.compact(usage.revision).await; // free space matters more than history
     }
     if notes.back().is_some_and(|(_, newest)| *newest > usage.revision) {
-        notes.clear(); // the store was restored from a backup: the notes are of another history
+        notes.clear(); // restored from a backup: the samples belong to another history
     }
     if notes.back().is_none_or(|(at, _)| now.duration_since(*at) >= keep / NOTES) {
         notes.push_back((now, usage.revision));

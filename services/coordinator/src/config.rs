@@ -1,22 +1,22 @@
-//! The settings of a coordinator.
+//! Coordinator configuration.
 
 use std::time::Duration;
 
-/// Settings of a coordinator.
+/// Coordinator settings.
 #[derive(Debug, Clone)]
 pub struct CoordinatorConfig {
-    /// Partitions of the change stream.
+    /// Number of partitions in the change stream.
     pub partitions: u32,
-    /// Lease of the member and of the leadership.
+    /// TTL of the lease for membership and leadership.
     pub lease_ttl: Duration,
-    /// Time between collections.
+    /// Interval between garbage collections.
     pub collect_every: Duration,
-    /// How long segments that no current manifest needs stay for slow readers.
+    /// How long segments that no current manifest needs are retained for slow readers.
     pub keep: Duration,
-    /// How far back a restore to a point in time reaches.
+    /// How far back a point-in-time restore can go.
     pub retention: Duration,
-    /// How long an upload stays that no manifest names.
+    /// How long an upload that no manifest references is retained.
     pub orphan_grace: Duration,
-    /// How long the coordination store keeps its history. With zero, somebody else has to compact it.
+    /// How long the coordination store retains history. If zero, it must be compacted externally.
     pub history: Duration,
 }

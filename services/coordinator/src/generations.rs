@@ -1,4 +1,5 @@
-//! Jobs about generations. Each ends in one conditional write of their record.
+//! Jobs that manage generations. Each finishes with one conditional write of the generations
+//! record.
 
 use crate::jobs::Jobs;
 use ax_cluster::{
@@ -9,7 +10,7 @@ use ax_cluster::{
 use ax_model::{Code, Fault, Generation, SEGMENT_FORMAT, ShardId, Sharding, Tokenizer, now_ms};
 use std::time::Duration;
 
-/// How long a switch waits for changes that are on their way.
+/// How long a switch waits for in-flight changes.
 const CATCH_UP_WITHIN: Duration = Duration::from_secs(3);
 
 impl Jobs {
@@ -42,7 +43,7 @@ impl Jobs {
             })
         };
         let Sharding { generation, shards, .. } = self.update(add).await?;
-        Ok(outcome(generation.0, &format!("is being built, with {shards} shards")))
+        Ok(outcome(generation.0, &format!("is being built with {shards} shards")))
     }
 
     pub(crate) async fn switch_generation(
@@ -55,7 +56,7 @@ impl Jobs {
             self.check_ready(&all, all.servable(to)?).await?;
         }
         self.update(|all| all.switch(to, now_ms())).await?;
-        Ok(outcome(to.0, "is served"))
+        Ok(outcome(to.0, "is now being served"))
     }
 
     pub(crate) async fn resume_generation(&self, generation: u32) -> Result<Outcome, Fault> {
@@ -63,7 +64,7 @@ impl Jobs {
             all.set_state(Generation(generation), &[State::Frozen], State::Following, now_ms())
         })
         .await?;
-        Ok(outcome(generation, "follows the change stream"))
+        Ok(outcome(generation, "is now following the change stream"))
     }
 
     pub(crate) async fn drop_generation(&self, generation: u32) -> Result<Outcome, Fault> {
@@ -72,18 +73,18 @@ impl Jobs {
             .await?;
         Ok(outcome(
             generation,
-            "is dropped; its segments go when the retention and its snapshots have ended",
+            "was dropped; its segments will be deleted once the retention period has passed and \
+             no snapshot needs them",
         ))
     }
 
-    /// This cluster's folder in another store, which is probed. Copies of snapshots and other clusters may be beside it.
+    /// Probes another store, and returns this cluster's directory in it. The store may also hold
+    /// snapshot copies and other clusters.
     async fn own_folder_in(&self, url: &str) -> Result<String, Fault> {
         self.backups.store.other(url)?;
-        let shape = self
-            .cluster()
-            .shape()
-            .await?
-            .ok_or_else(|| Fault::new(Code::NotReady, "the cluster is not formed yet"))?;
+        let shape = self.cluster().shape().await?.ok_or_else(|| {
+            Fault::new(Code::NotReady, "the cluster has not been initialised yet")
+        })?;
         let without_settings = url.split('?').next().unwrap_or(url).trim_end_matches('/');
         let folder = format!("{without_settings}/cluster-{}", shape.id);
         self.backups.store.other(&folder)?.prepare_for_mount().await?;
@@ -96,12 +97,13 @@ impl Jobs {
     ) -> Result<T, Fault> {
         let result = Generations::update(&self.backups.store, self.partitions, change).await?;
         if let Err(error) = self.records.reconcile_generations().await {
-            tracing::warn!(%error, "nodes learn of the change from the object store, within seconds");
+            tracing::warn!(%error, "cannot notify nodes of the change; they will read it from \
+                                    the object store within seconds");
         }
         Ok(result)
     }
 
-    /// Fails unless no query would wait, and nothing would be missing, after a switch to `to`.
+    /// Fails if switching to `to` would delay queries or omit results.
     async fn check_ready(&self, all: &Generations, to: &GenerationEntry) -> Result<(), Fault> {
         let members = self.cluster().list::<Member>().await?;
         if let Some(cold) = members.iter().map(|it| &it.value).find(|it| {
@@ -123,7 +125,8 @@ impl Jobs {
         self.check_caught_up(all, sharding, is_new).await
     }
 
-    /// What was built from a stream that lost changes lacks them, however far it has read.
+    /// Fails if the generation was built from a stream that lost changes, which catching up cannot
+    /// fix.
     async fn check_stream_is_whole(&self, to: Sharding) -> Result<(), Fault> {
         let mut log_id = None;
         for shard in to.all() {
@@ -136,12 +139,13 @@ impl Jobs {
         let mut emitted = self.records.all_checkpoints().await?;
         emitted.retain(|it| it.removed_at_ms == 0 && it.at_ms != 0);
         match emitted.iter().find(|it| it.lost || Some(&it.log_id) != log_id.as_ref()) {
-            Some(lacking) => Err(not_ready(format!("it lacks changes of {}", lacking.name))),
+            Some(lacking) => Err(not_ready(format!("it is missing changes from {}", lacking.name))),
             None => Ok(()),
         }
     }
 
-    /// Waits a moment until each shard has what its stream, and what is served, have now; if it `is_new`, with definitions.
+    /// Waits briefly for each shard to catch up with its stream and with the served generation. If
+    /// `is_new`, also waits for symbol definitions.
     async fn check_caught_up(
         &self,
         all: &Generations,
@@ -167,7 +171,7 @@ impl Jobs {
     }
 }
 
-/// `goals` are positions by partition.
+/// Describes the first shard that is behind. `goals` holds the target position of each partition.
 fn why_behind(
     sharding: Sharding,
     hints: &Rows<Published>,
@@ -178,23 +182,23 @@ fn why_behind(
         let goal = goals[sharding.partition_of(shard).0 as usize];
         let why = match hints.get(&shard_key(shard.0)) {
             None => "has no indexer yet".to_owned(),
-            Some(hint) if !hint.failure.is_empty() => format!("stands still: {}", hint.failure),
+            Some(hint) if !hint.failure.is_empty() => format!("is stalled: {}", hint.failure),
             Some(hint) if hint.rebuild.is_some() => "is being rebuilt".to_owned(),
             Some(hint) if hint.position < goal => {
                 format!("is {} changes behind", goal - hint.position)
             }
             Some(hint) if needs_symbols && hint.unparsed_bytes > 0 => {
-                "still lacks definitions".to_owned()
+                "is still missing symbol definitions".to_owned()
             }
             Some(_) => return None,
         };
-        Some(format!("its shard {shard} {why}"))
+        Some(format!("shard {shard} {why}"))
     })
 }
 
 fn not_ready(why: String) -> Fault {
     Fault::new(Code::GenerationNotReady, format!("the generation cannot be served yet: {why}"))
-        .hint("ask again later, or switch anyway with --force")
+        .hint("try again later, or use --force to switch anyway")
 }
 
 fn outcome(generation: u32, what: &str) -> Outcome {

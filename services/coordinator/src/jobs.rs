@@ -1,8 +1,10 @@
-//! Carries out what operators ask for: the leader's work, since query nodes may only read the object store.
+//! Runs jobs that operators submit. The leader does this, because query nodes have read-only access
+//! to the object store.
 //!
-//! A job is a record in coordination. Each can be repeated, so that the next leader begins an unfinished one again. Jobs
-//! wait in three queues, so that neither a switch nor a restore waits for a copy. A purge shares the queue of
-//! snapshots, so that no snapshot is taken of segments that it is about to delete.
+//! A job is a record in the coordination store. Jobs are idempotent, so a new leader restarts any
+//! unfinished one. There are three queues, so that switches and restores never wait for a copy.
+//! Purges share the snapshot queue, so that no snapshot includes segments that a purge is about to
+//! delete.
 
 use crate::{OpenLog, purge};
 use ax_cluster::{
@@ -17,21 +19,22 @@ use futures::future::join_all;
 use std::{convert::Infallible, time::Duration};
 use tokio::time::sleep;
 
-/// Time between two reports of progress, and before another try when coordination fails.
+/// Interval between progress reports, and delay before retrying after a coordination failure.
 const PAUSE: Duration = Duration::from_secs(1);
-/// How long a job that has ended can be looked at.
+/// How long a finished job is retained.
 const KEEP_ENDED_MS: i64 = 3_600_000;
-/// A job about generations that has waited for so long is refused: nobody expects a switch any more.
+/// A generation job that has waited this long is rejected, because a switch would now be
+/// unexpected.
 const TOO_LATE_MS: i64 = 120_000;
 
-/// Runs jobs in one term of a leader.
+/// Runs jobs during one leader term.
 pub(crate) struct Jobs {
     pub records: Replicator,
     pub backups: Backups,
     pub partitions: u32,
-    /// Prevents every write to a job once another one leads.
+    /// Blocks all job writes once another coordinator is leader.
     pub guard: Guard,
-    /// Only a purge needs the change stream.
+    /// Opens the change stream, which only purges need.
     pub open_log: Option<OpenLog>,
 }
 
@@ -43,7 +46,7 @@ enum Queue {
 }
 
 impl Jobs {
-    /// Works until dropped.
+    /// Runs all queues until dropped.
     pub async fn run(&self) {
         join_all(
             [Queue::Generations, Queue::Restores, Queue::Snapshots].map(|it| self.run_queue(it)),
@@ -64,7 +67,7 @@ impl Jobs {
         loop {
             jobs.changed().await;
             while let Err(error) = self.run_waiting(queue).await {
-                tracing::warn!(%error, "jobs wait for coordination");
+                tracing::warn!(%error, "jobs are waiting for the coordination store");
                 sleep(PAUSE).await;
             }
         }
@@ -107,14 +110,15 @@ impl Jobs {
         self.save(&job).await
     }
 
-    /// Writes the progress now and then; by compare-and-set, since the last write may arrive after the job's end.
+    /// Writes progress periodically. Uses compare-and-set, because the last write may arrive after
+    /// the job has finished.
     async fn report(&self, job: &Job, progress: &Progress) -> Infallible {
         loop {
             sleep(PAUSE).await;
             if let Ok(Some(stored)) = self.cluster().get::<Job>(&job.id).await {
                 let (bytes_done, bytes_total) = progress.bytes();
                 let job = Job { bytes_done, bytes_total, step: progress.step(), ..stored.value };
-                // It only informs.
+                // Progress is informational, so ignore failures.
                 let _ = self
                     .cluster()
                     .put_guarded(&job, Expect::At(stored.revision), self.guard.clone())
@@ -125,9 +129,8 @@ impl Jobs {
 
     async fn carry_out(&self, job: &Job, progress: &Progress) -> Result<Outcome, Fault> {
         if queue_of(job) == Queue::Generations && job.began_at_ms - job.asked_at_ms > TOO_LATE_MS {
-            return Err(
-                Fault::new(Code::NotReady, "no coordinator took the job in time").hint("ask again")
-            );
+            return Err(Fault::new(Code::NotReady, "no coordinator started the job in time")
+                .hint("try again"));
         }
         self.cluster().require_level(job.task.as_ref()).await?;
         match &job.task {
@@ -150,13 +153,13 @@ impl Jobs {
         }
     }
 
-    /// Fails while an indexer reports a damaged segment in the served generation.
+    /// Fails if an indexer reports a damaged segment in the served generation.
     async fn refuse_damaged_segments(&self) -> Result<(), Fault> {
         let served = Generations::read(&self.backups.store, self.partitions).await?.served();
         for hint in self.cluster().of_generation(served.generation).list::<Published>().await? {
             let Published { shard, damaged_segments, .. } = hint.value;
             if let Some(id) = damaged_segments.first() {
-                let message = format!("the segment {id} of shard {shard} is missing or damaged");
+                let message = format!("segment {id} of shard {shard} is missing or damaged");
                 return Err(Fault::new(Code::SegmentCorrupt, message)
                     .hint("take the snapshot when `ax status` no longer reports the damage"));
             }
@@ -164,7 +167,8 @@ impl Jobs {
         Ok(())
     }
 
-    /// A snapshot is made of what the object store has, which may be a second behind.
+    /// Backs up the shape and registrations. Snapshots read them from the object store, which may
+    /// be a second behind.
     async fn back_up_records(&self) -> Result<(), Fault> {
         let records = &self.records;
         records.reconcile(records.differences::<Shape>(false, i64::MIN).await?).await?;

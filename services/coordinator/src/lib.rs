@@ -1,8 +1,10 @@
-//! The coordinator. One process leads: it assigns every shard to a live indexer, replicates coordination's records to
-//! the object store, deletes from there what nobody needs, and carries out jobs for snapshots, generations and purges.
-//! The main types are [`Coordinator`], the process, and
-//! [`assign::plan`], the pure function that decides. No query waits for the coordinator. It only avoids double work;
-//! the manifest chains keep the data safe.
+//! The coordinator. One process is the leader. It assigns every shard to a live indexer, backs up
+//! coordination records to the object store, garbage-collects the object store, and runs snapshot,
+//! generation and purge jobs.
+//!
+//! The main items are [`Coordinator`], the process, and [`assign::plan`], the pure function that
+//! computes assignments. Queries never wait for the coordinator. It only prevents duplicate work:
+//! data safety comes from the manifest chains.
 
 pub mod assign;
 mod assigner;

@@ -1,10 +1,11 @@
-//! Replicates coordination's records to the object store, and restores them from there: the leader's work. Its rules are
-//! in [`ax_cluster::replication`].
+//! Backs up coordination records to the object store, and restores them from there. Runs on the
+//! leader. See [`ax_cluster::replication`] for the rules.
 //!
-//! After each comparison of both places, the leader writes a mark to coordination, and reads it again each second. A
-//! coordination store that lost its data has no mark, and one that was restored from a backup has an older one: then the
-//! leader restores everything at once. Otherwise it copies registrations and requests for rebuilds as they change, and
-//! compares everything now and then.
+//! After each full comparison of the two stores, the leader writes a marker to the coordination
+//! store, and rereads it every second. The marker is missing if the store has lost its data, and
+//! outdated if the store was restored from a backup. In either case, the leader restores everything
+//! immediately. Otherwise, it copies registrations and rebuild requests as they change, and runs a
+//! full comparison periodically.
 
 use ax_cluster::{
     Cluster, GenerationWatch, IngestCheckpoint, KeptState, Overtaken, RebuildRequest, Registration,
@@ -17,19 +18,19 @@ use ax_store::Store;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Time between two reads of the mark, and the least time between two copies of what changes.
+/// Polling interval for the marker, and minimum interval between incremental copies.
 const POLL_EVERY: Duration = Duration::from_secs(1);
-/// Time between two comparisons of everything, at least and at most. Each takes one listing for a thousand versions, so
-/// that it grows with the number of repositories.
+/// Minimum and maximum interval between full comparisons. A comparison needs one list request per
+/// thousand versions, so the interval grows with the number of repositories.
 const COMPARE_EVERY: [Duration; 2] = [Duration::from_secs(60), Duration::from_secs(600)];
-/// Wait after a failure of either place, each of which has retried already.
+/// Delay after either store fails. Each store's client has already retried.
 const RETRY_AFTER: Duration = Duration::from_secs(3);
-/// Time between two warnings while a failure lasts.
+/// Interval between warnings while a failure persists.
 const WARN_EVERY: Duration = Duration::from_secs(60);
-/// How long a replaced version stays in the object store, for those who read it at that moment.
+/// How long a superseded version stays in the object store, for the sake of concurrent readers.
 const KEEP_REPLACED_FOR: Duration = Duration::from_secs(600);
 
-/// Replicates and restores until dropped. Logs each failure and tries again.
+/// Backs up and restores records until dropped. Failures are logged and retried.
 pub(crate) async fn run(
     cluster: &Cluster,
     store: &Store,
@@ -53,7 +54,8 @@ pub(crate) async fn run(
             metrics::counter!("ax_coordinator_records_errors_total").increment(1);
             if warned_at.is_none_or(|at| at.elapsed() >= WARN_EVERY) {
                 warned_at = Some(Instant::now());
-                tracing::warn!(%error, "not all records are in coordination and in the object store; trying again");
+                tracing::warn!(%error, "cannot sync all records between the coordination store \
+                                        and the object store; retrying");
             }
             tokio::time::sleep(RETRY_AFTER).await;
         }
@@ -66,18 +68,18 @@ struct Reconciler {
     replicator: Replicator,
     store: Store,
     generations: GenerationWatch,
-    /// How long replaced registrations stay, for a restore to a point in time.
+    /// How long superseded registrations are retained for point-in-time restores.
     retention: Duration,
     registrations: Table<Registration>,
     rebuilds: Table<RebuildRequest>,
-    /// The newest mark that was read or written.
+    /// The newest marker that was read or written.
     mark: KeptState,
-    /// Time of the last comparison of everything.
+    /// Time of the last full comparison.
     compared_at: Option<Instant>,
 }
 
 impl Reconciler {
-    /// Waits for the next turn. True when a record changed that has to be copied.
+    /// Waits for the next pass. Returns true if a record has changed and must be copied.
     async fn changed(&mut self) -> bool {
         let next = Instant::now() + POLL_EVERY;
         let changed = tokio::select! {
@@ -89,11 +91,11 @@ impl Reconciler {
             }
             () = tokio::time::sleep_until(next) => false,
         };
-        tokio::time::sleep_until(next).await; // changes often come in groups
+        tokio::time::sleep_until(next).await; // changes often arrive in bursts
         changed
     }
 
-    /// Reads the mark, and compares or copies what is due.
+    /// Reads the marker, and runs a full comparison or an incremental copy if one is due.
     async fn reconcile(&mut self, has_changed: bool) -> Result<(), ReplicationError> {
         let mark = self.replicator.cluster().get::<KeptState>("state").await?;
         let mark = mark.map(|mark| mark.value).unwrap_or_default();
@@ -122,7 +124,7 @@ impl Reconciler {
         replicator.reconcile(rebuilds).await
     }
 
-    /// Reconciles all records. Registrations come before checkpoints, since people see them.
+    /// Reconciles all records. Registrations go before checkpoints, because users can see them.
     async fn compare_all(&mut self, is_older: bool) -> Result<(), ReplicationError> {
         let (replicator, before_ms) = (self.of_served(), before_ms());
         let shape = replicator.differences::<Shape>(false, before_ms).await?;
@@ -140,12 +142,13 @@ impl Reconciler {
         if missing > 0 {
             tracing::warn!(
                 missing,
-                "coordination lost records; restoring them from the object store"
+                "the coordination store has lost records; restoring them from the object store"
             );
-            // As long as it is not zero, the next leader begins again.
+            // If this leader fails, a non-zero count makes the next one start over.
             self.write_mark(missing).await?;
         }
-        // All are tried before the first error is returned: a record that cannot be read must not stop the others.
+        // Try all kinds before returning the first error, so that one unreadable record cannot
+        // block the others.
         let done = [
             replicator.reconcile(shape).await,
             replicator.reconcile_generations().await,
@@ -154,30 +157,32 @@ impl Reconciler {
             replicator.reconcile(checkpoints).await,
         ];
         done.into_iter().collect::<Result<(), _>>()?;
-        // Not counted as missing: coordination did not lose these notes, but was full or away when they were written.
+        // These notices are not counted as missing. The coordination store did not lose them; it
+        // was full or unavailable when they were written.
         let overtaken = replicator.differences::<Overtaken>(false, before_ms).await?;
         replicator.reconcile(overtaken).await?;
-        // Ingest copies these, but may not delete the replaced versions, which have former tokens.
+        // Ingest backs up connections, but is not allowed to delete superseded versions, which
+        // contain old tokens.
         if self.registrations.rows().values().any(|it| !it.connection.is_empty()) {
             let connections = replicator.differences::<ax_cluster::Connection>(false, before_ms);
             replicator.reconcile(connections.await?).await?;
         }
         if missing > 0 {
-            tracing::info!(restored = missing, "coordination is whole again");
+            tracing::info!(restored = missing, "all lost coordination records have been restored");
             metrics::counter!("ax_coordinator_records_restored_total").increment(missing);
             (self.mark.restored, self.mark.restored_at_ms) = (missing, now_ms());
         }
         self.write_mark(0).await
     }
 
-    /// The replicator with the requests for rebuilds of the generation that is served.
+    /// Returns a replicator for the served generation's rebuild requests.
     fn of_served(&self) -> Replicator {
         let cluster =
             self.replicator.cluster().of_generation(self.generations.now().served().generation);
         Replicator::new(cluster, self.store.clone())
     }
 
-    /// Registrations that were replaced before this time are not restored any more.
+    /// Returns the time before which superseded registrations can no longer be restored.
     fn retained_ms(&self) -> i64 {
         before_ms().saturating_sub(i64::try_from(self.retention.as_millis()).unwrap_or(i64::MAX))
     }
@@ -191,13 +196,13 @@ impl Reconciler {
     }
 }
 
-/// Time between two comparisons of `num_repositories`.
+/// Returns the interval between full comparisons for this many repositories.
 fn compare_every(num_repositories: usize) -> Duration {
     let thousands = u32::try_from(num_repositories / 1000).unwrap_or(u32::MAX);
     COMPARE_EVERY[0].saturating_mul(thousands).clamp(COMPARE_EVERY[0], COMPARE_EVERY[1])
 }
 
-/// Versions that were replaced before this time are not read any more.
+/// Returns the time before which superseded versions are no longer read.
 fn before_ms() -> i64 {
     now_ms() - i64::try_from(KEEP_REPLACED_FOR.as_millis()).unwrap_or(i64::MAX)
 }

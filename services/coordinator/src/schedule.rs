@@ -1,4 +1,4 @@
-//! Asks for a snapshot when the schedule says that one is due, and again when that failed: the leader's work.
+//! Submits a snapshot job when one is due, and retries it if it fails. Runs on the leader.
 
 use crate::jobs::Jobs;
 use ax_cluster::{
@@ -9,23 +9,24 @@ use ax_coordination::Expect;
 use ax_model::{Fault, now_ms};
 use std::time::Duration;
 
-/// Longest time between two looks at the schedule.
+/// Maximum interval between checks of the schedule.
 const LOOK_EVERY: Duration = Duration::from_secs(60);
 
-/// Looks at the schedule at least `every` so often, until dropped.
+/// Checks the schedule at least once per `every`, until dropped.
 pub(crate) async fn run(jobs: &Jobs, every: Duration) {
     loop {
         tokio::time::sleep(every.min(LOOK_EVERY)).await;
         let is_failing = look(jobs).await.unwrap_or_else(|fault| {
-            tracing::warn!(%fault, "it is not known whether a snapshot is due");
+            tracing::warn!(%fault, "cannot determine whether a snapshot is due");
             true
         });
         metrics::gauge!("ax_coordinator_snapshot_failing").set(f64::from(is_failing));
     }
 }
 
-/// True while the last attempt that ended has failed, or one is still at work when the next is due. Only the last job
-/// tells whether the copy was made, so one is due at once when that is lost, or was asked for something else.
+/// Submits a snapshot job if one is due. Returns true if the last finished attempt failed, or if an
+/// attempt is still running when the next is due. Only the last job records whether the copy was
+/// made, so a snapshot is due immediately if that job is lost or had different parameters.
 async fn look(jobs: &Jobs) -> Result<bool, Fault> {
     let last = jobs.cluster().get::<Job>(SCHEDULED_JOB).await?.map(|stored| stored.value);
     let failure = last.as_ref().and_then(|last| last.failure.clone());
@@ -44,7 +45,7 @@ async fn look(jobs: &Jobs) -> Result<bool, Fault> {
     let asked_at_ms = match last {
         Some(last) if last.ended_at_ms == 0 => return Ok(is_failing || is_old(&last)),
         Some(last) if is_old(&last) || last.task != task => now_ms(),
-        Some(last) if is_failing => last.asked_at_ms, // the same snapshot: its copy goes on
+        Some(last) if is_failing => last.asked_at_ms, // same snapshot: resume its copy
         Some(_) => return Ok(false),
         None => now_ms(),
     };

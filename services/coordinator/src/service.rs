@@ -1,5 +1,5 @@
-//! The coordinator process: a candidate for leadership. The leader assigns shards, collects garbage and replicates
-//! records.
+//! The coordinator process, which campaigns for leadership. The leader assigns shards, collects
+//! garbage and replicates records.
 
 use crate::{
     CoordinatorConfig,
@@ -21,19 +21,20 @@ use futures::future::try_join_all;
 use std::{path::PathBuf, time::Duration};
 use tokio_util::sync::CancellationToken;
 
-/// Wait after a change of members unless an indexer leaves, so that a rolling start moves shards once and not once per node.
+/// Delay after a membership change, unless an indexer is leaving. A rolling start then moves shards
+/// once, rather than once per node.
 const DEBOUNCE: Duration = Duration::from_millis(100);
-/// Longest time between two runs of the assigner, in case a change was missed.
+/// Maximum interval between assigner runs, in case a change was missed.
 const ASSIGN_EVERY: Duration = Duration::from_secs(5);
-/// Wait after a failure of coordination.
+/// Delay before retrying after a coordination failure.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
-/// Longest wait for coordination at the end: the lease ends by itself otherwise.
+/// How long to wait for lease revocation at shutdown. After that, the lease is left to expire.
 const LEAVE_WITHIN: Duration = Duration::from_secs(1);
 
-/// Why a coordinator stopped.
+/// An error that stopped a coordinator.
 #[derive(Debug, thiserror::Error)]
 pub enum CoordinatorError {
-    /// Coordination failed.
+    /// The coordination store failed.
     #[error(transparent)]
     Cluster(#[from] ClusterError),
     /// The election failed.
@@ -53,7 +54,7 @@ pub struct Coordinator {
 }
 
 impl Coordinator {
-    /// A coordinator that the others see as `member`. To be made within a tokio runtime.
+    /// Creates a coordinator that joins as `member`. Must be called within a tokio runtime.
     pub fn new(cluster: Cluster, store: Store, config: CoordinatorConfig, member: Member) -> Self {
         let generations = GenerationWatch::follow(
             Some(&cluster),
@@ -64,22 +65,22 @@ impl Coordinator {
         Self { cluster, store, config, member, sweeps: None, backups, generations }
     }
 
-    /// Verifies snapshots in the folder `scratch`.
+    /// Sets the scratch directory used to verify snapshots.
     pub fn with_scratch(mut self, scratch: PathBuf) -> Self {
         self.backups.scratch = scratch;
         self
     }
 
-    /// Also deletes large texts that no change names, once in each `every`.
+    /// Enables deleting unreferenced large texts once per `every`.
     pub fn sweeping_blobs(mut self, every: Duration, open: OpenLog) -> Self {
         self.sweeps = Some(BlobSweeps { every, open });
         self
     }
 
-    /// Campaigns, leads, campaigns again, until `shutdown`.
+    /// Campaigns and leads repeatedly, until `shutdown`.
     pub async fn run(self, shutdown: CancellationToken) -> Result<(), CoordinatorError> {
         metrics::gauge!("ax_coordinator_leading").set(0.0);
-        metrics::gauge!("ax_coordinator_records_missing").set(0.0); // the next leader counts them
+        metrics::gauge!("ax_coordinator_records_missing").set(0.0); // the next leader recounts
         metrics::gauge!("ax_coordinator_snapshot_failing").set(0.0);
         tokio::select! {
             result = self.campaign(&shutdown) => result,
@@ -91,7 +92,7 @@ impl Coordinator {
         while !shutdown.is_cancelled() {
             if let Err(error) = self.run_as_member(shutdown).await {
                 metrics::counter!("ax_coordinator_errors_total").increment(1);
-                tracing::warn!(%error, "not coordinating; trying again");
+                tracing::warn!(%error, "coordination failed; retrying");
             }
             tokio::select! {
                 () = shutdown.cancelled() => break,
@@ -101,7 +102,8 @@ impl Coordinator {
         Ok(())
     }
 
-    /// Joins the members, and works until the lease is lost. At `shutdown` it ends the lease, and so hands the lead over.
+    /// Joins the cluster and runs until the lease is lost. On `shutdown`, revokes the lease, which
+    /// hands over leadership.
     async fn run_as_member(&self, shutdown: &CancellationToken) -> Result<(), CoordinatorError> {
         let joining = Membership::join(&self.cluster, self.member.clone(), self.config.lease_ttl);
         let Some(joined) = shutdown.run_until_cancelled(joining).await.transpose()? else {
@@ -114,7 +116,7 @@ impl Coordinator {
         Ok(tokio::time::timeout(LEAVE_WITHIN, leaving).await.unwrap_or(Ok(()))?)
     }
 
-    /// Campaigns, and leads until the lease is lost.
+    /// Campaigns, and then leads until the lease is lost.
     async fn lead(&self, joined: &Membership) -> Result<(), CoordinatorError> {
         let store = self.cluster.store().clone();
         let (candidate, lease) = (self.member.id.clone(), joined.lease().clone());
@@ -133,7 +135,7 @@ impl Coordinator {
         let generations = || self.generations.clone();
         let result = tokio::select! {
             () = leadership.lost() => {
-                tracing::warn!(term, "the leadership is lost");
+                tracing::warn!(term, "lost leadership");
                 Ok(())
             }
             result = self.assign_generations(&leadership) => result,
@@ -143,11 +145,11 @@ impl Coordinator {
             () = self.sweep_blobs() => Ok(()),
             () = reconcile::run(&self.cluster, &self.store, generations(), self.config.retention) => Ok(()),
         };
-        // Only the leader knows these.
+        // These gauges are meaningful only on the leader.
         metrics::gauge!("ax_coordinator_snapshot_failing").set(0.0);
         metrics::gauge!("ax_coordinator_leading").set(0.0);
         metrics::gauge!("ax_coordinator_records_missing").set(0.0);
-        metrics::gauge!("ax_coordinator_indexers").set(f64::NAN); // leaves the page
+        metrics::gauge!("ax_coordinator_indexers").set(f64::NAN); // NaN hides the gauge
         result
     }
 
@@ -182,16 +184,16 @@ impl Coordinator {
         }
     }
 
-    /// Runs the assigner after each change of members.
+    /// Runs the assigner after each membership change.
     async fn assign_shards(&self, assigner: Assigner) -> Result<(), CoordinatorError> {
         let mut members = self.cluster.table::<Member>();
         let mut hints = assigner.cluster.table::<Published>();
         loop {
             let began = tokio::time::Instant::now();
             let assigned = match assigner.run().await {
-                // Nobody could become leader after this one, so that it stays and waits for space.
+                // No successor could be elected on a full store, so stay leader and wait for space.
                 Err(error) if error.code() == Code::CoordinationFull => {
-                    tracing::warn!(%error, "shards stay where they are");
+                    tracing::warn!(%error, "cannot reassign shards");
                     tokio::time::sleep(ASSIGN_EVERY).await;
                     continue;
                 }
@@ -209,7 +211,7 @@ impl Coordinator {
                 () = writer_fenced(&mut hints) => {}
                 () = tokio::time::sleep(ASSIGN_EVERY) => {}
             }
-            // An indexer that drains may have left already.
+            // A draining indexer may already have left.
             let now = members.rows();
             let takers = now.values().filter(|it| it.role() == Role::Indexer && !it.draining);
             if takers.count() >= assigned.num_indexers {
@@ -219,7 +221,8 @@ impl Coordinator {
     }
 }
 
-/// Returns when the writer of a shard was fenced: the assignment may have a smaller epoch than the manifest chain.
+/// Waits until a shard's writer is fenced, which may mean that the assignment's epoch is behind the
+/// manifest chain's.
 async fn writer_fenced(hints: &mut ax_cluster::Table<Published>) {
     let code = ax_model::Code::Fenced.as_str();
     loop {

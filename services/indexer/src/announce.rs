@@ -1,4 +1,5 @@
-//! Publishes a worker's progress and its failures, as the shard's hint in coordination and as metrics.
+//! Reports a worker's progress and failures, through metrics and through the shard's publish
+//! notification (`hint` in the code) in the coordination store.
 
 use crate::{IndexerError, status::report, worker::Worker};
 use ax_cluster::{Published, shard_key};
@@ -6,8 +7,8 @@ use ax_model::now_ms;
 use ax_store::{Link, ShardStore};
 
 impl Worker {
-    /// Announces a link without a failure. If the shard failed at this very position and has more to read, the failure
-    /// stays: it may come again with the next record.
+    /// Announces a manifest and clears the failure. If the shard failed at this same position and
+    /// has more to read, the failure is preserved, because the next record may trigger it again.
     pub(crate) async fn announce_healthy(&self, link: &Link) {
         let last = self.last_hint.lock().clone();
         let position = link.manifest.reading_from();
@@ -22,8 +23,8 @@ impl Worker {
         self.announce(link, String::new()).await;
     }
 
-    /// Publishes how far the shard is: as a hint to the other roles, and as metrics. The lag is left out while the
-    /// stream does not answer.
+    /// Reports the shard's progress in a publish notification and in metrics. The lag is omitted if
+    /// the stream is unavailable.
     pub(crate) async fn announce(&self, link: &Link, failure: String) {
         let now_ms = now_ms();
         let bounds = self.deps.log.bounds(self.partition()).await.ok();
@@ -44,19 +45,20 @@ impl Worker {
     }
 
     pub(crate) async fn report_fenced(&self, store: &ShardStore, error: &IndexerError) {
-        tracing::warn!(shard = %self.shard, epoch = %self.epoch, %error, "fenced: this writer halts");
+        tracing::warn!(shard = %self.shard, epoch = %self.epoch, %error, "fenced by another writer; no longer indexing this shard");
         metrics::counter!("ax_indexer_fenced_total").increment(1);
         self.report_failure(store, error).await;
     }
 
     pub(crate) async fn report_blocked(&self, store: &ShardStore, error: &IndexerError) {
-        tracing::warn!(shard = %self.shard, code = %error.code(), %error, "the shard stands still");
+        tracing::warn!(shard = %self.shard, code = %error.code(), %error, "the shard is stalled");
         metrics::counter!("ax_indexer_errors_total", "code" => error.code().as_str()).increment(1);
         self.report_failure(store, error).await;
     }
 
-    /// Publishes why the shard is stalled, for `ax status`, together with the newest link. The last hint stays if the
-    /// store does not answer, or if it has a later version, which is the evidence of a rollback.
+    /// Reports why the shard is stalled, for `ax status`, together with the newest manifest. Only
+    /// adds the failure to the last notification if the store is unavailable, or if that
+    /// notification has a later version, which is the evidence of a rollback.
     async fn report_failure(&self, store: &ShardStore, error: &IndexerError) {
         let failure = format!("{}: {error}", error.code());
         let hinted = self.latest_hint().await.version;
@@ -68,7 +70,7 @@ impl Worker {
         }
     }
 
-    /// Changes the last hint and publishes it again.
+    /// Modifies the last notification and publishes it again.
     pub(crate) async fn amend_hint(&self, change: impl FnOnce(&mut Published)) {
         let last = self.latest_hint().await;
         let mut hint = Published { indexer: self.indexer.clone(), at_ms: now_ms(), ..last };
@@ -77,7 +79,8 @@ impl Worker {
         report::publish_hint(&self.hints, hint, None);
     }
 
-    /// This worker's last hint, or the previous owner's until it has announced a version.
+    /// Returns this worker's last notification, or the previous owner's if this worker has not
+    /// announced a version yet.
     async fn latest_hint(&self) -> Published {
         let own = || self.last_hint.lock().clone().filter(|hint| hint.version > 0);
         let mut stored = None;

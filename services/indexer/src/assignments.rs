@@ -1,11 +1,11 @@
-//! The shards that are assigned to an indexer, in all generations that follow the stream.
+//! Tracks an indexer's shard assignments across all generations that follow the stream.
 
 use ax_cluster::{Assignment, Cluster, GenerationWatch, RebuildRequest, Table};
 use ax_model::Sharding;
 use futures::{StreamExt, stream::FuturesUnordered};
 use std::collections::BTreeMap;
 
-/// A generation and a shard of it.
+/// A generation number and a shard number.
 pub(crate) type Place = (u32, u32);
 
 /// A live copy of the assignments.
@@ -15,10 +15,10 @@ pub(crate) struct Assignments {
     followed: BTreeMap<u32, Followed>,
 }
 
-/// What the workers of one generation share.
+/// The state shared by the workers of one generation.
 pub(crate) struct Followed {
     pub sharding: Sharding,
-    /// With its records.
+    /// The cluster handle, scoped to this generation's records.
     pub cluster: Cluster,
     pub rebuild_requests: Table<RebuildRequest>,
     assignments: Table<Assignment>,
@@ -31,7 +31,7 @@ impl Assignments {
         all
     }
 
-    /// The shards of a member, each with its epoch.
+    /// Returns the shards assigned to a member, each with its epoch.
     pub fn of(&self, member: &str) -> BTreeMap<Place, (u64, &Followed)> {
         let mut own = BTreeMap::new();
         for (generation, followed) in &self.followed {
@@ -42,7 +42,7 @@ impl Assignments {
         own
     }
 
-    /// Returns after a change. Cancel-safe.
+    /// Waits for the assignments or generations to change. Cancel-safe.
     pub async fn changed(&mut self) {
         let mut changes: FuturesUnordered<_> =
             self.followed.values_mut().map(|it| it.assignments.changed()).collect();

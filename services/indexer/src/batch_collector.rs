@@ -1,27 +1,27 @@
-//! Gathers records from the stream into one batch for one segment.
+//! Collects records from the stream into batches, one for each segment.
 
 use ax_changes::{Batch, LogError, LogReader, ReadLimits};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How long and how much to gather.
+/// The size and time limits of a batch.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct BatchLimits {
-    /// A batch is full at this many bytes of keys and values.
+    /// Maximum total size of the keys and values.
     pub max_bytes: usize,
-    /// A batch is full at this many records.
+    /// Maximum number of records.
     pub max_records: usize,
-    /// A batch is closed when no record has come for this long. A single push waits for it, too.
+    /// Idle time after which a batch is closed. This also adds to the latency of a single push.
     pub quiet: Duration,
-    /// A batch is closed this long after its first record, however busy the stream is.
+    /// Maximum time that a batch stays open after its first record, however busy the stream is.
     pub max_age: Duration,
 }
 
-/// Longest wait within one call to the stream while nothing is pending. It delays no record.
+/// Timeout for one read from the stream while the batch is empty. It does not delay any records.
 const IDLE_WAIT: Duration = Duration::from_secs(1);
 
-/// Gathers batches, and keeps them until they are taken. So the wait for more can be abandoned for something more
-/// urgent, and no record is lost.
+/// A buffer that holds records until they are taken, so that the wait for more can be cancelled
+/// without losing any.
 pub(crate) struct BatchCollector {
     reader: Box<dyn LogReader>,
     limits: BatchLimits,
@@ -29,20 +29,21 @@ pub(crate) struct BatchCollector {
     num_bytes: usize,
     num_records: usize,
     opened_at: Option<Instant>,
-    /// The failure that followed the records gathered so far.
+    /// The error that occurred after the buffered records.
     failure: Option<LogError>,
 }
 
 impl BatchCollector {
-    /// Gathers from `reader`.
+    /// Creates a collector that reads from `reader`.
     pub fn new(reader: Box<dyn LogReader>, limits: BatchLimits) -> Self {
         let pending = Vec::new();
         let (num_bytes, num_records, opened_at, failure) = (0, 0, None, None);
         Self { reader, limits, pending, num_bytes, num_records, opened_at, failure }
     }
 
-    /// Returns once a batch is complete. When the stream fails, it first returns what was gathered before, and fails at
-    /// the next call. Until it has `min_age`, only its size completes a batch. Cancel-safe.
+    /// Waits until a batch is complete. A batch younger than `min_age` is only complete if it
+    /// reaches a size limit. If the stream fails, the buffered records are delivered first, and the
+    /// next call returns the error. Cancel-safe.
     pub async fn ready(&mut self, min_age: Duration) -> Result<(), LogError> {
         loop {
             if self.is_full(min_age) || (self.failure.is_some() && !self.pending.is_empty()) {
@@ -69,13 +70,13 @@ impl BatchCollector {
         }
     }
 
-    /// Takes what was gathered.
+    /// Takes the buffered records.
     pub fn take(&mut self) -> Vec<Batch> {
         (self.num_bytes, self.num_records, self.opened_at) = (0, 0, None);
         std::mem::take(&mut self.pending)
     }
 
-    /// A leader epoch as of which the stream reached the end of what was gathered.
+    /// Returns a leader epoch in which the stream contained all of the records read so far.
     pub fn leader_epoch(&self) -> Option<u32> {
         self.reader.leader_epoch()
     }

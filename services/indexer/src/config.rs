@@ -7,60 +7,64 @@ use ax_store::LocalSegmentSources;
 use std::{collections::BTreeSet, path::PathBuf, sync::Arc, time::Duration};
 use tokio::sync::{Semaphore, watch};
 
-/// How an indexer works.
+/// The indexer's settings.
 #[derive(Debug, Clone)]
 pub struct IndexerConfig {
-    /// Folder for segments being built or merged.
+    /// Directory for segments that are being built or merged.
     pub scratch: PathBuf,
-    /// Whether definitions are extracted.
+    /// Whether to extract symbol definitions.
     pub symbols: bool,
-    /// A segment whose definitions would take longer to extract, on all cores, is published without them;
-    /// they are added soon afterwards.
+    /// Time budget for extracting definitions, using all cores. A segment that would take longer is
+    /// published without them, and they are added soon afterwards.
     pub symbols_within: Duration,
-    /// Time between two checks that the object store still has a shard's manifest and segments. Zero turns them off.
+    /// Interval between checks that the object store still has a shard's manifest and segments.
+    /// Zero disables the checks.
     pub check_store_every: Duration,
     /// Minimum time between two downloads of the same segment by these checks.
     pub verify_every: Duration,
-    /// The analysers that are installed; `None` while that is not known.
+    /// The installed analysers, or `None` if they are not known yet.
     pub analysers: watch::Receiver<Option<Analysers>>,
-    /// What they have not seen of a new segment in this time, they see after it is published.
+    /// Time budget for analysing a new segment. Remaining files are analysed after it is published.
     pub analysers_within: Duration,
     /// Segments that contain purged text. They are rewritten without their dead documents before any other compaction.
     pub purged_segments: watch::Receiver<BTreeSet<SegmentId>>,
-    /// Permits to extract such definitions: as many shards do so at the same time. Shared by all shards of a process,
-    /// since each takes as much memory as a merge.
+    /// Permits that limit how many shards extract deferred definitions concurrently. Shared by all
+    /// shards in the process, because each job needs as much memory as a merge.
     pub parsing: Arc<Semaphore>,
-    /// Permits to begin a shard with the segments of another generation, shared likewise. Each takes disk for the old shard.
+    /// Permits to seed a shard from another generation, also shared by all shards. Each job needs
+    /// disk space for the source shard.
     pub seeding: Arc<Semaphore>,
-    /// Lease of the member: a dead indexer is noticed after this.
+    /// The TTL of the membership lease. A dead indexer is detected after this time.
     pub lease_ttl: Duration,
-    /// Most bytes of records in one batch.
+    /// Maximum total size of the records in a batch.
     pub max_batch_bytes: usize,
-    /// Most records in one batch.
+    /// Maximum number of records in a batch.
     pub max_batch_records: usize,
-    /// Most bytes of text in one segment, before merging.
+    /// Maximum size of the file contents in a segment, before merging.
     pub max_segment_text_bytes: u64,
-    /// A batch is closed when nothing came for this long.
+    /// Idle time after which a batch is closed.
     pub quiet: Duration,
-    /// A batch is closed this long after its first record.
+    /// Maximum time that a batch stays open after its first record.
     pub max_batch_age: Duration,
-    /// A generation that is not served closes a batch no sooner than this after its first record, unless it is full. By then
-    /// the one that is served has published the same push, without sharing cores and store with it.
+    /// Minimum age of a batch in a generation that is not being served, unless the batch is full.
+    /// This lets the served generation publish the same push first, without competing for CPU and
+    /// the store.
     pub head_start: Duration,
-    /// A step at the object store that takes longer is reported as a failure of its shard.
+    /// Time after which a pending object store call is reported as a shard failure.
     pub slow_after: Duration,
-    /// A shard that has changes to apply and has applied none for this long is reported as one that stands still.
+    /// Time after which a shard that has pending changes but makes no progress is reported as
+    /// stalled.
     pub stalled_after: Duration,
-    /// When segments are merged.
+    /// The merge policy.
     pub merge: MergePolicy,
-    /// Folders of other roles on this machine, which may have segments that a merge needs.
+    /// The directories of other roles on this machine, which may hold segments that a merge needs.
     pub local_sources: LocalSegmentSources,
-    /// Whether its shards make progress.
+    /// The health of the indexer's shards.
     pub health: Health,
 }
 
 impl IndexerConfig {
-    /// The defaults, with `scratch` as working folder.
+    /// Creates the default configuration, with `scratch` as the working directory.
     pub fn new(scratch: PathBuf) -> Self {
         Self {
             scratch,

@@ -1,4 +1,4 @@
-//! Why a shard's worker stopped.
+//! The errors that interrupt a shard's worker.
 
 use ax_changes::LogError;
 use ax_cluster::{ClusterError, Schema, replication::ReplicationError};
@@ -6,56 +6,67 @@ use ax_engine::EngineError;
 use ax_store::StoreError;
 use ax_telemetry::Panicked;
 
-/// A failure of indexing.
+/// An indexing error.
 #[derive(Debug, thiserror::Error)]
 pub enum IndexerError {
     /// The change stream failed.
     #[error(transparent)]
     Log(#[from] LogError),
-    /// The stream was created again, or lost records, and the shard cannot be built from it yet.
-    #[error("{cause}; the shard is rebuilt by itself once everything is emitted again: {why_not}")]
+    /// The stream was recreated or lost records, and the shard cannot be rebuilt from it yet.
+    #[error(
+        "{cause}; the shard will be rebuilt automatically once ingest has re-emitted everything: \
+         {why_not}"
+    )]
     Refilling {
-        /// The error that says so.
+        /// The underlying stream error.
         cause: LogError,
-        /// What is missing.
+        /// A description of the missing data.
         why_not: String,
     },
-    /// The object store failed, or another writer has the shard.
+    /// The object store failed, or another writer owns the shard.
     #[error(transparent)]
     Store(#[from] StoreError),
     /// The object store has an older manifest than it had before.
     #[error(
-        "the object store has lost the shard's newest manifests, as after a restore from a backup"
+        "the object store has lost the shard's newest manifests, possibly because it was \
+         restored from a backup"
     )]
     RolledBack,
-    /// The object store has lost the whole shard, and the stream does not hold all of it yet.
+    /// The object store has lost the whole shard, and the stream does not contain all of its data
+    /// yet.
     #[error(
-        "the object store has lost the shard, which is rebuilt once everything is emitted again: {0}"
+        "the object store has lost the shard, which will be rebuilt once ingest has re-emitted \
+         everything: {0}"
     )]
     RepairWaits(String),
-    /// The object store has lost large texts, and ingest has not stored them again yet.
-    #[error("the object store has lost large files of {0}; waiting for ingest to store them again")]
+    /// The object store has lost the blobs of large files, and ingest has not stored them again
+    /// yet.
+    #[error(
+        "the object store has lost large files from {0}; waiting for ingest to store them again"
+    )]
     TextsLost(String),
-    /// The object store has a corrupt manifest at the end of the shard's chain, or none at all.
+    /// The shard's newest manifest is corrupt or missing.
     #[error("the shard's newest manifest, version {0}, is corrupt or missing in the object store")]
     HeadUnreadable(ax_model::ManifestVersion),
     /// A segment could not be built or read.
     #[error(transparent)]
     Engine(#[from] EngineError),
-    /// Coordination failed.
+    /// The coordination store failed.
     #[error(transparent)]
     Cluster(#[from] ClusterError),
-    /// A record that coordination and the object store both hold cannot be read or written.
+    /// A record that is replicated between the coordination store and the object store cannot be
+    /// read or written.
     #[error(transparent)]
     Replication(#[from] ReplicationError),
-    /// A later release has begun the generation.
-    #[error("this release cannot write segments of format {} with the tokenizer `{}`: upgrade the indexer, or drop the generation", .0.format, .0.tokenizer)]
+    /// The generation was created by a newer release.
+    #[error("this release cannot write segments in format {} with the tokenizer `{}`: upgrade \
+             the indexer, or drop the generation", .0.format, .0.tokenizer)]
     UnknownSchema(Schema),
     /// A build or a merge panicked.
     #[error("building a segment panicked: {0}")]
     Panicked(String),
-    /// Scratch space cannot be used.
-    #[error("scratch space: {0}")]
+    /// The scratch directory cannot be used.
+    #[error("cannot use the scratch directory: {0}")]
     Scratch(#[from] std::io::Error),
 }
 
@@ -66,7 +77,7 @@ impl From<Panicked> for IndexerError {
 }
 
 impl IndexerError {
-    /// The stable code.
+    /// Returns the stable error code.
     pub fn code(&self) -> ax_model::Code {
         use ax_model::Code;
         match self {
@@ -84,7 +95,8 @@ impl IndexerError {
         }
     }
 
-    /// True when another writer has taken the shard over: the worker halts for good.
+    /// Checks whether another writer has taken over the shard, in which case the worker must stop
+    /// permanently.
     pub fn is_fenced(&self) -> bool {
         self.code() == ax_model::Code::Fenced
     }

@@ -1,13 +1,14 @@
-//! The indexer: reads the changes of the shards that are assigned to it, builds segments and publishes manifests.
-//! The main type is [`Indexer`], which runs a worker for each shard; the pure [`fold::fold`] turns a batch of records
-//! into what a segment holds. A worker keeps no state of its own: to take a shard over, it reads one manifest and
-//! seeks in the stream.
+//! The indexer reads the changes for its assigned shards, builds segments and publishes manifests.
+//! The main type is [`Indexer`], which runs one worker per shard. The pure function [`fold::fold`]
+//! turns a batch of records into the contents of a segment. Workers are stateless: to take over a
+//! shard, a worker reads one manifest and seeks to its position in the stream.
 //!
-//! `worker` has the order of the steps. `fold` and `build` turn changes into segments, `compaction` keeps these few and
-//! clean, and `rebuild` decides when a shard begins anew. `status` is what others hear of a shard.
+//! `worker` contains the main loop. `fold` and `build` turn changes into segments, `compaction`
+//! merges and cleans up segments, and `rebuild` decides when to rebuild a shard. `status` reports
+//! each shard's state to the rest of the cluster.
 //!
-//! Who indexes what is left to the coordinator, the format of segments to `ax-engine`, and the safety of manifests to
-//! `ax-store`.
+//! The coordinator assigns shards, `ax-engine` defines the segment format, and `ax-store` makes
+//! publishing manifests safe.
 
 mod announce;
 mod assignments;

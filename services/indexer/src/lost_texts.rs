@@ -1,8 +1,8 @@
-//! Asks ingest to emit a repository again when the object store has lost one of its large texts.
+//! Requests that ingest re-emit a repository when the object store has lost one of its blobs.
 //!
-//! The batch is not published until ingest has finished, so that no response silently lacks the file. Ingest stores only
-//! the files that the repository has now. A text that is still missing afterwards belongs to an old version, and its
-//! change is quarantined.
+//! The batch is not published until ingest has finished, so that no response silently omits the
+//! file. Ingest only stores the files that are currently in the repository. A blob that is still
+//! missing afterwards belongs to an old version, and its change is quarantined.
 
 use crate::{IndexerError, worker::Worker};
 use ax_cluster::Overtaken;
@@ -14,7 +14,7 @@ use std::{
 };
 use tokio::time::{Instant, sleep};
 
-/// How long the shard waits for one repository, which may no longer be readable.
+/// Maximum time to wait for one repository, which may no longer be readable.
 const TIMEOUT: Duration = Duration::from_secs(120);
 const POLL_EVERY: Duration = Duration::from_secs(1);
 
@@ -25,7 +25,8 @@ pub(crate) struct LostTexts(Mutex<HashMap<String, Request>>);
 #[derive(Clone)]
 struct Request {
     at: Instant,
-    /// The stream and its end at that time. The request covers the changes before this position.
+    /// The stream's ID and end position at the time of the request, which covers all earlier
+    /// changes.
     log_id: String,
     end: Offset,
     stage: Stage,
@@ -33,15 +34,15 @@ struct Request {
 
 #[derive(Clone, Copy)]
 enum Stage {
-    /// Coordination does not have the request yet.
+    /// The request has not been written to the coordination store yet.
     Unsent,
     Sent,
     Finished,
 }
 
 impl Worker {
-    /// Succeeds if ingest had its chance to store these texts again before the batch was built. Otherwise it waits for
-    /// ingest and then fails, so that the worker builds the batch again.
+    /// Succeeds if ingest had a chance to store these blobs again before the batch was built.
+    /// Otherwise waits for ingest and then fails, so that the worker builds the batch again.
     pub(crate) async fn wait_for_lost_texts(
         &self,
         lost: &BTreeMap<String, Offset>,
@@ -74,14 +75,14 @@ impl Worker {
         Ok(names)
     }
 
-    /// Takes the request for a repository one stage further. Returns whether it had finished before this call.
+    /// Advances a repository's request by one stage. Returns whether it had already finished.
     async fn advance_request(&self, name: &str, offset: Offset) -> Result<bool, IndexerError> {
         let log_id = self.deps.log.log_id().await?;
         let last = self.lost_texts.0.lock().get(name).cloned();
         let mut request = match last.filter(|last| last.log_id == log_id && offset < last.end) {
             Some(last) => last,
             None => {
-                tracing::warn!(shard = %self.shard, repo = name, "asking ingest for lost texts");
+                tracing::warn!(shard = %self.shard, repo = name, "requesting that ingest store lost large files again");
                 let end = self.deps.log.bounds(self.partition()).await?.end;
                 Request { at: Instant::now(), log_id, end, stage: Stage::Unsent }
             }
@@ -97,7 +98,8 @@ impl Worker {
         Ok(false)
     }
 
-    /// Ingest marks the checkpoint before it deletes the note, and clears the mark when the emission is complete.
+    /// Checks whether the re-emission is pending or in progress. Ingest marks the checkpoint before
+    /// it deletes the `Overtaken` record, and clears the mark when it has finished.
     async fn is_emitting(&self, name: &str) -> Result<bool, IndexerError> {
         if self.deps.cluster.get::<Overtaken>(name).await?.is_some() {
             return Ok(true);

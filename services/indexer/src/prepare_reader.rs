@@ -1,11 +1,11 @@
-//! What a worker does before it reads: it begins or activates a rebuild if need be, resumes elsewhere where the stream
-//! lost records, and opens its reader.
+//! Prepares a worker to read the stream: starts or activates a rebuild if necessary, moves to a new
+//! position if the stream lost records, and opens the reader.
 //!
-//! | the process dies | then the next owner |
+//! | if the process crashes | the next owner |
 //! |---|---|
-//! | after a rebuild began | goes on with it, since the manifest names it; the request for it is not followed again |
-//! | during a rebuild | reads on from the position in the last manifest |
-//! | after the activation, or after positions went on elsewhere | finds a shard like any other |
+//! | after starting a rebuild | continues the rebuild recorded in the manifest, and does not act on its request again |
+//! | during a rebuild | continues from the position in the last manifest |
+//! | after an activation or a resumption | needs no special handling |
 
 use crate::{
     IndexerError,
@@ -20,43 +20,43 @@ use ax_store::{Link, RebuildStart, ShardStore};
 use std::{sync::Arc, time::Duration};
 use tokio::time::Instant;
 
-/// Time between two looks at a rebuild that was put off. Each opens the reader anew.
+/// Interval between checks of a postponed rebuild. Each check reopens the reader.
 const LOOK_AGAIN_AFTER: Duration = Duration::from_secs(30);
-/// A rebuild that reads nothing for so long asks where the stream ends.
+/// Idle time after which a rebuild checks where the stream ends.
 const IDLE_REBUILD: Duration = Duration::from_secs(5);
 
-/// A reader at the position that the manifest names, and the stream that it reads.
+/// A reader at the manifest's position, with details of its stream.
 pub(crate) struct PositionedReader {
     pub reader: Box<dyn LogReader>,
     pub opened: Opened,
 }
 
-/// A requested rebuild that has to wait, while the shard reads on.
+/// A requested rebuild that is postponed while the shard continues indexing.
 pub(crate) struct PutOff {
-    /// When to look again.
+    /// The time of the next check.
     until: Instant,
-    /// Why, for `ax status`.
+    /// The reason, for `ax status`.
     pub warning: String,
 }
 
 impl PutOff {
     fn new(why_not: &str) -> Self {
         let warning = format!(
-            "the rebuild that was asked for would lose what only the index still has, and waits: {why_not}. \
-             Remove a repository that cannot be read any more"
+            "the requested rebuild is postponed because it would lose data that exists only in \
+             the index: {why_not}. If a repository can no longer be read, remove it"
         );
         Self { until: Instant::now() + LOOK_AGAIN_AFTER, warning }
     }
 }
 
 impl Worker {
-    /// Takes the steps that [`rebuild::decide`] names, until it says to read.
+    /// Performs the steps that [`rebuild::decide`] returns, until the shard is ready to read.
     pub(crate) async fn prepare_reader(
         &self,
         store: &ShardStore,
         mut link: Arc<Link>,
     ) -> Result<(Arc<Link>, PositionedReader), IndexerError> {
-        // A rebuild that has just begun needs no check for forgotten deletions: it reads from the start.
+        // A new rebuild reads from the start, so it needs no check for expired deletions.
         let mut just_begun = false;
         *self.put_off.lock() = None;
         loop {
@@ -64,7 +64,8 @@ impl Worker {
             let resumed = reading.as_ref().map(|_| ());
             let is_put_off = self.put_off.lock().is_some();
             let wanted = if is_put_off { RebuildNumber(0) } else { self.requested_rebuild() };
-            // Only an operator can accept that a rebuild loses what the stream lacks.
+            // Only an operator may accept that a rebuild loses data that is missing from the
+            // stream.
             let is_repair = self.reason_of_request(wanted).is_some();
             let before_loss = self.request_before_loss.lock().filter(|_| !is_repair);
             match rebuild::decide(&link.manifest, wanted, before_loss, resumed) {
@@ -88,7 +89,7 @@ impl Worker {
                 Decision::BeginRequested { number } => {
                     let log_id = self.deps.log.log_id().await?;
                     if let Some(why_not) = self.why_not((&log_id, Needed::WhatWasLost)).await {
-                        tracing::warn!(shard = %self.shard, %number, why_not, "a requested rebuild waits");
+                        tracing::warn!(shard = %self.shard, %number, why_not, "postponing a requested rebuild");
                         *self.put_off.lock() = Some(PutOff::new(&why_not));
                         continue;
                     }
@@ -100,7 +101,7 @@ impl Worker {
                 Decision::Activate => {
                     let activated = self.activate_rebuild(store, link.clone()).await?;
                     if activated.manifest.version == link.manifest.version {
-                        return Ok((link, reading?)); // the rebuild has some more to read
+                        return Ok((link, reading?)); // the rebuild has more to read
                     }
                     link = activated;
                 }
@@ -114,9 +115,9 @@ impl Worker {
         }
     }
 
-    /// Serves what was rebuilt, if it is complete. The rebuild first reads everything that the stream held when it
-    /// reached its target: of a key that changed during the rebuild, compaction may have left only the last record, and
-    /// that may stand beyond the target.
+    /// Activates the rebuild if it is complete. The rebuild must first read everything that was in
+    /// the stream when it reached its target. If a key changed during the rebuild, log compaction
+    /// may have left only its last record, which can lie beyond the target.
     pub(crate) async fn activate_rebuild(
         &self,
         store: &ShardStore,
@@ -126,7 +127,8 @@ impl Worker {
         let number = next.rebuilt;
         let known = self.caught_up_at.lock().filter(|(of, _)| *of == number);
         let end = self.deps.log.bounds(self.partition()).await?.end;
-        let until = known.map_or(end, |(_, until)| until.min(end)); // the stream may have lost its end since
+        // The stream may have been truncated since its end was recorded.
+        let until = known.map_or(end, |(_, until)| until.min(end));
         *self.caught_up_at.lock() = Some((number, until));
         if link.manifest.reading_from() < until {
             return Ok(link);
@@ -134,13 +136,14 @@ impl Worker {
         let link = store.publish(&link, next).await?;
         let (shard, number) = (self.shard, link.manifest.rebuilt);
         let position = link.manifest.position();
-        tracing::info!(%shard, %number, %position, "rebuilt: served from now on");
+        tracing::info!(%shard, %number, %position, "rebuild complete; serving the rebuilt shard");
         metrics::counter!("ax_indexer_rebuilds_total", "step" => "done").increment(1);
         self.announce(&link, String::new()).await;
         Ok(link)
     }
 
-    /// Reads on at `at`, since the stream lost records. Ingest notices the loss by itself, and emits them again.
+    /// Resumes at `at` after the stream lost records. Ingest detects the loss independently, and
+    /// re-emits the records.
     async fn resume(
         &self,
         store: &ShardStore,
@@ -148,14 +151,14 @@ impl Worker {
         at: Offset,
     ) -> Result<Arc<Link>, IndexerError> {
         let (shard, from) = (self.shard, link.manifest.position());
-        tracing::warn!(%shard, %from, %at, "the change stream lost records; positions go on elsewhere");
+        tracing::warn!(%shard, %from, %at, "the change stream lost records; resuming at a new position");
         let link = store.publish(link, link.resume(at, now_ms())).await?;
         metrics::counter!("ax_indexer_resumptions_total").increment(1);
         Ok(link)
     }
 
-    /// Adds the leader epoch of its position to a manifest of the first release (9d89c25), which has none. Without it,
-    /// a stream that lost its end and grew again would not be recognised.
+    /// Adds the leader epoch to a manifest from the first release, which did not record it. Without
+    /// the epoch, a stream that was truncated and then grew again would go undetected.
     async fn keep_epoch(
         &self,
         store: &ShardStore,
@@ -177,7 +180,7 @@ impl Worker {
         Ok(store.publish(&link, next).await?)
     }
 
-    /// Returns once [`Self::prepare_reader`] has to decide again. Cancel-safe.
+    /// Waits until [`Self::prepare_reader`] needs to run again. Cancel-safe.
     pub(crate) async fn decision_due(&self, manifest: &Manifest) {
         tokio::select! {
             () = self.rebuild_requested(manifest) => {}
@@ -185,8 +188,8 @@ impl Worker {
         }
     }
 
-    /// Returns once nothing is left to read. A rebuild then waits for records that the stream has lost: its reader notices
-    /// only losses before its own position.
+    /// Waits until there is nothing left to read. A rebuild in this state is waiting for records
+    /// that the stream has lost, because its reader only detects losses before its own position.
     async fn read_to_the_end(&self, manifest: &Manifest) {
         loop {
             tokio::time::sleep(IDLE_REBUILD).await;
@@ -197,8 +200,8 @@ impl Worker {
         }
     }
 
-    /// Returns once an operator requests a rebuild that `manifest` does not name yet, or it is time to look again at one
-    /// that was put off. Cancel-safe.
+    /// Waits until a rebuild is requested that `manifest` does not record yet, or a postponed
+    /// rebuild is due for another check. Cancel-safe.
     async fn rebuild_requested(&self, manifest: &Manifest) {
         let mut requests = self.rebuild_requests.clone();
         while self.requested_rebuild() <= manifest.last_rebuild() {
@@ -210,27 +213,28 @@ impl Worker {
         }
     }
 
-    /// The number of the rebuild that an operator requested last; zero when there is none.
+    /// Returns the number of the last requested rebuild, or zero if there is none.
     fn requested_rebuild(&self) -> RebuildNumber {
         let requests = self.rebuild_requests.rows();
         let request = requests.get(&shard_key(self.shard.0));
         RebuildNumber(request.map_or(0, |request| request.number))
     }
 
-    /// The damage because of which the rebuild `number` was requested. `None` for an operator's request.
+    /// Returns the damage that triggered rebuild `number`, or `None` if an operator requested it.
     fn reason_of_request(&self, number: RebuildNumber) -> Option<String> {
         let requests = self.rebuild_requests.rows();
         let request = requests.get(&shard_key(self.shard.0)).filter(|it| it.number == number.0)?;
         Some(request.reason.clone()).filter(|reason| !reason.is_empty())
     }
 
-    /// Access to the records that coordination and the object store both hold.
+    /// Returns a handle to the records that are replicated between the coordination store and the
+    /// object store.
     pub(crate) fn replicator(&self) -> Replicator {
         Replicator::new(self.deps.cluster.clone(), self.deps.store.clone())
     }
 
-    /// Fails until a stream that was created again, or lost records, holds everything again. Returns the reason of the
-    /// rebuild.
+    /// Fails until a stream that was recreated or lost records is complete again. Returns the
+    /// reason for the rebuild.
     async fn check_refilled(
         &self,
         cause: Option<LogError>,
@@ -247,14 +251,14 @@ impl Worker {
         }
     }
 
-    /// Why the shard cannot be rebuilt from a stream yet; `None` when it can.
+    /// Returns the reason why the shard cannot be rebuilt from the stream yet, or `None` if it can.
     async fn why_not(&self, stream: (&str, Needed)) -> Option<String> {
         self.completeness
             .why_not(&self.replicator(), &*self.deps.log, self.partition(), stream)
             .await
     }
 
-    /// Begins a rebuild from the stream `log_id`; fails if the stream is another one by now.
+    /// Starts a rebuild from the stream `log_id`. Fails if the stream has been recreated since.
     async fn begin(
         &self,
         store: &ShardStore,
@@ -264,7 +268,8 @@ impl Worker {
         reason: String,
     ) -> Result<Arc<Link>, IndexerError> {
         let log = &self.deps.log;
-        let at_ms = now_ms(); // before the bounds: at this moment the stream held what lies between them
+        // Read the clock before the bounds, so that the stream was complete as of `at_ms`.
+        let at_ms = now_ms();
         let bounds = log.bounds(self.partition()).await?;
         let (log_id, found) = (log_id.to_owned(), log.log_id().await?);
         if found != log_id {
@@ -275,7 +280,7 @@ impl Worker {
         let reason = self.damaged.add_to_reason(&link.manifest, reason);
         tracing::warn!(
             shard = %self.shard, %number, %from, %target, reason,
-            "rebuilding; what is served stands still until that is done"
+            "starting a rebuild; the served index is not updated until it completes"
         );
         let start = RebuildStart { number, log_id, from, target, reason };
         let link = store.publish(link, link.begin_rebuild(start, at_ms)).await?;
@@ -284,8 +289,8 @@ impl Worker {
         Ok(link)
     }
 
-    /// Opens a reader at the position that the manifest names. Fails with [`LogError::Forgotten`] also when only the
-    /// age of the position tells that deletions may be forgotten.
+    /// Opens a reader at the manifest's position. Also fails with [`LogError::Forgotten`] if the
+    /// position is merely old enough that deletions may have expired.
     async fn open(
         &self,
         manifest: &Manifest,
@@ -301,7 +306,8 @@ impl Worker {
         let log_id = if is_first { log.log_id().await? } else { log_id.clone() };
         let mut from = manifest.reading_from();
         if is_first {
-            // Nothing was ever read: the first record to read is the oldest one kept, whatever its offset.
+            // The shard has never read anything, so start at the oldest retained record, whatever
+            // its offset.
             from = from.max(log.bounds(self.partition()).await?.start);
         }
         if !is_first && ax_planted::bug("resume-at-end") {
@@ -314,7 +320,8 @@ impl Worker {
             && reader.leader_epoch() != epoch
             && !ax_planted::bug("loss-while-opening")
         {
-            // The reader notices only losses after it was opened, and there may have been one since the check.
+            // The reader only detects losses after it was opened, so check for one since the first
+            // check.
             self.check_kept(&log_id, from, epoch).await?;
         }
         if let Some(rebuild) = &manifest.rebuild {
@@ -332,7 +339,8 @@ impl Worker {
         Ok(PositionedReader { reader, opened: Opened { log_id, at_ms, leader_epoch } })
     }
 
-    /// Fails unless the stream `log_id` still holds what was before `position` in a leader epoch.
+    /// Checks that the stream `log_id` still has the records that preceded `position` in the given
+    /// leader epoch.
     async fn check_kept(
         &self,
         log_id: &str,
@@ -342,7 +350,7 @@ impl Worker {
         let (log, Some(epoch)) = (&self.deps.log, epoch) else { return Ok(()) };
         match log.check_kept(self.partition(), position, epoch).await {
             Err(LogError::Truncated { .. }) if ax_planted::bug("lost-end-unseen") => Ok(()),
-            // The epochs of a stream that was created again are others, which looks like a loss.
+            // A recreated stream has different leader epochs, which looks like truncation.
             Err(lost @ LogError::Truncated { .. }) => Err(match log.log_id().await? {
                 found if found == log_id => lost,
                 found => LogError::Recreated { expected: log_id.to_owned(), found, position },

@@ -1,9 +1,10 @@
-//! Begins a shard of a new generation with the segments of the old one. That saves reading the stream from its start,
-//! and parsing.
+//! Seeds a shard of a new generation from the segments of the old one. This avoids reading the
+//! stream from the start and parsing everything again.
 //!
-//! One manifest of the source is converted, segment by segment, and one link publishes all of them with that manifest's
-//! position. After a crash before it the uploads are orphans, and the next owner begins again with a later manifest.
-//! The same owner reuses what it has uploaded, since the collector leaves the uploads of a running epoch alone.
+//! The segments of one source manifest are converted one by one, and then published together at
+//! that manifest's position. After a crash before the publish, the uploads are orphaned, and the
+//! next owner starts over from a later manifest. The same owner reuses its uploads when it retries,
+//! because the collector does not delete uploads from the current epoch.
 
 use crate::{
     IndexerError,
@@ -25,23 +26,26 @@ use std::{
     },
 };
 
-/// How far a worker is with this.
+/// A worker's seeding progress.
 #[derive(Debug, Default)]
 pub(crate) struct Seeding {
     is_running: AtomicBool,
-    /// By the segment that each was made of. What was dead in that then is dead in every later manifest, too.
+    /// The uploaded segments, keyed by source segment. They can be reused, because a document that
+    /// was dead at conversion is also dead in every later manifest.
     uploaded: Mutex<BTreeMap<SegmentId, SegmentEntry>>,
 }
 
 impl Seeding {
-    /// The worker converts segments, or waits for its turn: no position moves, and that is no stall.
+    /// Checks whether the worker is converting segments or waiting for a permit. The position does
+    /// not advance during that time, but the shard is not stalled.
     pub fn is_running(&self) -> bool {
         self.is_running.load(Relaxed)
     }
 }
 
 impl Worker {
-    /// The shard to begin with, if the generation has a source and this shard has read nothing yet.
+    /// Returns the shard to seed from, if the generation has a source and this shard has not read
+    /// anything yet.
     pub(crate) fn source(&self, own: &Manifest) -> Option<ShardStore> {
         if !own.log_id.is_empty() || own.last_rebuild() != RebuildNumber(0) {
             return None;
@@ -50,8 +54,9 @@ impl Worker {
         Some(self.deps.store.shard(generation, shard))
     }
 
-    /// Returns the link from which the stream is read: `link` itself if the source has read nothing, or is being rebuilt
-    /// and so may have missed deletions.
+    /// Seeds the shard, and returns the link from which to read the stream. Returns `link`
+    /// unchanged if the source has read nothing, or is being rebuilt and so may have missed
+    /// deletions.
     pub(crate) async fn seed(
         &self,
         (source, store): (ShardStore, &ShardStore),
@@ -74,7 +79,7 @@ impl Worker {
         let _turn = self.config.seeding.acquire().await;
         let head = source.head().await?.map(|head| head.next(now_ms()));
         let Some(old) = head.filter(|it| !it.log_id.is_empty() && it.rebuild.is_none()) else {
-            tracing::info!(shard = %self.shard, "the source is empty or being rebuilt; reading the stream instead");
+            tracing::info!(shard = %self.shard, "the source shard is empty or being rebuilt; reading the stream instead");
             return Ok(link);
         };
         self.copy_quarantine(&source, store).await?;
@@ -90,11 +95,12 @@ impl Worker {
         };
         let link = self.wait_for_store(&link, store.publish(&link, next)).await?;
         let (shard, position) = (self.shard, link.manifest.position());
-        tracing::info!(%shard, %position, source = %old.generation, "begun with the segments of another generation");
+        tracing::info!(%shard, %position, source = %old.generation, "seeded the shard from another generation");
         Ok(link)
     }
 
-    /// Converts and uploads the segments of `old`. All are fetched first, since newer ones say what is dead in older ones.
+    /// Converts and uploads the segments of `old`. All are fetched first, because newer segments
+    /// determine which documents in older ones are dead.
     async fn convert_all(
         &self,
         (source, store): (&ShardStore, &ShardStore),
@@ -115,7 +121,7 @@ impl Worker {
         let to = (sharding, self.tokenizer()?);
         let mut entries = Vec::with_capacity(old.segments.len());
         for (place, was) in old.segments.iter().enumerate() {
-            // The file's own range may be of before a resumption.
+            // Use the manifest's range, because the range in the file may predate a resumption.
             let placed = |entry| SegmentEntry {
                 range: was.range,
                 expunged_to: was.expunged_to,
@@ -143,12 +149,13 @@ impl Worker {
             let entry = self.wait_for_store(link, store.put_segment(&built.path, &entry)).await?;
             self.seeding.uploaded.lock().insert(was.id.clone(), entry.clone());
             entries.push(entry);
-            self.announce(link, String::new()).await; // progress ends an earlier failure
+            self.announce(link, String::new()).await; // progress clears an earlier failure
         }
         Ok(entries)
     }
 
-    /// What the source set aside is missing here, too. Of its children, the one with its number lists that.
+    /// Copies the source's quarantined changes, which are missing from this shard too. If the
+    /// source was split, only the shard with the same number gets them.
     async fn copy_quarantine(
         &self,
         source: &ShardStore,
@@ -162,7 +169,7 @@ impl Worker {
                 Ok(Some(change)) => store.quarantine(&change).await?,
                 Ok(None) => {}
                 Err(error @ StoreError::ManifestCorrupt { .. }) => {
-                    tracing::warn!(%error, "a change that was set aside is damaged, and is not copied");
+                    tracing::warn!(%error, "skipping a corrupt quarantined change");
                 }
                 Err(error) => return Err(error.into()),
             }

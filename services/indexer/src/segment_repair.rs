@@ -1,7 +1,7 @@
 //! Repairs damaged segments in the object store with copies from this machine or from query nodes.
 //!
-//! The shard's hint names the damaged segments. Query nodes upload their copies when they see it, `ax status` reports it,
-//! and no snapshot is taken meanwhile.
+//! The shard's publish notification lists the damaged segments. Query nodes upload their copies
+//! when they see it, `ax status` reports the damage, and no snapshot is taken in the meantime.
 
 use crate::{IndexerError, store_check::lasting_segments, worker::Worker};
 use ax_model::{Code, Manifest, SegmentEntry, SegmentId};
@@ -11,7 +11,8 @@ use parking_lot::Mutex;
 use std::{path::Path, time::Duration};
 use tokio::time::{Instant, sleep};
 
-/// Query nodes get this long to upload their copies, plus one second for each `UPLOAD_BYTES_PER_SECOND`.
+/// Time allowed for query nodes to upload their copies, plus one second for each
+/// `UPLOAD_BYTES_PER_SECOND`.
 const OFFER_TIMEOUT: Duration = Duration::from_secs(5);
 const UPLOAD_BYTES_PER_SECOND: u64 = 10 << 20;
 const POLL_EVERY: Duration = Duration::from_millis(500);
@@ -25,13 +26,14 @@ impl DamagedSegments {
         self.0.lock().contains(id)
     }
 
-    /// Takes over the previous owner's findings, so that the next check downloads these segments first.
+    /// Adopts the previous owner's findings, so that the next check downloads these segments first.
     pub fn inherit(&self, names: Vec<String>) {
         *self.0.lock() = names.into_iter().map(SegmentId).collect();
     }
 
-    /// Returns the reason of a rebuild that begins after `manifest`. It starts with AX-S002 if a served segment is
-    /// damaged, whoever requested the rebuild, because no snapshot may be taken until it ends.
+    /// Returns the reason to record for a rebuild that starts after `manifest`. If a served segment
+    /// is damaged, the reason starts with AX-S002 regardless of who requested the rebuild, because
+    /// that prefix blocks snapshots until the rebuild ends.
     pub fn add_to_reason(&self, manifest: &Manifest, reason: String) -> String {
         let code = Code::SegmentCorrupt.as_str();
         let is_damaged = manifest.segments.iter().any(|entry| self.contains(&entry.id))
@@ -44,7 +46,7 @@ impl DamagedSegments {
         }
     }
 
-    /// The names of those that a manifest will keep.
+    /// Returns the IDs of the damaged segments that `manifest` will continue to need.
     pub fn among(&self, manifest: &Manifest) -> Vec<String> {
         let damaged = lasting_segments(manifest).into_iter().filter(|it| self.contains(&it.id));
         damaged.map(|entry| entry.id.0.clone()).collect()
@@ -52,7 +54,7 @@ impl DamagedSegments {
 }
 
 impl Worker {
-    /// Repairs as many of the segments as possible, and returns the others.
+    /// Repairs as many of the segments as possible, and returns the rest.
     pub(crate) async fn repair_segments(
         &self,
         store: &ShardStore,
@@ -84,7 +86,7 @@ impl Worker {
             tracing::warn!(shard = %self.shard, segment = %id, "repaired a segment from a node's copy");
             metrics::counter!("ax_indexer_segments_repaired_total").increment(1);
             if let Err(error) = store.remove_offered_copy(&id).await {
-                tracing::debug!(segment = %id, %error, "the coordinator deletes the copy later");
+                tracing::debug!(segment = %id, %error, "cannot delete the repair copy; the coordinator will delete it later");
             }
         }
         Ok(damaged)
@@ -99,7 +101,8 @@ impl Worker {
         }
     }
 
-    /// Returns whether the segment was replaced, or `None` if there is no copy yet.
+    /// Tries to repair a segment. Returns whether it was replaced, or `None` if there is no copy
+    /// yet.
     async fn repair_segment(
         &self,
         store: &ShardStore,
@@ -115,7 +118,7 @@ impl Worker {
                 return replace(store, &file, entry).await.map(Some);
             }
         }
-        // Not in the worker's own folder, from which each publication removes unknown files.
+        // Avoid the worker's own directory, where unknown files are removed after each publish.
         let folder = tempfile::tempdir_in(local_folder(
             &self.config.scratch,
             store.generation(),
@@ -129,7 +132,7 @@ impl Worker {
     }
 }
 
-/// Returns false if the segment is still damaged and needed.
+/// Replaces a segment with `file`. Returns false if the segment is still damaged and needed.
 async fn replace(
     store: &ShardStore,
     file: &Path,
@@ -140,7 +143,8 @@ async fn replace(
     if head.is_some_and(|head| head.manifest.all_segments().any(|it| it.id == entry.id)) {
         return Ok(is_replaced);
     }
-    // It was merged during the upload. The collector or a purge may have passed it by already.
+    // The segment was merged during the upload. The collector or a purge may already have run, so
+    // delete the new object here.
     store.erase_segment(&entry.id).await?;
     Ok(true)
 }

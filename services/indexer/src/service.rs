@@ -1,4 +1,4 @@
-//! The indexer process: a member that works on the shards it is assigned.
+//! The indexer process: a cluster member that indexes its assigned shards.
 
 use crate::{
     IndexerConfig, IndexerDeps, IndexerError,
@@ -29,14 +29,15 @@ pub struct Indexer {
     ended: JoinSet<(Place, u64, End)>,
 }
 
-/// A worker that was started, under which epoch, and how to stop it.
+/// The epoch and cancellation token of a running worker.
 struct Running {
     epoch: u64,
     stop: CancellationToken,
 }
 
 impl Indexer {
-    /// An indexer that the others see as `member`. To be made within a tokio runtime.
+    /// Creates an indexer that joins the cluster as `member`. Must be called within a Tokio
+    /// runtime.
     pub fn new(deps: IndexerDeps, config: IndexerConfig, member: Member) -> Self {
         let (workers, ended) = (BTreeMap::new(), JoinSet::new());
         let (completeness, warning) =
@@ -44,12 +45,13 @@ impl Indexer {
         Self { deps, config, member, completeness, warning, workers, ended }
     }
 
-    /// Works until `shutdown`, then finishes the steps under way, and leaves the cluster.
+    /// Runs until `shutdown`, and then finishes the steps in progress and leaves the cluster.
     ///
-    /// The workers go on when the member's lease is lost, and when it cannot join: a coordination store that is full
-    /// lets nobody join. While coordination is away, nobody else can be assigned, so it is right to go on. If this
-    /// process stalled instead, its first PUT meets the new owner's fence. Rejected: to stop with the lease. That
-    /// makes nothing safer, and indexing would stop at every blip of coordination.
+    /// Workers keep running if the lease is lost or the indexer cannot join, for example because
+    /// the coordination store is full. While the coordination store is unavailable, shards cannot
+    /// be reassigned, so it is correct to continue. If this process was paused instead, its next
+    /// PUT is fenced by the new owner. Stopping when the lease expires would add no safety, and
+    /// would interrupt indexing during every brief coordination outage.
     pub async fn run(mut self, shutdown: CancellationToken) -> Result<(), IndexerError> {
         wipe(&self.config.scratch).await?;
         let IndexerDeps { cluster, log, store } = self.deps.clone();
@@ -66,13 +68,14 @@ impl Indexer {
                 self.leave(joined).await;
                 break;
             }
-            tracing::warn!("the member's lease is lost; joining again");
+            tracing::warn!("lost the membership lease; rejoining the cluster");
         }
         self.stop_all().await;
         Ok(())
     }
 
-    /// Keeps the workers as assigned until `event` comes, and returns what it gave; `None` at the shutdown.
+    /// Keeps the workers in sync with the assignments until `event` completes, and returns its
+    /// output. Returns `None` on shutdown.
     async fn follow<T>(
         &mut self,
         event: impl Future<Output = T>,
@@ -91,7 +94,7 @@ impl Indexer {
         }
     }
 
-    /// Stops workers that are not assigned here any more, and starts those that are.
+    /// Stops the workers for unassigned shards, and starts workers for newly assigned ones.
     fn reconcile(&mut self, assignments: &Assignments) {
         let mine = assignments.of(&self.member.id);
         self.workers.retain(|shard, running| {
@@ -147,14 +150,14 @@ impl Indexer {
     fn note_end(&mut self, ended: Result<(Place, u64, End), tokio::task::JoinError>) {
         match ended {
             Ok((shard, epoch, end)) => {
-                tracing::info!(shard = shard.1, epoch, generation = shard.0, ?end, "worker ended");
+                tracing::info!(shard = shard.1, epoch, generation = shard.0, ?end, "worker exited");
                 if !self.workers.contains_key(&shard) {
-                    remove_gauges(shard); // otherwise the next worker sets them
+                    remove_gauges(shard); // otherwise the next worker updates them
                 }
             }
             Err(error) => {
-                // A panic does not tell which shard it was, so all workers start again.
-                tracing::error!(%error, "a worker panicked; all workers start again");
+                // The panic does not identify the shard, so restart all workers.
+                tracing::error!(%error, "a worker panicked; restarting all workers");
                 for running in self.workers.values() {
                     running.stop.cancel();
                 }
@@ -165,11 +168,11 @@ impl Indexer {
 
     async fn leave(&mut self, mut joined: Membership) {
         if let Err(error) = joined.drain().await {
-            tracing::debug!(%error, "could not announce the departure");
+            tracing::debug!(%error, "cannot mark the member as draining");
         }
         self.stop_all().await;
         if let Err(error) = joined.leave().await {
-            tracing::debug!(%error, "could not leave; the lease will end by itself");
+            tracing::debug!(%error, "cannot leave the cluster; the lease will expire instead");
         }
     }
 
@@ -182,23 +185,23 @@ impl Indexer {
     }
 }
 
-/// Joins the members, and tries until it works.
+/// Joins the cluster, retrying until it succeeds.
 async fn join(cluster: Cluster, member: Member, lease_ttl: Duration) -> Membership {
     loop {
         match Membership::join(&cluster, member.clone(), lease_ttl).await {
             Ok(joined) => return joined,
-            Err(error) => tracing::warn!(%error, "cannot join the members; trying again"),
+            Err(error) => tracing::warn!(%error, "cannot join the cluster; retrying"),
         }
         tokio::time::sleep(lease_ttl / 3).await;
     }
 }
 
-/// Removes the gauges of a shard that is worked on elsewhere.
+/// Removes the gauges of a shard that has moved to another indexer.
 fn remove_gauges((generation, shard): Place) {
     ax_telemetry::retire("indexer", "shard", &Generation(generation).label(ShardId(shard)));
 }
 
-/// Empties the scratch folder: everything that an earlier run left there is in the store, or of no use.
+/// Empties the scratch directory. Files from an earlier run are either in the store or not needed.
 async fn wipe(scratch: &std::path::Path) -> Result<(), IndexerError> {
     match tokio::fs::remove_dir_all(scratch).await {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(error.into()),

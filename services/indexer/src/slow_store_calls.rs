@@ -1,5 +1,5 @@
-//! Reports slow calls of the object store. S3 may take minutes to complete a large upload, so a call is not given up while
-//! it may succeed.
+//! Reports slow object store calls. S3 can take minutes to complete a large upload, so a call is
+//! not abandoned while it may still succeed.
 
 use crate::worker::Worker;
 use ax_model::Code;
@@ -8,8 +8,8 @@ use std::future::Future;
 use tokio::time::{Instant, sleep};
 
 impl Worker {
-    /// Waits for a step at the store. One that takes longer than [`crate::IndexerConfig::slow_after`] is reported as a
-    /// failure of the shard until it ends.
+    /// Waits for a store call. If it takes longer than [`crate::IndexerConfig::slow_after`], it is
+    /// reported as a shard failure until it finishes.
     pub(crate) async fn wait_for_store<T>(
         &self,
         link: &Link,
@@ -22,10 +22,10 @@ impl Worker {
                 sleep(self.config.slow_after).await;
                 let waited = began.elapsed().as_secs();
                 let failure = format!(
-                    "{}: no answer from the object store for {waited} s",
+                    "{}: no response from the object store for {waited} s",
                     Code::StoreUnavailable
                 );
-                tracing::warn!(shard = %self.shard, failure, "the shard stands still");
+                tracing::warn!(shard = %self.shard, failure, "the shard is stalled");
                 self.announce(link, failure).await;
             };
             tokio::select! {

@@ -1,17 +1,19 @@
-//! Detects stale writes: changes of an ingest process that had already lost its repository. It was stopped between its
-//! check of the claim and its append, another process took over, and then its late changes came after newer ones.
+//! Detects stale writes: changes from an ingest process that no longer owns the repository. They
+//! occur when a process pauses between checking its claim and appending, another process takes
+//! over, and the old changes then arrive after newer ones.
 //!
-//! They are applied as they stand, since compaction may have dropped what they cover. A note tells ingest to emit the
-//! repository again. The note is stored before the late changes are published, because the next owner of the shard
-//! reads on behind them and does not see them.
+//! Stale changes are still applied, because log compaction may have dropped the records that they
+//! overwrite. An `Overtaken` record then makes ingest re-emit the repository. That record is stored
+//! before the stale changes are published, because the shard's next owner starts reading after them
+//! and would not see them.
 //!
-//! Each takeover of a repository has a number, and each change names that of its process:
+//! Each takeover of a repository has a number, and each change carries the number of its writer:
 //!
-//! | the number of a change | the change is |
+//! | takeover number of the change | the change is |
 //! |---|---|
-//! | is no smaller than any seen of its repository | right |
-//! | is smaller | late |
-//! | is the first one seen of its repository | late if the checkpoint has a greater one, taken over before the append |
+//! | at least as high as any seen for the repository | valid |
+//! | lower | stale |
+//! | the first one seen for the repository | stale if the checkpoint shows a higher takeover before the append |
 
 use crate::IndexerError;
 use ax_changes::{Batch, codec};
@@ -20,27 +22,27 @@ use futures::{StreamExt, stream};
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, HashMap};
 
-/// How far the clocks of ingest and brokers may be apart. A change appended so shortly before a takeover counts as
-/// late: at worst a repository is emitted once more than necessary.
+/// Maximum clock skew between ingest and the brokers. A change appended within this time before a
+/// takeover is treated as stale. At worst, a repository is re-emitted unnecessarily.
 const CLOCKS_MS: i64 = 60_000;
 
-/// Checkpoints read at the same time.
+/// Number of checkpoints read concurrently.
 const READS: usize = 32;
 
-/// The greatest number seen of each repository, and the notes to write.
+/// The highest takeover number seen for each repository, and the stale writes to report.
 #[derive(Default)]
 pub(crate) struct StaleWriteDetector(Mutex<TakeoverNumbers>);
 
 #[derive(Default)]
 struct TakeoverNumbers {
     newest: HashMap<Box<[u8]>, u64>,
-    /// To be compared with the checkpoints.
+    /// The changes that still have to be compared with their checkpoints.
     firsts: Vec<FirstChange>,
-    /// By repository: the greater number that makes its changes late.
+    /// For each repository with stale changes, the takeover number that superseded them.
     late: BTreeMap<String, u64>,
 }
 
-/// The first change of a repository that this process reads.
+/// The first change that this process reads for a repository.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct FirstChange {
     repo: String,
@@ -66,15 +68,16 @@ impl TakeoverNumbers {
     }
 }
 
-/// Whether a change is late by the checkpoint of its repository.
+/// Checks whether a change is stale according to its repository's checkpoint.
 fn is_late(first: &FirstChange, checkpoint: &IngestCheckpoint) -> bool {
     checkpoint.takeover > first.number
         && first.appended_at_ms + CLOCKS_MS > checkpoint.taken_over_at_ms
 }
 
 impl StaleWriteDetector {
-    /// Checks changes before they are applied, and notes late ones for ingest. It works while coordination is away. It
-    /// fails while the object store is, but then nothing can be published either.
+    /// Checks changes before they are applied, and reports stale ones to ingest. This works without
+    /// the coordination store. It fails if the object store is unavailable, but then nothing can be
+    /// published anyway.
     pub async fn check(
         &self,
         replicator: &Replicator,
@@ -85,7 +88,7 @@ impl StaleWriteDetector {
         self.write_notes(replicator).await
     }
 
-    /// Forgets the numbers seen, since a new reader may begin with older changes.
+    /// Clears the takeover numbers, because a new reader may start at older changes.
     pub fn reset(&self) {
         self.0.lock().newest.clear();
     }
@@ -94,7 +97,8 @@ impl StaleWriteDetector {
     async fn check_firsts(&self, replicator: &Replicator) -> Result<(), IndexerError> {
         let firsts = self.0.lock().firsts.clone();
         let Some(any) = firsts.first() else { return Ok(()) };
-        // Asked once for all of them: each question to a coordination store that is away waits for its time-out.
+        // Probe once for all repositories. If the coordination store is unavailable, every request
+        // to it would wait for a timeout.
         let is_away = replicator.cluster().get::<IngestCheckpoint>(&any.repo).await.is_err();
         let find = |first: FirstChange| async move {
             (replicator.find_checkpoint(&first.repo, is_away).await, first)
@@ -115,7 +119,8 @@ impl StaleWriteDetector {
             replicator.note_overtaken(&name, takeover).await?;
             tracing::warn!(
                 repo = name,
-                "changes came after those of a later process; ingest emits it again"
+                "detected stale writes from a previous ingest process; the repository will be \
+                 re-emitted"
             );
             self.0.lock().late.remove(&name);
         }

@@ -1,5 +1,6 @@
-//! Detects stalled shards: changes wait, and the position has not moved for [`crate::IndexerConfig::stalled_after`]. That
-//! is a failure like any other, until the next publication. A worker that hangs reports nothing by itself.
+//! Detects stalled shards, because a hung worker cannot report anything itself. A shard is stalled
+//! if it has pending changes and its position has not advanced for
+//! [`crate::IndexerConfig::stalled_after`]. This is reported as a failure until the next publish.
 
 use crate::{status::report, worker::Worker};
 use ax_cluster::Published;
@@ -9,15 +10,15 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Longest time between two checks.
+/// Maximum interval between checks.
 const CHECK_EVERY: Duration = Duration::from_secs(5);
 
-/// Since when changes have waited behind a position.
+/// A position, and the time since which changes have been pending there.
 #[derive(Debug, Default)]
 struct StallTimer(Option<(Offset, Instant)>);
 
 impl StallTimer {
-    /// For how long changes have waited at `position` of a partition that ends at `end`.
+    /// Returns how long changes have been pending at `position` in a partition that ends at `end`.
     fn observe(&mut self, position: Offset, end: Offset, now: Instant) -> Duration {
         if position >= end {
             self.0 = None;
@@ -34,14 +35,15 @@ impl StallTimer {
 }
 
 impl Worker {
-    /// Keeps the lag in the last hint up to date, and reports a shard that stands still. Runs until dropped.
+    /// Updates the lag in the publish notification, and reports stalls. Runs until dropped.
     pub(crate) async fn detect_stalls(&self) -> Infallible {
         let stalled_after = self.config.stalled_after;
         let mut timer = StallTimer::default();
         loop {
             tokio::time::sleep(CHECK_EVERY.min(stalled_after)).await;
             let Ok(bounds) = self.deps.log.bounds(self.partition()).await else { continue };
-            // No await below: the worker publishes in the same task, and its hints are never replaced by older ones.
+            // Do not await below this point. The worker publishes from the same task, so an await
+            // could let this copy overwrite a newer notification.
             let Some(last) = self.last_hint.lock().clone() else { continue };
             let position = position(&last);
             let lag = self.lag_at(position, bounds.end);
@@ -52,7 +54,7 @@ impl Worker {
             let mut hint = Published { lag: lag.records, caught_up: lag.records == 0, ..last };
             if waited >= stalled_after && has_no_other_failure(&hint) {
                 hint.failure = failure(waited, lag.records);
-                tracing::warn!(shard = %self.shard, failure = hint.failure, "the shard stands still");
+                tracing::warn!(shard = %self.shard, failure = hint.failure, "the shard is stalled");
             }
             *self.last_hint.lock() = Some(hint.clone());
             report::publish_hint(&self.hints, hint, Some(lag));
@@ -60,23 +62,27 @@ impl Worker {
     }
 }
 
-/// Where the shard reads on.
+/// Returns the shard's read position.
 fn position(hint: &Published) -> Offset {
     Offset(hint.rebuild.as_ref().map_or(hint.position, |rebuild| rebuild.position))
 }
 
-/// Whether nothing but this module has reported a failure.
+/// Checks that no failure other than a stall has been reported.
 fn has_no_other_failure(hint: &Published) -> bool {
     hint.failure.is_empty() || hint.failure.starts_with(Code::ShardStalled.as_str())
 }
 
-/// In whole minutes once there is one, so that coordination gets few writes.
+/// Formats the stall message. Durations of a minute or more are rounded down to whole minutes, to
+/// limit writes to the coordination store.
 fn failure(waited: Duration, records: u64) -> String {
     let time = match waited.as_secs() {
         seconds @ ..60 => format!("{seconds} s"),
         seconds => format!("{} min", seconds / 60),
     };
-    format!("{}: {records} changes wait, and none was applied for {time}", Code::ShardStalled)
+    format!(
+        "{}: {records} changes are pending, and none have been applied for {time}",
+        Code::ShardStalled
+    )
 }
 
 #[cfg(test)]
@@ -104,6 +110,8 @@ mod tests {
         let hint = |failure: &str| Published { failure: failure.into(), ..Published::default() };
         assert!(has_no_other_failure(&hint("")));
         assert!(has_no_other_failure(&hint(&failure(Duration::from_secs(70), 3))));
-        assert!(!has_no_other_failure(&hint("AX-S004: no answer from the object store for 30 s")));
+        assert!(!has_no_other_failure(&hint(
+            "AX-S004: no response from the object store for 30 s"
+        )));
     }
 }

@@ -2,13 +2,14 @@
 //!
 //! | damage | detected by | repair |
 //! |---|---|---|
-//! | the newest manifests are lost | a newer version in this process's memory, or in the shard's hint | a rebuild |
+//! | the newest manifests are lost | a newer version in this process's memory, or in the shard's publish notification | a rebuild |
 //! | the newest manifest is corrupt | reading it in every check | the copy in memory, or else a rebuild |
 //! | a segment is missing or truncated | one listing in every check | a node's copy, or else a rebuild |
-//! | a segment has wrong bytes | downloading a few segments in every check | the same |
+//! | a segment is corrupt | downloading a few segments in every check | a node's copy, or else a rebuild |
 //!
-//! After a rollback, reading on from the older manifest would also restore the content. A rebuild is used instead, because it is
-//! recorded in the manifest, so that every query node marks its responses as partial until the shard is complete.
+//! After a rollback, resuming from the older manifest would also restore the content. A rebuild is
+//! used instead because it is recorded in the manifest, so every query node marks its responses as
+//! partial until the shard is complete.
 
 use crate::{IndexerError, segment_repair::DamagedSegments, worker::Worker};
 use ax_cluster::{Published, RebuildRequest, shard_key};
@@ -22,12 +23,13 @@ use tokio::time::{Instant, sleep};
 /// A check stops downloading when it has read this many bytes.
 const BYTES_PER_CHECK: u64 = 32 << 20;
 
-/// When each segment was last found intact.
+/// The time when each segment was last verified.
 #[derive(Default)]
 pub(crate) struct Verified(Mutex<HashMap<SegmentId, Instant>>);
 
 impl Verified {
-    /// The segments to download next: those that were damaged in the last check, and those that have waited longest.
+    /// Returns the segments to verify next: those that were damaged in the last check, and those
+    /// verified least recently.
     fn due<'a>(
         &self,
         entries: &[&'a SegmentEntry],
@@ -50,7 +52,8 @@ impl Verified {
 }
 
 impl Worker {
-    /// Checks the store regularly. Returns when manifests are damaged, because the worker must then start again.
+    /// Checks the store periodically. Returns if manifests are damaged, because the worker must
+    /// then restart.
     pub(crate) async fn watch_store(&self, store: &ShardStore) -> IndexerError {
         if self.config.check_store_every.is_zero() {
             return std::future::pending().await;
@@ -69,8 +72,9 @@ impl Worker {
         }
     }
 
-    /// Checks and repairs the chain before a takeover, which would overwrite the hint that shows a rollback. A worker that
-    /// has failed also checks its segments, because it may never get as far as a regular check.
+    /// Checks and repairs the chain before a takeover, which would overwrite the notification that
+    /// reveals a rollback. A worker that has failed also checks its segments, because it may never
+    /// run long enough for a periodic check.
     pub(crate) async fn check_store_at_start(
         &self,
         store: &ShardStore,
@@ -104,7 +108,8 @@ impl Worker {
 
     /// Reads the newest manifest, and requests a rebuild if the store was rolled back.
     async fn check_chain(&self, store: &ShardStore) -> Result<HeadState, IndexerError> {
-        // A hint is written after its manifest, so the head that is read after the hint cannot be older.
+        // Read the notification before the head. A notification is written after its manifest, so
+        // in this order, an older head can only mean a rollback.
         let hint = self.stored_hint().await.filter(|hint| hint.epoch <= self.epoch.0);
         if let Some(hint) = hint.as_ref().filter(|hint| hint.epoch < self.epoch.0) {
             self.damaged.inherit(hint.damaged_segments.clone());
@@ -133,7 +138,8 @@ impl Worker {
         if ax_planted::bug("head-unrepaired") {
             return Err(why);
         }
-        // The unreadable manifest may be a later owner's, and then it can no longer fence this worker.
+        // The unreadable manifest may belong to a later owner, in which case it can no longer fence
+        // this worker. Check the notification's epoch instead.
         if let Some(later) = self.stored_hint().await.filter(|hint| hint.epoch > self.epoch.0) {
             let (shard, epoch, writer) = (self.shard, Epoch(later.epoch), later.indexer);
             return Err(StoreError::Fenced { shard, version, epoch, writer }.into());
@@ -147,21 +153,22 @@ impl Worker {
         store
             .continue_after(version, base.as_deref(), (self.epoch, &self.indexer), now_ms())
             .await?;
-        tracing::error!(shard = %self.shard, code = %why.code(), %why, "published a new manifest");
+        tracing::error!(shard = %self.shard, code = %why.code(), %why, "published a new manifest to repair the chain");
         Ok(())
     }
 
-    /// Tells the query nodes that the shard has gone back to `head`, and requests its rebuild.
+    /// Notifies query nodes that the shard was rolled back to `head`, and requests a rebuild.
     async fn report_lost_manifests(&self, head: Option<&Link>, why: &IndexerError) {
         let failure = format!("{}: {}", Code::StoreRolledBack, IndexerError::RolledBack);
         self.amend_hint(|hint| hint.failure = failure).await;
         let why = Fault::new(why.code(), why.to_string());
         if let Err(error) = self.request_rebuild(head.map(|link| &link.manifest), &why).await {
-            tracing::warn!(shard = %self.shard, %error, "cannot request a rebuild; reading on instead");
+            tracing::warn!(shard = %self.shard, %error, "cannot request a rebuild; continuing from the older manifest");
         }
     }
 
-    /// The shard's hint, unless coordination does not respond.
+    /// Returns the shard's publish notification, or `None` if it is missing or cannot be read in
+    /// time.
     async fn stored_hint(&self) -> Option<Published> {
         let key = shard_key(self.shard.0);
         let read = self.deps.cluster.get::<Published>(&key);
@@ -192,13 +199,14 @@ impl Worker {
         }
         let left = still_needed(store, self.repair_segments(store, damaged).await?).await?;
         let Some(first) = left.first() else { return Ok(()) };
-        let message = format!("the segment {} is missing or damaged in the object store", first.id);
+        let message = format!("segment {} is missing or damaged in the object store", first.id);
         let head = store.head().await?;
         let why = Fault::new(Code::SegmentCorrupt, message);
         self.request_rebuild(head.as_ref().map(|link| &link.manifest), &why).await
     }
 
-    /// Requests a rebuild in the same way as an operator, so that it survives this process, and waits for a complete stream.
+    /// Requests a rebuild in the same way as an operator, so that the request survives a restart
+    /// and the rebuild waits for a complete stream.
     async fn request_rebuild(
         &self,
         head: Option<&Manifest>,
@@ -214,7 +222,8 @@ impl Worker {
         let request = RebuildRequest { shard: self.shard.0, number, at_ms: now_ms(), reason };
         let expect = stored.map_or(Expect::Absent, |stored| Expect::At(stored.revision));
         cluster.put(&request, expect, None).await?;
-        // Otherwise the worker could announce the older manifest as healthy before it sees the request.
+        // Wait until the request is visible locally. Otherwise the worker could announce the older
+        // manifest as healthy before it sees the request.
         let mut requests = self.rebuild_requests.clone();
         let seen = async {
             while requests.rows().get(&shard_key(self.shard.0)).is_none_or(|it| it.number < number)
@@ -231,8 +240,8 @@ impl Worker {
     }
 }
 
-/// Whether the store's newest manifest lacks something that was announced. Its version can be greater all the same, if
-/// the backup is from before an earlier repair.
+/// Checks whether the store's newest manifest is behind the announced state. It can be behind
+/// despite a higher version, if the backup predates an earlier repair.
 fn is_behind(head: Option<&Link>, hint: &Published) -> bool {
     let Some(Link { manifest, .. }) = head else { return hint.version > 0 };
     let is_comparable =
@@ -244,7 +253,7 @@ fn count_damage(code: Code) {
     metrics::counter!("ax_indexer_store_damage_total", "code" => code.as_str()).increment(1);
 }
 
-/// Leaves out the segments that were merged meanwhile, which the collector may have deleted.
+/// Filters out segments that have since been merged, which the collector may have deleted.
 async fn still_needed(
     store: &ShardStore,
     mut entries: Vec<SegmentEntry>,
@@ -257,7 +266,8 @@ async fn still_needed(
     Ok(entries)
 }
 
-/// The segments that the shard will keep. A rebuild in progress replaces the segments that are being served.
+/// Returns the segments that the shard will keep. During a rebuild, these are the rebuild's
+/// segments, because they will replace the served ones.
 pub(crate) fn lasting_segments(manifest: &Manifest) -> Vec<&SegmentEntry> {
     manifest
         .rebuild

@@ -1,24 +1,27 @@
-//! Checks whether the stream has everything that a shard serves, so that the shard may be rebuilt from it.
+//! Checks whether the stream contains everything that a shard serves, so that the shard can safely
+//! be rebuilt from it.
 //!
-//! A stream that lost records gets them again from ingest, which marks the checkpoint of each such repository until its
-//! changes are all there. A repository that cannot be read any more stays marked, and only the index has its documents.
+//! If the stream lost records, ingest re-emits them, and marks each affected repository's
+//! checkpoint until it has finished. A repository that can no longer be read stays marked, and its
+//! documents exist only in the index.
 //!
-//! The rest is about a stream that was created again. It may be empty, or another cluster's: a shard that is rebuilt from
-//! it too early loses what it serves. Ingest emits every repository again by itself. Once all changes of a repository are
-//! acknowledged, its checkpoint names the new stream. So a rebuild misses nothing if, *before* its target is taken from
-//! the end of the stream,
+//! A recreated stream may be empty, or may belong to another cluster, so rebuilding from it too
+//! early would lose data. Ingest automatically re-emits every repository, and records the new
+//! stream in a repository's checkpoint once all of its changes are acknowledged. A rebuild
+//! therefore misses nothing if these conditions hold *before* its target is read from the end of
+//! the stream:
 //!
-//! - there are checkpoints, and each of them is complete and names this very stream;
-//! - the shard's partition still holds everything up to the positions in these checkpoints.
+//! - There is at least one checkpoint, and every checkpoint is complete and refers to this stream.
+//! - The shard's partition still contains everything up to the positions in those checkpoints.
 //!
-//! | what may happen | then |
+//! | situation | result |
 //! |---|---|
-//! | a repository has no checkpoint | it was never emitted, and is in no index |
-//! | a repository cannot be read any more | its checkpoint names the old stream, so the shards stand still and say so |
-//! | only the indexer was configured for another stream | no checkpoint names that stream: the shards stand still |
-//! | ingest was, too | the stream holds what both clusters emit, and nothing is missing |
+//! | a repository has no checkpoint | it was never emitted, so it is not in any index |
+//! | a repository can no longer be read | its checkpoint refers to the old stream, so the shards stall and report why |
+//! | only the indexer was pointed at another stream | no checkpoint refers to that stream, so the shards stall |
+//! | ingest was also pointed at that stream | the stream contains the changes of both clusters, and nothing is missing |
 //!
-//! Shards that stand still go on once an operator removes the repository, or types `ax shards rebuild`.
+//! Stalled shards continue once an operator removes the repository or runs `ax shards rebuild`.
 
 use ax_changes::{Bounds, ChangeLog, LogError};
 use ax_cluster::{IngestCheckpoint, replication::Replicator};
@@ -30,35 +33,37 @@ use std::{
 };
 use tokio::{sync::Mutex, time::Instant};
 
-/// How long the shards of a process share the result of reading all checkpoints. What was complete stays so, unless
-/// the stream loses records; that is checked for each shard.
+/// How long the checkpoint summary is cached for all shards in the process. A complete stream stays
+/// complete unless it loses records, which is checked separately for each shard.
 const SHARED_FOR: Duration = Duration::from_secs(5);
 
-/// What has to be in the stream before a rebuild.
+/// The data that must be in the stream before a rebuild.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Needed {
-    /// All repositories: the stream was created again, or nobody knows what it lacks.
+    /// All repositories, because the stream was recreated or the extent of the loss is unknown.
     Everything,
-    /// What the stream lost, as far as that is known.
+    /// The records that the stream is known to have lost.
     WhatWasLost,
-    /// That, and all repositories that were emitted into an earlier stream.
+    /// The lost records, and all repositories that were emitted into an earlier stream.
     WhatWasEmitted,
 }
 
-/// Checks what ingest has emitted, for all shards of a process. Cheap to clone.
+/// A completeness check shared by all shards in the process. Cheap to clone.
 #[derive(Clone, Default)]
 pub(crate) struct StreamCompleteness(Arc<Mutex<Option<CachedSummary>>>);
 
-/// What all checkpoints said when they were read.
+/// A cached summary of all checkpoints.
 struct CachedSummary {
     at: Instant,
     log_id: String,
-    /// An error is kept, too: shards wait for one another here, and each would wait for coordination's time-out.
+    /// Errors are cached too. Shards queue for this lock, so each would otherwise wait for its own
+    /// coordination timeout in turn.
     summary: Result<Arc<EmissionSummary>, String>,
 }
 
 impl StreamCompleteness {
-    /// Why a shard cannot be rebuilt from the stream `log_id` yet; `None` when it can.
+    /// Returns the reason why a shard cannot be rebuilt from the stream `log_id` yet, or `None` if
+    /// it can.
     pub async fn why_not(
         &self,
         replicator: &Replicator,
@@ -69,14 +74,15 @@ impl StreamCompleteness {
         let summary = match self.summary(replicator, log_id).await {
             Ok(summary) => summary,
             Err(error) => {
-                return Some(format!("it is not known what ingest emitted again: {error}"));
+                return Some(format!("cannot determine what ingest has re-emitted: {error}"));
             }
         };
         if let Some(missing) = summary.missing(needed) {
             return Some(missing);
         }
         let held = summary.is_held(log, shard).await;
-        held.err().map(|error| format!("what ingest emitted again is not all there: {error}"))
+        held.err()
+            .map(|error| format!("some re-emitted changes are missing from the stream: {error}"))
     }
 
     async fn summary(
@@ -101,25 +107,26 @@ impl StreamCompleteness {
     }
 }
 
-/// What ingest has emitted into a stream.
+/// A summary of the repositories that ingest has emitted into a stream.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct EmissionSummary {
     /// Repositories that have a checkpoint.
     all: BTreeSet<String>,
-    /// Those that are not complete in this stream.
+    /// Repositories that have not been fully emitted into this stream.
     missing: BTreeSet<String>,
-    /// Those of which the stream lost changes.
+    /// Repositories whose changes the stream has lost.
     lost: BTreeSet<String>,
-    /// Those, and those that were last emitted into another stream.
+    /// The `lost` repositories, plus those that were last emitted into another stream.
     lost_or_elsewhere: BTreeSet<String>,
-    /// By shard and leader epoch: the first position that the partition held, and the one after the last change.
+    /// The partition's start position and the position after the last change, keyed by shard and
+    /// leader epoch.
     reaches: BTreeMap<(u32, Option<u32>), (u64, u64)>,
 }
 
 impl EmissionSummary {
     fn of(log_id: &str, checkpoints: &[IngestCheckpoint]) -> Self {
         let mut summary = Self::default();
-        // A repository that was removed before the stream was created again is not emitted again.
+        // A repository that was removed before the stream was recreated is not re-emitted.
         let is_there = |known: &&IngestCheckpoint| {
             known.removed_at_ms == 0 || !known.pending.is_empty() || known.log_id == log_id
         };
@@ -134,7 +141,7 @@ impl EmissionSummary {
             if checkpoint.log_id != log_id || checkpoint.lost {
                 summary.lost_or_elsewhere.insert(checkpoint.name.clone());
             }
-            // Positions in another stream say nothing about this one.
+            // Positions in another stream are meaningless in this one.
             let marks = if checkpoint.log_id == log_id { &checkpoint.marks[..] } else { &[] };
             for mark in marks {
                 let reach = summary.reaches.entry((mark.shard, mark.leader_epoch)).or_default();
@@ -148,7 +155,7 @@ impl EmissionSummary {
         let all = self.all.len();
         let missing = match needed {
             Needed::Everything if all == 0 => {
-                return Some("ingest knows of no repository to emit again".to_owned());
+                return Some("ingest has no repositories to re-emit".to_owned());
             }
             Needed::Everything => &self.missing,
             Needed::WhatWasLost => &self.lost,
@@ -156,11 +163,11 @@ impl EmissionSummary {
         };
         let (first, missing) = (missing.first()?, missing.len());
         Some(format!(
-            "{missing} of {all} repositories are not emitted again yet, among them `{first}`"
+            "{missing} of {all} repositories have not been re-emitted yet, including `{first}`"
         ))
     }
 
-    /// Fails when the shard's partition has lost some of what was emitted into it.
+    /// Fails if the shard's partition has lost any of the emitted changes.
     async fn is_held(&self, log: &dyn ChangeLog, shard: ShardId) -> Result<(), LogError> {
         let Bounds { start, end } = log.bounds(shard).await?;
         for ((_, epoch), reach) in self.reaches.range((shard.0, None)..=(shard.0, Some(u32::MAX))) {
@@ -168,7 +175,7 @@ impl EmissionSummary {
             if position > end {
                 return Err(LogError::Truncated { partition: shard, position, end });
             }
-            let Some(epoch) = epoch else { continue }; // a log without leader epochs moves its start by itself
+            let Some(epoch) = epoch else { continue }; // a log without leader epochs trims itself
             if start > began {
                 return Err(LogError::OutOfRange { partition: shard, position: began, start, end });
             }
@@ -199,9 +206,9 @@ mod tests {
             assert_eq!(missing.as_deref(), expected, "{checkpoints:?}");
         };
         let (a, b) = (|| checkpoint("a", "new"), || checkpoint("b", "new"));
-        check(&[], Some("ingest knows of no repository to emit again"));
+        check(&[], Some("ingest has no repositories to re-emit"));
         check(&[a(), b()], None);
-        let b_is_missing = Some("1 of 2 repositories are not emitted again yet, among them `b`");
+        let b_is_missing = Some("1 of 2 repositories have not been re-emitted yet, including `b`");
         check(&[a(), checkpoint("b", "old")], b_is_missing);
         check(&[a(), IngestCheckpoint { at_ms: 0, ..b() }], b_is_missing);
         check(&[a(), IngestCheckpoint { lost: true, ..b() }], b_is_missing);
@@ -216,7 +223,7 @@ mod tests {
         let lost = || IngestCheckpoint { lost: true, ..checkpoint("a", "log") };
         let new = IngestCheckpoint { at_ms: 0, ..checkpoint("b", "log") };
         let missing = |all: &[_]| EmissionSummary::of("log", all).missing(Needed::WhatWasLost);
-        let a_is_missing = "1 of 2 repositories are not emitted again yet, among them `a`";
+        let a_is_missing = "1 of 2 repositories have not been re-emitted yet, including `a`";
         assert_eq!(missing(&[lost(), new.clone()]).as_deref(), Some(a_is_missing));
         assert_eq!(missing(&[new, checkpoint("c", "given up with an older stream")]), None);
         assert_eq!(missing(&[]), None);

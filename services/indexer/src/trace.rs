@@ -1,8 +1,8 @@
-//! One trace from a push to the manifest that shows it.
+//! Traces a push through to the manifest that publishes it.
 //!
-//! A span has one parent, but a batch may hold the changes of many pushes. With a single push, the batch's span is a
-//! child of the push. With more, it is the root of a trace of its own, and the trace of each push gets a span that
-//! names the manifest and is linked to the batch's.
+//! A span has one parent, but a batch can contain changes from many pushes. With a single push, the
+//! batch's span is a child of the push's span. With several, the batch starts its own trace, and
+//! each push's trace gets a span that records the manifest version and links to the batch's span.
 
 use crate::fold::Folded;
 use ax_cluster::Cause;
@@ -12,15 +12,15 @@ use parking_lot::Mutex;
 use std::collections::VecDeque;
 use tracing::{Span, field::Empty};
 
-/// The spans of one batch, from its last record to the manifest.
+/// The spans of one batch, from reading its last record to publishing its manifest.
 pub(crate) struct BatchTrace {
     batch: Span,
-    /// One in the trace of each push; none when the batch's span is in the trace of the only one.
+    /// One span in each push's trace. Empty if the batch's span is a child of its only push.
     in_causes: Vec<Span>,
 }
 
 impl BatchTrace {
-    /// Begins the spans of a batch of `shard`.
+    /// Starts the spans for a batch of `shard`.
     pub fn begin(shard: ShardId, folded: &Folded) -> Self {
         let causes = folded.causes.contexts();
         let batch = tracing::info_span!(
@@ -42,12 +42,12 @@ impl BatchTrace {
         Self { batch, in_causes }
     }
 
-    /// The span that the batch's work belongs to.
+    /// Returns the span in which the batch is processed.
     pub fn span(&self) -> Span {
         self.batch.clone()
     }
 
-    /// Ends the spans with the version that shows the batch.
+    /// Records the published manifest version, and ends the spans.
     pub fn published(self, version: ManifestVersion) {
         for span in self.in_causes.iter().chain([&self.batch]) {
             span.record("manifest_version", tracing::field::display(version));
@@ -55,7 +55,7 @@ impl BatchTrace {
     }
 }
 
-/// A span in the trace of `cause` that is linked to the batch's.
+/// Creates a span in the trace of `cause`, linked to the batch's span.
 fn beside(batch: &Span, shard: ShardId, cause: &str) -> Span {
     let span = tracing::info_span!(
         parent: None,
@@ -71,13 +71,13 @@ fn beside(batch: &Span, shard: ShardId, cause: &str) -> Span {
     span
 }
 
-/// The pushes behind the last versions. Query nodes need those of earlier versions, too: a version is often replaced
-/// before anybody has opened it.
+/// The trace contexts of the pushes in recent manifest versions. Query nodes also need those of
+/// earlier versions, because a version is often superseded before any node opens it.
 #[derive(Default)]
 pub(crate) struct RecentCauses(Mutex<VecDeque<Cause>>);
 
 impl RecentCauses {
-    /// Adds the causes of the changes that `manifest` is the first to show.
+    /// Adds the trace contexts of the changes that `manifest` publishes.
     pub fn add(&self, causes: &Causes, manifest: &Manifest) {
         let mut recent = self.0.lock();
         recent.extend(causes.contexts().iter().map(|context| Cause {
@@ -89,7 +89,7 @@ impl RecentCauses {
         recent.drain(..excess);
     }
 
-    /// The causes that are kept, from old to new.
+    /// Returns the retained trace contexts, oldest first.
     pub fn list(&self) -> Vec<Cause> {
         self.0.lock().iter().cloned().collect()
     }

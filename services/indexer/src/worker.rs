@@ -1,12 +1,14 @@
-//! One shard's worker: takes the shard over, then reads, builds and publishes until it is stopped or fenced.
+//! The worker for one shard. It takes over the shard, and then reads, builds and publishes until it
+//! is stopped or fenced.
 //!
-//! | the process dies right after | then |
+//! | if the process crashes just after | result |
 //! |---|---|
-//! | quarantining a record | it is quarantined again, under the same name |
-//! | uploading a segment | the segment is an orphan, which the collector removes |
-//! | publishing | the next owner reads on behind it |
+//! | quarantining a record | the record is quarantined again under the same name |
+//! | uploading a segment | the segment is orphaned, and the collector removes it |
+//! | publishing | the next owner continues from the published position |
 //!
-//! No record is ever skipped or applied twice, since the position moves in the same conditional PUT as the data.
+//! No record is ever skipped or applied twice, because the position and the data are committed in
+//! the same conditional PUT.
 
 use crate::{
     IndexerConfig, IndexerDeps, IndexerError,
@@ -37,21 +39,21 @@ use std::{sync::Arc, time::Duration};
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument;
 
-/// The first and the longest wait before a worker that failed starts again.
+/// The initial and maximum delay before a failed worker restarts.
 const BACKOFF: (Duration, Duration) = (Duration::from_millis(200), Duration::from_secs(10));
 
-/// How a worker ended.
+/// The reason why a worker exited.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum End {
-    /// It was told to stop.
+    /// The worker was cancelled.
     Stopped,
-    /// Another writer has taken the shard over.
+    /// Another writer has taken over the shard.
     Fenced,
 }
 
-/// A shard's worker under one assignment.
+/// The worker for one assignment of a shard.
 pub(crate) struct Worker {
-    /// With the records of its generation.
+    /// The dependencies, with the cluster handle scoped to this generation.
     pub deps: IndexerDeps,
     pub sharding: Sharding,
     pub generations: GenerationWatch,
@@ -65,13 +67,13 @@ pub(crate) struct Worker {
     pub hints: HintWriter,
     pub takeovers: StaleWriteDetector,
     pub completeness: StreamCompleteness,
-    /// The hint that was written last, for when the store does not answer.
+    /// The last publish notification, for use when the store is unavailable.
     pub last_hint: Mutex<Option<Published>>,
     pub put_off: Mutex<Option<PutOff>>,
-    /// The rebuild that was requested last when the shard first said that the stream lacks something. Only a later
-    /// request answers that.
+    /// The last requested rebuild at the time when the shard first reported an incomplete stream.
+    /// Only a later request accepts that loss.
     pub request_before_loss: Mutex<Option<RebuildNumber>>,
-    /// The rebuild that has reached its target, and where the stream ended then.
+    /// The rebuild that has reached its target, and the end of the stream at that time.
     pub caught_up_at: Mutex<Option<(RebuildNumber, Offset)>>,
     pub seeding: Seeding,
     pub verified: Verified,
@@ -80,7 +82,8 @@ pub(crate) struct Worker {
 }
 
 impl Worker {
-    /// Works until stopped. When fenced it idles; after any other failure it starts again, each time after a longer wait.
+    /// Runs until stopped. Idles when fenced, and restarts with exponential backoff after any other
+    /// error.
     pub async fn run(self, stop: CancellationToken) -> End {
         let store = self.deps.store.shard(self.sharding.generation, self.shard);
         let mut wait = BACKOFF.0;
@@ -91,39 +94,41 @@ impl Worker {
                 Ok(()) => return End::Stopped,
                 Err(error) if error.is_fenced() => {
                     self.report_fenced(&store, &error).await;
-                    // Only its hint makes the coordinator assign a greater epoch, so that must be written again if it
-                    // is lost.
+                    // The coordinator only assigns a higher epoch when it sees this worker's
+                    // notification. Keep running, so that the notification is rewritten if it is
+                    // lost.
                     if !ax_planted::bug("fence-said-once") {
                         stop.cancelled().await;
                     }
                     return End::Fenced;
                 }
-                Err(IndexerError::TextsLost(_)) => wait = BACKOFF.0, // It has waited and reported already.
+                Err(IndexerError::TextsLost(_)) => wait = BACKOFF.0, // already waited and reported
                 Err(error) => self.report_blocked(&store, &error).await,
             }
             if started.elapsed() > BACKOFF.1 {
-                wait = BACKOFF.0; // it worked for a while, so this is another failure
+                wait = BACKOFF.0; // it ran for a while, so treat this as a new failure
             }
             tokio::select! {
                 () = stop.cancelled() => return End::Stopped,
-                () = rebuild_requests.changed() => {} // one for this shard may end its failure
+                () = rebuild_requests.changed() => {} // a rebuild request may resolve the failure
                 () = tokio::time::sleep(wait) => wait = (wait * 2).min(BACKOFF.1),
             }
         }
     }
 
-    /// The partition of the change stream that it reads.
+    /// Returns the partition of the change stream that this worker reads.
     pub(crate) fn partition(&self) -> ShardId {
         self.sharding.partition_of(self.shard)
     }
 
-    /// The lag at a position. Nobody waits for a generation that is not served, so that it is never late.
+    /// Returns the lag at `position`. The time lag is zero for a generation that is not being
+    /// served, because no users are waiting for it.
     pub(crate) fn lag_at(&self, position: Offset, end: Offset) -> Lag {
         let lag = self.lag.look(position, end, now_ms());
         if self.is_served() { lag } else { Lag { ms: 0, ..lag } }
     }
 
-    /// The tokenizer of its generation. Fails unless this release can write the generation's segments.
+    /// Returns the generation's tokenizer. Fails if this release cannot write its segments.
     pub(crate) fn tokenizer(&self) -> Result<Tokenizer, IndexerError> {
         let schema = self.generations.now().schema(self.sharding.generation);
         let known = schema.tokenizer.parse().ok().filter(|_| schema.format == SEGMENT_FORMAT);
@@ -134,7 +139,7 @@ impl Worker {
         self.generations.now().served() == self.sharding
     }
 
-    /// Takes the shard over and works until the first failure, or until stopped.
+    /// Takes over the shard, and runs until the first error or until stopped.
     async fn run_until_error(
         &self,
         store: &ShardStore,
@@ -164,11 +169,11 @@ impl Worker {
         scratch: &Scratch,
         stop: &CancellationToken,
     ) -> Result<(), IndexerError> {
-        self.tokenizer()?; // before anything is written
+        self.tokenizer()?; // fail before writing anything
         self.check_store_at_start(store).await?;
         let mut link = store.take_over(self.epoch, &self.indexer, now_ms()).await?;
         let (shard, epoch, version) = (self.shard, self.epoch, link.manifest.version);
-        tracing::info!(%shard, %epoch, %version, position = %link.manifest.position(), "took over");
+        tracing::info!(%shard, %epoch, %version, position = %link.manifest.position(), "took over the shard");
         if let Some(source) = self.source(&link.manifest) {
             let seeded = stop.run_until_cancelled(self.seed((source, store), link, scratch)).await;
             let Some(seeded) = seeded else { return Ok(()) };
@@ -208,7 +213,8 @@ impl Worker {
         }
     }
 
-    /// Returns once a batch is complete, and the generation that is served has had its head start. Cancel-safe.
+    /// Waits until a batch is complete and the served generation has had its head start.
+    /// Cancel-safe.
     async fn gather(&self, intake: &mut BatchCollector) -> Result<(), LogError> {
         let mut generations = self.generations.clone();
         while !self.is_served() {
@@ -220,7 +226,8 @@ impl Worker {
         intake.ready(Duration::ZERO).await
     }
 
-    /// Applies batches: quarantines what cannot be applied, builds segments of the rest, uploads and publishes them.
+    /// Applies batches: quarantines invalid records, and builds, uploads and publishes segments
+    /// from the rest.
     async fn advance(
         &self,
         store: &ShardStore,
@@ -272,6 +279,8 @@ impl Worker {
         let built =
             build::build(&self.deps.store, &plan, ops, max_text).instrument(building).await?;
         self.wait_for_lost_texts(&built.lost_texts).await?;
+        // Quarantine and upload before publishing. The manifest moves the position past these
+        // records, so they are not read again after a crash.
         self.quarantine(store, &opened.log_id, built.poison).await?;
         let built = built.segments;
         let mut entries = Vec::with_capacity(built.len());
@@ -293,7 +302,7 @@ impl Worker {
             self.causes.add(&folded.causes, &link.manifest);
         }
         report::count(&link.manifest, folded.num_records, built.len(), now_ms());
-        // A rebuild and a new generation read changes that were published long ago: their age is no delay.
+        // Rebuilds and new generations replay old changes, whose age is not indexing latency.
         if !is_replay {
             report::count_freshness(folded.emitted_at_ms, now_ms());
         }
@@ -321,7 +330,7 @@ impl Worker {
         Ok(link)
     }
 
-    /// Quarantines records under their offset, where they can be listed and replayed.
+    /// Quarantines records under their offsets, so that they can be listed and replayed.
     async fn quarantine(
         &self,
         store: &ShardStore,
@@ -329,7 +338,7 @@ impl Worker {
         poison: Vec<Poison>,
     ) -> Result<(), IndexerError> {
         for Poison { record, code, reason } in poison {
-            tracing::warn!(shard = %self.shard, offset = %record.offset, %code, %reason, "set aside");
+            tracing::warn!(shard = %self.shard, offset = %record.offset, %code, %reason, "quarantining a change");
             metrics::counter!("ax_indexer_quarantined_total", "code" => code.as_str()).increment(1);
             let quarantined = Quarantined {
                 shard: self.shard,

@@ -1,6 +1,6 @@
-//! Imports one repository into a stream that keeps nothing, and says how fast it went and how much
-//! memory it took: `cargo run --profile dist -p ax-ingest --example import -- PATH [SHARDS]`.
-#![allow(clippy::print_stdout)] // it is a program for people
+//! Imports one repository into a stream that discards its records, and reports throughput and
+//! memory use: `cargo run --profile dist -p ax-ingest --example import -- PATH [SHARDS]`.
+#![allow(clippy::print_stdout)] // this is a command-line tool
 
 use anyhow::{Context, Result};
 use ax_changes::{Appended, Bounds, ChangeLog, LogError, LogReader, NewRecord};
@@ -18,7 +18,7 @@ use std::{
     time::Instant,
 };
 
-/// A stream that acknowledges at once and forgets.
+/// A stream that acknowledges records immediately and discards them.
 struct Void {
     shards: u32,
     records: AtomicU64,
@@ -51,7 +51,7 @@ impl ChangeLog for Void {
     }
 
     async fn read(&self, _: ShardId, _: Offset, _: &str) -> Result<Box<dyn LogReader>, LogError> {
-        Err(LogError::Unavailable("nothing is kept".to_owned()))
+        Err(LogError::Unavailable("this stream does not store records".to_owned()))
     }
 }
 
@@ -66,7 +66,7 @@ impl BlobSink for Void {
 #[tokio::main]
 async fn main() -> Result<()> {
     let mut args = std::env::args().skip(1);
-    let source = args.next().context("which repository? give its path or URL")?;
+    let source = args.next().context("missing argument: repository path or URL")?;
     let shards = args.next().map_or(Ok(4), |text| text.parse())?;
     let data = tempfile::tempdir()?;
     let void = Arc::new(Void {
@@ -89,7 +89,7 @@ async fn main() -> Result<()> {
         let report = sync_once(&deps, &config, &registration).await?;
         let seconds = started.elapsed().as_secs_f64();
         println!(
-            "{run}: {} files, {:.1} MB of text in {seconds:.2} s, {:.1} MB/s; {} left out; {:.1} MB in the stream, {} large files beside it; peak memory {} MB",
+            "{run}: {} files, {:.1} MB of text in {seconds:.2} s, {:.1} MB/s; {} skipped; {:.1} MB in the stream, {} large files stored separately; peak memory {} MB",
             report.files_emitted,
             report.bytes_emitted as f64 / 1e6,
             report.bytes_emitted as f64 / 1e6 / seconds,
@@ -102,7 +102,7 @@ async fn main() -> Result<()> {
     Ok(())
 }
 
-/// The most memory that this process ever had resident, in megabytes; mapped packs count too.
+/// Returns this process's peak resident memory, in megabytes, including memory-mapped packs.
 fn peak_memory_mb() -> Option<u64> {
     let status = std::fs::read_to_string("/proc/self/status").ok()?;
     let line = status.lines().find(|line| line.starts_with("VmHWM:"))?;

@@ -1,8 +1,8 @@
-//! The attributes of linguist and those that name encodings, from the `.gitattributes` files of a tree.
+//! Reads Linguist and encoding attributes from the `.gitattributes` files of a tree.
 //!
-//! [`Rules`] apply to one directory of one tree. A walk adds rules while it descends. Rules from the same files are
-//! equal, so that a walk can skip a directory whose content *and* rules are unchanged. `.git/info/attributes` is not
-//! read, since it belongs to one clone.
+//! [`Rules`] apply to one directory of one tree. A walk adds rules as it descends. Rules built from
+//! the same files compare equal, so a walk can skip a directory whose content *and* rules are
+//! unchanged. `.git/info/attributes` is not read, because it is specific to one clone.
 
 use crate::charset::Charset;
 use gix::{
@@ -17,7 +17,8 @@ use std::{
     sync::Arc,
 };
 
-/// Larger attribute files are ignored with a warning, since each line costs time for each file below.
+/// Maximum size of an attributes file. Larger files are ignored with a warning, because every line
+/// is matched against every file under the directory.
 pub const MAX_ATTRIBUTE_BYTES: usize = 1 << 20;
 
 const NAMES: [&str; 5] = [
@@ -31,24 +32,24 @@ const NAMES: [&str; 5] = [
 /// Attributes of one file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub struct Flags {
-    /// Made by a program.
+    /// Whether the file is generated.
     pub generated: bool,
-    /// Copied from elsewhere.
+    /// Whether the file is vendored third-party code.
     pub vendored: bool,
-    /// The name of its language, if that is given and known.
+    /// Language name, if one is specified and recognised.
     pub language: Option<&'static str>,
-    /// Its encoding, if that is given and known.
+    /// Encoding, if one is specified and recognised.
     pub encoding: Option<Charset>,
 }
 
-/// The rules for one directory. Cheap to clone.
+/// Attribute rules for one directory. Cheap to clone.
 #[derive(Clone, Default)]
 pub struct Rules(Option<Arc<Chain>>);
 
 struct Chain {
     /// Identifies the chain of files within one [`RuleBook`]. Never zero.
     id: u32,
-    /// The contents of the files, outermost first, with the directory of each.
+    /// Directory and contents of each attributes file, outermost first.
     files: Vec<(PathBuf, Arc<[u8]>)>,
     search: Search,
     names: MetadataCollection,
@@ -67,12 +68,12 @@ impl Rules {
         self.0.as_ref().map_or(0, |chain| chain.id)
     }
 
-    /// True when there are no rules.
+    /// Returns true if there are no rules.
     pub fn is_empty(&self) -> bool {
         self.0.is_none()
     }
 
-    /// The flags of `path`, which is relative to the root.
+    /// Returns the flags for `path`, which is relative to the repository root.
     pub fn flags(&self, path: &BStr) -> Flags {
         let Some(chain) = &self.0 else { return Flags::default() };
         let mut found = Outcome::default();
@@ -92,7 +93,7 @@ impl Rules {
     }
 }
 
-/// True for `attr`, for `attr=true` and, as in linguist, for any other value but `false`.
+/// Returns true for `attr`, `attr=true` and, as in Linguist, any value other than `false`.
 fn is_true(state: StateRef<'_>) -> bool {
     match state {
         StateRef::Set => true,
@@ -111,15 +112,16 @@ fn encoding_of(state: StateRef<'_>) -> Option<Charset> {
     Charset::find(value.as_bstr())
 }
 
-/// Makes rules, and reads each chain of files only once.
+/// Builds and caches rules, so that each chain of files is read only once.
 #[derive(Default)]
 pub struct RuleBook {
     made: HashMap<(u32, PathBuf, ObjectId), Rules>,
 }
 
 impl RuleBook {
-    /// The rules of the directory `dir`: those of its parent and its own `.gitattributes`, which is the blob `id`.
-    /// `dir` ends with a slash, and is empty for the root. `read` returns the blob, or `None` when it cannot be read.
+    /// Returns the rules for `dir`: the parent's rules plus the directory's own `.gitattributes`
+    /// (blob `id`). `dir` ends with a slash, or is empty for the root. `read` returns the blob, or
+    /// `None` if it is unreadable.
     pub fn extend(
         &mut self,
         parent: &Rules,
@@ -146,9 +148,9 @@ impl RuleBook {
         let mut names = MetadataCollection::default();
         let mut search = Search::default();
         for (dir, bytes) in &files {
-            let allow_macros = dir.as_os_str().is_empty(); // only in the top directory, as in git
+            let allow_macros = dir.as_os_str().is_empty(); // top level only, as in git
             let source = dir.join(".gitattributes");
-            // It fails only for a path that git cannot have, and this one is from git.
+            // This only fails for paths that are invalid in git, and this path came from git.
             let _ = search.add_patterns_buffer(
                 bytes,
                 source,
@@ -162,11 +164,11 @@ impl RuleBook {
     }
 }
 
-/// Whether an attribute file can set our attributes. When there are rules above, it may use a macro of theirs, so that
-/// it need not name the attributes.
+/// Checks whether an attributes file could set an attribute that we use. If there are parent rules,
+/// the file could do so through one of their macros, without naming the attribute.
 fn matters(parent: &Rules, bytes: &[u8]) -> bool {
     if bytes.len() > MAX_ATTRIBUTE_BYTES {
-        tracing::warn!(num_bytes = bytes.len(), "attribute file ignored: over 1 MiB");
+        tracing::warn!(num_bytes = bytes.len(), "ignoring an attributes file larger than 1 MiB");
         return false;
     }
     !parent.is_empty() || ["linguist-", "encoding"].iter().any(|name| bytes.contains_str(name))

@@ -1,8 +1,10 @@
-//! Emits a new branch as a copy of another one. [`ax_model::BranchHistory`] says how an index reads that.
+//! Emits a new branch as a copy of an existing one. See [`ax_model::BranchHistory`] for how an
+//! index interprets such copies.
 //!
-//! A branch that the complete state does not have is compared with the nearest other one: the one from which the
-//! fewest paths differ. Only those paths are emitted. With a deleted branch, its own versions are deleted. Other
-//! documents that name it stay as they are, since the record of the repository no longer lists the branch.
+//! A branch that is not in the complete state is compared with the nearest existing branch, meaning
+//! the one with the fewest differing paths. Only those paths are emitted. When a branch is deleted,
+//! the file versions unique to it are deleted too. Other documents that refer to the branch are
+//! left unchanged, because the repository record no longer lists it.
 
 use crate::{
     plan::{RepositoryState, Written},
@@ -12,8 +14,8 @@ use ax_model::BranchHistory;
 use gix::ObjectId;
 use std::collections::BTreeSet;
 
-/// The history after the branches `added` of `target` have joined those of `complete`. Reads trees. No new branch
-/// becomes a copy of one whose tree is gone.
+/// Returns the branch history after the `added` branches of `target` are added to `complete`. Reads
+/// trees. A branch whose tree is missing is never chosen as the origin of a new branch.
 pub fn history(
     trees: &impl Trees,
     limits: WalkLimits,
@@ -32,7 +34,8 @@ pub fn history(
     Ok(before.with(as_of, origins, &heads))
 }
 
-/// The branch of `complete` whose tree differs from `tree` in the fewest paths. `None` when an empty tree is as near.
+/// Returns the branch of `complete` that differs from `tree` in the fewest paths, or `None` if an
+/// empty tree is at least as close.
 fn nearest<'a>(
     trees: &impl Trees,
     limits: WalkLimits,
@@ -50,7 +53,7 @@ fn nearest<'a>(
     Ok(best.1)
 }
 
-/// The number of paths that differ, counted up to `enough`.
+/// Counts the paths that differ, stopping at `enough`.
 fn distance(
     trees: &impl Trees,
     limits: WalkLimits,
@@ -71,7 +74,8 @@ fn distance(
     }
 }
 
-/// The branches of all states and the roots to walk. The target's branches come first, in its order.
+/// Returns the branch names of all states, and the roots to walk. The target's branches come first,
+/// in their original order.
 pub fn roots(
     target: &RepositoryState,
     olds: &[Written],

@@ -1,16 +1,17 @@
-//! Encodings by the names that people write in `.gitattributes` and in the head of a file.
+//! Looks up encodings by the labels used in `.gitattributes` and in file headers.
 //!
-//! git takes the names of iconv, Python its own. Browsers know most of these encodings, but not all of the names.
+//! git uses iconv's labels, and Python has its own. Browsers support most of these encodings, but
+//! do not recognise all of the labels.
 
 use encoding_rs::Encoding;
 use oem_cp::code_table::DECODING_TABLE_CP_MAP;
 
-/// An encoding that a text is said to be in.
+/// A declared text encoding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Charset {
-    /// One of the Encoding Standard.
+    /// An encoding from the WHATWG Encoding Standard.
     Web(&'static Encoding),
-    /// A code page of DOS, by its name in `CODE_PAGES`.
+    /// A DOS code page, identified by its name in `CODE_PAGES`.
     Dos(&'static str),
 }
 
@@ -20,7 +21,7 @@ const CODE_PAGES: [&str; 16] = [
 ];
 
 impl Charset {
-    /// The encoding of that name, in any case, with or without dashes.
+    /// Looks up an encoding by label, ignoring case and dashes.
     pub fn find(label: &[u8]) -> Option<Self> {
         let dashed = std::str::from_utf8(label).ok()?.to_ascii_lowercase().replace('_', "-");
         let plain = dashed.replace('-', "");
@@ -43,7 +44,7 @@ impl Charset {
         labels.into_iter().find_map(Encoding::for_label).map(Self::Web).or(page.map(Self::Dos))
     }
 
-    /// Its usual name.
+    /// Returns the canonical name.
     pub fn name(self) -> &'static str {
         match self {
             Self::Web(encoding) => encoding.name(),
@@ -51,7 +52,7 @@ impl Charset {
         }
     }
 
-    /// The text; `None` if the bytes are not in this encoding.
+    /// Decodes `raw`. Returns `None` if the bytes are invalid in this encoding.
     pub fn decode(self, raw: &[u8]) -> Option<String> {
         match self {
             Self::Web(encoding) => {
@@ -63,12 +64,12 @@ impl Charset {
         }
     }
 
-    /// Whether each byte is a character.
+    /// Checks whether the encoding uses one byte per character.
     pub fn is_single_byte(self) -> bool {
         !matches!(self, Self::Web(encoding) if !encoding.is_single_byte())
     }
 
-    /// Whether ASCII stays as it is.
+    /// Checks whether the encoding is a superset of ASCII.
     pub fn is_ascii_compatible(self) -> bool {
         !matches!(self, Self::Web(encoding) if !encoding.is_ascii_compatible())
     }

@@ -1,4 +1,4 @@
-//! Converts [`Known`] and [`RepositoryState`] from and to a checkpoint.
+//! Converts [`Known`] and [`RepositoryState`] to and from checkpoints.
 
 use crate::plan::{
     BranchAt, Known, Limits, RepositoryState, Totals, Unreadable, UnreadableFiles, Written,
@@ -14,8 +14,9 @@ use bytes::Bytes;
 use gix::ObjectId;
 use std::collections::BTreeSet;
 
-/// What a checkpoint says about the stream `log_id`: nothing, if it cannot be understood or is about another stream.
-/// Then everything is emitted again, which is better than a repository that stops.
+/// Reads the known state of the stream `log_id` from a checkpoint. The result is empty if the
+/// checkpoint is invalid or belongs to another stream. Everything is then re-emitted, which is
+/// better than stalling the repository.
 pub fn read(checkpoint: Option<&IngestCheckpoint>, log_id: &str) -> Known {
     let Some(checkpoint) = checkpoint.filter(|known| known.log_id == log_id) else {
         return Known::default();
@@ -42,10 +43,11 @@ pub fn read(checkpoint: Option<&IngestCheckpoint>, log_id: &str) -> Known {
     known
 }
 
-/// Most unfinished emissions in a checkpoint. With more, it is cheaper to emit the whole repository again.
+/// Maximum number of unfinished emissions in a checkpoint. Beyond this, it is cheaper to re-emit
+/// the whole repository.
 const MAX_PENDING: usize = 8;
 
-/// The checkpoint after an emission: `target` is complete and nothing is pending.
+/// Builds the checkpoint for a finished emission: `target` is complete and nothing is pending.
 pub fn complete(
     name: &RepoName,
     log_id: &str,
@@ -62,7 +64,7 @@ pub fn complete(
         num_bytes: totals.num_bytes,
         num_skipped: totals.num_skipped,
         version: version.to_string(),
-        at_ms: now_ms.max(1), // zero says that nothing is complete yet
+        at_ms: now_ms.max(1), // zero means that no emission has completed yet
         pending: Vec::new(),
         log_id: log_id.to_owned(),
         limits: Some(limits(target)),
@@ -73,12 +75,12 @@ pub fn complete(
         additions: history.origins.iter().map(addition).collect(),
         facts: facts_to_proto(target.facts.without_defaults()),
         marks: watermarks.to_proto(),
-        ..Default::default() // the takeover, which is added before it is saved
+        ..Default::default() // takeover fields are filled in before saving
     }
 }
 
-/// The checkpoint after a removal: nothing is left. What is emitted later has a greater number of additions than
-/// everything before.
+/// Builds the checkpoint for a removed repository. Any later emission gets a higher branch addition
+/// count than all earlier ones.
 pub fn removed(
     name: &RepoName,
     log_id: &str,
@@ -91,8 +93,9 @@ pub fn removed(
     IngestCheckpoint { removed_at_ms: done.at_ms, ..done }
 }
 
-/// `checkpoint` with `target` among its pending states. A checkpoint of another stream is replaced. When there are
-/// too many states, only the newest of each spread stays, since the spread tells in which shards paths may be.
+/// Adds `target` to the pending states of `checkpoint`. A checkpoint for another stream is
+/// replaced. If there are too many states, only the newest for each spread is retained, because the
+/// spread determines which shards may contain paths.
 pub fn with_pending(
     name: &RepoName,
     log_id: &str,

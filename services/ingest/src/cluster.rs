@@ -1,4 +1,4 @@
-//! Implements [`crate::ports`] on the real cluster, with `ax-cluster` and `ax-store`.
+//! Implements [`crate::ports`] for a real cluster, using `ax-cluster` and `ax-store`.
 
 use crate::{
     IngestError, PublishedOffsets,
@@ -22,9 +22,9 @@ use std::{
 };
 use tokio::sync::{Mutex, watch};
 
-/// Prefix of the locks by which processes claim repositories.
+/// Key prefix of the locks that processes use to claim repositories.
 pub(crate) const CLAIMS: &str = "ingest/";
-/// Longest wait for the first list of registrations.
+/// How long to wait for the registrations to load for the first time.
 const LOAD_FOR: Duration = Duration::from_secs(2);
 
 #[async_trait]
@@ -57,28 +57,30 @@ fn of_store(error: ax_store::StoreError) -> IngestError {
     }
 }
 
-/// [`Records`] in the coordination store, replicated to the object store. A record that is missing in coordination
-/// counts as new or removed only if the object store has none, either.
+/// [`Records`] in the coordination store, replicated to the object store. A record that is missing
+/// from the coordination store is treated as new or removed only if it is also missing from the
+/// object store.
 pub struct ClusterRecords {
     cluster: Cluster,
     replicator: Replicator,
     registrations: Table<Registration>,
     progress: Table<IngestProgress>,
     changes: Mutex<Table<Registration>>,
-    /// Names of the registrations, as of the last read.
+    /// Names of the registrations at the last read.
     names: Mutex<BTreeSet<String>>,
-    /// The lease of all claims of this process. After a loss, the next claim replaces it.
+    /// Lease shared by all of this process's claims. If it is lost, the next claim replaces it.
     lease: Mutex<Option<Arc<LeaseKeeper>>>,
     holder: String,
     lease_ttl: Duration,
-    /// Requests between ingest processes. Only a process that runs [`crate::sharing`] follows them.
+    /// Requests between ingest processes. Only watched if this process runs [`crate::sharing`].
     requests: OnceLock<Table<IngestRequest>>,
-    /// The filters that the checkpoints showed when all of them were first read.
+    /// Filters recorded in the checkpoints, cached when all checkpoints are first read.
     used_filters: OnceLock<UsedFilters>,
 }
 
 impl ClusterRecords {
-    /// Records in `cluster` and `store`. `holder` names this process. Its claims end `lease_ttl` after the process.
+    /// Creates a record store backed by `cluster` and `store`. `holder` identifies this process.
+    /// Its claims expire `lease_ttl` after it exits.
     pub fn new(
         cluster: Cluster,
         store: ax_store::Store,
@@ -105,12 +107,12 @@ impl ClusterRecords {
         &self.cluster
     }
 
-    /// Starts to follow the requests between ingest processes.
+    /// Starts watching the requests between ingest processes.
     pub(crate) fn follow_requests(&self) -> Table<IngestRequest> {
         self.requests.get_or_init(|| self.cluster.table()).clone()
     }
 
-    /// Sends a request, which ends with this process at the latest.
+    /// Sends a request that expires with this process's lease.
     pub(crate) async fn send(&self, request: &IngestRequest) -> Result<(), IngestError> {
         self.cluster.put(request, Expect::Any, Some(self.lease().await?.id())).await?;
         Ok(())
@@ -131,8 +133,9 @@ impl ClusterRecords {
         Ok(new)
     }
 
-    /// Fails when registrations are missing that nobody removed: coordination lost its data, which is being restored.
-    /// Checks one missing registration, which stands for all.
+    /// Fails if registrations have disappeared without being removed, which means that the
+    /// coordination store lost its data and is being restored. Checks only one missing
+    /// registration, as a sample.
     async fn check_lost(&self, now: &BTreeMap<String, Registration>) -> Result<(), IngestError> {
         let mut names = self.names.lock().await;
         let missing = names.iter().find(|name| !now.contains_key(*name)).cloned();
@@ -141,7 +144,7 @@ impl ClusterRecords {
         {
             return Err(IngestError::Coordination {
                 code: Code::CoordinationUnavailable,
-                reason: "it lost registrations, which are being restored".to_owned(),
+                reason: "the store lost registrations, which are being restored".to_owned(),
             });
         }
         *names = now.keys().cloned().collect();
@@ -149,15 +152,15 @@ impl ClusterRecords {
     }
 }
 
-/// A lock and its lease. A drop releases the lock in the background; when the runtime is gone, the lock ends with the
-/// lease.
+/// A lock and its lease. Dropping it releases the lock in the background. If the runtime has shut
+/// down, the lock expires with the lease instead.
 struct LockClaim {
     lock: Option<Lock>,
     lease: Arc<LeaseKeeper>,
     handover: Option<Handover>,
 }
 
-/// Detects that another process has asked for a repository.
+/// Detects when another process requests a repository.
 struct Handover {
     requests: Table<IngestRequest>,
     /// The request that this process would send for the repository.
@@ -187,7 +190,7 @@ impl Drop for LockClaim {
         if let Ok(runtime) = tokio::runtime::Handle::try_current() {
             runtime.spawn(async move {
                 if let Err(error) = lock.release().await {
-                    tracing::debug!(%error, "a claim ends with its lease");
+                    tracing::debug!(%error, "cannot release a claim; it will expire with its lease");
                 }
             });
         }
@@ -197,11 +200,12 @@ impl Drop for LockClaim {
 #[async_trait]
 impl Records for ClusterRecords {
     async fn registrations(&self) -> Result<BTreeMap<String, Registration>, IngestError> {
-        // Fail when coordination is away at the start, and do not wait: `changed` returns once they are there.
+        // Fail instead of blocking if the coordination store is unavailable at startup. `changed`
+        // returns once the registrations have loaded.
         let loaded = tokio::time::timeout(LOAD_FOR, self.registrations.loaded()).await;
         let loaded = loaded.map_err(|_| IngestError::Coordination {
             code: Code::CoordinationUnavailable,
-            reason: "the registrations are not read yet".to_owned(),
+            reason: "the registrations have not been loaded yet".to_owned(),
         })?;
         self.check_lost(&loaded).await?;
         Ok((*loaded).clone())
@@ -225,7 +229,8 @@ impl Records for ClusterRecords {
     }
 
     async fn forget(&self, name: &RepoName) -> Result<(), IngestError> {
-        // The progress first: it has the failure of a repository that never got a checkpoint.
+        // Delete the progress first. It may record the failure of a repository that never had a
+        // checkpoint.
         let stored = self.cluster.get::<Registration>(name.as_str()).await?;
         if stored.is_none_or(|stored| stored.value.removed) {
             self.cluster.delete::<IngestProgress>(name.as_str(), Expect::Any).await?;
@@ -273,7 +278,8 @@ impl Records for ClusterRecords {
             let Some(known) = stored.map(|stored| Orphan::from(&stored.value)) else {
                 continue;
             };
-            // Without a registration the repository has to be removed, unless coordination lost the registration.
+            // A repository without a registration must be removed, unless the coordination store
+            // has merely lost the registration.
             if known.removed_at_ms.is_none()
                 && self.replicator.has_registration_backup(&known.name).await?
             {
@@ -296,8 +302,8 @@ impl Records for ClusterRecords {
         expected: Option<u64>,
     ) -> Result<u64, IngestError> {
         if expected.is_none() {
-            // The registration goes to the object store before the first checkpoint. If only the checkpoint were
-            // restored, the repository would count as removed.
+            // Back up the registration before the first checkpoint. If only the checkpoint were
+            // restored, the repository would be treated as removed.
             self.replicator.back_up_registration(&checkpoint.name).await?;
         }
         let saved = self.replicator.save_checkpoint(checkpoint, expected).await?;

@@ -1,57 +1,57 @@
-//! Resolved settings of ingest. Files and variables are read elsewhere.
+//! Resolved ingest settings. Configuration files and environment variables are read elsewhere.
 
 use crate::{Filter, source::Access};
 use std::{path::PathBuf, time::Duration};
 
-/// Limits and intervals of the ingest role.
+/// Limits and intervals for the ingest role.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct IngestConfig {
-    /// Folder for mirrors of remotes and for the listings of plain directories.
+    /// Directory for mirrors of remotes and cached listings of plain directories.
     pub data_dir: PathBuf,
-    /// Folders that are never read as part of a plain directory, besides `data_dir`. The cluster's own data would
-    /// change with each scan.
+    /// Directories to skip, in addition to `data_dir`, when scanning a plain directory. The
+    /// cluster's own data would otherwise change on every scan.
     pub exclude: Vec<PathBuf>,
-    /// Files of more bytes are not read, but listed as too large.
+    /// Maximum file size, in bytes. Larger files are not read, and are listed as too large.
     pub max_file_bytes: u64,
-    /// Most bytes of text in one change. The rest of its texts goes to the object store.
+    /// Maximum inline text per change, in bytes. Texts that do not fit go to the object store.
     pub inline_limit_bytes: usize,
     /// Size at which a batch of changes is sent, in bytes.
     pub batch_bytes: usize,
-    /// Most batches that are sent and not yet acknowledged.
+    /// Maximum number of unacknowledged batches.
     pub max_batches_in_flight: usize,
-    /// Memory for the texts of all repositories, in bytes: read, encoded or in flight.
+    /// Memory budget for text being read, encoded or sent, across all repositories, in bytes.
     pub buffer_bytes: usize,
-    /// Threads that read and decode files, for each emission.
+    /// Number of threads per emission that read and decode files.
     pub readers: usize,
-    /// Number of shards that a repository is spread over, unless its registration sets one.
+    /// Number of shards to spread a repository over, unless its registration overrides it.
     pub default_spread: u32,
-    /// Most indexed branches of a repository. Further ones are listed as left out.
+    /// Maximum number of indexed branches per repository. The rest are listed as omitted.
     pub max_branches: usize,
     /// Whether the contents of submodules are indexed.
     pub submodules: bool,
-    /// Servers that submodules may be fetched from, besides that of the repository itself.
+    /// Hosts that submodules may be fetched from, in addition to the repository's own host.
     pub submodule_hosts: Vec<String>,
-    /// Most tree entries that one import reads, so that a maliciously nested repository cannot cost more.
+    /// Maximum number of tree entries read per import. Guards against maliciously nested trees.
     pub max_entries: u64,
-    /// Time between two checks of a repository on this machine.
+    /// Polling interval for local repositories.
     pub local_poll: Duration,
-    /// Time between two fetches of a remote, unless its registration sets one.
+    /// Polling interval for remotes, unless the registration overrides it.
     pub remote_poll: Duration,
-    /// Wait after the first failure. It doubles with each further one.
+    /// Retry delay after the first failure. It doubles with each further failure.
     pub retry_first: Duration,
-    /// Longest wait after failures.
+    /// Maximum retry delay.
     pub retry_max: Duration,
-    /// Most imports and other large emissions at the same time.
+    /// Maximum number of concurrent imports and other large emissions.
     pub max_concurrent: usize,
-    /// How long a refused append is retried, before the repository goes back to the queue.
+    /// How long to retry a failed append before requeueing the repository.
     pub append_retry_for: Duration,
-    /// Longest clone or fetch.
+    /// Timeout for a clone or fetch.
     pub fetch_timeout: Duration,
-    /// How remotes are reached.
+    /// Settings for connecting to remotes.
     pub access: Access,
-    /// Secrets of push webhooks.
+    /// Secrets for push webhooks.
     pub webhooks: WebhookSecrets,
-    /// What texts go through.
+    /// Content filters applied to every text.
     pub filter: Filter,
 }
 
@@ -85,22 +85,23 @@ impl Default for IngestConfig {
     }
 }
 
-/// Shared secrets of push webhooks for each kind of code host. With several, any of them is accepted, so that a secret
-/// can be changed without losing a push. Without a secret, a host's webhooks are refused.
+/// Shared secrets for push webhooks, by kind of code host. Any listed secret is accepted, so
+/// secrets can be rotated without losing a push. If a host has no secret, its webhooks are
+/// rejected.
 #[derive(Clone, PartialEq, Eq, Default)]
 pub struct WebhookSecrets {
-    /// Keys of GitHub's `X-Hub-Signature-256`.
+    /// Keys for verifying GitHub's `X-Hub-Signature-256`.
     pub github: Vec<String>,
-    /// Values of GitLab's `X-Gitlab-Token`, or its signing tokens.
+    /// Accepted values of GitLab's `X-Gitlab-Token`, or GitLab signing tokens.
     pub gitlab: Vec<String>,
-    /// Keys of Gitea's `X-Gitea-Signature`.
+    /// Keys for verifying Gitea's `X-Gitea-Signature`.
     pub gitea: Vec<String>,
-    /// Keys of Bitbucket's `X-Hub-Signature`.
+    /// Keys for verifying Bitbucket's `X-Hub-Signature`.
     pub bitbucket: Vec<String>,
 }
 
 impl std::fmt::Debug for WebhookSecrets {
-    /// Writes only counts, so that no secret gets into a log.
+    /// Prints only the number of secrets, to keep them out of logs.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("WebhookSecrets")
             .field("github", &self.github.len())

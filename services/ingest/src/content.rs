@@ -1,20 +1,20 @@
-//! Converts the bytes of a blob to searchable UTF-8 text, or says why there is none. Pure.
+//! Converts a blob to searchable UTF-8 text, or returns the reason for skipping it. Does no I/O.
 //!
-//! | bytes | becomes |
+//! | input | result |
 //! |---|---|
 //! | Git LFS pointer | skipped: `lfs-pointer` |
-//! | UTF-8 with a byte order mark | text without the mark, encoding `utf-8-bom` |
-//! | UTF-16 or UTF-32 with a mark | converted; malformed: `undecodable` |
-//! | a NUL in the first 8 KiB, every second byte NUL | UTF-16 without a mark, if it decodes |
-//! | a NUL in the first 8 KiB otherwise | skipped: `binary` |
-//! | ASCII with the escapes of ISO-2022-JP | converted |
-//! | other valid UTF-8 | itself |
-//! | other, hardly any control characters, mostly UTF-8 | stray bytes read as Windows-1252 |
-//! | other, hardly any control characters | converted from the encoding that `.gitattributes` names, else that the text names, else that browsers would take |
-//! | other | skipped: `binary` |
+//! | UTF-8 with a byte order mark (BOM) | text without the BOM, encoding `utf-8-bom` |
+//! | UTF-16 or UTF-32 with a BOM | converted; `undecodable` if malformed |
+//! | NUL in the first 8 KiB, every other byte NUL | converted as UTF-16 without a BOM, if valid |
+//! | any other NUL in the first 8 KiB | skipped: `binary` |
+//! | ASCII with ISO-2022-JP escapes | converted |
+//! | other valid UTF-8 | unchanged |
+//! | mostly UTF-8, very few control characters | stray bytes decoded as Windows-1252 |
+//! | not UTF-8, very few control characters | converted from the encoding in `.gitattributes`, else the one declared in the text, else the one a browser would guess |
+//! | anything else | skipped: `binary` |
 //!
-//! The mark is stripped so that `^` finds the first line, as ripgrep does. Every line of the text ends in `\n`, whichever
-//! way it was saved, so that patterns and line numbers need not know.
+//! The BOM is stripped so that `^` matches on the first line, as in ripgrep. All line endings are
+//! normalised to `\n`, so patterns and line numbers do not depend on how the file was saved.
 
 use crate::charset::Charset;
 use ax_model::SkipReason;
@@ -23,31 +23,32 @@ use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use encoding_rs::{Encoding, ISO_2022_JP, UTF_16BE, UTF_16LE, WINDOWS_1252};
 use memchr::{memchr, memmem};
 
-/// NUL bytes count only in this many first bytes, as in git.
+/// Number of leading bytes checked for NUL, as in git.
 const SNIFF_BYTES: usize = 8 << 10;
-/// The bytes from which an encoding is guessed.
+/// Number of leading bytes used to guess the encoding.
 const GUESS_BYTES: usize = 64 << 10;
-/// A text names its own encoding within this many first bytes, as browsers expect it.
+/// Number of leading bytes searched for an encoding declaration, as in browsers.
 const NAMED_WITHIN: usize = 1024;
-/// A pointer file is shorter than this, as the Git LFS specification requires.
+/// Pointer files are smaller than this, according to the Git LFS specification.
 const LFS_MAX_BYTES: usize = 1024;
 
-/// Searchable text and the encoding that it came in.
+/// Searchable text and its original encoding.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Text {
-    /// UTF-8.
+    /// The text, as UTF-8.
     pub bytes: Bytes,
-    /// Encoding that was converted; empty when it was plain UTF-8.
+    /// Original encoding, or empty for plain UTF-8.
     pub encoding: &'static str,
 }
 
-/// Converts `raw` to text. `declared` is the encoding that the repository names for it. It counts where the bytes are not
-/// UTF-8, since that is also what git keeps of a `working-tree-encoding`.
+/// Converts `raw` to text. `declared` is the encoding that the repository specifies for the file.
+/// It applies only if the bytes are not UTF-8, because git stores files with a
+/// `working-tree-encoding` as UTF-8.
 pub fn classify(raw: Vec<u8>, declared: Option<Charset>) -> Result<Text, SkipReason> {
     decode(raw, declared).map(|text| Text { bytes: with_line_feeds(text.bytes), ..text })
 }
 
-/// Replaces the line ends of Windows, and those of the classic Mac OS where a text has no others.
+/// Converts Windows line endings to `\n`, and classic Mac OS endings if the text has no others.
 fn with_line_feeds(bytes: Bytes) -> Bytes {
     if memchr(b'\r', &bytes).is_none() {
         return bytes;
@@ -60,7 +61,7 @@ fn with_line_feeds(bytes: Bytes) -> Bytes {
     let (mut read, mut written) = (0, 0);
     while let Some(len) = memchr(b'\n', &text[read..]) {
         let feed = read + len;
-        // More than one return comes from a conversion that was done twice.
+        // Repeated carriage returns come from converting a file twice.
         let returns = text[read..feed].iter().rev().take_while(|byte| **byte == b'\r').count();
         text.copy_within(read..feed - returns, written);
         written += len - returns;
@@ -88,7 +89,7 @@ fn decode(raw: Vec<u8>, declared: Option<Charset>) -> Result<Text, SkipReason> {
     }
 }
 
-/// A Git LFS pointer: its first line names the specification, one names the object.
+/// Checks for a Git LFS pointer: a version line first, and a line with the object ID.
 fn is_lfs_pointer(raw: &[u8]) -> bool {
     const FIRST: [&[u8]; 2] = [
         b"version https://git-lfs.github.com/spec/v1\n",
@@ -99,16 +100,16 @@ fn is_lfs_pointer(raw: &[u8]) -> bool {
         && raw.split(|byte| *byte == b'\n').any(|line| line.starts_with(b"oid sha256:"))
 }
 
-/// Decodes text that begins with a byte order mark; `None` for other text.
+/// Decodes text that starts with a byte order mark. Returns `None` for other text.
 fn by_mark(raw: &[u8]) -> Option<Result<Text, SkipReason>> {
-    // The UTF-32 mark begins with the UTF-16 one, so it comes first.
+    // The UTF-32 BOM starts with the UTF-16 BOM, so it must be matched first.
     let (decoded, encoding) = match raw {
         [0xff, 0xfe, 0, 0, rest @ ..] => (utf32(rest, u32::from_le_bytes), "utf-32le"),
         [0, 0, 0xfe, 0xff, rest @ ..] => (utf32(rest, u32::from_be_bytes), "utf-32be"),
         [0xff, 0xfe, rest @ ..] => (utf16(rest, UTF_16LE), "utf-16le"),
         [0xfe, 0xff, rest @ ..] => (utf16(rest, UTF_16BE), "utf-16be"),
         [0xef, 0xbb, 0xbf, rest @ ..] => {
-            // A mark before bytes that are not UTF-8 means nothing. Then the general rules apply.
+            // Ignore a BOM that is followed by invalid UTF-8, and fall back to the general rules.
             let text = std::str::from_utf8(rest).ok()?;
             (Some(text.to_owned()), "utf-8-bom")
         }
@@ -138,7 +139,8 @@ fn utf32(raw: &[u8], unit: fn([u8; 4]) -> u32) -> Option<String> {
     chunks.iter().map(|bytes| char::from_u32(unit(*bytes))).collect()
 }
 
-/// Decodes UTF-16 without a mark. In text of mostly ASCII letters every second byte is NUL, and the others never are.
+/// Decodes UTF-16 without a BOM. In mostly ASCII text, every other byte is NUL and the rest are
+/// not.
 fn utf16_without_mark(raw: &[u8]) -> Option<Text> {
     let (pairs, rest) = raw[..raw.len().min(SNIFF_BYTES)].as_chunks::<2>();
     if !rest.is_empty() || pairs.len() < 4 {
@@ -162,7 +164,7 @@ fn is_plain(byte: u8) -> bool {
     matches!(byte, b'\t' | b'\n' | b'\r' | 0x20..=0x7e)
 }
 
-/// Decodes text of older Japanese systems, in which escapes switch between ASCII and two bytes for a character.
+/// Decodes legacy Japanese text, in which escapes switch between ASCII and two-byte characters.
 fn iso_2022_jp(raw: &[u8]) -> Option<Text> {
     let switches = |escape: &[u8; 3]| memmem::find(raw, escape).is_some();
     if !switches(b"\x1b$B") && !switches(b"\x1b$@") {
@@ -188,7 +190,7 @@ fn other_encoding(raw: &[u8], declared: Option<Charset>) -> Result<Text, SkipRea
     }
     let encoding = declared.or_else(|| named_by(raw)).unwrap_or_else(|| Charset::Web(guess(raw)));
     if num_valid == num_invalid && declared.is_none() && encoding.is_single_byte() {
-        return Ok(stray_bytes(raw)); // in two bytes for a character, some look like UTF-8 by chance
+        return Ok(stray_bytes(raw)); // two-byte encodings can resemble UTF-8 by chance
     }
     let text = encoding.decode(raw);
     let is_plain = encoding == Charset::Web(WINDOWS_1252);
@@ -198,8 +200,9 @@ fn other_encoding(raw: &[u8], declared: Option<Charset>) -> Result<Text, SkipRea
     }
 }
 
-/// The encoding that a text names itself, if it is in that: `<meta charset="gb2312">`, `<?xml … encoding="GBK"?>`,
-/// `# -*- coding: gbk -*-`, `vim: fileencoding=gbk`.
+/// Returns the encoding declared in the text, if the text is valid in it. Examples:
+/// `<meta charset="gb2312">`, `<?xml … encoding="GBK"?>`, `# -*- coding: gbk -*-`,
+/// `vim: fileencoding=gbk`.
 fn named_by(raw: &[u8]) -> Option<Charset> {
     let head = raw[..raw.len().min(NAMED_WITHIN)].to_ascii_lowercase();
     let behind = |key: &'static str| memmem::find_iter(&head, key).map(move |at| at + key.len());
@@ -219,15 +222,16 @@ fn named_by(raw: &[u8]) -> Option<Charset> {
     behind("charset").chain(behind("coding")).filter_map(value).find(is_right)
 }
 
-/// The encoding that browsers take for a page that does not name one.
+/// Guesses the encoding, as browsers do for pages that do not declare one.
 fn guess(raw: &[u8]) -> &'static Encoding {
     let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
     detector.feed(&raw[..raw.len().min(GUESS_BYTES)], raw.len() <= GUESS_BYTES);
     detector.guess(None, Utf8Detection::Deny)
 }
 
-/// Decodes text with bytes that are not UTF-8. Valid parts stay as they are, and each other byte is read as
-/// Windows-1252. Rejected: to read everything as Windows-1252, which would garble a UTF-8 file because of one bad byte.
+/// Decodes text that contains invalid UTF-8. Valid sequences are preserved, and all other bytes are
+/// decoded as Windows-1252. Decoding everything as Windows-1252 would garble a UTF-8 file because
+/// of one bad byte.
 fn stray_bytes(raw: &[u8]) -> Text {
     let mut text = String::with_capacity(raw.len() + raw.len() / 8);
     let mut has_utf8 = false;
@@ -240,8 +244,8 @@ fn stray_bytes(raw: &[u8]) -> Text {
     Text { bytes: text.into(), encoding }
 }
 
-/// Whether a byte is a control character that text does not have. Text may have tabs, line feeds, form feeds, returns
-/// and escapes.
+/// Checks whether a byte is a control character that is not expected in text. Tabs, line feeds,
+/// form feeds, carriage returns and escapes are allowed.
 fn is_control(byte: u8) -> bool {
     byte < 0x20 && !matches!(byte, b'\t' | b'\n' | 0x0c | b'\r' | 0x1b)
 }

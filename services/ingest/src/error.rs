@@ -1,41 +1,42 @@
-//! Errors of a step: the repository cannot be read, or its changes cannot be emitted.
+//! Errors from reading a repository or emitting its changes.
 
 use ax_changes::LogError;
 use ax_model::{Code, Fault};
 use ax_telemetry::Panicked;
 
-/// The error of a failed step. No error loses anything: the checkpoint stays as it was, and the step is repeated.
+/// The error from a failed step. No data is lost: the checkpoint does not advance, and the step is
+/// retried.
 #[derive(Debug, thiserror::Error)]
 pub enum IngestError {
-    /// The registered repository is not there, or not any more.
-    #[error("`{place}` is not there: {reason}")]
+    /// The registered repository does not exist, or no longer exists.
+    #[error("`{place}` was not found: {reason}")]
     Vanished {
         /// Path or URL, without credentials.
         place: String,
-        /// Error of the file system.
+        /// The underlying file system error.
         reason: String,
     },
     /// A commit or tree that a branch needs cannot be read. The last good state stays searchable.
-    #[error("the repository has an object that cannot be read: {0}")]
+    #[error("the repository has an unreadable object: {0}")]
     Corrupt(String),
-    /// A remote cannot be reached, or took too long.
-    #[error("`{url}` cannot be fetched: {reason}")]
+    /// A remote is unreachable or timed out.
+    #[error("cannot fetch `{url}`: {reason}")]
     Unreachable {
         /// URL without credentials.
         url: String,
-        /// Error of the transport.
+        /// The underlying transport error.
         reason: String,
     },
-    /// A remote requires credentials, or refuses ours.
-    #[error("`{url}` refused: {reason}")]
+    /// A remote requires credentials, or rejected the ones supplied.
+    #[error("access to `{url}` was denied: {reason}")]
     Refused {
         /// URL without credentials.
         url: String,
-        /// Error of the transport.
+        /// The underlying transport error.
         reason: String,
     },
-    /// The code host did not confirm which repository the registered address leads to, so nothing was fetched.
-    #[error("new commits are held back: {0}")]
+    /// The code host did not confirm the identity of the repository, so nothing was fetched.
+    #[error("new commits are being held back: {0}")]
     Unconfirmed(String),
     /// The source looks like an empty mount point. The last good state stays searchable.
     #[error(
@@ -43,52 +44,52 @@ pub enum IngestError {
          intended, run `ax repos add` again with `--allow-removals`"
     )]
     Emptied {
-        /// The path.
+        /// Path of the source.
         place: String,
-        /// How it has changed.
+        /// Description of the change.
         change: String,
     },
     /// The path is neither a repository nor a directory.
-    #[error("`{0}` is neither a repository nor a directory of files")]
+    #[error("`{0}` is neither a git repository nor a directory")]
     NotARepository(String),
     /// The registration has an invalid name or pattern.
-    #[error("the registration cannot be used: {0}")]
+    #[error("invalid registration: {0}")]
     BadRegistration(String),
     /// The change stream failed.
     #[error(transparent)]
     Log(#[from] LogError),
-    /// The object store refused a large file.
-    #[error("the object store did not take a file: {reason}")]
+    /// A large file could not be written to the object store.
+    #[error("cannot write a file to the object store: {reason}")]
     Blobs {
-        /// Code of the store's failure.
+        /// Error code from the store.
         code: Code,
-        /// Error of the store.
+        /// Error message from the store.
         reason: String,
-        /// True when the same call may succeed later.
+        /// Whether a retry may succeed.
         retryable: bool,
     },
-    /// The coordination store cannot be reached, or refused.
-    #[error("coordination failed: {reason}")]
+    /// The coordination store is unreachable or rejected a request.
+    #[error("coordination store error: {reason}")]
     Coordination {
-        /// Code of the failure.
+        /// Error code.
         code: Code,
-        /// Error of the store.
+        /// Error message from the store.
         reason: String,
     },
-    /// A filter cannot be called, so that nothing is emitted.
-    #[error("nothing is emitted without its filters: {}", .0.message)]
+    /// A filter is unavailable, so nothing is emitted.
+    #[error("ingest is blocked because a filter is unavailable: {}", .0.message)]
     Filter(Fault),
-    /// Another ingest process wrote the checkpoint of this repository meanwhile.
-    #[error("another process took this repository over")]
+    /// Another ingest process has since written this repository's checkpoint.
+    #[error("another process took over this repository")]
     Superseded,
-    /// The step was asked to stop.
-    #[error("stopped before the end")]
+    /// The step was cancelled.
+    #[error("the operation was cancelled")]
     Stopped,
-    /// The local disk, with the mirrors and the listings, failed.
-    #[error("local storage failed: {0}")]
+    /// An I/O error on the local disk that holds mirrors and listings.
+    #[error("local storage error: {0}")]
     Disk(String),
-    /// A bug of this program.
-    #[error("a fault of ours: {0}")]
+    /// An internal error, which indicates a bug.
+    #[error("internal error: {0}")]
     Internal(String),
 }
 
@@ -99,7 +100,7 @@ impl From<Panicked> for IngestError {
 }
 
 impl IngestError {
-    /// The stable code.
+    /// Returns the stable error code.
     pub fn code(&self) -> Code {
         match self {
             Self::Vanished { .. } => Code::RepositoryVanished,
@@ -120,8 +121,8 @@ impl IngestError {
         }
     }
 
-    /// True when it may pass by itself. After the others the step is repeated, too, since somebody may repair the
-    /// repository or its registration at any time.
+    /// Checks whether the error may be transient. Steps are retried after other errors too, because
+    /// the repository or its registration could be fixed at any time.
     pub fn is_retryable(&self) -> bool {
         match self {
             Self::Log(error) => error.is_retryable(),
@@ -131,14 +132,14 @@ impl IngestError {
         }
     }
 
-    /// The error for other processes and for users.
+    /// Converts the error to the form reported to users and other processes.
     pub fn fault(&self) -> Fault {
         Fault::new(self.code(), self.to_string())
     }
 }
 
-/// The text of an error of gix, which is a tree of errors: the first ones say what was tried, the last ones what
-/// failed.
+/// Formats a gix error tree. The first errors describe the operation, and the last ones the root
+/// cause.
 pub(crate) fn explain(error: &gix::Error) -> String {
     let mut parts: Vec<String> = error.iter_errors().map(|part| part.to_string()).collect();
     parts.dedup();

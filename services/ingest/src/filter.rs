@@ -1,45 +1,48 @@
-//! What ingest knows of filters: they see each text before it is stored or sent, and say what is left of it.
+//! Ingest's interface to content filters, which can redact or drop each text before it is stored or
+//! sent.
 
 use ax_model::{Code, Fault, SkipReason};
 use ax_proto::cluster::IngestCheckpoint;
 use bytes::Bytes;
 use std::{collections::BTreeSet, fmt, sync::Arc};
 
-/// A text as it may be indexed, with its former length; or why it may not.
+/// The filtered text, with its length unchanged, or the reason that it must not be indexed.
 pub type Filtered = Result<Bytes, SkipReason>;
 
-/// All filters that are installed, as one.
+/// All installed filters, combined.
 pub trait TextFilter: Send + Sync {
-    /// Differs whenever the outcome may, so that all files are emitted again. Zero stands for no filter, and an
-    /// odd number for those alone that an author tries.
+    /// Returns a stamp that changes whenever the output could change, which causes all files to be
+    /// re-emitted. Zero means no filters. An odd stamp means only filters that an author is
+    /// testing.
     fn stamp(&self) -> u64;
 
-    /// Fails while it cannot be called. Then nothing is emitted.
+    /// Fails if the filters are unavailable, in which case nothing is emitted.
     fn require_ready(&self) -> Result<(), Fault>;
 
-    /// One outcome for each path and text of a repository. Blocks.
+    /// Filters files from a repository, and returns one result per file. Blocking.
     fn apply(&self, repo: &str, files: Vec<(String, Bytes)>) -> Result<Vec<Filtered>, Fault>;
 }
 
-/// The filters in force; by default none. Cheap to clone.
+/// The active filters. Empty by default, and cheap to clone.
 #[derive(Clone, Default)]
 pub struct Filter {
-    /// `None` for none.
+    /// The filter plugins, or `None` if there are none.
     pub plugins: Option<Arc<dyn TextFilter>>,
-    /// The filters that were installed at any time, according to the plugin catalogue.
+    /// Every filter that has ever been installed, according to the plugin catalogue.
     pub ever_installed: Arc<BTreeSet<String>>,
 }
 
-/// What checkpoints show of the filters that were installed.
+/// The filter usage recorded in checkpoints.
 #[derive(Debug, Clone, Default)]
 pub struct UsedFilters {
     names: BTreeSet<String>,
-    /// Some content went through a filter. Checkpoints of older releases show only this, and no names.
+    /// Whether any content was filtered. Checkpoints from older releases do not record filter
+    /// names.
     has_filtered: bool,
 }
 
 impl UsedFilters {
-    /// Combines the checkpoints.
+    /// Collects the filter usage from the checkpoints.
     pub fn of<'a>(checkpoints: impl IntoIterator<Item = &'a IngestCheckpoint>) -> Self {
         let mut used = Self::default();
         for checkpoint in checkpoints {
@@ -51,14 +54,15 @@ impl UsedFilters {
 }
 
 impl Filter {
-    /// Fails if checkpoints show a filter of which the catalogue has no record.
+    /// Fails if a checkpoint refers to a filter that is missing from the catalogue.
     pub fn require_none_lost(&self, used: &UsedFilters) -> Result<(), Fault> {
         match used.names.iter().find(|name| !self.ever_installed.contains(*name)) {
             Some(name) => Err(Fault::new(
                 Code::PluginUnavailable,
                 format!(
-                    "the store has lost the installation of the filter `{name}`; bring `plugins/` back, or install the \
-                     filter again. To go on without it, install it and then remove it"
+                    "the installation record of filter `{name}` is missing from the store; \
+                     restore `plugins/`, or reinstall the filter. To continue without the \
+                     filter, install it and then remove it"
                 ),
             )),
             None if used.has_filtered => self.require_catalogue(),
@@ -66,13 +70,14 @@ impl Filter {
         }
     }
 
-    /// Fails unless the catalogue has a record of some filter. It applies when any content is known to have been filtered.
+    /// Fails if the catalogue has no record of any filter. Used when content is known to have been
+    /// filtered.
     fn require_catalogue(&self) -> Result<(), Fault> {
         if !self.ever_installed.is_empty() {
             return Ok(());
         }
-        let message = "the store has lost `plugins/`; bring it back, or install the filters again. To go on without \
-                       any, install `secrets` and remove it";
+        let message = "`plugins/` is missing from the store; restore it, or reinstall the \
+                       filters. To continue without filters, install `secrets` and then remove it";
         Err(Fault::new(Code::PluginUnavailable, message))
     }
 
@@ -84,7 +89,7 @@ impl Filter {
         self.plugins.as_ref().map_or(Ok(()), |it| it.require_ready())
     }
 
-    /// What is left of one text. Blocks.
+    /// Filters a single text. Blocking.
     pub fn apply_to(&self, repo: &str, path: &str, text: Bytes) -> Result<Filtered, Fault> {
         let Some(filter) = &self.plugins else { return Ok(Ok(text)) };
         let mut outcomes = filter.apply(repo, vec![(path.to_owned(), text)])?;
@@ -92,7 +97,8 @@ impl Filter {
     }
 }
 
-/// Whether a repository's content went through installed filters. Filters that an author only tries out are ignored.
+/// Checks whether a repository's content passed through installed filters, ignoring filters that an
+/// author was only testing.
 fn was_filtered(checkpoint: &IngestCheckpoint) -> bool {
     let pending = checkpoint.pending.iter().map(|pending| pending.limits);
     let mut limits = pending.chain([checkpoint.limits]).flatten();

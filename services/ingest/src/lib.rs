@@ -1,9 +1,11 @@
-//! Ingest: reads repositories, and emits their changes.
+//! Ingest: reads repositories and emits their changes.
 //!
-//! The main type is [`IngestService`]. It follows the registered repositories, and appends the changes of their
-//! branches to the change stream. [`sync_once`] makes one such step. Git repositories are read by `gix` from the object
-//! database, and plain directories by scanning. [`content`] converts files to text. A file without text is emitted with
-//! the reason. [`ports`] has the traits for the coordination store and the object store.
+//! The main type is [`IngestService`]. It tracks the registered repositories and appends changes on
+//! their branches to the change stream. Each sync of a repository is called a *step*, and
+//! [`sync_once`] runs a single step. Git repositories are read from the object database with `gix`,
+//! and plain directories are scanned. [`content`] converts files to text. A file that has no text
+//! is emitted with a skip reason. [`ports`] defines the traits for the coordination store and the
+//! object store.
 
 pub mod attributes;
 mod branches;

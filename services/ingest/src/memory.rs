@@ -1,4 +1,4 @@
-//! Coordination records and blobs in memory, for tests and measurements.
+//! In-memory coordination records and blobs, for tests and benchmarks.
 
 use crate::{
     IngestError, PublishedOffsets,
@@ -19,7 +19,7 @@ use std::{
 };
 use tokio::sync::{Notify, watch};
 
-/// [`Records`] in memory. Clones share their content.
+/// In-memory [`Records`]. Clones share the same data.
 #[derive(Clone, Default)]
 pub struct MemoryRecords(Arc<Inner>);
 
@@ -41,30 +41,30 @@ struct State {
 }
 
 impl MemoryRecords {
-    /// Registers a repository, or changes its registration.
+    /// Registers a repository, or updates its registration.
     pub fn register(&self, registration: Registration) {
         let name = registration.name.clone();
         self.0.state.lock().registrations.insert(name, registration);
         self.0.changed.notify_one();
     }
 
-    /// Sets how far the indexers have published. Unknown before the first call.
+    /// Sets the offsets that the indexers have published. They are unknown until the first call.
     pub fn publish(&self, offsets: PublishedOffsets) {
         let mut state = self.0.state.lock();
         state.published.get_or_insert_default().send_replace(offsets);
     }
 
-    /// How often the claim on a repository was checked: at least once for each step.
+    /// Returns how many times a repository's claim was checked. Each step checks it at least once.
     pub fn num_looks(&self, name: &str) -> u64 {
         self.0.state.lock().claims.get(name).map_or(0, |claim| claim.load(Ordering::Relaxed))
     }
 
-    /// Adds a note that changes of a repository were overtaken, as an indexer does.
+    /// Records that late changes arrived after newer ones for a repository, as an indexer would.
     pub fn overtake(&self, found: Overtaken) {
         self.0.state.lock().overtaken.insert(found.name.clone(), found);
     }
 
-    /// The last progress shown.
+    /// Returns the last reported progress.
     pub fn progress(&self, name: &str) -> Option<IngestProgress> {
         self.0.state.lock().progress.get(name).cloned()
     }
@@ -185,12 +185,12 @@ impl Records for MemoryRecords {
     }
 }
 
-/// [`BlobSink`] in memory. Clones share their content.
+/// In-memory [`BlobSink`]. Clones share the same data.
 #[derive(Clone, Default)]
 pub struct MemoryBlobs(Arc<Mutex<BTreeMap<[u8; 32], Bytes>>>);
 
 impl MemoryBlobs {
-    /// A stored blob.
+    /// Returns a stored blob.
     pub fn get(&self, blob: &StoredBlob) -> Option<Bytes> {
         self.0.lock().get(&blob.hash).cloned()
     }

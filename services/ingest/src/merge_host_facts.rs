@@ -1,27 +1,27 @@
-//! Merges facts that a code host sends with its webhooks into the registration. Pure.
+//! Merges repository metadata from a webhook into the registration. Does no I/O.
 
 use ax_cluster::{facts_from_proto, facts_to_proto};
 use ax_model::PartialFacts;
 use ax_proto::cluster::Registration;
 
-/// What a code host says of a repository.
+/// Repository information reported by a code host.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct HostReport {
-    /// Its facts.
+    /// Repository metadata.
     pub facts: PartialFacts,
-    /// What the host calls it whatever its name; empty when it does not say.
+    /// The host's stable ID for the repository, or empty if it was not provided.
     pub id: String,
 }
 
-/// The registration with the facts that its code host sent now; `None` when there is nothing to write.
+/// Returns the registration updated with the reported metadata, or `None` if nothing needs writing.
 ///
-/// Every push carries the number of stars. A change of a tenth or less is ignored, since every change of a
-/// registration is a write that each ingest process reads.
+/// Every push includes the star count. Changes of 10% or less are ignored, because every update to
+/// a registration is a write that all ingest processes must read.
 pub(crate) fn merge_host_facts(
     registration: &Registration,
     report: &HostReport,
 ) -> Option<Registration> {
-    // A connection takes facts from its listings, which would undo what differs.
+    // Connections take metadata from their listings, which would overwrite any difference.
     if registration.removed || !registration.connection.is_empty() {
         return None;
     }

@@ -1,7 +1,8 @@
-//! What ingest needs from the rest of the cluster, as two small traits: [`Records`] for the coordination store, and
+//! Ingest's interfaces to the rest of the cluster: [`Records`] for the coordination store, and
 //! [`BlobSink`] for the object store.
 //!
-//! [`crate::cluster`] implements them on a real cluster, [`crate::memory`] in memory, for tests and measurements.
+//! [`crate::cluster`] implements them for a real cluster, and [`crate::memory`] implements them in
+//! memory for tests and benchmarks.
 
 use crate::{HostReport, IngestError};
 use async_trait::async_trait;
@@ -11,20 +12,21 @@ use bytes::Bytes;
 use std::{collections::BTreeMap, sync::Arc};
 use tokio::sync::watch;
 
-/// Stores the texts that are too large for the change stream.
+/// Stores texts that are too large for the change stream.
 #[async_trait]
 pub trait BlobSink: Send + Sync + 'static {
-    /// Stores `bytes` under their hash. Once it returns, they stay as long as the change that names them.
+    /// Stores `bytes` under their hash. They are then retained as long as the change that refers to
+    /// them.
     async fn put(&self, bytes: Bytes) -> Result<StoredBlob, IngestError>;
 
-    /// A sink for one emission; `None` when this one can be used.
+    /// Returns a dedicated sink for one emission, or `None` if this sink can be used.
     fn of_emission(&self) -> Option<Arc<dyn BlobSink>> {
         None
     }
 
-    /// Checks that the texts are still there. The caller does so after the emission's records are acknowledged, and
-    /// before it writes the checkpoint. Fails when the texts may have been collected as garbage: then the emission has
-    /// to be repeated.
+    /// Checks that the stored texts still exist. Call this after the emission's records are
+    /// acknowledged and before writing the checkpoint. Fails if the texts may have been
+    /// garbage-collected, in which case the emission must be repeated.
     async fn confirm(&self) -> Result<(), IngestError> {
         Ok(())
     }
@@ -35,16 +37,17 @@ pub trait BlobSink: Send + Sync + 'static {
 pub struct StoredCheckpoint {
     /// The checkpoint.
     pub value: IngestCheckpoint,
-    /// Its revision.
+    /// Revision, for compare-and-set.
     pub revision: u64,
 }
 
-/// A repository with a checkpoint and without a registration.
+/// A repository that has a checkpoint but no registration.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Orphan {
-    /// Its name.
+    /// Repository name.
     pub name: String,
-    /// When its removal was emitted completely, in milliseconds since 1970; `None` while it still has to be removed.
+    /// When the removal was fully emitted, in milliseconds since 1970. `None` if it is still
+    /// pending.
     pub removed_at_ms: Option<i64>,
 }
 
@@ -56,68 +59,68 @@ impl From<&IngestCheckpoint> for Orphan {
     }
 }
 
-/// A claim on a repository. While a process holds it, no other ingest process works on the repository. It only avoids
-/// double work: [`Records::save`] prevents that two processes lose each other's changes.
+/// A claim on a repository, which stops other ingest processes from working on it. Claims only
+/// avoid duplicate work. [`Records::save`] prevents processes from losing each other's changes.
 pub trait Claim: Send + Sync {
-    /// True once the claim counts as lost.
+    /// Checks whether the claim has been lost.
     fn is_lost(&self) -> bool;
 
-    /// True if another process has asked to take the repository over.
+    /// Checks whether another process has requested the repository.
     fn is_requested(&self) -> bool {
         false
     }
 }
 
-/// Whether this process still holds its claim on a repository.
+/// Callback that checks whether this process still holds its claim on a repository.
 pub type ClaimCheck = Arc<dyn Fn() -> bool + Send + Sync>;
 
-/// The offset up to which each shard is published. A shard that is being rebuilt counts as published up to its end,
-/// since its index does not change until then.
+/// The published offset of each shard. A shard that is being rebuilt is treated as fully published,
+/// because its index does not change until the rebuild finishes.
 pub type PublishedOffsets = BTreeMap<ShardId, u64>;
 
 /// The records that ingest reads and writes in the coordination store.
 #[async_trait]
 pub trait Records: Send + Sync + 'static {
-    /// All registrations by name.
+    /// Returns all registrations, by name.
     async fn registrations(&self) -> Result<BTreeMap<String, Registration>, IngestError>;
 
-    /// Returns after registrations may have changed since the last call. Cancel-safe.
+    /// Waits until the registrations may have changed since the last call. Cancel-safe.
     async fn changed(&self);
 
-    /// Merges facts that a code host sent into the registration. Writes nothing when they are no news.
+    /// Merges metadata from a code host into the registration. Writes nothing if it is unchanged.
     async fn save_host_facts(&self, name: &str, report: &HostReport) -> Result<(), IngestError>;
 
-    /// Deletes a registration that asks for its removal, and its progress. A registration that was renewed meanwhile
-    /// stays.
+    /// Deletes a registration that is marked for removal, along with its progress. Does nothing if
+    /// the repository has since been registered again.
     async fn forget(&self, name: &RepoName) -> Result<(), IngestError>;
 
-    /// Claims a repository for this process; `None` when another one holds it.
+    /// Claims a repository for this process. Returns `None` if another process holds it.
     async fn claim(&self, name: &RepoName) -> Result<Option<Box<dyn Claim>>, IngestError>;
 
-    /// The checkpoint of a repository.
+    /// Loads the checkpoint of a repository.
     async fn load(&self, name: &RepoName) -> Result<Option<StoredCheckpoint>, IngestError>;
 
-    /// All repositories with a checkpoint and without a registration, except those whose registration was lost and is
-    /// being restored.
+    /// Returns all repositories that have a checkpoint but no registration, except those whose
+    /// registration was lost and is being restored.
     async fn orphans(&self) -> Result<Vec<Orphan>, IngestError>;
 
-    /// All repositories with a checkpoint, and whether each was ever emitted completely. Includes checkpoints that only
-    /// the object store has.
+    /// Returns all repositories that have a checkpoint, and whether each was ever fully emitted.
+    /// Includes checkpoints that exist only in the object store.
     async fn emitted(&self) -> Result<BTreeMap<String, bool>, IngestError>;
 
-    /// Writes a checkpoint over the one of revision `expected` (`None`: there is none), and returns its revision.
-    /// [`IngestError::Superseded`] when there is another one.
+    /// Writes a checkpoint if the current revision is `expected` (`None` for no checkpoint), and
+    /// returns the new revision. Fails with [`IngestError::Superseded`] otherwise.
     async fn save(
         &self,
         checkpoint: IngestCheckpoint,
         expected: Option<u64>,
     ) -> Result<u64, IngestError>;
 
-    /// Deletes a checkpoint and its progress, if the revision is as expected.
+    /// Deletes a checkpoint and its progress, if the revision matches `expected`.
     async fn drop_checkpoint(&self, name: &RepoName, expected: u64) -> Result<(), IngestError>;
 
-    /// Follows how far the indexers have published each shard. `None` when that is unknown: then imports go as fast as
-    /// the stream takes them.
+    /// Subscribes to the published offset of each shard. Returns `None` if the offsets are unknown,
+    /// in which case imports run as fast as the stream accepts them.
     fn published_offsets(&self) -> Option<watch::Receiver<PublishedOffsets>> {
         None
     }
@@ -130,7 +133,7 @@ pub trait Records: Send + Sync + 'static {
         self.load(name).await
     }
 
-    /// The filters that the checkpoints of all repositories show.
+    /// Returns the filter usage recorded in the checkpoints of all repositories.
     async fn used_filters(&self) -> Result<crate::UsedFilters, IngestError> {
         Ok(Default::default())
     }
@@ -140,17 +143,18 @@ pub trait Records: Send + Sync + 'static {
         Ok(())
     }
 
-    /// Name of this process among all that work on the same repositories.
+    /// Returns the name that distinguishes this process from other ingest processes.
     fn holder(&self) -> &str {
         "alone"
     }
 
-    /// Notes of repositories whose newest changes in the stream are from a process that had lost them.
+    /// Returns the repositories whose newest changes in the stream came from a process that had
+    /// lost its claim.
     async fn overtaken(&self) -> Result<Vec<Overtaken>, IngestError> {
         Ok(Vec::new())
     }
 
-    /// Deletes such a note, since the repository is emitted again.
+    /// Deletes a repository's `Overtaken` record once it has been marked for re-emission.
     async fn forget_overtaken(&self, _name: &RepoName) -> Result<(), IngestError> {
         Ok(())
     }
@@ -158,6 +162,6 @@ pub trait Records: Send + Sync + 'static {
     /// Publishes the progress of an import.
     async fn show(&self, progress: IngestProgress) -> Result<(), IngestError>;
 
-    /// The progress of a repository that the store shows now. `None` also while the store has not answered yet.
+    /// Returns a repository's stored progress, or `None` if there is none or it has not loaded yet.
     fn shown(&self, name: &str) -> Option<IngestProgress>;
 }

@@ -1,4 +1,4 @@
-//! Progress of an import: files, bytes, and an estimate of the time left.
+//! Import progress: files, bytes and estimated time remaining.
 
 use ax_model::{Fault, RepoName};
 use ax_proto::cluster::IngestProgress;
@@ -12,24 +12,24 @@ use tokio::sync::watch;
 /// Phase of a step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Phase {
-    /// A remote is fetched for the first time.
+    /// Fetching a remote for the first time.
     Cloning,
-    /// A remote is fetched.
+    /// Fetching a remote.
     Fetching,
-    /// A directory is scanned.
+    /// Scanning a directory.
     Scanning,
-    /// Trees are compared.
+    /// Comparing trees.
     Diffing,
-    /// Changes are emitted.
+    /// Emitting changes.
     Emitting,
-    /// Everything is in the stream.
+    /// All changes are in the stream.
     Done,
-    /// It failed and will be repeated.
+    /// The step failed and will be retried.
     Failed,
 }
 
 impl Phase {
-    /// The stable name used by the API.
+    /// Returns the stable name used by the API.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Cloning => "cloning",
@@ -43,22 +43,22 @@ impl Phase {
     }
 }
 
-/// Progress of one repository. The threads that make it share it with those that show it.
+/// Progress of one repository, shared between the worker threads and the code that reports it.
 pub struct Progress {
     name: RepoName,
     started_at_ms: i64,
-    /// There is something to import. Without it, the step may only find that nothing has changed.
+    /// Whether there is anything to import. If not, the step may find that nothing has changed.
     is_import: AtomicBool,
     files_done: AtomicU64,
     files_total: AtomicU64,
     bytes_done: AtomicU64,
     state: Mutex<State>,
-    /// What the repository lacks although its steps succeed.
+    /// Description of any content that is missing even though the steps succeed.
     lack: Mutex<String>,
     shown: watch::Sender<IngestProgress>,
 }
 
-/// Progress besides the counts.
+/// Progress state other than the counters.
 #[derive(Clone)]
 struct State {
     phase: Phase,
@@ -68,7 +68,7 @@ struct State {
 }
 
 impl Progress {
-    /// Progress of a step that begins.
+    /// Creates the progress tracker for a new step.
     pub fn new(name: RepoName, started_at_ms: i64) -> Self {
         let first = IngestProgress {
             name: name.to_string(),
@@ -95,22 +95,22 @@ impl Progress {
         }
     }
 
-    /// Follows the progress.
+    /// Subscribes to progress updates.
     pub fn watch(&self) -> watch::Receiver<IngestProgress> {
         self.shown.subscribe()
     }
 
-    /// Marks that there is something to import. From now on the progress is shown.
+    /// Marks the step as an import, which enables progress reporting.
     pub fn begin(&self) {
         self.is_import.store(true, Ordering::Relaxed);
     }
 
-    /// Whether there is something to import.
+    /// Checks whether there is anything to import.
     pub fn is_import(&self) -> bool {
         self.is_import.load(Ordering::Relaxed)
     }
 
-    /// Adds files that were found and have to be read.
+    /// Adds newly discovered files to the total.
     pub fn found(&self, num_files: u64) {
         self.files_total.fetch_add(num_files, Ordering::Relaxed);
     }
@@ -121,44 +121,44 @@ impl Progress {
         self.files_total.store(num_files, Ordering::Relaxed);
     }
 
-    /// Adds files that were read, or whose changes were acknowledged.
+    /// Counts files that were read, or whose changes were acknowledged.
     pub fn add(&self, num_files: u64, num_bytes: u64) {
         self.files_done.fetch_add(num_files, Ordering::Relaxed);
         self.bytes_done.fetch_add(num_bytes, Ordering::Relaxed);
     }
 
-    /// Files and bytes acknowledged so far.
+    /// Returns the number of files and bytes acknowledged so far.
     pub fn done(&self) -> (u64, u64) {
         (self.files_done.load(Ordering::Relaxed), self.bytes_done.load(Ordering::Relaxed))
     }
 
-    /// Enters a phase. `version` is the token reached, empty when there is none.
+    /// Enters a phase. `version` is the version token reached, or empty if there is none.
     pub fn enter(&self, phase: Phase, version: &str) {
         if phase == Phase::Diffing {
-            self.files_done.store(0, Ordering::Relaxed); // they were scanned, and are not emitted yet
+            self.files_done.store(0, Ordering::Relaxed); // scanned, but not yet emitted
             self.files_total.store(0, Ordering::Relaxed);
         }
         let lack = if phase == Phase::Done { self.lack.lock().clone() } else { String::new() };
         self.set(phase, lack, version.to_owned());
     }
 
-    /// Notes what the repository lacks, which is shown once the step is done.
+    /// Records a description of missing content, which is reported when the step finishes.
     pub fn lacks(&self, what: String) {
         *self.lack.lock() = what;
     }
 
-    /// Sets the version that the repository has before this step.
+    /// Sets the version that the repository had before this step.
     pub fn stands_at(&self, version: &str) {
         version.clone_into(&mut self.state.lock().version);
     }
 
-    /// Ends a step that found nothing.
+    /// Finishes a step that found no changes.
     pub fn rest(&self) {
         let version = self.state.lock().version.clone();
         self.enter(Phase::Done, &version);
     }
 
-    /// Ends a step that failed and has to be repeated.
+    /// Finishes a step that failed and will be retried.
     pub fn fail(&self, fault: &Fault) {
         let version = self.state.lock().version.clone();
         self.set(Phase::Failed, fault.to_string(), version);
@@ -169,7 +169,7 @@ impl Progress {
         self.publish();
     }
 
-    /// Publishes the counts as of now, and returns them.
+    /// Publishes and returns the current progress.
     pub fn publish(&self) -> IngestProgress {
         let State { phase, since, failure, version } = self.state.lock().clone();
         let (files_done, bytes_done) = self.done();
@@ -189,7 +189,7 @@ impl Progress {
             },
             failure,
             version,
-            failing_since_ms: 0, // the service knows the earlier attempts
+            failing_since_ms: 0, // set by the service, which tracks earlier attempts
         };
         self.shown.send_replace(now.clone());
         now
@@ -200,7 +200,7 @@ fn whole_ms(left: Duration) -> i64 {
     i64::try_from(left.as_millis()).unwrap_or(i64::MAX)
 }
 
-/// Time left if the other files take as long as those before. `None` while too little is known.
+/// Estimates the time remaining from the rate so far. Returns `None` if there is too little data.
 fn remaining(elapsed: Duration, done: u64, total: u64) -> Option<Duration> {
     if done == 0 || total < done {
         return None;

@@ -1,11 +1,11 @@
-//! Follows how far the indexers have published each shard.
+//! Tracks the offset that the indexers have published for each shard.
 
 use crate::ports::PublishedOffsets;
 use ax_cluster::{Cluster, Published, Rows};
 use ax_model::{Code, ShardId};
 use tokio::sync::watch;
 
-/// Follows the shards until the receiver is dropped.
+/// Watches the published offsets until the receiver is dropped.
 pub(crate) fn follow(cluster: &Cluster) -> watch::Receiver<PublishedOffsets> {
     let mut published = cluster.table::<Published>();
     let (offsets_tx, offsets) = watch::channel(PublishedOffsets::new());
@@ -21,9 +21,10 @@ pub(crate) fn follow(cluster: &Cluster) -> watch::Receiver<PublishedOffsets> {
     offsets
 }
 
-/// The published offset of each shard. A shard under rebuild counts as published to the end: what it serves does not
-/// change until the rebuild is done, so that nobody should wait for it. The same holds before the rebuild of a shard
-/// whose stream was created again: that shard itself waits until everything is emitted again.
+/// Returns the published offset of each shard. A shard that is being rebuilt is treated as fully
+/// published: it serves the same data until the rebuild finishes, so waiting for it is pointless.
+/// The same applies to a shard whose stream was recreated, because it waits for everything to be
+/// re-emitted before it rebuilds.
 fn offsets_of(rows: &Rows<Published>) -> PublishedOffsets {
     let is_recreated = |hint: &Published| hint.failure.starts_with(Code::LogRecreated.as_str());
     let offset = |hint: &Published| match hint.rebuild.is_some() || is_recreated(hint) {

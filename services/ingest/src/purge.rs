@@ -1,4 +1,5 @@
-//! Ingest's part of a purge: it deletes its copies of the repository, and checks whether the source still has the content.
+//! Ingest's part of a purge: deletes local copies of the repository, and checks whether the source
+//! still has the content.
 
 use crate::{
     IngestError, IngestHandle, history,
@@ -14,15 +15,17 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// Deletes the mirror of the order's repository, and all mirrors that belong to no registration. If this process holds the
-/// repository, it clones it again. Returns a message for the operator if the source still has purged content.
+/// Deletes the mirror of the purged repository, and any mirrors that have no registration. If this
+/// process holds the repository, clones it again. Returns a warning for the operator if the source
+/// still has purged content.
 pub async fn clean(
     ingest: &IngestHandle,
     data_dir: &Path,
     order: PurgeOrder,
 ) -> Result<Vec<String>, Fault> {
     let repository = order.repository.as_str();
-    // Listed before the registrations, so that the mirror of a new repository cannot look abandoned.
+    // List the mirrors before reading the registrations, so that a new mirror cannot look
+    // abandoned.
     let mut abandoned = list_mirrors(data_dir).await.map_err(|error| error.fault())?;
     let mut registrations = ingest.read_registrations().await.map_err(|error| error.fault())?;
     registrations.retain(|name, registration| !(registration.removed && name == repository));
@@ -42,7 +45,7 @@ pub async fn clean(
     Ok(Vec::from_iter(blocking(move || check_source(&data_dir, &registration, &order)).await?))
 }
 
-/// The blobs that were purged from a repository.
+/// Returns the blobs that were purged from a repository.
 pub(crate) fn blobs_of(registration: &Registration) -> BTreeSet<ObjectId> {
     parse_ids(registration.purged.iter().flat_map(ax_cluster::purged_blobs))
 }
@@ -51,11 +54,11 @@ fn parse_ids<'a>(ids: impl Iterator<Item = &'a String>) -> BTreeSet<ObjectId> {
     ids.filter_map(|hex| ObjectId::from_hex(hex.as_bytes()).ok()).collect()
 }
 
-/// Deletes a folder if it exists, and logs a failure.
+/// Deletes a directory if it exists, and logs any failure.
 pub(crate) async fn delete_folder(folder: &Path) -> Result<(), IngestError> {
     match tokio::fs::remove_dir_all(folder).await {
         Err(error) if error.kind() != ErrorKind::NotFound => {
-            tracing::warn!(folder = %folder.display(), %error, "not deleted");
+            tracing::warn!(folder = %folder.display(), %error, "cannot delete directory");
             Err(disk_error(folder, &error))
         }
         _ => Ok(()),
@@ -79,7 +82,7 @@ async fn list_mirrors(data_dir: &Path) -> Result<BTreeSet<PathBuf>, IngestError>
     Ok(folders)
 }
 
-/// Looks for the purged content in a local repository, or in the new mirror of a remote. Blocks.
+/// Searches for purged content in a local repository, or in the new mirror of a remote. Blocking.
 fn check_source(
     data_dir: &Path,
     registration: &Registration,
@@ -92,15 +95,18 @@ fn check_source(
     {
         Some(blob) => format!("the blob {blob}"),
         None => match history::find_path(&repo, &order.paths) {
-            Ok(commit) => format!("a purged path in the commit {}", commit?),
+            Ok(commit) => format!("a purged path in commit {}", commit?),
             Err(fault) => {
-                return Some(format!("The source {source} was not checked: {}.", fault.message));
+                return Some(format!(
+                    "The source {source} could not be checked: {}.",
+                    fault.message
+                ));
             }
         },
     };
     Some(format!(
-        "The source {source} still has {found}. If it is a remote, so does ingest's mirror. Remove it from the history \
-         there, run `git gc --prune=now`, and purge again."
+        "The source {source} still has {found}. If the source is a remote, ingest's mirror has \
+         it too. Remove it from the source's history, run `git gc --prune=now`, and purge again."
     ))
 }
 

@@ -1,17 +1,19 @@
-//! Checks a registration before it is saved. A remote that is away, or a path that does not exist, is no reason to
-//! refuse it, since it may come later.
+//! Validates a registration before it is saved. An unreachable remote or a missing path is
+//! accepted, because it may become available later.
 
 use crate::source::{SourceLocation, compile_branches};
 use ax_model::{Code, Fault, RepoName};
 use ax_proto::cluster::Registration;
 
-/// Refuses a registration with which no step can ever succeed. The error is AX-A001 and names the field.
+/// Rejects a registration that can never be synced. The error is AX-A001 and identifies the field.
 pub fn check_registration(registration: &Registration) -> Result<(), Fault> {
     RepoName::new(registration.name.as_str())
         .map_err(|error| bad("name", error.to_string()).hint("choose another name"))?;
     check_source(&registration.source)?;
     compile_branches(&registration.branches)
-        .map_err(|error| bad("branches", error.to_string()).hint("expected globs, as in release/*"))
+        .map_err(|error| {
+            bad("branches", error.to_string()).hint("use glob patterns, such as release/*")
+        })
         .map(drop)
 }
 
@@ -23,18 +25,18 @@ fn check_source(source: &str) -> Result<(), Fault> {
         .map_err(|error| bad("source", error.to_string()).hint(WANTED))?;
     match place {
         SourceLocation::Local(path) if !path.is_absolute() => {
-            let message = format!("`{}` is not a whole path", path.display());
-            Err(bad("source", message).hint("give the path from the root, as ingest sees it"))
+            let message = format!("`{}` is not an absolute path", path.display());
+            Err(bad("source", message).hint("specify an absolute path on the ingest node"))
         }
         SourceLocation::Remote(url) if url.scheme != gix::url::Scheme::File && no_host(&url) => {
-            Err(bad("source", "the URL names no host".to_owned()).hint(WANTED))
+            Err(bad("source", "the URL has no host".to_owned()).hint(WANTED))
         }
         SourceLocation::Local(_) | SourceLocation::Remote(_) => Ok(()),
     }
 }
 
 const WANTED: &str = "expected https://host/path, ssh://user@host/path, user@host:path, \
-                      file:///path, or a path from the root";
+                      file:///path, or an absolute path";
 
 fn no_host(url: &gix::Url) -> bool {
     url.host().is_none_or(str::is_empty)

@@ -1,13 +1,16 @@
-//! Watermarks: how far a repository's changes reach in the stream, by which a loss is found.
+//! Watermarks record how far a repository's changes extend in the stream, in order to detect data
+//! loss.
 //!
-//! Kafka acknowledges before it has flushed. Brokers that lose power together lose the end of what they acknowledged,
-//! and the stream grows again as if nothing had happened. So ingest keeps the end of each repository's changes in each
-//! shard, and the leader epoch under which they were appended. When the epoch has changed, the broker is asked whether
-//! it still has everything before that end. If not, the whole repository is emitted again, compared with every state
-//! that the stream may still hold.
+//! Kafka acknowledges records before flushing them. If brokers lose power together, they lose the
+//! most recently acknowledged records, and the stream then grows again as if nothing had happened.
+//! Ingest therefore stores the end offset of each repository's changes in each shard, along with
+//! the leader epoch of the append. When the epoch changes, ingest checks that the broker still has
+//! everything before that offset. If not, the whole repository is re-emitted, and compared with
+//! every state that the stream may still contain.
 //!
-//! The epoch is read before an append and not after it. An epoch that is too old causes one emission too many; one that
-//! is too new would hide a loss.
+//! The recorded epoch is read before the append, which is retried if the epoch has changed
+//! afterwards. An epoch that is too old only causes an unnecessary emission, but one that is too
+//! new would hide a loss.
 
 use ax_changes::{Appended, Bounds, ChangeLog, LogError, NewRecord};
 use ax_model::{Generation, Offset, ShardId, VersionToken};
@@ -15,24 +18,24 @@ use ax_proto::cluster::StreamMark;
 use futures::future::try_join_all;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Leader epochs of shards. `None` for a log without leaders.
+/// Leader epoch of each shard. The epoch is `None` for a log that has no leaders.
 pub type LeaderEpochs = BTreeMap<ShardId, Option<u32>>;
 
 /// Watermarks by shard and leader epoch.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Watermarks(BTreeMap<(ShardId, Option<u32>), Watermark>);
 
-/// The part of a shard that has to be there.
+/// The offset range that a shard must still contain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 struct Watermark {
-    /// Where the shard began at the last check.
+    /// The shard's start offset at the last check.
     start: Option<Offset>,
     /// The offset after the last change.
     end: Offset,
 }
 
 impl Watermarks {
-    /// The watermarks of a checkpoint.
+    /// Reads the watermarks from a checkpoint.
     pub fn from_proto(marks: &[StreamMark]) -> Self {
         let watermark = |mark: &StreamMark| {
             let watermark =
@@ -42,7 +45,7 @@ impl Watermarks {
         Self(marks.iter().map(watermark).collect())
     }
 
-    /// The same for a checkpoint.
+    /// Converts the watermarks to their checkpoint form.
     pub fn to_proto(&self) -> Vec<StreamMark> {
         let mark = |(&(shard, leader_epoch), watermark): (&(ShardId, Option<u32>), &Watermark)| {
             StreamMark {
@@ -55,7 +58,7 @@ impl Watermarks {
         self.0.iter().map(mark).collect()
     }
 
-    /// The watermarks of records that were appended under `epochs`.
+    /// Builds the watermarks for records that were appended under `epochs`.
     pub fn new(appended: &[Appended], epochs: &LeaderEpochs) -> Self {
         let mut watermarks = Self::default();
         for at in appended {
@@ -64,7 +67,7 @@ impl Watermarks {
         watermarks
     }
 
-    /// The version that contains all changes below the watermarks.
+    /// Returns a version token that covers all changes below the watermarks.
     pub fn token(&self, generation: Generation) -> VersionToken {
         let mut token = VersionToken::new(generation);
         for (&(shard, _), watermark) in &self.0 {
@@ -73,7 +76,7 @@ impl Watermarks {
         token
     }
 
-    /// Raises the watermark of a shard to `end`, under the epoch that it has in `epochs`.
+    /// Raises a shard's watermark to `end`, under the shard's epoch in `epochs`.
     pub fn raise(&mut self, shard: ShardId, end: Offset, epochs: &LeaderEpochs) {
         let epoch = epochs.get(&shard).copied().flatten();
         let watermark = self.0.entry((shard, epoch)).or_default();
@@ -91,7 +94,7 @@ impl Watermarks {
         }
     }
 
-    /// One watermark for each shard, that of its newest epoch, after the log has confirmed all of them.
+    /// Verifies the watermarks against the log, and returns only the newest epoch's for each shard.
     pub async fn confirmed(&self, log: &dyn ChangeLog) -> Result<Self, LogError> {
         let mut newest = BTreeMap::new();
         for (&(shard, epoch), &watermark) in &self.0 {
@@ -107,7 +110,7 @@ impl Watermarks {
         Ok(confirmed)
     }
 
-    /// Whether the log lost any change below the watermarks.
+    /// Checks whether the log has lost any change below the watermarks.
     pub async fn is_any_lost(
         &self,
         checked: &mut Checked,
@@ -122,12 +125,13 @@ impl Watermarks {
     }
 }
 
-/// Answers of the log so far. So the watermarks of thousands of repositories take one or two requests for each shard.
+/// Cached log responses, so that checking thousands of repositories takes only one or two requests
+/// per shard.
 #[derive(Debug, Default)]
 pub struct Checked {
-    /// Everything before this offset is there.
+    /// Offsets below which all records are known to be present.
     present: BTreeMap<(ShardId, Option<u32>), Offset>,
-    /// Everything from this offset on is lost.
+    /// Offsets from which all records are known to be lost.
     lost: BTreeMap<(ShardId, Option<u32>), Offset>,
     starts: BTreeMap<ShardId, Offset>,
 }
@@ -164,7 +168,8 @@ impl Checked {
     }
 }
 
-/// Checks that the shard still has everything below the watermark. Returns the shard's start, as [`check_bounds`] does.
+/// Checks that the shard still has everything below the watermark. Returns the shard's start
+/// offset, like [`check_bounds`].
 async fn check(
     log: &dyn ChangeLog,
     partition: ShardId,
@@ -178,8 +183,8 @@ async fn check(
     Ok(start)
 }
 
-/// Checks that the shard begins where it did and reaches the watermark. Returns its start; zero for a log without
-/// leaders, since such a log moves its start by itself.
+/// Checks that the shard's start has not advanced and that its end reaches the watermark. Returns
+/// the start offset, or zero for a log without leaders, because such a log advances its own start.
 async fn check_bounds(
     log: &dyn ChangeLog,
     partition: ShardId,
@@ -199,7 +204,7 @@ async fn check_bounds(
     }
 }
 
-/// The starts of shards, as [`check_bounds`] returns them.
+/// Returns the start offset of each shard, as reported by [`check_bounds`].
 pub async fn starts(log: &dyn ChangeLog, epochs: &LeaderEpochs) -> Result<Vec<Offset>, LogError> {
     let start = |(&shard, &epoch): (&ShardId, &Option<u32>)| async move {
         check_bounds(log, shard, epoch, Watermark::default()).await
@@ -207,7 +212,7 @@ pub async fn starts(log: &dyn ChangeLog, epochs: &LeaderEpochs) -> Result<Vec<Of
     try_join_all(epochs.iter().map(start)).await
 }
 
-/// The leader epochs of the shards that `records` go to.
+/// Returns the leader epochs of the shards that `records` are routed to.
 pub async fn epochs_of(
     log: &dyn ChangeLog,
     records: &[NewRecord],
@@ -215,7 +220,7 @@ pub async fn epochs_of(
     epochs(log, records.iter().map(|record| record.partition).collect()).await
 }
 
-/// The leader epochs of `shards`.
+/// Returns the leader epochs of `shards`.
 pub async fn epochs(
     log: &dyn ChangeLog,
     shards: BTreeSet<ShardId>,

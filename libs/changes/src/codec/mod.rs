@@ -1,19 +1,21 @@
-//! [`ax_model::Change`] to record bytes and back.
+//! Encodes [`ax_model::Change`] as a log record, and decodes it.
 //!
 //! | change | value | headers |
 //! |---|---|---|
 //! | `Put`, `Repository`, `DeleteRepository` | protobuf `ax.changes.v1.Change` | `ax-takeover`, `traceparent` |
-//! | `Delete` | none: a tombstone | `ax-committed-at-ms`, `ax-emitted-at-ms`, `ax-takeover`, `traceparent` |
+//! | `Delete` | none (a tombstone) | `ax-committed-at-ms`, `ax-emitted-at-ms`, `ax-takeover`, `traceparent` |
 //!
-//! The deletion of a path is a tombstone, so that compaction removes the path altogether. Its two times are headers,
-//! which Kafka keeps as long as the tombstone. Rejected: a value that says "deleted". The compacted topic would keep
-//! one for ever for each path that ever was. Such a value is still understood, since other producers may write it.
+//! A path deletion is a tombstone, so that compaction eventually removes the key. Its two
+//! timestamps go in headers, which Kafka retains with the tombstone. An explicit "deleted" value
+//! would stay in the compacted topic forever, for every path that ever existed. The decoder still
+//! accepts such values, because other producers may write them.
 //!
-//! The deletion of a repository is a value, because it concerns other keys than its own. Its record key is that of the
-//! repository and one more NUL. With the key of the repository itself, its next change would make compaction remove
-//! the deletion, and a rebuild would bring deleted paths back (I2).
+//! A repository deletion has a value, because it also affects other keys. Its record key is the
+//! repository's key plus an extra NUL. If the two shared a key, compaction would drop the deletion
+//! after the repository's next change, and a rebuild would restore deleted paths (I2).
 //!
-//! Decoding never fails in another way: any bytes give a change or a [`DecodeError`], at a cost in proportion to them.
+//! Decoding never panics: any input yields a change or a [`DecodeError`], at a cost proportional to
+//! its size.
 
 mod wire;
 
@@ -26,63 +28,63 @@ use ax_proto::changes as proto;
 use bytes::Bytes;
 use prost::Message;
 
-/// Header with the W3C trace context of the push that led to the change.
+/// Header holding the W3C trace context of the push that caused the change.
 pub const TRACEPARENT: &str = "traceparent";
-/// Header of a tombstone: [`Change::committed_at_ms`] in decimal.
+/// Tombstone header holding [`Change::committed_at_ms`] in decimal.
 pub const COMMITTED_AT_MS: &str = "ax-committed-at-ms";
-/// Header of a tombstone: [`Change::emitted_at_ms`] in decimal.
+/// Tombstone header holding [`Change::emitted_at_ms`] in decimal.
 pub const EMITTED_AT_MS: &str = "ax-emitted-at-ms";
 
-/// Header with the number of the takeover by which the emitting process got the repository, in decimal.
+/// Header holding the producer's takeover number for the repository, in decimal.
 pub const TAKEOVER: &str = "ax-takeover";
 
-/// The bytes of the repository's name, and the number of the takeover of the process that emitted the record.
+/// Returns the record's repository name (as bytes) and its producer's takeover number.
 pub fn takeover(record: &Record) -> Option<(&[u8], u64)> {
     let (_, number) = record.headers.iter().find(|(name, _)| name == TAKEOVER)?;
     let number = std::str::from_utf8(number).ok()?.parse().ok()?;
     Some((record.key.split(|byte| *byte == 0).next()?, number))
 }
 
-/// Why bytes are not a change. The record is to be quarantined, since reading it again changes nothing.
+/// An error decoding a record. Retrying cannot help, so the record should be quarantined.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
-    /// The record's key is not a document key.
-    #[error("the record's key is not a document key: {0}")]
+    /// The record key is not a valid document key.
+    #[error("the record key is not a valid document key: {0}")]
     Key(#[from] InvalidKey),
     /// The value is not a message of type `ax.changes.v1.Change`.
     #[error("the value is not a protobuf message of type ax.changes.v1.Change: {0}")]
     NotProtobuf(String),
-    /// The value names another document than the key.
-    #[error("the value is about `{value}`, its key about `{key}`")]
+    /// The value and the key refer to different documents.
+    #[error("the record value refers to `{value}`, but its key refers to `{key}`")]
     KeyMismatch {
-        /// Repository and path that the record's key names.
+        /// Repository and path in the record key.
         key: String,
-        /// Repository and path that the value names.
+        /// Repository and path in the record value.
         value: String,
     },
-    /// A field is missing, or is not what it has to be.
+    /// A field is missing or invalid.
     #[error("field `{field}`: expected {expected}")]
     Field {
         /// The field's path in the message.
         field: &'static str,
-        /// What is accepted.
+        /// Description of the accepted values.
         expected: &'static str,
     },
 }
 
 impl DecodeError {
-    /// The stable code of the failure.
+    /// Returns the stable error code.
     pub fn code(&self) -> ax_model::Code {
         ax_model::Code::ChangeMalformed
     }
 
-    /// False: the bytes stay what they are.
+    /// Always returns false, because the same bytes would fail again.
     pub fn is_retryable(&self) -> bool {
         false
     }
 }
 
-/// The record that carries `change` in `partition`. `Put` without versions is a deletion.
+/// Encodes `change` as a record for `partition`. A `Put` with no versions becomes a deletion.
 pub fn encode(change: &Change, partition: ShardId, traceparent: Option<&str>) -> NewRecord {
     let mut headers = Vec::new();
     let value = if is_deletion(&change.body) {
@@ -98,7 +100,7 @@ pub fn encode(change: &Change, partition: ShardId, traceparent: Option<&str>) ->
     NewRecord { partition, key: record_key(change), value, headers }
 }
 
-/// The change that `record` carries.
+/// Decodes the change in `record`.
 pub fn decode(record: &Record) -> Result<Change, DecodeError> {
     let key = DocKey::decode(document_key(&record.key))?;
     match &record.value {
@@ -119,7 +121,8 @@ fn record_key(change: &Change) -> Bytes {
     key.into()
 }
 
-/// The document key in a record key. No path holds a NUL, so two of them at the end mean the deletion of a repository.
+/// Extracts the document key from a record key. Paths cannot contain NUL, so two trailing NULs mark
+/// a repository deletion.
 fn document_key(record_key: &[u8]) -> &[u8] {
     match record_key {
         [document @ .., 0] if document.ends_with(&[0]) => document,
@@ -127,12 +130,12 @@ fn document_key(record_key: &[u8]) -> &[u8] {
     }
 }
 
-/// The trace context that the record came with, when it is text.
+/// Returns the record's trace context, if it has one that is valid UTF-8.
 pub fn traceparent(headers: &[Header]) -> Option<&str> {
     header(headers, TRACEPARENT)
 }
 
-/// Every trace context that the record came with: one change may answer several pushes.
+/// Returns all of the record's trace contexts. One change may result from several pushes.
 pub fn traceparents(headers: &[Header]) -> impl Iterator<Item = &str> {
     let named = headers.iter().filter(|(name, _)| name == TRACEPARENT);
     named.filter_map(|(_, value)| std::str::from_utf8(value).ok())
@@ -146,8 +149,8 @@ fn is_deletion(body: &ChangeBody) -> bool {
     }
 }
 
-/// The change of a tombstone. Missing or malformed times are replaced by the time of the append: they only serve to
-/// measure freshness, and are no reason to quarantine a deletion.
+/// Decodes a tombstone. Missing or malformed timestamps default to the append time: they are only
+/// used to measure freshness, and do not justify quarantining a deletion.
 fn deletion(key: DocKey, record: &Record) -> Result<Change, DecodeError> {
     wire::check_place(&key, &ChangeBody::Delete)?;
     let time = |name| {

@@ -1,4 +1,4 @@
-//! Converts between the model's change and the generated message.
+//! Conversions between the model's `Change` and the generated protobuf message.
 
 use super::DecodeError;
 use ax_model::{
@@ -10,7 +10,7 @@ use proto::change::Body;
 
 ax_model::repository_conversions!(RepositoryInfo, BranchHead, BranchOrigin);
 
-/// The message for a change.
+/// Converts a change to its protobuf message.
 pub(super) fn to_proto(change: &Change) -> proto::Change {
     let body = match &change.body {
         ChangeBody::Put(versions) => {
@@ -29,7 +29,7 @@ pub(super) fn to_proto(change: &Change) -> proto::Change {
     }
 }
 
-/// The change in a message that came under `key`.
+/// Validates a message whose record key is `key`, and converts it to a change.
 pub(super) fn from_proto(key: DocKey, message: proto::Change) -> Result<Change, DecodeError> {
     if message.repo != key.repo.as_str() || message.path != key.path {
         let value = format!("{}:{}", message.repo, message.path);
@@ -52,14 +52,14 @@ pub(super) fn from_proto(key: DocKey, message: proto::Change) -> Result<Change, 
     })
 }
 
-/// A body about a path needs one, a body about a repository must have none.
+/// Checks that file changes have a path and repository changes do not.
 pub(super) fn check_place(key: &DocKey, body: &ChangeBody) -> Result<(), DecodeError> {
     match body {
         ChangeBody::Put(_) | ChangeBody::Delete if key.is_repo() => {
-            Err(bad("path", "a path that is not empty"))
+            Err(bad("path", "a non-empty path"))
         }
         ChangeBody::DeleteRepository | ChangeBody::Repository(_) if !key.is_repo() => {
-            Err(bad("path", "an empty path, since the change is about the repository"))
+            Err(bad("path", "an empty path for a repository-level change"))
         }
         _ => Ok(()),
     }
@@ -104,7 +104,7 @@ fn version_from(version: proto::FileVersion) -> Result<FileVersion, DecodeError>
     if !matches!(version.blob.len(), 20 | 32) {
         return Err(bad("put.versions.blob", "20 or 32 bytes"));
     }
-    // The model wants them sorted, which other producers need not know.
+    // The model requires sorted branches, but other producers may not sort them.
     let mut branches = version.branches;
     branches.sort_unstable();
     branches.dedup();
@@ -124,9 +124,11 @@ fn version_from(version: proto::FileVersion) -> Result<FileVersion, DecodeError>
 
 fn content_from(content: Option<proto::file_version::Content>) -> Result<Content, DecodeError> {
     use proto::file_version::Content as Wire;
-    match content.ok_or_else(|| bad("put.versions.content", "text, or where it is, or why not"))? {
+    match content
+        .ok_or_else(|| bad("put.versions.content", "inline text, a stored blob or a skip reason"))?
+    {
         Wire::Inline(text) if std::str::from_utf8(&text).is_err() => {
-            Err(bad("put.versions.inline", "text in UTF-8"))
+            Err(bad("put.versions.inline", "valid UTF-8"))
         }
         Wire::Inline(text) => Ok(Content::Inline(text)),
         Wire::Stored(blob) => {
@@ -153,7 +155,7 @@ fn kind_from(number: i32) -> Result<FileKind, DecodeError> {
         Ok(proto::FileKind::Executable) => Ok(FileKind::Executable),
         Ok(proto::FileKind::Symlink) => Ok(FileKind::Symlink),
         Ok(proto::FileKind::Submodule) => Ok(FileKind::Submodule),
-        Err(_) => Err(bad("put.versions.kind", "a known kind of tree entry")),
+        Err(_) => Err(bad("put.versions.kind", "a known file kind")),
     }
 }
 
@@ -173,5 +175,5 @@ fn reason_to(reason: SkipReason) -> proto::SkipReason {
 
 fn reason_from(number: i32) -> Result<SkipReason, DecodeError> {
     let known = SkipReason::ALL.into_iter().find(|reason| reason_to(*reason) as i32 == number);
-    known.ok_or_else(|| bad("put.versions.skipped", "a known reason"))
+    known.ok_or_else(|| bad("put.versions.skipped", "a known skip reason"))
 }

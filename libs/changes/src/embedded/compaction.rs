@@ -1,12 +1,12 @@
-//! Removes records that later ones of the same key replaced.
+//! Log compaction: removes records superseded by later records with the same key.
 //!
-//! A pass has two halves. The first reads the heads that no pass has seen yet, and notes the last position of each key.
-//! It stops at a bound on memory; `reached` is how far it came. The second reads all heads before `reached`. It drops
-//! each record that a later one of its key replaces, and tombstones past their retention. Passes repeat until one
-//! reaches `upto`.
+//! Each pass has two phases. The first scans the record heads that no earlier pass has seen, and
+//! collects the last offset of each key. It stops at a memory limit, at offset `reached`. The
+//! second scans all heads before `reached`, and drops superseded records and expired tombstones.
+//! Passes repeat until `upto` is reached.
 //!
-//! Records are dropped from old to new, and so a tombstone after everything that it deletes. A crash in between
-//! leaves a tombstone too many, never a deleted document.
+//! Records are dropped oldest first, so a tombstone outlives every record that it deletes. A crash
+//! can therefore leave an extra tombstone, but never resurrects a deleted document.
 
 use super::Shared;
 use super::format::{self, CompactionProgress, Head};
@@ -17,23 +17,23 @@ use redb::ReadTransaction;
 use std::collections::HashMap;
 use std::sync::PoisonError;
 
-/// Bytes of keys noted in one pass; with the map's own overhead some 100 MiB at most.
+/// Maximum key bytes collected in one pass. With map overhead, this is at most about 100 MiB.
 const MAX_NOTED_BYTES: usize = 32 << 20;
-/// Memory that a key takes in the map besides its bytes; it bounds many short keys as well.
+/// Map overhead charged per key, so that the limit also holds for many short keys.
 const KEY_OVERHEAD_BYTES: usize = 64;
-/// Heads read in one transaction. Appends wait for one such step at most.
+/// Number of heads read per transaction. An append waits for at most one such step.
 const STEP_HEADS: usize = 8192;
 
-/// What compaction did.
+/// Statistics of a compaction run.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Compacted {
-    /// Records dropped since a later one of their key replaces them.
+    /// Number of records dropped because a later record has the same key.
     pub num_replaced: u64,
-    /// Tombstones dropped since their retention was over.
+    /// Number of tombstones dropped because their retention period had expired.
     pub num_tombstones: u64,
 }
 
-/// Compacts `partition` before `upto`.
+/// Compacts the records of `partition` before offset `upto`.
 pub(super) fn compact(
     shared: &Shared,
     partition: u32,
@@ -67,7 +67,7 @@ struct Pass<'a> {
     total: Compacted,
 }
 
-/// The last position of each key among heads not seen before.
+/// The last offset of each key among the newly scanned heads.
 struct LastRecords {
     last: HashMap<Bytes, u64>,
     reached: u64,
@@ -100,7 +100,7 @@ impl Pass<'_> {
         Ok(())
     }
 
-    /// Finds the records to drop among the next heads; `None` when one of them is damaged.
+    /// Finds the records to drop among the next heads. Returns `None` if a head is corrupt.
     fn plan_step(
         &self,
         txn: &ReadTransaction,
@@ -142,7 +142,8 @@ impl Pass<'_> {
                 heads.remove((self.partition, *offset))?;
                 bodies.remove((self.partition, *offset))?;
             }
-            // In the same transaction, so that readers that resume before a dropped tombstone are refused from now on.
+            // Save progress in the same transaction, so that from now on no reader can resume
+            // before a dropped tombstone.
             format::set_cleaning(txn, self.partition, cleaning)
         })?;
         self.cleaning = cleaning;

@@ -1,5 +1,5 @@
-//! Opens the file, and opens it anew after a failed read or a full disk. After any other failed write all calls are
-//! refused.
+//! Access to the log file. The file is reopened after a failed read or a full disk. After any other
+//! write failure, all further calls fail.
 
 use crate::LogError;
 use redb::{Database, DatabaseError, ReadTransaction, ReadableDatabase, WriteTransaction};
@@ -9,13 +9,13 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// The file of one log.
+/// The database file that backs a log.
 #[derive(Debug)]
 pub(super) struct Disk {
     path: PathBuf,
     cache_bytes: usize,
-    /// Device and inode, to check that the file at `path` is still the one that was opened. It is locked during
-    /// each write, so that none goes to a file that is being replaced.
+    /// Device and inode of the opened file, used to detect that `path` was replaced. The lock is
+    /// held during each write, so that no write goes to a file that is being rewritten.
     inode: Mutex<(u64, u64)>,
     state: Mutex<State>,
 }
@@ -23,26 +23,26 @@ pub(super) struct Disk {
 #[derive(Debug)]
 enum State {
     Open(Arc<Database>),
-    /// The last transaction failed because of a full disk. The next caller opens the file anew.
+    /// The last transaction hit a full disk or a read error. The next caller reopens the file.
     Closed,
-    /// A write or the file itself is lost, for this reason.
+    /// A write or the file itself was lost. Holds the reason.
     Dead(String),
 }
 
 impl Disk {
-    /// Opens the file at `path`, or creates it and its folder durably.
+    /// Opens the file at `path`, or durably creates it and its directory.
     pub fn open(path: &Path, cache_bytes: usize) -> Result<Self, LogError> {
         let folder = folder_of(path);
         fs::create_dir_all(folder).map_err(|error| io_error(folder, &error))?;
         let database =
             builder(cache_bytes).create(path).map_err(|error| cannot_open(path, error))?;
-        let _ = fs::remove_file(copy_of(path)); // A crash during `rewrite` may have left one.
+        let _ = fs::remove_file(copy_of(path)); // May be left over from a crash during `rewrite`.
         let inode = Mutex::new(sync_name(path)?);
         let state = Mutex::new(State::Open(Arc::new(database)));
         Ok(Self { path: path.to_owned(), cache_bytes, inode, state })
     }
 
-    /// Runs `work` on a consistent view.
+    /// Runs `work` in a read transaction.
     pub fn read<T>(
         &self,
         work: impl FnOnce(&ReadTransaction) -> Result<T, redb::Error>,
@@ -52,7 +52,7 @@ impl Disk {
         outcome.map_err(|error| self.failed(&database, &error, false))
     }
 
-    /// Runs `work` and makes it durable, all of it or nothing.
+    /// Runs `work` in a write transaction, and commits it atomically and durably.
     pub fn write<T>(
         &self,
         work: impl FnOnce(&WriteTransaction) -> Result<T, redb::Error>,
@@ -65,8 +65,8 @@ impl Disk {
         }
     }
 
-    /// Replaces the file with a new one that `copy` fills. Writes wait meanwhile. If the copy fails or the process dies,
-    /// the old file stays in use.
+    /// Replaces the file with a new one populated by `copy`, blocking writes in the meantime. If
+    /// the copy fails or the process crashes, the old file stays in use.
     pub fn rewrite(
         &self,
         copy: impl FnOnce(&ReadTransaction, &WriteTransaction) -> Result<(), redb::Error>,
@@ -98,7 +98,7 @@ impl Disk {
             State::Open(database) => Ok(database.clone()),
             State::Dead(why) => Err(LogError::Storage(why.clone())),
             State::Closed => {
-                // Not `create`: a file that was removed meanwhile must not come back empty.
+                // Use `open`, not `create`: a deleted file must not be recreated as an empty log.
                 let database = builder(self.cache_bytes).open(&self.path);
                 let database = database.map_err(|error| self.not_yet(error))?;
                 let database = Arc::new(database);
@@ -108,23 +108,24 @@ impl Disk {
         }
     }
 
-    /// The failure to open the file anew. It passes while a reader still holds the old handle and its lock.
+    /// Converts an error from reopening the file. The error is transient if a reader still holds
+    /// the old handle and its lock.
     fn not_yet(&self, error: DatabaseError) -> LogError {
         match error {
             DatabaseError::DatabaseAlreadyOpen => {
-                LogError::Unavailable("the log is being opened anew after a failed write".into())
+                LogError::Unavailable("the log is being reopened after a failed write".into())
             }
             error => cannot_open(&self.path, error),
         }
     }
 
-    /// Converts a failure of the store, and decides how the log goes on.
+    /// Converts a storage error, and marks the file as closed or dead if necessary.
     fn failed(&self, database: &Arc<Database>, error: &redb::Error, writing: bool) -> LogError {
         let next = match error {
             redb::Error::PreviousIo | redb::Error::DatabaseClosed => State::Closed,
             redb::Error::Io(io) if !writing || is_full(io.kind()) => State::Closed,
             redb::Error::Io(io) => State::Dead(format!(
-                "a write failed ({io}); what the disk holds is known only after a restart"
+                "a write failed ({io}); the state on disk is unknown until the process restarts"
             )),
             _ => return LogError::Storage(error.to_string()),
         };
@@ -135,7 +136,7 @@ impl Disk {
         LogError::Storage(error.to_string())
     }
 
-    /// Fails when the file was removed or replaced: nobody would find again what is written to it.
+    /// Fails if the file was removed or replaced, because anything written to it would be lost.
     fn check_in_place(&self, expected: (u64, u64)) -> Result<(), LogError> {
         if inode(&self.path).is_ok_and(|found| found == expected) {
             return Ok(());
@@ -146,7 +147,7 @@ impl Disk {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        // The state is only ever replaced as a whole, so it is sound even if another thread panicked.
+        // The state is only ever replaced as a whole, so a poisoned lock is safe to use.
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -156,8 +157,8 @@ fn transact<T>(
     work: impl FnOnce(&WriteTransaction) -> Result<T, redb::Error>,
 ) -> Result<T, redb::Error> {
     let mut txn = database.begin_write()?;
-    // It costs two flushes per commit instead of one, shared by the whole group. In return, a start after `kill -9`
-    // does not read the whole file.
+    // Quick repair costs a second flush per group commit. In return, startup after `kill -9` does
+    // not have to scan the whole file.
     txn.set_quick_repair(true);
     let value = work(&txn)?;
     txn.commit()?;
@@ -178,12 +179,12 @@ fn folder_of(path: &Path) -> &Path {
     path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
 
-/// Where [`Disk::rewrite`] builds the new file.
+/// Returns the temporary path at which [`Disk::rewrite`] builds the new file.
 fn copy_of(path: &Path) -> PathBuf {
     path.with_extension("rewriting")
 }
 
-/// Makes the file's name survive a power cut, and returns its device and inode.
+/// Syncs the file's directory entry to disk, and returns the file's device and inode.
 fn sync_name(path: &Path) -> Result<(u64, u64), LogError> {
     let folder = folder_of(path);
     let synced = File::open(folder).and_then(|folder| folder.sync_all());

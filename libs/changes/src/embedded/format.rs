@@ -1,4 +1,4 @@
-//! The content of the file, in tables of the embedded store:
+//! The on-disk format, as tables of the embedded database:
 //!
 //! ```text
 //! meta     name → bytes        "format" 1 as u32 · "log-id" text · "partitions" u32
@@ -12,49 +12,49 @@
 //! head   = kind:u8 timestamp_ms:i64 num_bytes:u32 bytes(key) num_headers:u16 header*
 //! header = bytes(name) bytes(value)
 //! bytes  = length:u32 byte*
-//! kind   = 0 tombstone | 1 body as it is | 2 body compressed by zstd
+//! kind   = 0 tombstone | 1 uncompressed body | 2 zstd-compressed body
 //! ```
 //!
-//! Numbers are little-endian; `num_bytes` is the length of the value before compression.
+//! Integers are little-endian. `num_bytes` is the uncompressed length of the value.
 
 use crate::{Header, LogError, NewRecord, Record};
 use ax_model::Offset;
 use bytes::{Buf, Bytes};
 use redb::{ReadTransaction, ReadableTable, TableDefinition, TableError, WriteTransaction};
 
-/// Identity and settings of the file.
+/// The log's ID and settings.
 const META: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("meta");
 /// Position after the last record ever appended.
 pub(super) const ENDS: TableDefinition<'_, u32, u64> = TableDefinition::new("ends");
-/// How far compaction has come.
+/// Compaction progress of each partition.
 const CLEANING: TableDefinition<'_, u32, (u64, u64)> = TableDefinition::new("cleaning");
-/// Everything of a record but its value.
+/// Record heads: every field except the value.
 pub(super) const HEADS: TableDefinition<'_, (u32, u64), &[u8]> = TableDefinition::new("heads");
-/// Values.
+/// Record values.
 pub(super) const BODIES: TableDefinition<'_, (u32, u64), &[u8]> = TableDefinition::new("bodies");
 
 const FORMAT: u32 = 1;
-/// Shorter values are not compressed: they are not worth the time.
+/// Minimum value size to compress. Shorter values are not worth the CPU time.
 const COMPRESS_FROM_BYTES: usize = 256;
-/// The fastest level: each record is read only once or twice, and appends wait for the disk anyway.
+/// The fastest zstd level, because each record is read only once or twice.
 const COMPRESSION_LEVEL: i32 = 1;
-/// Longest value. It bounds the memory that a damaged head could ask for.
+/// Maximum decompressed value size. Limits the allocation that a corrupt head can cause.
 const MAX_VALUE_BYTES: u32 = 1 << 30;
 
 const TOMBSTONE: u8 = 0;
 const PLAIN: u8 = 1;
 const PACKED: u8 = 2;
 
-/// How far compaction of a partition has come.
+/// Compaction progress of one partition.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct CompactionProgress {
-    /// Before this position each key has one record.
+    /// Position before which each key has at most one record.
     pub cleaned: u64,
-    /// Position after the last tombstone dropped.
+    /// Position after the last dropped tombstone.
     pub forgotten: u64,
 }
 
-/// Everything of a record but its value.
+/// All fields of a record except its value.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Head {
     kind: u8,
@@ -64,8 +64,8 @@ pub(super) struct Head {
     headers: Vec<Header>,
 }
 
-/// Creates the tables and the identity in a new file, or checks those of an existing one. The outer error is of the
-/// disk, the inner one of the caller's settings.
+/// Initialises a new file or validates an existing one, and returns the log ID. The outer error is
+/// a storage failure. The inner error is a mismatch with the caller's settings.
 pub(super) fn identify(
     txn: &WriteTransaction,
     partitions: u32,
@@ -121,8 +121,10 @@ impl Identity {
     fn check(self, partitions: u32) -> Result<String, LogError> {
         if self.format != Some(FORMAT) {
             let format = self.format.unwrap_or_default();
-            let message =
-                format!("the log's file has format {format}, this program reads {FORMAT}");
+            let message = format!(
+                "the log file has format version {format}, but this binary supports version \
+                 {FORMAT}"
+            );
             return Err(LogError::Misconfigured(message));
         }
         match self.partitions {
@@ -150,14 +152,14 @@ fn stored_identity(
     }))
 }
 
-/// The end of each of the first `partitions` partitions.
+/// Returns the end offsets of the first `partitions` partitions.
 pub(super) fn ends(txn: &WriteTransaction, partitions: u32) -> Result<Vec<u64>, redb::Error> {
     let table = txn.open_table(ENDS)?;
     let end = |partition| Ok(table.get(partition)?.map_or(0, |end| end.value()));
     (0..partitions).map(end).collect()
 }
 
-/// How far compaction of `partition` has come.
+/// Reads the compaction progress of `partition`.
 pub(super) fn cleaning(
     txn: &ReadTransaction,
     partition: u32,
@@ -173,7 +175,7 @@ pub(super) fn cleaning(
     }))
 }
 
-/// Notes how far compaction of `partition` has come.
+/// Saves the compaction progress of `partition`.
 pub(super) fn set_cleaning(
     txn: &WriteTransaction,
     partition: u32,
@@ -183,7 +185,7 @@ pub(super) fn set_cleaning(
     Ok(())
 }
 
-/// The head and, unless it is a tombstone, the body of a record.
+/// Serialises a record into its head and body. A tombstone has no body.
 pub(super) fn to_bytes(record: &NewRecord, timestamp_ms: i64) -> (Vec<u8>, Option<Bytes>) {
     let (kind, body) = pack(record.value.as_ref());
     let num_bytes = record.value.as_ref().map_or(0, Bytes::len);
@@ -213,7 +215,7 @@ fn pack(value: Option<&Bytes>) -> (u8, Option<Bytes>) {
 }
 
 fn length(num_bytes: usize) -> u32 {
-    u32::try_from(num_bytes).expect("the size of a record was checked against a limit below 4 GiB")
+    u32::try_from(num_bytes).expect("the record size was checked against a limit below 4 GiB")
 }
 
 fn put_bytes(to: &mut Vec<u8>, bytes: &[u8]) {
@@ -222,7 +224,7 @@ fn put_bytes(to: &mut Vec<u8>, bytes: &[u8]) {
 }
 
 impl Head {
-    /// Reads a head; `None` when the bytes are not one.
+    /// Parses a head. Returns `None` if the bytes are malformed.
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
         let mut rest = bytes;
         let kind = rest.try_get_u8().ok()?;
@@ -238,17 +240,17 @@ impl Head {
         Some(Self { kind, timestamp_ms, num_bytes, key, headers })
     }
 
-    /// True when the record has no value.
+    /// Checks whether the record is a tombstone, which has no value.
     pub fn is_tombstone(&self) -> bool {
         self.kind == TOMBSTONE
     }
 
-    /// Bytes of key and value.
+    /// Returns the combined size of the key and the uncompressed value, in bytes.
     pub fn num_bytes(&self) -> usize {
         self.key.len() + self.num_bytes as usize
     }
 
-    /// The record whose stored body is `body`; `None` when the two do not fit.
+    /// Combines the head with its stored `body`. Returns `None` if they are inconsistent.
     pub fn with_body(self, offset: Offset, body: Option<&[u8]>) -> Option<Record> {
         let value = match (self.kind, body) {
             (TOMBSTONE, _) => None,

@@ -1,13 +1,15 @@
-//! Where each opening of the file began to write. A file that is put back from a copy lacks the end of what was
-//! acknowledged, and grows again as if nothing had happened. Openings tell: they are numbered as Kafka numbers the
-//! leaders of a partition, and a position is kept together with the number of the opening that reached it.
+//! Epochs for the embedded log, modelled on Kafka's leader epochs. A new epoch starts each time the
+//! file is opened.
+//!
+//! A file restored from a backup lacks the latest acknowledged records, and then reuses their
+//! offsets. To detect this, readers store each position with the epoch in which they reached it.
 //!
 //! ```text
 //! openings (number, partition) → u64   position after the last record when the file was opened
 //! ```
 //!
-//! A number is the time of the opening, in seconds since 1970, and always more than the one before. So an opening after
-//! a copy was put back has another number than those that the copy does not know.
+//! An epoch number is the Unix time of the open, in seconds, and always exceeds the previous
+//! number. An epoch started after a restore therefore differs from those missing from the backup.
 
 use super::format;
 use ax_model::Offset;
@@ -16,7 +18,7 @@ use std::collections::BTreeMap;
 
 const OPENINGS: TableDefinition<'_, (u32, u32), u64> = TableDefinition::new("openings");
 
-/// The end of each partition at each opening, by the opening's number.
+/// The end offset of each partition at the start of each epoch, keyed by epoch number.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct LogEpochs {
     ends: BTreeMap<u32, Vec<u64>>,
@@ -24,12 +26,13 @@ pub(super) struct LogEpochs {
 }
 
 impl LogEpochs {
-    /// Copies the openings to another file.
+    /// Copies the epoch table to another file.
     pub fn copy_table(from: &ReadTransaction, to: &WriteTransaction) -> Result<(), redb::Error> {
         format::copy_table(from, to, OPENINGS)
     }
 
-    /// Adds the opening at `now_ms` to the file. Openings that wrote nothing are dropped: later ones stand for them.
+    /// Starts a new epoch at `now_ms`. Drops the previous epoch if it wrote nothing, because the
+    /// new one then has the same offsets.
     pub fn begin(
         txn: &WriteTransaction,
         partitions: u32,
@@ -56,17 +59,18 @@ impl LogEpochs {
         Ok(Self { ends, current })
     }
 
-    /// Where the partitions ended when the file was opened.
+    /// Returns the end offset of each partition at the time the file was opened.
     pub fn ends(&self) -> &[u64] {
         &self.ends[&self.current]
     }
 
-    /// The number of this opening.
+    /// Returns the current epoch number.
     pub fn current(&self) -> u32 {
         self.current
     }
 
-    /// Where the partition ended after the opening `number`; `None` if it is the current one.
+    /// Returns the partition's end offset at the end of epoch `number`, or `None` if that is the
+    /// current epoch.
     pub fn end_of(&self, number: u32, partition: u32) -> Option<Offset> {
         let (_, next) = self.ends.range(number.saturating_add(1)..).next()?;
         next.get(partition as usize).copied().map(Offset)

@@ -1,13 +1,14 @@
-//! The embedded durable log, for one machine. The main type is [`EmbeddedLog`].
+//! The embedded durable log for single-machine deployments. The main type is [`EmbeddedLog`].
 //!
-//! One file holds all partitions. A single thread writes. Appends of any number of callers share one
-//! transaction and its flush to disk ("group commit"). The thread then wakes the readers, which never
-//! poll. A record is in two tables, a small head and the body, so that compaction reads only heads.
-//! `format` has the layout.
+//! One file holds all partitions, and a single thread writes to it. Concurrent appends share one
+//! transaction and one flush (group commit). The writer then wakes the readers, which never poll.
+//! Each record is split into a small head and a body, stored in separate tables so that compaction
+//! only reads heads. See `format` for the layout.
 //!
-//! After a full disk the file is opened anew and the log goes on. Acknowledged records are not lost; the
-//! others were refused with [`LogError::Storage`]. After any other failed write the log refuses to write
-//! until the process starts again, since the kernel may have dropped what it could not write.
+//! If the disk fills up, the file is reopened and the log remains usable. Acknowledged records are
+//! safe, and other appends fail with [`LogError::Storage`]. After any other write failure, the log
+//! rejects writes until the process restarts, because the kernel may have discarded the dirty
+//! pages.
 
 mod compaction;
 mod disk;
@@ -34,23 +35,24 @@ use writer::Writer;
 
 pub use compaction::Compacted;
 
-/// How the log is kept.
+/// Configuration of the embedded log.
 #[derive(Debug, Clone)]
 pub struct EmbeddedConfig {
-    /// The file; it and its folder are created when absent.
+    /// Path of the log file. The file and its directory are created if they do not exist.
     pub path: PathBuf,
     /// Number of partitions, fixed when the file is created.
     pub partitions: u32,
-    /// The largest record accepted: key, value and headers.
+    /// Maximum record size, including key, value and headers.
     pub max_record_bytes: usize,
-    /// How long compaction keeps tombstones after their append.
+    /// How long compaction retains a tombstone after it was appended.
     pub tombstone_retention: Duration,
-    /// Bytes of memory for pages.
+    /// Size of the page cache, in bytes.
     pub cache_bytes: usize,
 }
 
 impl EmbeddedConfig {
-    /// Defaults: records up to 4 MiB, tombstones for a week, 16 MiB of pages.
+    /// Creates the default configuration: records up to 4 MiB, a week of tombstone retention and a
+    /// 16 MiB page cache.
     pub fn new(path: impl Into<PathBuf>, partitions: u32) -> Self {
         Self {
             path: path.into(),
@@ -62,40 +64,40 @@ impl EmbeddedConfig {
     }
 }
 
-/// A durable log in one file. The file is closed when the log and its readers are dropped;
-/// [`EmbeddedLog::close`] waits for that.
+/// A durable log stored in a single file. The file is closed when the log and all its readers are
+/// dropped. Use [`EmbeddedLog::close`] to wait for pending appends.
 #[derive(Debug)]
 pub struct EmbeddedLog {
     shared: Arc<Shared>,
     writer: Writer,
 }
 
-/// What the log, its readers and its writer have in common.
+/// State shared by the log, its readers and its writer.
 #[derive(Debug)]
 struct Shared {
     config: EmbeddedConfig,
     log_id: String,
     disk: Disk,
     epochs: LogEpochs,
-    /// Held during a compaction. Two at the same time would overwrite each other's progress.
+    /// Held during compaction. Concurrent runs would overwrite each other's progress.
     compacting: Mutex<()>,
-    /// Per partition, the position after the last durable record; readers wait for it to grow.
+    /// Position after the last durable record of each partition. Readers watch it for changes.
     ends: Vec<watch::Sender<u64>>,
 }
 
 impl EmbeddedLog {
-    /// Opens the file, or creates it with a new identity.
+    /// Opens the file, or creates it with a new log ID.
     ///
     /// # Errors
-    /// [`LogError::Locked`] when another process has it open, [`LogError::Misconfigured`] when it
-    /// has another number of partitions, [`LogError::Storage`] when it cannot be read or written.
+    /// [`LogError::Locked`] if another process has the file open, [`LogError::Misconfigured`] if
+    /// its partition count differs, and [`LogError::Storage`] if it cannot be read or written.
     pub async fn open(config: EmbeddedConfig) -> Result<Self, LogError> {
         try_blocking(move || Self::open_at(config, now_ms())).await
     }
 
     fn open_at(config: EmbeddedConfig, now_ms: i64) -> Result<Self, LogError> {
         if config.partitions == 0 {
-            return Err(LogError::Misconfigured("a log has at least one partition".into()));
+            return Err(LogError::Misconfigured("the log must have at least one partition".into()));
         }
         let disk = Disk::open(&config.path, config.cache_bytes)?;
         let log_id = disk.write(|txn| format::identify(txn, config.partitions))??;
@@ -107,18 +109,17 @@ impl EmbeddedLog {
         Ok(Self { shared, writer })
     }
 
-    /// Finishes the appends under way and closes the file, unless readers still hold it.
+    /// Waits for pending appends, and closes the file unless readers still hold it.
     pub async fn close(self) {
         let Self { shared, writer } = self;
         drop(shared);
         writer.stop().await;
     }
 
-    /// Removes records of `partition` before `upto` that later records of the same keys have replaced, and
-    /// tombstones there that are older than their retention.
+    /// Removes superseded records and expired tombstones before `upto` from `partition`.
     ///
-    /// Every reader must have passed `upto` for good: it is the lowest published position. Offsets do not
-    /// change. Memory is bounded, and appends and reads go on meanwhile.
+    /// `upto` must be the lowest published position, so that no reader will resume before it.
+    /// Offsets do not change. Memory use is bounded, and appends and reads can run concurrently.
     pub async fn compact(&self, partition: ShardId, upto: Offset) -> Result<Compacted, LogError> {
         self.shared.check_partition(partition)?;
         let shared = self.shared.clone();
@@ -185,12 +186,14 @@ impl ChangeLog for EmbeddedLog {
         Ok(Box::new(EmbeddedReader::new(self.shared.clone(), partition, from, forgotten.0)))
     }
 
-    /// Compacts every partition, and then copies the log to a new file, because free pages keep their old bytes.
+    /// Compacts every partition, then copies the log to a new file, because freed pages still
+    /// contain their old data.
     async fn erase_replaced(&self, _last: &BTreeMap<ShardId, Offset>) -> Result<(), LogError> {
         let shared = self.shared.clone();
         try_blocking(move || {
             for partition in 0..shared.config.partitions {
-                // At this time no tombstone has expired, so that readers that lag can go on.
+                // With `i64::MIN` as the current time, no tombstone expires, so lagging readers can
+                // still resume.
                 compaction::compact(&shared, partition, u64::MAX, i64::MIN)?;
             }
             shared.disk.rewrite(|from, to| {
@@ -203,8 +206,8 @@ impl ChangeLog for EmbeddedLog {
 }
 
 impl EmbeddedLog {
-    /// Returns the position after the last tombstone that was removed. Fails when `from` is before it, unless `from` is
-    /// the start.
+    /// Returns the position after the last dropped tombstone. Fails if `from` is before that
+    /// position, unless `from` is the start of the partition.
     async fn check_remembered(&self, partition: ShardId, from: Offset) -> Result<Offset, LogError> {
         let shared = self.shared.clone();
         let read = move || shared.disk.read(|txn| format::cleaning(txn, partition.0));

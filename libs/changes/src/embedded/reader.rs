@@ -1,8 +1,8 @@
-//! Reads one partition forward.
+//! Sequential reader for one partition of the embedded log.
 //!
-//! If compaction was given too large a position, it may remove deletions that a reader has not read yet. The reader
-//! checks for that in the same view of the file from which it reads. So it never hands out a document whose deletion
-//! is gone.
+//! If compaction is given too high a position, it may remove tombstones that a reader has not seen
+//! yet. The reader checks for this in the same transaction in which it reads, so it fails instead
+//! of silently missing a deletion.
 
 use super::{Shared, format};
 use crate::{Batch, LogError, LogReader, ReadLimits, Record};
@@ -14,35 +14,35 @@ use std::sync::Arc;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout_at};
 
-/// A position in one partition.
+/// A cursor in one partition.
 pub(super) struct EmbeddedReader {
     shared: Arc<Shared>,
     partition: u32,
     position: u64,
-    /// Position after the last deletion that was removed before the first record was handed out. This reader does not
-    /// need those, since what they deleted is gone as well.
+    /// Position after the last tombstone dropped before this reader returned its first record. The
+    /// reader does not need those tombstones, because the records they deleted are gone too.
     forgotten: u64,
     end: watch::Receiver<u64>,
 }
 
-/// The result of one read of the file.
+/// The outcome of one read transaction.
 enum ReadOutcome {
     /// Records, and the new value of [`EmbeddedReader::forgotten`].
     Batch(Batch, u64),
-    /// Deletions that the reader has not read yet were removed, up to this position.
+    /// Compaction dropped unread tombstones, up to this position.
     Forgotten(u64),
     Damaged,
 }
 
 impl EmbeddedReader {
-    /// A reader at `from`; `partition` was checked, and that nothing is `forgotten` after `from`
-    /// unless that is the start.
+    /// Creates a reader at `from`. The caller must have validated `partition`, and checked that
+    /// `from` is either the start or at least `forgotten`.
     pub fn new(shared: Arc<Shared>, partition: ShardId, from: Offset, forgotten: u64) -> Self {
         let end = shared.ends[partition.0 as usize].subscribe();
         Self { shared, partition: partition.0, position: from.0, forgotten, end }
     }
 
-    /// Waits for records. False when none came before `deadline`.
+    /// Waits for new records. Returns false if none arrive before `deadline`.
     async fn wait_for_records(&mut self, deadline: Instant) -> bool {
         let position = self.position;
         timeout_at(deadline, self.end.wait_for(|end| *end > position)).await.is_ok()
@@ -58,7 +58,8 @@ impl LogReader for EmbeddedReader {
             let known = self.forgotten;
             let read =
                 move || shared.disk.read(|txn| read_checked(txn, partition, from, known, limits));
-            // The position moves only when the records are returned, so after a dropped call they are read again.
+            // The position only advances when records are returned, so a cancelled call loses
+            // nothing.
             let batch = match try_blocking(read).await? {
                 ReadOutcome::Batch(batch, forgotten) => {
                     self.forgotten = forgotten;
@@ -87,12 +88,15 @@ impl LogReader for EmbeddedReader {
     }
 }
 
-/// The file holds something that is not a record.
+/// Builds the error for a corrupt record.
 pub(super) fn damaged(partition: u32, from: u64) -> LogError {
-    LogError::Storage(format!("partition {partition} has a damaged record at or after {from}"))
+    LogError::Storage(format!(
+        "partition {partition} has a corrupt record at or after position {from}"
+    ))
 }
 
-/// Records from `from` on, unless deletions among them were removed since the reader began.
+/// Reads records starting at `from`, unless compaction has dropped tombstones in that range since
+/// the reader started.
 fn read_checked(
     txn: &ReadTransaction,
     partition: u32,
@@ -101,6 +105,8 @@ fn read_checked(
     limits: ReadLimits,
 ) -> Result<ReadOutcome, redb::Error> {
     let forgotten = format::cleaning(txn, partition)?.forgotten;
+    // A reader at the start has returned nothing yet, so it cannot have missed a deletion. Later,
+    // it must fail if compaction has since dropped a tombstone at or after its position.
     let known = if from == 0 { forgotten } else { known };
     if forgotten > known && forgotten > from {
         return Ok(ReadOutcome::Forgotten(forgotten));
@@ -109,7 +115,7 @@ fn read_checked(
     Ok(batch.map_or(ReadOutcome::Damaged, |batch| ReadOutcome::Batch(batch, known)))
 }
 
-/// Records from `from` on; `None` when one of them is damaged.
+/// Reads records starting at `from`. Returns `None` if any of them is corrupt.
 fn read_batch(
     txn: &ReadTransaction,
     partition: u32,

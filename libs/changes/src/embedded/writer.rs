@@ -1,5 +1,4 @@
-//! The thread that writes. It takes all appends that came since the last flush, and makes them durable in one
-//! transaction.
+//! The writer thread. It commits all appends queued since the last flush in one transaction.
 
 use super::{Shared, format};
 use crate::{Appended, LogError, NewRecord};
@@ -11,14 +10,14 @@ use std::thread::JoinHandle;
 use std::time::Instant;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 
-/// Bytes that wait to be written; callers wait beyond that, so that memory stays bounded.
+/// Maximum bytes queued for writing. Further callers wait, which bounds memory use.
 const MAX_WAITING_BYTES: usize = 32 << 20;
-/// Bytes in one transaction. Many small appends share a flush, and none waits long for the others.
+/// Byte limit for one transaction. Small appends share a flush without delaying each other much.
 const MAX_GROUP_BYTES: usize = 8 << 20;
-/// Appends that wait. Their bytes are bounded above, their number here.
+/// Maximum number of queued appends.
 const MAX_WAITING: usize = 4096;
 
-/// Handle of the writing thread, which ends when this is dropped.
+/// Handle to the writer thread. The thread exits when the handle is dropped.
 #[derive(Debug)]
 pub(super) struct Writer {
     queue: mpsc::Sender<Append>,
@@ -35,18 +34,21 @@ struct Append {
 }
 
 impl Writer {
-    /// Starts the thread. It holds `shared` only while it writes, so that the file closes when the log is dropped.
+    /// Starts the thread. It holds a strong reference to `shared` only while writing, so that the
+    /// file closes when the log is dropped.
     pub fn start(shared: &Arc<Shared>) -> Result<Self, LogError> {
         let (queue, inbox) = mpsc::channel(MAX_WAITING);
         let shared = Arc::downgrade(shared);
         let thread = std::thread::Builder::new().name("ax-change-log".into());
         let thread = thread.spawn(move || serve(&shared, inbox));
-        let thread = thread.map_err(|error| LogError::Storage(format!("no thread: {error}")))?;
+        let thread = thread.map_err(|error| {
+            LogError::Storage(format!("cannot start the writer thread: {error}"))
+        })?;
         Ok(Self { queue, budget: Arc::new(Semaphore::new(MAX_WAITING_BYTES)), thread })
     }
 
-    /// Appends `records`, whose partitions and sizes must have been checked. After a dropped call they may be
-    /// appended or not.
+    /// Appends `records`. The caller must have validated their partitions and sizes. If the call is
+    /// cancelled, the records may or may not be appended.
     pub async fn append(&self, records: Vec<NewRecord>) -> Result<Vec<Appended>, LogError> {
         if records.is_empty() {
             return Ok(Vec::new());
@@ -54,7 +56,7 @@ impl Writer {
         let started = Instant::now();
         let num_records = records.len() as u64;
         let num_bytes: usize = records.iter().map(NewRecord::num_bytes).sum();
-        let share = u32::try_from(num_bytes.min(MAX_WAITING_BYTES)).expect("the cap fits a u32");
+        let share = u32::try_from(num_bytes.min(MAX_WAITING_BYTES)).expect("the cap fits in a u32");
         let budget = self.budget.clone().acquire_many_owned(share).await.map_err(|_| stopped())?;
         let (done, outcome) = oneshot::channel();
         let append = Append { records, num_bytes, done, _budget: budget };
@@ -65,7 +67,7 @@ impl Writer {
         Ok(appended)
     }
 
-    /// Ends the thread after the appends under way.
+    /// Stops the thread once pending appends have finished.
     pub async fn stop(self) {
         let Self { queue, thread, .. } = self;
         drop(queue);
@@ -74,7 +76,7 @@ impl Writer {
 }
 
 fn stopped() -> LogError {
-    LogError::Storage("the writer of the change log has stopped".into())
+    LogError::Storage("the change log writer has stopped".into())
 }
 
 fn serve(shared: &Weak<Shared>, mut inbox: mpsc::Receiver<Append>) {
@@ -102,7 +104,7 @@ fn commit(shared: &Shared, group: Vec<Append>) {
     let written = match outcome {
         Ok(written) => written,
         Err(error) => {
-            tracing::warn!(%error, num_appends = group.len(), "appends were refused");
+            tracing::warn!(%error, num_appends = group.len(), "failed to append to the change log");
             return refuse(group, &error);
         }
     };
@@ -112,7 +114,7 @@ fn commit(shared: &Shared, group: Vec<Append>) {
         }
     }
     for (append, appended) in group.into_iter().zip(written.appended) {
-        // It fails when the caller has gone away.
+        // Sending only fails if the caller is no longer waiting.
         let _ = append.done.send(Ok(appended));
     }
 }
@@ -168,7 +170,8 @@ impl Tables<'_> {
         Ok(Appended { partition: record.partition, offset: Offset(offset) })
     }
 
-    /// Read from the file rather than kept in memory: after a failed commit nothing has to be undone.
+    /// Returns the partition's end offset. Offsets are not cached across transactions, so a failed
+    /// commit leaves nothing to undo.
     fn end(&self, partition: u32) -> Result<u64, redb::Error> {
         use redb::ReadableTable;
         match self.ends.get(&partition) {

@@ -1,4 +1,4 @@
-//! A connection to the cluster, for everything but reading.
+//! A Kafka client for everything except consuming records.
 
 use super::config::{KafkaConfig, partition_number};
 use super::native;
@@ -23,14 +23,14 @@ use std::sync::{
 use std::time::{Duration, Instant};
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
-/// Least time for the second question of [`Client::ask`], even if the first one took almost all of it.
+/// Minimum timeout for the second request in [`Client::ask`], even if the first was slow.
 const MIN_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Passes the library's log lines and errors on to our log. They are about failures that it retries by itself. Those
-/// that it gives up are returned to the caller, who decides how bad they are.
+/// Client callbacks. Forwards librdkafka's logs and errors to our log. These cover failures that
+/// librdkafka retries itself. If it gives up, the caller gets the error and decides its severity.
 pub(super) struct Context {
     tokens: Option<TokenSource>,
-    /// The brokers answered the last question of [`Client::ask`], and no connection has failed since.
+    /// True if the last [`Client::ask`] got a response and no connection has failed since.
     is_answered: AtomicBool,
 }
 
@@ -51,28 +51,29 @@ impl ClientContext for Context {
 
     fn error(&self, error: KafkaError, reason: &str) {
         if error.rdkafka_error_code() == Some(RDKafkaErrorCode::PartitionEOF) {
-            return; // readers ask to be told of it
+            return; // not an error: readers subscribe to this event
         }
         self.is_answered.store(false, Ordering::Relaxed);
-        tracing::info!(%error, reason, "the Kafka client reports a problem");
+        tracing::info!(%error, reason, "the Kafka client reported an error");
     }
 }
 
 impl Context {
-    /// For a client of this configuration.
+    /// Creates the context for a client with this configuration.
     pub(super) fn of(config: &KafkaConfig) -> Self {
         Self { tokens: config.tokens.clone(), is_answered: AtomicBool::new(false) }
     }
 }
 
-/// Gives a client its first token, if it needs one, so that it does not wait until it is polled.
+/// Sets a client's initial OAuth token, if it needs one, so that it can connect before it is
+/// polled.
 pub(super) fn authorize(
     config: &KafkaConfig,
     client: &rdkafka::client::Client<Context>,
 ) -> KafkaResult<()> {
     match config.tokens.as_ref().map(TokenSource::current) {
         Some(Ok(token)) => native::oauth::set_token(client, token),
-        // It is fetched again meanwhile, so this passes.
+        // The token is being refreshed in the background, so this error is transient.
         Some(Err(_)) => Err(KafkaError::Global(RDKafkaErrorCode::Authentication)),
         None => Ok(()),
     }
@@ -80,7 +81,7 @@ pub(super) fn authorize(
 
 impl ConsumerContext for Context {}
 
-/// What belongs to a record on its way: the caller's channel, and its share of the budget, released on delivery.
+/// State of an in-flight record: the caller's channel, and a memory permit released on delivery.
 pub(super) struct Waiting {
     pub done: oneshot::Sender<Result<i64, KafkaError>>,
     pub _budget: OwnedSemaphorePermit,
@@ -94,25 +95,25 @@ impl ProducerContext for Context {
             Ok(message) => Ok(message.offset()),
             Err((error, _)) => Err(error.clone()),
         };
-        // It fails when the caller has gone away.
+        // Sending only fails if the caller is no longer waiting.
         let _ = waiting.done.send(result);
     }
 }
 
-/// A connection for appends, or for questions. Both use a producer, since the library serves producers by a thread of
-/// their own.
+/// A client for either appends or metadata requests. Both kinds wrap a producer, because the
+/// library polls producers on a background thread.
 pub(super) struct Client {
     producer: Option<ThreadedProducer<Context>>,
     bootstrapped_at: Mutex<Instant>,
 }
 
 impl Client {
-    /// One to append with; it connects in the background.
+    /// Creates a client for appends. It connects in the background.
     pub fn producing(config: &KafkaConfig) -> Result<Self, LogError> {
         Self::new(config, &config.producing())
     }
 
-    /// One to ask with.
+    /// Creates a client for metadata requests.
     pub fn asking(config: &KafkaConfig) -> Result<Self, LogError> {
         Self::new(config, &config.asking())
     }
@@ -125,7 +126,8 @@ impl Client {
         Ok(Self { producer: Some(producer), bootstrapped_at: Mutex::new(Instant::now()) })
     }
 
-    /// For a client that gets no answers, and may have [lost its brokers](native::bootstrap).
+    /// Re-adds the bootstrap servers, at most once per request timeout. Call this when requests get
+    /// no response, because the client may have [lost its brokers](native::bootstrap).
     pub fn bootstrap_again(&self, config: &KafkaConfig) {
         let mut last = self.bootstrapped_at.lock().unwrap_or_else(PoisonError::into_inner);
         if last.elapsed() >= config.request_timeout {
@@ -134,17 +136,17 @@ impl Client {
         }
     }
 
-    /// Puts a record into the queue, after those put there before.
+    /// Enqueues a record after all previously enqueued records.
     pub fn send(&self, record: BaseRecord<'_, [u8], [u8], Box<Waiting>>) -> KafkaResult<()> {
         self.producer().send(record).map_err(|(error, _)| error)
     }
 
-    /// True when the library says that this producer is of no more use.
+    /// Checks whether the producer has hit a fatal error.
     pub fn is_broken(&self) -> bool {
         self.producer().client().fatal_error().is_some()
     }
 
-    /// First position and the one after the last.
+    /// Fetches the partition's first offset and the offset after its last record.
     pub async fn watermarks(
         self: &Arc<Self>,
         config: &KafkaConfig,
@@ -156,7 +158,7 @@ impl Client {
         blocking(move || client.producer().client().fetch_watermarks(&topic, number, timeout)).await
     }
 
-    /// Numbers of the brokers.
+    /// Fetches the broker IDs.
     pub async fn brokers(self: &Arc<Self>, config: &KafkaConfig) -> Result<Vec<i32>, LogError> {
         let (client, timeout) = (self.clone(), config.request_timeout);
         let ask = move || client.producer().client().fetch_metadata(None, timeout);
@@ -164,7 +166,7 @@ impl Client {
         Ok(found.brokers().iter().map(|broker| broker.id()).collect())
     }
 
-    /// Copies of the partition that has the fewest, and the number of brokers.
+    /// Fetches the lowest replica count of any partition, and the number of brokers.
     pub async fn fewest_copies(
         self: &Arc<Self>,
         config: &KafkaConfig,
@@ -178,7 +180,7 @@ impl Client {
         Ok((fewest.unwrap_or(0), found.brokers().len()))
     }
 
-    /// Epoch of a partition's leader now.
+    /// Fetches the partition's current leader epoch.
     pub async fn leader_epoch(
         self: &Arc<Self>,
         config: &KafkaConfig,
@@ -192,7 +194,7 @@ impl Client {
                 leader_epoch::current(client, (&topic, number), timeout)
             });
             if answer.as_ref().is_err_and(errors::is_passing) {
-                // The library asked with outdated metadata, and would do so for minutes.
+                // Refresh the metadata, or librdkafka would use the stale copy for minutes.
                 client.producer().client().fetch_metadata(Some(&topic), timeout)?;
             }
             answer
@@ -200,7 +202,7 @@ impl Client {
         blocking(ask).await.map(|(_, epoch)| epoch)
     }
 
-    /// Id and size of the topic; `None` when there is no such topic.
+    /// Fetches the topic's ID and partition count. Returns `None` if the topic does not exist.
     pub async fn describe(
         self: &Arc<Self>,
         config: &KafkaConfig,
@@ -218,11 +220,11 @@ impl Client {
         }
     }
 
-    /// Asks a question that the library treats as an administrator's.
+    /// Sends a request through librdkafka's admin API.
     ///
-    /// While such a question waits for a broker, the library connects again as soon as a connection is refused,
-    /// thousands of times a second. For ordinary questions it waits between two attempts. So once the brokers are away,
-    /// an ordinary question must be answered first.
+    /// While an admin request waits for a broker, librdkafka retries refused connections without
+    /// backoff, thousands of times a second. Ordinary requests do back off. So after a connection
+    /// failure, an ordinary metadata request must succeed first.
     fn ask<T>(
         &self,
         topic: &str,
@@ -241,7 +243,7 @@ impl Client {
     }
 
     fn producer(&self) -> &ThreadedProducer<Context> {
-        self.producer.as_ref().expect("it is taken only when the client is dropped")
+        self.producer.as_ref().expect("the producer is only taken when the client is dropped")
     }
 }
 

@@ -1,4 +1,4 @@
-//! Settings of the topic and of the clients.
+//! Kafka topic and client settings.
 
 use super::native::leader_epoch::PartitionPosition;
 use super::tokens::TokenSource;
@@ -8,13 +8,13 @@ use rdkafka::ClientConfig;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// What each client of a reader may hold in advance, in KiB: an indexer has many readers.
+/// Prefetch limit per reader, in KiB. It is small because an indexer has many readers.
 const READ_AHEAD_KIB: usize = 16 << 10;
-/// Room for what the broker adds to a record.
+/// Allowance for Kafka's per-record overhead.
 const RECORD_OVERHEAD_BYTES: usize = 64 << 10;
 
-/// Properties that are decided here, with their other names. [`KafkaConfig::extra`] must not name them, since that
-/// would have no effect.
+/// Client properties that this crate controls, and their aliases. [`KafkaConfig::extra`] must not
+/// set them, because they would be ignored.
 const RESERVED: &[&str] = &[
     "acks",
     "allow.auto.create.topics",
@@ -42,41 +42,41 @@ const RESERVED: &[&str] = &[
     "transactional.id",
 ];
 
-/// The first of `keys` that [`KafkaConfig::extra`] may not set.
+/// Returns the first of `keys` that is not allowed in [`KafkaConfig::extra`].
 pub fn reserved_key<'a>(keys: impl IntoIterator<Item = &'a String>) -> Option<&'a String> {
     keys.into_iter().find(|key| RESERVED.contains(&key.as_str()))
 }
 
-/// How to reach the topic, and the settings that it is created with.
+/// Connection settings, and the settings used to create the topic.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KafkaConfig {
-    /// Brokers to ask first, `host:port` separated by commas.
+    /// Bootstrap brokers, as a comma-separated list of `host:port`.
     pub bootstrap: String,
-    /// The topic.
+    /// Topic name.
     pub topic: String,
     /// Number of partitions, which is the number of shards.
     pub partitions: u32,
-    /// Copies of each partition when the topic is created; `None` for three, or as many as there are brokers.
+    /// Replication factor for a new topic. `None` means three, or the broker count if lower.
     pub replication: Option<u16>,
-    /// The largest record accepted: key, value and headers.
+    /// Maximum record size, including key, value and headers.
     pub max_record_bytes: usize,
-    /// How long compaction keeps tombstones, when the topic is created.
+    /// Tombstone retention period for a new topic.
     pub tombstone_retention: Duration,
-    /// Longest wait for an answer about the topic.
+    /// Timeout for metadata and admin requests.
     pub request_timeout: Duration,
-    /// Longest wait for an append to be durable, retries included. Longer than `request_timeout`.
+    /// Timeout for an append to become durable, including retries. Must exceed `request_timeout`.
     pub delivery_timeout: Duration,
-    /// Bytes of records on their way; callers wait beyond that.
+    /// Maximum bytes of in-flight records. Further callers wait.
     pub queue_bytes: usize,
-    /// Further properties of the client library, as for TLS and SASL.
+    /// Additional librdkafka properties, for example for TLS and SASL.
     pub extra: BTreeMap<String, String>,
-    /// Where tokens come from, when `extra` asks for the mechanism OAUTHBEARER.
+    /// Source of OAuth tokens, used if `extra` selects the OAUTHBEARER mechanism.
     pub tokens: Option<TokenSource>,
 }
 
 impl KafkaConfig {
-    /// Defaults: up to three copies, records up to 4 MiB, tombstones for a week, 5 s for a
-    /// request, 30 s for a delivery, 32 MiB on their way.
+    /// Creates the default configuration: up to three replicas, records up to 4 MiB, a week of
+    /// tombstone retention, a 5 s request timeout, a 30 s delivery timeout and 32 MiB in flight.
     pub fn new(bootstrap: impl Into<String>, topic: impl Into<String>, partitions: u32) -> Self {
         Self {
             bootstrap: bootstrap.into(),
@@ -93,68 +93,69 @@ impl KafkaConfig {
         }
     }
 
-    /// Refuses what cannot work.
+    /// Validates the configuration.
     pub(super) fn check(&self) -> Result<(), LogError> {
         let problem = if self.partitions == 0 || i32::try_from(self.partitions).is_err() {
-            Some("`partitions` must be at least 1 and fit 31 bits".to_owned())
+            Some("`partitions` must be at least 1 and fit in 31 bits".to_owned())
         } else if self.topic.is_empty() || self.topic.contains('\0') {
-            Some("`topic` must be a name".to_owned())
+            Some("`topic` must not be empty or contain a NUL character".to_owned())
         } else if self.max_record_bytes > self.queue_bytes || self.queue_bytes > 1 << 30 {
-            Some("`queue_bytes` must hold a record and be at most 1 GiB".to_owned())
+            Some("`queue_bytes` must be between the maximum record size and 1 GiB".to_owned())
         } else if self.delivery_timeout <= self.request_timeout {
             Some("`delivery_timeout` must be longer than `request_timeout`".to_owned())
         } else {
             reserved_key(self.extra.keys())
-                .map(|key| format!("`changes.kafka` sets `{key}`, which is not for it to decide"))
+                .map(|key| format!("`changes.kafka` must not set the reserved property `{key}`"))
         };
         problem.map_or(Ok(()), |problem| Err(LogError::Misconfigured(problem)))
     }
 
-    /// The topic's `max.message.bytes`.
+    /// Returns the topic's `max.message.bytes`.
     pub(super) fn max_message_bytes(&self) -> usize {
         self.max_record_bytes + RECORD_OVERHEAD_BYTES
     }
 
-    /// Properties of a client that asks questions and creates the topic. Another client appends: requests of one
-    /// connection wait for one another, and readers must not wait for slow appends.
+    /// Returns the properties for the metadata and admin client. Appends use a separate client,
+    /// because requests on one connection queue up, and readers must not wait for slow appends.
     pub(super) fn asking(&self) -> ClientConfig {
         self.client(&[], &[])
     }
 
-    /// Properties of a client that appends.
+    /// Returns the properties for the producer.
     pub(super) fn producing(&self) -> ClientConfig {
         let usual = [("compression.type", "zstd"), ("linger.ms", "5")];
         let fixed = [
             ("enable.idempotence", "true".to_owned()),
             ("acks", "all".to_owned()),
-            // With more than one, a batch may be refused while the next one is accepted, if the
-            // partition is so new that any sequence number will do; the library then takes the
-            // refused batch for delivered ("implicitly acked").
+            // With several requests in flight, a broker may reject one batch and accept the next,
+            // if the partition is so new that it accepts any sequence number. librdkafka then
+            // treats the rejected batch as delivered ("implicitly acked").
             ("max.in.flight", "1".to_owned()),
             ("message.timeout.ms", self.delivery_timeout.as_millis().to_string()),
         ];
         self.client(&usual, &fixed)
     }
 
-    /// Properties of a client that reads one partition.
+    /// Returns the properties for a consumer of one partition.
     pub(super) fn reading(&self) -> ClientConfig {
         let max_bytes = self.max_message_bytes();
         let read_ahead = READ_AHEAD_KIB.to_string();
         let usual = [
             ("queued.max.messages.kbytes", read_ahead.as_str()),
-            // How soon to fetch again after the queue was full. With the default, a second, a reader took nine times as
-            // long to catch up.
+            // Delay before fetching again after the queue was full. With the default of one second,
+            // readers take nine times as long to catch up.
             ("fetch.queue.backoff.ms", "10"),
         ];
         let fixed = [
-            // The library wants a name to assign partitions; nobody joins this group.
+            // librdkafka needs a group ID to assign partitions, but no reader joins the group.
             ("group.id", "ax-readers".to_owned()),
             ("enable.auto.commit", "false".to_owned()),
             ("enable.auto.offset.store", "false".to_owned()),
             ("auto.offset.reset", "error".to_owned()),
-            // The end of a partition is an event, by which a reader knows that it may read although no record came.
+            // The end-of-partition event confirms that a partition is readable even if it has no
+            // new records.
             ("enable.partition.eof", "true".to_owned()),
-            // A damaged record must not become a damaged index. By default the library does not check.
+            // A corrupt record must not corrupt the index. librdkafka skips this check by default.
             ("check.crcs", "true".to_owned()),
             ("isolation.level", "read_committed".to_owned()),
             ("fetch.message.max.bytes", max_bytes.to_string()),
@@ -163,14 +164,14 @@ impl KafkaConfig {
         self.client(&usual, &fixed)
     }
 
-    /// Properties in three layers: our defaults, the operator's settings, and those that an operator cannot change
-    /// ([`RESERVED`]).
+    /// Merges three layers of properties: our defaults, the operator's settings, and the fixed
+    /// settings that operators cannot override ([`RESERVED`]).
     fn client(&self, usual: &[(&str, &str)], fixed: &[(&str, String)]) -> ClientConfig {
         let max_bytes = self.max_message_bytes();
         let mut client = ClientConfig::new();
         client
             .set("client.id", "ax")
-            // Back within a second of the broker, whatever the length of the outage.
+            // Reconnect within a second of a broker recovering, however long the outage was.
             .set("reconnect.backoff.ms", "50")
             .set("reconnect.backoff.max.ms", "1000")
             .set("socket.keepalive.enable", "true");
@@ -186,8 +187,8 @@ impl KafkaConfig {
             .set("bootstrap.servers", &self.bootstrap)
             .set("message.max.bytes", max_bytes.to_string())
             .set("receive.message.max.bytes", (4 * max_bytes + (1 << 20)).to_string())
-            // By default, a client whose topic was deleted would have the broker create another one, with the broker's
-            // settings.
+            // Otherwise, if the topic were deleted, the client would make the broker recreate it
+            // with default settings.
             .set("allow.auto.create.topics", "false");
         for (key, value) in fixed {
             client.set(*key, value);
@@ -195,7 +196,7 @@ impl KafkaConfig {
         client
     }
 
-    /// A position of a partition, as the client library is asked about it.
+    /// Converts a position in a partition to the form that librdkafka uses.
     pub(super) fn place(
         &self,
         partition: ShardId,
@@ -212,7 +213,7 @@ impl KafkaConfig {
     }
 }
 
-/// Other names of a property. The library accepts each of them, and the last one set counts.
+/// Returns the aliases of a property. librdkafka accepts any of them, and the last one set wins.
 fn other_names(key: &str) -> &'static [&'static str] {
     match key {
         "compression.type" => &["compression.codec"],
@@ -221,9 +222,10 @@ fn other_names(key: &str) -> &'static [&'static str] {
     }
 }
 
-/// The library's number of a partition that was checked against [`KafkaConfig::partitions`].
+/// Converts a partition ID already checked against [`KafkaConfig::partitions`] to an `i32`.
 pub(super) fn partition_number(partition: ShardId) -> i32 {
-    i32::try_from(partition.0).expect("a checked partition is below a checked number of partitions")
+    i32::try_from(partition.0)
+        .expect("the partition is below the partition count, which fits in an i32")
 }
 
 #[cfg(test)]

@@ -1,14 +1,14 @@
-//! Decides when a reader's broken connection becomes a failure.
+//! Decides when to report a reader's broken connection as a failure.
 //!
-//! The library mends connections by itself, and reports each error once. A connection that is never mended, as with
-//! credentials that were withdrawn, would look like a partition in which nothing happens.
+//! librdkafka reconnects automatically, and reports each error only once. A connection that never
+//! recovers, for example because credentials were revoked, would look like an idle partition.
 
 use std::time::{Duration, Instant};
 
-/// How long a connection may take to mend.
+/// Time allowed for a connection to recover.
 const MENDED_WITHIN: Duration = Duration::from_secs(5);
 
-/// The errors of a reader's connections since the last sign of life.
+/// A reader's connection errors since its last successful read.
 #[derive(Debug, Default)]
 pub(super) struct ConnectionErrors(Option<Trouble>);
 
@@ -16,23 +16,23 @@ pub(super) struct ConnectionErrors(Option<Trouble>);
 struct Trouble {
     since: Instant,
     reason: String,
-    /// The reader has connected anew since.
+    /// True if the reader has reconnected since the first error.
     is_reconnected: bool,
 }
 
-/// What the reader has to do.
+/// The action that the reader should take.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum RecoveryAction {
-    /// All is well, or may soon be.
+    /// Do nothing: the connection is healthy or may still recover.
     Wait,
-    /// Connect anew. An idle partition shows only then that it can be read.
+    /// Reconnect. For an idle partition, this is the only way to confirm that it is readable.
     Reconnect,
-    /// Report this reason.
+    /// Report a failure with this reason.
     Report(String),
 }
 
 impl ConnectionErrors {
-    /// Notes an error.
+    /// Records an error.
     pub(super) fn note(&mut self, reason: String, now: Instant) {
         let trouble = self.0.get_or_insert(Trouble {
             since: now,
@@ -42,12 +42,12 @@ impl ConnectionErrors {
         trouble.reason = reason;
     }
 
-    /// Notes that the partition was read.
+    /// Clears the errors after a successful read.
     pub(super) fn clear(&mut self) {
         self.0 = None;
     }
 
-    /// What to do now.
+    /// Returns the action to take at time `now`.
     pub(super) fn remedy(&mut self, now: Instant) -> RecoveryAction {
         let Some(trouble) = &mut self.0 else { return RecoveryAction::Wait };
         if now.duration_since(trouble.since) < MENDED_WITHIN {

@@ -1,4 +1,4 @@
-//! Warnings when too few brokers have each change.
+//! Warns when the topic is under-replicated.
 
 use super::client::Client;
 use super::config::KafkaConfig;
@@ -6,8 +6,9 @@ use super::topic;
 use crate::LogError;
 use std::sync::Arc;
 
-/// How many brokers have each change at least, and the warning for a topic with fewer copies than there could be. It also comes when [`KafkaConfig::replication`] asks for
-/// so few: there may have been fewer brokers then.
+/// Returns the lowest replica count of any partition, and a warning if the topic could be
+/// replicated more safely. Warns even if [`KafkaConfig::replication`] requests that few replicas,
+/// because brokers may have been added since it was set.
 pub(super) async fn check(
     config: &KafkaConfig,
     client: &Arc<Client>,
@@ -23,21 +24,20 @@ async fn warning(
 ) -> Result<Option<String>, LogError> {
     if copies >= usize::from(topic::ENOUGH_COPIES) && topic::in_sync(config).await? == Some(1) {
         return Ok(Some(format!(
-            "a change counts as written once a single broker has it: one that fails right then takes it along. Set \
-             `min.insync.replicas` of the topic `{}` to 2 with `kafka-configs.sh` (docs/kafka.md)",
+            "changes are acknowledged once a single broker has them, so they can be lost if that \
+             broker fails. Set `min.insync.replicas` to 2 for topic `{}` with `kafka-configs.sh` \
+             (docs/kafka.md)",
             config.topic
         )));
     }
     let risk = match copies {
-        1 if num_brokers > 1 => "one that loses its disk takes them with it",
-        2 if num_brokers > 2 => {
-            "while one of them is away, the disk of the other is the only one that has them"
-        }
+        1 if num_brokers > 1 => "a single disk failure will lose data",
+        2 if num_brokers > 2 => "while one of them is down, a single disk failure will lose data",
         _ => return Ok(None),
     };
     Ok(Some(format!(
-        "changes are on {copies} of {num_brokers} brokers only: {risk}. Give the topic `{}` more copies with \
-         `kafka-reassign-partitions.sh` (docs/kafka.md)",
+        "changes are stored on only {copies} of {num_brokers} brokers: {risk}. Increase the \
+         replication factor of topic `{}` with `kafka-reassign-partitions.sh` (docs/kafka.md)",
         config.topic
     )))
 }

@@ -1,8 +1,8 @@
-//! Makes the brokers compact the topic now.
+//! Forces the brokers to compact the topic immediately.
 //!
-//! Kafka has no request for that, and it refuses to delete records from a compacted topic. So this module lowers
-//! `max.compaction.lag.ms` for a while. A broker then closes the active segment at the next append, and its cleaner
-//! compacts the partition whatever the share of replaced records is.
+//! Kafka has no API for this, and does not allow deleting records from a compacted topic. Instead,
+//! this module temporarily lowers `max.compaction.lag.ms`. The broker then rolls the active segment
+//! at the next append, and its log cleaner compacts the partition regardless of the dirty ratio.
 
 use super::{KafkaLog, copies, topic};
 use crate::{ChangeLog as _, LogError, NewRecord, ReadLimits, codec};
@@ -10,20 +10,24 @@ use ax_model::{Change, ChangeBody, DocKey, Offset, RepoName, ShardId, now_ms};
 use std::{collections::BTreeMap, time::Duration};
 use tokio::time::{Instant, sleep};
 
-/// The settings that are lowered.
+/// The topic settings that are temporarily lowered.
 const LOWERED: [&str; 3] =
     ["min.compaction.lag.ms", "max.compaction.lag.ms", "file.delete.delay.ms"];
-/// Their temporary value. It is unusual, so that the next attempt recognises it after a crash and removes it.
+/// The temporary value. It is distinctive, so that the next attempt can recognise and remove it
+/// after a crash.
 const LOW_MS: &str = "1001";
-/// Time between two checks. It is longer than [`LOW_MS`].
+/// Polling interval. Must be longer than [`LOW_MS`].
 const CHECK_EVERY: Duration = Duration::from_secs(2);
-/// A marker is appended in one of so many rounds, in case a broker had not yet seen the settings.
+/// Number of polls between marker appends. Markers are repeated in case a broker had not yet
+/// applied the settings.
 const MARK_ONCE_IN: u32 = 10;
-/// How long to wait for the cleaner.
+/// How long to wait for the log cleaner.
 const PATIENCE: Duration = Duration::from_secs(30 * 60);
-/// Time for followers, which clean their own copies and cannot be read: twice the default of `log.cleaner.backoff.ms`.
+/// Time allowed for followers to clean their replicas, which cannot be checked by reading. This is
+/// twice the default `log.cleaner.backoff.ms`.
 const FOLLOWERS: Duration = Duration::from_secs(30);
-/// The marker deletes a repository of this name. The top-level domain is reserved, so no code host can have it.
+/// Name of the repository that the marker deletes. The top-level domain is reserved, so it cannot
+/// clash with a real code host.
 const MARKER: &str = "purge.invalid/compaction-marker";
 
 impl KafkaLog {
@@ -66,7 +70,7 @@ impl KafkaLog {
                 break;
             }
             if Instant::now() >= deadline {
-                let reason = "the brokers' cleaner has not compacted the topic within 30 minutes";
+                let reason = "the Kafka log cleaner did not compact the topic within 30 minutes";
                 return Err(LogError::Unavailable(reason.to_owned()));
             }
             if round % MARK_ONCE_IN == 0 {
@@ -89,7 +93,7 @@ impl KafkaLog {
     }
 }
 
-/// A record that changes nothing in the index. Its append makes the broker close the active segment.
+/// Builds a no-op record. Appending it makes the broker roll the active segment.
 fn marker(partition: ShardId) -> NewRecord {
     let key = DocKey::of_repo(RepoName::new(MARKER).expect("the name is valid"));
     let (committed_at_ms, emitted_at_ms) = (0, now_ms());

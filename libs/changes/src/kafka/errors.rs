@@ -1,10 +1,10 @@
-//! Converts the client library's errors.
+//! Classifies librdkafka errors and converts them to `LogError`.
 
 use super::KafkaConfig;
 use crate::LogError;
 use rdkafka::error::{KafkaError, RDKafkaErrorCode as Code};
 
-/// The failure of a request about the topic.
+/// Converts the error from a request about the topic.
 pub(super) fn of_request(config: &KafkaConfig, error: &KafkaError) -> LogError {
     if is_absent(error) {
         return absent(config);
@@ -20,12 +20,12 @@ pub(super) fn of_request(config: &KafkaConfig, error: &KafkaError) -> LogError {
     }
 }
 
-/// True when the principal lacks a right.
+/// Checks whether the code means that the principal lacks a permission.
 pub(super) fn is_forbidden(code: Code) -> bool {
     matches!(code, Code::TopicAuthorizationFailed | Code::ClusterAuthorizationFailed)
 }
 
-/// The failure of an append whose size was checked.
+/// Converts the error from appending a record of `num_bytes` that passed our own size check.
 pub(super) fn of_append(config: &KafkaConfig, error: &KafkaError, num_bytes: usize) -> LogError {
     match error.rdkafka_error_code() {
         Some(Code::MessageSizeTooLarge | Code::InvalidMessageSize) => {
@@ -35,12 +35,12 @@ pub(super) fn of_append(config: &KafkaConfig, error: &KafkaError, num_bytes: usi
     }
 }
 
-/// The failure when the topic does not exist. It may pass, since somebody may create it.
+/// Builds the error for a missing topic. It is retryable, because the topic may be created later.
 pub(super) fn absent(config: &KafkaConfig) -> LogError {
     LogError::Unavailable(format!("the topic `{}` does not exist", config.topic))
 }
 
-/// True when the error says that topic or partition is unknown, under this id or at all.
+/// Checks whether the error means that the topic, topic ID or partition is unknown.
 pub(super) fn is_absent(error: &KafkaError) -> bool {
     matches!(
         error.rdkafka_error_code(),
@@ -53,8 +53,8 @@ pub(super) fn is_absent(error: &KafkaError) -> bool {
     )
 }
 
-/// True when a partition has no leader for a moment, as after the creation of a topic or the start of a broker. It
-/// helps to ask again soon.
+/// Checks whether a partition is temporarily without a leader, for example after topic creation or
+/// a broker restart. Such requests should be retried shortly.
 pub(super) fn is_passing(error: &KafkaError) -> bool {
     matches!(
         error.rdkafka_error_code(),
@@ -69,7 +69,7 @@ pub(super) fn is_passing(error: &KafkaError) -> bool {
     )
 }
 
-/// True when the error says that the position to read from is not there.
+/// Checks whether the error means that the requested offset does not exist.
 pub(super) fn is_out_of_range(error: &KafkaError) -> bool {
     matches!(
         error.rdkafka_error_code(),
@@ -77,14 +77,15 @@ pub(super) fn is_out_of_range(error: &KafkaError) -> bool {
     )
 }
 
-/// True when the error concerns the group of consumers. The library asks for its coordinator, though no reader joins it.
+/// Checks whether the error is about the consumer group. librdkafka looks up the group coordinator
+/// even though no reader joins the group.
 pub(super) fn is_of_group(error: &KafkaError) -> bool {
     error.rdkafka_error_code() == Some(Code::GroupAuthorizationFailed)
 }
 
-/// True when the partition itself cannot be read, as without permission or at a damaged record: any failure that is not
-/// about connections or a missing leader. The library reports it once, and then retries in silence; it would go on
-/// behind a damaged record.
+/// Checks whether the partition itself is unreadable, for example because of a missing permission
+/// or a corrupt record. This covers all errors except connection and leadership errors. librdkafka
+/// reports these once and then retries silently, and would skip a corrupt record.
 pub(super) fn is_lasting(error: &KafkaError) -> bool {
     let is_of_connections = matches!(
         error.rdkafka_error_code(),
@@ -102,7 +103,7 @@ pub(super) fn is_lasting(error: &KafkaError) -> bool {
     !is_of_connections && !is_passing(error)
 }
 
-/// True when the client has to be replaced.
+/// Checks whether the error is fatal, so that the client must be replaced.
 pub(super) fn is_fatal(error: &KafkaError) -> bool {
     matches!(error, KafkaError::MessageConsumptionFatal(_))
         || error.rdkafka_error_code() == Some(Code::Fatal)

@@ -1,5 +1,4 @@
-//! Asks for the id of the topic, which is the identity of the stream. Callers that ask at the same time share one
-//! answer.
+//! Fetches the topic ID, which identifies the stream. Concurrent callers share one request.
 
 use super::client::Client;
 use super::config::KafkaConfig;
@@ -9,8 +8,9 @@ use std::sync::Arc;
 use std::time::Instant;
 use tokio::sync::Mutex;
 
-/// The topic's id, shared by all readers: one answer serves everybody who waited when it was asked for. So does a
-/// failure, so that many readers do not wait one after another for a broker that is away.
+/// The topic ID lookup shared by all readers. One response serves every caller that was waiting
+/// when the request was sent. Errors are shared too, so that readers do not each wait in turn for
+/// an unreachable broker.
 pub(super) struct Identity {
     config: KafkaConfig,
     client: Arc<Client>,
@@ -23,12 +23,12 @@ struct CachedAnswer {
 }
 
 impl Identity {
-    /// Asks through `client`.
+    /// Creates a lookup that sends its requests through `client`.
     pub fn new(config: KafkaConfig, client: Arc<Client>) -> Self {
         Self { config, client, last: Mutex::new(None) }
     }
 
-    /// The id as it was at `earliest` or later.
+    /// Returns the topic ID from a request sent no earlier than `earliest`.
     pub async fn as_of(&self, earliest: Instant) -> Result<String, LogError> {
         let mut last = self.last.lock().await;
         if let Some(seen) = last.as_ref().filter(|seen| seen.asked_at >= earliest) {
@@ -45,7 +45,9 @@ impl Identity {
         let found = found.inspect_err(|_| self.client.bootstrap_again(&self.config))?;
         let found = found.ok_or_else(|| errors::absent(&self.config))?;
         found.id.ok_or_else(|| {
-            LogError::Misconfigured("topics have no ids: Kafka 2.8 or later is needed".into())
+            LogError::Misconfigured(
+                "the brokers do not support topic IDs; Kafka 2.8 or later is required".into(),
+            )
         })
     }
 }

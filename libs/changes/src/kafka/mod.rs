@@ -1,16 +1,16 @@
-//! The change stream on Kafka. The main type is [`KafkaLog`].
+//! The Kafka back end of the change stream. The main type is [`KafkaLog`].
 //!
-//! A reader assigns its partition by hand, at the position that it is given. It joins no group and commits nothing, and
-//! no offset is ever reset silently.
+//! Each reader assigns its partition manually, at the position it is given. Readers do not join a
+//! consumer group or commit offsets, and offsets are never reset silently.
 //!
-//! The stream's identity is the id that the cluster gives a topic at its creation. When a topic is deleted and
-//! created again, the client library goes on at the old position. So a reader asks for the id *after* it has received
-//! records and before it hands them out. Ids are never used again: if the id is unchanged, the records belong to the
-//! stream that the reader started on. One broker answers. It may learn of a new topic some milliseconds after another
-//! broker, and then the reader hears of it a moment late.
+//! The stream is identified by the topic ID, which Kafka assigns at creation. If a topic is deleted
+//! and recreated, librdkafka simply continues at the old offset. A reader therefore checks the ID
+//! *after* receiving records and before returning them. IDs are never reused, so an unchanged ID
+//! proves that the records belong to the original stream. The check goes to one broker, which may
+//! learn of a new topic a few milliseconds after the others, so detection can be slightly delayed.
 //!
-//! Rejected: a marker record in each partition. Compaction, races between creators, and creators that die half-way
-//! make it unreliable.
+//! A marker record in each partition would not work as an ID. Compaction, concurrent topic creation
+//! and crashes during creation make it unreliable.
 
 mod client;
 mod config;
@@ -43,35 +43,35 @@ use std::time::{Duration, Instant};
 pub use config::{KafkaConfig, reserved_key};
 pub use tokens::{TokenConfig, TokenSource};
 
-/// Wait between two questions while a partition has no leader. It gets one within some 100 ms.
+/// Retry interval while a partition has no leader. Elections take about 100 ms.
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// A topic as a change log. Cheap to share: one producer, whatever the number of callers; each reader
-/// has a connection of its own.
+/// A change log backed by a Kafka topic. All callers share one producer, and each reader has its
+/// own connection.
 ///
-/// While no broker can be reached, calls fail with [`LogError::Unavailable`], after
-/// [`KafkaConfig::request_timeout`] at the latest (a reader: `max_wait` and that), appends after
-/// [`KafkaConfig::delivery_timeout`]. Log and readers go on by themselves when a broker is back.
+/// While no broker is reachable, calls fail with [`LogError::Unavailable`] within
+/// [`KafkaConfig::request_timeout`] (plus `max_wait` for reads), and appends fail after
+/// [`KafkaConfig::delivery_timeout`]. The log and its readers recover automatically.
 pub struct KafkaLog {
     shared: Arc<Shared>,
 }
 
-/// What the log and its readers have in common.
+/// State shared by the log and its readers.
 struct Shared {
     config: KafkaConfig,
     asking: Arc<Client>,
     identity: Identity,
     producer: Producer,
-    /// By partition: whether what a reader heard last was a record or the end, and no error.
+    /// For each partition, whether the last event was a record or end-of-partition, not an error.
     readable: Mutex<BTreeMap<ShardId, bool>>,
 }
 
 impl KafkaLog {
-    /// Connects, creates the topic when it is absent, and checks its settings when it is not.
+    /// Connects to Kafka. Creates the topic if it does not exist, and validates its settings.
     ///
     /// # Errors
-    /// [`LogError::Unavailable`] when the brokers cannot be reached, [`LogError::Misconfigured`] when
-    /// the topic is not what `config` says, or `config` is not valid.
+    /// [`LogError::Unavailable`] if the brokers are unreachable, and [`LogError::Misconfigured`] if
+    /// `config` is invalid or the topic does not match it.
     pub async fn connect(config: KafkaConfig) -> Result<Self, LogError> {
         config.check()?;
         if let Some(tokens) = &config.tokens {
@@ -125,7 +125,7 @@ impl ChangeLog for KafkaLog {
     ) -> Result<Box<dyn LogReader>, LogError> {
         self.shared.check_partition(partition)?;
         let leader_epoch = self.shared.leader_epoch(partition).await;
-        // The identity is asked for after these: if it is as expected, they are of the right stream.
+        // Fetch the topic ID last: if it matches, the epoch and bounds belong to the right stream.
         let bounds = self.shared.bounds(partition).await;
         let found = self.shared.identity.as_of(Instant::now()).await?;
         if !log_id.is_empty() && found != log_id {
@@ -160,7 +160,7 @@ impl ChangeLog for KafkaLog {
     async fn warning(&self) -> Result<Option<String>, LogError> {
         let (copies, warning) = copies::check(&self.shared.config, &self.shared.asking).await?;
         if copies > 0 {
-            metrics::gauge!("ax_changes_copies").set(copies as f64); // the topic was there
+            metrics::gauge!("ax_changes_copies").set(copies as f64); // the topic exists
         }
         Ok(warning)
     }
@@ -180,7 +180,8 @@ impl ChangeLog for KafkaLog {
 }
 
 impl Shared {
-    /// Whether a partition was read without an error lately; if it never was, whether another was.
+    /// Checks whether the last read of a partition succeeded. For a partition that was never read,
+    /// checks whether any other partition is readable.
     fn is_readable(&self, partition: ShardId) -> bool {
         let readable = self.readable.lock();
         readable.get(&partition).or(readable.values().max()) == Some(&true)
@@ -201,12 +202,12 @@ impl Shared {
         Ok(Bounds { start: offset(start), end: offset(end) })
     }
 
-    /// The epoch of a partition's leader; `None` from brokers that do not tell.
+    /// Fetches the partition's leader epoch. Returns `None` if the brokers do not report epochs.
     async fn leader_epoch(&self, partition: ShardId) -> Result<Option<u32>, LogError> {
         self.with_retries(|| self.asking.leader_epoch(&self.config, partition)).await
     }
 
-    /// Asks a question, and repeats it while the partition has no leader.
+    /// Sends a request, and retries it while the partition has no leader.
     async fn with_retries<T, F>(&self, ask: impl Fn() -> F) -> Result<T, LogError>
     where
         F: Future<Output = KafkaResult<T>>,
@@ -232,7 +233,7 @@ impl Shared {
         position: Offset,
         leader_epoch: u32,
     ) -> Result<(), LogError> {
-        // There is nothing before the first position, and within one epoch no record is lost.
+        // No records precede offset 0, and records are never lost within one epoch.
         if position == Offset(0) || self.leader_epoch(partition).await? == Some(leader_epoch) {
             return Ok(());
         }
@@ -251,17 +252,19 @@ impl Shared {
     }
 }
 
-/// Runs a call that waits for the network on a thread that may block.
+/// Runs a blocking network call on the blocking thread pool.
 async fn blocking<T: Send + 'static>(
     call: impl FnOnce() -> Result<T, rdkafka::error::KafkaError> + Send + 'static,
 ) -> Result<T, rdkafka::error::KafkaError> {
     ax_telemetry::blocking(call).await.map_err(|_| rdkafka::error::KafkaError::Canceled)?
 }
 
-/// Drops a client on a thread that may block, if there is a runtime: it waits for the client's threads.
+/// Drops a client on the blocking thread pool, if there is a runtime, because dropping it joins its
+/// threads.
 ///
-/// The runtime only waits for a limited time, because those threads can deadlock when a partition's leader dies. In
-/// librdkafka 2.12, `rd_kafka_broker_fail` and `rd_kafka_toppar_handle_OffsetForLeaderEpoch` take two locks in opposite order.
+/// The wait is limited, because those threads can deadlock when a partition's leader dies. In
+/// librdkafka 2.12, `rd_kafka_broker_fail` and `rd_kafka_toppar_handle_OffsetForLeaderEpoch` take
+/// two locks in opposite order.
 fn drop_in_background<T: Send + 'static>(value: T) {
     const PATIENCE: Duration = Duration::from_secs(30);
     if let Ok(runtime) = tokio::runtime::Handle::try_current() {
@@ -270,13 +273,13 @@ fn drop_in_background<T: Send + 'static>(value: T) {
             let dropping = std::thread::Builder::new().spawn(move || drop((value, done)));
             if dropping.is_ok() && finished.recv_timeout(PATIENCE) == Err(RecvTimeoutError::Timeout)
             {
-                tracing::warn!("a Kafka client has not stopped; its threads are abandoned");
+                tracing::warn!("a Kafka client did not shut down in time; abandoning its threads");
             }
         });
     }
 }
 
-/// An offset of Kafka. Negative ones mean "unknown", and become zero.
+/// Converts a Kafka offset. Negative values mean "unknown", and become zero.
 fn offset(raw: i64) -> Offset {
     Offset(u64::try_from(raw).unwrap_or(0))
 }

@@ -1,4 +1,4 @@
-//! Appending: a bounded queue in front of an idempotent producer.
+//! Appends records through a bounded queue and an idempotent producer.
 
 use super::client::{Client, Waiting};
 use super::config::{KafkaConfig, partition_number};
@@ -12,13 +12,13 @@ use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Instant;
 use tokio::sync::{Semaphore, oneshot};
 
-/// What a record costs besides its bytes. It also keeps the number of records below the library's own limit of 100,000,
-/// so that the budget is used up before the library's queue is full.
+/// Fixed overhead charged per record. It also keeps the record count below librdkafka's limit of
+/// 100,000, so that our budget runs out before librdkafka's queue fills up.
 const RECORD_COST_BYTES: usize = 512;
 
 type Delivery = oneshot::Receiver<Result<i64, KafkaError>>;
 
-/// Appends through one client, and replaces it when it breaks.
+/// A producer that replaces its client after a fatal error.
 pub(super) struct Producer {
     config: KafkaConfig,
     client: RwLock<Arc<Client>>,
@@ -26,10 +26,10 @@ pub(super) struct Producer {
 }
 
 impl Producer {
-    /// Connects in the background.
+    /// Creates a producer, which connects in the background.
     pub fn new(config: KafkaConfig) -> Result<Self, LogError> {
         let client = RwLock::new(Arc::new(Client::producing(&config)?));
-        // A record of the largest size must fit, with its extra cost.
+        // The budget must fit a maximum-size record plus its overhead.
         let budget = Arc::new(Semaphore::new(config.queue_bytes + RECORD_COST_BYTES));
         Ok(Self { config, client, budget })
     }
@@ -38,8 +38,8 @@ impl Producer {
         self.client.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Appends `records`, whose partitions and sizes must have been checked. Returns once each is durable or given
-    /// up. The order of the records is kept in each partition.
+    /// Appends `records`, preserving their order within each partition. The caller must have
+    /// validated their partitions and sizes. Returns once every record is durable or has failed.
     pub async fn append(&self, records: Vec<NewRecord>) -> Result<Vec<Appended>, LogError> {
         let started = Instant::now();
         let num_records = records.len() as u64;
@@ -55,14 +55,15 @@ impl Producer {
                 }
             }
         }
-        // Waits for all of them even after a failure, so that the caller's next attempt comes after this one.
+        // Wait for every delivery even after a failure, so that a retry cannot overtake this
+        // attempt.
         let mut appended = Vec::with_capacity(deliveries.len());
         for (partition, num_bytes, delivery) in deliveries {
             match self.delivered(delivery).await {
                 Ok(raw) => match u64::try_from(raw) {
                     Ok(offset) => appended.push(Appended { partition, offset: Offset(offset) }),
-                    // The library reports a success without a position when it only guesses. A guess is not
-                    // acknowledged: the caller appends again, which does no harm.
+                    // A success without an offset means that librdkafka only assumes delivery.
+                    // Report a failure instead: the caller retries, and duplicates are harmless.
                     Err(_) => failure = failure.or(Some(unknown_place())),
                 },
                 Err(error) => failure = failure.or(Some(self.failed(&error, num_bytes))),
@@ -88,7 +89,7 @@ impl Producer {
     async fn enqueue(&self, record: NewRecord) -> Result<Delivery, LogError> {
         let num_bytes = record.num_bytes();
         let cost = u32::try_from(num_bytes + RECORD_COST_BYTES)
-            .expect("a record is at most as large as a queue of 1 GiB");
+            .expect("a record is no larger than the queue, which is at most 1 GiB");
         let budget = self.budget.clone().acquire_many_owned(cost).await;
         let budget = budget.map_err(|_| LogError::Unavailable("the producer is closed".into()))?;
         let (done, delivery) = oneshot::channel();
@@ -112,8 +113,8 @@ impl Producer {
         errors::of_append(&self.config, error, num_bytes)
     }
 
-    /// Replaces a producer that has lost track of its sequence numbers. The cluster gives the new one an identity of
-    /// its own.
+    /// Replaces a client that has lost track of its sequence numbers. Kafka assigns the new client
+    /// a new producer ID.
     fn replace_client(&self) {
         let mut client = self.client.write().unwrap_or_else(PoisonError::into_inner);
         if !client.is_broken() {
@@ -121,16 +122,19 @@ impl Producer {
         }
         match Client::producing(&self.config) {
             Ok(fresh) => {
-                tracing::warn!(topic = self.config.topic, "the Kafka producer was replaced");
+                tracing::warn!(
+                    topic = self.config.topic,
+                    "replaced the Kafka producer after a fatal error"
+                );
                 *client = Arc::new(fresh);
             }
-            Err(error) => tracing::error!(%error, "the Kafka producer cannot be replaced"),
+            Err(error) => tracing::error!(%error, "failed to replace the Kafka producer"),
         }
     }
 }
 
 fn unknown_place() -> LogError {
-    LogError::Unavailable("a record may have been appended, at an unknown position".into())
+    LogError::Unavailable("a record may have been appended, but its offset is unknown".into())
 }
 
 fn headers(record: &NewRecord) -> OwnedHeaders {

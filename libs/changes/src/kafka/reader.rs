@@ -1,4 +1,4 @@
-//! Reads one partition forward.
+//! Sequential reader for one Kafka partition.
 
 use super::client::{Context, authorize};
 use super::connection_errors::{ConnectionErrors, RecoveryAction};
@@ -19,66 +19,68 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::time::timeout_at;
 
-/// How often an idle reader checks that the stream is still the same one.
+/// How often an idle reader checks that the topic has not been recreated.
 const IDLE_CHECK: Duration = Duration::from_secs(1);
-/// How often it checks that its partition has a leader. The library waits for a leader in silence.
+/// How often an idle reader checks that its partition has a leader. librdkafka does not report a
+/// missing leader.
 const LEADER_CHECK: Duration = Duration::from_secs(5);
 
-/// How long a reader that is opened at the partition's end waits for a failure. A failure comes at once; a success
-/// shows only with the next record. There is no wait while other readers succeed, so that a shard moves quickly.
+/// How long a reader opened at the end of a partition waits for an error. Errors arrive
+/// immediately, but success is only confirmed by the next record. The wait is skipped while other
+/// readers are succeeding, so that shards move quickly.
 const BAD_NEWS_WITHIN: Duration = Duration::from_millis(100);
 
-/// A position in one partition, with a connection of its own.
+/// A cursor in one partition, with its own connection.
 pub(super) struct KafkaReader {
     shared: Arc<Shared>,
     partition: ShardId,
-    /// The stream that the position belongs to.
+    /// ID of the stream that `position` belongs to.
     log_id: String,
     position: Offset,
-    /// A leader epoch in which the partition held what was read.
+    /// A leader epoch in which the partition contained the records read so far.
     leader_epoch: Option<u32>,
-    /// Received, not yet handed out; they follow `position`.
+    /// Records after `position` that have been received but not yet returned.
     pending: VecDeque<Received>,
     pending_bytes: usize,
     received_at: Instant,
     led_at: Instant,
-    /// The failure that follows the pending records; reported once these are handed out.
+    /// An error to report once the pending records have been returned.
     failure: Option<LogError>,
     trouble: ConnectionErrors,
     consumer: Option<StreamConsumer<Context>>,
 }
 
-/// A record, and the leader epoch that it was written under.
+/// A record and the leader epoch in which it was written.
 struct Received {
     record: Record,
     leader_epoch: Option<u32>,
 }
 
-/// Where to open a reader.
+/// Parameters for opening a reader.
 pub(super) struct Opening {
     pub partition: ShardId,
-    /// Checked against the bounds of the stream `log_id`.
+    /// Start position, already checked against the bounds of stream `log_id`.
     pub from: Offset,
     pub log_id: String,
-    /// The epoch before that check.
+    /// The leader epoch, fetched before the bounds check.
     pub leader_epoch: Option<u32>,
-    /// There is nothing to read now.
+    /// True if `from` is the current end of the partition.
     pub is_at_end: bool,
 }
 
-/// What the library reported.
+/// An event from the consumer.
 enum Event {
-    /// A record, which is pending now.
+    /// A record was added to `pending`.
     Record,
     /// The end of the partition.
     End,
-    /// A problem with a connection, which the library mends.
+    /// A connection error, which librdkafka retries.
     ConnectionError,
 }
 
 impl KafkaReader {
-    /// Opens a reader, and waits until it has read something or reached the partition's end. So a partition that
-    /// cannot be read fails here, instead of staying silent later.
+    /// Opens a reader, and waits for the first record or the end of the partition. An unreadable
+    /// partition therefore fails here, instead of appearing idle later.
     pub async fn open(shared: Arc<Shared>, opening: Opening) -> Result<Self, LogError> {
         let Opening { partition, from, log_id, leader_epoch, is_at_end } = opening;
         let max_wait = if is_at_end { BAD_NEWS_WITHIN } else { shared.config.request_timeout };
@@ -108,7 +110,7 @@ impl KafkaReader {
         reader.failure.take().map_or(Ok(reader), Err)
     }
 
-    /// Opens a connection that goes on after what was received, unless there is one.
+    /// Connects if necessary, resuming after the last received record.
     fn connect(&mut self) -> Result<(), LogError> {
         if self.consumer.is_some() {
             return Ok(());
@@ -119,7 +121,7 @@ impl KafkaReader {
         Ok(())
     }
 
-    /// The position after all that was received.
+    /// Returns the position after the last received record.
     fn received_to(&self) -> Offset {
         self.pending.back().map_or(self.position, |last| after(&last.record))
     }
@@ -137,7 +139,7 @@ impl KafkaReader {
         drop_in_background(self.consumer.take());
     }
 
-    /// Receives what is there, up to `limits`; waits only for the first record.
+    /// Receives the available records, up to `limits`. Waits only for the first record.
     async fn receive(&mut self, limits: ReadLimits) -> Result<(), LogError> {
         let deadline = tokio::time::Instant::now() + limits.max_wait;
         while self.has_room(limits) && self.failure.is_none() {
@@ -149,7 +151,7 @@ impl KafkaReader {
         Ok(())
     }
 
-    /// Waits until the deadline for what comes next; without a deadline it does not wait. Cancel-safe.
+    /// Waits for the next event until `deadline`, or polls once if there is none. Cancel-safe.
     async fn next_event(
         &mut self,
         deadline: Option<tokio::time::Instant>,
@@ -193,8 +195,8 @@ impl KafkaReader {
         self.received_at = Instant::now();
     }
 
-    /// Handles an error. Those that the library retries are left to it. The others close the connection; the next one
-    /// goes on after what was received.
+    /// Handles a consumer error. Transient errors are left for librdkafka to retry. Other errors
+    /// close the connection, and the next connection resumes after the last received record.
     async fn recover(&mut self, error: &KafkaError) -> Result<(), LogError> {
         tracing::debug!(%error, partition = %self.partition, "reading was interrupted");
         if errors::is_of_group(error) {
@@ -235,8 +237,8 @@ impl KafkaReader {
         }
     }
 
-    /// Fails when the partition has no leader. If it has records that do not come, the consumer may have
-    /// [lost its brokers](bootstrap).
+    /// Fails if the partition has no leader. Also re-adds the bootstrap servers if existing records
+    /// are not arriving, because the consumer may have [lost its brokers](bootstrap).
     async fn check_leader(&mut self) -> Result<(), LogError> {
         let Bounds { end, .. } = self.shared.bounds(self.partition).await?;
         self.led_at = Instant::now();
@@ -247,7 +249,7 @@ impl KafkaReader {
         Ok(())
     }
 
-    /// Finds out why a position is out of range: the stream may be another one, or shorter.
+    /// Determines why the position is out of range: the topic may have been recreated or truncated.
     async fn explain_range(&self) -> LogError {
         let bounds = self.shared.bounds(self.partition).await;
         if let Err(error) = self.check_identity(Instant::now()).await {
@@ -277,8 +279,9 @@ impl KafkaReader {
         Err(LogError::Recreated { expected, found, position })
     }
 
-    /// Checks records that were written under a newer leader epoch than those read before. The partition may have
-    /// lost its end in between, so the broker is asked whether the new records really follow the old ones.
+    /// Validates pending records that have a newer leader epoch than earlier records. The partition
+    /// may have been truncated in between, so this checks with the broker that no records were
+    /// lost.
     async fn check_epochs(&mut self) -> Result<(), LogError> {
         let mut at = self.position;
         for place in 0..self.pending.len() {
@@ -290,6 +293,7 @@ impl KafkaReader {
                 match self.shared.check_kept(self.partition, at, known).await {
                     Err(cut @ LogError::Truncated { .. }) => {
                         self.disconnect();
+                        // Return the records before the epoch change first, then the error.
                         self.pending.truncate(place);
                         self.pending_bytes =
                             self.pending.iter().map(|kept| num_bytes(&kept.record)).sum();
@@ -322,7 +326,8 @@ impl KafkaReader {
 #[async_trait::async_trait]
 impl LogReader for KafkaReader {
     async fn next(&mut self, limits: ReadLimits) -> Result<Batch, LogError> {
-        // Cancel-safe: what a dropped call received stays in `pending`, and `hand_out` does not wait.
+        // Cancel-safe: records received by a cancelled call stay in `pending`, and `hand_out` does
+        // not await.
         self.receive(limits).await?;
         self.check_epochs().await?;
         if self.pending.is_empty() {
@@ -356,7 +361,7 @@ impl Drop for KafkaReader {
     }
 }
 
-/// The position after a record.
+/// Returns the position after `record`.
 fn after(record: &Record) -> Offset {
     Offset(record.offset.0 + 1)
 }
@@ -379,8 +384,8 @@ fn headers(message: &BorrowedMessage<'_>) -> Vec<crate::Header> {
         });
         copied.collect()
     };
-    // The library's wrapper panics when a header's name is not UTF-8, and any producer may send that. The record is
-    // then read without headers.
+    // The rdkafka crate panics on a header name that is not UTF-8, which any producer could send.
+    // In that case, read the record without its headers.
     std::panic::catch_unwind(AssertUnwindSafe(copy)).unwrap_or_default()
 }
 

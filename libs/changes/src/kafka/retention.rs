@@ -1,17 +1,17 @@
-//! Whether the cleaner may have removed a deletion that a reader still needs.
+//! Checks whether the log cleaner may have removed a tombstone that a reader still needs.
 //!
-//! Kafka removes a tombstone `delete.retention.ms` after the cleaner has first seen it, and does not say
-//! which ones it removed. This much is certain:
+//! Kafka removes a tombstone `delete.retention.ms` after the cleaner first sees it, and does not
+//! report which tombstones it removed. The check therefore uses these rules:
 //!
-//! | known of the position                              | then                                     |
-//! |----------------------------------------------------|------------------------------------------|
-//! | it is the end of the partition                     | nothing follows it: complete, at any age |
-//! | it was complete less than the retention ago        | complete                                 |
-//! | its own record is there, appended less than that ago | what follows is younger still: complete |
-//! | anything else                                      | a deletion may be gone: read anew        |
+//! | condition | conclusion |
+//! |---|---|
+//! | the position is the end of the partition | safe at any age: no records follow |
+//! | all tombstones were known to exist within the retention period | safe |
+//! | the record at the position exists and is within retention | safe: later records are newer |
+//! | anything else | a tombstone may be gone: re-read from the start |
 //!
-//! Because of the third row, a stream with new records after months of silence is not read anew. The clocks
-//! of brokers and readers must differ by much less than the retention.
+//! The third rule avoids a full re-read when a stream gets new records after months of inactivity.
+//! Clock skew between brokers and readers must be much smaller than the retention period.
 
 use super::{KafkaLog, topic};
 use crate::{Bounds, ChangeLog as _, LogError, ReadLimits};
@@ -19,7 +19,7 @@ use ax_model::{Offset, ShardId};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 impl KafkaLog {
-    /// What [`crate::ChangeLog::check_complete`] promises; the module has the table.
+    /// Implements [`crate::ChangeLog::check_complete`], using the rules in the module docs.
     pub(super) async fn check_age(
         &self,
         partition: ShardId,
@@ -40,8 +40,8 @@ impl KafkaLog {
         }
     }
 
-    /// When the record at exactly `position` was appended; `None` when it is gone, or does not come in
-    /// time.
+    /// Returns the append time of the record at exactly `position`, or `None` if that record is
+    /// gone or does not arrive in time.
     async fn first_record_at_ms(
         &self,
         partition: ShardId,

@@ -1,7 +1,7 @@
-//! Tokens for the OAUTHBEARER mechanism, from the server of an identity provider by the grant of client credentials.
+//! Fetches OAUTHBEARER tokens from an identity provider, using the client credentials grant.
 //!
-//! The client library asks for a token on threads that must not wait. So tokens are fetched ahead of time, once for all
-//! clients. Rejected: the library's own way to fetch them, which needs libcurl.
+//! librdkafka requests tokens on threads that must not block, so tokens are fetched in advance and
+//! shared by all clients. librdkafka's built-in fetcher is not used, because it needs libcurl.
 
 use crate::LogError;
 use parking_lot::Mutex;
@@ -12,27 +12,27 @@ use std::path::PathBuf;
 use std::sync::{Arc, Weak};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-/// Longest wait for a token.
+/// Timeout for a token request.
 const FETCH_WITHIN: Duration = Duration::from_secs(10);
-/// Pause after a failure.
+/// Token lifetime assumed after a failed renewal, which determines the retry delay.
 const RETRY_AFTER: Duration = Duration::from_secs(5);
-/// How long a token lasts whose server does not say so.
+/// Token lifetime assumed if the server does not specify one.
 const USUAL_LIFE: Duration = Duration::from_secs(300);
-/// A token is renewed after this, whatever its server says.
+/// Maximum token lifetime, regardless of the server's `expires_in`.
 const LONGEST_LIFE: Duration = Duration::from_secs(86_400);
 
-/// Where tokens come from, and whose they are.
+/// The token endpoint and client credentials.
 #[derive(Clone, PartialEq, Eq)]
 pub struct TokenConfig {
-    /// The server's token endpoint.
+    /// URL of the token endpoint.
     pub url: String,
-    /// The client's id.
+    /// OAuth client ID.
     pub client: String,
-    /// Its secret.
+    /// OAuth client secret.
     pub secret: String,
-    /// What the token is to be good for; may be empty.
+    /// OAuth scope to request. May be empty.
     pub scope: String,
-    /// Authorities to trust, besides the system's.
+    /// File of CA certificates to trust in addition to the system's.
     pub ca_file: Option<PathBuf>,
 }
 
@@ -42,7 +42,7 @@ impl fmt::Debug for TokenConfig {
     }
 }
 
-/// The last token, which a task renews for as long as somebody has this.
+/// Holds the latest token. A background task renews it until the last clone is dropped.
 #[derive(Debug, Clone)]
 pub struct TokenSource(Arc<Shared>);
 
@@ -67,7 +67,7 @@ struct Token {
     ends: SystemTime,
 }
 
-/// What a server answers. See RFC 6749, section 5.1.
+/// A token response. See RFC 6749, section 5.1.
 #[derive(Deserialize)]
 struct Answer {
     access_token: String,
@@ -75,28 +75,28 @@ struct Answer {
 }
 
 impl TokenSource {
-    /// Without a token yet.
+    /// Creates a token source without fetching a token.
     ///
     /// # Errors
-    /// [`LogError::Misconfigured`] when the authorities cannot be read.
+    /// [`LogError::Misconfigured`] if the CA file cannot be read.
     pub fn new(config: TokenConfig) -> Result<Self, LogError> {
         let http = client(&config)?;
         Ok(Self(Arc::new(Shared { config, http, last: Mutex::default() })))
     }
 
-    /// Fetches the first token, and renews it from then on.
+    /// Fetches the first token, and starts the renewal task.
     pub(super) async fn start(&self) -> Result<(), LogError> {
         let life = self.0.renew().await?;
         tokio::spawn(keep(Arc::downgrade(&self.0), life));
         Ok(())
     }
 
-    /// The last token, unless it has ended.
+    /// Returns the latest token, or an error if it has expired.
     pub(super) fn current(&self) -> Result<OAuthToken, LogError> {
         let last = self.0.last.lock().clone();
         let token = last.filter(|token| token.ends > SystemTime::now());
-        let token =
-            token.ok_or_else(|| LogError::Unavailable("the token for Kafka ended".into()))?;
+        let token = token
+            .ok_or_else(|| LogError::Unavailable("the OAuth token for Kafka has expired".into()))?;
         let since_epoch = token.ends.duration_since(UNIX_EPOCH).unwrap_or_default();
         Ok(OAuthToken {
             token: token.text,
@@ -107,23 +107,27 @@ impl TokenSource {
 }
 
 impl Shared {
-    /// Fetches a token, and returns how long it lasts.
+    /// Fetches a token, and returns its lifetime.
     async fn renew(&self) -> Result<Duration, LogError> {
         let TokenConfig { url, client, secret, scope, .. } = &self.config;
         let mut form = vec![("grant_type", "client_credentials")];
         form.extend((!scope.is_empty()).then_some(("scope", scope.as_str())));
-        let failed =
-            |reason: String| LogError::Unavailable(format!("no token from {url}: {reason}"));
+        let failed = |reason: String| {
+            LogError::Unavailable(format!("cannot fetch a token from {url}: {reason}"))
+        };
         let request = self.http.post(url).basic_auth(client, Some(secret)).form(&form);
         let answer = request.send().await.map_err(|error| failed(innermost(&error)))?;
         let status = answer.status();
         let body = answer.bytes().await.map_err(|error| failed(innermost(&error)))?;
         if matches!(status.as_u16(), 400 | 401 | 403 | 404) {
             let said = String::from_utf8_lossy(&body[..body.len().min(200)]).into_owned();
-            return Err(LogError::Misconfigured(format!("{url} gives no token: {status}: {said}")));
+            return Err(LogError::Misconfigured(format!(
+                "{url} rejected the token request: {status}: {said}"
+            )));
         }
-        let token: Answer = serde_json::from_slice(&body)
-            .map_err(|error| failed(format!("{status}, and its answer is no token: {error}")))?;
+        let token: Answer = serde_json::from_slice(&body).map_err(|error| {
+            failed(format!("invalid token response (status {status}): {error}"))
+        })?;
         let life = token.expires_in.map_or(USUAL_LIFE, Duration::from_secs).min(LONGEST_LIFE);
         let ends = SystemTime::now() + life;
         *self.last.lock() = Some(Token { text: token.access_token, ends });
@@ -131,13 +135,13 @@ impl Shared {
     }
 }
 
-/// Renews the token after three quarters of its life. The clients ask for a new one after four fifths.
+/// Renews the token at 75% of its lifetime, before the clients request a new one at 80%.
 async fn keep(shared: Weak<Shared>, mut life: Duration) {
     loop {
         tokio::time::sleep((life * 3 / 4).max(Duration::from_secs(1))).await;
         let Some(shared) = shared.upgrade() else { return };
         life = shared.renew().await.unwrap_or_else(|error| {
-            tracing::warn!(%error, "the token for Kafka is not renewed; trying again");
+            tracing::warn!(%error, "failed to renew the OAuth token for Kafka; retrying");
             RETRY_AFTER
         });
     }
@@ -155,7 +159,7 @@ fn client(config: &TokenConfig) -> Result<reqwest::Client, LogError> {
     client.build().map_err(|error| misconfigured(innermost(&error)))
 }
 
-/// The innermost error says what happened; the outer ones repeat the address.
+/// Returns the message of the root cause. The outer errors only repeat the URL.
 fn innermost(error: &dyn std::error::Error) -> String {
     let mut reason = error;
     while let Some(cause) = reason.source() {

@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// Makes sure that the topic is there and is what `config` says.
+/// Ensures that the topic exists and matches `config`.
 pub(super) async fn ensure(config: &KafkaConfig, client: &Arc<Client>) -> Result<(), LogError> {
     let admin = admin(config)?;
     let outcome = ensure_by(&admin, config, client).await;
@@ -60,7 +60,8 @@ async fn create(
     };
     if copies >= ENOUGH_COPIES && in_sync.is_none() {
         tracing::warn!(
-            "the brokers do not tell their default for `min.insync.replicas`: the topic gets 2, also where it is more"
+            "cannot read the brokers' default `min.insync.replicas`; setting it to 2 for the \
+             topic, even if the default is higher"
         );
     }
     let settings = settings(config, least_in_sync(copies, in_sync));
@@ -73,7 +74,8 @@ async fn create(
     let created = admin.create_topics([&topic], &options(config)).await;
     let created = created.map_err(|error| errors::of_request(config, &error))?;
     match created.into_iter().next() {
-        // Creation is atomic in the cluster: of several processes one creates, the others find it.
+        // Topic creation is atomic: if several processes race, one creates it and the others use
+        // it.
         None | Some(Ok(_)) | Some(Err((_, RDKafkaErrorCode::TopicAlreadyExists))) => Ok(()),
         Some(Err((topic, code))) => {
             let reason = format!("the topic `{topic}` cannot be created: {code}");
@@ -85,28 +87,29 @@ async fn create(
     }
 }
 
-/// With so many copies, the stream goes on while one broker is away, and loses nothing with the disk of one.
+/// The replication factor needed to stay available while one broker is down, and to lose no data if
+/// one disk fails.
 pub(super) const ENOUGH_COPIES: u16 = 3;
 
-/// How many copies of each partition to ask for: as configured; otherwise enough, or as many as there are brokers.
+/// Returns the configured replication factor. The default is three, or the broker count if lower.
 fn copies(configured: Option<u16>, num_brokers: usize) -> u16 {
     let copies = configured.unwrap_or_else(|| {
         u16::try_from(num_brokers).unwrap_or(ENOUGH_COPIES).clamp(1, ENOUGH_COPIES)
     });
-    // `copies::check` warns of a single one.
+    // `copies::check` warns about a single replica.
     if (2..ENOUGH_COPIES).contains(&copies) && usize::from(copies) < num_brokers {
         tracing::warn!(
             copies,
             num_brokers,
-            "the change stream gets few copies: a broker that loses its disk takes changes with it; \
-             `changes.replication = 0` takes three"
+            "the change stream has a low replication factor, so a broker disk failure can lose \
+             changes; set `changes.replication = 0` to use three replicas"
         );
     }
     copies
 }
 
-/// `min.insync.replicas` for so many copies. `by_default` is what the brokers would take, and `None` leaves it to them.
-/// It is only lowered for a single copy, where there is no choice.
+/// Returns `min.insync.replicas` for `copies` replicas, or `None` to use the brokers' default,
+/// `by_default`. A known default is only lowered for a single replica, where there is no choice.
 fn least_in_sync(copies: u16, by_default: Option<u16>) -> Option<u16> {
     match copies {
         1 => Some(1),
@@ -115,7 +118,7 @@ fn least_in_sync(copies: u16, by_default: Option<u16>) -> Option<u16> {
     }
 }
 
-/// The brokers' default for `min.insync.replicas`; `None` when they do not let us read it.
+/// Fetches the brokers' default `min.insync.replicas`. Returns `None` if it cannot be read.
 async fn in_sync_by_default(
     admin: &AdminClient<Context>,
     config: &KafkaConfig,
@@ -127,22 +130,23 @@ async fn in_sync_by_default(
     setting(&found, "min.insync.replicas").parse().ok()
 }
 
-/// The settings that the topic is created with. A topic that somebody else created may have others, unless
-/// [`check_settings`] refuses them.
+/// Returns the settings for a new topic. An existing topic may have different settings, as long as
+/// [`check_settings`] accepts them.
 fn settings(config: &KafkaConfig, in_sync: Option<u16>) -> Vec<(&'static str, String)> {
     let day_ms = 24 * 3600 * 1000;
     let mut settings = vec![
         ("cleanup.policy", "compact".into()),
         ("delete.retention.ms", config.tombstone_retention.as_millis().to_string()),
         ("max.message.bytes", config.max_message_bytes().to_string()),
-        // The active segment is never compacted. So a new one begins each day, and before it is too large to be cleaned
-        // in one go.
+        // The active segment is never compacted, so roll it daily, and before it gets too large to
+        // clean in one pass.
         ("segment.ms", day_ms.to_string()),
         ("segment.bytes", (256_u32 << 20).to_string()),
         ("min.cleanable.dirty.ratio", "0.3".into()),
         // The brokers keep the producer's compression.
         ("compression.type", "producer".into()),
-        // The time of a record is by the brokers' clock, so that the lag does not depend on the producers' clocks.
+        // Timestamp records with the brokers' clock, so that lag does not depend on producer
+        // clocks.
         ("message.timestamp.type", "LogAppendTime".into()),
         ("unclean.leader.election.enable", "false".into()),
     ];
@@ -166,12 +170,12 @@ async fn wait_for(config: &KafkaConfig, client: &Arc<Client>) -> Result<Descript
 fn check_size(config: &KafkaConfig, found: &Description) -> Result<(), LogError> {
     let wanted = config.partitions as usize;
     if found.partitions > wanted {
-        // Somebody added partitions. Nobody appends to them, and a topic cannot lose any.
+        // Partitions were added externally. They stay unused, because Kafka cannot remove them.
         tracing::warn!(
             topic = config.topic,
             found = found.partitions,
             wanted,
-            "partitions left alone"
+            "the topic has extra partitions, which will not be used"
         );
     }
     if found.partitions >= wanted {
@@ -194,19 +198,19 @@ async fn check_settings(
     problem(config, &found).map_or(Ok(()), |problem| Err(LogError::Misconfigured(problem)))
 }
 
-/// How long the topic keeps tombstones now, since an operator may have changed that. When the cluster hides its
-/// settings from us, the value that we would create it with.
+/// Fetches the topic's current tombstone retention, which an operator may have changed. Falls back
+/// to the configured value if we lack permission to read the topic's settings.
 pub(super) async fn tombstone_retention(config: &KafkaConfig) -> Result<Duration, LogError> {
     let found = number_now(config, "delete.retention.ms").await?;
     Ok(found.map_or(config.tombstone_retention, Duration::from_millis))
 }
 
-/// How many brokers must have an append before it is acknowledged; `None` when the cluster hides it from us.
+/// Fetches the topic's `min.insync.replicas`. Returns `None` if we lack permission to read it.
 pub(super) async fn in_sync(config: &KafkaConfig) -> Result<Option<u64>, LogError> {
     number_now(config, "min.insync.replicas").await
 }
 
-/// The settings that are set on the topic itself, without the brokers' defaults.
+/// Fetches the topic-level configuration overrides, excluding broker defaults.
 pub(super) async fn overrides(config: &KafkaConfig) -> Result<BTreeMap<String, String>, LogError> {
     let admin = admin(config)?;
     let settings = read_settings(&admin, config).await;
@@ -228,7 +232,7 @@ pub(super) async fn set_overrides(
     let altered = admin.alter_configs(&[change], &options(config)).await;
     drop_in_background(admin);
     altered.map_err(|error| errors::of_request(config, &error))?;
-    // The library's wrapper drops the error of a refused change.
+    // The rdkafka crate discards the error if the change is rejected, so read the settings back.
     let deadline = Instant::now() + config.request_timeout;
     while overrides(config).await? != *settings {
         if Instant::now() >= deadline {
@@ -239,7 +243,7 @@ pub(super) async fn set_overrides(
     Ok(())
 }
 
-/// One of the topic's settings.
+/// Fetches the current value of a numeric topic setting.
 async fn number_now(config: &KafkaConfig, name: &str) -> Result<Option<u64>, LogError> {
     let admin = admin(config)?;
     let settings = read_settings(&admin, config).await;
@@ -247,7 +251,8 @@ async fn number_now(config: &KafkaConfig, name: &str) -> Result<Option<u64>, Log
     Ok(settings?.and_then(|found| setting(&found, name).parse().ok()))
 }
 
-/// The topic's settings; `None` when the cluster hides them from us, which does not mean that it refuses our work.
+/// Fetches the topic's settings. Returns `None` if we lack permission to read them, in which case
+/// producing and consuming may still work.
 async fn read_settings(
     admin: &AdminClient<Context>,
     config: &KafkaConfig,
@@ -256,7 +261,7 @@ async fn read_settings(
     let found = admin.describe_configs(&topic, &options(config)).await;
     let found = found.map_err(|error| errors::of_request(config, &error))?;
     match found.into_iter().next() {
-        // The library's wrapper returns an empty list for settings that we may not read.
+        // The rdkafka crate returns an empty list if we lack permission to read the settings.
         Some(Ok(found)) => Ok(Some(found).filter(|found| !found.entries.is_empty())),
         Some(Err(RDKafkaErrorCode::TopicAuthorizationFailed)) | None => Ok(None),
         Some(Err(code)) => Err(LogError::Unavailable(format!(
@@ -271,7 +276,7 @@ fn setting<'a>(found: &'a ConfigResource, name: &str) -> &'a str {
     entry.and_then(|entry| entry.value.as_deref()).unwrap_or_default()
 }
 
-/// The setting of the topic by which changes would be lost, if there is one.
+/// Describes the first topic setting that could cause changes to be lost, if any.
 fn problem(config: &KafkaConfig, found: &ConfigResource) -> Option<String> {
     let value = |name| setting(found, name);
     let topic = &config.topic;
@@ -282,7 +287,9 @@ fn problem(config: &KafkaConfig, found: &ConfigResource) -> Option<String> {
     let limit = value("max.message.bytes");
     let needed = config.max_message_bytes();
     if limit.parse::<usize>().is_ok_and(|limit| limit < needed) {
-        return Some(format!("the topic `{topic}` has max.message.bytes {limit}, below {needed}"));
+        return Some(format!(
+            "the topic `{topic}` has max.message.bytes {limit}, but at least {needed} is required"
+        ));
     }
     None
 }

@@ -61,7 +61,7 @@ async fn a_topic_gets_as_many_copies_as_there_are_brokers_for() -> Result<()> {
     ensure!(single.warning().await?.is_none(), "there is but one broker");
     let _second = join(&first, 2).await?;
     let warning = single.warning().await?.context("it has one copy, of two")?;
-    ensure!(warning.starts_with("changes are on 1 of 2 brokers only"), "{warning}");
+    ensure!(warning.starts_with("changes are stored on only 1 of 2 brokers"), "{warning}");
     ensure!(made(&first, "two").await? == (2, "1".to_owned()));
     let mut third = join(&first, 3).await?;
     ensure!(made(&first, "three").await? == (3, "2".to_owned()));

@@ -1,6 +1,7 @@
-//! Copies grants, keys and people to the object store, restores them from there, and deletes what has ended.
+//! Backs up grants, API keys and users to the object store, restores them, and deletes expired
+//! records.
 //!
-//! Every write is conditional, so that all coordinators do this side by side, and none waits for an election.
+//! Every write is conditional, so all coordinators can run this concurrently without an election.
 
 use super::{AccessWatch, HOST_CHANGE_MS, Map};
 use crate::{
@@ -14,26 +15,26 @@ use ax_store::Store;
 use std::{sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
 
-/// Least time between two turns: changes often come in groups.
+/// Minimum delay between passes, because changes often arrive in bursts.
 const PAUSE: Duration = Duration::from_millis(500);
-/// Time between two turns over everything.
+/// Interval between full passes.
 const ALL_EVERY: Duration = Duration::from_secs(300);
 const RETRY_AFTER: Duration = Duration::from_secs(3);
-/// How long a replaced version stays in the object store, for those who read it at that moment.
+/// How long a superseded version stays in the object store, for the sake of concurrent readers.
 const REPLACED_MS: i64 = 600_000;
-/// How long a key is still listed after its end.
+/// How long an API key is still listed after it expires.
 const ENDED_KEY_MS: i64 = 30 * 86_400_000;
 
 struct Keeper {
     cluster: Cluster,
     store: Store,
     watch: AccessWatch,
-    /// The versions of the records that the object store is known to have.
+    /// The record versions that are known to be backed up in the object store.
     copied: [u64; 3],
     swept_at: Instant,
 }
 
-/// Works until it is dropped. `on_error` hears of each turn that fails.
+/// Runs until the future is dropped. Calls `on_error` for each failed pass.
 pub async fn keep(cluster: Cluster, store: Store, mut on_error: impl FnMut(&Fault)) {
     let watch = AccessWatch::follow(&cluster, None);
     let mut keeper = Keeper { cluster, store, watch, copied: [0; 3], swept_at: Instant::now() };
@@ -86,7 +87,7 @@ impl Keeper {
             )
         };
         for key in &keys {
-            // The object store first, or the key would be restored.
+            // Delete from the object store first, or the key would be restored from there.
             let (id, number) = (key.value.object_id(), key.value.number + 1);
             let deleted = self.store.create_record_version(ApiKey::KIND, id, number, None).await;
             deleted.map_err(|error| Fault::new(error.code(), error.to_string()))?;

@@ -1,12 +1,12 @@
-//! The records of who may do what. Query nodes write them and follow them with an [`AccessWatch`]; coordinators
-//! [`keep`] them.
+//! Access control records. Query nodes write them and track them with an [`AccessWatch`].
+//! Coordinators back them up and clean them up with [`keep`].
 //!
-//! | record | copy in the object store | after a loss |
+//! | record | backed up in the object store | after data loss |
 //! |---|---|---|
-//! | grant, key, person | yes | restored |
-//! | session | no | people sign in again |
-//! | account at a code host | no, since it has tokens | people link it again |
-//! | last use of a key, change at a code host | no | nothing |
+//! | grant, API key, user | yes | restored |
+//! | session | no | users sign in again |
+//! | code host account | no, because it contains tokens | users link it again |
+//! | last use of a key, change on a code host | no | no action needed |
 
 mod keep;
 mod watch;
@@ -19,10 +19,11 @@ pub use ax_coordination::{Expect, Revision};
 use crate::{Record, replication::Replicated};
 use ax_proto::access::{ApiKey, HostAccount, HostChange, KeyUse, NamedGrant, Person, Session};
 
-/// What all their keys begin with, so that one watch has them in the order of their writes.
+/// Common key prefix, so that a single watch sees all these records in write order.
 const PREFIX: &str = "access/";
 
-/// How long a change at a code host is kept. No listing that it puts in doubt may count for longer.
+/// How long a code host change is retained. A listing that it may invalidate must not be trusted
+/// for longer than this.
 pub const HOST_CHANGE_MS: i64 = 2 * 86_400_000;
 
 macro_rules! records {

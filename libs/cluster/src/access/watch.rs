@@ -1,7 +1,9 @@
-//! A live copy of the records of access, which knows how old it is.
+//! A live copy of the access control records that tracks its own staleness.
 //!
-//! A watch that stalls looks like one on which nothing happens. So now and then a node writes a key among the records,
-//! and waits to see it: then it has all that was written before. If that fails it lists them anew, which proves the same.
+//! A stalled watch looks the same as an idle one. A node therefore periodically writes a heartbeat
+//! key under the same prefix. Once the watch delivers that key, it has delivered all earlier
+//! writes. If the key does not arrive, the node lists the records again, which gives the same
+//! guarantee.
 
 use super::PREFIX;
 use crate::{Cluster, Record, Stored, cluster::decode, replication::Replicated};
@@ -19,45 +21,45 @@ use tokio::{
 use tokio_util::task::AbortOnDropHandle;
 
 const PULSE_KEY: &str = "access/pulse";
-/// Longest wait for a pulse, and for a write of one's own.
+/// How long to wait for the watch to deliver a heartbeat or one of this process's writes.
 const SEEN_WITHIN: Duration = Duration::from_secs(5);
-/// Wait before the next request to a store that did not answer.
+/// Delay before retrying after the store fails to respond.
 const RETRY_AFTER: Duration = Duration::from_millis(300);
 
-/// Records by their ids.
+/// Records keyed by id.
 pub type Map<R> = BTreeMap<String, Arc<Stored<R>>>;
 
-/// All records of access.
+/// All access control records.
 #[derive(Debug, Default)]
 pub struct AccessRecords {
-    /// Also removed ones.
+    /// Grants, including removed ones.
     pub grants: Map<NamedGrant>,
-    /// Also revoked and expired ones.
+    /// API keys, including revoked and expired ones.
     pub keys: Map<ApiKey>,
-    /// Who has ever signed in.
+    /// Every user who has ever signed in.
     pub people: Map<Person>,
-    /// By the ids of keys.
+    /// The last use of each API key, by key id.
     pub uses: Map<KeyUse>,
-    /// Also some that have ended.
+    /// Sessions, which may include expired ones.
     pub sessions: Map<Session>,
-    /// By person, then host.
+    /// Linked code host accounts, keyed by user, then host.
     pub accounts: Map<HostAccount>,
-    /// By host, then account.
+    /// Changes on code hosts, keyed by host, then account.
     pub changes: Map<HostChange>,
-    /// The revision that they are of.
+    /// The store revision that the records reflect.
     pub revision: Revision,
-    /// Grows when grants, keys and people may have changed, in this order.
+    /// Counters for grants, keys and people, in that order. Each increases on a possible change.
     pub versions: [u64; 3],
-    /// They have all that was written before this time.
+    /// The records include every write made before this time.
     pub confirmed_at: Option<Instant>,
-    /// The latest version of each grant, key and person that was ever seen here. A store that was lost, or came back from
-    /// a backup, takes back no revocation that is known.
+    /// The latest version seen of each grant, key and person. This prevents a store that was wiped
+    /// or restored from a backup from undoing a known revocation.
     latest: BTreeMap<String, (u64, Bytes)>,
-    /// Entries of the store that are older than that, with the latest value instead of their own.
+    /// Store entries that are older than `latest`, with their values replaced by the latest ones.
     outdated: Vec<Entry>,
 }
 
-/// Follows the records in the background until it is dropped.
+/// Watches the records in the background until dropped.
 pub struct AccessWatch {
     records: Arc<RwLock<AccessRecords>>,
     changed: watch::Receiver<()>,
@@ -72,7 +74,7 @@ struct Follower {
 }
 
 impl AccessWatch {
-    /// Starts following. With `pulse`, the copy is confirmed that often.
+    /// Starts watching. If `pulse` is set, a heartbeat confirms the copy at that interval.
     pub fn follow(cluster: &Cluster, pulse: Option<Duration>) -> Self {
         let (records, (sender, changed)) = (Arc::<RwLock<_>>::default(), watch::channel(()));
         let follower = Follower {
@@ -84,7 +86,7 @@ impl AccessWatch {
         let task = tokio::spawn(async move {
             loop {
                 if let Err(error) = follower.follow().await {
-                    tracing::debug!(%error, "following the records of access anew");
+                    tracing::debug!(%error, "restarting the watch on access control records");
                 }
                 sleep(RETRY_AFTER).await;
             }
@@ -92,19 +94,19 @@ impl AccessWatch {
         Self { records, changed, _task: AbortOnDropHandle::new(task) }
     }
 
-    /// The records as of now. Changes wait while they are held.
+    /// Returns the current records. Updates are blocked while the guard is held.
     pub fn read(&self) -> RwLockReadGuard<'_, AccessRecords> {
         self.records.read()
     }
 
-    /// Waits until `holds`, at most for `within`. False if it does not.
+    /// Waits up to `within` for `holds` to become true. Returns false on timeout.
     pub async fn until(&self, within: Duration, holds: impl Fn(&AccessRecords) -> bool) -> bool {
         let mut changed = self.changed.clone();
         let holds = async { changed.wait_for(|()| holds(&self.read())).await.is_ok() };
         timeout(within, holds).await.unwrap_or(false)
     }
 
-    /// Waits for a write of this process, so that its next request sees it.
+    /// Waits until the copy includes a write by this process, so that the next request sees it.
     pub async fn catch_up(&self, revision: Revision) {
         self.until(SEEN_WITHIN, |records| records.revision >= revision).await;
     }
@@ -112,6 +114,8 @@ impl AccessWatch {
 
 impl Follower {
     async fn follow(&self) -> Result<(), CoordinationError> {
+        // Take the time first: the listing is only guaranteed to include writes made before it
+        // began.
         let asked_at = Instant::now();
         let listing = self.store.list(PREFIX).await?;
         let next = Revision(listing.revision.0.saturating_add(1));
@@ -132,7 +136,7 @@ impl Follower {
         }
     }
 
-    /// Tells the store, and so those who start later, of the versions that it has lost.
+    /// Writes back the versions that the store has lost, so that nodes that start later see them.
     async fn write_back(&self) -> Result<(), CoordinationError> {
         let outdated = std::mem::take(&mut self.records.write().outdated);
         for Entry { key, value, modified, .. } in outdated {
@@ -148,7 +152,7 @@ impl Follower {
             let (sent_at, before) = (Instant::now(), self.records.read().revision);
             let seen = async {
                 let written = self.store.put(PULSE_KEY, Bytes::new(), Expect::Any, None).await?;
-                // An earlier revision is of a store that lost its data.
+                // A revision that has not advanced means that the store has lost its data.
                 let CasOutcome::Done(revision) = written else { return Ok(false) };
                 let mut changed = self.changed.subscribe();
                 Ok(revision > before
@@ -182,7 +186,7 @@ impl AccessRecords {
         *self = Self { revision: listing.revision, confirmed_at: Some(asked_at), ..listed };
     }
 
-    /// The event with the latest version of its record, if it has an earlier one.
+    /// If the event carries an outdated record, returns a copy of it with the latest version.
     fn corrected<R: Replicated>(&mut self, event: &Event) -> Option<Event> {
         event.key().strip_prefix(R::PREFIX)?;
         let Event::Put(entry) = event else {
@@ -221,7 +225,8 @@ impl AccessRecords {
     }
 }
 
-/// False if the event is of another kind of record. One that cannot be read is left out, and so allows nothing.
+/// Applies the event to `map`. Returns false if it is for another record type. A record that cannot
+/// be decoded is skipped, so it grants no access.
 fn set<R: Record>(map: &mut Map<R>, event: &Event) -> bool {
     let Some(id) = event.key().strip_prefix(R::PREFIX) else { return false };
     map.remove(id);
@@ -230,7 +235,7 @@ fn set<R: Record>(map: &mut Map<R>, event: &Event) -> bool {
             Ok(value) => {
                 drop(map.insert(id.to_owned(), Arc::new(Stored { value, revision: *modified })))
             }
-            Err(error) => tracing::warn!(%error, "record left out"),
+            Err(error) => tracing::warn!(%error, "skipping an unreadable record"),
         }
     }
     true

@@ -1,15 +1,19 @@
-//! Checkpoints of ingest: a chain of versions in the object store, and a copy of its end in coordination.
+//! Ingest checkpoints: a chain of versions in the object store, with a copy of the newest one in
+//! the coordination store.
 //!
-//! A write creates the version after the one that its writer knows. Of two writers only one gets that number, and the
-//! other one reads again. The same happens to a writer that read an old copy, as after a backup was restored. The copy
-//! in coordination follows, and its number only grows. Ingest writes what it intends before its first change. So the end
-//! of the chain names all that the stream may hold, however the process and coordination end.
+//! A writer creates the version that follows the last one it read. If two writers race, only one
+//! can create that number, and the other must reload. The same happens to a writer that read a
+//! stale copy, for example after a restore from backup. The copy is updated afterwards, and its
+//! number never decreases. Ingest records its intent before it emits the first change. The newest
+//! version therefore covers everything that the stream may contain, however the process or the
+//! coordination store fails.
 //!
-//! Old versions are deleted. A writer that slept meanwhile, or that read an old backup, could create one of them again.
-//! So each writer checks that its own version is the newest.
+//! Old versions are deleted, so a writer that was stalled or read an old backup could recreate one.
+//! Each writer therefore checks that the version it wrote is the newest.
 //!
-//! While coordination is full, the copy stays behind. So each process reads the chain's end in the object store, until it
-//! has seen that the copy is that end. `gaps.rs` covers a rollback of the object store in that time.
+//! While the coordination store is full, the copy falls behind. Each process therefore reads the
+//! newest version from the object store until it has verified that the copy is current. `gaps.rs`
+//! handles an object store rollback during that time.
 
 use super::{Replicated, ReplicationError, Replicator};
 use crate::PutOutcome;
@@ -20,21 +24,21 @@ use ax_store::RecordId;
 use futures::{StreamExt, TryStreamExt, stream};
 use std::collections::BTreeMap;
 
-/// Checkpoints read from the object store at the same time.
+/// Maximum number of concurrent checkpoint reads from the object store.
 const CONCURRENCY: usize = 32;
 
-/// The outcome of copying a checkpoint to coordination.
+/// The outcome of copying a checkpoint to the coordination store.
 enum Copied {
     Yes,
-    /// Coordination has no room.
+    /// The coordination store is full.
     Full,
-    /// Coordination has another checkpoint, which stays.
+    /// The coordination store has a different checkpoint that takes precedence.
     Outdated,
 }
 
 impl Replicator {
-    /// The checkpoint of a repository, with its number. When coordination has none, it is read from the object store,
-    /// and copied from there.
+    /// Loads a repository's checkpoint, including its number. If the coordination store has no
+    /// copy, restores one from the object store.
     pub async fn load_checkpoint(
         &self,
         name: &str,
@@ -56,11 +60,11 @@ impl Replicator {
                         ..joined(copy, end)
                     };
                     if !self.write_version(&joined).await? {
-                        continue; // another process was first: read again
+                        continue; // lost the race to another process: reload
                     }
                     joined
                 }
-                // Another bucket, or one that lost its data.
+                // The bucket has been replaced or has lost its data.
                 (Some(copy), _) if copy.number > number => copy,
                 (_, Some(end)) => end,
                 (_, None) => return Ok(None),
@@ -70,9 +74,11 @@ impl Replicator {
         }
     }
 
-    /// The newest checkpoint of every repository, from either place. When nobody knows which of two is the later, both.
+    /// Returns the newest checkpoint of every repository, from either store. If it is unclear which
+    /// of two checkpoints is newer, returns both.
     pub async fn all_checkpoints(&self) -> Result<Vec<IngestCheckpoint>, ReplicationError> {
-        // Coordination first: what is written meanwhile is then newer in the object store, and read from there.
+        // Read the coordination store first. A concurrent write then shows up as newer in the
+        // object store, and is read from there.
         let copies = self.cluster.list::<IngestCheckpoint>().await?.into_iter();
         let mut copies: BTreeMap<RecordId, IngestCheckpoint> =
             copies.map(|stored| (stored.value.object_id(), stored.value)).collect();
@@ -93,16 +99,18 @@ impl Replicator {
             stream::iter(later).map(read).buffer_unordered(CONCURRENCY).try_collect().await?;
         let later = later.into_iter().filter_map(|newest| newest?.1);
         let later: Vec<_> = later.collect();
-        // Their copies are behind, for example because coordination was restored from a backup.
+        // These copies are stale, for example because the coordination store was restored from a
+        // backup.
         for checkpoint in &later {
             self.copied.lock().remove(&checkpoint.name);
         }
         Ok(copies.into_values().chain(later).collect())
     }
 
-    /// Writes a checkpoint of a release without numbers to the object store, joined with the newest version there. The
-    /// copy in coordination stays as it is, if there is one: during a rolling update, that release would otherwise find
-    /// its own emissions unfinished after each comparison, and repeat them.
+    /// Backs up a checkpoint from a release that predates version numbers, merging it with the
+    /// newest version in the object store. If the object store has a version, the copy in the
+    /// coordination store is left unchanged. Otherwise, during a rolling update, the old release
+    /// would see its own emissions as unfinished after every reconciliation, and repeat them.
     pub(super) async fn back_up_unnumbered(
         &self,
         copy: &IngestCheckpoint,
@@ -114,14 +122,15 @@ impl Replicator {
         let (write, old) = (end.write, end.clone());
         let joined = IngestCheckpoint { number, write, ..joined(copy.clone(), Some(end)) };
         if joined != old {
-            // If another process was first, the next comparison checks again.
+            // If another process wins the race, the next reconciliation checks again.
             self.write_version(&IngestCheckpoint { number: number + 1, ..joined }).await?;
         }
         Ok(())
     }
 
-    /// Whether a copy is the end of its chain. It nearly always is, and the next write finds out when it is not. But an
-    /// emission that was begun may go on without such a write, so that its checkpoint is checked here.
+    /// Checks whether a copy is the newest version in its chain. It almost always is, and the next
+    /// write would detect a stale copy. However, a pending emission can resume without such a
+    /// write, so its checkpoint is verified here.
     async fn is_end(&self, copy: &IngestCheckpoint) -> Result<bool, ReplicationError> {
         if !self.copied.lock().contains(&copy.name) {
             let is_newest = self.is_newest(copy).await?;
@@ -137,8 +146,8 @@ impl Replicator {
         Ok(!self.store.has_record_version(IngestCheckpoint::KIND, copy.object_id(), next).await?)
     }
 
-    /// Writes a checkpoint after the one of number `expected` (`None`: there is none), and returns its number; `None`
-    /// when the newest one is another.
+    /// Writes the checkpoint that follows number `expected` (`None` if there is no checkpoint yet),
+    /// and returns its number. Returns `None` if `expected` is not the newest.
     pub async fn save_checkpoint(
         &self,
         checkpoint: IngestCheckpoint,
@@ -153,6 +162,8 @@ impl Replicator {
         };
         let number = previous + 1;
         let checkpoint = IngestCheckpoint { number, write: rand::random(), ..checkpoint };
+        // Creating the version is not enough: a stale writer can recreate a number that has been
+        // garbage-collected.
         if self.write_version(&checkpoint).await? && self.is_newest(&checkpoint).await? {
             match self.copy_checkpoint(&checkpoint, 1).await? {
                 Copied::Yes => return self.close_gap(&checkpoint).await.map(|()| Some(number)),
@@ -164,7 +175,7 @@ impl Replicator {
         Ok(None)
     }
 
-    /// Deletes the checkpoint of number `expected`; false when the newest one is another.
+    /// Deletes the checkpoint with number `expected`. Returns false if it is not the newest.
     pub async fn drop_checkpoint(
         &self,
         name: &str,
@@ -194,7 +205,7 @@ impl Replicator {
         }
     }
 
-    /// Copies the end of the chain to coordination, for the next load.
+    /// Copies the newest version to the coordination store, for the next load.
     async fn copy_newest(&self, name: &str) -> Result<(), ReplicationError> {
         let newest = self.newest_version::<IngestCheckpoint>(RecordId::of(name)).await?;
         if let Some((_, Some(newest))) = newest {
@@ -209,8 +220,8 @@ impl Replicator {
         Ok(newest == Some(checkpoint.number))
     }
 
-    /// Copies a checkpoint to coordination. A copy with a number below `least` stays: a process of a release without
-    /// numbers wrote that.
+    /// Copies a checkpoint to the coordination store. Does not overwrite a copy whose number is
+    /// below `least`, because it was written by a release that predates version numbers.
     async fn copy_checkpoint(
         &self,
         checkpoint: &IngestCheckpoint,
@@ -246,21 +257,21 @@ impl Replicator {
     }
 }
 
-/// Joins two checkpoints when nobody knows which one is the later. The state that one of them has as complete counts as
-/// begun, so that the next emission compares with both.
+/// Merges two checkpoints whose order is unknown. The completed state of one is treated as pending,
+/// so that the next emission is diffed against both.
 fn joined(copy: IngestCheckpoint, end: Option<IngestCheckpoint>) -> IngestCheckpoint {
     let Some(end) =
         end.filter(|end| IngestCheckpoint { number: 0, write: 0, ..end.clone() } != copy)
     else {
         return copy;
     };
-    // The emission compares first with the one that has a complete state; if both have one, with that of the later time.
+    // Use the checkpoint with a completed state as the base. If both have one, use the more recent.
     let (mut joined, other) = if end.at_ms > copy.at_ms { (end, copy) } else { (copy, end) };
     joined.lost |= other.lost;
     if joined.log_id != other.log_id {
-        return joined; // the other one is about another stream
+        return joined; // the other checkpoint belongs to a different stream
     }
-    joined.lost |= joined.rewritten != other.rewritten; // one says that documents are gone which the other one names
+    joined.lost |= joined.rewritten != other.rewritten; // they disagree on which documents exist
     joined.marks.extend(other.marks.clone());
     let known = complete(&joined);
     let complete = complete(&other).filter(|other| Some(other) != known.as_ref());
@@ -272,7 +283,7 @@ fn joined(copy: IngestCheckpoint, end: Option<IngestCheckpoint>) -> IngestCheckp
     joined
 }
 
-/// The complete state of a checkpoint, as one that was begun.
+/// Converts a checkpoint's completed state to a pending emission.
 fn complete(checkpoint: &IngestCheckpoint) -> Option<PendingEmission> {
     (checkpoint.at_ms != 0).then(|| PendingEmission {
         branches: checkpoint.branches.clone(),

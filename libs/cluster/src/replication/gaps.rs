@@ -1,12 +1,14 @@
-//! Tracks the repositories that were emitted while coordination was too full for their checkpoints.
+//! Tracks repositories that were emitted while the coordination store was too full for their
+//! checkpoints.
 //!
-//! Only the object store has those checkpoints, and a rollback can destroy them without a trace. An emission from an older
-//! checkpoint would then leave files outdated. A full coordination store still deletes, so the gap is recorded by deleting a mark:
+//! Those checkpoints exist only in the object store, where a rollback can destroy them without a
+//! trace. Emitting from an older checkpoint would then leave stale files. A full coordination store
+//! still accepts deletes, so a gap is recorded by deleting a marker:
 //!
 //! | `tracked` | `complete` | meaning |
 //! |---|---|---|
-//! | absent | absent | the repository is new, or coordination has lost its data |
-//! | present | present | coordination has had every checkpoint |
+//! | absent | absent | the repository is new, or the coordination store has lost its data |
+//! | present | present | the coordination store has received every checkpoint |
 //! | present | absent | there is a gap. Only the process that wrote the last checkpoint may trust it |
 
 use super::{ReplicationError, Replicator};
@@ -33,13 +35,15 @@ fn unless_full(result: Result<(), ReplicationError>) -> Result<(), ReplicationEr
 }
 
 impl Replicator {
-    /// Loads the checkpoint from which the next emission starts. It is marked as `lost` if later ones may have existed.
+    /// Loads the checkpoint that the next emission starts from. Marks it as `lost` if newer ones
+    /// may have existed.
     pub async fn load_checkpoint_to_emit(
         &self,
         name: &str,
     ) -> Result<Option<IngestCheckpoint>, ReplicationError> {
         let mut checkpoint = self.load_checkpoint(name).await?;
-        // They are written in the opposite order, so that a reader never mistakes a new pair for a gap.
+        // Read the markers in the reverse of their write order, so that a half-written pair is
+        // never mistaken for a gap.
         let is_tracked = self.has_mark(TRACKED, name).await?;
         let is_complete = self.has_mark(COMPLETE, name).await?;
         if is_tracked && !is_complete {
@@ -51,20 +55,22 @@ impl Replicator {
             self.gaps.0.lock().remove(name);
             if !is_tracked {
                 let marked = self.start_tracking(name).await;
-                // A new repository waits for its marks. One of an earlier release must keep working without them.
+                // A new repository must wait until its markers can be written. A repository from an
+                // earlier release must keep working without them.
                 if checkpoint.is_none() { marked? } else { unless_full(marked)? }
             }
         }
         Ok(checkpoint)
     }
 
-    /// Records that coordination had no room for a checkpoint that this process has written.
+    /// Records that the coordination store was too full for a checkpoint that this process wrote.
     pub(super) async fn open_gap(&self, saved: &IngestCheckpoint) -> Result<(), ReplicationError> {
         self.gaps.0.lock().insert(saved.name.clone(), Some(saved.write));
         self.delete_mark(COMPLETE, &saved.name).await
     }
 
-    /// Records that coordination has a checkpoint that this process has written. It covers the gap or is marked as `lost`.
+    /// Records that the coordination store has received a checkpoint that this process wrote. The
+    /// checkpoint either covers the gap or is marked as `lost`.
     pub(super) async fn close_gap(&self, saved: &IngestCheckpoint) -> Result<(), ReplicationError> {
         let has_gap = self.gaps.0.lock().get_mut(&saved.name).map(|own| *own = Some(saved.write));
         if has_gap.is_some() {
@@ -73,7 +79,7 @@ impl Replicator {
         Ok(())
     }
 
-    /// Deletes the marks of a repository that was removed.
+    /// Deletes the markers of a removed repository.
     pub(super) async fn forget_gaps(&self, name: &str) -> Result<(), ReplicationError> {
         self.gaps.0.lock().remove(name);
         self.delete_mark(TRACKED, name).await?;

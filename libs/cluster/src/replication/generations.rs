@@ -1,4 +1,5 @@
-//! The record of the generations. A change is one conditional write to the object store; coordination gets a copy.
+//! Storage of the generations record. Each change is one conditional write to the object store, and
+//! is then copied to the coordination store.
 
 use super::{Replicated, ReplicationError, Replicator, newest_in};
 use crate::Generations;
@@ -15,7 +16,8 @@ impl Replicated for wire::Generations {
 }
 
 impl Generations {
-    /// Those in the object store of a cluster that was formed with `partitions`. Mounts them.
+    /// Reads the generations from the object store and mounts them. `partitions` is the partition
+    /// count that the cluster was initialised with.
     pub async fn read(store: &Store, partitions: u32) -> Result<Self, ReplicationError> {
         let id = wire::Generations::default().object_id();
         let newest = newest_in(store, wire::Generations::KIND, id).await?;
@@ -25,14 +27,16 @@ impl Generations {
         Ok(all)
     }
 
-    /// Tells the cluster's store which of them are in another. Whoever learns of a generation does this first.
+    /// Mounts the generations that live in other stores. Call this before using a newly discovered
+    /// generation.
     pub(crate) fn mount_in(&self, store: &Store) {
         for entry in self.entries() {
             store.mount(Generation(entry.generation), &entry.store);
         }
     }
 
-    /// Changes those in the object store. When somebody else was first, `change` is applied to what that one wrote.
+    /// Updates the generations in the object store. On conflict, reapplies `change` to the new
+    /// record.
     pub async fn update<T>(
         store: &Store,
         partitions: u32,
@@ -53,13 +57,13 @@ impl Generations {
         }
     }
 
-    /// The bytes of a copy on a node's disk: a checksum, then the record.
+    /// Serialises the record for a node's local disk: a checksum followed by the record.
     pub fn to_bytes(&self) -> Vec<u8> {
         let record = self.0.encode_to_vec();
         [&ContentHash::of(&record).0[..], &record].concat()
     }
 
-    /// Reads such a copy; `None` when it is damaged.
+    /// Parses the output of `to_bytes`. Returns `None` if it is corrupt.
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
         let (_, record) = bytes
             .split_first_chunk()
@@ -69,7 +73,8 @@ impl Generations {
 }
 
 impl Replicator {
-    /// Makes the generations the same in both places. No version is ever deleted, so that none can be created twice.
+    /// Reconciles the generations between the two stores. Versions are never deleted, so none can
+    /// be created twice.
     pub async fn reconcile_generations(&self) -> Result<(), ReplicationError> {
         self.reconcile(self.differences::<wire::Generations>(false, i64::MIN).await?).await
     }

@@ -1,39 +1,47 @@
-//! Records that the object store has a copy of: registrations, checkpoints of ingest, the cluster's shape and
-//! requests for rebuilds. A coordination store that lost its data is filled from there without anybody's help.
+//! Records that are backed up in the object store: registrations, ingest checkpoints, the cluster's
+//! shape and rebuild requests. If the coordination store loses its data, they are restored
+//! automatically.
 //!
-//! Every such record has a number that grows with each change. The greater number is the later state, in whichever
-//! place it is. **A missing record has no meaning**: a deletion leaves a version in the object store that records it,
-//! and is written there first. From these two rules, the numbers alone decide what to do with a record ([`decide`]):
+//! Each record has a version number that increases with every change. The higher number wins,
+//! whichever store it is in. **A missing record does not imply a deletion**: a deletion first
+//! writes a tombstone version to the object store. Given these two rules, the numbers alone
+//! determine what to do with a record ([`decide`]):
 //!
-//! | coordination | object store | action | happens after |
+//! | coordination | object store | action | typical cause |
 //! |---|---|---|---|
-//! | n | nothing, or less | back up | a registration; the first start of a release that replicates; a lost bucket |
-//! | nothing, or less than n | n | restore | lost data; an old backup; ingest killed between its two writes |
+//! | n | missing, or below n | back up | a registration; the first start of a release with replication; a lost bucket |
+//! | missing, or below n | n | restore | data loss; an old backup; ingest killed between its two writes |
 //! | n | n | none | |
-//! | n, or less | deleted at n | delete | a removal killed between its two writes; a backup from before it |
-//! | more than n | deleted at n | back up | another registration of the same name |
-//! | nothing | deleted | none | a removal |
-//! | without a number | | assign a number | a write by a release that knows no numbers |
+//! | n or below | deleted at n | delete | a removal interrupted between its two writes; a backup that predates it |
+//! | above n | deleted at n | back up | the same name was registered again |
+//! | missing | deleted | none | a removal |
+//! | unnumbered | | assign a number | a write by a release that predates version numbers |
 //!
-//! A registration without a number counts as zero when coordination lost its data since the last comparison: it then
-//! comes from a backup that is older than such numbers. A checkpoint without a number is joined with the copy in the
-//! object store: either may be the later, and ingest compares with both.
+//! If the coordination store has lost its data since the last reconciliation, an unnumbered
+//! registration is treated as number zero, because it comes from a backup that predates version
+//! numbers. An unnumbered checkpoint is merged with the copy in the object store: either may be
+//! newer, so ingest diffs against both.
 //!
-//! Who writes what:
+//! The writers of each record type are:
 //!
-//! - **Checkpoints** decide which changes are emitted, so that an old one would leave files stale. Ingest writes each to
-//!   the object store first, with one more than the number it knows, and only one writer can have that number.
-//!   Coordination has the copy that is read. Where it has none, the object store is read.
-//! - **Registrations** are written by query nodes, which may only read the object store, and by ingest. Their number is
-//!   the time. The coordinator's leader copies them to the object store within a second; until then only coordination
-//!   has them. Coordination also records their deletions, so that a bucket that is rolled back does not undo a removal.
-//! - **Connections** are written as registrations are. Ingest copies and restores them; a removed one keeps its record.
-//! - **Grants, keys and people** are written as registrations are. Every coordinator copies and restores them.
+//! - **Checkpoints** determine which changes are emitted, so an outdated one would leave stale
+//!   files. Ingest writes each checkpoint to the object store first, with the next number, which
+//!   only one writer can claim. Reads use the copy in the coordination store, and fall back to the
+//!   object store.
+//! - **Registrations** are written by ingest and by query nodes, which have read-only access to the
+//!   object store. Their number is a timestamp. The leading coordinator backs them up within a
+//!   second. Until then, they exist only in the coordination store. That store also records
+//!   deletions, so that rolling back the bucket does not undo a removal.
+//! - **Connections** are written like registrations. Ingest backs them up and restores them. A
+//!   removed connection keeps its record.
+//! - **Grants, keys and people** are written like registrations. Every coordinator backs them up
+//!   and restores them.
 //! - **The generations** are written by the leader, to the object store first.
-//! - **Notes of overtaken changes** are written by indexers, to the object store first.
+//! - **Stale-writer notices** (`Overtaken`) are written by indexers, to the object store first.
 //!
-//! Registrations and checkpoints may be restored in any order: ingest takes neither's absence for a removal before the
-//! object store confirms it. The leader may be killed at any moment: the next one compares again, and does the rest.
+//! Registrations and checkpoints can be restored in any order, because ingest treats a missing
+//! record as removed only if the object store confirms it. The leader can be killed at any point:
+//! the next leader compares the stores again and finishes the work.
 
 mod checkpoints;
 mod gaps;
@@ -52,30 +60,31 @@ use ax_store::{RecordId, RecordVersion, Store, StoreError};
 use parking_lot::Mutex;
 use std::{collections::BTreeSet, future::Future, sync::Arc};
 
-/// Reads and writes records that are both in coordination and in the object store. Cheap to clone.
+/// Reads and writes records that are held in both the coordination store and the object store.
+/// Cheap to clone.
 #[derive(Clone)]
 pub struct Replicator {
     cluster: Cluster,
     store: Store,
-    /// Repositories whose newest checkpoint is known to be in coordination.
+    /// Repositories whose newest checkpoint is known to be in the coordination store.
     copied: Arc<Mutex<BTreeSet<String>>>,
     gaps: Arc<gaps::Gaps>,
 }
 
-/// A record that the object store has a copy of.
+/// A record that is backed up in the object store.
 pub trait Replicated: Record {
-    /// The folder in the object store.
+    /// The directory in the object store.
     const KIND: &'static str;
 
-    /// The greater number is the later state. Zero when a release without numbers wrote it.
+    /// Returns the version number. Higher is newer. Zero if the writer predates version numbers.
     fn number(&self) -> u64;
 
-    /// The record's name in the object store.
+    /// Returns the record's name in the object store.
     fn object_id(&self) -> RecordId {
         RecordId::of(&self.id())
     }
 
-    /// Assigns a number to a record in coordination that has none.
+    /// Assigns a version number to an unnumbered record in the coordination store.
     fn assign_number(
         _replicator: &Replicator,
         _current: &Stored<Self>,
@@ -83,7 +92,8 @@ pub trait Replicated: Record {
         async { Ok(()) }
     }
 
-    /// Whether this copy from the object store is older than a deletion that the object store has lost.
+    /// Checks whether this copy from the object store predates a deletion that the object store has
+    /// lost.
     fn is_deleted(
         &self,
         _replicator: &Replicator,
@@ -92,7 +102,8 @@ pub trait Replicated: Record {
     }
 }
 
-/// The number of the state that follows a record: the time, or more if a clock is behind.
+/// Returns the next version number: the current time, or the previous number plus one if that is
+/// higher.
 pub fn next_number<R: Replicated>(previous: Option<&R>) -> u64 {
     ax_model::now_ms().cast_unsigned().max(previous.map_or(0, R::number) + 1)
 }
@@ -140,31 +151,29 @@ impl Replicated for Shape {
     }
 }
 
-/// Why a record could not be read or written in one of its two places.
+/// An error from reading or writing a record in either store.
 #[derive(Debug, thiserror::Error)]
 pub enum ReplicationError {
-    /// Coordination failed.
+    /// The coordination store failed.
     #[error(transparent)]
     Cluster(#[from] ClusterError),
     /// The object store failed.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// This version cannot read a record in the object store.
-    #[error(
-        "what the object store keeps as {kind} {id} is not what this version expects: {reason}"
-    )]
+    /// This release cannot decode a record in the object store.
+    #[error("cannot decode {kind} {id} from the object store: {reason}")]
     Malformed {
-        /// The folder.
+        /// The directory in the object store.
         kind: &'static str,
-        /// The name's hash.
+        /// The hash of the record's name.
         id: String,
-        /// Why.
+        /// The decoding error.
         reason: String,
     },
 }
 
 impl ReplicationError {
-    /// True when the same call may succeed later.
+    /// Checks whether the call may succeed if retried.
     pub fn is_retryable(&self) -> bool {
         match self {
             Self::Cluster(error) => error.is_retryable(),
@@ -173,7 +182,7 @@ impl ReplicationError {
         }
     }
 
-    /// The stable code.
+    /// Returns the stable error code.
     pub fn code(&self) -> Code {
         match self {
             Self::Cluster(error) => error.code(),
@@ -189,23 +198,23 @@ impl From<ReplicationError> for Fault {
     }
 }
 
-/// What makes a record the same in both places.
+/// The action that reconciles a record between the two stores.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Action {
-    /// Nothing: it is the same.
+    /// The record is already in sync.
     None,
-    /// Copy it to the object store.
+    /// Copy the record to the object store.
     BackUp,
-    /// Copy it to coordination.
+    /// Copy the record to the coordination store.
     Restore,
-    /// Delete it from coordination.
+    /// Delete the record from the coordination store.
     Delete,
-    /// Assign a number: the release that wrote it knows none.
+    /// Assign a number, because the record's writer predates version numbers.
     AssignNumber,
 }
 
-/// Decides by the number of a record in coordination, and by its newest version in the object store. A record without
-/// a number counts as the later state, unless it `is_older`.
+/// Chooses an action from a record's number in the coordination store and its newest version in the
+/// object store. An unnumbered record is treated as newer, unless `is_older` is set.
 pub fn decide(current: Option<u64>, backup: Option<RecordVersion>, is_older: bool) -> Action {
     match (current, backup) {
         (None, None) => Action::None,
@@ -222,18 +231,18 @@ pub fn decide(current: Option<u64>, backup: Option<RecordVersion>, is_older: boo
 }
 
 impl Replicator {
-    /// A replicator between a cluster's coordination and its object store.
+    /// Creates a replicator between a cluster's coordination store and its object store.
     pub fn new(cluster: Cluster, store: Store) -> Self {
         Self { cluster, store, copied: Arc::default(), gaps: Arc::default() }
     }
 
-    /// The records in coordination.
+    /// Returns the view of the coordination store.
     pub fn cluster(&self) -> &Cluster {
         &self.cluster
     }
 
-    /// Restores the cluster's shape when coordination has none. Otherwise whoever starts next would form another
-    /// cluster.
+    /// Restores the cluster's shape if the coordination store has none. Otherwise, the next process
+    /// to start would initialise a new cluster.
     pub async fn restore_shape(&self) -> Result<(), ReplicationError> {
         if self.cluster.shape().await?.is_some() {
             return Ok(());
@@ -244,13 +253,14 @@ impl Replicator {
         Ok(())
     }
 
-    /// The cluster's shape in the object store; `None` when it was never written there.
+    /// Reads the cluster's shape from the object store. Returns `None` if it was never backed up.
     pub async fn shape_backup(&self) -> Result<Option<Shape>, ReplicationError> {
         let newest = self.newest_version::<Shape>(Shape::default().object_id()).await?;
         Ok(newest.and_then(|(_, shape)| shape))
     }
 
-    /// The newest version in the object store with its number; without a record when that was deleted.
+    /// Reads the newest version and its number from the object store. The record is `None` if it
+    /// was deleted.
     async fn newest_version<R: Replicated>(
         &self,
         id: RecordId,
@@ -262,7 +272,7 @@ impl Replicator {
         write_to(&self.store, &self.kind::<R>(), record).await
     }
 
-    /// The folder of such records, which each generation may have for itself.
+    /// Returns the directory for this record type, which may be specific to the generation.
     fn kind<R: Replicated>(&self) -> String {
         self.cluster
             .scope::<R>()
@@ -270,7 +280,7 @@ impl Replicator {
     }
 }
 
-/// Every record of a kind in an object store, each in its newest version whose number is at most `max_number`.
+/// Reads all records of a type from an object store, each at its newest version up to `max_number`.
 pub async fn read_all<R: Replicated>(
     store: &Store,
     max_number: u64,
@@ -279,7 +289,8 @@ pub async fn read_all<R: Replicated>(
     values.into_iter().map(|value| decode(value, "record")).collect()
 }
 
-/// Writes the version of the record's number into the folder `kind`. False when another writer has that number.
+/// Writes the record to the directory `kind` under its version number. Returns false if another
+/// writer has claimed that number.
 pub async fn write_to<R: Replicated>(
     store: &Store,
     kind: &str,

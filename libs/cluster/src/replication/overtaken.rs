@@ -1,10 +1,11 @@
-//! Notes that a repository has to be emitted again, because changes of a process that had lost it came late, or because
-//! the object store has lost one of its large texts.
+//! Notices that a repository must be emitted again, either because changes arrived late from a
+//! process that no longer owned it, or because the object store has lost one of its large texts.
 //!
-//! An indexer writes such a note before it applies the changes. Nobody reads their positions again, so that a lost note
-//! would leave the index wrong for good. Therefore the note goes to the object store first, which the indexer needs for
-//! publishing anyway, and coordination gets a copy for ingest. While coordination is unavailable or full, the leader
-//! copies the note later.
+//! An indexer writes the notice before it applies the changes. Those stream positions are never
+//! read again, so losing the notice would leave the index permanently wrong. The notice therefore
+//! goes first to the object store, which the indexer needs for publishing anyway. It is then copied
+//! to the coordination store for ingest. If that store is unavailable or full, the leader copies
+//! the notice later.
 
 use super::{Replicated, ReplicationError, Replicator};
 use ax_coordination::Expect;
@@ -20,8 +21,8 @@ impl Replicated for Overtaken {
 }
 
 impl Replicator {
-    /// Writes a note. `takeover` is the greatest takeover number that the repository's changes had. Returns whether
-    /// coordination has the note already.
+    /// Writes a notice. `takeover` is the highest takeover number among the repository's changes.
+    /// Returns whether the notice also reached the coordination store.
     pub async fn note_overtaken(
         &self,
         name: &str,
@@ -32,7 +33,7 @@ impl Replicator {
             let (previous, pending) = newest.unwrap_or_default();
             let takeover = takeover.max(pending.map_or(0, |pending| pending.takeover));
             let at_ms = now_ms().cast_unsigned();
-            // One number stays free, for the deletion of the previous note.
+            // Leave one number free for the previous notice's tombstone.
             let number = at_ms.max(previous + 2);
             let at_ms = i64::try_from(at_ms).unwrap_or(i64::MAX);
             let note = Overtaken { name: name.to_owned(), at_ms, takeover, number };
@@ -42,12 +43,13 @@ impl Replicator {
         };
         let copied = self.cluster.put(&note, Expect::Any, None).await;
         if let Err(error) = &copied {
-            tracing::debug!(%error, "ingest hears later that a repository was overtaken");
+            tracing::debug!(%error, "cannot notify ingest of a stale writer yet; the leader will do so later");
         }
         Ok(copied.is_ok())
     }
 
-    /// Deletes the note of a repository, if coordination has one. A later note stays.
+    /// Deletes a repository's notice, if the coordination store has one. A newer notice is
+    /// preserved.
     pub async fn forget_overtaken(&self, name: &str) -> Result<(), ReplicationError> {
         let Some(current) = self.cluster.get::<Overtaken>(name).await? else { return Ok(()) };
         let number = current.value.number + 1;
@@ -56,8 +58,8 @@ impl Replicator {
         Ok(())
     }
 
-    /// A checkpoint for reading only: the copy in coordination, or the newest version in the object store when
-    /// coordination has none or `is_away`.
+    /// Returns a checkpoint for read-only use. Uses the copy in the coordination store, or the
+    /// newest version in the object store if there is no copy or `is_away` is set.
     pub async fn find_checkpoint(
         &self,
         name: &str,

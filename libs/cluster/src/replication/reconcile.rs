@@ -1,4 +1,4 @@
-//! Makes all records of a kind the same in both places: the leader's work.
+//! Reconciles all records of a type between the two stores. The leader runs this.
 
 use super::{Action, Replicated, ReplicationError, Replicator, decide};
 use crate::{PutOutcome, Stored};
@@ -7,33 +7,34 @@ use ax_store::{RecordId, RecordVersion};
 use futures::{StreamExt, stream};
 use std::collections::BTreeMap;
 
-/// Records written at the same time. Each takes some tens of milliseconds in a distant store, so that ten
-/// thousand are restored in seconds.
+/// Maximum number of concurrent record writes. Each takes tens of milliseconds on a remote store,
+/// so ten thousand records are restored in seconds.
 const CONCURRENCY: usize = 32;
 
-/// Records that are not the same in both places.
+/// Records that differ between the two stores.
 pub struct Differences<R>(Vec<Difference<R>>);
 
 struct Difference<R> {
     id: RecordId,
-    /// The record in coordination.
+    /// The record in the coordination store.
     current: Option<Stored<R>>,
     action: Action,
 }
 
 impl<R> Differences<R> {
-    /// How many records coordination has lost, or has in an older state.
+    /// Returns the number of records that are missing or outdated in the coordination store.
     pub fn num_missing(&self) -> u64 {
         self.0.iter().filter(|difference| difference.action == Action::Restore).count() as u64
     }
 }
 
 impl Replicator {
-    /// Finds the records that differ. Records without a number count as old if `is_older`. Deletes versions in the
-    /// object store that were replaced before `before_ms`.
+    /// Finds the records that differ. Unnumbered records are treated as old if `is_older` is set.
+    /// Also deletes object store versions that were superseded before `before_ms`.
     ///
-    /// Coordination is listed first. So a record that is deleted meanwhile shows as deleted in the object store, and not
-    /// as lost. Records that seem lost are checked once more, since they may have been written meanwhile.
+    /// The coordination store is listed first, so that a concurrently deleted record appears as
+    /// deleted in the object store rather than as lost. Records that appear lost are checked again,
+    /// because they may have been written in the meantime.
     pub async fn differences<R: Replicated>(
         &self,
         is_older: bool,
@@ -67,8 +68,8 @@ impl Replicator {
         Ok(Differences(differences))
     }
 
-    /// Removes differences, as far as both places allow; returns the first error. A record that somebody changes
-    /// meanwhile stays as it is until the next comparison.
+    /// Resolves as many differences as possible, and returns the first error. A record that is
+    /// modified concurrently is left until the next reconciliation.
     pub async fn reconcile<R: Replicated>(
         &self,
         differences: Differences<R>,
@@ -94,7 +95,7 @@ impl Replicator {
             (Action::Restore, current) => {
                 let expect = current.map_or(Expect::Absent, |current| Expect::At(current.revision));
                 let newest = self.newest_version::<R>(id).await?;
-                let Some((_, Some(record))) = newest else { return Ok(()) }; // deleted meanwhile
+                let Some((_, Some(record))) = newest else { return Ok(()) }; // just deleted
                 if !record.is_deleted(self).await? {
                     let _: PutOutcome = self.cluster.put(&record, expect, None).await?;
                 }

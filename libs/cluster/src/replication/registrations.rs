@@ -1,4 +1,4 @@
-//! Reads and writes registrations, with numbers that only grow.
+//! Reads and writes registrations, whose version numbers only increase.
 
 use super::{Replicated, ReplicationError, Replicator};
 use crate::{ClusterError, PutOutcome, Record, Registration, Stored};
@@ -7,27 +7,27 @@ use ax_model::now_ms;
 use ax_proto::cluster::Deletion;
 use ax_store::RecordId;
 
-/// A registration as it was found, and what a write over it has to know.
+/// The result of a registration lookup, with the state needed to overwrite it.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Found {
-    /// The registration; `None` when there is none.
+    /// The registration, or `None` if there is none.
     pub value: Option<Registration>,
-    /// The condition for a write to coordination.
+    /// The precondition for a write to the coordination store.
     expect: Expect,
-    /// The greatest number that the name had in either place.
+    /// The highest version number for this name in either store.
     number: u64,
 }
 
 impl Found {
-    /// True when only the object store has it.
+    /// Checks whether the registration exists only in the object store.
     pub fn is_lost(&self) -> bool {
         self.value.is_some() && self.expect == Expect::Absent
     }
 }
 
 impl Replicator {
-    /// Finds a registration. Coordination may have lost it, so that the object store is asked, too. When that does not
-    /// answer, the registration counts as new.
+    /// Looks up a registration. Falls back to the object store, in case the coordination store has
+    /// lost it. If the object store is unavailable, treats the registration as new.
     pub async fn find_registration(&self, name: &str) -> Result<Found, ClusterError> {
         if let Some(current) = self.cluster.get::<Registration>(name).await? {
             let (expect, number) = (Expect::At(current.revision), current.value.number);
@@ -36,15 +36,15 @@ impl Replicator {
         let (number, value) = match self.registration_backup(name).await {
             Ok(newest) => newest,
             Err(error) => {
-                tracing::warn!(name, %error, "cannot see whether it was registered before");
+                tracing::warn!(name, %error, "cannot check for an earlier registration");
                 (0, None)
             }
         };
         Ok(Found { value, expect: Expect::Absent, number })
     }
 
-    /// Writes a registration over the one found, and returns it with its number; `None` when somebody changed it
-    /// meanwhile.
+    /// Overwrites the registration in `found`, and returns the new one with its number. Returns
+    /// `None` if it was modified concurrently.
     pub async fn put_registration(
         &self,
         found: &Found,
@@ -57,12 +57,14 @@ impl Replicator {
         }
     }
 
-    /// True when the object store has a registration of this name. If coordination has none, it lost it.
+    /// Checks whether the object store has a registration with this name. If so, and the
+    /// coordination store has none, the coordination store has lost it.
     pub async fn has_registration_backup(&self, name: &str) -> Result<bool, ReplicationError> {
         Ok(self.registration_backup(name).await?.1.is_some())
     }
 
-    /// The newest version in the object store with its number, or a later deletion that the object store has lost.
+    /// Returns the newest version in the object store and its number, or a later deletion that the
+    /// object store has lost.
     async fn registration_backup(
         &self,
         name: &str,
@@ -73,14 +75,15 @@ impl Replicator {
         Ok(if deleted > newest.0 { (deleted, None) } else { newest })
     }
 
-    /// Zero if coordination knows of no deletion.
+    /// Returns the number of the deletion recorded in the coordination store, or zero if there is
+    /// none.
     async fn deletion_number(&self, id: RecordId) -> Result<u64, ClusterError> {
         let deletion = self.cluster.get::<Deletion>(&id.to_string()).await?;
         Ok(deletion.map_or(0, |deletion| deletion.value.number))
     }
 
-    /// Deletes a registration that asks for its removal; one that was renewed meanwhile stays. The object store is
-    /// written first, or the registration would be restored.
+    /// Deletes a registration that is marked as removed, unless it has since been renewed. Writes
+    /// to the object store first, or the registration would be restored.
     pub async fn forget_registration(&self, name: &str) -> Result<(), ReplicationError> {
         let Some(current) = self.cluster.get::<Registration>(name).await? else { return Ok(()) };
         if !current.value.removed {
@@ -96,9 +99,9 @@ impl Replicator {
                 .is_some_and(|it| !it.removed)
             && !ax_planted::bug("renewal-removed")
         {
-            return Ok(()); // the removal comes from a backup of coordination; the leader restores the renewal
+            return Ok(()); // stale removal from a coordination backup; the leader restores the renewal
         }
-        // One more than the removal has, and less than any renewal gets ([`numbered`]).
+        // One above the removal's number, and below that of any renewal ([`numbered`]).
         let number = current.value.number.max(newest) + 1;
         self.cluster.put(&Deletion { id: id.to_string(), number }, Expect::Any, None).await?;
         self.store.create_record_version(kind, id, number, None).await?;
@@ -107,8 +110,8 @@ impl Replicator {
         Ok(())
     }
 
-    /// Whether a registration from the object store was deleted later. If so, the object store has lost the deletion,
-    /// and this writes it again.
+    /// Checks whether a registration from the object store has since been deleted. If so, the
+    /// object store has lost the tombstone, so this writes it again.
     pub(super) async fn repeat_lost_deletion(
         &self,
         registration: &Registration,
@@ -122,7 +125,7 @@ impl Replicator {
         Ok(true)
     }
 
-    /// Copies a registration to the object store at once, without waiting for the leader.
+    /// Backs up a registration to the object store immediately, without waiting for the leader.
     pub async fn back_up_registration(&self, name: &str) -> Result<(), ReplicationError> {
         match self.cluster.get::<Registration>(name).await? {
             Some(current) if current.value.number == 0 => self.number_registration(&current).await,
@@ -131,8 +134,8 @@ impl Replicator {
         }
     }
 
-    /// Assigns a number to a registration as if it had changed now, and copies it to the object store. Does nothing when
-    /// it was changed meanwhile.
+    /// Numbers a registration as if it had just changed, and backs it up to the object store. Does
+    /// nothing if it was modified concurrently.
     pub(super) async fn number_registration(
         &self,
         current: &Stored<Registration>,
@@ -149,8 +152,8 @@ impl Replicator {
     }
 }
 
-/// The registration with a number after `previous`: the time, unless a clock is behind. One number stays free, for the
-/// deletion of the previous state.
+/// Gives the registration a number above `previous`: the current time, unless the clock is behind.
+/// Leaves one number free for the previous version's tombstone.
 pub(super) fn numbered(registration: Registration, previous: u64, now_ms: u64) -> Registration {
     Registration { number: now_ms.max(previous.saturating_add(2)), ..registration }
 }

@@ -1,4 +1,4 @@
-//! The clock of the embedded store: it never goes back, and tests can stop it.
+//! The embedded store's monotonic clock, which tests can control.
 
 use std::{
     fmt,
@@ -6,9 +6,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// A clock that never goes back.
+/// A monotonic clock.
 pub trait Clock: fmt::Debug + Send + Sync + 'static {
-    /// Time since some fixed moment.
+    /// Returns the time since an arbitrary fixed point.
     fn now(&self) -> Duration;
 }
 
@@ -28,7 +28,7 @@ impl Clock for SystemClock {
     }
 }
 
-/// A clock that tests advance by hand.
+/// A clock that tests advance manually.
 #[derive(Debug, Default)]
 pub struct ManualClock(Mutex<Duration>);
 

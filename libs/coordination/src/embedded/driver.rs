@@ -1,12 +1,13 @@
 //! The thread that owns the [`Node`].
 //!
-//! It has a thread and a small runtime of its own, because an fsync blocks: on the caller's runtime it would
-//! stall everything else. Requests that arrive while the disk is busy form a batch, and share one fsync.
+//! It has its own thread and a small runtime, because fsync blocks and would stall the caller's
+//! runtime. Requests that arrive while the disk is busy are batched and share one fsync.
 //!
-//! When the disk fails, the node is dropped. Nobody may act on a command that is not durable, and only the log
-//! tells which ones are. So the log is opened again and replayed, and an only voter becomes leader in a new
-//! term. While the disk keeps failing, this is tried ever less often. Meanwhile each request fails at once with
-//! [`CoordinationError::Unavailable`], whose outcome is unknown, and watches wait.
+//! If the disk fails, the node is dropped: nothing may act on a command that is not durable, and
+//! only the log shows which commands are. The log is then reopened and replayed, and a sole voter
+//! becomes leader in a new term. Attempts back off while the disk keeps failing. In the meantime,
+//! watches wait, and each request fails immediately with [`CoordinationError::Unavailable`], which
+//! means that its outcome is unknown.
 
 use super::{
     EmbeddedConfig, LogError,
@@ -24,30 +25,30 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
-/// Length of the queue of requests. When it is full, further callers wait.
+/// Capacity of the request queue. Callers wait when it is full.
 const QUEUE: usize = 1_024;
 
-/// Most requests, and most bytes of commands, that share one fsync. This bounds the wait of the first request.
+/// Maximum requests and command bytes per fsync. This bounds the latency of the first request.
 const MAX_BATCH: usize = 512;
 const MAX_BATCH_BYTES: usize = 4 << 20;
 
-/// First and longest pause before a log whose disk failed is opened again.
+/// Initial and maximum backoff before reopening the log after a disk failure.
 const PAUSES: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
 
-/// The log file and the pauses after failures. Tests bring their own.
+/// The log file and the backoff range after failures. Tests substitute their own.
 pub(super) struct Disk {
     pub(super) file: LogFile,
     pub(super) pauses: (Duration, Duration),
 }
 
 impl Disk {
-    /// The real one.
+    /// Returns the production settings.
     pub(super) fn of(config: &EmbeddedConfig) -> Self {
         Self { file: LogFile::new(&config.dir), pauses: PAUSES }
     }
 }
 
-/// The driver's handle and its end. Dropping it stops the thread.
+/// Owner of the driver thread and its handle. Dropping it stops the thread.
 pub(super) struct Driver {
     pub(super) handle: Handle,
     stop: CancellationToken,
@@ -55,7 +56,7 @@ pub(super) struct Driver {
 }
 
 impl Driver {
-    /// Starts the thread; returns once the log is open and applied.
+    /// Starts the thread, and waits until the log has been opened and replayed.
     pub(super) async fn start(
         config: EmbeddedConfig,
         disk: Disk,
@@ -83,19 +84,20 @@ impl Driver {
         };
         spawn(move || {
             driver.run(opened_tx);
-            drop(ended_tx); // after the node is: the log file is closed now
+            drop(ended_tx); // the node is already dropped, so the log file is closed
         })?;
-        let died = || CoordinationError::Broken("the driver died while it opened the log".into());
+        let died =
+            || CoordinationError::Broken("the driver thread died while opening the log".into());
         let outcome = opened.await.map_err(|_| died())?;
         outcome.map_err(|error| error.into_coordination(&dir))?;
         let handle = Handle { requests: requests_tx, revision, health, standing, timeout };
         Ok(Self { handle, stop, ended })
     }
 
-    /// Stops, and returns when the log file is closed.
+    /// Stops the thread, and waits until the log file is closed.
     pub(super) async fn close(&self) {
         self.stop.cancel();
-        let _ = self.ended.clone().changed().await; // never changes: ends when its sender does
+        let _ = self.ended.clone().changed().await; // never changes; returns when the sender drops
     }
 }
 
@@ -107,10 +109,12 @@ impl Drop for Driver {
 
 fn spawn(run: impl FnOnce() + Send + 'static) -> Result<(), CoordinationError> {
     let spawned = thread::Builder::new().name("ax-coordination".to_owned()).spawn(run);
-    spawned.map(drop).map_err(|error| CoordinationError::Broken(format!("no thread: {error}")))
+    spawned
+        .map(drop)
+        .map_err(|error| CoordinationError::Broken(format!("cannot spawn thread: {error}")))
 }
 
-/// The state of the thread.
+/// The driver thread's state.
 struct DriverThread {
     requests: mpsc::Receiver<Request>,
     revision: watch::Sender<Revision>,
@@ -121,7 +125,7 @@ struct DriverThread {
     config: EmbeddedConfig,
     file: LogFile,
     backoff: Backoff,
-    /// When the node last began to answer requests. Leases lose no time after that.
+    /// When the node last started handling requests. Later downtime is not charged to leases.
     answered_at: Duration,
 }
 
@@ -151,9 +155,10 @@ impl DriverThread {
         )
     }
 
-    /// Serves until asked to stop, with a new node after each failure of the disk.
+    /// Serves until stopped, creating a new node after each disk failure.
     async fn serve_and_recover(&mut self, mut node: Node) {
-        // Dropped before the node, so that callers whose replies go with it find it set.
+        // Dropped before the node, so that callers see the final health when their replies are
+        // dropped.
         let _end = EndGuard(self.health.clone());
         while let Err(error) = self.serve(&mut node).await {
             self.standing.send_modify(Standing::withdraw);
@@ -161,7 +166,7 @@ impl DriverThread {
                 return self.give_up(&error);
             }
             let failure = self.failure(&error);
-            tracing::error!(%failure, "the embedded coordination store stops until its disk works");
+            tracing::error!(%failure, "the embedded coordination store is unavailable until its disk recovers");
             self.health.send_replace(Health::Recovering(failure)); // before replies are dropped
             match self.recover(node.into_volatile_state()).await {
                 Some(recovered) => node = recovered,
@@ -208,7 +213,7 @@ impl DriverThread {
         node.read(queries);
     }
 
-    /// Tells watches the revision that the node has reached, and the quorum's service how it stands.
+    /// Publishes the node's revision to watches, and its status to the quorum service.
     fn publish(&self, node: &Node) {
         if self.network.is_some() {
             self.standing.send_if_modified(|known| known.update(node.standing()));
@@ -221,7 +226,7 @@ impl DriverThread {
         });
     }
 
-    /// Opens the log again until that works; `None` when asked to stop, or when it can never work.
+    /// Retries opening the log until it succeeds. Returns `None` on shutdown or a permanent error.
     async fn recover(&mut self, volatile: VolatileState) -> Option<Node> {
         loop {
             let pause = self.backoff.next();
@@ -232,7 +237,7 @@ impl DriverThread {
                 Ok(node) => return Some(self.resume(node, volatile)),
                 Err(error) if error.is_of_disk() => {
                     let failure = self.failure(&error);
-                    tracing::warn!(%failure, ?pause, "the disk still fails");
+                    tracing::warn!(%failure, ?pause, "the disk is still failing");
                     self.health.send_replace(Health::Recovering(failure));
                 }
                 Err(error) => {
@@ -247,13 +252,14 @@ impl DriverThread {
         let outage = self.config.clock.now().saturating_sub(self.answered_at);
         node.resume(volatile, outage);
         metrics::counter!("ax_coordination_recoveries_total").increment(1);
-        tracing::info!(silence = ?outage, "the embedded coordination store goes on");
+        tracing::info!(silence = ?outage, "the embedded coordination store has recovered");
         self.health.send_replace(Health::Healthy);
         self.publish(&node);
         node
     }
 
-    /// Drops all requests for the time of `pause`, so that each caller gets an error. False when asked to stop.
+    /// Drops all requests for `pause`, so that each caller gets an error. Returns false on
+    /// shutdown.
     async fn refuse_for(&mut self, pause: Duration) -> bool {
         let over = sleep(pause);
         tokio::pin!(over);
@@ -266,10 +272,10 @@ impl DriverThread {
         }
     }
 
-    /// Ends the store, because opening the log again cannot help: it is damaged, gone, or not ours.
+    /// Fails the store permanently, because the log is corrupt, missing or not ours.
     fn give_up(&self, error: &LogError) {
         let failure = self.failure(error);
-        tracing::error!(%failure, "the embedded coordination store stops for good");
+        tracing::error!(%failure, "the embedded coordination store has failed permanently");
         self.health.send_replace(Health::Failed(failure));
     }
 
@@ -278,8 +284,8 @@ impl DriverThread {
     }
 }
 
-/// Publishes that the thread has ended. Raft panics when its invariants are broken, and callers have to learn
-/// why nothing answers any more.
+/// Publishes that the thread has exited. Raft panics if its invariants are violated, and callers
+/// need to see why the store stopped responding.
 struct EndGuard(Arc<watch::Sender<Health>>);
 
 impl Drop for EndGuard {
@@ -289,7 +295,9 @@ impl Drop for EndGuard {
             let is_news = !matches!(health, Health::Failed(_));
             if is_news {
                 *health = match panicking {
-                    true => Health::Failed("the driver of the embedded store panicked".to_owned()),
+                    true => {
+                        Health::Failed("the embedded store's driver thread panicked".to_owned())
+                    }
                     false => Health::Closed,
                 };
             }

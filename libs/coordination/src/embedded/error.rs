@@ -1,4 +1,4 @@
-//! Errors of the log.
+//! Raft log errors.
 
 use crate::CoordinationError;
 use raft::StorageError;
@@ -7,27 +7,29 @@ use std::{
     path::Path,
 };
 
-/// The log cannot be opened, read, written or decoded. The node is dropped then, since it must not act on
-/// commands that are not durable.
+/// An error from opening, reading, writing or decoding the log. The node is then dropped, because
+/// it must not act on commands that are not durable.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum LogError {
-    #[error("another process uses the folder")]
+    #[error("the directory is in use by another process")]
     Locked,
     #[error("the log was removed or replaced while in use")]
     Replaced,
     #[error(
-        "the log lacks entries that it has acknowledged; empty the folder and run `ax quorum replace`"
+        "the log is missing entries that this member acknowledged; empty the directory and run \
+         `ax quorum replace`"
     )]
     SetBack,
     #[error(
-        "the log is that of the member at {0}; a member at another address needs an empty folder"
+        "the log belongs to the member at {0}; a member at a different address needs an empty \
+         directory"
     )]
     Moved(String),
-    #[error("the log lacks {0}")]
+    #[error("the log is missing {0}")]
     Missing(&'static str),
     #[error("not supported: {0}")]
     Unsupported(&'static str),
-    #[error("the log cannot be decoded: {0}")]
+    #[error("cannot decode the log: {0}")]
     Decode(#[from] prost::DecodeError),
     #[error(transparent)]
     Io(#[from] io::Error),
@@ -38,15 +40,15 @@ pub(super) enum LogError {
 }
 
 impl LogError {
-    /// True when opening the log again may help: the disk failed, and its content is not damaged.
+    /// Checks whether this is a disk failure rather than corruption, so that reopening may help.
     pub(super) fn is_of_disk(&self) -> bool {
         match self {
-            Self::Locked => true, // by a child process of ours, between fork and exec
+            Self::Locked => true, // by one of our child processes, between fork and exec
             _ => self.io().is_some() || self.is_aftermath(),
         }
     }
 
-    /// True when the disk is full.
+    /// Checks whether the disk is full.
     pub(super) fn is_full(&self) -> bool {
         let full = |error: &io::Error| {
             let kind = error.kind();
@@ -56,19 +58,19 @@ impl LogError {
         self.io().is_some_and(full)
     }
 
-    /// The error for a caller who opens the store.
+    /// Converts this into the error returned when opening the store.
     pub(super) fn into_coordination(self, dir: &Path) -> CoordinationError {
         let dir_shown = dir.display();
         match self {
             Self::Locked => CoordinationError::DataLocked(dir.to_owned()),
             error if error.is_full() => {
-                CoordinationError::Unavailable(format!("{dir_shown}: {error}; make room"))
+                CoordinationError::Unavailable(format!("{dir_shown}: {error}; free up disk space"))
             }
             error => CoordinationError::Broken(format!("{dir_shown}: {error}")),
         }
     }
 
-    /// The system's error, however deep it is wrapped.
+    /// Returns the underlying I/O error, however deeply it is wrapped.
     fn io(&self) -> Option<&io::Error> {
         match self {
             Self::Io(error) => Some(error),
@@ -83,7 +85,7 @@ impl LogError {
         }
     }
 
-    /// True for a call on a file on which an earlier call failed.
+    /// Checks whether the error was caused by an earlier failure on the same file.
     fn is_aftermath(&self) -> bool {
         match self {
             Self::File(error) => {

@@ -18,7 +18,7 @@ use tokio::{
 pub(super) enum Request {
     Propose(Vec<u8>, Reply),
     Read(Query),
-    /// Runs on the node as it is, whether it leads or not.
+    /// Runs directly on the node, whether or not it is the leader.
     Run(Box<dyn FnOnce(&mut Node) + Send>),
 }
 
@@ -33,7 +33,7 @@ pub(super) struct Handle {
 }
 
 impl Handle {
-    /// Proposes a command; returns once it is durable and applied.
+    /// Proposes a command, and waits until it is durable and applied.
     pub(super) async fn propose(&self, op: Op) -> Result<Applied, CoordinationError> {
         let (reply, answer) = oneshot::channel();
         let command = Command { op: Some(op) }.encode_to_vec();
@@ -62,12 +62,12 @@ impl Handle {
         self.ask(Request::Run(Box::new(work)), answer).await
     }
 
-    /// Queues `work` for the node. It is dropped while the disk fails, and when the store has ended.
+    /// Queues `work` for the node. It is dropped if the disk is failing or the store has stopped.
     pub(super) async fn tell(&self, work: impl FnOnce(&mut Node) + Send + 'static) {
         let _ = self.requests.send(Request::Run(Box::new(work))).await;
     }
 
-    /// As [`tell`](Self::tell), and dropped as well when the queue is full.
+    /// Like [`tell`](Self::tell), but also drops `work` if the queue is full.
     pub(super) fn try_tell(&self, work: impl FnOnce(&mut Node) + Send + 'static) {
         let _ = self.requests.try_send(Request::Run(Box::new(work)));
     }
@@ -81,7 +81,8 @@ impl Handle {
             self.requests.send(request).await.map_err(|_| self.gone())?;
             answer.await.map_err(|_| self.gone())
         };
-        let late = |_| CoordinationError::Unavailable(format!("no answer in {:?}", self.timeout));
+        let late =
+            |_| CoordinationError::Unavailable(format!("no response within {:?}", self.timeout));
         timeout(self.timeout, exchange).await.map_err(late)?
     }
 
@@ -92,7 +93,7 @@ impl Handle {
         reached.map(drop).map_err(|_| self.gone())
     }
 
-    /// Waits while the log is opened again; fails when the store has ended.
+    /// Waits while the log is being reopened. Fails if the store has stopped.
     pub(super) async fn recovered(&self) -> Result<(), CoordinationError> {
         let mut health = self.health.clone();
         let settled = health.wait_for(|now| !matches!(now, Health::Recovering(_))).await;

@@ -1,4 +1,4 @@
-//! Whether the store answers, and how often it tries to recover.
+//! The store's health and its recovery backoff.
 
 use crate::CoordinationError;
 use std::time::Duration;
@@ -7,35 +7,32 @@ use tokio::time::Instant;
 /// State of the store's thread.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Health {
-    /// It answers.
+    /// The store is serving requests.
     Healthy,
-    /// Its disk failed, with the reason. It opens its log again until that works.
+    /// The disk failed for the given reason. The store keeps trying to reopen its log.
     Recovering(String),
-    /// It was asked to end.
+    /// The store was shut down.
     Closed,
-    /// It ended for good, with the reason.
+    /// The store failed permanently for the given reason.
     Failed(String),
 }
 
 impl Health {
-    /// The error of a request without an answer. A healthy store may have recovered from a failed disk since.
+    /// Returns the error for a request that got no response. A healthy store may have just
+    /// recovered from a disk failure.
     pub(super) fn error(&self) -> CoordinationError {
         let unavailable = |why: &str| CoordinationError::Unavailable(why.to_owned());
         match self {
-            Self::Healthy => {
-                unavailable("the store is overloaded, or its disk failed a moment ago")
-            }
+            Self::Healthy => unavailable("the store is overloaded, or has just had a disk failure"),
             Self::Closed => unavailable("the store is closed"),
-            Self::Recovering(why) => {
-                unavailable(&format!("{why}; the log is opened again until that works"))
-            }
+            Self::Recovering(why) => unavailable(&format!("{why}; trying to reopen the log")),
             Self::Failed(why) => CoordinationError::Broken(why.clone()),
         }
     }
 }
 
-/// Pauses before the log is opened again. Each is twice as long as the one before, until the store was healthy
-/// for a while. So a disk that takes small writes and no large ones is not opened all the time.
+/// Exponential backoff for reopening the log. It resets only after the store has been healthy for a
+/// while, so a disk that accepts small writes but not large ones does not cause constant reopening.
 #[derive(Debug)]
 pub(super) struct Backoff {
     pauses: (Duration, Duration),
@@ -44,12 +41,12 @@ pub(super) struct Backoff {
 }
 
 impl Backoff {
-    /// From the first of `pauses` to the second.
+    /// Creates a backoff from an (initial, maximum) pair of delays.
     pub(super) fn new(pauses: (Duration, Duration)) -> Self {
         Self { pauses, next: pauses.0, ended: Instant::now() }
     }
 
-    /// The next pause, which begins now.
+    /// Returns the next delay, which starts now.
     pub(super) fn next(&mut self) -> Duration {
         let now = Instant::now();
         if now.saturating_duration_since(self.ended) > self.pauses.1 {

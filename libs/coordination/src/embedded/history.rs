@@ -1,25 +1,25 @@
-//! The latest changes, for watches.
+//! Recent changes, retained for watches.
 //!
-//! Bounded in revisions and bytes. Snapshots do not contain it, since it would make them larger. A watcher that
-//! asks for a revision from before a restart gets [`Compacted`] and lists again, as it has to for any
-//! revision that is too old.
+//! The history is bounded in revisions and in bytes. Snapshots omit it to stay small. A watcher
+//! that requests a revision from before a restart gets [`Compacted`] and must list again, as with
+//! any revision that is too old.
 
 use crate::{Event, Revision};
 use std::collections::VecDeque;
 
-/// Most events returned at once, so that one slow watcher cannot block the driver.
+/// Maximum number of events per batch, so that one slow watcher cannot block the driver.
 const MAX_BATCH_EVENTS: usize = 1_000;
 
-/// How much is kept.
+/// Retention limits for the history.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct HistoryLimits {
-    /// In revisions.
+    /// Maximum number of revisions.
     pub(super) num_revisions: usize,
-    /// In bytes of keys and values.
+    /// Maximum total size of keys and values, in bytes.
     pub(super) num_bytes: usize,
 }
 
-/// The revisions after [`oldest`](Self::oldest), each with its events, without a gap.
+/// The events of consecutive revisions, starting at [`oldest`](Self::oldest).
 #[derive(Debug)]
 pub(super) struct History {
     limits: HistoryLimits,
@@ -28,22 +28,22 @@ pub(super) struct History {
     num_bytes: usize,
 }
 
-/// Events of a prefix, and the first revision after them.
+/// Events under a prefix, and the revision to continue from.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Batch {
     pub(super) events: Vec<Event>,
     pub(super) next: Revision,
 }
 
-/// The revision asked for is not kept any more.
+/// The requested revision is no longer retained.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Compacted {
-    /// The oldest revision that is kept.
+    /// The oldest retained revision.
     pub(super) oldest: Revision,
 }
 
 impl History {
-    /// An empty history that begins after `revision`.
+    /// Creates an empty history that starts after `revision`.
     pub(super) fn after(revision: u64, limits: HistoryLimits) -> Self {
         Self { limits, oldest: revision + 1, revisions: VecDeque::new(), num_bytes: 0 }
     }
@@ -55,7 +55,7 @@ impl History {
         self.forget();
     }
 
-    /// Extends this history backwards by what `earlier`, of the same log, still holds.
+    /// Prepends the revisions that are still in `earlier`, a history of the same log.
     pub(super) fn resume(&mut self, earlier: Self) {
         let missing = self.oldest.saturating_sub(earlier.oldest);
         let missing = usize::try_from(missing).unwrap_or(usize::MAX);
@@ -78,13 +78,14 @@ impl History {
         }
     }
 
-    /// The last revision stays whatever its size: a watcher that is up to date must get it.
+    /// Checks whether a limit is exceeded. The last revision is always retained, whatever its size,
+    /// because an up-to-date watcher must receive it.
     fn is_over(&self) -> bool {
         let over_bytes = self.num_bytes > self.limits.num_bytes;
         self.revisions.len() > 1 && (over_bytes || self.revisions.len() > self.limits.num_revisions)
     }
 
-    /// Events under `prefix` from revision `from` on, whole revisions only.
+    /// Returns the events under `prefix`, starting at `from`. Never splits a revision.
     pub(super) fn since(&self, from: Revision, prefix: &str) -> Result<Batch, Compacted> {
         let Some(skip) = from.0.checked_sub(self.oldest) else {
             return Err(Compacted { oldest: Revision(self.oldest) });

@@ -1,17 +1,18 @@
-//! When leases end. Only the leader knows it; it is no part of the replicated state.
+//! Lease deadlines. Only the leader tracks them, and they are not part of the replicated state.
 //!
-//! A deadline has a meaning only on the clock of the process that set it, so deadlines are neither
-//! replicated nor stored. A leader that starts gives every lease its full ttl again, as etcd's does. When the
-//! same process opens its log again after a failed write, its clock is still the same. Each lease then has the
-//! time left that it had when the store stopped answering, since nobody could renew it meanwhile.
+//! A deadline is meaningful only on the clock of the process that set it, so deadlines are neither
+//! replicated nor persisted. As in etcd, a new leader resets every lease to its full TTL. If the
+//! same process reopens its log after a failed write, its clock is unchanged. Each lease then
+//! resumes with the time that it had left when the store stopped responding, because it could not
+//! be renewed during the outage.
 //!
-//! That is safe. A lease that ends late makes its successor wait a little. A lease that ends early, because a
-//! wall clock jumped between two runs, would break the promise to its holder. It also means that a renewal is
-//! no write, and costs no disk access.
+//! This errs on the safe side. A lease that expires late only delays its successor. A lease that
+//! expired early, because the wall clock jumped between two runs, would break the guarantee to its
+//! holder. It also means that a renewal is not a write, and needs no disk access.
 
 use std::{collections::HashMap, time::Duration};
 
-/// Deadlines by lease. Pure: time comes in as an argument.
+/// Lease deadlines by id. Does no I/O: the caller passes in the time.
 #[derive(Debug, Default)]
 pub(super) struct Lessor {
     leases: HashMap<i64, LeaseTimer>,
@@ -21,38 +22,38 @@ pub(super) struct Lessor {
 struct LeaseTimer {
     ttl: Duration,
     deadline: Duration,
-    /// Its end was proposed. It cannot be renewed any more: the log is about to end it, and its holder may
-    /// know that already.
+    /// Set once revocation has been proposed. The lease can no longer be renewed, because the log
+    /// is about to revoke it and its holder may already have been notified.
     expired: bool,
-    /// Its end is proposed and not yet applied.
+    /// Set while a revocation is proposed but not yet applied.
     revoking: bool,
 }
 
 impl Lessor {
-    /// Adds a lease with its full ttl.
+    /// Adds a lease with its full TTL.
     pub(super) fn add(&mut self, id: i64, ttl: Duration, now: Duration) {
         let deadline = now.saturating_add(ttl);
         self.leases.insert(id, LeaseTimer { ttl, deadline, expired: false, revoking: false });
     }
 
-    /// Removes a lease that ended.
+    /// Removes a revoked lease.
     pub(super) fn remove(&mut self, id: i64) {
         self.leases.remove(&id);
     }
 
-    /// Removes all, when this voter is not the leader any more.
+    /// Removes all leases, for use when leadership changes.
     pub(super) fn clear(&mut self) {
         self.leases.clear();
     }
 
-    /// Renews a lease and returns its ttl; `None` when it ended or is about to.
+    /// Renews a lease and returns its TTL. Returns `None` if it has been or is about to be revoked.
     pub(super) fn renew(&mut self, id: i64, now: Duration) -> Option<Duration> {
         let timer = self.leases.get_mut(&id).filter(|timer| !timer.expired)?;
         timer.deadline = now.saturating_add(timer.ttl);
         Some(timer.ttl)
     }
 
-    /// Leases that have expired. The caller proposes the end of each, so that each is returned once.
+    /// Returns the expired leases, each only once. The caller must propose their revocation.
     pub(super) fn take_due(&mut self, now: Duration) -> Vec<i64> {
         let is_due =
             |timer: &LeaseTimer| !timer.revoking && (timer.expired || timer.deadline <= now);
@@ -67,8 +68,8 @@ impl Lessor {
         ids
     }
 
-    /// Gives each lease the time that it had left in `earlier`, which stopped answering `outage` ago. An expired
-    /// lease stays expired. A lease that `earlier` does not have keeps its full ttl.
+    /// Restores each lease's remaining time from `earlier`, which stopped responding `outage` ago.
+    /// Expired leases stay expired. Leases that are not in `earlier` keep their full TTL.
     pub(super) fn resume(&mut self, earlier: &Self, outage: Duration) {
         for (id, timer) in &mut self.leases {
             if let Some(known) = earlier.leases.get(id) {
@@ -78,7 +79,7 @@ impl Lessor {
         }
     }
 
-    /// Makes a lease due again whose end could not be proposed.
+    /// Marks a lease as due again after its revocation could not be proposed.
     pub(super) fn retry_revoke(&mut self, id: i64) {
         if let Some(timer) = self.leases.get_mut(&id) {
             timer.revoking = false;

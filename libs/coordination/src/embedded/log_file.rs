@@ -1,4 +1,4 @@
-//! The file of the log. It is created once; after a failed write the same file is opened again.
+//! The log file. It is created once, and the same file is reopened after a failed write.
 
 use super::LogError;
 use redb::{Builder, Database, DatabaseError, backends::FileBackend};
@@ -11,17 +11,17 @@ use std::{
     sync::Arc,
 };
 
-/// The file's name.
+/// Name of the log file.
 pub(super) const FILE_NAME: &str = "coordination.redb";
 
-/// Cache of file pages, in bytes. The log is short, and mostly written.
+/// Page cache size in bytes. The log is short and write-heavy.
 const CACHE_BYTES: usize = 16 << 20;
 
-/// Makes a database of an open file. Tests put a failing disk in between.
+/// Creates a database from an open file. Tests use this to inject disk failures.
 pub(super) type Mount =
     Arc<dyn Fn(&Builder, File) -> Result<Database, DatabaseError> + Send + Sync>;
 
-/// Where the log is, and the identity of its file.
+/// The location and identity of the log file.
 #[derive(Clone)]
 pub(super) struct LogFile {
     dir: PathBuf,
@@ -37,24 +37,26 @@ impl fmt::Debug for LogFile {
 }
 
 impl LogFile {
-    /// The file in `dir`.
+    /// Returns the log file in `dir`.
     pub(super) fn new(dir: impl Into<PathBuf>) -> Self {
         let mount = |builder: &Builder, file| builder.create_with_backend(FileBackend::new(file)?);
         Self { dir: dir.into(), mount: Arc::new(mount), id: None }
     }
 
-    /// The file in `dir`, read and written through `mount`.
+    /// Returns the log file in `dir`, accessed through `mount`.
     #[cfg(test)]
     pub(super) fn mounted(dir: impl Into<PathBuf>, mount: Mount) -> Self {
         Self { mount, ..Self::new(dir) }
     }
 
-    /// True once the file was open. From then on it has to be the same file, and not empty.
+    /// Checks whether the file has been opened before. If so, it must be the same file and not
+    /// empty.
     pub(super) fn was_open(&self) -> bool {
         self.id.is_some()
     }
 
-    /// Opens the file, and creates it the first time only: a log that disappears later must not come back empty.
+    /// Opens the file. Only the first call may create it, so a log that disappears later is not
+    /// silently replaced by an empty one.
     pub(super) fn open(&mut self) -> Result<Database, LogError> {
         let is_first = !self.was_open();
         if is_first {
@@ -68,7 +70,7 @@ impl LogFile {
             Err(DatabaseError::DatabaseAlreadyOpen) => return Err(LogError::Locked),
             outcome => outcome?,
         };
-        File::open(&self.dir)?.sync_all()?; // so that the file's name survives a crash, too
+        File::open(&self.dir)?.sync_all()?; // make the directory entry durable too
         self.id = Some(id);
         Ok(database)
     }

@@ -1,10 +1,13 @@
-//! A store of our own, for clusters without etcd: Raft with a durable log. The main type is
-//! [`EmbeddedStore`]. It is one voter, in this process; [`quorum`] runs the same store on several.
+//! A built-in store for clusters without etcd, based on Raft with a durable log. The main type is
+//! [`EmbeddedStore`], a single in-process voter. [`quorum`] runs the same store on several
+//! machines.
 //!
-//! A full or failing disk does not end the store. It refuses requests with [`CoordinationError::Unavailable`] until
-//! its log can be opened and written again, and then goes on (see `driver`).
+//! The store survives a full or failing disk. It rejects requests with
+//! [`CoordinationError::Unavailable`] until its log can be reopened and written, and then resumes
+//! (see `driver`).
 //!
-//! Not for large values or many writes: the whole state is in memory, and each snapshot writes all of it.
+//! It is not suited to large values or high write rates: the entire state is held in memory, and
+//! every snapshot writes all of it.
 
 mod clock;
 mod driver;
@@ -36,31 +39,31 @@ use state_machine::Applied;
 use std::{path::PathBuf, sync::Arc, time::Duration};
 use wire::{GrantCommand, GuardCommand, Op, PutCommand, RevokeCommand, WriteCommand};
 
-/// Where the store keeps its log, and how.
+/// Storage settings for the embedded store.
 #[derive(Debug, Clone)]
 pub struct EmbeddedConfig {
-    /// Folder of the log; made when it is not there. One process at a time.
+    /// Log directory, created if missing. Only one process can use it at a time.
     pub dir: PathBuf,
-    /// A call that takes longer is [`CoordinationError::Unavailable`].
+    /// Calls that take longer fail with [`CoordinationError::Unavailable`].
     pub timeout: Duration,
-    /// How often the clock is read. A lease ends late by up to this time.
+    /// Tick interval. A lease may expire late by up to this long.
     pub tick: Duration,
-    /// Log entries after which a snapshot replaces them.
+    /// Number of log entries that triggers a snapshot.
     pub snapshot_every: u64,
-    /// Bytes of commands after which it does so too.
+    /// Total command size, in bytes, that also triggers a snapshot.
     pub snapshot_every_bytes: u64,
-    /// Revisions kept for watches.
+    /// Maximum number of revisions retained for watches.
     pub history_revisions: usize,
-    /// Bytes kept for watches.
+    /// Maximum number of bytes retained for watches.
     pub history_bytes: usize,
-    /// Time, for leases.
+    /// The clock used for leases.
     pub clock: Arc<dyn Clock>,
-    /// Determines the election timeout of an only voter. Several voters take turns by their identities.
+    /// Seed for a sole voter's election timeout. With several voters, timeouts are staggered by id.
     pub seed: u64,
 }
 
 impl EmbeddedConfig {
-    /// A store in `dir` with the usual limits.
+    /// Returns the default configuration for a store in `dir`.
     pub fn new(dir: impl Into<PathBuf>) -> Self {
         Self {
             dir: dir.into(),
@@ -80,16 +83,16 @@ impl EmbeddedConfig {
     }
 }
 
-/// A store in this process. Some milliseconds after it is dropped it is closed; [`close`](Self::close) waits for
-/// that.
+/// An in-process store. It closes a few milliseconds after being dropped. Call
+/// [`close`](Self::close) to wait for that.
 pub struct EmbeddedStore {
     driver: Driver,
 }
 
 impl EmbeddedStore {
-    /// Opens the store, or makes one. [`CoordinationError::DataLocked`] when another process has it
-    /// open, [`CoordinationError::Unavailable`] when the disk is full, [`CoordinationError::Broken`]
-    /// when the log cannot be read.
+    /// Opens or creates the store. Fails with [`CoordinationError::DataLocked`] if another process
+    /// has it open, [`CoordinationError::Unavailable`] if the disk is full, or
+    /// [`CoordinationError::Broken`] if the log is unreadable.
     pub async fn open(config: EmbeddedConfig) -> Result<Self, CoordinationError> {
         let disk = Disk::of(&config);
         Self::open_on(config, disk).await
@@ -99,8 +102,8 @@ impl EmbeddedStore {
         Ok(Self { driver: Driver::start(config, disk, None).await? })
     }
 
-    /// Stops, and returns when the folder is free for another process. Later calls fail with
-    /// [`CoordinationError::Unavailable`].
+    /// Stops the store, and waits until another process can use the directory. Later calls fail
+    /// with [`CoordinationError::Unavailable`].
     pub async fn close(&self) {
         self.driver.close().await;
     }
@@ -162,7 +165,7 @@ impl Coordination for EmbeddedStore {
     }
 }
 
-/// Rounded up.
+/// Converts a duration to milliseconds, rounding up.
 fn whole_ms(time: Duration) -> u64 {
     u64::try_from(time.as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX)
 }
@@ -190,7 +193,7 @@ fn command(write: Write) -> WriteCommand {
 }
 
 fn unexpected(outcome: &Applied) -> CoordinationError {
-    CoordinationError::Broken(format!("the state machine answered {outcome:?}"))
+    CoordinationError::Broken(format!("unexpected result from the state machine: {outcome:?}"))
 }
 
 #[cfg(test)]

@@ -1,9 +1,9 @@
-//! Passes the log of the `raft` crate, which uses `slog`, on to `tracing`.
+//! Forwards the `raft` crate's `slog` output to `tracing`.
 
 use slog::{Drain, Level, Logger, Never, OwnedKVList, Record};
 
-/// A logger whose records become events of `tracing`. Raft's info becomes debug: an operator does not care about
-/// terms and votes.
+/// Returns a logger that emits `tracing` events. Raft's info level maps to debug, because terms and
+/// votes are of no interest to operators.
 pub(super) fn logger() -> Logger {
     Logger::root(ToTracing, slog::o!())
 }

@@ -1,5 +1,5 @@
-//! A watch on the embedded store. It reads from the history, so that a slow watcher needs no buffer of its own.
-//! While the store opens its log again, a watch waits.
+//! A watch on the embedded store. It reads from the shared history, so a slow watcher needs no
+//! buffer. It waits while the store is reopening its log.
 
 use super::handle::Handle;
 use crate::{CoordinationError, Event, Revision, Watch};
@@ -9,7 +9,7 @@ use std::sync::Arc;
 pub(super) struct EmbeddedWatch {
     handle: Handle,
     prefix: Arc<str>,
-    /// First revision that was not read yet.
+    /// The next revision to read.
     next: Revision,
 }
 

@@ -1,4 +1,4 @@
-//! One call to etcd: bounded in time, repeated only where that is safe, its errors translated.
+//! Wraps calls to etcd with timeouts, safe retries and error translation.
 
 use crate::CoordinationError;
 use etcd_client::Error;
@@ -6,12 +6,12 @@ use std::{error::Error as _, time::Duration};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 use tonic::Code;
 
-/// First pause between two attempts; each further one is twice as long, up to [`MAX_PAUSE`]. Short,
-/// since a dead endpoint refuses at once, and the next attempt may well go to another.
+/// Initial retry delay, which doubles up to [`MAX_PAUSE`]. It is short because a dead endpoint
+/// refuses connections immediately, and the next attempt may use another endpoint.
 const MIN_PAUSE: Duration = Duration::from_millis(1);
 const MAX_PAUSE: Duration = Duration::from_millis(400);
 
-/// A pause that doubles.
+/// Exponential backoff.
 pub(super) struct Backoff(Duration);
 
 impl Backoff {
@@ -25,17 +25,17 @@ impl Backoff {
     }
 }
 
-/// Bounds any call.
+/// Runs a call with a timeout.
 pub(super) async fn bounded<T>(
     limit: Duration,
     call: impl Future<Output = Result<T, CoordinationError>>,
 ) -> Result<T, CoordinationError> {
-    let timed_out = || CoordinationError::Unavailable(format!("no answer within {limit:?}"));
+    let timed_out = || CoordinationError::Unavailable(format!("no response within {limit:?}"));
     timeout(limit, call).await.map_err(|_| timed_out())?
 }
 
-/// A call without effect, or one that can be repeated without harm. The error is etcd's own, so that the caller can
-/// recognise a missing lease.
+/// Runs a read-only or idempotent call, with retries. Returns etcd's own error, so that the caller
+/// can recognise a missing lease.
 pub(super) async fn idempotent<T, F>(limit: Duration, call: impl FnMut() -> F) -> Result<T, Error>
 where
     F: Future<Output = Result<T, Error>>,
@@ -43,7 +43,7 @@ where
     repeat(limit, call, is_transient).await
 }
 
-/// A call with an effect: repeated only when it cannot have reached etcd.
+/// Runs a non-idempotent call. Retries only if the request cannot have reached etcd.
 pub(super) async fn once<T, F>(
     limit: Duration,
     call: impl FnMut() -> F,
@@ -79,10 +79,10 @@ where
 
 fn timed_out(limit: Duration) -> Error {
     metrics::counter!("ax_coordination_etcd_timeouts_total").increment(1);
-    Error::GRpcStatus(tonic::Status::deadline_exceeded(format!("no answer within {limit:?}")))
+    Error::GRpcStatus(tonic::Status::deadline_exceeded(format!("no response within {limit:?}")))
 }
 
-/// The connection could not be made, so nothing was sent.
+/// Checks whether connecting failed, so that nothing was sent.
 fn is_unsent(error: &Error) -> bool {
     let Error::GRpcStatus(status) = error else { return false };
     let mut source = status.source();
@@ -103,12 +103,13 @@ fn is_transient(error: &Error) -> bool {
     }
 }
 
-/// `Unknown` is transient, too: a connection that breaks during a call results in it.
+/// Checks whether a code is transient. That includes `Unknown`, which results from a connection
+/// breaking mid-call.
 fn is_transient_code(code: Code) -> bool {
     matches!(code, Code::Unavailable | Code::Unknown | Code::Cancelled | Code::Aborted)
 }
 
-/// True when a retry cannot help: the store refuses us, or its data is broken.
+/// Checks whether an error is permanent: etcd rejects this client, or its data is corrupt.
 pub(super) fn is_final(error: &Error) -> bool {
     match error {
         Error::GRpcStatus(status) => matches!(
@@ -124,7 +125,7 @@ pub(super) fn is_final(error: &Error) -> bool {
     }
 }
 
-/// etcd's errors that are not about the caller's own lease, key or revision.
+/// Converts an etcd error that does not concern the caller's own lease, key or revision.
 pub(super) fn into_error(error: Error) -> CoordinationError {
     match is_final(&error) {
         true => CoordinationError::Broken(error.to_string()),
@@ -133,7 +134,8 @@ pub(super) fn into_error(error: Error) -> CoordinationError {
     }
 }
 
-/// The message decides, since too many requests at once have the same code.
+/// Checks whether etcd is out of space. Matches on the message, because "too many requests" has the
+/// same code.
 fn is_no_space(error: &Error) -> bool {
     matches!(error, Error::GRpcStatus(status)
         if status.code() == Code::ResourceExhausted && status.message().contains("space exceeded"))
@@ -143,12 +145,13 @@ pub(super) fn is_lease_not_found(error: &Error) -> bool {
     matches!(error, Error::GRpcStatus(status) if status.code() == Code::NotFound)
 }
 
-/// A read at a revision that is compacted by now, or that does not exist yet.
+/// Checks whether a read was for a revision that has been compacted or does not exist yet.
 pub(super) fn is_compacted(error: &Error) -> bool {
     is_out_of_range(error) && !is_oversized(error)
 }
 
-/// An answer over our own limit, which the client library refuses with the same code.
+/// Checks whether a response exceeded our size limit. The client library reports this with the same
+/// code as compaction.
 pub(super) fn is_oversized(error: &Error) -> bool {
     is_out_of_range(error)
         && matches!(error, Error::GRpcStatus(status) if status.message().contains("message length"))

@@ -1,21 +1,22 @@
-//! Whether etcd's history is still the one that a watch followed.
+//! Detects whether etcd's history has diverged from the one that a watch was following.
 //!
-//! Revisions count the changes of one history. A store that was restored from a backup, or created again, has
-//! another history: its revisions are lower at first, and later the same numbers mean other changes. A watch that
-//! resumed by the number alone would wait for changes that are there already, or miss those that differ.
+//! Revision numbers are meaningful only within one history. A store that was restored from a backup
+//! or recreated has a different history: its revisions start lower, and the same numbers later
+//! refer to different changes. A watch that resumed by number alone would wait for changes that
+//! have already happened, or miss those that differ.
 
 use super::{EtcdStore, call, read};
 use crate::{Entry, Event, Revision};
 use etcd_client::{Error, GetOptions, GetResponse};
 
-/// True when the history contains this event, and so all events before it. False when etcd has compacted that
-/// revision, since then nobody can tell.
+/// Checks whether the history contains this event, and therefore all earlier ones. Returns false if
+/// etcd has compacted that revision, because it can no longer be verified.
 pub(super) async fn has(store: &EtcdStore, event: &Event) -> Result<bool, Error> {
     let (key, at) = (event.key(), event.revision());
     let after = find(store, key, at).await?;
     Ok(match event {
         Event::Put(entry) => after.is_some_and(|found| found.as_ref() == Some(entry)),
-        // The key was there before this revision and is not there at it: only the event itself does that.
+        // Only this event can make the key exist just before this revision but not at it.
         Event::Deleted { .. } => {
             let before = find(store, key, Revision(at.0.saturating_sub(1))).await?;
             after == Some(None) && matches!(before, Some(Some(_)))
@@ -23,18 +24,19 @@ pub(super) async fn has(store: &EtcdStore, event: &Event) -> Result<bool, Error>
     })
 }
 
-/// True when the history reaches `revision`. A member that lags does not make it look shorter, since the read is
-/// linearizable. There is no retry: after a failure another store may answer.
+/// Checks whether the history has reached `revision`. The read is linearizable, so a lagging member
+/// cannot make it look shorter. Does not retry, because a different store may respond after a
+/// failure.
 pub(super) async fn reaches(store: &EtcdStore, revision: Revision) -> Result<bool, Error> {
     let (mut client, any_key) = (store.client.kv_client(), store.key("connected"));
     let answer = client.get(any_key, None);
-    let late = |_| Error::WatchError("no answer in time".to_owned());
+    let late = |_| Error::WatchError("the request timed out".to_owned());
     let answer = tokio::time::timeout(store.request_timeout, answer).await.map_err(late)??;
     let now = answer.header().map_or(0, etcd_client::ResponseHeader::revision);
     Ok(read::revision(now) >= revision)
 }
 
-/// The entry of a key at that revision; `None` when etcd does not have the revision, or not any more.
+/// Reads a key at a revision. Returns `None` if the revision is in the future or was compacted.
 async fn find(store: &EtcdStore, key: &str, at: Revision) -> Result<Option<Option<Entry>>, Error> {
     match get(store, key, i64::try_from(at.0).unwrap_or(i64::MAX)).await {
         Ok(answer) => {

@@ -1,4 +1,5 @@
-//! etcd. The main type is [`EtcdStore`]. Every call has a timeout, and every key is in a namespace.
+//! The etcd back end. The main type is [`EtcdStore`]. Every call has a timeout, and every key is
+//! namespaced.
 
 mod call;
 mod history;
@@ -15,43 +16,43 @@ use async_trait::async_trait;
 use etcd_client::{Certificate, Client, ConnectOptions, Error, Identity, LeaseClient, TlsOptions};
 use std::{fmt, time::Duration};
 
-/// Longest message taken from etcd, in bytes.
+/// Maximum size of a message from etcd, in bytes.
 const MAX_MESSAGE_BYTES: usize = 64 << 20;
 
-/// etcd refuses to keep a lease for less, at its default heartbeat and election times.
+/// The shortest lease that etcd grants with its default heartbeat and election timeouts.
 const MIN_LEASE_SECONDS: u64 = 2;
 
-/// Where etcd is, and how long to wait for it.
+/// Connection settings and timeouts for etcd.
 ///
-/// `connect_timeout < request_timeout`, so that a request can try the next endpoint after a failed connection
-/// attempt. A watch notices a dead connection after `keep_alive + keep_alive_timeout` at the latest.
+/// Keep `connect_timeout < request_timeout`, so that a request can try the next endpoint after
+/// failing to connect. A watch detects a dead connection within `keep_alive + keep_alive_timeout`.
 #[derive(Debug, Clone)]
 pub struct EtcdConfig {
-    /// `http://host:port` or `https://host:port` of each member.
+    /// The URL of each member, as `http://host:port` or `https://host:port`.
     pub endpoints: Vec<String>,
-    /// For endpoints with `https`.
+    /// TLS settings for `https` endpoints.
     pub tls: EtcdTls,
-    /// Put before every key; usually ends with `/`.
+    /// Prefix for every key. Usually ends with `/`.
     pub namespace: String,
-    /// User and password, when etcd asks for them.
+    /// User name and password, if etcd requires authentication.
     pub user: Option<(String, String)>,
-    /// A call that takes longer is [`CoordinationError::Unavailable`].
+    /// Calls that take longer fail with [`CoordinationError::Unavailable`].
     pub request_timeout: Duration,
-    /// How long one connection attempt may take.
+    /// Timeout for one connection attempt.
     pub connect_timeout: Duration,
-    /// Pause between pings of a connection in use. etcd hangs up on a client that pings more often
-    /// than every 5 s.
+    /// Interval between pings on an active connection. etcd disconnects clients that ping more
+    /// often than every 5 s.
     pub keep_alive: Duration,
-    /// How long a ping may stay unanswered.
+    /// How long to wait for a ping response.
     pub keep_alive_timeout: Duration,
 }
 
-/// Whom to trust, and what to show, each in PEM.
+/// Trusted CAs and the client identity, in PEM format.
 #[derive(Clone, Default)]
 pub struct EtcdTls {
-    /// Authorities; `None` takes the system's.
+    /// CA certificates, or `None` to use the system's.
     pub authorities: Option<String>,
-    /// Our certificate and its key, when etcd asks for them.
+    /// The client certificate and key, if etcd requires them.
     pub identity: Option<(String, String)>,
 }
 
@@ -94,12 +95,13 @@ impl EtcdConfig {
         let mut options = ConnectOptions::new()
             .with_connect_timeout(self.connect_timeout)
             .with_keep_alive(self.keep_alive, self.keep_alive_timeout)
-            // etcd counts pings of an idle connection as abuse.
+            // etcd treats pings on an idle connection as abuse.
             .with_keep_alive_while_idle(false)
-            // A member without a leader then ends our streams. Otherwise they would stay open without events.
+            // Make a member that has no leader close our streams, instead of leaving them open and
+            // silent.
             .with_require_leader(true)
             .with_auto_token_refresh(true);
-        // The library refuses such options for plain endpoints.
+        // The client library rejects TLS options for plaintext endpoints.
         if self.endpoints.iter().any(|endpoint| endpoint.starts_with("https://")) {
             options = options.with_tls(self.tls.options());
         }
@@ -110,7 +112,7 @@ impl EtcdConfig {
     }
 }
 
-/// A namespace of an etcd cluster. It reconnects by itself.
+/// A namespace in an etcd cluster. Reconnects automatically.
 #[derive(Clone)]
 pub struct EtcdStore {
     client: Client,
@@ -119,8 +121,8 @@ pub struct EtcdStore {
 }
 
 impl EtcdStore {
-    /// Connects, and checks that etcd answers. [`CoordinationError::Unavailable`] when it does not within
-    /// `request_timeout`; the caller decides whether to try again.
+    /// Connects and checks that etcd responds. Fails with [`CoordinationError::Unavailable`] if it
+    /// does not respond within `request_timeout`. Retrying is up to the caller.
     pub async fn connect(config: EtcdConfig) -> Result<Self, CoordinationError> {
         let connect = Client::connect(&config.endpoints, Some(config.options()));
         let client = call::bounded(config.request_timeout, async {
@@ -164,8 +166,8 @@ impl Coordination for EtcdStore {
         Ok(LeaseId(granted.await?.id()))
     }
 
-    /// Opens a stream for this one renewal. One that stays open would save a round trip for each third of a ttl, but
-    /// would need supervision.
+    /// Opens a new stream for each renewal. A long-lived stream would save one round trip every
+    /// third of a TTL, but would need supervision.
     async fn renew(&self, lease: LeaseId) -> Result<Duration, CoordinationError> {
         let renewed = call::idempotent(self.request_timeout, || {
             renew_once(self.client.lease_client(), lease)
@@ -206,10 +208,11 @@ impl Coordination for EtcdStore {
     }
 }
 
-/// One renewal, and the seconds left after it.
+/// Renews a lease once, and returns the seconds remaining.
 async fn renew_once(mut client: LeaseClient, lease: LeaseId) -> Result<i64, Error> {
     let (mut keeper, mut answers) = client.keep_alive(lease.0).await?;
-    // The client drops the first answer, which has the time left.
+    // The client library discards the first response, so send another request to get the remaining
+    // time.
     keeper.keep_alive().await?;
     let answer = answers.message().await?;
     let ended = || Error::WatchError("the stream ended".to_owned());

@@ -1,14 +1,14 @@
-//! Reads: one key, or all keys under a prefix as of one revision.
+//! Reads a single key, or all keys under a prefix at one revision.
 
 use super::{EtcdStore, MAX_MESSAGE_BYTES, call};
 use crate::{CoordinationError, Entry, LeaseId, Listing, Revision};
 use bytes::Bytes;
 use etcd_client::{Error, GetOptions, GetResponse, KeyValue};
 
-/// Keys asked for at once. Halved when an answer is over [`MAX_MESSAGE_BYTES`].
+/// Number of keys per page. Halved when a response exceeds [`MAX_MESSAGE_BYTES`].
 const PAGE_KEYS: i64 = 1_000;
 
-/// How often a listing begins anew because its revision was compacted under it.
+/// Maximum number of attempts at a listing whose revision is compacted while it is being read.
 const MAX_RESTARTS: u32 = 3;
 
 pub(super) async fn get(store: &EtcdStore, key: &str) -> Result<Option<Entry>, CoordinationError> {
@@ -29,10 +29,10 @@ pub(super) async fn list(store: &EtcdStore, prefix: &str) -> Result<Listing, Coo
             Ok(pages) => return listing(&store.namespace, pages),
         }
     }
-    Err(CoordinationError::Unavailable("compacted faster than it can be listed".to_owned()))
+    Err(CoordinationError::Unavailable("compaction repeatedly interrupted the listing".to_owned()))
 }
 
-/// Keys and values, and the revision that they stand for.
+/// Keys and values, and the revision at which they were read.
 struct Pages {
     kvs: Vec<KeyValue>,
     revision: i64,
@@ -80,7 +80,8 @@ async fn read_page(
 }
 
 fn revision_of(page: &GetResponse) -> Result<i64, Error> {
-    let header = page.header().ok_or_else(|| Error::Internal("no header".to_owned()))?;
+    let header =
+        page.header().ok_or_else(|| Error::Internal("the response has no header".to_owned()))?;
     Ok(header.revision())
 }
 
@@ -89,7 +90,7 @@ fn listing(namespace: &str, pages: Pages) -> Result<Listing, CoordinationError> 
     Ok(Listing { entries, revision: revision(pages.revision) })
 }
 
-/// An entry as the caller knows it. Every key under a namespace is ours, hence text.
+/// Converts an etcd key-value pair to an entry. All keys in the namespace are ours, so are UTF-8.
 pub(super) fn entry(namespace: &str, kv: &KeyValue) -> Result<Entry, CoordinationError> {
     Ok(Entry {
         key: local_key(namespace, kv.key())?,
@@ -102,16 +103,18 @@ pub(super) fn entry(namespace: &str, kv: &KeyValue) -> Result<Entry, Coordinatio
 
 pub(super) fn local_key(namespace: &str, key: &[u8]) -> Result<String, CoordinationError> {
     let local = key.strip_prefix(namespace.as_bytes()).and_then(|key| str::from_utf8(key).ok());
-    let foreign = || format!("the key {} is not ours", String::from_utf8_lossy(key));
+    let foreign =
+        || format!("the key {} does not belong to this cluster", String::from_utf8_lossy(key));
     local.map(str::to_owned).ok_or_else(|| CoordinationError::Broken(foreign()))
 }
 
-/// etcd's revisions are never negative.
+/// Converts an etcd revision, which is never negative.
 pub(super) fn revision(revision: i64) -> Revision {
     Revision(u64::try_from(revision).unwrap_or(0))
 }
 
-/// The first key after all those that start with `prefix`; `\0` stands for the end of all keys.
+/// Returns the first key after all keys that start with `prefix`. `\0` means the end of the key
+/// space.
 pub(super) fn prefix_end(prefix: &[u8]) -> Vec<u8> {
     let kept = prefix.iter().rposition(|&byte| byte < u8::MAX);
     match kept {

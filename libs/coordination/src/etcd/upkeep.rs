@@ -1,13 +1,14 @@
-//! The size of etcd, and compaction of its history.
+//! Space usage and history compaction for etcd.
 
 use super::{EtcdStore, call, read};
 use crate::{CoordinationError, Revision, Usage};
 use etcd_client::StatusResponse;
 
-/// The alarm of a full store among a member's errors.
+/// The alarm that appears in a member's errors when the store is full.
 const NO_SPACE: &str = "NOSPACE";
 
-/// The usage of the member that answers: the others are about as large, and an alarm is for all of them.
+/// Returns the usage of whichever member responds. The others are about the same size, and alarms
+/// are cluster-wide.
 pub(super) async fn usage(store: &EtcdStore) -> Result<Usage, CoordinationError> {
     let status = call::idempotent(store.request_timeout, || {
         let mut client = store.client.maintenance_client();
@@ -31,7 +32,7 @@ fn usage_of(status: &StatusResponse) -> Usage {
     }
 }
 
-/// Drops the history before `revision`. It is no error when that was done already.
+/// Compacts the history before `revision`. Succeeds if it has already been compacted.
 pub(super) async fn compact(
     store: &EtcdStore,
     revision: Revision,

@@ -1,9 +1,9 @@
-//! A watch that reconnects by itself.
+//! A watch that reconnects automatically.
 //!
-//! etcd sends all events of a revision in one message, since we do not ask it to split them. So when the stream
-//! breaks, a new one starts right after the last event delivered, provided that etcd still has that event
-//! ([`history`]). When none was delivered yet, the caller has to list again: the store that answers after the
-//! failure may have another history.
+//! etcd sends all events of a revision in one message, because we do not enable fragmentation. If
+//! the stream breaks, a new one therefore starts right after the last delivered event, provided
+//! that etcd still has that event ([`history`]). If no event has been delivered yet, the caller
+//! must list again, because the store that responds after the failure may have a different history.
 
 use super::{
     EtcdStore, MAX_MESSAGE_BYTES,
@@ -16,19 +16,19 @@ use etcd_client::{Error, EventType, WatchOptions, WatchResponse, WatchStream};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Longest time for opening the first stream, before any event was delivered.
+/// Time limit for opening the first stream, before any event has been delivered.
 const OPEN_WITHIN: Duration = Duration::from_secs(1);
 
-/// How long errors are retried within that time, such as those of one dead endpoint among others. A store that was
-/// replaced takes longer to elect a leader.
+/// How long to retry errors within that limit, for example if one of several endpoints is down. A
+/// replacement store takes longer than this to elect a leader.
 const TRY_WITHIN: Duration = Duration::from_millis(300);
 
 pub(super) struct EtcdWatch {
     store: EtcdStore,
     prefix: String,
-    /// First revision that is not delivered yet.
+    /// The next revision to deliver.
     next: Revision,
-    /// The last event delivered. It identifies the history.
+    /// The last delivered event, which identifies the history.
     last: Option<Event>,
     since: Instant,
     stream: Option<WatchStream>,
@@ -40,7 +40,7 @@ impl EtcdWatch {
         Self {
             store: store.clone(),
             prefix: store.key(prefix),
-            next: Revision(from.0.max(1)), // to etcd, zero means now
+            next: Revision(from.0.max(1)), // etcd treats zero as the current revision
             last: None,
             since: Instant::now(),
             stream: None,
@@ -48,7 +48,7 @@ impl EtcdWatch {
         }
     }
 
-    /// Opens a stream; `None` when etcd's history is not the one that was followed.
+    /// Opens a stream. Returns `None` if etcd's history has diverged.
     async fn open(&self) -> Result<Option<WatchStream>, Error> {
         let continues = match &self.last {
             Some(last) => history::has(&self.store, last).await?,
@@ -63,15 +63,15 @@ impl EtcdWatch {
         let mut client =
             self.store.client.watch_client().max_decoding_message_size(MAX_MESSAGE_BYTES);
         let open = client.watch(self.prefix.as_str(), Some(options));
-        let timed_out = |_| Error::WatchError("the stream did not open in time".to_owned());
+        let timed_out = |_| Error::WatchError("timed out opening the stream".to_owned());
         let stream = tokio::time::timeout(self.store.request_timeout, open).await;
         let stream = stream.map_err(timed_out)??;
-        // The requests above may have waited until another store took the place of the old one.
+        // The requests above may have blocked for long enough that the store was replaced.
         let late = self.since.elapsed() > OPEN_WITHIN;
         Ok(Some(stream).filter(|_| self.last.is_some() || !late))
     }
 
-    /// The next message; `None` when the watch cannot resume where it was.
+    /// Receives the next message. Returns `None` if the watch cannot resume.
     async fn receive(&mut self) -> Result<Option<WatchResponse>, Error> {
         let stream = match &mut self.stream {
             Some(stream) => stream,
@@ -84,7 +84,7 @@ impl EtcdWatch {
         stream.message().await?.ok_or_else(ended).map(Some)
     }
 
-    /// The events of a message. It is empty when the message is about the watch itself.
+    /// Extracts a message's events and advances the position. Control messages have no events.
     fn take(&mut self, message: &WatchResponse) -> Result<Vec<Event>, CoordinationError> {
         let events = self.events(message)?;
         if let Some(last) = events.last() {
@@ -97,7 +97,8 @@ impl EtcdWatch {
     fn events(&self, message: &WatchResponse) -> Result<Vec<Event>, CoordinationError> {
         let namespace = &self.store.namespace;
         let convert = |event: &etcd_client::Event| {
-            let missing = || CoordinationError::Broken("an event without a key".to_owned());
+            let missing =
+                || CoordinationError::Broken("received an event without a key".to_owned());
             let kv = event.kv().ok_or_else(missing)?;
             Ok(match event.event_type() {
                 EventType::Put => Event::Put(read::entry(namespace, kv)?),
@@ -114,7 +115,7 @@ impl EtcdWatch {
         CoordinationError::Compacted { asked: self.next, oldest }
     }
 
-    /// Handles a message by which etcd ends the watch.
+    /// Handles a message in which etcd cancels the watch.
     fn check_cancelled(&mut self, message: &WatchResponse) -> Result<(), CoordinationError> {
         if message.compact_revision() > 0 {
             self.stream = None;
@@ -127,11 +128,11 @@ impl EtcdWatch {
         Ok(())
     }
 
-    /// Handles a stream that broke, or did not open.
+    /// Handles a stream that broke or failed to open.
     fn check_error(&mut self, error: Error) -> Result<(), CoordinationError> {
         if call::is_oversized(&error) {
-            // Up to a thousand revisions come in one message. When that is over our limit, the caller lists again as
-            // after a compaction: a listing comes in pages.
+            // One message can hold up to a thousand revisions. If it exceeds our size limit, report
+            // a compaction so that the caller lists again, because listings are paginated.
             self.stream = None;
             return Err(self.compacted(Revision(self.next.0 + 1)));
         }
@@ -140,11 +141,11 @@ impl EtcdWatch {
             return Err(call::into_error(error));
         }
         metrics::counter!("ax_coordination_watch_reconnects_total").increment(1);
-        tracing::debug!(%error, next = self.next.0, "a watch broke");
+        tracing::debug!(%error, next = self.next.0, "a watch stream failed");
         self.broke()
     }
 
-    /// Drops the stream. An error when there is no event to resume after.
+    /// Drops the stream. Fails if there is no event to resume from.
     fn broke(&mut self) -> Result<(), CoordinationError> {
         let was_open = self.stream.take().is_some();
         let late = was_open || self.since.elapsed() > TRY_WITHIN;

@@ -1,4 +1,4 @@
-//! Writes: each is one transaction, which compares and then writes, or returns the entry that is there.
+//! Conditional writes. Each is one transaction that either writes or returns the existing entry.
 
 use super::{EtcdStore, call, read};
 use crate::{CasOutcome, CoordinationError, Entry, Expect, LeaseId, Revision, Write, WriteOp};
@@ -18,13 +18,14 @@ pub(super) async fn write(
         (None, WriteOp::Put { lease: Some(lease), .. }) => {
             Err(CoordinationError::LeaseGone(*lease))
         }
-        (None, _) => {
-            Err(CoordinationError::Broken("a lease is missing, yet none was named".into()))
-        }
+        (None, _) => Err(CoordinationError::Broken(
+            "etcd reported a missing lease for a write without one".into(),
+        )),
     }
 }
 
-/// `None` when the lease is missing. That is no error, since the outcome is certain.
+/// Runs the transaction. Returns `None` if the lease is missing, which is a definite outcome rather
+/// than an error.
 async fn attempt(mut client: KvClient, transaction: Txn) -> Result<Option<TxnResponse>, Error> {
     match client.txn(transaction).await {
         Err(error) if call::is_lease_not_found(&error) => Ok(None),
@@ -72,7 +73,8 @@ fn outcome(
     answer: &TxnResponse,
 ) -> Result<CasOutcome, CoordinationError> {
     if answer.succeeded() {
-        let header = answer.header().ok_or_else(|| Error::Internal("no header".to_owned()));
+        let header =
+            answer.header().ok_or_else(|| Error::Internal("the response has no header".to_owned()));
         return Ok(CasOutcome::Done(read::revision(header.map_err(call::into_error)?.revision())));
     }
     let mut found = found(store, answer)?.into_iter();
@@ -86,7 +88,7 @@ fn outcome(
     Ok(CasOutcome::Conflict(standing))
 }
 
-/// The entry of the key, then that of the guard.
+/// Returns the key's entry, followed by the guard's entry.
 fn found(store: &EtcdStore, answer: &TxnResponse) -> Result<Vec<Option<Entry>>, CoordinationError> {
     let reads = answer.op_responses().into_iter().filter_map(|response| match response {
         TxnOpResponse::Get(get) => Some(get),
@@ -98,7 +100,7 @@ fn found(store: &EtcdStore, answer: &TxnResponse) -> Result<Vec<Option<Entry>>, 
     reads.map(first).collect()
 }
 
-/// A revision beyond etcd's range becomes the greatest one, which no key has.
+/// Converts a revision for etcd. An out-of-range value becomes the maximum, which matches no key.
 fn signed(revision: Revision) -> i64 {
     i64::try_from(revision.0).unwrap_or(i64::MAX)
 }

@@ -1,10 +1,10 @@
-//! Shows the documents of a chunk to the analysers that have not seen them.
+//! Runs analysers on the documents in a chunk that they have not processed yet.
 //!
-//! | a document | then |
+//! | condition | action |
 //! |---|---|
-//! | has an analyser's finding, as from a merged segment | it is not shown again |
-//! | waits for its definitions, or the time is up, or the analyser is not ready | it is left for a later merge |
-//! | has the findings of all that concern it | those of others go |
+//! | the document already has the analyser's finding (from a merged segment) | skip it |
+//! | it is not parsed yet, time has run out, or the analyser is not ready | defer it to a later merge |
+//! | it has findings from all applicable analysers | drop the findings of other analysers |
 
 use super::{SegmentBuilder, pending::PendingDoc};
 use crate::{
@@ -20,29 +20,29 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Most files of one call.
+/// Maximum number of files per analyser call.
 const BATCH_FILES: usize = 64;
-/// Bytes of text at which a batch is closed.
+/// Maximum size of a batch in bytes of text, unless it holds a single file.
 const BATCH_BYTES: usize = 256 << 10;
 
-/// The analysers of a build, and how far they came.
+/// The analysers of a build, and their progress.
 pub(super) struct Analysis {
     analysers: Analysers,
-    /// The time that is left; `None` for no limit.
+    /// The remaining time budget; `None` for no limit.
     left: Option<Duration>,
     is_whole: bool,
 }
 
 impl Analysis {
-    /// What the manifest says of the segment.
+    /// Returns the analyser stamp to record for the segment in the manifest.
     pub(super) fn stamp(&self) -> u64 {
         if self.is_whole { self.analysers.stamp } else { SegmentEntry::PARTLY_ANALYSED }
     }
 }
 
 impl SegmentBuilder {
-    /// Has `analysers` see the documents. What they have not seen `within` that time is left for a later merge. Without
-    /// this call, findings are copied as they are.
+    /// Runs `analysers` on the documents. Documents not analysed `within` the time limit are
+    /// deferred to a later merge. If this is not called, existing findings are copied unchanged.
     pub fn analyse_by(&mut self, analysers: Analysers, within: Option<Duration>) {
         self.analysis = Some(Analysis { analysers, left: within, is_whole: true });
     }
@@ -69,7 +69,7 @@ impl SegmentBuilder {
         self.analysis = Some(analysis);
     }
 
-    /// Calls one analyser on all cores. Returns its findings with their places in the chunk.
+    /// Runs one analyser on all cores. Returns each finding with its document's index in the chunk.
     fn findings_of(
         &self,
         analyser: &dyn Analyser,
@@ -100,7 +100,7 @@ impl SegmentBuilder {
             let findings = analyser.analyse(&batch.iter().map(file).collect::<Vec<_>>(), until);
             batch.into_iter().zip(findings).filter_map(|(place, found)| Some((place, found?)))
         };
-        // A call sees one repository, so that it cannot tell the readers of one what another has.
+        // Each call covers one repository, so an analyser cannot leak data between repositories.
         let repo = |place: &usize| docs[chunk[*place].doc as usize].repo;
         let mut due: Vec<usize> = (0..chunk.len()).filter(is_due).collect();
         due.sort_by_key(repo);
@@ -138,8 +138,8 @@ fn in_order(symbols: &[SymbolWithKind]) -> Vec<FoundDefinition> {
     all
 }
 
-/// Adds the definitions of findings to those of the parser. Where the parser has one, the finding loses its own: a
-/// merge tells the two apart by their places.
+/// Adds the analysers' definitions to the parser's. A definition that the parser also found is
+/// removed from the finding, because merges distinguish the two sources by position.
 pub(super) fn add_found(symbols: &mut Vec<SymbolWithKind>, findings: &mut [Finding], text: &[u8]) {
     if findings.iter().all(|it| it.definitions.is_empty()) {
         return;

@@ -1,7 +1,7 @@
 //! Indexes a chunk of pending documents on all cores.
 //!
-//! tantivy takes words in the order of documents, on one thread, and so does the table of names. So that the other cores
-//! are not idle meanwhile, both get those of one chunk while the next chunk is digested.
+//! Both tantivy and the symbol table must be fed in document order, on a single thread. To keep the
+//! other cores busy, they consume one chunk while the next chunk is being tokenised.
 
 use super::{
     SegmentBuilder,
@@ -32,8 +32,8 @@ struct Unit<'a> {
 }
 
 impl SegmentBuilder {
-    /// Indexes the pending documents: content, trigrams, definitions and digests of words. Meanwhile the digests and
-    /// the names of the previous chunk are added to their indexes.
+    /// Indexes the pending documents: content, trigrams, definitions and word digests. In parallel,
+    /// adds the previous chunk's digests and symbols to their indexes.
     pub(super) fn flush(&mut self) -> Result<()> {
         let mut chunk = std::mem::take(&mut self.pending);
         self.pending_bytes = 0;
@@ -70,7 +70,8 @@ impl SegmentBuilder {
         self.add_definitions(chunk, definitions)
     }
 
-    /// Gives each document its language. Where the name leaves it open, expressions over the text decide, which are slow.
+    /// Detects each document's language. Ambiguous file names require slow regex checks on the
+    /// text.
     fn detect_languages(&mut self, chunk: &mut [PendingDoc]) {
         let unknown = chunk.par_iter_mut().filter(|it| it.language.is_none());
         unknown.for_each(|it| it.language = languages::detect(&it.path, &it.text));
@@ -128,13 +129,13 @@ impl SegmentBuilder {
             *flags |= if definitions.given_up { flag::NO_SYMBOLS } else { 0 };
             *flags |= if definitions.unparsed { flag::UNPARSED } else { 0 };
             self.names.push((pending.doc, definitions.symbols));
-            self.marks.push(&definitions.marks)?; // documents come in order
+            self.marks.push(&definitions.marks)?; // documents arrive in order
         }
         Ok(())
     }
 }
 
-/// Moves the definitions of documents to the table of names.
+/// Moves the documents' definitions into the symbol table.
 pub(super) fn add_names(
     names: &mut Vec<(u32, Vec<SymbolWithKind>)>,
     symbols: &mut SymbolsBuilder,
@@ -151,7 +152,7 @@ fn write_content(out: &mut SectionWriter, chunk: &[PendingDoc]) -> Result<()> {
     chunk.iter().try_for_each(|pending| out.write(&pending.text))
 }
 
-/// Sorts the trigrams of equal shares of the units, one share per sorter, in order.
+/// Splits the units into equal consecutive shares, one per sorter, and sorts their trigrams.
 fn sort_grams(sorters: &mut [GramSorter], units: &[Unit<'_>]) -> Vec<Vec<u8>> {
     let shares = shares(units, sorters.len());
     let jobs = sorters.par_iter_mut().zip(shares);
@@ -179,8 +180,8 @@ fn shares(units: &[Unit<'_>], num: usize) -> Vec<Range<usize>> {
     shares
 }
 
-/// Extracts definitions and digests words on all cores. `give_way` is called before each text that is parsed; of
-/// equal texts only the first is.
+/// Extracts definitions and word digests on all cores. Identical texts are parsed only once, and
+/// `give_way` is called before each parse.
 fn extract(
     chunk: &[PendingDoc],
     sources: Vec<DefinitionSource>,
@@ -218,7 +219,7 @@ fn digest(
         .map(|(symbol, _)| String::from_utf8_lossy(&symbol.name))
         .collect();
     let mut digest = |text: &str, max_whole| digester.digest(&spaced(tokenizer, text), max_whole);
-    // the check alone is several times quicker
+    // Validating first is several times faster than the lossy conversion.
     let text = str::from_utf8(&pending.text)
         .map_or_else(|_| String::from_utf8_lossy(&pending.text), Cow::from);
     Digest {
@@ -231,13 +232,13 @@ fn digest(
 fn definitions_of(pending: &PendingDoc) -> Definitions {
     let Some(language) = pending.language else { return Definitions::default() };
     let extract = || languages::extract(language, &pending.text);
-    // a text on which a parser panics is indexed all the same, without definitions
+    // If the parser panics, the text is still indexed, but without definitions.
     let found = catch_unwind(extract).unwrap_or_else(|_| {
         tracing::error!(path = pending.path, language = language.name, "a parser panicked");
         Definitions { given_up: true, ..Definitions::default() }
     });
     if found.given_up {
-        tracing::debug!(path = pending.path, "definitions given up");
+        tracing::debug!(path = pending.path, "abandoned symbol extraction");
         metrics::counter!("ax_engine_definitions_given_up_total").increment(1);
     }
     found

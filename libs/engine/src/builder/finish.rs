@@ -1,4 +1,4 @@
-//! Writes all that follows the texts, and gives the file its name.
+//! Writes the sections that follow the content, and moves the file to its final path.
 
 use super::{SegmentBuilder, chunk::add_names};
 use crate::{
@@ -14,12 +14,12 @@ use ax_proto::manifest::SegmentFooter;
 use std::{io, path::Path};
 use tempfile::TempPath;
 
-/// Keys whose paths' trigrams are sorted at a time.
+/// Number of keys whose path trigrams are sorted in one run.
 const KEYS_PER_RUN: usize = 1 << 15;
 
 impl SegmentBuilder {
-    /// Completes the segment as the file `dest`, with the changes of `range`. The file appears under that name
-    /// complete or not at all.
+    /// Completes the segment, which covers the changes in `range`, and atomically moves it to
+    /// `dest`.
     pub fn finish(mut self, range: OffsetRange, dest: &Path) -> Result<BuiltSegment> {
         self.flush()?;
         let footer = self.footer(range);
@@ -83,8 +83,8 @@ impl SegmentBuilder {
         }
     }
 
-    /// Writes the trigram index of paths. Its units are the places of the keys; only keys with documents have
-    /// trigrams.
+    /// Writes the path trigram index. Its units are key indexes. Only keys that have documents
+    /// contribute trigrams.
     fn write_path_grams(&mut self) -> Result<()> {
         let mut grams = GramBuilder::new(&self.options.scratch_dir);
         let sorter = &mut self.sorters[0];
@@ -114,7 +114,7 @@ fn strings(tables: super::Tables) -> Strings {
     }
 }
 
-/// Gives the finished file its name. On another file system the file is copied first.
+/// Renames the finished file to `dest`, copying it first if `dest` is on another file system.
 fn persist(file: TempPath, dest: &Path) -> Result<()> {
     let error = match file.persist(dest) {
         Ok(()) => return Ok(()),

@@ -1,7 +1,8 @@
-//! Building a segment from changes, in bounded memory.
+//! Builds a segment from changes, in bounded memory.
 //!
-//! The methods of [`SegmentBuilder`] are in several files, each of which uses only those before it: `analyse` and
-//! `chunk` index the documents that wait, `put` takes documents and indexes them once there are many, `finish` writes the file.
+//! The methods of [`SegmentBuilder`] are split across files, each depending only on the earlier
+//! ones: `analyse` and `chunk` index pending documents, `put` accepts documents and flushes full
+//! chunks, and `finish` writes the file.
 
 mod analyse;
 mod chunk;
@@ -35,12 +36,14 @@ use tempfile::TempPath;
 
 /// Builds one segment.
 ///
-/// Text is written to its file at once, and postings are spilled to disk. These stay in memory: the table of
-/// documents, the words for ranking, names with their places, the marks, and a chunk of 32 MiB with its
-/// digests. They grow with the text, whose size the caller limits (64 MiB by default in the indexer; for merges
-/// [`MergePolicy::max_bytes`](crate::MergePolicy)).
+/// Text is written straight to the file, and postings are spilled to disk. The document table, the
+/// word index for ranking, the symbols and their positions, the syntax ranges, and one 32 MiB chunk
+/// with its digests stay in memory. Memory use grows with the amount of text, which the caller must
+/// limit (64 MiB by default in the indexer; [`MergePolicy::max_bytes`](crate::MergePolicy) for
+/// merges).
 ///
-/// Methods block, and work on a pool of threads that all builders share: call them outside of the async runtime.
+/// Methods block, and run on a thread pool shared by all builders. Do not call them on the async
+/// runtime.
 pub struct SegmentBuilder {
     options: BuildOptions,
     file: TempPath,
@@ -53,10 +56,10 @@ pub struct SegmentBuilder {
     sorters: Vec<GramSorter>,
     tokenizer: Tokenizer,
     words: WordIndexWriter,
-    /// Digests of the last chunk, not added to `words` yet.
+    /// Digests from the previous chunk that have not been added to `words` yet.
     digests: Vec<Digest>,
     symbols: SymbolsBuilder,
-    /// Definitions of the last chunk by document, not added to `symbols` yet.
+    /// The previous chunk's definitions, by document, that have not been added to `symbols` yet.
     names: Vec<(u32, Vec<SymbolWithKind>)>,
     marks: SyntaxRangesBuilder,
     analysis: Option<analyse::Analysis>,
@@ -72,7 +75,7 @@ pub struct SegmentBuilder {
     text_bytes: u64,
 }
 
-/// The strings that records share.
+/// Interned strings that document records refer to.
 #[derive(Debug, Default)]
 struct Tables {
     repos: Interner,
@@ -83,7 +86,7 @@ struct Tables {
 }
 
 impl SegmentBuilder {
-    /// Opens a temporary file in the scratch directory.
+    /// Creates a builder that writes to a temporary file in the scratch directory.
     pub fn new(options: BuildOptions) -> Result<Self> {
         let scratch = options.scratch_dir.clone();
         let file = tempfile::Builder::new()
@@ -124,42 +127,42 @@ impl SegmentBuilder {
         })
     }
 
-    /// Copies definitions of texts that are also in `known`, where that costs less than to parse them. The last
-    /// segment that has a text provides them.
+    /// Reuses definitions from the `known` segments for identical texts, where copying is cheaper
+    /// than parsing. If several segments contain a text, the last one is used.
     pub fn reuse(&mut self, known: Vec<Arc<KnownSegment>>) {
         self.known = known;
     }
 
-    /// Limits the time for parsing, on all cores. Texts that would take longer are left for a later merge, and
-    /// their documents are flagged. The time is estimated from languages and sizes, so that a busy machine leaves
-    /// no more than an idle one.
+    /// Limits the time spent parsing across all cores. Texts that exceed the budget are flagged and
+    /// deferred to a later merge. The time is estimated from language and size rather than
+    /// measured, so a busy machine defers no more than an idle one.
     pub fn parse_within(&mut self, limit: Duration) {
         self.budget.limit = Some(limit);
     }
 
-    /// Chooses the tokenizer. To be called before the first document is put.
+    /// Sets the tokenizer. Call this before adding the first document.
     pub fn tokenize_by(&mut self, tokenizer: Tokenizer) {
         self.tokenizer = tokenizer;
     }
 
-    /// Works on the threads of merges, so that builds of new changes do not wait for it.
+    /// Runs the build on the merge thread pool, so that it does not delay indexing new changes.
     pub fn give_way(&mut self) {
         self.runs_on(BuildPool::Merges);
     }
 
-    /// Works on the threads of `pool`.
+    /// Runs the build on `pool`.
     pub(crate) fn runs_on(&mut self, pool: BuildPool) {
         self.pool = pool;
     }
 
-    /// Deletes everything of the repository that came before this.
+    /// Deletes all earlier data for the repository.
     pub fn delete_repository(&mut self, repo: &RepoName) {
         self.repositories.remove(repo);
         self.keys.delete_repository(DocKey::prefix_of(repo));
     }
 
-    /// Sets the repository's record, which replaces an older one. The number as of which the repository was rewritten
-    /// never goes back: a newer change may come from a release that does not know it.
+    /// Sets the repository record, replacing any older one. `history.rewritten` never decreases,
+    /// because a newer change may come from a release that does not support that field.
     pub fn repository(&mut self, info: &RepositoryInfo) {
         let mut info = info.clone();
         if let Some(older) = self.repositories.get(&info.name) {
@@ -168,27 +171,27 @@ impl SegmentBuilder {
         self.repositories.insert(info.name.clone(), info);
     }
 
-    /// Documents so far, with those superseded within this segment.
+    /// Returns the number of documents added, including those superseded within this segment.
     pub fn num_docs(&self) -> u64 {
         self.docs.len() as u64
     }
 
-    /// Bytes of text so far.
+    /// Returns the number of text bytes added.
     pub fn text_bytes(&self) -> u64 {
         self.text_bytes
     }
 
-    /// Whether the builder has no documents, deletions or records of repositories.
+    /// Checks whether the builder has no documents, deletions or repository records.
     pub fn is_empty(&self) -> bool {
         self.keys.is_empty() && self.repositories.is_empty()
     }
 
-    /// Notes that definitions which are put from now on were extracted by these rules.
+    /// Records the version of the extraction rules that produced the definitions added next.
     pub(crate) fn copies_by(&mut self, rules: u32) {
         self.rules.add(rules);
     }
 
-    /// Drops the deletions: right if there is no older segment that they could apply to.
+    /// Drops the tombstones. Only valid if there is no older segment that they could apply to.
     pub(crate) fn forget_tombstones(&mut self) {
         self.keys.forget_tombstones();
     }

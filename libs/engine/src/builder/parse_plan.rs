@@ -1,16 +1,16 @@
-//! Plans where the definitions of a chunk's documents come from.
+//! Decides how to obtain the symbol definitions of each document in a chunk.
 //!
-//! | a document                                       | its definitions                               |
-//! |--------------------------------------------------|-----------------------------------------------|
-//! | comes with definitions, as from a merged segment | are those                                     |
-//! | has no text or no grammar, or the build extracts none | none                                     |
-//! | has the text of one in a known segment           | are copied, if that costs less than parsing   |
-//! | has the text of another document of the chunk    | are shared with it                            |
-//! | else, if there is time left to parse             | are parsed                                    |
-//! | else                                             | are left for a later merge, and it is flagged |
+//! | document | definitions |
+//! |---|---|
+//! | already has definitions (from a merged segment) | used unchanged |
+//! | has no text or grammar, or extraction is disabled | none |
+//! | has the same text as a document in a known segment | copied, if that is cheaper than parsing |
+//! | has the same text as another document in the chunk | shared with that document |
+//! | any other, if the parse budget allows | parsed |
+//! | any other | flagged and deferred to a later merge |
 //!
-//! Either all texts of a chunk that need it are parsed, or none: a segment with some texts left has to be written
-//! again anyway, so it is better published at once.
+//! Parsing is all or nothing for each chunk. A segment with any deferred text must be rewritten
+//! anyway, so it is better to publish it immediately.
 
 use super::pending::PendingDoc;
 use crate::{
@@ -22,17 +22,17 @@ use ax_model::BlobId;
 use rustc_hash::FxHashMap;
 use std::{sync::Arc, time::Duration};
 
-/// The version of the extraction rules that all definitions of a segment have in common.
+/// The version of the extraction rules shared by all definitions in a segment.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct CommonRules(Option<u32>);
 
 impl CommonRules {
-    /// Notes that some definitions were extracted by `rules`.
+    /// Records that some definitions were extracted with version `rules`.
     pub(super) fn add(&mut self, rules: u32) {
         self.0 = Some(if self.0.is_none_or(|known| known == rules) { rules } else { 0 });
     }
 
-    /// The common version; zero if there are several, today's if there are no definitions.
+    /// Returns the shared version: zero if mixed, or the current one if there are no definitions.
     pub(super) fn get(self) -> u32 {
         self.0.unwrap_or(ax_syntax::RULES_VERSION)
     }
@@ -40,19 +40,19 @@ impl CommonRules {
 
 /// Where a document's definitions come from.
 pub(super) enum DefinitionSource {
-    /// It has none.
+    /// The document has no definitions.
     Nothing,
-    /// They are known.
+    /// The definitions are already available.
     Known(Definitions),
-    /// Its text is parsed, and no other document has the same.
+    /// The text must be parsed, and is unique within the chunk.
     Parse,
-    /// Its text is parsed once for several documents, of which this is the first one's place in the chunk.
+    /// The text is parsed once for several documents. Holds the chunk index of the first.
     Shared(usize),
-    /// Its text is left for a later merge.
+    /// Parsing is deferred to a later merge.
     Later,
 }
 
-/// The time that a build may take for parsing.
+/// The time that a build may spend parsing.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct ParseBudget {
     /// `None` for no limit.
@@ -61,7 +61,8 @@ pub(super) struct ParseBudget {
 }
 
 impl ParseBudget {
-    /// Spends what takes `cost` on one core, if `cores` cores have enough time left for it; otherwise false.
+    /// Charges `cost`, a single-core time, spread over `cores`. Returns false, and charges nothing,
+    /// if that would exceed the limit.
     fn spend(&mut self, cost: Duration, cores: usize) -> bool {
         let spent = self.spent + cost / u32::try_from(cores).unwrap_or(u32::MAX).max(1);
         let is_enough = self.limit.is_none_or(|limit| spent <= limit);
@@ -72,7 +73,7 @@ impl ParseBudget {
     }
 }
 
-/// Plans each document of a chunk. `texts` has those whose definitions are needed, and `None` for the others.
+/// Plans each document in a chunk. `texts` is `None` for documents that need no extraction.
 pub(super) fn plan(
     chunk: &mut [PendingDoc],
     texts: &[Option<SourceText<'_>>],
@@ -110,7 +111,7 @@ pub(super) fn plan(
     (sources, done)
 }
 
-/// For each text the place of the first one that is equal.
+/// Returns, for each text, the index of the first identical text.
 fn firsts(texts: &[Option<SourceText<'_>>]) -> Vec<Option<usize>> {
     let mut seen: FxHashMap<&BlobId, Vec<usize>> = FxHashMap::default();
     let mut firsts = vec![None; texts.len()];
@@ -126,15 +127,15 @@ fn firsts(texts: &[Option<SourceText<'_>>]) -> Vec<Option<usize>> {
     firsts
 }
 
-/// The definitions that a known segment has of `texts`. If the segment is damaged, its texts are parsed: the build
-/// need not fail, since the damage is found when the segment is served.
+/// Copies the definitions of `texts` from a known segment. If the segment is corrupt, the texts are
+/// parsed instead. The build need not fail, as corruption is detected when the segment is served.
 fn copied(
     segment: &KnownSegment,
     texts: &[(usize, SourceText<'_>)],
 ) -> FxHashMap<usize, Definitions> {
     let copied: Result<_> = segment.definitions_of(texts);
     copied.unwrap_or_else(|error| {
-        tracing::warn!(%error, "definitions in a local segment cannot be read; parsing instead");
+        tracing::warn!(%error, "cannot read definitions from a local segment; parsing instead");
         FxHashMap::default()
     })
 }

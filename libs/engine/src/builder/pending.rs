@@ -1,27 +1,28 @@
-//! Documents that wait to be indexed.
+//! Documents waiting to be indexed.
 
 use crate::definitions::Definitions;
 use ax_proto::manifest::Finding;
 use ax_syntax::Language;
 use bytes::Bytes;
 
-/// A document that is in the table of documents already, and not indexed yet.
+/// A document that is already in the document table, but has not been indexed yet.
 pub(super) struct PendingDoc {
     pub(super) doc: u32,
     pub(super) path: String,
     pub(super) text: Bytes,
-    /// The one that its attributes name, until its chunk is indexed; then the one that it has, if that has a grammar.
+    /// Initially the language set by the file's attributes. Once the chunk is indexed, the final
+    /// language, or `None` if it has no grammar.
     pub(super) language: Option<&'static Language>,
-    /// Definitions that the caller gave with the document.
+    /// Definitions that the caller supplied with the document.
     pub(super) known: Option<Definitions>,
-    /// What analysers say of it.
+    /// The analysers' findings for the document.
     pub(super) findings: Vec<Finding>,
 }
 
-/// What a merge knows of a document already.
+/// Data that a merge carries over from a document's source segment.
 #[derive(Default)]
 pub(crate) struct Known {
-    /// Without those of analysers.
+    /// The parser's definitions, excluding those added by analysers.
     pub(crate) definitions: Option<Definitions>,
     pub(crate) findings: Vec<Finding>,
 }

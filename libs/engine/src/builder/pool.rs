@@ -1,12 +1,14 @@
-//! The threads that builds share.
+//! The thread pools shared by segment builds.
 //!
-//! Merges have threads of their own, so that a build of a few new files does not wait for them. Their priority is only
-//! somewhat lower: on a machine that is always busy, segments would pile up, and each costs every search.
+//! Merges have their own pool, so that they do not delay small builds of new files. Their priority
+//! is only slightly lower: otherwise segments would pile up on a constantly busy machine, and every
+//! extra segment slows down every search.
 //!
-//! Merges that parse have yet others, since a thread finishes the work that it has begun, and a chunk of
-//! parsing takes seconds. These threads have the lowest priority. Before each text that they parse they also wait for
-//! searches and for builds of new changes: priority alone was not enough, since a busy core slows down the one beside
-//! it. The wait ends after [`MAX_WAIT`], or a machine that is always busy would never parse what is left.
+//! Merges that parse use a third pool, because a thread always finishes its current task and
+//! parsing a chunk takes seconds. These threads have the lowest priority. Before parsing each text,
+//! they also wait for searches and foreground builds to finish. Priority alone is not enough,
+//! because a busy core slows down its sibling. The wait is capped at [`MAX_WAIT`], so that a
+//! constantly busy machine still gets through its deferred parsing.
 
 use crate::{
     activity::{ActivityCounter, SEARCHES},
@@ -18,24 +20,25 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// The longest wait before a text is parsed in the background.
+/// Maximum time to wait before parsing a text in the background.
 const MAX_WAIT: Duration = Duration::from_millis(100);
 
 static FOREGROUND_BUILDS: ActivityCounter = ActivityCounter::new();
 
-/// Which threads a build runs on. Searches have others, or a query would wait until a chunk is indexed.
+/// The thread pool that a build runs on. Searches use a separate pool, so that a query never waits
+/// for a chunk to be indexed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum BuildPool {
-    /// For new changes, which are to be searchable soon.
+    /// For new changes, which must become searchable quickly.
     Foreground,
-    /// For merges, which keep searches quick.
+    /// For merges, which keep searches fast.
     Merges,
-    /// For parsing that can wait, and for segments of a generation that nobody searches yet.
+    /// For deferred parsing, and for segments of a generation that is not being served yet.
     Background,
 }
 
 impl BuildPool {
-    /// Runs `work` on the pool's threads, or on rayon's own if the pool cannot be started.
+    /// Runs `work` on this pool, or on rayon's global pool if this one cannot be started.
     pub(super) fn run<T: Send>(self, work: impl FnOnce() -> T + Send) -> T {
         static FOREGROUND: OnceLock<Option<ThreadPool>> = OnceLock::new();
         static MERGES: OnceLock<Option<ThreadPool>> = OnceLock::new();
@@ -56,8 +59,8 @@ impl BuildPool {
         }
     }
 
-    /// In the background, waits for searches and foreground builds. Called before a text is parsed; copying one is
-    /// too quick to wait for.
+    /// In the background pool, waits for searches and foreground builds to finish. Called before
+    /// parsing a text; copying is too fast to justify a wait.
     pub(super) fn give_way(self) {
         if self == Self::Background {
             let deadline = Instant::now() + MAX_WAIT;

@@ -1,4 +1,4 @@
-//! Taking documents and deletions.
+//! Adds documents and deletions to a builder.
 
 use super::{
     SegmentBuilder,
@@ -13,27 +13,28 @@ use crate::{
 use ax_model::DocKey;
 use bytes::Bytes;
 
-/// Text gathered before it is indexed: large enough to keep all cores busy, small enough to hold.
+/// Bytes of text to buffer before indexing: enough to keep all cores busy, yet fit in memory.
 const CHUNK_BYTES: usize = 32 << 20;
-/// Documents gathered before they are indexed, however small.
+/// Maximum number of documents to buffer before indexing, regardless of their size.
 const CHUNK_DOCS: usize = 1 << 15;
-/// Most documents of a segment; leaves room for sentinels in 32 bits.
+/// Maximum number of documents per segment. Leaves room for sentinel values in 32 bits.
 const MAX_DOCS: usize = 1 << 30;
-/// Most text of a segment: its postings stay under 4 GiB with a wide margin.
+/// Maximum text size per segment. Keeps the posting lists well below 4 GiB.
 const MAX_TEXT_BYTES: u64 = 8 << 30;
 
 impl SegmentBuilder {
-    /// Replaces all live versions of `key`, in older segments and in this one. An empty list deletes the key.
+    /// Replaces all live versions of `key`, in this segment and older ones. An empty list deletes
+    /// the key.
     ///
     /// # Errors
-    /// [`EngineError::Unindexable`] when the key is a repository's or a text is over 4 GiB; then nothing has
-    /// changed. After any other error the builder cannot be used any more.
+    /// Returns [`EngineError::Unindexable`] if `key` is a repository key or a text exceeds 4 GiB,
+    /// and leaves the builder unchanged. After any other error, the builder must be discarded.
     pub fn put(&mut self, key: &DocKey, versions: Vec<Doc>) -> Result<()> {
         let versions = versions.into_iter().map(|doc| (doc, Known::default())).collect();
         self.put_known(key, versions)
     }
 
-    /// As [`Self::put`], with the definitions that are known already, so that a merge parses nothing again.
+    /// Like [`Self::put`], but accepts existing definitions, so that a merge does not parse again.
     pub(crate) fn put_known(&mut self, key: &DocKey, versions: Vec<(Doc, Known)>) -> Result<()> {
         if versions.is_empty() {
             return self.delete(key);
@@ -54,7 +55,7 @@ impl SegmentBuilder {
     /// Deletes the key on every branch.
     ///
     /// # Errors
-    /// [`EngineError::Unindexable`] when the key is a repository's.
+    /// Returns [`EngineError::Unindexable`] if `key` is a repository key.
     pub fn delete(&mut self, key: &DocKey) -> Result<()> {
         check_is_file(key)?;
         self.keys.set(key.encode(), KeyKind::Deleted, 0..0);
@@ -67,7 +68,9 @@ impl SegmentBuilder {
         for (doc, _) in versions {
             let len = doc.text.as_ref().map_or(0, Bytes::len);
             if u32::try_from(len).is_err() {
-                return Err(EngineError::Unindexable(format!("{key}: text of {len} bytes")));
+                return Err(EngineError::Unindexable(format!(
+                    "{key}: text is too large ({len} bytes)"
+                )));
             }
             if !is_storable(&doc.version.blob) {
                 return Err(EngineError::Unindexable(format!("{key}: blob id is too long")));
@@ -75,10 +78,10 @@ impl SegmentBuilder {
             text_bytes += len as u64;
         }
         if text_bytes > MAX_TEXT_BYTES && !self.docs.is_empty() {
-            return Err(EngineError::SegmentFull("8 GiB of text"));
+            return Err(EngineError::SegmentFull("reached the limit of 8 GiB of text"));
         }
         if self.docs.len() + versions.len() > MAX_DOCS {
-            return Err(EngineError::SegmentFull("a billion documents"));
+            return Err(EngineError::SegmentFull("reached the limit of a billion documents"));
         }
         Ok(())
     }
@@ -102,7 +105,7 @@ impl SegmentBuilder {
             first_block: 0,
             branches: self.tables.branch_sets.number_of(&version.branches.join("\0")),
             as_of: version.as_of,
-            language: 0, // set with its chunk, as its first block is
+            language: 0, // set when the chunk is indexed, like `first_block`
             encoding: self.tables.encodings.number_of(&version.encoding),
             kind: version.kind,
             skip,

@@ -1,4 +1,16 @@
-//! Builds the trigram index in bounded memory: sorts runs in memory, spills them to disk, merges them at the end.
+//! Builds the trigram index in bounded memory, using an external merge sort: runs are sorted in
+//! memory, spilled to disk, and merged at the end.
+//!
+//! A run is a byte stream of LEB128 numbers. For each trigram it holds the trigram, the number of
+//! units, and the gaps between those units. For example, if unit 3 is `abcd` and unit 7 is `abc`:
+//!
+//! ```text
+//! pairs    (abc, 3) (bcd, 3) (abc, 7)
+//! sorted   (abc, 3) (abc, 7) (bcd, 3)
+//! run      abc 2 3 4   bcd 1 3
+//! ```
+//!
+//! Later runs hold higher units, so merging just concatenates each trigram's units in run order.
 
 use super::GramWriter;
 use crate::{EngineError, Result, leb128, sections::SectionWriter};
@@ -11,14 +23,14 @@ use std::{
 };
 use tempfile::SpooledTempFile;
 
-/// A run up to this many bytes stays in memory.
+/// Runs up to this size in bytes stay in memory.
 const SPOOL_BYTES: usize = 2 << 20;
-/// Bytes read ahead of each run while merging.
+/// Size of the read buffer for each run during the merge.
 const READ_BYTES: usize = 64 << 10;
-/// Words of the bitmap of all trigrams.
+/// Number of 64-bit words in a bitmap with one bit per possible trigram.
 const SEEN_WORDS: usize = 1 << (24 - 6);
 
-/// Collects the distinct trigrams of units and sorts them. Reused from run to run, since its buffers are large.
+/// Collects and sorts the distinct trigrams of units. Reused across runs, as its buffers are large.
 pub(crate) struct GramSorter {
     seen: Vec<u64>,
     pairs: Vec<u64>,
@@ -27,7 +39,7 @@ pub(crate) struct GramSorter {
 }
 
 impl GramSorter {
-    /// Creates an empty sorter. It takes 2 MiB.
+    /// Creates an empty sorter, which allocates 2 MiB.
     pub(crate) fn new() -> Self {
         let folds = std::array::from_fn(|byte| fold(byte as u8));
         Self { seen: vec![0; SEEN_WORDS], pairs: Vec::new(), spare: Vec::new(), folds }
@@ -41,7 +53,7 @@ impl GramSorter {
         let mut gram = u32::from(folds[*a as usize]) << 8 | u32::from(folds[*b as usize]);
         let mut new = [0u32; 256];
         for piece in rest.chunks(new.len() - 1) {
-            // Each is written, and stays if it is new: a branch would be guessed wrong too often.
+            // Write every trigram, but only advance past new ones. A branch would often mispredict.
             let mut num_new = 0u8;
             for byte in piece {
                 gram = (gram << 8 | u32::from(folds[*byte as usize])) & 0xff_ffff;
@@ -53,6 +65,8 @@ impl GramSorter {
             let new = new[..num_new.into()].iter();
             self.pairs.extend(new.map(|gram| u64::from(*gram) << 32 | u64::from(unit)));
         }
+        // Clear only the words of `seen` that this unit touched. A pair is `gram << 32 | unit`,
+        // and a word covers 64 trigrams, so the word index is `pair >> (32 + 6)`.
         for pair in &self.pairs[first..] {
             seen[(*pair >> 38) as usize] = 0;
         }
@@ -64,7 +78,10 @@ impl GramSorter {
         let mut run = Vec::with_capacity(self.pairs.len() * 2);
         for same in self.pairs.chunk_by(|a, b| a >> 32 == b >> 32) {
             leb128::write((same[0] >> 32) as u32, &mut run);
-            leb128::write(u32::try_from(same.len()).expect("one pair per unit"), &mut run);
+            leb128::write(
+                u32::try_from(same.len()).expect("a trigram has at most one pair per unit"),
+                &mut run,
+            );
             let mut previous = 0;
             for pair in same {
                 leb128::write(*pair as u32 - previous, &mut run);
@@ -75,7 +92,7 @@ impl GramSorter {
         run
     }
 
-    /// Sorts by the 24 bits of the trigram. The radix sort is stable, and units are in order already.
+    /// Radix-sorts by the 24-bit trigram. The sort is stable, so units stay in ascending order.
     fn sort(&mut self) {
         const DIGITS: usize = 1 << 12;
         let digit = |pair: u64, shift: u32| (pair >> shift) as usize % DIGITS;
@@ -96,19 +113,19 @@ impl GramSorter {
     }
 }
 
-/// Gathers sorted runs and merges them into the index of a field. Units must ascend from run to run.
+/// Collects sorted runs and merges them into a field's index. Units must ascend across runs.
 pub(crate) struct GramBuilder {
     runs: Vec<SpooledTempFile>,
     scratch_dir: PathBuf,
 }
 
 impl GramBuilder {
-    /// Spills to unnamed files in `scratch_dir`.
+    /// Creates a builder that spills to anonymous files in `scratch_dir`.
     pub(crate) fn new(scratch_dir: &Path) -> Self {
         Self { runs: Vec::new(), scratch_dir: scratch_dir.to_owned() }
     }
 
-    /// Adds a run. Its units must be greater than those of all runs before.
+    /// Adds a run. Its units must be greater than those in all earlier runs.
     pub(crate) fn push(&mut self, run: &[u8]) -> Result<()> {
         let mut file = tempfile::spooled_tempfile_in(SPOOL_BYTES, &self.scratch_dir);
         let write = file.write_all(run).and_then(|()| file.rewind());

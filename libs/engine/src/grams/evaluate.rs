@@ -1,4 +1,8 @@
-//! Finds the units that satisfy a formula of trigrams.
+//! Finds the units that satisfy a Boolean trigram query.
+//!
+//! For example, the literal `abcd` becomes `abc AND bcd`. If `abc` occurs in units 1, 4 and 9, and
+//! `bcd` in units 4, 7 and 9, the candidates are 4 and 9. The caller must still verify them,
+//! because the index does not record where in a unit each trigram occurs.
 
 use super::{
     GramIndex, MAX_ANNOUNCED,
@@ -7,22 +11,22 @@ use super::{
 use crate::{Result, bit_set::BitSet};
 use ax_query::grams::GramQuery;
 
-/// Units that may have a match.
+/// The candidate units, which may contain a match.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Units {
-    /// All may.
+    /// Every unit is a candidate.
     All,
-    /// Only these may, in ascending order.
+    /// Only these units are candidates. They are in ascending order.
     Some(Vec<u32>),
 }
 
 impl GramIndex {
-    /// The units that satisfy `formula`.
+    /// Returns the units that satisfy `formula`.
     pub(crate) fn evaluate(&self, formula: &GramQuery) -> Result<Units> {
         self.evaluate_up_to(formula, usize::MAX)
     }
 
-    /// The same, for who has no use for more than `most`: it may end as soon as it has found more.
+    /// Like `evaluate`, but may stop early once it has found more than `most` units.
     pub(crate) fn evaluate_up_to(&self, formula: &GramQuery, most: usize) -> Result<Units> {
         match formula {
             GramQuery::All => Ok(Units::All),
@@ -33,8 +37,8 @@ impl GramIndex {
         }
     }
 
-    /// The same, where only the ascending units `among` matter, if they are given. The work then grows with their
-    /// number, whatever else the lists have.
+    /// Like `evaluate`, but restricted to the ascending units in `among`, if given. The cost then
+    /// depends on the length of `among` rather than on the lengths of the posting lists.
     pub(crate) fn evaluate_among(
         &self,
         formula: &GramQuery,
@@ -48,7 +52,7 @@ impl GramIndex {
         }
     }
 
-    /// The units that satisfy `formula`, if it asks for trigrams that are all so frequent that their lists are bitmaps.
+    /// Evaluates `formula` if it only requires trigrams common enough to be stored as bitmaps.
     pub(crate) fn evaluate_bitmaps(&self, formula: &GramQuery) -> Result<Option<BitSet>> {
         let members = match formula {
             GramQuery::And(members) => members,
@@ -64,7 +68,7 @@ impl GramIndex {
         Ok(Some(BitSet::in_all(self.num_units, bitmaps)))
     }
 
-    /// An upper bound of the number of units that satisfy `formula`, from the lengths of posting lists alone.
+    /// Returns an upper bound on the number of matching units, using only posting list lengths.
     pub(crate) fn estimate(&self, formula: &GramQuery) -> Result<u64> {
         let all = u64::from(self.num_units);
         Ok(match formula {
@@ -80,8 +84,8 @@ impl GramIndex {
         })
     }
 
-    /// The owners whose units together satisfy `formula`, for matches that may span units. The owner of a block is its
-    /// document. `owner_of` must ascend with the unit.
+    /// Returns the owners whose units jointly satisfy `formula`, for matches that may span units.
+    /// The owner of a block is its document. `owner_of` must be non-decreasing.
     pub(crate) fn evaluate_by_owner(
         &self,
         formula: &GramQuery,
@@ -123,9 +127,9 @@ impl GramIndex {
         }
     }
 
-    /// Those of `units` that satisfy `formula`.
+    /// Returns the subset of `units` that satisfies `formula`.
     fn narrow(&self, formula: &GramQuery, units: &[u32]) -> Result<Vec<u32>> {
-        let damaged = || self.corrupt("list cannot be decoded");
+        let damaged = || self.corrupt("cannot decode posting list");
         let mut left = Vec::new();
         match formula {
             GramQuery::None => {}
@@ -154,14 +158,14 @@ impl GramIndex {
                 for member in members {
                     left.extend(self.narrow(member, units)?);
                 }
-                left.sort(); // it merges the runs
+                left.sort(); // the stable sort merges the presorted runs
                 left.dedup();
             }
         }
         Ok(left)
     }
 
-    /// Starts with the units of the rarest trigram, and removes those that lack another member. Disjunctions come last.
+    /// Intersects `members`, starting with the rarest trigram and leaving disjunctions until last.
     fn all_of(&self, members: &[GramQuery], most: usize) -> Result<Units> {
         let (mut lists, mut others) = (Vec::with_capacity(members.len()), Vec::new());
         for member in members.chunks(MAX_ANNOUNCED).inspect(|some| self.announce(some)).flatten() {
@@ -175,7 +179,8 @@ impl GramIndex {
         let mut found = match lists.is_empty() {
             true => Units::All,
             false => Units::Some(
-                intersection(lists, most).ok_or_else(|| self.corrupt("list cannot be decoded"))?,
+                intersection(lists, most)
+                    .ok_or_else(|| self.corrupt("cannot decode posting list"))?,
             ),
         };
         for member in others {
@@ -188,8 +193,9 @@ impl GramIndex {
         Ok(found)
     }
 
-    /// The list of a trigram, or of a few of which the index has at most one; as a rule, those of `s` and of its partner
-    /// outside of ASCII. The inner `None` is for an empty list.
+    /// Returns the posting list if `formula` reduces to one: either a single trigram, or a few
+    /// alternatives of which at most one is in the index (typically `s` and its non-ASCII case
+    /// variant). The inner `None` means an empty list.
     fn as_one_list(&self, formula: &GramQuery) -> Result<Option<Option<PostingList<'_>>>> {
         let members = match formula {
             GramQuery::Gram(_) => std::slice::from_ref(formula),
@@ -220,7 +226,7 @@ impl GramIndex {
     }
 }
 
-/// Whether it is a choice among a few trigrams.
+/// Checks whether `formula` is a disjunction of a few plain trigrams.
 fn is_flat(formula: &GramQuery) -> bool {
     let is_gram = |member: &GramQuery| matches!(member, GramQuery::Gram(_));
     matches!(formula, GramQuery::Or(members) if members.len() <= 8 && members.iter().all(is_gram))

@@ -1,22 +1,32 @@
-//! The trigram index: lists for each folded trigram the units that have it. A unit is a block of a document's lines, a
-//! path, or a run of names of definitions.
+//! The trigram index, which maps each case-folded trigram to a **posting list**: the sorted units
+//! that contain it. A unit is a block of lines from a document, a path, or a run of symbol names.
 //!
-//! Postings of the content name blocks and not documents, because a large file has most trigrams and would be a
-//! candidate for every query; a block of 8 KiB has few. Rejected: postings in tantivy (a hash look-up per occurrence;
-//! 55 MB/s on two cores), roaring bitmaps (16 bits per sparse posting), and positions (1.7 bytes per byte of text).
+//! For example, indexing the units 0 = `Lock`, 1 = `block` and 2 = `local` gives:
 //!
 //! ```text
-//! keys    := (gram:u32 count:u32 start:u32)*    ascending; the last is a sentinel of gram !0
+//! blo: 1    cal: 2    loc: 0 1 2    oca: 2    ock: 0 1
+//! ```
+//!
+//! A search for `lock` intersects the lists for `loc` and `ock`, and so reads only units 0 and 1.
+//!
+//! Content postings refer to blocks rather than documents. A large file contains most trigrams and
+//! would be a candidate for every query, whereas an 8 KiB block contains few. The rejected
+//! alternatives are postings in tantivy (a hash lookup per occurrence; 55 MB/s on two cores),
+//! roaring bitmaps (16 bits per sparse posting), and positional postings (1.7 bytes per byte of
+//! text).
+//!
+//! ```text
+//! keys    := (gram:u32 count:u32 start:u32)*    ascending; ends with a sentinel whose gram is !0
 //!                                               gram = b0 << 16 | b1 << 8 | b2;
-//!                                               the highest bit of count: the list is a bitmap
-//! lists   := list*                              in order of gram
+//!                                               the top bit of count is set for a bitmap
+//! lists   := list*                              sorted by gram
 //! list    := bitmap | packed
-//! bitmap  := bit per unit, lowest first, padded to a byte
+//! bitmap  := one bit per unit, least significant first, padded to a whole byte
 //! packed  := skip{count / 128} group{count / 128} tail
-//! skip    := last:u32 width:u8                  the group's last unit, bits per delta
-//! group   := 128 strictly ascending units, bit-packed deltas (16 * width bytes)
-//! tail    := delta:leb128{count % 128}          each minus the one before, the first minus the last
-//!                                               of the last group, or minus nothing
+//! skip    := last:u32 width:u8                  the group's last unit, and its bits per delta
+//! group   := 128 strictly ascending units, as bit-packed deltas (16 * width bytes)
+//! tail    := delta:leb128{count % 128}          gaps between units; the first is relative to the
+//!                                               end of the last group, or to zero
 //! ```
 
 mod build;
@@ -38,30 +48,31 @@ use posting_list::PostingList;
 use std::iter::successors;
 use tantivy::directory::OwnedBytes;
 
-/// Bytes of one entry of the keys.
+/// The size of one `keys` entry in bytes.
 const KEY_BYTES: usize = 12;
-/// Of so many keys or samples, one is kept apart. So many samples fill a line of the processor's cache.
+/// Fan-out of the sample tree: each level holds every 16th entry. 16 samples fill a cache line.
 const KEYS_PER_SAMPLE: usize = 16;
-/// So many trigrams are announced at a time. One that no unit has makes the others needless.
+/// Number of trigrams to prefetch at once. If one is absent, the rest need no lookup.
 const MAX_ANNOUNCED: usize = 8;
-/// Set in a count if the list is a bitmap.
+/// The bit that is set in a count if the list is a bitmap.
 const BITMAP: u32 = 1 << 31;
 
-/// The names of the two sections of the index of `field`.
+/// Returns the names of the two sections that hold the index for `field`.
 fn sections_of(field: &str) -> (String, String) {
     (format!("grams/{field}/keys"), format!("grams/{field}/lists"))
 }
 
-/// Converts a trigram to a number that sorts as its bytes do.
+/// Converts a trigram to a number that sorts in the same order as its bytes.
 fn number(gram: Gram) -> u32 {
     u32::from_be_bytes([0, gram[0], gram[1], gram[2]])
 }
 
-/// The trigram index of one field in a mapped segment.
+/// The trigram index for one field of a memory-mapped segment.
 #[derive(Debug)]
 pub(crate) struct GramIndex {
     keys: OwnedBytes,
-    /// Some trigrams of the keys, then some of these, and so on: a binary search waits for memory at each step.
+    /// A search tree over `keys`: the first level samples the keys, and each later level samples
+    /// the previous one. A plain binary search would miss the cache at every step.
     samples: Vec<Vec<u32>>,
     lists: OwnedBytes,
     num_units: u32,
@@ -81,7 +92,7 @@ impl GramIndex {
         let samples = samples.collect();
         let index = Self { keys, samples, lists, num_units, field };
         if !index.keys.len().is_multiple_of(KEY_BYTES) || index.keys.is_empty() {
-            return Err(index.corrupt("keys are cut"));
+            return Err(index.corrupt("keys are truncated"));
         }
         let grams = index.keys.chunks_exact(KEY_BYTES).map(|key| u32_at(key, 0).unwrap_or(0));
         let starts = index.keys.chunks_exact(KEY_BYTES).map(|key| u32_at(key, 8).unwrap_or(0));
@@ -92,7 +103,7 @@ impl GramIndex {
         Ok(index)
     }
 
-    /// The keys among which that of a trigram would be, and the number of the first.
+    /// Returns the group of keys that would contain `wanted`, and the index of its first key.
     fn near(&self, wanted: u32) -> (usize, &[[u8; KEY_BYTES]]) {
         let first = self.samples.iter().rev().fold(0, |first, samples| {
             let some = &samples[first..samples.len().min(first + KEYS_PER_SAMPLE)];
@@ -100,10 +111,10 @@ impl GramIndex {
             (first + num_up_to.saturating_sub(1) as usize) * KEYS_PER_SAMPLE
         });
         let keys = self.keys.as_chunks::<KEY_BYTES>().0;
-        (first, &keys[first..(first + KEYS_PER_SAMPLE).min(keys.len() - 1)]) // without the sentinel
+        (first, &keys[first..(first + KEYS_PER_SAMPLE).min(keys.len() - 1)]) // excludes the sentinel
     }
 
-    /// Has the processor load the keys of trigrams that are looked up soon, so that it waits for all at once.
+    /// Prefetches the keys of trigrams about to be looked up, so that the cache misses overlap.
     fn announce(&self, members: &[GramQuery]) {
         for member in members.iter().take(MAX_ANNOUNCED) {
             match member {
@@ -116,7 +127,7 @@ impl GramIndex {
         }
     }
 
-    /// The posting list of `gram`; `None` if no unit has it.
+    /// Returns the posting list for `gram`, or `None` if no unit contains it.
     fn find(&self, gram: Gram) -> Result<Option<PostingList<'_>>> {
         let wanted = number(gram);
         let (first, near) = self.near(wanted);
@@ -126,42 +137,44 @@ impl GramIndex {
         self.list_at(first + low).map(Some)
     }
 
-    /// The posting list of the key with this number.
+    /// Returns the posting list of the key at index `key`.
     fn list_at(&self, key: usize) -> Result<PostingList<'_>> {
         let start = u32_at(&self.keys, key * KEY_BYTES + 8)? as usize;
         let end = u32_at(&self.keys, (key + 1) * KEY_BYTES + 8)? as usize;
-        let bytes = self.lists.get(start..end).ok_or_else(|| self.corrupt("list is cut"))?;
+        let bytes =
+            self.lists.get(start..end).ok_or_else(|| self.corrupt("posting list is truncated"))?;
         let count = u32_at(&self.keys, key * KEY_BYTES + 4)?;
         let list = PostingList::new(bytes, count, self.num_units);
-        list.ok_or_else(|| self.corrupt("list has a wrong length"))
+        list.ok_or_else(|| self.corrupt("posting list has an invalid length"))
     }
 
-    /// The units with a trigram that has a byte outside of ASCII. `None` if their lists have more than `max_postings`.
+    /// Returns the units that contain a trigram with a non-ASCII byte, or `None` if that would read
+    /// more than `max_postings` postings.
     pub(crate) fn units_outside_ascii(&self, max_postings: usize) -> Result<Option<BitSet>> {
         let (mut units, mut num_postings) = (BitSet::none(self.num_units), 0);
         let keys = self.keys.as_chunks::<KEY_BYTES>().0;
-        let keys = keys[..keys.len() - 1].iter().enumerate(); // without the sentinel
+        let keys = keys[..keys.len() - 1].iter().enumerate(); // excludes the sentinel
         for (key, _) in keys.filter(|(_, key)| !key[..3].is_ascii()) {
             let list = self.list_at(key)?;
             num_postings += list.len();
             if num_postings > max_postings {
                 return Ok(None);
             }
-            let list = list.decode().ok_or_else(|| self.corrupt("list cannot be decoded"))?;
+            let list = list.decode().ok_or_else(|| self.corrupt("cannot decode posting list"))?;
             list.into_iter().for_each(|unit| units.insert(unit));
         }
         Ok(Some(units))
     }
 
-    /// The trigrams in the index that have these two bytes next to each other.
+    /// Returns the indexed trigrams that start or end with `pair`.
     pub(crate) fn grams_with(&self, pair: [u8; 2]) -> Vec<Gram> {
         let grams = self.keys.chunks_exact(KEY_BYTES).map(|key| u32_at(key, 0).unwrap_or(u32::MAX));
-        let grams = grams.map(u32::to_be_bytes).filter(|gram| gram[0] == 0); // not the sentinel
+        let grams = grams.map(u32::to_be_bytes).filter(|gram| gram[0] == 0); // skips the sentinel
         let grams = grams.map(|[_, a, b, c]| [a, b, c]);
         grams.filter(|gram| gram[..2] == pair || gram[1..] == pair).collect()
     }
 
-    /// How many units there are.
+    /// Returns the number of units.
     pub(crate) fn num_units(&self) -> u32 {
         self.num_units
     }
@@ -171,7 +184,7 @@ impl GramIndex {
     }
 }
 
-/// Writes the two sections of one field, list by list.
+/// Writes the two sections for one field, one posting list at a time.
 struct GramWriter<'a> {
     out: &'a mut SectionWriter,
     keys: Vec<u8>,
@@ -186,7 +199,7 @@ impl<'a> GramWriter<'a> {
         Self { out, keys: Vec::new(), list: Vec::new(), num_units, written: 0 }
     }
 
-    /// Appends the list of a trigram, which must be greater than all before.
+    /// Appends the posting list for a trigram. Trigrams must be pushed in ascending order.
     fn push(&mut self, gram: u32, units: &[u32]) -> Result<()> {
         self.list.clear();
         let count = posting_list::encode(units, self.num_units, &mut self.list);
@@ -201,8 +214,9 @@ impl<'a> GramWriter<'a> {
     }
 
     fn key(&mut self, gram: u32, count: u32) -> Result<()> {
-        let start = u32::try_from(self.written)
-            .map_err(|_| EngineError::SegmentFull("4 GiB of trigram postings"))?;
+        let start = u32::try_from(self.written).map_err(|_| {
+            EngineError::SegmentFull("reached the limit of 4 GiB of trigram postings")
+        })?;
         for number in [gram, count, start] {
             self.keys.extend_from_slice(&number.to_le_bytes());
         }

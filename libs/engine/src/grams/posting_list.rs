@@ -1,4 +1,23 @@
-//! Encodes and decodes a posting list.
+//! Encodes and decodes posting lists: the sorted units that contain a trigram.
+//!
+//! Each list uses whichever of two encodings is smaller.
+//!
+//! A **bitmap** has one bit per unit in the index, and suits common trigrams. With 8 units, the
+//! list `0 2 3 7` is the single byte `0b1000_1101`.
+//!
+//! A **packed** list stores the gaps between units, which are small numbers. Each full group of 128
+//! units becomes a bit stream in which every gap takes the same number of bits. Gaps are at least
+//! 1, so the stream stores each gap minus 1. Leftover units form a tail of LEB128 gaps. For
+//! example, the 130 units `0 4 8 … 508 600 900` take 40 bytes:
+//!
+//! ```text
+//! skip    last = 508, width = 2               5 bytes
+//! group   0 3 3 … 3, at 2 bits each          32 bytes
+//! tail    92 (600 - 508), 300 (900 - 600)     3 bytes: 5c, ac 02
+//! ```
+//!
+//! Skip entries let a lookup jump over groups without decoding them. To find unit 600, it sees that
+//! the group ends at 508, skips `16 * width` bytes, and decodes only the tail.
 
 use super::BITMAP;
 use crate::{bit_set::BitSet, leb128, prefetch::prefetch};
@@ -6,19 +25,19 @@ use bitpacking::{BitPacker, BitPacker4x};
 
 /// Units per packed group.
 const GROUP: usize = BitPacker4x::BLOCK_LEN;
-/// Units of a group that are compared at once.
+/// Number of units in a group that are compared at once with SIMD.
 const PART: usize = 16;
-/// Bytes of one skip entry.
+/// The size of one skip entry in bytes.
 const SKIP_BYTES: usize = 5;
-/// An intersection that may end early does so after one of so many steps, of at least so many units.
+/// An intersection that can stop early runs in up to `STEPS` steps of at least `LEAST_STEP` units.
 const STEPS: usize = 8;
 const LEAST_STEP: usize = 2 * GROUP;
 
 /// Encodes strictly ascending `units`. Returns their number, with [`BITMAP`] set if the list is a bitmap.
 pub(super) fn encode(units: &[u32], num_units: u32, out: &mut Vec<u8>) -> u32 {
-    let count = u32::try_from(units.len()).expect("units are distinct numbers of 32 bits");
+    let count = u32::try_from(units.len()).expect("units are distinct 32-bit numbers");
     let bitmap_bytes = (num_units as usize).div_ceil(8);
-    // the smaller of both encodings is kept
+    // Use whichever encoding is smaller.
     let start = out.len();
     encode_packed(units, out);
     if out.len() - start < bitmap_bytes {
@@ -55,7 +74,7 @@ fn encode_packed(units: &[u32], out: &mut Vec<u8>) {
     }
 }
 
-/// A posting list in mapped memory. If its bytes are damaged, reading fails or returns units in bounds.
+/// A memory-mapped posting list. If it is corrupt, reads either fail or return in-range units.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct PostingList<'a> {
     bytes: &'a [u8],
@@ -65,7 +84,7 @@ pub(super) struct PostingList<'a> {
 }
 
 impl<'a> PostingList<'a> {
-    /// `None` if the length cannot be right.
+    /// Wraps an encoded list. Returns `None` if its length is inconsistent with `count`.
     pub(super) fn new(bytes: &'a [u8], count: u32, num_units: u32) -> Option<Self> {
         let dense = count & BITMAP != 0;
         let count = (count & !BITMAP) as usize;
@@ -78,23 +97,23 @@ impl<'a> PostingList<'a> {
         fits.then_some(Self { bytes, count, num_units, dense })
     }
 
-    /// The number of units that have the trigram.
+    /// Returns the number of units that contain the trigram.
     pub(super) fn len(&self) -> usize {
         self.count
     }
 
-    /// A bit for each unit, if it is stored so.
+    /// Returns the bitmap, if the list is stored as one.
     pub(super) fn bitmap(&self) -> Option<&'a [u8]> {
         self.dense.then_some(self.bytes)
     }
 
-    /// Has the processor load what a look for `unit` reads first.
+    /// Prefetches the bytes that a lookup of `unit` reads first.
     fn announce(&self, unit: u32) {
         let (start, len) = if self.dense { (unit as usize / 8, 1) } else { (0, 256) };
         prefetch(self.bytes.get(start..self.bytes.len().min(start + len)).unwrap_or_default());
     }
 
-    /// All units, ascending.
+    /// Decodes all units, in ascending order.
     pub(super) fn decode(&self) -> Option<Vec<u32>> {
         if self.dense {
             return Some(BitSet::in_all(self.num_units, [self.bytes]).to_vec());
@@ -110,9 +129,10 @@ impl<'a> PostingList<'a> {
         (ascends && units.last().is_none_or(|last| *last < self.num_units)).then_some(units)
     }
 
-    /// Removes from the ascending `units` those that do not have the trigram.
+    /// Filters the ascending `units`, keeping those that contain the trigram.
     ///
-    /// Each unit is written and then counted or not: a branch on whether it stays would be guessed wrong half of the time.
+    /// The loop is branchless: it writes every unit, but only advances past those it keeps. A
+    /// branch would be mispredicted half of the time.
     pub(super) fn retain(&self, units: &mut Vec<u32>) -> Option<()> {
         let mut num_kept = 0;
         if self.dense {
@@ -130,7 +150,8 @@ impl<'a> PostingList<'a> {
             if is_last {
                 groups.read_tail()?;
             }
-            // Two comparisons of vectors take 0.6 of the time of a binary search.
+            // One vector comparison picks the part of the group, and a second searches that part.
+            // This takes 60% of the time of a binary search.
             let (last, parts) = (groups.units[GROUP - 1], groups.units.as_chunks::<PART>().0);
             let lasts: [u32; GROUP / PART] = std::array::from_fn(|i| parts[i][PART - 1]);
             while let Some(unit) = units.get(at).copied().filter(|unit| *unit <= last) {
@@ -147,8 +168,8 @@ impl<'a> PostingList<'a> {
     }
 }
 
-/// The units that are in all lists; or the first of them, if these are more than `most`. Bitmaps come before packed lists,
-/// since a look into one costs least.
+/// Intersects `lists`. May return only a prefix of the result, if that prefix has more than `most`
+/// units. Bitmaps are applied before packed lists, because they are cheaper to probe.
 pub(super) fn intersection(mut lists: Vec<PostingList<'_>>, most: usize) -> Option<Vec<u32>> {
     lists.sort_by_key(PostingList::len);
     let (rarest, rest) = lists.split_first_mut()?;
@@ -211,7 +232,7 @@ impl<'a> Groups<'a> {
         Some(true)
     }
 
-    /// Decodes the next group whose last unit is `wanted` or more. Returns false if there is none.
+    /// Decodes the next group whose last unit is at least `wanted`. Returns false if there is none.
     fn seek(&mut self, wanted: u32) -> Option<bool> {
         while let Some((last, width)) = self.peek() {
             if last >= wanted {
@@ -224,7 +245,8 @@ impl<'a> Groups<'a> {
 
     fn peek(&self) -> Option<(u32, u8)> {
         let skip = self.skips.first_chunk::<SKIP_BYTES>()?;
-        // only damaged bytes have a width over 32; with 32 the length check fails, or nothing bad happens
+        // A width above 32 means corruption. Once clamped, it fails the length check or is
+        // harmless.
         Some((u32::from_le_bytes([skip[0], skip[1], skip[2], skip[3]]), skip[4].min(32)))
     }
 
@@ -235,8 +257,8 @@ impl<'a> Groups<'a> {
         Some(())
     }
 
-    /// Decodes the units after the last group, and fills up with the greatest number. All groups must have been read or
-    /// skipped.
+    /// Decodes the tail into `units` and pads it with `u32::MAX`. All groups must already have been
+    /// read or skipped.
     fn read_tail(&mut self) -> Option<()> {
         let (mut bytes, mut unit) = (self.rest, self.last.unwrap_or(0));
         let (tail, rest) = self.units.split_at_mut(self.tail_len);

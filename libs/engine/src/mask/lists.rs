@@ -1,10 +1,11 @@
-//! Reads the lists of a segment within a mask, and skips what only hidden documents have. It changes no answer.
+//! Reads a segment's posting lists through a mask, skipping entries that belong only to hidden
+//! documents. This is an optimisation and never changes the results.
 //!
-//! | list | skipped by |
+//! | list | optimisation |
 //! |---|---|
-//! | trigrams of texts and paths | starting with the mask's blocks or keys, if they are fewer than a list has |
-//! | documents of a word | counting at the ends of the mask's ranges |
-//! | runs of names | which of them have a visible definition |
+//! | content and path trigrams | start from the mask's blocks or keys if that is the shorter list |
+//! | word postings | count by seeking to the boundaries of the mask's ranges |
+//! | runs of symbol names | skip runs that have no visible definition |
 
 use super::Mask;
 use crate::{Result, Segment, bit_set::BitSet, grams::Units, kept::Kept, snapshot::LiveSegment};
@@ -18,22 +19,25 @@ use std::{
 };
 use tantivy::{InvertedIndexReader, Term, postings::TermInfo, schema::IndexRecordOption};
 
-/// Counts that took so many steps are kept. Few words are so frequent.
+/// Minimum posting list length for which a count is cached. Few words are this frequent.
 const WORTH_KEEPING: u32 = 512;
-/// Documents of a word that are read in the time in which one range is counted.
+/// Number of postings that can be scanned in the time it takes to count one range.
 const DOCS_PER_RANGE: usize = 64;
-/// A mask is narrow if it has at most one of so many documents, blocks or keys. Wider ones skip too little.
+/// A mask is narrow if it covers at most `1 / NARROW` of the documents, blocks or keys. Wider masks
+/// skip too little to be worth using.
 const NARROW: u64 = 4;
-/// Runs of names that one search looks through for visible ones: about a millisecond, so that it keeps its deadline.
+/// Maximum number of symbol runs that one search checks for visibility. This takes about a
+/// millisecond, so the search can still meet its deadline.
 const RUNS_PER_SEARCH: u32 = 1024;
 
-/// The runs of names with a visible definition. To find them takes reading all runs, so that this begins only once
-/// searches have read as many. Each of them then does a part.
+/// The symbol runs that contain a visible definition. Building this set requires reading every run,
+/// so it starts only after searches have read that many runs anyway. Each later search then builds
+/// part of the set.
 #[derive(Debug)]
 pub(super) struct SeenRuns {
     pub(super) num_all: u32,
     num_read: AtomicU64,
-    /// The next run to look at, and the visible ones before it.
+    /// The next run to check, and the visible runs found so far.
     so_far: Mutex<(u32, BitSet)>,
     seen: OnceLock<BitSet>,
 }
@@ -64,7 +68,7 @@ impl Segment {
 }
 
 impl Mask {
-    /// The number of documents with a word.
+    /// Returns the number of visible documents that contain `term`.
     pub(super) fn num_with(
         &self,
         index: &InvertedIndexReader,
@@ -96,7 +100,7 @@ impl Mask {
 }
 
 impl LiveSegment {
-    /// The blocks that satisfy a formula; perhaps without hidden ones.
+    /// Returns the blocks that satisfy a trigram query. Hidden blocks may be omitted.
     pub(crate) fn blocks_with(&self, formula: &GramQuery) -> Result<Units> {
         let grams = &self.segment.content_grams;
         let among = match self.mask {
@@ -106,14 +110,15 @@ impl LiveSegment {
         grams.evaluate_among(formula, among.as_deref())
     }
 
-    /// The documents whose blocks together satisfy a formula; perhaps without hidden ones.
+    /// Returns the documents whose blocks together satisfy a trigram query. Hidden documents may be
+    /// omitted.
     pub(crate) fn docs_with(&self, formula: &GramQuery) -> Result<Units> {
         let Segment { content_grams, blocks, .. } = &*self.segment;
         let among = self.blocks_if_few(blocks.num().into());
         content_grams.evaluate_by_owner(formula, among.as_deref(), &|block| blocks.doc(block))
     }
 
-    /// The keys whose paths satisfy a formula; perhaps without hidden ones.
+    /// Returns the keys whose paths satisfy a trigram query. Hidden keys may be omitted.
     pub(crate) fn keys_with(&self, formula: &GramQuery) -> Result<Units> {
         let Segment { path_grams, docs, .. } = &*self.segment;
         match self.mask.as_deref() {
@@ -128,7 +133,8 @@ impl LiveSegment {
         }
     }
 
-    /// Runs of names that are about to be read, perhaps without those that have no visible definition.
+    /// Filters the symbol runs that a search is about to read. Runs with no visible definition may
+    /// be omitted.
     pub(crate) fn visible_runs(&self, mut runs: Vec<u32>) -> Result<Vec<u32>> {
         let is_narrow = |mask: &&Mask| mask.num_docs * NARROW <= self.segment.num_docs();
         let Some(mask) = self.mask.as_deref().filter(is_narrow) else { return Ok(runs) };

@@ -1,16 +1,28 @@
-//! Hides repositories from a search, so that its answer is the one of an index without them.
+//! Hides repositories from a search, so that the results are the same as if those repositories had
+//! never been indexed.
 //!
-//! A masked snapshot has only the live documents of its masks, and so nothing else is matched, counted or listed. What
-//! else depends on a whole segment is replaced:
+//! A segment holds documents from many repositories. A `Mask` records which of them a caller may
+//! read. A masked snapshot treats all other documents as deleted, so they are never matched,
+//! counted or listed.
 //!
-//! | of the whole segment | with a mask |
+//! Filtering alone would still leak information through the ranking. For example, suppose that a
+//! segment has 100 files from `web` and 900 from `payments`, and the caller may only read `web`.
+//! The word `refund` occurs in 2 files of `web` and 600 files of `payments`. Segment statistics
+//! make it a common word (602 of 1,000 files), so its low score would reveal that hidden files use
+//! it heavily. With a mask it is a rare word (2 of 100 files), as it would be in an index of `web`
+//! alone.
+//!
+//! Everything else that depends on the whole segment is replaced in the same way:
+//!
+//! | without a mask | with a mask |
 //! |---|---|
-//! | frequencies of words, and average lengths | counted in the mask |
-//! | the number of runs of names that the ranking reads | the number of matching names in the mask |
-//! | which candidates turn out not to match, and so how many hits the ranking sees | a fixed number of hits |
-//! | how much was verified, and the steps of an explanation | left out |
+//! | word frequencies and average field lengths | computed over visible documents |
+//! | symbol lookups are limited by runs read | limited by visible matching names |
+//! | the number of hits ranked depends on false candidates | a fixed number of hits is ranked |
+//! | verification counters and explain steps | omitted |
 //!
-//! `lists.rs` keeps the work on the segment's lists near that of the visible documents.
+//! `lists.rs` keeps the cost of reading posting lists roughly proportional to the number of visible
+//! documents.
 
 mod lists;
 
@@ -22,28 +34,30 @@ use lists::SeenRuns;
 use std::{ops::Range, sync::Arc};
 use tantivy::{TantivyError, Term, postings::TermInfo, schema::Field};
 
-/// What somebody may see of one segment. It does not depend on newer segments, and so lasts as long as its own.
+/// The part of one segment that a caller may see. A mask does not depend on newer segments, so it
+/// stays valid for the lifetime of its segment.
 #[derive(Debug)]
 pub struct Mask {
-    /// Live or dead.
+    /// Visible documents, including deleted ones.
     pub(crate) docs: BitSet,
-    /// By their places among the segment's records of repositories.
+    /// Visible repositories, by index into the segment's repository records.
     pub(crate) records: BitSet,
-    /// By their numbers among the documents' repositories.
+    /// Visible repositories, by the repository number that documents refer to.
     pub(crate) repos: BitSet,
     pub(crate) num_docs: u64,
-    /// The documents again. Those of a repository follow one another.
+    /// `docs` as ranges. The documents of a repository are contiguous.
     ranges: Vec<Range<u32>>,
     num_blocks: u64,
     runs: SeenRuns,
-    /// For each field the sum of the documents' lengths, as they are stored: rounded.
+    /// Total length of each field over the visible documents, from the stored (rounded) lengths.
     lengths: Vec<(Field, u64)>,
     unparsed: (u64, u64),
     pub(crate) kept: KeptResults,
 }
 
 impl Segment {
-    /// The mask of the repositories that `is_visible` accepts. Reads a few bytes of each document.
+    /// Builds a mask for the repositories that `is_visible` accepts. Reads a few bytes per
+    /// document.
     pub fn mask(&self, is_visible: impl Fn(&str) -> bool) -> Result<Mask> {
         let names = &self.docs.strings.repos;
         let mut repos = BitSet::all(names.len() as u32);
@@ -78,7 +92,8 @@ impl Segment {
 }
 
 impl Snapshot {
-    /// The same without all that is outside the masks. `mask_of` returns a [`Segment::mask`] of its argument.
+    /// Returns a copy of this snapshot that hides everything outside the masks. `mask_of` must
+    /// return a [`Segment::mask`] for the segment that it is given.
     pub fn masked(&self, mut mask_of: impl FnMut(&Segment) -> Result<Arc<Mask>>) -> Result<Self> {
         let mut masked = self.clone();
         for part in &mut masked.parts {
@@ -91,7 +106,8 @@ impl Snapshot {
         Ok(masked)
     }
 
-    /// Of the files within the masks, the number of those whose definitions are not extracted yet, and their bytes.
+    /// Returns the number and total size in bytes of visible files whose symbols have not been
+    /// extracted yet.
     pub fn unparsed_in_masks(&self) -> (u64, u64) {
         let masks = self.parts.iter().filter_map(|part| part.mask.as_ref());
         masks.fold((0, 0), |(num, bytes), it| (num + it.unparsed.0, bytes + it.unparsed.1))
@@ -103,7 +119,7 @@ impl Snapshot {
 }
 
 impl Mask {
-    /// The most memory that it takes, about.
+    /// Returns the approximate maximum memory usage of the mask.
     pub fn num_bytes(&self) -> u64 {
         let bits = [self.docs.len(), self.records.len(), self.repos.len(), self.runs.num_all];
         let others = size_of::<Self>() + size_of_val(&self.ranges[..]) + self.kept.max_bytes();
@@ -111,9 +127,9 @@ impl Mask {
     }
 }
 
-/// What the ranking knows of a word in one field of a segment. Dead documents count.
+/// Ranking statistics for a word in one field of a segment. Includes deleted documents.
 pub(crate) struct WordStatistics {
-    /// Where its postings are.
+    /// Location of the word's postings.
     pub(crate) info: Option<TermInfo>,
     pub(crate) with_term: u64,
     pub(crate) num_docs: u64,

@@ -1,21 +1,25 @@
-//! Plans which segments to check for dead documents. A pure function of the manifest's entries.
+//! Plans which segments to check for dead documents, as a pure function of the manifest entries.
 //!
-//! A segment near the policy's `max_bytes` is not merged any more. The manifest does not tell how many of its documents
-//! are dead: for that, all segments must be opened. But there are at most as many new dead documents as there were
-//! changes. So a check is due when the changes since the last one are `expunge_percent` of all documents of the shard.
-//! Until then, at most so many are dead without being known. A segment is rewritten if `dead_percent` of it turns out
-//! to be dead.
+//! A segment close to the policy's `max_bytes` is no longer merged. The manifest does not record
+//! how many of its documents are dead, and counting them requires opening every segment. However,
+//! the number of newly dead documents is bounded by the number of changes. A check is therefore due
+//! when the changes since the last check reach `expunge_percent` of the shard's documents, which
+//! bounds the number of undetected dead documents. A segment is rewritten if at least
+//! `dead_percent` of it is dead.
 //!
-//! Rejected: to rewrite such segments without a check, which would rewrite all of a shard that only grows. Also
-//! rejected: to count dead documents in each manifest, for which the indexer would have to open every segment. The
-//! deletion of a repository is one change, however many files it had; they are found when the other changes make a
-//! check due.
+//! Two alternatives were rejected. Rewriting such segments without a check would rewrite the whole
+//! of an append-only shard. Counting dead documents in each manifest would force the indexer to
+//! open every segment.
+//!
+//! Deleting a repository is one change, however many files it had. Those files are only found once
+//! other changes trigger a check.
 
 use crate::MergePolicy;
 use ax_model::{Offset, SegmentEntry};
 
-/// The indexes of the `entries` (oldest first) to check now: the oldest one that is due, and all newer ones, since they
-/// must be opened with it. Segments up to the floor are left out, since they are merged soon.
+/// Returns the indexes of the `entries` (oldest first) to check now: the oldest that is due, and
+/// all newer ones, which must be opened with it anyway. Segments no larger than `floor_bytes` are
+/// excluded, because they will soon be merged.
 pub fn plan_expunging(entries: &[SegmentEntry], policy: &MergePolicy) -> Vec<usize> {
     let all: u64 = entries.iter().map(|entry| entry.num_docs).sum();
     let is_large = |i: &usize| {
@@ -31,8 +35,8 @@ pub fn plan_expunging(entries: &[SegmentEntry], policy: &MergePolicy) -> Vec<usi
     oldest.map_or_else(Vec::new, |oldest| (oldest..entries.len()).filter(is_large).collect())
 }
 
-/// The number of changes in `newer` from `position` on. The changes of a segment are assumed to be spread evenly over
-/// its range.
+/// Estimates the number of changes in `newer` from `position` onwards, assuming that each segment's
+/// changes are spread evenly over its offset range.
 fn changes_since(position: Offset, newer: &[SegmentEntry]) -> u64 {
     let changes = newer.iter().map(|entry| {
         let (from, to) = (entry.range.from.0, entry.range.to.0);

@@ -1,4 +1,5 @@
-//! Writes segments from others, without their dead documents: merges adjacent ones, and converts one for a new generation.
+//! Rewrites segments without their dead documents, either to merge adjacent segments or to convert
+//! a segment for a new generation.
 
 mod expunging;
 mod policy;
@@ -22,18 +23,19 @@ use ax_model::{
 use bytes::Bytes;
 use std::{ops::Range, path::Path, sync::Arc, time::Duration};
 
-/// Merges the segments at `range` of `snapshot` (their places in it, oldest first) into one. It can replace them in
-/// any manifest that has all segments of the snapshot, also if it has newer ones too.
+/// Merges the segments of `snapshot` at the indexes in `range` (oldest first) into one. The result
+/// can replace them in any manifest that contains all of the snapshot's segments, even if it also
+/// contains newer ones.
 ///
-/// Deletions are kept if there are older segments that they could apply to. Definitions are copied, not parsed
-/// again. Postings are built anew from the text, by the tokenizer of the newest, in the bounded memory of a
-/// [`SegmentBuilder`].
+/// Tombstones are kept if there are older segments that they could apply to. Definitions are copied
+/// rather than parsed again. Postings are rebuilt from the text with the newest segment's
+/// tokenizer, within the bounded memory of a [`SegmentBuilder`].
 ///
-/// With [`BuildOptions::symbols`], texts that were left unparsed are parsed in the background, so that a merge of one
-/// segment completes it. Without, their documents stay flagged.
+/// If `options.symbols` is set, deferred texts are parsed in the background, so merging a single
+/// segment completes it. Otherwise, their documents stay flagged as unparsed.
 ///
 /// # Errors
-/// [`EngineError::Unindexable`] when the range is empty or not in the snapshot.
+/// Returns [`EngineError::Unindexable`] if the range is empty or out of bounds.
 pub fn merge(
     snapshot: &Snapshot,
     range: Range<usize>,
@@ -43,8 +45,9 @@ pub fn merge(
     merge_knowing(snapshot, range, options, (Vec::new(), None), dest)
 }
 
-/// As [`merge`], with segments from which definitions are copied where that is cheaper than to parse; and with
-/// analysers, which see what they have not seen yet. Without those, findings are copied.
+/// Like [`merge`], but copies definitions from the `known` segments where that is cheaper than
+/// parsing, and runs `analysers` on documents that they have not processed yet. Without analysers,
+/// existing findings are copied.
 pub fn merge_knowing(
     snapshot: &Snapshot,
     range: Range<usize>,
@@ -52,7 +55,8 @@ pub fn merge_knowing(
     (known, analysers): (Vec<Arc<KnownSegment>>, Option<Analysers>),
     dest: &Path,
 ) -> Result<BuiltSegment> {
-    let outside = || EngineError::Unindexable(format!("merge of segments {range:?}"));
+    let outside =
+        || EngineError::Unindexable(format!("invalid segment range {range:?} for a merge"));
     let parts = snapshot.parts.get(range.clone()).filter(|parts| !parts.is_empty());
     let parts = parts.ok_or_else(outside)?;
     let parse = options.symbols;
@@ -78,14 +82,15 @@ pub fn merge_knowing(
     builder.finish(hull(parts), dest)
 }
 
-/// Writes the segment at `place` of `snapshot` anew for a shard of another generation: with that shard's keys alone, and
-/// by its tokenizer. All segments of a snapshot, converted so, are the shard at the same position.
+/// Rewrites the segment at index `place` of `snapshot` for a shard of another generation, keeping
+/// only that shard's keys and using its tokenizer. Converting every segment of a snapshot yields
+/// the new shard at the same stream position.
 ///
-/// Nothing is parsed. With [`BuildOptions::symbols`], documents whose definitions were extracted by other rules than
-/// today's, or not at all, are flagged as unparsed.
+/// Nothing is parsed. If [`BuildOptions::symbols`] is set, documents whose definitions are missing
+/// or were extracted with a different rules version are flagged as unparsed.
 ///
 /// # Errors
-/// [`EngineError::Unindexable`] when the snapshot has no such place.
+/// Returns [`EngineError::Unindexable`] if `place` is out of bounds.
 pub fn convert(
     snapshot: &Snapshot,
     place: usize,
@@ -93,7 +98,7 @@ pub fn convert(
     options: BuildOptions,
     dest: &Path,
 ) -> Result<BuiltSegment> {
-    let outside = || EngineError::Unindexable(format!("conversion of segment {place}"));
+    let outside = || EngineError::Unindexable(format!("no segment at index {place} to convert"));
     let part = snapshot.parts.get(place).ok_or_else(outside)?;
     let is_outdated = options.symbols && part.segment.rules() != ax_syntax::RULES_VERSION;
     let reparse = if is_outdated { Reparse::All } else { Reparse::Nothing };
@@ -106,15 +111,15 @@ pub fn convert(
     builder.finish(part.segment.offsets(), dest)
 }
 
-/// What is copied of a segment.
+/// Options that select the data to copy from a segment.
 #[derive(Clone, Copy)]
 struct Copying {
     reparse: Reparse,
-    /// Only what this shard keeps; `None` for all.
+    /// Restricts the copy to keys that belong to this shard; `None` copies everything.
     share: Option<(Sharding, ShardId)>,
 }
 
-/// The documents whose definitions are not copied, so that the builder looks for them.
+/// Selects the documents whose definitions are not copied, so the builder must extract them again.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Reparse {
     Nothing,
@@ -129,8 +134,8 @@ fn hull(parts: &[LiveSegment]) -> OffsetRange {
     OffsetRange { from: from.unwrap_or(Offset(0)), to: to.unwrap_or(Offset(0)) }
 }
 
-/// Adds the live content of a segment to the new one. Its deletions of repositories come first, as they apply to
-/// older segments only. The order of the other keys does not matter, since each comes once.
+/// Adds a segment's live content to `builder`. Repository deletions go first, because they only
+/// apply to older segments. The other keys are unique, so their order does not matter.
 fn copy(part: &LiveSegment, how: Copying, builder: &mut SegmentBuilder) -> Result<()> {
     let keys = &part.segment.keys;
     for key in &part.segment.deletions {
@@ -156,7 +161,7 @@ fn copy(part: &LiveSegment, how: Copying, builder: &mut SegmentBuilder) -> Resul
         let live = keys.docs(place).filter(|doc| part.live.has(*doc));
         let versions = live.map(|doc| read(part, doc, how.reparse, &symbols));
         let versions = versions.collect::<Result<Vec<_>>>()?;
-        // a key without live documents is also in the newer segment that replaced them
+        // A key with no live documents also appears in the newer segment that replaced them.
         if !versions.is_empty() {
             builder.put_known(&key, versions)?;
         }
@@ -179,7 +184,7 @@ fn read(
         blob: record.blob,
         branches: named.map(str::to_owned).collect(),
         as_of: record.as_of,
-        content: Content::Inline(Bytes::new()), // not read: the text is passed beside it
+        content: Content::Inline(Bytes::new()), // unused: the text is passed separately
         kind: record.kind,
         num_bytes: record.num_bytes,
         encoding: encoding.cloned().unwrap_or_default(),

@@ -1,32 +1,36 @@
-//! Plans which segments to merge. A pure function of their sizes. `docs/compaction.md` has the costs, and a simulation
-//! checks them.
+//! Plans which segments to merge, as a pure function of their sizes. `docs/compaction.md` describes
+//! the costs, and a simulation checks them.
 //!
-//! Goals, in order:
-//! 1. Only neighbours are merged, since newer segments supersede older ones.
-//! 2. There are at most about `fan_in` segments, a few more whose sizes halve from one to the next, and those near
-//!    `max_bytes`.
-//! 3. A byte is rewritten about once per size class. A large segment is not rewritten for a few small ones behind it.
-//! 4. No segment grows over `max_bytes`.
+//! Goals, in order of priority:
+//! 1. Merge only adjacent segments, because newer segments supersede older ones.
+//! 2. Keep at most about `fan_in` segments, plus a few whose sizes halve from one to the next, plus
+//!    those close to `max_bytes`.
+//! 3. Rewrite each byte about once per size class. Do not rewrite a large segment just to absorb a
+//!    few small, newer ones.
+//! 4. Never let a segment exceed `max_bytes`.
 //!
-//! If all planned merges are done and planned again, this comes to an end. A merge drops the documents that died within
-//! its range. Segments near `max_bytes` are not merged any more; [`super::plan_expunging`] finds their dead documents.
+//! Repeatedly planning and running merges always terminates. A merge drops the documents that were
+//! superseded within its range. Segments close to `max_bytes` are no longer merged;
+//! [`super::plan_expunging`] finds their dead documents.
 
 use ax_model::SegmentEntry;
 use std::ops::Range;
 
-/// When segments are merged.
+/// The thresholds that determine when segments are merged.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MergePolicy {
-    /// The number of neighbours of a size class that are merged; at least 2.
+    /// The number of adjacent segments in a size class that triggers a merge; at least 2.
     pub fan_in: usize,
-    /// The limit of the smallest size class in bytes. The limit of each further class is `fan_in` times larger.
+    /// The upper bound of the smallest size class, in bytes. Each later class is `fan_in` times
+    /// larger.
     pub floor_bytes: u64,
-    /// The most bytes of a merged segment. A merge takes up to as much memory if there are many definitions, else half.
+    /// Maximum size of a merged segment in bytes. A merge uses up to this much memory if there are
+    /// many definitions, and half as much otherwise.
     pub max_bytes: u64,
-    /// A segment is checked for dead documents when the changes since the last check are this percentage of all
-    /// documents.
+    /// A segment is checked for dead documents when the changes since its last check reach this
+    /// percentage of all documents.
     pub expunge_percent: u64,
-    /// A checked segment is rewritten if this percentage of its documents is dead.
+    /// A checked segment is rewritten if at least this percentage of its documents is dead.
     pub dead_percent: u64,
 }
 
@@ -43,7 +47,7 @@ impl Default for MergePolicy {
 }
 
 impl MergePolicy {
-    /// The size class of a segment.
+    /// Returns the size class of a segment.
     fn class(&self, num_bytes: u64) -> u32 {
         let mut class = 0;
         let mut bound = self.floor_bytes.max(1);
@@ -55,8 +59,8 @@ impl MergePolicy {
     }
 }
 
-/// The disjoint ranges of `entries` (oldest first) to merge now. The one with the fewest bytes comes first, so that
-/// small segments do not pile up during a large merge.
+/// Returns the disjoint ranges of `entries` (oldest first) to merge now. The smallest merge comes
+/// first, so that small segments do not pile up during a large merge.
 pub fn plan_merges(entries: &[SegmentEntry], policy: &MergePolicy) -> Vec<Range<usize>> {
     let sizes: Vec<u64> = entries.iter().map(|entry| entry.num_bytes).collect();
     let Some(highest) = sizes.iter().map(|size| policy.class(*size)).max() else {
@@ -72,8 +76,9 @@ pub fn plan_merges(entries: &[SegmentEntry], policy: &MergePolicy) -> Vec<Range<
     planned
 }
 
-/// The range of `entries` to merge once no changes come, as after an import: also fewer neighbours than `fan_in`, if they
-/// are larger than the second size class together. The largest of them grows by at least a quarter.
+/// Returns the range of `entries` to merge when the shard is idle, such as after an import. The
+/// range may have fewer than `fan_in` segments, provided that their total exceeds the second size
+/// class and the largest segment grows by at least a quarter.
 pub fn plan_settling(entries: &[SegmentEntry], policy: &MergePolicy) -> Option<Range<usize>> {
     let sizes: Vec<u64> = entries.iter().map(|entry| entry.num_bytes).collect();
     let is_worth = |range: &Range<usize>| {
@@ -91,7 +96,7 @@ fn is_in(ranges: &[Range<usize>], i: usize) -> bool {
     ranges.iter().any(|range| range.contains(&i))
 }
 
-/// The longest runs of neighbours that all pass `wanted`.
+/// Returns the maximal runs of adjacent segments that satisfy `wanted`.
 fn runs(sizes: &[u64], wanted: impl Fn(usize) -> bool) -> Vec<Range<usize>> {
     let mut runs: Vec<Range<usize>> = Vec::new();
     for i in (0..sizes.len()).filter(|i| wanted(*i)) {
@@ -103,8 +108,8 @@ fn runs(sizes: &[u64], wanted: impl Fn(usize) -> bool) -> Vec<Range<usize>> {
     runs
 }
 
-/// The part of a run that is worth merging, without old segments that are larger than all newer ones together. If the
-/// whole is over `max_bytes`, the part must be more than half of that.
+/// Returns the part of a run that is worth merging, skipping old segments that are larger than all
+/// newer ones combined. If the run exceeds `max_bytes`, the part must exceed half of `max_bytes`.
 fn fit(sizes: &[u64], run: Range<usize>, policy: &MergePolicy) -> Option<Range<usize>> {
     let mut range = run;
     while range.len() >= policy.fan_in.max(2) {
@@ -120,7 +125,7 @@ fn fit(sizes: &[u64], run: Range<usize>, policy: &MergePolicy) -> Option<Range<u
     None
 }
 
-/// The longest beginning of `range` that is within `max_bytes`, but at least its first segment.
+/// Returns the longest prefix of `range` that fits in `max_bytes`, but at least one segment.
 fn within(sizes: &[u64], range: Range<usize>, max_bytes: u64) -> Range<usize> {
     let mut total = sizes[range.start];
     let mut end = range.start + 1;

@@ -1,22 +1,22 @@
-//! The conditions of a search for definitions that no index answers: negations, alternatives, further names, branches
-//! and sizes. They are checked for each definition that the others leave.
+//! Symbol search conditions that cannot use an index: negations, alternatives, additional names,
+//! branches and sizes. They are checked for each definition that passes the other filters.
 
 use super::facts;
 use crate::{EngineError, Result, languages, snapshot::LiveSegment, symbols::DefinitionPlace};
 use ax_query::{Atom, Expr};
 use regex_automata::meta::Regex;
 
-/// A definition with its name.
+/// A symbol definition and its name.
 pub(super) struct Defined<'a> {
     pub(super) part: &'a LiveSegment,
     pub(super) place: &'a DefinitionPlace,
     pub(super) name: &'a [u8],
 }
 
-/// Whether a definition passes.
+/// A predicate on symbol definitions.
 pub(super) type Condition<'q> = Box<dyn Fn(&Defined<'_>) -> bool + 'q>;
 
-/// Compiles a condition.
+/// Compiles an expression into a predicate.
 pub(super) fn compile(expr: &Expr) -> Result<Condition<'_>> {
     Ok(match expr {
         Expr::And(members) => {
@@ -70,6 +70,6 @@ fn of_atom(atom: &Atom) -> Result<Condition<'_>> {
             filter.holds(&it.part.repositories.facts_of(facts(it.part, it.place.doc).repo))
         }),
         Atom::Label(filter) => Box::new(|it| it.part.segment.findings.has(it.place.doc, filter)),
-        Atom::Text { .. } => Box::new(|_| false), // `SymbolQuery::of` takes no query with one
+        Atom::Text { .. } => Box::new(|_| false), // `SymbolQuery::of` rejects text patterns
     })
 }

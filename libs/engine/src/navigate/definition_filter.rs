@@ -1,4 +1,4 @@
-//! Filters the definitions of one segment by all conditions of a query but the name.
+//! Filters the definitions in one segment by a query's conditions other than the symbol name.
 
 use super::{SymbolName, SymbolQuery};
 use crate::{
@@ -14,23 +14,23 @@ use std::{cell::Cell, sync::Arc};
 /// The conditions of a query, prepared for one segment.
 pub(super) struct DefinitionFilter<'a, 'q> {
     pub(super) part: &'a LiveSegment,
-    /// For each kind, by number, whether it passes; `None` if all do.
+    /// Whether each symbol kind passes, indexed by kind number; `None` if all pass.
     kinds: Option<Vec<bool>>,
-    /// The same for repositories.
+    /// Whether each repository passes; `None` if all pass.
     repos: Option<Vec<bool>>,
-    /// The same for languages.
+    /// Whether each language passes; `None` if all pass.
     languages: Option<Vec<bool>>,
-    /// The documents that pass all conditions that could be looked up.
+    /// The documents that pass all conditions that could be resolved from the index.
     docs: Arc<BitSet>,
-    /// Filters on paths that could not be looked up. They are matched when a definition is checked.
+    /// Path filters that cannot use the index. They are evaluated for each definition.
     paths: Vec<&'q PathFilter>,
-    /// There are no conditions, so that all live definitions pass.
+    /// True if there are no conditions, so every live definition passes.
     all: bool,
     stop: &'q Stop,
 }
 
 impl<'a, 'q> DefinitionFilter<'a, 'q> {
-    /// `files` are the query's filters on paths, compiled.
+    /// Prepares the filter for one segment. `files` holds the query's compiled path filters.
     pub(super) fn new(
         part: &'a LiveSegment,
         query: &SymbolQuery<'_>,
@@ -62,7 +62,7 @@ impl<'a, 'q> DefinitionFilter<'a, 'q> {
             }
         }
         let in_docs = &part.segment.docs;
-        // to check each document takes little time beside a search through names, and much beside a single look-up
+        // Checking every document is cheap relative to a symbol scan, but not to an exact lookup.
         if let SymbolName::Matching(_) = query.name {
             if let Some(repos) = &repos {
                 Arc::make_mut(&mut docs).retain(|doc| is(repos, in_docs.repo(doc)));
@@ -75,12 +75,12 @@ impl<'a, 'q> DefinitionFilter<'a, 'q> {
         Ok(Self { part, kinds, repos, languages, docs, paths, all, stop })
     }
 
-    /// Whether no document passes.
+    /// Returns true if no document passes.
     pub(super) fn is_nothing(&self) -> bool {
         self.docs.is_empty()
     }
 
-    /// The segment's part of the snapshot.
+    /// Returns the segment that this filter applies to.
     pub(super) fn part(&self) -> &'a LiveSegment {
         self.part
     }
@@ -109,13 +109,13 @@ impl<'a, 'q> DefinitionFilter<'a, 'q> {
 pub(super) struct DefinitionChecker<'w, 'a, 'q> {
     filter: &'w DefinitionFilter<'a, 'q>,
     poller: StopPoller<'w>,
-    /// Time is up.
+    /// Set when the search has to stop.
     late: &'w Cell<bool>,
     caches: Vec<FinderCache>,
 }
 
 impl DefinitionChecker<'_, '_, '_> {
-    /// Whether a definition passes. False if time is up.
+    /// Checks whether a definition passes. Returns false if the search has to stop.
     pub(super) fn is_wanted(&mut self, place: &DefinitionPlace) -> bool {
         let Self { filter, poller, late, caches } = self;
         let DefinitionFilter { part, kinds, repos, languages, docs, paths, .. } = filter;
@@ -135,7 +135,7 @@ impl DefinitionChecker<'_, '_, '_> {
                 .all(|(filter, cache)| filter.is_match(cache, path(), poller))
     }
 
-    /// Whether any definition of a name passes. Reads nothing if there are no conditions.
+    /// Checks whether any definition of a name passes. Reads nothing if there are no conditions.
     pub(super) fn has_any(&mut self, named: &StoredName<'_>) -> Result<bool> {
         if self.filter.all {
             return Ok(true);

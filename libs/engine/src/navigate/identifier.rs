@@ -1,8 +1,9 @@
-//! Finds names in bytes. A name has letters and digits of any script, and `_`.
+//! Finds identifiers in bytes. An identifier consists of Unicode letters, digits and `_`.
 
 use std::ops::Range;
 
-/// The name around `at`, or the one that ends there, as for a caret behind it. `None` if there is none, or a number.
+/// Returns the identifier that contains `at` or ends there, as when the cursor is just after it.
+/// Returns `None` if there is no identifier, or if it starts with a digit.
 pub(super) fn at(text: &[u8], at: usize) -> Option<Range<usize>> {
     let at = at.min(text.len());
     let start = at - len_before(&text[..at]);
@@ -11,13 +12,13 @@ pub(super) fn at(text: &[u8], at: usize) -> Option<Range<usize>> {
     (start < end && !first.is_numeric()).then_some(start..end)
 }
 
-/// The name that starts at `at`.
+/// Returns the identifier that starts at `at`.
 pub(super) fn from(text: &[u8], at: usize) -> &[u8] {
     let rest = text.get(at..).unwrap_or_default();
     &rest[..len_after(rest)]
 }
 
-/// Whether the name at `range` is a whole one, and not a part of a longer one.
+/// Checks whether `range` is a whole identifier rather than part of a longer one.
 pub(super) fn is_whole(text: &[u8], range: &Range<usize>) -> bool {
     let before = char_before(&text[..range.start]);
     let after = char_at(&text[range.end..]);
@@ -44,7 +45,7 @@ fn len_before(text: &[u8]) -> usize {
     text.len() - end
 }
 
-/// The first character of a text; `None` if it does not start with valid UTF-8.
+/// Returns the first character, or `None` if `text` does not start with valid UTF-8.
 fn char_at(text: &[u8]) -> Option<char> {
     let first = *text.first()?;
     if first.is_ascii() {
@@ -54,7 +55,7 @@ fn char_at(text: &[u8]) -> Option<char> {
     valid.chars().next()
 }
 
-/// The last character of a text; `None` if it does not end with valid UTF-8.
+/// Returns the last character, or `None` if `text` does not end with valid UTF-8.
 fn char_before(text: &[u8]) -> Option<char> {
     let last = *text.last()?;
     if last.is_ascii() {

@@ -1,15 +1,17 @@
-//! Guesses from its lines what a file imports. The guess only orders results, and never excludes one.
+//! Detects a file's imports heuristically. They only affect the order of results and never exclude
+//! any.
 //!
-//! A line counts if its first word imports something in some language, or if it names a module in a string, as
-//! `from './x'` and `require('x')` do. A list in parentheses or braces is read to its end, also over several lines.
+//! A line is treated as an import if it starts with an import keyword of any language, or if it
+//! names a module in a string, as in `from './x'` or `require('x')`. A list in parentheses or
+//! braces is read to its end, even across several lines.
 
-/// The most lines and bytes of a file that are read, since imports are at its top.
+/// Maximum number of lines and bytes to scan. Imports are near the top of a file.
 const MAX_LINES: usize = 3_000;
 const MAX_TEXT_BYTES: usize = 256 << 10;
-/// The most imports that are kept, and the most bytes of one.
+/// Maximum number of imports to collect, and maximum length of each in bytes.
 const MAX_IMPORTS: usize = 200;
 const MAX_BYTES: usize = 200;
-/// The most lines of one import.
+/// Maximum number of lines in one import statement.
 const MAX_CONTINUED_LINES: usize = 100;
 
 const FIRST_WORDS: [&str; 22] = [
@@ -36,12 +38,12 @@ const FIRST_WORDS: [&str; 22] = [
     "-include",
     "-include_lib",
 ];
-/// Words that may come before those.
+/// Modifiers that may precede an import keyword.
 const MODIFIERS: [&str; 4] = ["pub", "pub(crate)", "pub(super)", "global"];
-/// Parts of lines that name a module in a string.
+/// Substrings that mark a line as importing a module named in a string.
 const STRING_IMPORTS: [&str; 5] = ["require(", "require(\"", " from '", " from \"", "@import("];
 
-/// The modules that a text imports. The words of a module's name are joined by slashes.
+/// Returns the modules that `text` imports, with the components of each name joined by slashes.
 pub(super) fn imports_of(text: &[u8]) -> Vec<String> {
     let mut found = Vec::new();
     let mut goes_on = 0;
@@ -72,13 +74,13 @@ fn imports(line: &str) -> bool {
     FIRST_WORDS.contains(&first) || STRING_IMPORTS.iter().any(|part| line.contains(part))
 }
 
-/// Whether a list in the line ends on a later one.
+/// Checks whether the line opens a list that continues on a later line.
 fn opens(line: &str) -> bool {
     let ends = |open: char, close: char| line.matches(open).count() <= line.matches(close).count();
     !ends('(', ')') || !ends('{', '}')
 }
 
-/// Adds each word of a line that could name a module.
+/// Adds each word in the line that could be a module name.
 fn add_paths(line: &str, found: &mut Vec<String>) {
     let is_of_path =
         |c: char| c.is_alphanumeric() || matches!(c, '_' | '-' | '.' | '/' | ':' | '\\');

@@ -1,23 +1,23 @@
-//! Sorts a list only as far as it is read: of a hundred thousand candidates fifty are shown.
+//! Sorts a list only as far as it is read, since a search may show 50 of 100,000 candidates.
 
 use std::cmp::Ordering;
 
-/// The number of items sorted at first, and the factor by which it grows.
+/// Number of items sorted initially, and the factor by which the sorted prefix grows.
 const FIRST: usize = 128;
 const GROWTH: usize = 4;
 
-/// Returns items in ascending order.
+/// Yields items in ascending order.
 pub(super) struct LazySorted<T, F> {
     items: Vec<T>,
-    /// The next item to return.
+    /// Index of the next item to return.
     at: usize,
-    /// The number of sorted items, from the beginning.
+    /// Length of the sorted prefix.
     sorted: usize,
     compare: F,
 }
 
 impl<T, F: Fn(&T, &T) -> Ordering> LazySorted<T, F> {
-    /// Sorts by `compare`, for which no two items should be equal.
+    /// Creates a list sorted by `compare`, which should never report two items as equal.
     pub(super) fn new(items: Vec<T>, compare: F) -> Self {
         Self { items, at: 0, sorted: 0, compare }
     }

@@ -1,13 +1,14 @@
-//! Code navigation by name: definitions, references, and the name at a place.
+//! Name-based code navigation: definitions, references and the identifier at a position.
 //!
-//! Three look-ups of a [`Snapshot`](crate::Snapshot) use only the index and the text:
-//! - [`symbols`](crate::Snapshot::symbols) lists definitions by an exact name or a pattern.
-//! - [`place`](crate::Snapshot::place) returns the name at a line and column, and what its file imports.
-//! - [`references`](crate::Snapshot::references) lists the places where a name is a whole word of code.
+//! A [`Snapshot`](crate::Snapshot) offers three lookups, which use only the index and the text:
+//! - [`symbols`](crate::Snapshot::symbols) lists definitions by exact name or by pattern.
+//! - [`place`](crate::Snapshot::place) returns the identifier at a line and column, and the file's
+//!   imports.
+//! - [`references`](crate::Snapshot::references) lists whole-word occurrences of a name in code.
 //!
-//! Names are compared, types are not. If two methods have the same name, both are found, and the order
-//! ([`Origin::distance`]) tells which one is likelier meant. Rejected: to resolve names as a compiler does, which needs
-//! the configuration of every build, and a program per language.
+//! Lookups compare names and ignore types. If two methods have the same name, both are returned,
+//! with the more likely one first (see [`Origin::distance`]). Resolving names as a compiler does
+//! would require every project's build configuration and a separate tool for each language.
 
 mod condition;
 mod definition_filter;
@@ -33,15 +34,15 @@ pub use symbols::{FoundSymbols, Symbol};
 
 use crate::{docs::flag, snapshot::LiveSegment};
 
-/// The longest name that is searched for.
+/// Maximum length of a symbol name that can be looked up.
 pub const MAX_NAME_BYTES: usize = 512;
 
-/// A document's facts that its rank needs, borrowed from the segment.
+/// The document metadata needed to order results, borrowed from the segment.
 struct Facts<'a> {
     repo: &'a str,
     path: &'a str,
     language: &'a str,
-    /// How much it is worth less, for being a test, vendored or generated.
+    /// Ranking penalty for test, vendored and generated files.
     penalty: u8,
 }
 
@@ -64,7 +65,8 @@ impl Facts<'_> {
     }
 }
 
-/// Whether the branch of the origin shows a document; always true without a branch.
+/// Returns a predicate that checks whether a document is on the origin's branch. It is always true
+/// if the origin has no branch.
 fn is_on<'p>(
     part: &'p LiveSegment,
     scorer: &proximity::ProximityScorer<'p>,

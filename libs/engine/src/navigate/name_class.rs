@@ -1,4 +1,4 @@
-//! Classifies how a pattern matches a name.
+//! Classifies how a pattern matches a symbol name.
 
 use ax_syntax::starts_subword;
 
@@ -12,14 +12,14 @@ use ax_syntax::starts_subword;
 /// | `lock` | `clock`, `unblocked` | within |
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum NameClass {
-    /// The whole name.
+    /// The match covers the whole name.
     #[default]
     Exact,
-    /// Its beginning.
+    /// The match starts at the beginning of the name.
     Prefix,
-    /// From the beginning of a word in it.
+    /// The match starts at a word boundary inside the name.
     Subword,
-    /// Anywhere else.
+    /// The match starts anywhere else.
     Within,
 }
 
@@ -27,7 +27,7 @@ impl NameClass {
     /// Every class, best first.
     pub const ALL: [Self; 4] = [Self::Exact, Self::Prefix, Self::Subword, Self::Within];
 
-    /// The stable name, in lower case.
+    /// Returns the stable, lowercase name of the class.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Exact => "exact",
@@ -37,17 +37,18 @@ impl NameClass {
         }
     }
 
-    /// The class of a match at the beginning of a name, of the whole name or of a part.
+    /// Returns the class of a match that starts at the beginning of a name.
     pub(super) fn of_beginning(is_whole: bool) -> Self {
         if is_whole { Self::Exact } else { Self::Prefix }
     }
 
-    /// The class of the best of a name's matches, which are ascending ranges of bytes. `None` if there are none.
+    /// Returns the class of the best match, or `None` if there are no matches. `matches` yields
+    /// byte ranges in ascending order.
     pub(super) fn of(name: &str, matches: impl Iterator<Item = (usize, usize)>) -> Option<Self> {
         let mut best = None;
         for (start, end) in matches {
             if start == 0 {
-                return Some(Self::of_beginning(end == name.len())); // no later one is better
+                return Some(Self::of_beginning(end == name.len())); // later ones are worse
             }
             if name.is_char_boundary(start) && starts_subword(name, start) {
                 return Some(Self::Subword);

@@ -1,4 +1,4 @@
-//! Matches a pattern with many names, most of which are short ASCII.
+//! Matches a pattern against many symbol names, most of which are short and ASCII.
 
 use super::NameClass;
 use crate::{
@@ -15,36 +15,38 @@ use memchr::{memchr, memchr2, memmem};
 use regex_automata::meta::Regex;
 use regex_syntax::hir::{Look, literal};
 
-/// Bytes of the compiled pattern of a name.
+/// Size limit for a compiled symbol pattern, in bytes.
 const NFA_BYTES: usize = 16 << 20;
-/// Matches of one name that are compared to find the best.
+/// Maximum number of matches per name to compare when choosing the best.
 const MATCHES_PER_NAME: usize = 8;
-/// Bytes of a beginning to look up. Longer ones would be more in number, and find hardly fewer names.
+/// Length of the prefixes to look up. Longer prefixes would be more numerous and barely more
+/// selective.
 const BEGINNING_BYTES: usize = 4;
-/// Trigrams that are checked before a name is searched.
+/// Maximum number of trigrams to check before running the regex on a name.
 const MAX_REQUIRED_GRAMS: usize = 4;
-/// The most beginnings to look up.
+/// Maximum number of prefixes to look up.
 const MAX_BEGINNINGS: usize = 256;
 
-/// A compiled pattern of names.
+/// A compiled symbol name pattern.
 pub(super) struct NameMatcher {
     regex: Regex,
     formula: GramQuery,
-    /// Trigrams that every match has. Most names lack one, and are not searched.
+    /// Trigrams that every match contains. Most names lack one and can be skipped.
     required_grams: Vec<Gram>,
-    /// Finds a text that every match has in many names at once, in either case. `None` if no such text is known, or if
-    /// it is a single letter, which most names have.
+    /// Case-insensitive prefilter that scans many names at once for a required literal. `None` if
+    /// no literal is known, or if it is a single letter, which most names contain.
     required_text: Option<LiteralFinder>,
-    /// Set for a plain word, which is found in ASCII names without an automaton.
+    /// Set if the pattern is a plain word, which can be found in ASCII names without a regex.
     word: Option<Word>,
-    /// Finds the text as it was typed, if it is plain.
+    /// Case-sensitive finder for the pattern, if the pattern is plain text.
     typed: Option<memmem::Finder<'static>>,
-    /// The beginnings of all matches at the start of a name; `None` if they are not known.
+    /// The prefixes that a match can start with; `None` if unknown.
     pub(super) beginnings: Option<Vec<Vec<u8>>>,
-    /// The folded texts that can match, if there are few and some have only two bytes. Those are too short for a
-    /// trigram formula, but a longer name has some trigram with both bytes.
+    /// The case-folded literals that a match can start with, if there are only a few. Two-byte
+    /// literals have no trigram of their own, so they are looked up through the trigrams that
+    /// contain them.
     short_texts: Vec<Vec<u8>>,
-    /// Matches are only at the start of a name.
+    /// True if the pattern can only match at the start of a name.
     pub(super) anchored: bool,
 }
 
@@ -54,7 +56,7 @@ impl NameMatcher {
         let built = Regex::builder().configure(config).build_from_hir(pattern.hir());
         let regex = built.map_err(|error| EngineError::RegexTooLarge(error.to_string()))?;
         let looks = pattern.hir().properties().look_set_prefix();
-        // names have no line feeds, so that a name's start is the only start of a line
+        // Names contain no line feeds, so a line anchor only matches at the start of a name.
         let anchored = looks.contains(Look::Start) || looks.contains(Look::StartLF);
         let texts = literal::Extractor::new().extract(pattern.hir());
         let formula = plan(pattern.hir(), &GramLimits::default());
@@ -78,12 +80,12 @@ impl NameMatcher {
         })
     }
 
-    /// The runs of names that may have a match.
+    /// Returns the symbol runs that may contain a match.
     pub(super) fn units(&self, grams: &GramIndex) -> Result<Units> {
         grams.evaluate(&self.formula)
     }
 
-    /// The runs of names that may have a match after the start of a name.
+    /// Returns the symbol runs that may contain a match after the start of a name.
     pub(super) fn units_within(&self, grams: &GramIndex) -> Result<Units> {
         match self.units(grams)? {
             Units::All if !self.short_texts.is_empty() => {
@@ -107,12 +109,12 @@ impl NameMatcher {
         GramQuery::or(self.short_texts.iter().map(of_text).collect())
     }
 
-    /// The indexes of the names of a run that may match.
+    /// Returns the indexes of the names in `run` that may match.
     pub(super) fn candidates(&self, run: &NameRun<'_>) -> impl Iterator<Item = usize> {
         run.with(self.required_text.as_ref())
     }
 
-    /// The class of a name's best match; `None` if it does not match.
+    /// Returns the class of the best match in `name`, or `None` if it does not match.
     pub(super) fn class(&self, name: &[u8]) -> Option<NameClass> {
         match &self.word {
             Some(word) if name.is_ascii() => {
@@ -132,13 +134,13 @@ impl NameMatcher {
         }
     }
 
-    /// Whether a name has the typed text in another case only.
+    /// Checks whether a matching name differs in case from the pattern.
     pub(super) fn is_other_case(&self, name: &[u8]) -> bool {
         self.typed.as_ref().is_some_and(|typed| typed.find(name).is_none())
     }
 }
 
-/// A word of ASCII, to be found in ASCII names.
+/// An ASCII word to search for in ASCII names.
 struct Word {
     text: Vec<u8>,
     case_sensitive: bool,
@@ -153,7 +155,7 @@ impl Word {
         is_plain.then(|| Self { text: text.to_vec(), case_sensitive })
     }
 
-    /// Its matches in a name, without overlaps.
+    /// Returns the non-overlapping matches in `name`.
     fn find_iter<'w>(&'w self, name: &'w [u8]) -> impl Iterator<Item = (usize, usize)> + 'w {
         let mut from = 0;
         std::iter::from_fn(move || {
@@ -201,27 +203,29 @@ fn holds(name: &[u8], gram: Gram) -> bool {
     grams_of(name).any(|there| there == gram)
 }
 
-/// Finds plain text in the case in which it was typed. A matching name without it differs in case.
+/// Builds a case-sensitive finder for a plain-text pattern. If a name matches the pattern but not
+/// this finder, it differs in case.
 fn typed(pattern: &Pattern) -> Option<memmem::Finder<'static>> {
     let text = pattern.source().trim_start_matches('^').trim_end_matches('$');
     let is_plain = !text.is_empty() && text.chars().all(|c| c == '_' || c.is_alphanumeric());
     is_plain.then(|| memmem::Finder::new(text.as_bytes()).into_owned())
 }
 
-/// The first bytes of all matches, in each case. `None` if they are too many, or if a match may be empty. No beginning
-/// is the beginning of another.
+/// Returns the prefixes that a match can start with, in every case variant. No prefix starts with
+/// another. Returns `None` if there are too many, or if a match can be empty.
 fn beginnings(mut texts: literal::Seq) -> Option<Vec<Vec<u8>>> {
     texts.keep_first_bytes(BEGINNING_BYTES);
     let literals = texts.literals()?.iter().map(|literal| literal.as_bytes().to_vec());
     let mut all: Vec<Vec<u8>> = literals.collect();
     all.sort_unstable();
-    // in sorted order a text follows its own beginning
+    // After sorting, each string comes after its own prefixes.
     all.dedup_by(|longer, shorter| longer.starts_with(shorter));
     let is_some = !all.is_empty() && all.len() <= MAX_BEGINNINGS;
     (is_some && all.iter().all(|beginning| !beginning.is_empty())).then_some(all)
 }
 
-/// The folded texts that matches start with. Empty if one has fewer than two bytes, or if they are too many.
+/// Returns the case-folded literals that a match can start with. Returns an empty list if there are
+/// too many, or if any is shorter than two bytes.
 fn short_texts(texts: &literal::Seq) -> Vec<Vec<u8>> {
     let literals = texts.literals().unwrap_or_default();
     let folded = |literal: &literal::Literal| literal.as_bytes().iter().map(|b| fold(*b)).collect();

@@ -1,9 +1,10 @@
-//! Finds the matching names of a segment, the best first, and reads no more of them than needed.
+//! Finds the matching symbol names in a segment, best first, reading as few names as possible.
 //!
-//! Names are sorted, so that those that *start* with a match are found by binary search. They are the best ones. Only
-//! if they are not enough, the other names are searched: the runs that the trigrams leave, for two letters the runs of
-//! all trigrams with them, for one letter all runs. A matching name is kept as one number, which gives its rank and its
-//! place.
+//! Names are stored sorted, in runs of 32. Prefix matches rank highest and are found by binary
+//! search. The remaining names are scanned only if more results are needed. That scan covers the
+//! runs selected by the pattern's trigrams. A two-letter pattern uses every trigram that contains
+//! both letters, and a one-letter pattern scans all runs. Each match is held as one integer that
+//! encodes its rank and its index.
 
 use super::{
     MAX_NAME_BYTES, NameClass, SymbolName,
@@ -19,12 +20,12 @@ use crate::{
 };
 use std::ops::ControlFlow;
 
-/// Runs of names in a job of one thread.
+/// Number of symbol runs per parallel job.
 const UNITS_PER_JOB: usize = 256;
-/// Runs between two checks of the time. A regular expression may take a tenth of a millisecond per name.
+/// Number of runs between deadline checks. A regex can take 0.1 ms per name.
 const UNITS_PER_CHECK: usize = 16;
 
-/// A name that matches.
+/// A symbol name that matches the pattern.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct MatchedName {
     pub(super) name: Vec<u8>,
@@ -32,7 +33,7 @@ pub(super) struct MatchedName {
     pub(super) other_case: bool,
 }
 
-/// The sort key of names: the best class first, then short names, then those in the case of the query.
+/// Sort key for names: best match class first, then shorter names, then exact-case matches.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct NameRank<'a> {
     pub(super) class: NameClass,
@@ -48,11 +49,11 @@ impl MatchedName {
     }
 }
 
-/// The names to find.
+/// The symbol names to search for.
 pub(super) enum NameSearch<'q> {
     /// Exactly this name.
     Exact(&'q str),
-    /// All that match.
+    /// Every name that matches a pattern.
     Matching(Box<NameMatcher>),
 }
 
@@ -64,8 +65,8 @@ impl<'q> NameSearch<'q> {
         })
     }
 
-    /// Calls `found` with each matching name that has a definition which passes the filter, and with its place in the
-    /// segment. The best name comes first. Stops when `found` breaks.
+    /// Calls `found` with the index and details of each matching name, best first, until it returns
+    /// `Break`. A pattern search skips names that have no definition that passes the filter.
     pub(super) fn each(
         &self,
         symbols: &Symbols,
@@ -90,7 +91,7 @@ impl<'q> NameSearch<'q> {
     }
 }
 
-/// A search through the names of one segment.
+/// A scan over the symbol names in one segment.
 struct NameScan<'l> {
     matcher: &'l NameMatcher,
     symbols: &'l Symbols,
@@ -119,7 +120,7 @@ impl NameScan<'_> {
         }
         units.sort_unstable();
         units.dedup();
-        // nearly every name starts as a match of `[a-z]+_probe` does
+        // Prefixes select nearly every name for a pattern like `[a-z]+_probe`, so use trigrams too.
         if units.len() > UNITS_PER_JOB
             && let Units::Some(with_all) = matcher.units(&symbols.grams)?
         {
@@ -141,7 +142,7 @@ impl NameScan<'_> {
         }
     }
 
-    /// The matching names of some runs, if their class passes `is_of`.
+    /// Returns the matching names in the given runs whose match class passes `is_of`.
     fn search_units(
         &self,
         units: &[u32],
@@ -173,7 +174,7 @@ impl NameScan<'_> {
         Ok(CORES.share(jobs.len(), |i| look(jobs[i]))?.concat())
     }
 
-    /// The rank of a name, if it matches and its class passes `is_of`.
+    /// Returns the rank of a name if it matches and its match class passes `is_of`.
     fn key(
         &self,
         stored: &StoredName<'_>,
@@ -204,8 +205,8 @@ impl NameScan<'_> {
     }
 }
 
-/// A matching name as one number, which sorts as its [`NameRank`] does. Names are sorted, so that a name's place sorts
-/// as the name.
+/// A matching name packed into an integer that sorts like its [`NameRank`]. Names are stored in
+/// sorted order, so comparing their indexes is equivalent to comparing the names.
 ///
 /// ```text
 /// key := class:2 len:16 other_case:1 number:32
@@ -215,7 +216,7 @@ struct PackedRank(u64);
 
 impl PackedRank {
     fn new(class: NameClass, len: usize, other_case: bool, number: u32) -> Self {
-        let len = len.min(usize::from(u16::MAX)) as u64; // no name is so long
+        let len = len.min(usize::from(u16::MAX)) as u64; // names are never this long
         let class = (class as u64) << 49;
         Self(class | (len << 33) | (u64::from(other_case) << 32) | u64::from(number))
     }

@@ -1,42 +1,43 @@
-//! Finds the name at a place of a file.
+//! Finds the identifier at a position in a file.
 
 use super::{identifier, imports::imports_of, position, proximity::Origin};
 use crate::{Result, Segment, Snapshot};
 use ax_model::DocKey;
 
-/// A place of a file.
+/// A position in a file.
 #[derive(Debug, Clone)]
 pub struct PlaceQuery<'a> {
     /// Repository and path.
     pub key: &'a DocKey,
     /// Branch; `None` for the default branch, or the only version.
     pub branch: Option<&'a str>,
-    /// Git's id of the blob in hex; `None` for the branch's version.
+    /// Git blob ID in hex; `None` for the version on the branch.
     pub blob: Option<&'a str>,
-    /// Line, from 1.
+    /// Line number, starting at 1.
     pub line: u64,
-    /// Column, from 1, in characters.
+    /// Column in characters, starting at 1.
     pub column: u32,
 }
 
-/// The name at a place, and its surroundings.
+/// The identifier at a position, with its context.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct NameAtPosition {
-    /// The name; empty if there is none.
+    /// The identifier; empty if there is none.
     pub name: String,
-    /// Column of its first character, from 1, in characters.
+    /// Column of the first character, starting at 1.
     pub column: u32,
-    /// Column after its last character.
+    /// Column just past the last character.
     pub end_column: u32,
-    /// Git's id of the blob in hex.
+    /// Git blob ID in hex.
     pub blob: String,
-    /// Where the name is, for ordering its definitions and references.
+    /// Context of the identifier, used to order its definitions and references.
     pub origin: Origin,
 }
 
 impl Snapshot {
-    /// Finds the name at a place, and what is needed to find its likeliest definition. A place right behind a name
-    /// counts as at it. Returns `None` if there is no such file here, or if it has no text.
+    /// Returns the identifier at a position, and the context needed to find its most likely
+    /// definition. A position just after an identifier also selects it. Returns `None` if the file
+    /// is not in this snapshot or has no text.
     pub fn place(&self, query: &PlaceQuery<'_>) -> Result<Option<NameAtPosition>> {
         let Some((part, doc)) = self.version(query.key, query.branch, query.blob)? else {
             return Ok(None);
@@ -67,9 +68,9 @@ impl Snapshot {
     }
 }
 
-/// The names of the definitions around a place, outermost first. Each comes after the name of its container, since a
-/// method may be written outside of its type. At the name of a definition, its container counts as around the place,
-/// and the definition itself does not.
+/// Returns the names of the definitions that enclose a position, outermost first. Each is preceded
+/// by the name of its container, because a method may be written outside its type. If the position
+/// is on a definition's name, the result includes its container but not the definition itself.
 fn scopes(segment: &Segment, doc: u32, at: usize) -> Result<Vec<String>> {
     let at = u32::try_from(at).unwrap_or(u32::MAX);
     let Some(marks) = segment.marks.of(doc)? else { return Ok(Vec::new()) };

@@ -1,28 +1,28 @@
-//! Converts byte offsets of a document to lines and columns, and back.
+//! Converts between byte offsets in a document and line and column numbers.
 
 use crate::Segment;
 use memchr::{memchr, memrchr};
 use std::ops::Range;
 
-/// Bytes shown of a line.
+/// Maximum number of bytes displayed per line.
 const MAX_SHOWN_BYTES: usize = 400;
 
 /// A line of a document.
 pub(super) struct LineAt {
-    /// From 1.
+    /// Line number, starting at 1.
     pub(super) number: u64,
-    /// Its bytes, without the line feed.
+    /// Byte range of the line, excluding the line feed.
     pub(super) range: Range<usize>,
 }
 
-/// The line with byte `at` of a document's text.
+/// Returns the line that contains byte offset `at`.
 pub(super) fn line_at(segment: &Segment, doc: u32, at: usize) -> LineAt {
     let text = segment.text(doc);
     let at = at.min(text.len());
     let start = memrchr(b'\n', &text[..at]).map_or(0, |feed| feed + 1);
     let end = memchr(b'\n', &text[at..]).map_or(text.len(), |len| at + len);
     let (text_start, blocks) = (segment.docs.text(doc).start, segment.blocks_of(doc));
-    // the last block that starts at or before `at`: it has the number of lines before it
+    // Find the last block that starts at or before `at`. It stores the number of preceding lines.
     let (mut low, mut high) = (blocks.start, blocks.end);
     while low + 1 < high {
         let middle = low + (high - low) / 2;
@@ -40,7 +40,7 @@ pub(super) fn line_at(segment: &Segment, doc: u32, at: usize) -> LineAt {
     LineAt { number: u64::from(before) + u64::from(within) + 1, range: start..end }
 }
 
-/// The bytes of line `number` of a text; `None` past its end.
+/// Returns the byte range of line `number`, or `None` if it is past the end of the text.
 pub(super) fn line_of(segment: &Segment, doc: u32, number: u64) -> Option<Range<usize>> {
     let (text, blocks) = (segment.text(doc), segment.blocks_of(doc));
     let text_start = segment.docs.text(doc).start;
@@ -64,7 +64,8 @@ pub(super) fn line_of(segment: &Segment, doc: u32, number: u64) -> Option<Range<
     Some(start..end)
 }
 
-/// The column of byte `at` of a line, from 1, in characters. A run of invalid UTF-8 counts as one character.
+/// Returns the 1-based character column of byte offset `at`. Each invalid UTF-8 sequence is treated
+/// as one character.
 pub(super) fn column(line: &[u8], at: usize) -> u32 {
     let before = &line[..at.min(line.len())];
     let chars = before
@@ -73,7 +74,8 @@ pub(super) fn column(line: &[u8], at: usize) -> u32 {
     u32::try_from(chars.sum::<usize>()).unwrap_or(u32::MAX).saturating_add(1)
 }
 
-/// The byte at which a column of a line starts. The column after the last one is the line's end; beyond it, `None`.
+/// Returns the byte offset of a column. The column just past the last character maps to the end of
+/// the line; later columns return `None`.
 pub(super) fn byte_of(line: &[u8], column: u32) -> Option<usize> {
     let mut left = column.checked_sub(1)? as usize;
     let mut at = 0;
@@ -94,8 +96,8 @@ pub(super) fn byte_of(line: &[u8], column: u32) -> Option<usize> {
     (left == 0).then_some(at)
 }
 
-/// A line as it is shown, and the number of characters left out before it. White space at its ends is left out, and a
-/// very long line is cut.
+/// Returns a line's display text and the number of leading characters removed. Trims whitespace and
+/// truncates very long lines.
 pub(super) fn shown(line: &[u8]) -> (String, u32) {
     let text = String::from_utf8_lossy(line);
     let trimmed = text.trim_start();

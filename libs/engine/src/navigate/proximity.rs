@@ -1,51 +1,52 @@
-//! Scores how near a definition or reference is to the place from which it is looked up.
+//! Scores how close a definition or reference is to the position where the lookup started.
 
 use rustc_hash::FxHashSet;
 
-/// The place from which names are looked up. Without a path, everything is equally near.
+/// The position where a lookup starts. If `path` is empty, all results are equally close.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Origin {
-    /// Repository.
+    /// Repository name.
     pub repo: String,
-    /// Path.
+    /// File path.
     pub path: String,
     /// Branch; empty for any.
     pub branch: String,
     /// Language name; empty when unknown.
     pub language: String,
-    /// Names of the definitions around the place, outermost first.
+    /// Names of the enclosing definitions, outermost first.
     pub scopes: Vec<String>,
-    /// Modules that the file imports, as words with slashes between them: `crate/net/sock`.
+    /// Modules that the file imports, as slash-separated paths such as `crate/net/sock`.
     pub imports: Vec<String>,
 }
 
-/// A definition or reference whose distance is measured.
+/// A definition or reference to measure the distance to.
 #[derive(Debug, Clone, Copy)]
 pub struct Nearby<'a> {
-    /// Repository.
+    /// Repository name.
     pub repo: &'a str,
-    /// Path.
+    /// File path.
     pub path: &'a str,
     /// Language name.
     pub language: &'a str,
-    /// Name of the definition that contains it.
+    /// Name of the enclosing definition.
     pub container: Option<&'a str>,
-    /// The branch of the origin shows it.
+    /// Whether the file is on the origin's branch.
     pub on_branch: bool,
 }
 
-/// The distance from an origin. Lower is nearer. Fields in order of weight:
+/// Distance from an origin; lower is closer. Fields are compared in this order:
 ///
-/// | field | lower if |
+/// | field | ranks first |
 /// |---|---|
-/// | `scope` | in the same file: defined in the innermost definition around the place, then in those around it, then at the top, then elsewhere in the file; then in any other file |
-/// | `import` | the file's imports name more of the path's end: `net/sock` more than `sock` |
-/// | `family` | the languages use one another's names, as C and C++ do |
-/// | `repo` | the repository is the same |
-/// | `path` | there are fewer folders on the way from one file to the other |
-/// | `branch` | the branch of the origin shows it |
+/// | `scope` | innermost enclosing scope, outer scopes, top level, rest of the file, other files |
+/// | `import` | imports match a longer suffix of the path: `net/sock` beats `sock` |
+/// | `family` | same language family, such as C and C++ |
+/// | `repo` | same repository |
+/// | `path` | fewer directories between the two files |
+/// | `branch` | on the origin's branch |
 ///
-/// The language comes before the path, since a Rust file hardly ever uses the Python script beside it.
+/// Language takes precedence over path, because a Rust file rarely refers to a Python script in the
+/// same directory.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Distance {
     scope: u8,
@@ -59,7 +60,7 @@ pub struct Distance {
 /// Scores many definitions or references by their distance from one origin.
 pub(super) struct ProximityScorer<'o> {
     origin: &'o Origin,
-    /// The words of its imports. They rule out most files at once.
+    /// All components of the origin's imports, used to rule out most files quickly.
     imported: FxHashSet<&'o str>,
 }
 
@@ -73,27 +74,27 @@ impl<'o> ProximityScorer<'o> {
         self.origin
     }
 
-    /// Whether the origin is in this file.
+    /// Checks whether the origin is in the given file.
     pub(super) fn is_at(&self, repo: &str, path: &str) -> bool {
         self.origin.path == path && self.origin.repo == repo
     }
 
-    /// As [`Origin::distance`].
+    /// Returns the same result as [`Origin::distance`], but faster.
     pub(super) fn distance(&self, to: &Nearby<'_>) -> Distance {
         self.origin.measure(to, |name| self.imported.contains(name))
     }
 }
 
-/// The scope of another file.
+/// The `scope` distance for results in a different file.
 const OTHER_FILE: u8 = u8::MAX;
 
 impl Origin {
-    /// The distance to `to`.
+    /// Returns the distance from this origin to `to`.
     pub fn distance(&self, to: &Nearby<'_>) -> Distance {
         self.measure(to, |_| true)
     }
 
-    /// As [`Self::distance`]. `may_hold` returns false for a name that is in no import.
+    /// Implements [`Self::distance`]. `may_hold` may return false for names that are in no import.
     fn measure(&self, to: &Nearby<'_>, may_hold: impl Fn(&str) -> bool) -> Distance {
         if self.path.is_empty() {
             return Distance::default();
@@ -110,7 +111,7 @@ impl Origin {
         }
     }
 
-    /// The number of definitions around the origin that are inside of `container`.
+    /// Returns how many of the scopes that enclose the origin are nested inside `container`.
     fn scopes_between(&self, container: Option<&str>) -> u8 {
         let num = self.scopes.len();
         let left = match container {
@@ -122,15 +123,15 @@ impl Origin {
         u8::try_from(left).unwrap_or(u8::MAX).min(OTHER_FILE - 1)
     }
 
-    /// How many names at the end of a path are in an import, one after another. A file that represents its folder
-    /// counts by the folder's name.
+    /// Returns how many trailing path components appear consecutively in an import. A file that
+    /// represents its directory, such as `mod.rs`, uses the directory name.
     fn imported(&self, to: &Nearby<'_>, may_hold: impl Fn(&str) -> bool) -> u8 {
         let (folders, file) = to.path.rsplit_once('/').unwrap_or(("", to.path));
         let file = file.split('.').next().unwrap_or(file);
         let is_folder = FOLDER_FILES.contains(&file) || to.language == "Go";
         let last = if is_folder { folders.rsplit('/').next().unwrap_or("") } else { file };
         if !may_hold(last) {
-            return 0; // most files end here, before their paths are split
+            return 0; // most files exit here, which avoids splitting their paths
         }
         let folders = folders.split('/').filter(|_| !folders.is_empty());
         let names: Vec<&str> = folders.chain((!is_folder).then_some(file)).collect();
@@ -139,10 +140,10 @@ impl Origin {
     }
 }
 
-/// Names of files that represent their folder.
+/// Stems of files that represent their directory.
 const FOLDER_FILES: [&str; 5] = ["mod", "lib", "index", "__init__", "init"];
 
-/// The longest run of names that is at the end of `names` and anywhere in `import`.
+/// Returns the length of the longest suffix of `names` that appears anywhere in `import`.
 fn most_in_common(names: &[&str], import: &str) -> usize {
     let words: Vec<&str> = import.split('/').collect();
     let ends = (1..=words.len()).map(|end| {
@@ -152,7 +153,7 @@ fn most_in_common(names: &[&str], import: &str) -> usize {
     ends.max().unwrap_or(0)
 }
 
-/// The number of folders to leave and to enter on the way from one file to another.
+/// Returns the number of directory steps, up and then down, between two files.
 fn folders_between(from: &str, to: &str) -> u32 {
     let folders = |path: &str| path.split('/').count() - 1;
     let pairs = from.split('/').zip(to.split('/'));
@@ -160,7 +161,7 @@ fn folders_between(from: &str, to: &str) -> u32 {
     u32::try_from(folders(from) + folders(to) - 2 * common).unwrap_or(u32::MAX)
 }
 
-/// The main language of those that use one another's names.
+/// Returns the main language of a family whose members can refer to each other's symbols.
 pub(super) fn family(language: &str) -> &str {
     match language {
         "C++" | "Objective-C" | "Objective-C++" | "Cuda" | "CUDA" => "C",

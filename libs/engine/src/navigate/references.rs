@@ -1,4 +1,4 @@
-//! Finds references to a name: whole words that equal it, outside of comments and strings if the file was parsed.
+//! Finds whole-word references to a name. In parsed files, comments and strings are excluded.
 
 use super::{
     Distance, MAX_NAME_BYTES, Origin, facts, identifier, is_on,
@@ -15,10 +15,10 @@ use memchr::memmem;
 use regex_syntax::hir::Hir;
 use std::ops::Range;
 
-/// Documents read between two checks of the time, and places in one document.
+/// Number of documents, and of matches within a document, between deadline checks.
 const DOCS_PER_CHECK: usize = 16;
 const PLACES_PER_CHECK: usize = 4096;
-/// Bytes of lines kept. After that no further file is read.
+/// Memory limit for collected lines, in bytes. No more files are added once it is exceeded.
 const MAX_HELD_BYTES: usize = 16 << 20;
 
 /// A query for references.
@@ -26,71 +26,72 @@ const MAX_HELD_BYTES: usize = 16 << 20;
 pub struct ReferenceQuery<'a> {
     /// The exact name.
     pub name: &'a str,
-    /// Only files of this language, and of languages that use its names.
+    /// Restricts results to this language and others in its family.
     pub language: Option<&'a str>,
-    /// Only files of this repository.
+    /// Restricts results to this repository.
     pub repo: Option<&'a str>,
-    /// Only files of this branch; an empty name means the default one.
+    /// Restricts results to this branch. An empty name means the default branch.
     pub branch: Option<&'a str>,
-    /// Most files to return.
+    /// Maximum number of files to return.
     pub limit: usize,
-    /// Most occurrences to return per file; all are counted.
+    /// Maximum number of occurrences to return per file. All occurrences are still counted.
     pub max_per_file: usize,
 }
 
-/// Files that use a name.
+/// The files that refer to a name.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct References {
-    /// The nearest first.
+    /// Matching files, closest to the origin first.
     pub files: Vec<FileReferences>,
-    /// There are more files.
+    /// True if more files match than were returned.
     pub more: bool,
-    /// The deadline or the cancellation ended it early.
+    /// True if the lookup timed out or was cancelled.
     pub timed_out: bool,
 }
 
 /// The references in one file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct FileReferences {
-    /// Repository.
+    /// Repository name.
     pub repo: String,
-    /// Path.
+    /// File path.
     pub path: String,
-    /// Branches that show it.
+    /// Branches that contain this version of the file.
     pub branches: Vec<String>,
     /// Language name; empty when unknown.
     pub language: String,
-    /// Git's id of the blob in hex.
+    /// Git blob ID in hex.
     pub blob: String,
-    /// The file was parsed, so that comments and strings are left out. Otherwise every whole word counts.
+    /// True if the file was parsed, so comments and strings are excluded. Otherwise, every
+    /// whole-word match is included.
     pub by_syntax: bool,
-    /// The first ones, in order.
+    /// The first occurrences, in file order.
     pub occurrences: Vec<Occurrence>,
-    /// The number of all.
+    /// Total number of occurrences in the file.
     pub num_occurrences: u64,
-    /// How much the file is worth less, for being a test, vendored or generated.
+    /// Ranking penalty for test, vendored and generated files.
     pub penalty: u8,
 }
 
-/// One place of the name.
+/// One occurrence of the name.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Occurrence {
-    /// Line, from 1.
+    /// Line number, starting at 1.
     pub line: u64,
-    /// Column, from 1, in characters.
+    /// Column in characters, starting at 1.
     pub column: u32,
-    /// Column after its last character.
+    /// Column just past the last character.
     pub end_column: u32,
-    /// The line, without the white space around it.
+    /// The text of the line, with surrounding whitespace trimmed.
     pub text: String,
-    /// Characters of the line left out before `text`.
+    /// Number of characters trimmed from the start of the line.
     pub indent: u32,
-    /// This place defines the name.
+    /// True if this occurrence is a definition of the name.
     pub is_definition: bool,
 }
 
 impl FileReferences {
-    /// Compares two files. The one that is likelier meant at `origin` comes first.
+    /// Compares two files, so that the one more relevant to `origin` sorts first.
     pub fn order(a: &Self, b: &Self, origin: &Origin) -> std::cmp::Ordering {
         let rank = |file: &Self| {
             let on_branch = origin.branch.is_empty() || file.branches.contains(&origin.branch);
@@ -104,22 +105,22 @@ impl FileReferences {
     }
 }
 
-/// A document that may have the name.
+/// A document that may contain the name.
 struct Candidate<'a> {
     part: &'a LiveSegment,
-    /// The index of its part in the snapshot.
+    /// Index of the document's segment in the snapshot.
     part_number: usize,
     doc: u32,
-    /// Its blocks that may have the name, as a range of the candidate blocks; `None` for all.
+    /// The document's range in the list of candidate blocks; `None` for all of its blocks.
     blocks: Option<Range<usize>>,
     rank: (Distance, u8, &'a str, &'a str),
 }
 
 impl Snapshot {
-    /// Finds the files that have the name as a whole word of code, the nearest to `origin` first.
+    /// Finds the files whose code contains the name as a whole word, closest to `origin` first.
     ///
-    /// Trigrams choose the candidates, and the index alone gives their order. They are read in that order until there
-    /// are enough, so that a frequent name takes no longer than a rare one.
+    /// Candidates are selected by trigrams and ordered using only the index. They are then read in
+    /// order until there are enough results, so a common name takes no longer than a rare one.
     pub fn references(
         &self,
         query: &ReferenceQuery<'_>,
@@ -185,7 +186,7 @@ impl Snapshot {
     }
 }
 
-/// The places where a segment defines a name: document and first byte, in order.
+/// Returns the sorted (document, byte offset) pairs at which a segment defines `name`.
 fn definitions(segment: &Segment, name: &str) -> Result<Vec<(u32, u32)>> {
     let places = segment.symbols.find(name.as_bytes())?.map(|(_, places)| places);
     let mut found: Vec<_> =
@@ -226,13 +227,13 @@ fn add_candidates<'a>(
     }
 }
 
-/// How documents are read.
+/// Options for scanning a document.
 struct ReadOptions<'r> {
     finder: &'r memmem::Finder<'r>,
     units: &'r Units,
-    /// The places where the document's segment defines the name.
+    /// Positions at which the document's segment defines the name.
     defined: &'r [(u32, u32)],
-    /// The most occurrences to keep.
+    /// Maximum number of occurrences to return.
     max: usize,
     stop: &'r Stop,
 }
@@ -241,18 +242,18 @@ struct ReadOptions<'r> {
 enum ReadResult {
     Nothing,
     File(Box<FileReferences>),
-    /// The time was up before all of it was read.
+    /// The search was stopped before the whole document was read.
     Late,
 }
 
 impl Candidate<'_> {
-    /// Counts the references in the document, and keeps the first ones.
+    /// Counts the references in the document and collects the first `options.max` of them.
     fn read(&self, options: &ReadOptions<'_>) -> Result<ReadResult> {
         let (segment, doc, len) = (&*self.part.segment, self.doc, options.finder.needle().len());
         let text = segment.text(doc);
         let is_defined = |at: usize| options.defined.binary_search(&(doc, at as u32)).is_ok();
         let is_whole = |at: &usize| identifier::is_whole(text, &(*at..*at + len));
-        // marks are read when the first whole word is found, since that takes longer than the search
+        // Load syntax ranges only on the first whole-word match: that costs more than the search.
         let mut marks = None;
         let (mut first, mut num_occurrences, mut num_seen) = (Vec::new(), 0, 0usize);
         for range in self.ranges(options.units) {
@@ -300,7 +301,7 @@ impl Candidate<'_> {
         })))
     }
 
-    /// The ranges of the text that may have the name.
+    /// Returns the byte ranges of the text that may contain the name.
     fn ranges(&self, units: &Units) -> Vec<Range<usize>> {
         let segment = &self.part.segment;
         let text = segment.docs.text(self.doc);
@@ -319,8 +320,8 @@ fn is_prose(marks: Option<&DocSyntaxRanges>, at: usize) -> bool {
     marks.is_some_and(|marks| marks.is_prose(u32::try_from(at).unwrap_or(u32::MAX)))
 }
 
-/// Converts places of a document, in ascending order, to occurrences. Each line is read once for all of its places,
-/// since a line may be a whole file.
+/// Converts ascending byte offsets in a document to occurrences. Each line is read only once,
+/// because a single line may be as large as the whole file.
 struct LineReader<'s> {
     segment: &'s Segment,
     doc: u32,
@@ -331,7 +332,7 @@ struct ReadLine {
     at: LineAt,
     text: String,
     indent: u32,
-    /// The last place in the line whose column was counted, and that column.
+    /// The last offset in this line whose column was computed, and that column.
     counted: (usize, u32),
 }
 
@@ -340,7 +341,7 @@ impl<'s> LineReader<'s> {
         Self { segment, doc, line: None }
     }
 
-    /// The occurrence of `len` bytes at `at`, which must not be before earlier ones.
+    /// Returns the occurrence of `len` bytes at `at`. Offsets must be passed in ascending order.
     fn occurrence(&mut self, at: usize, len: usize, is_definition: bool) -> Occurrence {
         let document = self.segment.text(self.doc);
         let line = match self.line.take().filter(|line| at < line.at.range.end) {

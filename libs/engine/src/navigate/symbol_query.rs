@@ -1,4 +1,4 @@
-//! A query for definitions.
+//! Queries for symbol definitions.
 
 use crate::languages;
 use ax_model::RepositoryFacts;
@@ -10,7 +10,7 @@ use ax_syntax::Kind;
 pub enum SymbolName<'q> {
     /// Exactly this name.
     Exact(&'q str),
-    /// Names that match.
+    /// Every name that matches a pattern.
     Matching(&'q Pattern),
 }
 
@@ -18,13 +18,13 @@ pub enum SymbolName<'q> {
 #[derive(Debug, Clone)]
 pub struct SymbolQuery<'q> {
     pub(super) name: SymbolName<'q>,
-    /// All must match the repository's name.
+    /// Patterns that the repository name must match.
     pub(super) repos: Vec<&'q Matcher>,
-    /// All must hold for the repository.
+    /// Metadata filters that the repository must pass.
     pub(super) facts: Vec<FactFilter>,
-    /// The only repository, by its whole name.
+    /// Restricts results to the repository with exactly this name.
     pub(super) repository: Option<&'q str>,
-    /// All must match the path.
+    /// Patterns that the path must match.
     pub(super) files: Vec<&'q Matcher>,
     /// Languages that the file must be in.
     pub(super) languages: Vec<String>,
@@ -35,7 +35,7 @@ pub struct SymbolQuery<'q> {
 }
 
 impl<'q> SymbolQuery<'q> {
-    /// Every definition of this name.
+    /// Creates a query for every definition of `name`.
     pub fn exact(name: &'q str) -> Self {
         Self {
             name: SymbolName::Exact(name),
@@ -49,31 +49,32 @@ impl<'q> SymbolQuery<'q> {
         }
     }
 
-    /// The same, in files of one language only.
+    /// Restricts the query to files in one language.
     pub fn in_language(mut self, language: &str) -> Self {
         self.languages.push(languages::canonical(language));
         self
     }
 
-    /// The same, in one repository only.
+    /// Restricts the query to one repository.
     pub fn in_repository(mut self, name: &'q str) -> Self {
         self.repository = Some(name);
         self
     }
 
-    /// Whether there are conditions on repositories.
+    /// Checks whether the query has any repository filters.
     pub(super) fn restricts_repositories(&self) -> bool {
         self.repository.is_some() || !self.repos.is_empty() || !self.facts.is_empty()
     }
 
-    /// Whether a repository of that name and with these facts passes.
+    /// Checks whether a repository with this name and metadata passes the filters.
     pub(super) fn wants_repository(&self, name: &str, facts: RepositoryFacts) -> bool {
         self.repository.is_none_or(|wanted| wanted == name)
             && self.repos.iter().all(|matcher| matcher.is_match(name.as_bytes()))
             && self.facts.iter().all(|filter| filter.holds(&facts))
     }
 
-    /// Converts a query that has a `sym:` which must hold, and searches no text. Returns `None` for any other query.
+    /// Converts a query that has a required `sym:` term and no text patterns. Returns `None` for
+    /// any other query.
     pub fn of(query: &'q Query) -> Option<Self> {
         if query.atoms().iter().any(|(atom, _)| matches!(atom, Atom::Text { .. })) {
             return None;

@@ -15,63 +15,63 @@ use crate::{
 };
 use std::ops::ControlFlow;
 
-/// Kinds that are rarely meant if another definition has the same name.
+/// Symbol kinds that rank below other definitions with the same name.
 const MINOR_KINDS: [&str; 3] = ["field", "variant", "variable"];
 
-/// A definition.
+/// A symbol definition.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Symbol {
-    /// Repository.
+    /// Repository name.
     pub repo: String,
-    /// Path.
+    /// File path.
     pub path: String,
-    /// Branches that show it.
+    /// Branches that contain this version of the file.
     pub branches: Vec<String>,
     /// Language name; empty when unknown.
     pub language: String,
-    /// Git's id of the blob in hex.
+    /// Git blob ID in hex.
     pub blob: String,
-    /// Its name.
+    /// Symbol name.
     pub name: String,
-    /// What it is, as in `function`.
+    /// Symbol kind, such as `function`.
     pub kind: String,
-    /// Name of the definition that contains it.
+    /// Name of the enclosing definition.
     pub container: Option<String>,
-    /// Line of the name, from 1.
+    /// Line number of the name, starting at 1.
     pub line: u64,
-    /// Column of the name, from 1, in characters.
+    /// Column of the name in characters, starting at 1.
     pub column: u32,
-    /// Last line of the whole definition, or the line of the name if that is not known.
+    /// Last line of the definition. Equal to `line` if the end is unknown.
     pub end_line: u64,
-    /// The line of the name, without the white space around it.
+    /// The line that contains the name, with surrounding whitespace trimmed.
     pub signature: String,
     /// How much of the name matches.
     pub class: NameClass,
-    /// The name differs in case from the query.
+    /// True if the name differs in case from the query.
     pub other_case: bool,
-    /// How much the file is worth less, for being a test, vendored or generated.
+    /// Ranking penalty for test, vendored and generated files.
     pub penalty: u8,
 }
 
-/// Definitions found.
+/// The results of a symbol search.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct FoundSymbols {
-    /// The likeliest first.
+    /// Matching definitions, most likely first.
     pub symbols: Vec<Symbol>,
-    /// There are more.
+    /// True if more definitions match than were returned.
     pub more: bool,
-    /// The deadline or the cancellation ended it early.
+    /// True if the search timed out or was cancelled.
     pub timed_out: bool,
 }
 
-/// The sort key of definitions: its fields in turn.
+/// Sort key for definitions. Fields are compared in order.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Rank<'a> {
     name: NameRank<'a>,
     of_name: PlaceRank<'a>,
 }
 
-/// The sort key of the definitions of one name.
+/// Sort key for definitions that have the same name.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct PlaceRank<'a> {
     distance: Distance,
@@ -84,7 +84,7 @@ struct PlaceRank<'a> {
 }
 
 impl Symbol {
-    /// Compares two definitions. The one that is likelier meant at `origin` comes first.
+    /// Compares two definitions, so that the more likely target from `origin` sorts first.
     pub fn order(a: &Self, b: &Self, origin: &Origin) -> std::cmp::Ordering {
         a.rank(origin).cmp(&b.rank(origin))
     }
@@ -111,11 +111,11 @@ impl Symbol {
 }
 
 impl Snapshot {
-    /// Finds definitions, the likeliest first: by how much of their names matches, then by proximity to `origin`, then
-    /// types and functions before fields.
+    /// Finds symbol definitions, most likely first. Results are ordered by how well the name
+    /// matches, then by proximity to `origin`, and then with types and functions before fields.
     ///
     /// # Errors
-    /// If the pattern is too large, or a segment turns out to be corrupt.
+    /// Fails if the pattern is too large or a segment is corrupt.
     pub fn symbols(
         &self,
         query: &SymbolQuery<'_>,
@@ -142,7 +142,7 @@ impl Snapshot {
                 if collector.add(number, answers.len(), passes)? {
                     answers.push(name);
                 }
-                // definitions of later names come after all of these
+                // Names arrive best first, so later definitions cannot outrank these.
                 let is_enough = collector.found.len() > limit || stop.is_due();
                 Ok(if is_enough { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
             })?;
@@ -154,21 +154,21 @@ impl Snapshot {
         candidates.truncate(limit);
         let symbols = candidates.into_iter().map(|of| of.symbol(&answers[of.name]));
         let mut symbols = symbols.collect::<Result<Vec<_>>>()?;
-        symbols.sort_by(|a, b| Symbol::order(a, b, origin)); // in the order that the root uses to merge shards
+        symbols.sort_by(|a, b| Symbol::order(a, b, origin)); // the order in which the root merges shards
         Ok(FoundSymbols { symbols, more, timed_out: stop.is_due() })
     }
 }
 
-/// A definition whose text is not read yet.
+/// A definition whose source text has not been read yet.
 struct Candidate<'a> {
     part: &'a LiveSegment,
     place: DefinitionPlace,
-    /// Its name's index among the matching names.
+    /// Index into the list of matching names.
     name: usize,
     rank: PlaceRank<'a>,
 }
 
-/// Gathers the definitions of one segment.
+/// Collects the matching definitions in one segment.
 struct DefinitionCollector<'a, 'q> {
     filter: &'q DefinitionFilter<'a, 'q>,
     scorer: &'q ProximityScorer<'a>,
@@ -182,8 +182,8 @@ impl<'a, 'q> DefinitionCollector<'a, 'q> {
         Self { filter, scorer, is_on, found: Vec::new() }
     }
 
-    /// Adds the definitions of a name that pass the filter. `number` is the name's place in the segment, and `name` its
-    /// index among the matching names. False if there are none.
+    /// Adds the definitions of a name that pass the filter, and returns whether there were any.
+    /// `number` is the name's index in the segment, and `name` is its index among the matches.
     fn add(
         &mut self,
         number: u32,
@@ -202,13 +202,13 @@ impl<'a, 'q> DefinitionCollector<'a, 'q> {
         Ok(has_any)
     }
 
-    /// The sort key of a definition.
+    /// Returns the sort key of a definition.
     fn rank(&mut self, place: &DefinitionPlace) -> Result<PlaceRank<'a>> {
         let part = self.filter.part();
         let kinds = &part.segment.docs.strings.symbol_kinds;
         let kind = kinds.get(place.kind as usize).map_or("", String::as_str);
         let facts = facts(part, place.doc);
-        // it matters only in the file of the origin, and to read it for thousands would take long
+        // The container only matters in the origin's file, and is slow to load for every result.
         let container = match self.scorer.is_at(facts.repo, facts.path) {
             true => container(part, place)?,
             false => None,
@@ -220,7 +220,7 @@ impl<'a, 'q> DefinitionCollector<'a, 'q> {
             penalty: facts.penalty,
             repo: facts.repo,
             path: facts.path,
-            line: u64::from(place.start), // has the order of the line, which is not known yet
+            line: u64::from(place.start), // the offset sorts like the line, which is not known yet
             column: 0,
         })
     }
@@ -241,7 +241,7 @@ impl Candidate<'_> {
         let bytes = &text[line.range.clone()];
         let marks = segment.marks.of(place.doc)?;
         let end = marks.and_then(|marks| marks.end_of(place.start));
-        // the last byte of the definition, since the place after a line feed is on the next line
+        // Use the last byte of the definition, because its exclusive end may be on the next line.
         let last = end.map(|end| (end as usize).saturating_sub(1).max(start));
         let end_line =
             last.map_or(line.number, |last| position::line_at(segment, place.doc, last).number);

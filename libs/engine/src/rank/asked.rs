@@ -1,4 +1,4 @@
-//! What a query asks for: its words, and how much each of its identifiers weighs.
+//! The words of a query and the weight of each of its identifiers.
 
 use super::{
     Terms,
@@ -6,24 +6,24 @@ use super::{
 };
 use crate::path::role;
 
-/// The factor for an identifier that says where to look and not for what: a keyword, or the repository's name.
+/// Weight factor for identifiers that only narrow the search: keywords and the repository name.
 const BESIDE: f32 = 0.15;
 
-/// The words by which a query asks for files of a role.
+/// Query words that turn off the penalty for each file role.
 const ROLES: [(u8, &[&str]); 3] = [
     (role::TEST, &["test", "tests", "spec", "fixture", "mock"]),
     (role::EXAMPLE, &["example", "examples", "sample", "samples", "demo"]),
     (role::PROSE, &["doc", "docs", "documentation", "readme", "guide", "changelog"]),
 ];
 
-/// A query, as signals compare it with names.
+/// A query, prepared for comparison with symbol, file and repository names.
 pub(super) struct Asked<'a> {
     pub(super) terms: &'a Terms,
     pub(super) words: Words<'a>,
-    /// The share of each identifier in the best possible fit.
+    /// Each identifier's share of the maximum BM25F score.
     shares: Vec<f32>,
     pub(super) keywords: Identifiers,
-    /// The roles that it asks for.
+    /// The file roles that the query mentions, as a bit mask.
     pub(super) roles: u8,
 }
 
@@ -31,12 +31,13 @@ impl<'a> Asked<'a> {
     pub(super) fn new(terms: &'a Terms, shares: &[f32]) -> Self {
         let words = Words::of(terms);
         let roles = ROLES.iter().filter(|it| words.has_one_of(it.1)).fold(0, |all, it| all | it.0);
-        // one that no file has counts, too: its name may be too long for the index
+        // Give every identifier some weight, even one that is too long to be indexed.
         let shares = shares.iter().map(|share| share.max(0.01)).collect();
         Self { terms, words, shares, keywords: terms.keywords(), roles }
     }
 
-    /// The share of the query that `some` are, for a file whose repository is named by `own`.
+    /// Returns the weighted fraction of the query that the identifiers in `some` make up. `own`
+    /// holds the identifiers that name the file's repository.
     pub(super) fn share(&self, some: Identifiers, own: Identifiers) -> f32 {
         let (mut sum, mut all) = (0.0, f32::MIN_POSITIVE);
         for (i, share) in self.shares.iter().enumerate() {
@@ -47,7 +48,8 @@ impl<'a> Asked<'a> {
         sum / all
     }
 
-    /// The identifiers that name a repository, by the last segment of its name. None if the query has no others.
+    /// Returns the identifiers that match the last segment of a repository's name. Returns an empty
+    /// set if that would leave only keywords in the query.
     pub(super) fn naming(&self, repository: &str) -> Identifiers {
         let others = self.shares.len().saturating_sub(self.keywords.count_ones() as usize);
         if others < 2 {

@@ -1,15 +1,17 @@
-//! BM25F: how well a document fits the words of a query, over the fields text, path and definitions.
+//! BM25F scoring of a document against the query words, over the text, path and symbol fields.
 //!
 //! ```text
-//! fit(doc)  = sum over words of  weight * idf * saturate(frequency(doc))  /  sum of  weight * idf
-//! frequency = sum over fields of  field_weight * count / (1 - b + b * length / average_length)
-//! saturate  = frequency / (k1 + frequency)
-//! idf       = ln(1 + (n - df + 0.5) / (df + 0.5)),  df the largest of any field
+//! score(doc) = sum over words of  weight * idf * saturate(frequency(doc))  /  sum of  weight * idf
+//! frequency  = sum over fields of  field_weight * count / (1 - b + b * length / average_length)
+//! saturate   = frequency / (k1 + frequency)
+//! idf        = ln(1 + (n - df + 0.5) / (df + 0.5)),  where df is the maximum over all fields
 //! ```
 //!
-//! After S. Robertson and H. Zaragoza, The Probabilistic Relevance Framework: BM25 and Beyond (2009), section 3.6. Here
-//! the value is between 0 and 1, so that scores of different shards can be compared, and other signals need not depend
-//! on how rare the query's words are. A count is the one in the digest: the logarithm of the frequency.
+//! Based on S. Robertson and H. Zaragoza, The Probabilistic Relevance Framework: BM25 and Beyond
+//! (2009), section 3.6. The score, called `fit` in the code, is normalised to between 0 and 1. This
+//! makes scores comparable across shards, and keeps the weights of other signals independent of how
+//! rare the query words are. `count` comes from the document's digest, which stores the logarithm
+//! of the term frequency.
 
 use super::{Terms, cover::Identifiers};
 use crate::{
@@ -23,18 +25,19 @@ use tantivy::{
     schema::{Field, IndexRecordOption},
 };
 
-/// The most words of a query that count, with parts. Each costs a pass through its postings.
+/// Maximum number of query words to score, including identifier parts. Each word costs one pass
+/// over its postings.
 const MAX_WORDS: usize = 64;
-/// In the time of a search for one document in a word's postings, so many postings are read in a row, or so many
-/// documents are entered into a table.
+/// The cost of one seek in a posting list, expressed as the number of postings that could be
+/// scanned, or documents added to a lookup table, in the same time.
 const POSTINGS_PER_SEEK: u64 = 4;
 const DOCS_PER_SEEK: u64 = 32;
 
-/// The words of a query, with their weights in a snapshot.
+/// The words of a query, weighted by their frequency in a snapshot.
 #[derive(Default)]
 pub(super) struct Bm25Scorer {
     words: Vec<Word>,
-    /// The share of each identifier of the query, with its parts.
+    /// Each query identifier's share of the maximum score, including its parts.
     shares: Vec<f32>,
     k1: f32,
     b: f32,
@@ -44,14 +47,14 @@ pub(super) struct Bm25Scorer {
 /// A word of the query.
 struct Word {
     fields: Vec<FieldTerm>,
-    /// Its share of the best possible fit.
+    /// The word's share of the maximum score.
     share: f32,
-    /// The one that it is of.
+    /// The identifier that the word comes from, as a single bit.
     identifier: Identifiers,
 }
 
 struct FieldTerm {
-    /// Where its postings are in each part of the snapshot.
+    /// Location of the term's postings in each segment of the snapshot.
     infos: Vec<Option<TermInfo>>,
     field: Field,
     weight: f32,
@@ -59,7 +62,7 @@ struct FieldTerm {
 }
 
 impl Bm25Scorer {
-    /// Looks up how frequent each word is.
+    /// Creates a scorer by looking up the document frequency of each word.
     pub(super) fn new(
         snapshot: &Snapshot,
         terms: &Terms,
@@ -85,8 +88,8 @@ impl Bm25Scorer {
         Ok(this)
     }
 
-    /// The share of each identifier of the query in the best possible fit, in their order. The sum is 1, or 0 if no
-    /// file has any of their words.
+    /// Returns each identifier's share of the maximum score, in query order. The shares add up to
+    /// 1, or to 0 if no word is scored.
     pub(super) fn shares(&self) -> &[f32] {
         &self.shares
     }
@@ -127,7 +130,7 @@ impl Bm25Scorer {
             }
             (num_docs, most) = (docs, most.max(with_term));
         }
-        // a word that is in no file here counts as if it were in one, since it may be in a file of another shard
+        // Treat a word that is missing here as occurring in one file: another shard may have it.
         if weight > 0.0
             && self.words.len() < MAX_WORDS
             && (!found.is_empty() || word.len() <= MAX_WHOLE)
@@ -140,8 +143,9 @@ impl Bm25Scorer {
         Ok(())
     }
 
-    /// The fit of each of the ascending `docs` of a segment, which is the snapshot's `part`. `own` has for each the identifiers
-    /// that name its repository. If `stop` becomes due, some words are left out.
+    /// Returns the BM25F score of each of `docs`, which must be in ascending order. `part` is the
+    /// segment's index in the snapshot. For each document, `own` holds the identifiers that name
+    /// its repository. If `stop` fires, the remaining words are skipped.
     pub(super) fn fits(
         &self,
         (part, segment): (usize, &Segment),
@@ -171,7 +175,7 @@ impl Bm25Scorer {
     }
 }
 
-/// What the snapshot's tokenizer makes of an identifier of the query.
+/// Splits a query identifier in the same way as the snapshot's tokenizer.
 fn as_indexed<'a>(snapshot: &Snapshot, identifier: &'a Identifier) -> Cow<'a, [Identifier]> {
     let tokenizer = snapshot.parts.last().map(|part| part.segment.tokenizer());
     match spaced(tokenizer.unwrap_or_default(), &identifier.typed) {
@@ -180,11 +184,12 @@ fn as_indexed<'a>(snapshot: &Snapshot, identifier: &'a Identifier) -> Cow<'a, [I
     }
 }
 
-/// The documents of a segment that are scored.
+/// The documents to score in one segment.
 struct Wanted<'a> {
-    /// Ascending.
+    /// Document numbers, in ascending order.
     docs: &'a [u32],
-    /// For each document of the segment its place among them, or their number. Made when it is first of use.
+    /// Maps each document in the segment to its index in `docs`, or to `docs.len()` if it is not
+    /// being scored. Built on first use.
     places: OnceCell<Vec<u32>>,
 }
 
@@ -199,7 +204,8 @@ impl Wanted<'_> {
 }
 
 impl FieldTerm {
-    /// `frequencies` has one for each wanted document, and one for all others.
+    /// Adds this field's weighted term frequencies. `frequencies` has one slot per wanted document,
+    /// plus a final slot that absorbs all other documents.
     fn add_to(
         &self,
         segment: &Segment,

@@ -1,44 +1,45 @@
-//! Compares a name with the words of a query: of a definition, a file, a folder or a repository.
+//! Compares the name of a symbol, file, directory or repository with the words of a query.
 //!
-//! Case and separators do not count, nor where words end: `websocket reader` covers `WebSocketReader`, and `file writer`
-//! covers `filewriter`. A name may have the plural.
+//! The comparison ignores case, separators and word boundaries: `websocket reader` covers
+//! `WebSocketReader`, and `file writer` covers `filewriter`. A plural `s` in the name is allowed.
 
 use super::Terms;
 use crate::words::parts_of;
 
-/// The most words of a query, and the most parts and bytes of a name, that are compared.
+/// Limits on the number of query words, and on the parts and bytes of a name, that are compared.
 const MAX_WORDS: usize = 32;
 const MAX_PARTS: usize = 32;
 const MAX_BYTES: usize = 128;
 
-/// Identifiers of a query, a bit for each.
+/// A set of query identifiers, with one bit per identifier.
 pub(crate) type Identifiers = u16;
 
 /// The words of a query.
 #[derive(Debug, Default)]
 pub(crate) struct Words<'a> {
-    /// In lower case, in the order of the query.
+    /// Lowercase words, in query order.
     words: Vec<&'a [u8]>,
-    /// For each identifier its words, a bit for each.
+    /// The words of each identifier, as a bit mask over `words`.
     of_identifiers: Vec<u32>,
     /// The [`alphabet`] of each word.
     alphabets: Vec<u32>,
 }
 
-/// What a name has in common with a query.
+/// The overlap between a name and a query.
 #[derive(Debug, Default, Clone, Copy, PartialEq)]
 pub(super) struct Cover {
-    /// The share of the name's parts that the query has whole.
+    /// Fraction of the name's parts that the query matches completely.
     pub(super) parts: f32,
-    /// The share of its letters that the query has, also as the beginning of a part.
+    /// Fraction of the name's letters that the query matches, including prefixes of parts.
     pub(super) letters: f32,
-    /// The identifiers whose words are all in such whole parts.
+    /// The identifiers whose words all appear in completely matched parts.
     pub(super) identifiers: Identifiers,
-    /// Its words come in the order of the query.
+    /// True if the matched words appear in the same order as in the query.
     pub(super) is_in_order: bool,
 }
 
-/// A bit for each letter, in either case; other bytes share these bits. Most names lack a letter of each word.
+/// Returns a case-insensitive bit mask of the letters in `text`; other bytes share the same bits.
+/// Used as a prefilter, since most names lack at least one letter of every query word.
 fn alphabet(text: &[u8]) -> u32 {
     text.iter().fold(0, |bits, byte| bits | 1 << (byte % 32))
 }
@@ -54,7 +55,7 @@ impl<'a> Words<'a> {
         Self { of_identifiers: bits.collect(), words, alphabets }
     }
 
-    /// Whether an identifier has no other words than these.
+    /// Checks whether some identifier consists only of words in `wanted`.
     pub(super) fn has_one_of(&self, wanted: &[&str]) -> bool {
         let is_wanted = |word: &[u8]| wanted.iter().any(|it| it.as_bytes() == word);
         let bits =
@@ -67,8 +68,9 @@ impl<'a> Words<'a> {
         each.fold(0, |all, it| all | 1 << it.0)
     }
 
-    /// Reads the name from the left, and takes a word at each beginning of a part or end of a word: the longest that ends
-    /// with a part, or else the longest.
+    /// Matches query words against `name` greedily from left to right, trying at the start of each
+    /// part and after each matched word. Prefers the longest word that ends on a part boundary, and
+    /// otherwise takes the longest word.
     pub(super) fn cover(&self, name: &[u8]) -> Cover {
         let of_name = alphabet(name);
         if self.alphabets.iter().all(|of_word| of_word & !of_name != 0) {
@@ -91,7 +93,8 @@ impl<'a> Words<'a> {
         let (letters, ends) = (&letters[..len], &ends[..num_parts]);
         let (mut found, mut is_in_order, mut last) = (0u32, true, 0);
         let (mut part, mut at, mut num_whole, mut num_letters) = (0, 0, 0, 0);
-        // Since the last end of a part at which a word ended: the words, and the first part.
+        // Matched words stay pending in `open` until a word ends on a part boundary. `first` is the
+        // part in which the pending words began.
         let (mut open, mut first) = (0u32, 0);
         while at < len {
             let fitting =

@@ -1,8 +1,10 @@
-//! Finds the documents that define a name of the query.
+//! Finds the documents that define a symbol named in the query.
 //!
-//! A name counts if it has all words of one of the query's identifiers. Its value is the square of the share of its parts
-//! that the query has, times the share of the query that it has: `spin lock` gives 1 for `spin_lock`, 4/9 for
-//! `spinLockIrq`, and about a half for `spin`. Another spelling, another order and a lesser kind lower that.
+//! A symbol qualifies if its name contains all the words of one query identifier. Its score is the
+//! square of the fraction of its parts found in the query, multiplied by the fraction of the query
+//! found in the name. For example, `spin lock` scores 1 for `spin_lock`, 4/9 for `spinLockIrq`, and
+//! about 0.5 for `spin`. The score is then reduced if the spelling or word order differs, or if the
+//! symbol is not a type.
 
 use super::{asked::Asked, cover::Identifiers, prior::RepositoryPriors};
 use crate::{
@@ -16,39 +18,41 @@ use crate::{
 use ax_query::grams::{GramQuery, fold};
 use ax_syntax::Kind;
 
-/// Runs of 32 names that are searched for one spelling in a snapshot: 16,384 names, less than half a millisecond.
+/// Maximum number of 32-name runs to scan per spelling across a snapshot. That is 16,384 names,
+/// which takes less than half a millisecond.
 const MAX_RUNS: u64 = 512;
-/// The least number in one segment, however small its share of the names is.
+/// Minimum run budget for a segment, however small its share of the names.
 const MIN_RUNS: u64 = 4;
-/// So many times fewer are searched for the words of one identifier in any order. Side by side they have more trigrams,
-/// and so fewer runs.
+/// Divisor of the run budget when matching an identifier's words in any order. The fallback, which
+/// requires adjacent words, has more trigrams and so selects fewer runs.
 const FEWER_IN_ANY_ORDER: usize = 16;
-/// The most places kept of one spelling. A name that is defined more often tells little.
+/// Maximum number of definitions to collect per spelling. A more common name is a weak signal.
 const MAX_PLACES: usize = 1 << 14;
-/// The most words of a query that names are searched for.
+/// Maximum number of query words in one symbol lookup.
 const MAX_WORDS: usize = 8;
-/// The factor for a name that is spelled in another way than in the query.
+/// Score factor for a name that is spelled differently from the query.
 const OTHER_SPELLING: f32 = 0.9;
-/// The factor for one whose words are in another order.
+/// Score factor for a name whose words are in a different order.
 const OTHER_ORDER: f32 = 0.7;
 
-/// A definition that the query names.
+/// A symbol definition that matches the query.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) struct Definition {
     pub(crate) doc: u32,
-    /// First byte of the name in the document's text.
+    /// Byte offset of the name in the document's text.
     pub(crate) start: u32,
-    /// How much the name is what the query asks for: up to 1.
+    /// How well the name matches the query, from 0 to 1.
     pub(crate) share: f32,
 }
 
-/// The runs of a segment. With a mask its documents, since hidden names are in the runs, too.
+/// Returns a segment's size for budgeting: its number of symbol runs. With a mask, returns the
+/// number of visible documents instead, because the runs also contain hidden names.
 pub(super) fn size_of(part: &LiveSegment) -> u64 {
     part.mask.as_ref().map_or(part.segment.symbols.num_units().into(), |mask| mask.num_docs)
 }
 
-/// The most runs to search in a segment with `size` of `all` that its snapshot has. The number depends on the share, so
-/// that it matters little for the result how names are spread over segments.
+/// Returns the run budget for a segment of `size`, in a snapshot whose total size is `all`. The
+/// budget is proportional, so results barely depend on how names are spread over segments.
 pub(super) fn most_runs(size: u64, all: u64) -> usize {
     (MAX_RUNS * size / all.max(1)).max(MIN_RUNS) as usize
 }
@@ -56,34 +60,34 @@ pub(super) fn most_runs(size: u64, all: u64) -> usize {
 /// A search for definitions in one segment.
 pub(super) struct DefinitionSearch<'a> {
     pub(super) part: &'a LiveSegment,
-    /// The candidates. Definitions in other documents are of no use.
+    /// The candidate documents. Definitions in other documents are ignored.
     pub(super) docs: &'a BitSet,
     pub(super) asked: &'a Asked<'a>,
     pub(super) parameters: &'a RankingParameters,
     pub(super) repositories: &'a RepositoryPriors,
-    /// The most runs that are searched for each spelling of an identifier.
+    /// Maximum number of runs to scan for each spelling of an identifier.
     pub(super) max_runs: usize,
-    /// What earlier searches without a mask found, if that may be used.
+    /// Cache of earlier unmasked lookups; `None` if caching is disabled.
     pub(super) kept: Option<&'a KeptResults>,
 }
 
-/// What a name is worth, wherever it is defined.
+/// The score of a symbol name, independent of where it is defined.
 #[derive(Clone, Copy)]
 struct Worth {
     strength: f32,
     identifiers: Identifiers,
 }
 
-/// The places that are found, and the weight of each of the segment's kinds.
+/// The definitions found so far, and the weight of each symbol kind in the segment.
 struct Found {
     places: Vec<Definition>,
-    /// The number of those of earlier searches.
+    /// Length of `places` before the current lookup.
     num_before: usize,
     kinds: Vec<f32>,
 }
 
 impl DefinitionSearch<'_> {
-    /// Finds the best definition of each document, in order.
+    /// Returns the best definition in each document, in document order.
     pub(super) fn find(&self) -> Result<Vec<Definition>> {
         let kinds = self.part.segment.docs.strings.symbol_kinds.iter().map(|it| self.weight_of(it));
         let (mut found, mut is_any_done) =
@@ -99,7 +103,7 @@ impl DefinitionSearch<'_> {
                 }
             }
         }
-        // each is in very many names, but perhaps not all together
+        // Each identifier is too common on its own, but their combination may be rare enough.
         if !is_any_done && terms.identifiers.len() > 1 {
             let is_alone = terms.identifiers.len() == 1 + self.asked.keywords.count_ones() as usize;
             self.collect(&if is_alone { terms.parts() } else { all }, self.max_runs, &mut found)?;
@@ -112,8 +116,9 @@ impl DefinitionSearch<'_> {
         Ok(found.places)
     }
 
-    /// Adds the definitions whose names have the `words` of an identifier; if those are many, only where the words stand side
-    /// by side. False if even the names that have it as it is `typed` are too many.
+    /// Adds the definitions whose names contain the `words` of an identifier. If there are too
+    /// many, requires the words to be adjacent. Returns false if even the `typed` spelling is too
+    /// common.
     fn containing(&self, typed: &str, words: &[&str], found: &mut Found) -> Result<bool> {
         if words.len() < 2 {
             return self.collect(words, self.max_runs, found);
@@ -129,7 +134,8 @@ impl DefinitionSearch<'_> {
         self.collect(&[&typed], self.max_runs, found)
     }
 
-    /// Adds the definitions whose names have all of `words`. False, and adds none, if they are in more than `max_runs`.
+    /// Adds the definitions whose names contain all of `words`. Adds nothing and returns false if
+    /// that would exceed `max_runs`.
     fn collect(&self, words: &[&str], max_runs: usize, found: &mut Found) -> Result<bool> {
         found.num_before = found.places.len();
         if words.is_empty() || words.len() > MAX_WORDS {
@@ -145,7 +151,8 @@ impl DefinitionSearch<'_> {
         Ok(is_done)
     }
 
-    /// Scans the runs with the words' trigrams, or those of them that had a name last time. False if there are too many.
+    /// Scans the runs that contain the words' trigrams, or only the cached runs known to match.
+    /// Returns false if there are too many runs.
     fn in_whole(&self, words: &[&str], max_runs: usize, found: &mut Found) -> Result<bool> {
         let (symbols, key) = (&self.part.segment.symbols, words.join(" "));
         match self.kept.and_then(|kept| kept.get(key.as_bytes())) {
@@ -166,7 +173,8 @@ impl DefinitionSearch<'_> {
         Ok(is_few)
     }
 
-    /// Scans for names within a mask, whatever the number of runs. Each counts as a run. False if there are too many.
+    /// Scans for visible names, however many runs that takes. The budget applies to matching names
+    /// instead of runs. Returns false if there are too many names.
     fn within(
         &self,
         mask: &Mask,
@@ -193,8 +201,8 @@ impl DefinitionSearch<'_> {
         Ok(true)
     }
 
-    /// Adds the definitions in `runs`. Returns the runs with visible names that contain all words, also inside of other
-    /// words, and `None` as soon as there are more than `max_names` such names.
+    /// Adds the definitions in `runs`. Returns the runs in which a visible name contains all the
+    /// words as substrings. Returns `None` as soon as more than `max_names` such names are found.
     fn scan(
         &self,
         runs: &[u32],
@@ -223,7 +231,7 @@ impl DefinitionSearch<'_> {
         Ok(is_done.then_some(of_names))
     }
 
-    /// Adds the definitions of the name as it is typed, and with a capital, as types are written.
+    /// Adds the definitions of the exact name, and of its capitalised form, as used for types.
     fn exactly(&self, typed: &str, found: &mut Found) -> Result<()> {
         let mut capital = typed.as_bytes().to_vec();
         capital.iter_mut().take(1).for_each(u8::make_ascii_uppercase);
@@ -261,7 +269,8 @@ impl DefinitionSearch<'_> {
         }
     }
 
-    /// Within a mask all visible documents count towards [`MAX_PLACES`]: hidden ones have a say in which are candidates.
+    /// Checks whether to collect definitions from `doc`. With a mask, every visible document counts
+    /// towards [`MAX_PLACES`], because hidden documents can influence which ones are candidates.
     fn counts(&self, doc: u32) -> bool {
         self.part.mask.as_ref().map_or(self.docs, |mask| &mask.docs).has(doc)
     }
@@ -277,7 +286,7 @@ impl DefinitionSearch<'_> {
     }
 }
 
-/// An identifier without underscores, and with one between any two words; in lower case.
+/// Returns an identifier in lower case, both without underscores and in snake case.
 fn spellings(typed: &str) -> [String; 2] {
     let (typed, mut snake) = (typed.trim_matches('_'), String::new());
     for (at, letter) in typed.char_indices() {
@@ -293,7 +302,7 @@ fn spellings(typed: &str) -> [String; 2] {
     [snake.replace('_', ""), snake]
 }
 
-/// The trigrams that a run has if one of its names has all words.
+/// Builds a trigram query for the runs in which a name may contain all of `words`.
 fn formula(words: &[&str]) -> GramQuery {
     let folded = |gram: &[u8]| [fold(gram[0]), fold(gram[1]), fold(gram[2])];
     let grams = words.iter().flat_map(|word| word.as_bytes().windows(3));

@@ -1,33 +1,35 @@
-//! Signals that need the matches in the text, each from 0 to 1. They are known only for documents that were verified,
-//! and order the best of those that the index alone has chosen.
+//! Second-phase ranking signals: file name and proximity, each from 0 to 1. They are added only to
+//! verified documents, and reorder the best candidates from the first phase.
 
 use super::{asked::Asked, cover::Identifiers};
 use crate::{RankingParameters, Signal};
 
-/// The most matches per pattern, and the most patterns, that count.
+/// Maximum number of matches per pattern, and of patterns, used to compute proximity.
 const MAX_SPANS: usize = 256;
 const MAX_PATTERNS: usize = 16;
-/// Bytes between matches that make the nearness a half: about three lines.
+/// Gap in bytes at which proximity drops to 0.5: about three lines.
 const HALF_NEAR: f32 = 128.0;
-/// Files that go by the name of their folder.
+/// Stems of files that are scored by their directory's name.
 const FOLDERS_OWN: [&[u8]; 3] = [b"__init__", b"index", b"mod"];
 
-/// Matches of one pattern in a text, `[start, end)`, ascending.
+/// The matches of one pattern in a text, as `[start, end)` ranges in ascending order.
 pub(crate) type Spans<'a> = &'a [(u32, u32)];
 
-/// A document that matches.
+/// A matching document.
 pub(crate) struct Matched<'a> {
     pub(crate) path: &'a [u8],
     pub(crate) text: &'a [u8],
-    /// Of each pattern that matches in the text.
+    /// The matches of each pattern that occurs in the text.
     pub(crate) patterns: &'a [Spans<'a>],
-    /// Of each on a line with all, if that comes after those.
+    /// Each pattern's matches on the first line where all patterns match, if that line is beyond
+    /// the lines covered by `patterns`.
     pub(crate) late: &'a [Spans<'a>],
     /// The number of patterns that must all match, in the text or in the path.
     pub(crate) num_required: usize,
 }
 
-/// The signals of a document's matches and of its path. `own` name its repository.
+/// Returns the file name and proximity signals. `own` holds the query identifiers that name the
+/// document's repository.
 pub(super) fn signals(
     parameters: &RankingParameters,
     asked: &Asked<'_>,
@@ -44,7 +46,8 @@ pub(super) fn signals(
     ]
 }
 
-/// The share of the file's name, up to its first dot, that is in the query; less if it is little of the query.
+/// Returns the fraction of the file name, up to its first dot, that the query matches. The result
+/// is reduced if the name covers only part of the query.
 pub(super) fn file_name(path: &[u8], asked: &Asked<'_>, own: Identifiers) -> f32 {
     fn stem(name: &[u8]) -> &[u8] {
         name.split(|byte| *byte == b'.').find(|part| !part.is_empty()).unwrap_or(name)
@@ -57,7 +60,8 @@ pub(super) fn file_name(path: &[u8], asked: &Asked<'_>, own: Identifiers) -> f32
     cover.letters * (1.0 + asked.share(cover.identifiers, own)) / 2.0
 }
 
-/// The nearness of the patterns, but for the repository's name. Beside that or the path, a single one is near.
+/// Returns the proximity of the patterns, ignoring any that name the repository. Returns 1 if only
+/// one pattern is left because the others match the repository name or the path.
 fn nearness_beside(matched: &Matched<'_>, asked: &Asked<'_>, own: Identifiers) -> f32 {
     if matched.patterns.len() < 2 {
         return f32::from(matched.num_required > 1);
@@ -75,7 +79,7 @@ fn nearness_beside(matched: &Matched<'_>, asked: &Asked<'_>, own: Identifiers) -
     of(matched.patterns).max(if matched.late.is_empty() { 0.0 } else { of(matched.late) })
 }
 
-/// 1 if one match of each pattern is next to the others; 0 for a single pattern.
+/// Returns proximity from 0 to 1, where 1 means adjacent matches. A single pattern scores 0.
 fn nearness(patterns: &[Spans<'_>]) -> f32 {
     let patterns = &patterns[..patterns.len().min(MAX_PATTERNS)];
     if patterns.len() < 2 || patterns.iter().any(|spans| spans.is_empty()) {
@@ -85,7 +89,7 @@ fn nearness(patterns: &[Spans<'_>]) -> f32 {
     HALF_NEAR / (HALF_NEAR + gap as f32)
 }
 
-/// The least number of bytes between one match of each pattern, without the matches themselves.
+/// Returns the smallest number of unmatched bytes in a window that has a match of every pattern.
 fn smallest_gap(patterns: &[Spans<'_>]) -> u32 {
     let mut rest: Vec<Spans<'_>> =
         patterns.iter().map(|spans| &spans[..spans.len().min(MAX_SPANS)]).collect();
@@ -100,6 +104,7 @@ fn smallest_gap(patterns: &[Spans<'_>]) -> u32 {
             return smallest;
         };
         smallest = smallest.min((end - start).saturating_sub(inside));
+        // Only dropping the earliest match can shrink the window.
         rest[earliest] = &rest[earliest][1..];
         if rest[earliest].is_empty() {
             return smallest;

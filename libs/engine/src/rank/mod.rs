@@ -1,8 +1,45 @@
-//! Ranks the files found. docs/ranking.md has the formula and its sources.
+//! Ranks matching files by relevance. See docs/ranking.md for the full formula and its sources.
 //!
-//! The score has two parts. The first comes from the index alone (words, definitions, the kind of file), and orders all
-//! candidates before their text is read. The second needs the matches in the text (nearness). It is added to documents
-//! that were verified, and orders the best of them.
+//! A file's score is a sum of weighted signals. Reading file contents is expensive, so the score is
+//! computed in two phases:
+//!
+//! 1. Every candidate is scored from the index alone: BM25F (`bm25.rs`), symbol definitions
+//!    (`definitions.rs`) and file metadata (`prior.rs`). This decides which files are read first.
+//! 2. Files that are read and verified also get the file name and proximity signals (`matches.rs`),
+//!    which reorder the best results.
+//!
+//! # Example
+//!
+//! Take the query `spin lock` with the default weights. `spin_lock.h` defines `struct spin_lock`
+//! and has a BM25F score of 0.8. `tests/mutex.c` only uses the two words, and has 0.9. Ignoring the
+//! small repository, recency, size and depth signals:
+//!
+//! | signal | `spin_lock.h` | `tests/mutex.c` |
+//! |---|---|---|
+//! | `words` | 10 × 0.8 = 8 | 10 × 0.9 = 9 |
+//! | `definition` | 0.9 × (4 + 0.5 × 10 × (1 − 0.8)) = 4.5 | 0 |
+//! | `test_loss` | 0 | −3 |
+//! | after phase 1 | 12.5 | 6 |
+//! | `file_name` | 2 | 0 |
+//! | `nearness` | about 2 | at most 2 |
+//! | final score | about 16.5 | at most 8 |
+//!
+//! The definition is multiplied by 0.9 because its spelling differs from the query. The test file
+//! cannot score more than 8, so it is never read if enough other files score higher.
+//!
+//! # Adding a signal
+//!
+//! 1. Add its weight to the `parameters!` table in `ranking_parameters.rs`.
+//! 2. Add the same row to the parameter table in docs/ranking.md, and update the formula there. A
+//!    unit test checks that the two tables match.
+//! 3. Compute the signal, and keep it bounded so that scores are comparable across shards. Use
+//!    `prior.rs` for file or repository metadata, `Ranking::score` for other index data, or
+//!    `matches::signals` if it needs the matches in the text.
+//! 4. Include it in the explain output. First-phase signals are listed separately from scoring, in
+//!    `Ranking::signals` and `Prior::signals`. Everything that `matches::signals` returns is
+//!    already included. The listed signals must add up to the score.
+//! 5. For a second-phase signal, add its maximum to `Ranking::most_of_matches`. `search/page.rs`
+//!    prunes candidates with this bound, so a bound that is too low silently drops good results.
 
 mod asked;
 mod bm25;
@@ -28,30 +65,30 @@ use cover::Identifiers;
 use definitions::DefinitionSearch;
 use prior::{Prior, RepositoryPriors};
 
-/// Scores documents for one query by the index alone.
+/// Scores documents for one query.
 pub(crate) struct Ranking<'a> {
     parameters: &'a RankingParameters,
     asked: Asked<'a>,
     bm25: Bm25Scorer,
-    /// The sum of [`definitions::size_of`] all segments.
+    /// Sum of [`definitions::size_of`] over all segments.
     size: u64,
-    /// Days since 1970; zero when age does not count.
+    /// Today's date in days since 1970; zero disables the recency signal.
     today: u32,
     no_cache: bool,
 }
 
-/// What the ranking needs to know of one segment.
+/// The per-segment data needed for ranking.
 #[derive(Debug, Default)]
 pub(crate) struct RankingInputs {
-    /// Its place in the snapshot.
+    /// Index of the segment in the snapshot.
     part: usize,
-    /// The documents that define a name of the query, in order.
+    /// The best matching symbol definition in each document, sorted by document.
     definitions: Vec<Definition>,
     repositories: RepositoryPriors,
 }
 
 impl<'a> Ranking<'a> {
-    /// Looks up how frequent each word is.
+    /// Prepares to rank a query by looking up the document frequency of each word.
     pub(crate) fn new(
         snapshot: &Snapshot,
         terms: &'a Terms,
@@ -64,7 +101,7 @@ impl<'a> Ranking<'a> {
         Ok(Self { parameters, asked, bm25, size, today: *today, no_cache: *no_cache })
     }
 
-    /// Looks up what the scores of some documents of the snapshot's part with this `number` need.
+    /// Looks up the data needed to score `docs`. `number` is the segment's index in the snapshot.
     pub(crate) fn look_up(
         &self,
         number: usize,
@@ -87,7 +124,7 @@ impl<'a> Ranking<'a> {
         Ok(RankingInputs { part: number, definitions, repositories })
     }
 
-    /// The signals whose sum is the score of a document.
+    /// Returns the individual signals that add up to a document's first-phase score.
     pub(crate) fn signals(
         &self,
         segment: &Segment,
@@ -105,7 +142,7 @@ impl<'a> Ranking<'a> {
         Ok(signals)
     }
 
-    /// The signals that are added once a document is verified.
+    /// Returns the second-phase signals, which are added once a document is verified.
     pub(crate) fn signals_of_matches(
         &self,
         segment: &Segment,
@@ -116,7 +153,8 @@ impl<'a> Ranking<'a> {
         matches::signals(self.parameters, &self.asked, matched, inputs.own(segment, doc))
     }
 
-    /// The most that these signals can add, for a query of so many patterns.
+    /// Returns an upper bound on the second-phase signals, for a query with `num_patterns`
+    /// patterns.
     pub(crate) fn most_of_matches(
         &self,
         segment: &Segment,
@@ -129,7 +167,8 @@ impl<'a> Ranking<'a> {
         self.parameters.file_name * name + self.parameters.nearness * f32::from(num_patterns > 1)
     }
 
-    /// Scores ascending `docs` of one segment. If `stop` is due, some of the query's words are missing in the scores.
+    /// Returns the first-phase score of each of `docs`, which must be in ascending order. If `stop`
+    /// fires, some query words are left out of the scores.
     pub(crate) fn score(
         &self,
         segment: &Segment,
@@ -150,7 +189,8 @@ impl<'a> Ranking<'a> {
         Ok(scores)
     }
 
-    /// A file that defines what is asked for is often long, and says it seldom: it gets some of the fit back.
+    /// Returns the definition signal. A defining file is often long and rarely repeats the name, so
+    /// it also recovers part of the BM25F score that it missed.
     fn of_definition(&self, share: f32, fit: f32) -> f32 {
         let RankingParameters { definition, lift, words, .. } = self.parameters;
         share * (definition + lift * words * (1.0 - fit))
@@ -162,7 +202,7 @@ impl<'a> Ranking<'a> {
 }
 
 impl RankingInputs {
-    /// A document's best definition of a name of the query.
+    /// Returns the definition in `doc` that best matches the query.
     pub(crate) fn definition(&self, doc: u32) -> Option<&Definition> {
         let found = self.definitions.binary_search_by_key(&doc, |definition| definition.doc);
         found.ok().map(|i| &self.definitions[i])

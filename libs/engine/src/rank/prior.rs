@@ -1,4 +1,4 @@
-//! The part of a file's score that does not depend on its text: its role, its repository, its age, its size.
+//! The part of a file's score that depends on its metadata: role, repository, age, size and depth.
 
 use super::{
     asked::Asked,
@@ -11,33 +11,33 @@ use crate::{
 };
 use ax_model::RepositoryFacts;
 
-/// The rank from which on a repository has the full weight.
+/// The repository rank at which the repository signal reaches its maximum.
 const FULL_RANK: f32 = 100_000.0;
-/// The days after which a commit counts half as much as one of today.
+/// Age in days at which the recency signal is halved.
 const HALF_LIFE_DAYS: f32 = 182.0;
-/// The facts of so many documents are asked for before they are read.
+/// Number of documents ahead for which ranking features are prefetched.
 const DOCS_AHEAD: usize = 24;
 
 /// The part of the score that all files of a repository share.
 #[derive(Debug, Clone, Copy, PartialEq, Default)]
 struct RepositoryPrior {
-    /// From 0, also if its rank is not known, up to 1.
+    /// Repository rank scaled to between 0 and 1; 0 if unknown.
     weight: f32,
-    /// It is archived, or a fork.
+    /// True if the repository is archived or a fork.
     is_aside: bool,
-    /// The identifiers of the query that name it.
+    /// The query identifiers that name the repository.
     own: Identifiers,
 }
 
 impl RepositoryPrior {
     fn of(facts: &RepositoryFacts) -> Self {
-        // the logarithm, since stars are spread over orders of magnitude
+        // Use a logarithm, because star counts span several orders of magnitude.
         let weight = (facts.rank as f32).ln_1p() / FULL_RANK.ln_1p();
         Self { weight: weight.min(1.0), is_aside: facts.archived || facts.fork, own: 0 }
     }
 }
 
-/// Of the repositories of a segment's candidates. A segment may have a hundred thousand.
+/// Priors for only those repositories that have candidates, since a segment may hold 100,000.
 #[derive(Debug, Default)]
 pub(super) struct RepositoryPriors {
     by_number: Vec<RepositoryPrior>,
@@ -64,7 +64,7 @@ impl RepositoryPriors {
         Self { is_any_named: by_number.iter().any(|it| it.own != 0), by_number }
     }
 
-    /// The identifiers that name a document's repository.
+    /// Returns the query identifiers that name a document's repository.
     #[inline]
     pub(super) fn own(&self, segment: &Segment, doc: u32) -> Identifiers {
         if self.is_any_named { self.of(DocFacts::of(segment, doc)).own } else { 0 }
@@ -75,14 +75,14 @@ impl RepositoryPriors {
     }
 }
 
-/// Scores the documents of a segment.
+/// Computes the metadata signals for the documents in a segment.
 pub(super) struct Prior<'a> {
     segment: &'a Segment,
     repositories: &'a RepositoryPriors,
     parameters: &'a RankingParameters,
-    /// Days since 1970; zero when age does not count.
+    /// Today's date in days since 1970; zero disables the recency signal.
     today: u32,
-    /// The roles that the query asks for, which lose nothing.
+    /// File roles that the query mentions, which are not penalised.
     asked_roles: u8,
 }
 
@@ -97,7 +97,7 @@ impl<'a> Prior<'a> {
         Self { segment, repositories, parameters, today, asked_roles }
     }
 
-    /// The document's gains and losses, by parameter.
+    /// Returns the document's boosts and penalties, named after their parameters.
     pub(super) fn signals(&self, doc: u32) -> Vec<Signal> {
         let facts = DocFacts::of(self.segment, doc);
         let [repository, recency, aside] = self.of_origin(facts);
@@ -106,10 +106,10 @@ impl<'a> Prior<'a> {
         all.chain([depth]).map(|(name, value)| Signal { name, value }).collect()
     }
 
-    /// Adds the gains and losses of each of `docs` to its score.
+    /// Adds each document's boosts and penalties to its score.
     pub(super) fn add_to(&self, docs: &[u32], scores: &mut [f32]) {
         let sum = |signals: &[(&str, f32)]| signals.iter().map(|it| it.1).sum::<f32>();
-        // neighbours are mostly of one repository and day
+        // Adjacent documents usually share a repository and commit date, so reuse that sum.
         let (mut origin, mut kinds) = ((None, 0.0), [f32::NAN; DocFacts::NUM_KINDS]);
         for (i, (doc, score)) in docs.iter().zip(scores).enumerate() {
             docs.get(i + DOCS_AHEAD).inspect(|later| DocFacts::announce(self.segment, **later));
@@ -160,12 +160,12 @@ impl<'a> Prior<'a> {
     }
 }
 
-/// The youth of a commit: 1 for one of today, down to 0.
+/// Returns the recency of a commit: 1 for today, decaying towards 0.
 fn youth(day: i64, today: u32) -> f32 {
     if today == 0 || day <= 0 {
-        return 0.0; // today's date or the commit's is not known
+        return 0.0; // the current date or the commit date is unknown
     }
-    let age = (i64::from(today) - day).max(0); // some clocks are ahead
+    let age = (i64::from(today) - day).max(0); // clock skew can put a commit in the future
     (-(age as f32) / HALF_LIFE_DAYS).exp2()
 }
 

@@ -4,7 +4,7 @@ use super::cover::Identifiers;
 use crate::words::{Identifier, identifiers_of};
 use ax_query::{Pattern, PatternSyntax};
 
-/// The most identifiers of a query that count.
+/// Maximum number of query identifiers used for ranking.
 const MAX_IDENTIFIERS: usize = Identifiers::BITS as usize;
 
 const KEYWORDS: &[&str] = &[
@@ -36,11 +36,11 @@ pub(crate) struct Terms {
     pub(crate) identifiers: Vec<Term>,
 }
 
-/// An identifier of a query.
+/// An identifier in a query.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Term {
     pub(crate) identifier: Identifier,
-    /// It is searched for in names of definitions only.
+    /// True if the identifier is only searched for in symbol names.
     pub(crate) is_symbol: bool,
 }
 
@@ -50,7 +50,7 @@ impl Terms {
         self.add(pattern, false);
     }
 
-    /// Adds the identifiers of a pattern over names of definitions.
+    /// Adds the identifiers of a symbol pattern.
     pub(crate) fn add_symbol(&mut self, pattern: &Pattern) {
         self.add(pattern, true);
     }
@@ -61,7 +61,7 @@ impl Terms {
         Self { identifiers: identifiers_of(text).into_iter().map(term).collect() }
     }
 
-    /// The keywords of definitions around a name, as in `class Foo` and `type Foo struct`.
+    /// Returns the definition keywords around a name, as in `class Foo` or `type Foo struct`.
     pub(super) fn keywords(&self) -> Identifiers {
         let is_in = |at: usize, words: &[&str]| {
             words.contains(&self.identifiers[at].identifier.typed.as_str())
@@ -85,7 +85,8 @@ impl Terms {
         }
     }
 
-    /// The distinct parts of all identifiers. An identifier without parts counts as its own part.
+    /// Returns the distinct parts of all identifiers. An identifier that cannot be split is one
+    /// part.
     pub(crate) fn parts(&self) -> Vec<&str> {
         let mut parts: Vec<&str> = Vec::new();
         for part in self.identifiers.iter().flat_map(|term| term.identifier.parts()) {
@@ -97,7 +98,7 @@ impl Terms {
     }
 }
 
-/// Replaces the escapes of a regular expression by spaces, so that `\bfoo` is not read as `bfoo`.
+/// Replaces regex escapes with spaces, so that `\bfoo` is not read as `bfoo`.
 fn without_escapes(source: &str) -> String {
     let mut text = String::with_capacity(source.len());
     let mut chars = source.chars();

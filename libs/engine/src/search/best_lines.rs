@@ -1,5 +1,5 @@
-//! Chooses among the matched lines of a file that has more than are shown: the definition, then lines with all patterns,
-//! then the first ones.
+//! Chooses which lines to show when a file has too many matches: first the definition, then lines
+//! that match every pattern, and then the earliest lines.
 
 use super::{
     collect::{CollectLimits, Collected, RANKED_LINES, Stretch, collect_lines},
@@ -9,10 +9,10 @@ use super::{
 };
 use memchr::{memchr, memrchr};
 
-/// The most patterns of a query that lines are chosen by.
+/// Maximum number of patterns for which lines that match every pattern are preferred.
 const MAX_PATTERNS: usize = 16;
 
-/// The ends of the first lines on which all of several patterns match.
+/// Returns the end offsets of the first lines that match every pattern of a multi-pattern query.
 pub(super) fn lines_with_all(shown: &[usize], found: &[Collected]) -> Vec<u32> {
     let each = shown.iter().map(|one| &found[*one].lines);
     let fewest = each.clone().min_by_key(|lines| lines.len());
@@ -22,7 +22,8 @@ pub(super) fn lines_with_all(shown: &[usize], found: &[Collected]) -> Vec<u32> {
 }
 
 impl Document<'_, '_> {
-    /// The matches of each pattern on the first line that has all, if a frequent one has had its ranked lines before.
+    /// Returns each pattern's matches on the first line that matches them all, if a frequent
+    /// pattern used up its `RANKED_LINES` before that line.
     pub(super) fn late_matches(
         &self,
         shown: &[usize],
@@ -37,7 +38,8 @@ impl Document<'_, '_> {
         shown.iter().any(is_late).then(|| shown.iter().map(on_line).collect())?
     }
 
-    /// The lines to show with their matches, unless these are the first ones.
+    /// Returns the lines to show and their matches, or `None` if the earliest lines should be
+    /// shown.
     pub(super) fn best_lines(
         &self,
         shown: &[usize],
@@ -57,7 +59,8 @@ impl Document<'_, '_> {
             return None;
         }
         let mut late = Collected::default();
-        // the matches on the first lines of each pattern are known
+        // Match ranges were only recorded for each pattern's first lines, so search later ones
+        // again.
         let known = all.lines.get(self.max_lines).copied().unwrap_or(u32::MAX);
         for end in lines.iter().filter(|end| **end >= known) {
             let each = shown.iter().filter_map(|one| self.matches_on(*one, *end, caches));
@@ -66,7 +69,7 @@ impl Document<'_, '_> {
         late.spans.extend(&all.spans);
         late.spans.sort_unstable();
         late.spans.dedup();
-        // without a match, a line would look like context
+        // Drop lines that have no match range, because they would look like context lines.
         lines.retain(|end| {
             let last = late.spans[..late.spans.partition_point(|it| it.0 <= *end)].last();
             *end < known || last.is_some_and(|it| self.is_on_line(it.0, *end))
@@ -77,7 +80,7 @@ impl Document<'_, '_> {
         Some(late)
     }
 
-    /// The end of the line that defines a name of the query, if it matches.
+    /// Returns the end offset of the line that defines a queried symbol, if that line matches.
     fn line_of_definition(&self, all: &Collected) -> Option<u32> {
         let start = self.plan.definition(self.doc)?;
         let end = *all.lines.get(all.lines.partition_point(|end| *end < start))?;
@@ -88,8 +91,8 @@ impl Document<'_, '_> {
         self.text.get(place as usize..end as usize).is_some_and(|it| memchr(b'\n', it).is_none())
     }
 
-    /// The matches of a pattern on one line. `None` for symbols, whose matches are all known, and for a pattern that may
-    /// span lines.
+    /// Returns a pattern's matches on one line. Returns `None` for multi-line patterns, and for
+    /// symbol patterns, whose matches are already known.
     fn matches_on(
         &self,
         pattern: usize,

@@ -1,4 +1,4 @@
-//! Chooses the documents of a segment that may match, by filters and trigrams alone.
+//! Selects the documents in a segment that may match, using only filters and trigrams.
 
 use super::{
     compile::{Plan, PlanNode, RepoAtom, TextAtom},
@@ -16,24 +16,25 @@ use crate::{
 use ax_query::{Matcher, grams::GramQuery};
 use std::ops::Range;
 
-/// Runs of names searched between two checks of the time.
+/// Number of symbol runs scanned between deadline checks.
 const UNITS_PER_CHECK: usize = 128;
-/// Paths matched between two checks of the time. Documents that are no candidates are skipped, checks at them too.
+/// Interval of deadline checks while matching paths, in document numbers. A check is skipped if its
+/// document is not a candidate.
 const DOCS_PER_CHECK: u32 = 256;
 
-/// Units in a pattern's rarest posting list that take as long to read as a block to verify.
+/// Number of entries in a pattern's shortest posting list that cost as much as verifying a block.
 const UNITS_PER_BLOCK: u64 = 256;
 
-/// Names of repositories matched between two checks of the time.
+/// Number of repository names matched between deadline checks.
 const NAMES_PER_CHECK: usize = 64;
 
-/// Bytes of the sets of candidates kept per segment for all patterns together. For further patterns, all blocks are
-/// candidates.
+/// Memory limit per segment for the candidate sets of all patterns. Once it is reached, the
+/// remaining patterns treat every block as a candidate.
 const MAX_BLOCK_BYTES: usize = 64 << 20;
-/// Bytes of matches in names kept per segment. A query that needs more is refused.
+/// Memory limit per segment for symbol matches. A query that needs more is rejected.
 const MAX_SYMBOL_BYTES: usize = 256 << 20;
 
-/// A match of a symbol pattern, in bytes of the document's text.
+/// A match of a symbol pattern, as byte offsets in the document's text.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct SymbolHit {
     pub(super) doc: u32,
@@ -41,42 +42,42 @@ pub(super) struct SymbolHit {
     pub(super) end: u32,
 }
 
-/// Where a text pattern may match in a segment. `None` is for anywhere.
+/// The parts of a segment in which a text pattern may match. `None` means anywhere.
 #[derive(Debug, Default)]
 pub(super) struct TextCandidates {
-    /// Blocks, or documents if the pattern may span lines.
+    /// Candidate blocks, or candidate documents if the pattern can span lines.
     units: Option<BitSet>,
-    /// The documents in whose paths it may.
+    /// The documents whose paths may match.
     paths: Option<BitSet>,
 }
 
 /// A plan applied to one segment.
 #[derive(Debug)]
 pub(super) struct SegmentPlan {
-    /// Per text pattern.
+    /// The candidates for each text pattern.
     pub(super) texts: Vec<TextCandidates>,
-    /// Per symbol pattern: its matches, in order of document and place.
+    /// The matches of each symbol pattern, sorted by document and offset.
     pub(super) symbols: Vec<Vec<SymbolHit>>,
-    /// Per filter and number of the repository: whether it matches.
+    /// Whether each repository passes, indexed by filter and then by repository number.
     pub(super) repos: Vec<Vec<bool>>,
-    /// Per filter on branches: the live documents on a matching one.
+    /// For each branch filter, the live documents on a matching branch.
     pub(super) branches: Vec<BitSet>,
-    /// Per language asked for and number of the language: whether it matches.
+    /// Whether each language passes, indexed by filter and then by language number.
     pub(super) languages: Vec<Vec<bool>>,
-    /// What the ranking needs for this segment.
+    /// Ranking data for this segment.
     pub(super) ranking_inputs: RankingInputs,
-    /// The steps for an explanation, if one is asked for.
+    /// The steps for the explain output, if requested.
     pub(super) steps: Vec<Step>,
 }
 
-/// Documents that may match. If `exact`, all of them do.
+/// Documents that may match. If `exact` is set, all of them are known to match.
 struct Found {
     docs: BitSet,
     exact: bool,
 }
 
 impl SegmentPlan {
-    /// Chooses among the live documents of `part`. Records the steps if `explain` is set.
+    /// Selects candidates from the live documents of `part`. Records the steps if `explain` is set.
     pub(super) fn new(
         plan: &Plan<'_>,
         part: &LiveSegment,
@@ -86,7 +87,7 @@ impl SegmentPlan {
         let none = || TextCandidates { units: Some(BitSet::none(0)), paths: None };
         let strings = &part.segment.docs.strings;
         let matching = |atom: &RepoAtom<'_>| {
-            let mut late = stop.is_due(); // checked per filter, as there may be a thousand
+            let mut late = stop.is_due(); // per filter, since there may be a thousand
             let holds = |(i, name): (usize, &String)| {
                 late = late || (i % NAMES_PER_CHECK == NAMES_PER_CHECK - 1 && stop.is_due());
                 match atom {
@@ -137,13 +138,13 @@ struct CandidateSelector<'a> {
     part: &'a LiveSegment,
     stop: &'a Stop,
     this: SegmentPlan,
-    /// Bytes kept so far, of candidate blocks and of matches in names.
+    /// Memory used so far for candidate blocks and for symbol matches.
     block_bytes: usize,
     symbol_bytes: usize,
 }
 
 impl CandidateSelector<'_> {
-    /// Chooses the documents in `within` for which `node` may hold. Chooses none if time is up.
+    /// Selects the documents in `within` that may match `node`, or none if the search has to stop.
     fn choose(&mut self, node: &PlanNode, within: &BitSet) -> Result<Found> {
         if self.stop.is_due() {
             let docs = BitSet::none(self.part.segment.docs.num());
@@ -158,6 +159,7 @@ impl CandidateSelector<'_> {
             PlanNode::Or(members) => self.choose_any(members, within),
             PlanNode::Not(inner) => {
                 let found = self.choose(inner, within)?;
+                // An inexact set may hold false positives, so subtracting it would lose matches.
                 let mut rest = within.clone();
                 if found.exact {
                     rest.subtract(&found.docs);
@@ -190,7 +192,7 @@ impl CandidateSelector<'_> {
         }
     }
 
-    /// Chooses by the root of the plan, and records how many documents each member leaves.
+    /// Selects candidates for the whole plan, recording how many remain after each condition.
     fn choose_in_steps(&mut self) -> Result<BitSet> {
         let plan = self.plan;
         let members = match &plan.root {
@@ -208,8 +210,8 @@ impl CandidateSelector<'_> {
         Ok(docs)
     }
 
-    /// The numbers of units that the rarest trigram leaves, and that all trigrams leave. For alternatives these are
-    /// sums; for a conjunction they are those of its rarest member.
+    /// Returns the number of units selected by the rarest trigram, and by all trigrams together. A
+    /// disjunction sums its operands; a conjunction uses its rarest operand.
     fn units(&self, node: &PlanNode) -> Result<Option<(u64, u64)>> {
         let segment = &self.part.segment;
         let sum = |a: (u64, u64), b: (u64, u64)| (a.0 + b.0, a.1 + b.1);
@@ -296,7 +298,7 @@ impl CandidateSelector<'_> {
         Ok(Found { docs, exact: false })
     }
 
-    /// The units in which a pattern may match, and their documents; `None` if it may anywhere.
+    /// Returns the units in which a pattern may match, and their documents; `None` means anywhere.
     fn units_with(&self, atom: &TextAtom) -> Result<Option<(BitSet, BitSet)>> {
         let (segment, num_docs) = (&self.part.segment, self.part.segment.docs.num());
         let units = if atom.multi_line {
@@ -320,11 +322,11 @@ impl CandidateSelector<'_> {
         Ok(Some((BitSet::of_ascending(units.last().map_or(0, |last| last + 1), units), docs)))
     }
 
-    /// Whether to read all of `within` takes less time than to read the posting lists.
+    /// Checks whether scanning all of `within` is cheaper than reading the posting lists.
     fn is_read_sooner(&self, within: &BitSet, grams: &GramQuery) -> Result<bool> {
         let segment = &self.part.segment;
         if within.count() > u64::from(segment.blocks.num()) / UNITS_PER_BLOCK {
-            return Ok(false); // whatever the lists are
+            return Ok(false); // regardless of the length of the lists
         }
         let most = segment.content_grams.estimate(grams)? / UNITS_PER_BLOCK;
         let mut num_blocks = 0;
@@ -335,7 +337,7 @@ impl CandidateSelector<'_> {
         }))
     }
 
-    /// The documents whose paths may match; `None` if all may.
+    /// Returns the documents whose paths may match; `None` means all of them.
     fn paths_with(&self, grams: &GramQuery) -> Result<Option<BitSet>> {
         let Units::Some(keys) = self.part.keys_with(grams)? else { return Ok(None) };
         let segment = &self.part.segment;
@@ -406,7 +408,7 @@ impl CandidateSelector<'_> {
         }
         let stop = || self.stop.is_due();
         let (mut cache, poller) = (FinderCache::default(), StopPoller::new(&stop));
-        // every path is read, which takes time as no other filter does
+        // This reads every path, so unlike the other filters it needs deadline checks.
         let is_late = |doc: u32| doc.is_multiple_of(DOCS_PER_CHECK) && self.stop.is_due();
         let mut late = false;
         Ok(filtered(within, |doc| {
@@ -424,7 +426,7 @@ fn filtered(within: &BitSet, holds: impl FnMut(u32) -> bool) -> Found {
 }
 
 impl TextCandidates {
-    /// Those of `blocks` that may match, with up to `at_once` neighbours joined.
+    /// Returns the candidates in `blocks` as ranges of up to `at_once` adjacent blocks.
     pub(super) fn runs(
         &self,
         mut blocks: Range<u32>,
@@ -444,7 +446,7 @@ impl TextCandidates {
         })
     }
 
-    /// Whether the document is a candidate of a pattern that may span lines.
+    /// Checks whether the document is a candidate for a multi-line pattern.
     pub(super) fn may_hold(&self, doc: u32) -> bool {
         self.units.as_ref().is_none_or(|docs| docs.has(doc))
     }
@@ -455,7 +457,7 @@ impl TextCandidates {
 }
 
 impl SegmentPlan {
-    /// The matches of a symbol pattern in one document.
+    /// Returns the matches of a symbol pattern in one document.
     pub(super) fn symbols_of(&self, i: usize, doc: u32) -> &[SymbolHit] {
         let hits = &self.symbols[i];
         let start = hits.partition_point(|hit| hit.doc < doc);
@@ -463,7 +465,7 @@ impl SegmentPlan {
         &hits[start..start + len]
     }
 
-    /// The place in a document's text where it defines a name of the query.
+    /// Returns the byte offset at which a document defines a symbol named in the query.
     pub(super) fn definition(&self, doc: u32) -> Option<u32> {
         self.ranking_inputs.definition(doc).map(|it| it.start)
     }

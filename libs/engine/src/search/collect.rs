@@ -1,7 +1,7 @@
 //! Collects the matches of one pattern in a text, and the lines that they are on.
 //!
-//! A line ends with its line feed. The text after the last line feed is a line only if it is not empty. A line is
-//! identified by its end: the place of the line feed, or the length of the text.
+//! A line ends with its line feed. Text after the last line feed is a line only if it is not empty.
+//! A line is identified by its end offset: the offset of its line feed, or the length of the text.
 
 use super::{
     finder::{Finder, FinderCache},
@@ -12,32 +12,34 @@ use crate::prefetch::prefetch;
 use memchr::{memchr, memrchr};
 use std::ops::Range;
 
-/// The most matches kept of a line. More are not readable, and would take much memory on a long line.
+/// Maximum number of matches recorded per line. More would be unreadable, and would use a lot of
+/// memory on long lines.
 const MAX_SPANS_PER_LINE: usize = 1000;
 
-/// An expression's inner literal is given up when so many lines have it and do not match, and one more for so many bytes.
+/// The inner literal prefilter is abandoned after `FAILED_LINES` false positives, plus one more for
+/// every `BYTES_PER_FAILED_LINE` bytes scanned.
 const FAILED_LINES: usize = 8;
 const BYTES_PER_FAILED_LINE: usize = 1024;
 
-/// Units of work that a match takes beside the search for it.
+/// Units of work charged per match, in addition to the cost of finding it.
 const WORK_PER_MATCH: u64 = 16;
 
-/// Lines of each pattern whose matches count for a file's score, however many lines are shown.
+/// Number of lines per pattern whose matches affect the score, regardless of how many are shown.
 pub(super) const RANKED_LINES: usize = 100;
 
-/// Matched lines and the matches on the first of them.
+/// All matching lines, and the match ranges on the earliest of them.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 pub(super) struct Collected {
-    /// Ends of matched lines, ascending.
+    /// End offsets of the matching lines, in ascending order.
     pub(super) lines: Vec<u32>,
-    /// Matches on the first lines, ascending, in bytes of the text.
+    /// Byte ranges of the matches on the earliest lines, in ascending order.
     pub(super) spans: Vec<(u32, u32)>,
-    /// Matches kept of the last line.
+    /// Number of matches recorded for the last line.
     on_line: usize,
 }
 
 impl Collected {
-    /// The matches that count for a file's score: those on the first lines.
+    /// Returns the matches that affect the score: those on the first `RANKED_LINES` lines.
     pub(super) fn ranked(&self) -> &[(u32, u32)] {
         let num = match self.lines.get(RANKED_LINES - 1) {
             Some(last) => self.spans.partition_point(|(start, _)| start <= last),
@@ -46,16 +48,16 @@ impl Collected {
         &self.spans[..num]
     }
 
-    /// Removes everything, and keeps the allocated memory.
+    /// Removes all lines and matches, but keeps the allocated memory.
     pub(super) fn clear(&mut self) {
         self.lines.clear();
         self.spans.clear();
         self.on_line = 0;
     }
 
-    /// Adds a match that lies on one line and comes after all others.
+    /// Adds a single-line match, which must come after all existing matches.
     pub(super) fn push(&mut self, text: &[u8], start: usize, end: usize) {
-        // the end of a line is looked for once, since a long one may have many matches
+        // Find the end of each line only once, since a long line may have many matches.
         if self.lines.last().is_none_or(|last| (*last as usize) < end) {
             self.add_line(line_end(text, end, text.len()));
         }
@@ -106,24 +108,24 @@ fn union(a: &[u32], b: &[u32]) -> Vec<u32> {
     all
 }
 
-/// How much is collected.
+/// Limits on how many matches are collected.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct CollectLimits {
-    /// The most lines whose matches are kept. All lines are counted.
+    /// Maximum number of lines for which match ranges are recorded. All lines are still counted.
     pub(super) max_lines: usize,
-    /// Stop at the first match.
+    /// Whether to stop at the first match.
     pub(super) first_only: bool,
 }
 
-/// Whole lines of a text.
+/// A range of whole lines in a text.
 pub(super) struct Stretch<'a> {
     pub(super) text: &'a [u8],
     pub(super) range: Range<usize>,
-    /// What is read after them; empty if that is not known.
+    /// The text that will be read next, for prefetching; empty if unknown.
     pub(super) following: &'a [u8],
 }
 
-/// Collects the matches of a pattern that stays within a line.
+/// Collects the matches of a single-line pattern.
 pub(super) fn collect_lines(
     finder: &Finder,
     cache: &mut FinderCache,
@@ -205,15 +207,15 @@ fn search_lines(
             return;
         };
         if start == range.end && is_line_start(text, start) {
-            return; // this place belongs to the next line, or to none
+            return; // this position is on the next line, or past the last one
         }
         if start == end && last_end == Some(end) {
-            at = end + 1; // an empty match right behind a match does not count
+            at = end + 1; // ignore an empty match directly after another match
             continue;
         }
         last_end = Some(end);
         if line.is_none_or(|line| line < end) {
-            line = Some(line_end(text, end, range.end)); // once per line, since it may be long
+            line = Some(line_end(text, end, range.end)); // once per line, as lines may be long
         }
         let line = line.unwrap_or(end);
         found.add_line(line);
@@ -224,7 +226,7 @@ fn search_lines(
     }
 }
 
-/// Collects the lines with matches, without the matches.
+/// Collects the matching lines without recording match ranges.
 fn count_lines(
     finder: &Finder,
     cache: &mut FinderCache,
@@ -240,7 +242,7 @@ fn count_lines(
             return;
         };
         if end == range.end && is_line_start(text, end) {
-            return; // an empty match: this place belongs to the next line, or to none
+            return; // an empty match on the next line, or past the last one
         }
         let line = line_end(text, end, range.end);
         found.add_line(line);
@@ -251,7 +253,7 @@ fn count_lines(
     }
 }
 
-/// Collects the matches of a pattern that may span lines.
+/// Collects the matches of a pattern that can span lines.
 pub(super) fn collect_text(
     finder: &Finder,
     cache: &mut FinderCache,
@@ -287,7 +289,7 @@ pub(super) fn collect_text(
 fn add_lines(text: &[u8], start: usize, end: usize, found: &mut Collected) {
     let last = end.saturating_sub(1).max(start);
     if found.lines.last().is_some_and(|line| last <= *line as usize) {
-        return; // the line of the match before
+        return; // same line as the previous match
     }
     let mut at = start;
     loop {
@@ -300,12 +302,12 @@ fn add_lines(text: &[u8], start: usize, end: usize, found: &mut Collected) {
     }
 }
 
-/// Whether a line would start at `at`.
+/// Checks whether `at` is at the start of a line.
 fn is_line_start(text: &[u8], at: usize) -> bool {
     at == 0 || text[at - 1] == b'\n'
 }
 
-/// The end of the line that `at` is on.
+/// Returns the end offset of the line that contains `at`.
 fn line_end(text: &[u8], at: usize, end: usize) -> usize {
     memchr(b'\n', &text[at..end]).map_or(end, |len| at + len)
 }

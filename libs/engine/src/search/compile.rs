@@ -1,4 +1,4 @@
-//! Compiles a query for all segments: its patterns, and the trigrams that they require.
+//! Compiles a query's patterns and their required trigrams, once for all segments.
 
 use super::{finder::Finder, path_filter::PathFilter};
 use crate::{EngineError, PlannedPattern, Result, Stop, languages, rank::Terms};
@@ -19,17 +19,17 @@ pub(super) struct Plan<'q> {
     pub(super) languages: Vec<String>,
     pub(super) terms: Terms,
     query: &'q Query,
-    /// The expressions of the root's members in the same order, or the root's own.
+    /// The source expression of each operand of a root `And`, in order, or else of the root itself.
     pub(super) members: Vec<&'q Expr>,
     stop: &'q Stop,
-    /// Patterns to compile. They share the memory for automata.
+    /// Number of patterns to compile. They share one memory budget for lazy DFAs.
     num_patterns: usize,
-    /// Time was up before all patterns were compiled, so that the plan cannot be used.
+    /// True if the search was stopped during compilation, which leaves the plan unusable.
     pub(super) late: bool,
 }
 
-/// A condition of the plan. Leaves have their index in the plan's list of their kind. Members of `And` are in order of
-/// cost, and texts in order of rarity.
+/// A condition in the plan. Leaf nodes hold an index into the plan's list for their kind. Operands
+/// of `And` are ordered by cost, with the rarest text pattern first.
 #[derive(Debug, PartialEq)]
 pub(super) enum PlanNode {
     And(Vec<PlanNode>),
@@ -45,16 +45,16 @@ pub(super) enum PlanNode {
     Label(LabelFilter),
 }
 
-/// A pattern to find in text, and perhaps in the path.
+/// A pattern to find in a file's text, and optionally in its path.
 pub(super) struct TextAtom {
     pub(super) finder: Finder,
     pub(super) grams: GramQuery,
-    /// A match may have a line feed, and so span blocks.
+    /// True if a match can contain a line feed, and can therefore span blocks.
     pub(super) multi_line: bool,
     pub(super) in_path: bool,
 }
 
-/// A pattern to find in names of definitions.
+/// A pattern to find in symbol names.
 pub(super) struct SymbolAtom {
     pub(super) finder: Finder,
     pub(super) grams: GramQuery,
@@ -64,14 +64,14 @@ pub(super) struct SymbolAtom {
 
 /// A filter on repositories.
 pub(super) enum RepoAtom<'q> {
-    /// By name.
+    /// Filters by name.
     Name(&'q Matcher),
-    /// By a fact of the repository.
+    /// Filters by repository metadata.
     Fact(FactFilter),
 }
 
 impl<'q> Plan<'q> {
-    /// Compiles `query`. Checks the time before each pattern.
+    /// Compiles `query`, checking the deadline before each pattern.
     pub(super) fn compile(query: &'q Query, stop: &'q Stop) -> Result<Self> {
         let mut plan = Self {
             root: PlanNode::And(Vec::new()),
@@ -95,8 +95,8 @@ impl<'q> Plan<'q> {
         Ok(plan)
     }
 
-    /// Sorts the texts of conjunctions by rarity, given the approximate number of units that may have each. The order
-    /// does not change what is found.
+    /// Sorts the text patterns in each conjunction, rarest first. `estimates` holds the approximate
+    /// number of candidate units for each pattern. The order does not affect the results.
     pub(super) fn rarest_first(&mut self, estimates: &[u64]) {
         if let PlanNode::And(nodes) = &mut self.root {
             let (taken, members) = (std::mem::take(nodes), std::mem::take(&mut self.members));
@@ -108,7 +108,7 @@ impl<'q> Plan<'q> {
         self.root.rarest_first(estimates);
     }
 
-    /// The number of text patterns that every file has.
+    /// Returns the number of text patterns that every matching file must contain.
     pub(super) fn num_required(&self) -> usize {
         match &self.root {
             PlanNode::And(nodes) => {
@@ -118,7 +118,7 @@ impl<'q> Plan<'q> {
         }
     }
 
-    /// The pattern that is looked for first in every text, if there is one that stays within a line.
+    /// Returns the text pattern that is searched for first in every file, if it is single-line.
     pub(super) fn first_text(&self) -> Option<usize> {
         let nodes = match &self.root {
             PlanNode::And(nodes) => nodes.as_slice(),
@@ -153,7 +153,7 @@ impl<'q> Plan<'q> {
         self.query.atoms().into_iter().map(|(atom, _)| atom).filter_map(planned).collect()
     }
 
-    /// `wanted` is false under a negation: then the words do not count for the ranking.
+    /// Compiles an expression. `wanted` is false under a negation, whose words are not ranked.
     fn node(&mut self, expr: &'q Expr, wanted: bool) -> Result<PlanNode> {
         Ok(match expr {
             Expr::And(members) => {
@@ -249,7 +249,7 @@ impl PlanNode {
         (self.cost(), estimate)
     }
 
-    /// The rank of a condition by cost, and by how little it narrows the candidates.
+    /// Returns the evaluation order of a condition. Cheap and selective conditions come first.
     fn cost(&self) -> u32 {
         match self {
             Self::Repo(_) | Self::Language(_) | Self::Size(_) => 0,

@@ -1,4 +1,4 @@
-//! Decides whether a document matches, by its text.
+//! Verifies whether a document matches by reading its text.
 
 use super::{
     Candidate, Search,
@@ -21,17 +21,17 @@ pub(super) struct Document<'a, 's> {
     pub(super) plan: &'a SegmentPlan,
     pub(super) doc: u32,
     pub(super) text: &'a [u8],
-    /// The most lines whose matches are kept.
+    /// Maximum number of lines for which match ranges are recorded.
     pub(super) max_lines: usize,
-    /// The first block of the next document.
+    /// The first block of the next document, for prefetching.
     following: &'a [u8],
-    /// What the thread had read when it came to this one.
+    /// Number of bytes that the thread had read before this document.
     bytes_before: u64,
 }
 
 impl Search<'_> {
-    /// The block of each candidate that is read first; empty if that is not known. Like the paths, they are looked up
-    /// table by table, so that the processor waits for many entries side by side.
+    /// Returns the first block to read for each candidate; empty if unknown. As with paths, the
+    /// lookups are batched table by table, so that their cache misses overlap.
     pub(super) fn first_blocks(&self, candidates: &[Candidate]) -> Vec<&[u8]> {
         let Some(i) = self.plan.first_text() else { return Vec::new() };
         self.in_segments(candidates).for_each(|(segment, doc)| segment.docs.announce(doc));
@@ -47,7 +47,7 @@ impl Search<'_> {
         firsts.iter().map(|it| it.map_or(&[][..], |(of, first)| of.block_text(first))).collect()
     }
 
-    /// Has the processor load the paths of candidates.
+    /// Prefetches the paths of the candidates.
     pub(super) fn announce_paths(&self, candidates: &[Candidate]) {
         let docs = || self.in_segments(candidates);
         docs().for_each(|(segment, doc)| segment.docs.announce(doc));
@@ -55,12 +55,12 @@ impl Search<'_> {
         docs().for_each(|(segment, doc)| prefetch(segment.keys.bytes(segment.docs.key(doc))));
     }
 
-    /// The segment and the document of each candidate.
+    /// Returns the segment and document number of each candidate.
     fn in_segments(&self, candidates: &[Candidate]) -> impl Iterator<Item = (&Segment, u32)> {
         candidates.iter().map(|it| (&*self.snapshot.parts[it.part as usize].segment, it.doc))
     }
 
-    /// Verifies one candidate. Returns `None` if the search is stopped.
+    /// Verifies one candidate. Returns `None` if it does not match or the search is interrupted.
     pub(super) fn evaluate(
         &self,
         candidate: &Candidate,
@@ -93,15 +93,16 @@ impl Search<'_> {
             return Ok(None);
         }
         if self.snapshot.is_masked() {
-            shown.sort_unstable(); // hidden texts have a say in which pattern is the rarest
+            shown.sort_unstable(); // hidden files can influence the order of the patterns
         }
         self.hit(candidate, &document, &shown, scratch)
     }
 }
 
 impl Document<'_, '_> {
-    /// Whether `node` holds. Appends to `shown` the patterns whose matches are shown: all that match under a
-    /// disjunction, and none under a negation or a conjunction that fails.
+    /// Checks whether the document matches `node`, and appends the patterns to highlight to
+    /// `shown`. That includes every matching alternative of a disjunction, but nothing under a
+    /// negation or a failed conjunction.
     fn holds(
         &self,
         node: &PlanNode,
@@ -192,7 +193,7 @@ impl Document<'_, '_> {
         found.is_some()
     }
 
-    /// Whether the pattern matches in the text, for patterns under a negation, whose matches are not shown.
+    /// Checks whether a negated pattern occurs in the text, without recording match ranges.
     fn text_holds(&self, i: usize, scratch: &mut Scratch) -> bool {
         self.collect(i, scratch, CollectLimits { max_lines: 0, first_only: true });
         !scratch.found[i].lines.is_empty()
@@ -215,7 +216,7 @@ impl Document<'_, '_> {
         let mut runs = self.plan.texts[i].runs(blocks, atom.finder.blocks_at_once()).peekable();
         let text_start = self.segment.docs.text(self.doc).start;
         while let Some(run) = runs.next() {
-            let has_read = scratch.tally.num_bytes > self.bytes_before; // else the time has just been checked
+            let has_read = scratch.tally.num_bytes > self.bytes_before; // if not, the deadline was just checked
             if has_read && self.search.is_cut() || (limits.first_only && !found.lines.is_empty()) {
                 return;
             }

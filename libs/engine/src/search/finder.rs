@@ -1,4 +1,4 @@
-//! Finds one pattern in bytes.
+//! Searches a byte string for one pattern.
 
 #[cfg(target_arch = "x86_64")]
 use super::{bit_streams::BitStreams, inner_literal::has_telling_literal};
@@ -20,25 +20,25 @@ use regex_automata::{
 use regex_syntax::hir::{Class, Hir, HirKind};
 use std::sync::OnceLock;
 
-/// Bytes of one compiled expression. A second bound, behind the estimate of its states.
+/// Size limit for one compiled regex, in bytes. This backs up the limit on its estimated states.
 const NFA_BYTES: usize = 8 << 20;
-/// Bytes of the lazy automata of all expressions of a query, per thread. Each gets an equal share.
+/// Lazy DFA cache budget per thread, in bytes, split equally between the regexes of a query.
 const LAZY_BYTES: usize = 64 << 20;
-/// Bounds of the share of one expression.
+/// Upper and lower bounds on the cache size for one regex.
 const MAX_LAZY_BYTES: usize = 8 << 20;
 const MIN_LAZY_BYTES: usize = 64 << 10;
-/// Approximate bytes of a block.
+/// Approximate size of a block in bytes.
 const BLOCK_BYTES: u64 = 8 << 10;
-/// The most blocks that are searched at once.
+/// Maximum number of blocks to search at once.
 const MAX_BLOCKS: u64 = 64;
 
-/// A compiled pattern. Literals are found with vector instructions. All else is a regular expression over bytes,
-/// since a text may have bytes that are not UTF-8.
+/// A compiled pattern. Literals are found with SIMD. Everything else uses a byte-oriented regex,
+/// because the text may not be valid UTF-8.
 #[derive(Debug)]
 pub(super) enum Finder {
-    /// Any bytes, as they are written.
+    /// An arbitrary byte string, matched exactly.
     Bytes(Box<memmem::Finder<'static>>),
-    /// The usual literal: short, and in ASCII.
+    /// A short ASCII literal, which is the common case.
     Ascii(Box<LiteralFinder>),
     Regex(Box<RegexFinder>),
 }
@@ -48,18 +48,18 @@ pub(super) enum Finder {
 pub(super) struct RegexFinder {
     regex: Regex,
     hir: Hir,
-    /// The most threads that it has at once, and so the work that a byte may cost.
+    /// Maximum number of simultaneous NFA threads, which bounds the work per byte.
     weight: u64,
     lazy_bytes: usize,
     required: Option<RequiredBytes>,
     inner_literal: Option<LiteralFinder>,
     #[cfg(target_arch = "x86_64")]
     bit_streams: Option<BitStreams>,
-    /// Searches texts that are too long to be searched without polling.
+    /// Used for texts that are too long to search without checking the deadline.
     interruptible: OnceLock<Option<InterruptibleRegex>>,
 }
 
-/// What a thread needs to search for one pattern. Created on first use.
+/// Per-thread search state for one pattern, created on first use.
 #[derive(Default)]
 pub(crate) struct FinderCache {
     regex: Option<Cache>,
@@ -67,7 +67,7 @@ pub(crate) struct FinderCache {
 }
 
 impl Finder {
-    /// Describes the method for users.
+    /// Returns the name of the search method for the explain output.
     pub(super) fn method(&self) -> &'static str {
         match self {
             Self::Ascii(literal) if literal.ignores_case() => "literal in either case",
@@ -78,11 +78,11 @@ impl Finder {
 
     /// Compiles one of the `num` patterns of a query.
     pub(super) fn new(pattern: &Pattern, num: usize) -> Result<Self> {
-        // a regular expression may set for parts of itself whether case matters
+        // A regex can turn case sensitivity on or off for parts of itself.
         let as_typed = pattern.case_sensitive() || pattern.syntax() == PatternSyntax::Literal;
         let literal = pattern.literal().filter(|literal| !literal.is_empty() && as_typed);
         if let HirKind::Literal(literal) = pattern.hir().kind() {
-            return Ok(Self::literal(&literal.0)); // it has no letters with two cases
+            return Ok(Self::literal(&literal.0)); // no case variants to match
         }
         if let Some(literal) = literal.filter(|_| pattern.case_sensitive()) {
             return Ok(Self::literal(literal));
@@ -100,13 +100,13 @@ impl Finder {
         }
     }
 
-    /// Compiles a filter on names.
+    /// Compiles the pattern of a name filter, such as `file:`.
     pub(super) fn of_matcher(matcher: &Matcher, num: usize) -> Result<Self> {
         let regex = matcher.compile().map_err(|error| EngineError::refused(&error))?.clone();
         Ok(Self::Regex(Box::new(RegexFinder::of(regex, matcher.hir(), num))))
     }
 
-    /// How many blocks may be searched at once, so that time limits are checked often enough.
+    /// Returns how many blocks can be searched at once while still checking the deadline in time.
     pub(super) fn blocks_at_once(&self) -> u32 {
         let weight = match self {
             Self::Bytes(_) | Self::Ascii(_) => 1,
@@ -115,7 +115,7 @@ impl Finder {
         (WORK_PER_CHECK / BLOCK_BYTES / weight).clamp(1, MAX_BLOCKS) as u32
     }
 
-    /// Finds the only lines that an expression can match on, where that is quicker than the expression.
+    /// Returns a prefilter for the lines that a regex can match, if it is faster than the regex.
     pub(super) fn inner_literal(&self) -> Option<&LiteralFinder> {
         match self {
             Self::Bytes(_) | Self::Ascii(_) => None,
@@ -123,7 +123,7 @@ impl Finder {
         }
     }
 
-    /// Finds the lines that an expression matches on, without the automaton.
+    /// Returns the bit stream matcher, which finds matching lines without running the DFA.
     #[cfg(target_arch = "x86_64")]
     pub(super) fn bit_streams(&self) -> Option<&BitStreams> {
         match self {
@@ -132,7 +132,7 @@ impl Finder {
         }
     }
 
-    /// Whether each match has a byte outside of ASCII.
+    /// Checks whether every match must contain a non-ASCII byte.
     pub(super) fn needs_non_ascii(&self) -> bool {
         match self {
             Self::Ascii(_) => false,
@@ -151,8 +151,8 @@ impl Finder {
         }
     }
 
-    /// Finds the first line with a match, for a pattern that stays within a line, and returns where some match on it
-    /// ends. The start and the longest end are not looked for.
+    /// Finds the first line that matches a single-line pattern, and returns the end of some match
+    /// on it. Does not look for the start of the match or for its longest extent.
     pub(super) fn find_on_line(
         &self,
         caches: &mut FinderCache,
@@ -169,7 +169,8 @@ impl Finder {
         }
     }
 
-    /// Finds the first match in a name that is not empty. `x*` matches everywhere, and should not list every path.
+    /// Finds the first non-empty match in `name`. A pattern like `x*` matches the empty string
+    /// everywhere, and should not select every path.
     pub(super) fn find_some(
         &self,
         caches: &mut FinderCache,
@@ -187,8 +188,8 @@ impl Finder {
         None
     }
 
-    /// Finds the first match within `[start, end)` of `text`. Anchors and word boundaries also see the text around it.
-    /// Returns `None` if time is up, which the owner of `poller` can tell.
+    /// Finds the first match within `[start, end)` of `text`. Anchors and word boundaries take the
+    /// surrounding text into account. Also returns `None` if `poller` stops the search.
     pub(super) fn find(
         &self,
         caches: &mut FinderCache,
@@ -262,7 +263,7 @@ impl RegexFinder {
         Some((found.start(), found.end()))
     }
 
-    /// The cache to do `work` with; `None` if time is up.
+    /// Charges `work` to `poller` and returns the regex cache, or `None` if the search has to stop.
     fn regex_cache<'m>(
         &self,
         caches: &'m mut FinderCache,
@@ -296,8 +297,8 @@ fn share_of(num: usize) -> usize {
     (LAZY_BYTES / num.max(1)).clamp(MIN_LAZY_BYTES, MAX_LAZY_BYTES)
 }
 
-/// The most threads that a search for an expression may have at once. A class of characters counts as the bytes of one
-/// character.
+/// Returns the maximum number of simultaneous NFA threads for a regex. A character class is counted
+/// as the byte length of one character.
 fn num_threads(hir: &Hir) -> u64 {
     match hir.kind() {
         HirKind::Empty | HirKind::Look(_) => 1,
@@ -327,7 +328,7 @@ mod tests {
         RegexFinder::new(pattern.hir(), 1).unwrap()
     }
 
-    /// The first match as the interruptible search finds it.
+    /// Returns the first match found by the interruptible search.
     fn interruptibly(expression: &RegexFinder, text: &[u8], from: usize) -> Option<(usize, usize)> {
         let interruptible =
             InterruptibleRegex::new(&expression.hir, expression.weight, 1 << 10).unwrap();
@@ -393,7 +394,7 @@ mod tests {
             random = random.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
             line.push(b"ab cdef_="[(random >> 24) as usize % 9]);
             if line.len().is_multiple_of(64) {
-                line.extend("é".as_bytes()); // here Unicode's word boundaries matter
+                line.extend("é".as_bytes()); // exercises Unicode word boundaries
             }
         }
         for regex in ["[ab].{300}Z", r"\b[ab].{200}\bZ"] {

@@ -1,4 +1,4 @@
-//! Builds the result for a document that matches: its score and the lines to show.
+//! Builds the result for a matching document: its score and the lines to show.
 
 use super::{
     Candidate, Search, best_lines::lines_with_all, evaluate::Document, scratch::Scratch,
@@ -12,21 +12,21 @@ use crate::{
 use ax_model::{BlobId, DocKey};
 use std::{cmp, slice, sync::atomic::Ordering};
 
-/// A document that matches.
+/// A matching document.
 #[derive(Debug)]
 pub(super) struct Hit {
     pub(super) candidate: Candidate,
     /// The candidate's score before its text was read.
     pub(super) first_score: f32,
     pub(super) num_lines: u64,
-    /// The place of its key in its segment, whose keys are in order.
+    /// Index of the document's key in its segment, where keys are sorted.
     key: u32,
-    /// `None` if matches are only counted.
+    /// The file result; `None` if matches are only being counted.
     pub(super) file: Option<Box<FileHit>>,
 }
 
 impl Hit {
-    /// Compares by the order asked for, then by score, then by key.
+    /// Compares by the requested sort order, then by score, then by key.
     pub(super) fn order(a: &Self, b: &Self) -> cmp::Ordering {
         let place = |hit: &Self| (hit.candidate.part, hit.candidate.doc);
         let by_score = b.candidate.score.total_cmp(&a.candidate.score);
@@ -36,7 +36,7 @@ impl Hit {
         by_key.then_with(|| a.name().cmp(&b.name())).then_with(|| place(a).cmp(&place(b)))
     }
 
-    /// The number of matched lines that are shown.
+    /// Returns the number of matching lines that are shown.
     pub(super) fn num_shown(&self) -> usize {
         self.file.as_ref().map_or(0, |file| file.lines.num_matched())
     }
@@ -46,13 +46,13 @@ impl Hit {
     }
 }
 
-/// The files of hits; none if they are only counted.
+/// Returns the file results of `hits`; empty if matches are only being counted.
 pub(super) fn files_of(hits: Vec<Hit>) -> Vec<FileHit> {
     let files: Vec<_> = hits.into_iter().filter_map(|hit| hit.file).collect();
     announced(files.into_iter(), |it| prefetch(slice::from_ref(&**it))).map(|file| *file).collect()
 }
 
-/// Cuts the hits to `max_lines` matched lines in all. Returns whether there were more.
+/// Truncates the hits to a total of `max_lines` matching lines. Returns whether any were removed.
 pub(super) fn cut(hits: &mut Vec<Hit>, max_lines: usize) -> bool {
     if max_lines == usize::MAX {
         return false;
@@ -74,7 +74,8 @@ pub(super) fn cut(hits: &mut Vec<Hit>, max_lines: usize) -> bool {
 }
 
 impl Search<'_> {
-    /// Builds the hit of a document, with the matches of the patterns `shown`. Returns `None` if time is up.
+    /// Builds the hit for a document, highlighting the patterns in `shown`. Returns `None` if the
+    /// search is interrupted.
     pub(super) fn hit(
         &self,
         candidate: &Candidate,

@@ -1,14 +1,16 @@
-//! Chooses a literal that every match of an expression has, so that only lines with it go to the automaton.
+//! Picks a literal that every match of a regex contains, so that the regex only runs on lines with
+//! that literal.
 //!
-//! The `regex` crate looks for the beginning of a match where it can, however frequent that is: for `static` in
-//! `static\s+int\s+\w+_probe\(`.
+//! The `regex` crate prefers to scan for a prefix, however common it is. For example, it scans for
+//! `static` in `static\s+int\s+\w+_probe\(`.
 
 use regex_syntax::hir::{Class, Hir, HirKind};
 
-/// Shorter ones are on too many lines.
+/// Minimum literal length. Shorter literals occur on too many lines.
 const MIN_BYTES: usize = 4;
 
-/// The longest run of ASCII characters, in lower case. `None` if the expression begins with it.
+/// Returns the longest required ASCII literal, in lower case. Returns `None` if it is too short or
+/// the regex starts with it.
 pub(super) fn inner_literal(hir: &Hir) -> Option<Vec<u8>> {
     let mut bytes = Vec::new();
     spell(hir, &mut bytes);
@@ -16,7 +18,8 @@ pub(super) fn inner_literal(hir: &Hir) -> Option<Vec<u8>> {
     (place > 0 && longest.len() >= MIN_BYTES).then(|| longest.iter().flatten().copied().collect())
 }
 
-/// Whether the automaton can skip most of a text: by two characters in a row, or by a first one that is rare in code.
+/// Checks whether the regex engine can skip most of a text, because the regex has a literal of at
+/// least two characters, or its first literal character is rare in code.
 #[cfg(target_arch = "x86_64")]
 pub(super) fn has_telling_literal(hir: &Hir) -> bool {
     const FREQUENT: &[u8] = b"acdeinorst _-0";
@@ -32,7 +35,7 @@ pub(super) fn has_telling_literal(hir: &Hir) -> bool {
         || hir.kind().subs().iter().any(is_below)
 }
 
-/// Appends the characters of a match, and `None` for anything that is not known to be one of ASCII.
+/// Appends the characters of a match, using `None` for anything but a known ASCII character.
 fn spell(hir: &Hir, bytes: &mut Vec<Option<u8>>) {
     match hir.kind() {
         HirKind::Empty | HirKind::Look(_) => {}

@@ -1,12 +1,13 @@
-//! Searches a long text for a regular expression, and stops when time is up.
+//! A regex search for long texts that can be interrupted at the deadline.
 //!
-//! Searches of the `regex` crate cannot be interrupted. On a line of 20 MB, or with an automaton that does not fit into
-//! memory, one may take minutes. This search drives the same lazy automaton one byte at a time. A step to a known state
-//! is one unit of work; a step to a new state is as many as the expression has threads, so that checks stay frequent
-//! even if no state comes twice. When the automaton's memory is full, it is cleared and the search goes on.
+//! Searches in the `regex` crate cannot be interrupted, and can take minutes on a 20 MB line or
+//! with a DFA that does not fit in memory. This module drives the same lazy DFA one byte at a time.
+//! A transition to a cached state costs one unit of work. A transition to a new state costs one
+//! unit per NFA thread, so deadline checks stay frequent even if no state is ever reused. When the
+//! DFA cache is full, it is cleared and the search continues.
 //!
-//! The automaton cannot decide Unicode's word boundaries next to bytes outside of ASCII. Then [`pike_vm`] takes over,
-//! which is slower and decides everything.
+//! The DFA cannot evaluate Unicode word boundaries next to non-ASCII bytes. In that case, the
+//! search falls back to [`pike_vm`], which is slower but handles every regex.
 //!
 //! [`pike_vm`]: super::pike_vm
 
@@ -26,36 +27,37 @@ use regex_automata::{
 use regex_syntax::hir::Hir;
 use std::ops::Range;
 
-/// Bytes that a prefilter reads in the time of one unit of work.
+/// Number of bytes that a prefilter scans per unit of work.
 const BYTES_PER_UNIT: u64 = 16;
 
-/// A compiled expression.
+/// A compiled regex whose searches can be interrupted.
 #[derive(Debug)]
 pub(super) struct InterruptibleRegex {
     forward: DFA,
     reverse: DFA,
     prefilter: Option<Prefilter>,
-    /// Units of work of a step to a new state.
+    /// Units of work charged for a transition to a new state.
     weight: u64,
 }
 
-/// What a thread needs to search.
+/// Per-thread search state.
 pub(super) struct InterruptibleCache {
     forward: Cache,
     reverse: Cache,
     pike_vm: PikeVmCache,
 }
 
-/// Why a search ends without a result.
+/// The reason why a search ended without a result.
 enum Halt {
-    /// Time is up.
+    /// The search timed out or was interrupted.
     Late,
-    /// The automaton cannot decide.
+    /// The DFA cannot handle this input.
     Undecided,
 }
 
 impl InterruptibleRegex {
-    /// `None` if an automaton cannot be built. It may use more than `lazy_bytes` if it needs them.
+    /// Compiles a regex, or returns `None` if a DFA cannot be built. The cache may exceed
+    /// `lazy_bytes` if the DFA requires it.
     pub(super) fn new(hir: &Hir, weight: u64, lazy_bytes: usize) -> Option<Self> {
         let prefilter = Prefilter::from_hir_prefix(MatchKind::LeftmostFirst, hir);
         let build = |reverse: bool, kind: MatchKind| {
@@ -81,7 +83,7 @@ impl InterruptibleRegex {
         }
     }
 
-    /// Finds the first match within `range`. Returns `None` if time is up, which the owner of `poller` can tell.
+    /// Finds the first match within `range`. Also returns `None` if `poller` stops the search.
     pub(super) fn find(
         &self,
         cache: &mut InterruptibleCache,
@@ -137,7 +139,7 @@ impl InterruptibleRegex {
             }
             state = self.step(&self.forward, cache, state, text[at], poller)?;
             if state.is_match() {
-                last = Some(at); // the automaton reports a match one byte late
+                last = Some(at); // the DFA reports a match one byte late
             } else if state.is_dead() {
                 return Ok(last);
             }
@@ -192,7 +194,7 @@ impl InterruptibleRegex {
     }
 }
 
-/// The state after the byte behind the range, or after the end of the text.
+/// Advances the DFA over the byte just outside the range, or over the end of the input.
 fn at_edge(
     dfa: &DFA,
     cache: &mut Cache,

@@ -1,13 +1,15 @@
-//! Shares the cores between searches: all start in a quick lane, and those that take long move to a long lane.
+//! Shares CPU cores between searches. Every search starts in the quick lane, and slow searches move
+//! to the long lane.
 //!
-//! In the quick lane each search has a thread, and the help of [idle cores](crate::cores). A few long searches would take
-//! the cores from all others. Therefore a search stays there for at most [`QUICK`], and does the rest in the long lane,
-//! which has threads of its own. There one search at a time uses all threads, and passes them on after [`SLICE`] if
-//! another one waits; first come, first served. These threads have a low priority. A search that is alone loses nothing
-//! by it.
+//! In the quick lane, each search has its own thread and can borrow [idle cores](crate::cores). A
+//! few slow searches could starve all the others, so a search stays there for at most [`QUICK`]. It
+//! then continues in the long lane, which has its own pool of low-priority threads. One search at a
+//! time uses the whole pool, and yields after [`SLICE`] if another is waiting. Waiting searches are
+//! served in FIFO order. A search that runs alone is not slowed down.
 //!
-//! Rejected: fewer threads for a long search, since a scan that no index can help needs every core. Also rejected: one
-//! pool with smaller jobs, since the pool's own queues are not fair between searches, however small the jobs are.
+//! Giving slow searches fewer threads would not work, because a scan that cannot use an index needs
+//! every core. Nor would a single pool with smaller jobs, because the pool's queues are not fair
+//! between searches, however small the jobs are.
 
 use crate::{Stop, priority::set_low};
 use rayon::{ThreadPool, ThreadPoolBuilder};
@@ -19,14 +21,15 @@ use std::{
 
 /// How long a search may stay in the quick lane.
 pub(super) const QUICK: Duration = Duration::from_millis(100);
-/// How long a search may keep the long lane while another waits for it.
+/// How long a search may hold the long lane while another is waiting.
 const SLICE: Duration = Duration::from_millis(100);
-/// The most searches that wait for the long lane. One more returns what it has found so far.
+/// Maximum number of searches waiting for the long lane. Any further search returns partial
+/// results.
 const MAX_WAITING: usize = 32;
 /// How often a waiting search checks whether it has to stop.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// The lane of long searches.
+/// The queue and thread pool for slow searches.
 #[derive(Default)]
 pub(super) struct LongLane {
     queue: Mutex<Queue>,
@@ -34,27 +37,27 @@ pub(super) struct LongLane {
     pool: OnceLock<Option<ThreadPool>>,
 }
 
-/// Tickets in order. The search with the first one is in the lane.
+/// A FIFO queue of tickets. The search with the first ticket holds the lane.
 #[derive(Default)]
 struct Queue {
     tickets: VecDeque<u64>,
     next: u64,
 }
 
-/// The right to use the long lane, until it is dropped.
+/// A guard that grants exclusive use of the long lane until it is dropped.
 pub(super) struct Turn<'a> {
     lane: &'a LongLane,
     until: Instant,
 }
 
 impl LongLane {
-    /// The lane of this process.
+    /// Returns the process-wide lane.
     pub(super) fn shared() -> &'static Self {
         static SHARED: OnceLock<LongLane> = OnceLock::new();
         SHARED.get_or_init(Self::default)
     }
 
-    /// Waits for a turn. Returns `None` if time is up first, or if too many searches wait already.
+    /// Waits for a turn. Returns `None` if the search has to stop first, or if the queue is full.
     pub(super) fn enter(&self, stop: &Stop) -> Option<Turn<'_>> {
         let mut queue = self.queue();
         if queue.tickets.len() > MAX_WAITING {
@@ -83,7 +86,10 @@ impl LongLane {
             let name = |i| format!("ax-long-{i}");
             let pool = ThreadPoolBuilder::new().thread_name(name).start_handler(|_| set_low());
             let pool = pool.build();
-            pool.inspect_err(|error| tracing::warn!(%error, "no threads for long searches")).ok()
+            pool.inspect_err(
+                |error| tracing::warn!(%error, "failed to start the thread pool for long searches"),
+            )
+            .ok()
         };
         self.pool.get_or_init(build).as_ref()
     }
@@ -98,7 +104,7 @@ impl Turn<'_> {
         }
     }
 
-    /// Whether another search waits and the time slice is over.
+    /// Checks whether the time slice has expired and another search is waiting.
     pub(super) fn is_over(&self) -> bool {
         Instant::now() >= self.until && self.lane.queue().tickets.len() > 1
     }

@@ -1,11 +1,12 @@
-//! Finds an ASCII literal, as it is written or in either case.
+//! Finds an ASCII literal, with or without case sensitivity.
 //!
-//! A regular expression that ignores case spends its time on places that only look like the start of a match. This
-//! finder looks for the first byte of the literal and for its two rarest others, at their distances and at 64 places at a
-//! time, and compares the rest only where all three are.
+//! A case-insensitive regex spends most of its time on false starts. This finder instead tests 64
+//! positions at a time for three bytes of the literal: the first byte and the two rarest others,
+//! each at its own offset. It compares the whole literal only where all three match.
 //!
-//! Two letters have a partner outside of ASCII: `k` the Kelvin sign, `s` the long s. The same pass looks for their first
-//! bytes, and tries each place before one at which a match with it could start.
+//! Two ASCII letters have a non-ASCII case variant, called a partner here: the Kelvin sign for `k`
+//! and the long s for `s`. The same pass looks for the first byte of each partner, and then tries
+//! every earlier position at which a match containing it could start.
 
 use super::{
     probes::{LANES, Portable, Probe, Probes, Vectors},
@@ -13,45 +14,48 @@ use super::{
 };
 use crate::prefetch::ReadAhead;
 
-/// Longer literals are left to other methods: in a text that repeats nearly the whole of one, each place would
-/// be compared to its end.
+/// Maximum literal length. Longer literals use other methods, because a text full of near matches
+/// would need an almost complete comparison at every position.
 const MAX_BYTES: usize = 256;
 
-/// Bytes of source code from common to rare. Others are rarer still.
+/// Bytes ordered from common to rare in source code. Unlisted bytes are rarer still.
 const COMMON: &[u8] = b" etaoinsrlcdpufm_hgbyvwkx-*().,;/0123456789=>\"\t\n:q{}jz[]&|#'@%!+~?$^";
-/// Letters outside of ASCII, each with the one that it equals when case is ignored.
+/// Non-ASCII letters, each paired with the ASCII letter that it case-folds to.
 const KELVIN_SIGN: (&[u8], u8) = ("\u{212a}".as_bytes(), b'k');
 const LONG_S: (&[u8], u8) = ("\u{17f}".as_bytes(), b's');
 
-/// Finds one literal.
+/// A searcher for one literal.
 #[derive(Debug, Clone)]
 pub(crate) struct LiteralFinder {
-    /// ASCII, not empty; in lower case if case is ignored.
+    /// The literal: non-empty ASCII, in lower case if case is ignored.
     needle: Box<[u8]>,
     ignores_case: bool,
-    /// The same, eight bytes at a time, and the bits that do not matter. They are set in both.
+    /// `needle` in 8-byte words, each with a mask of bits to ignore. Those bits are set in the word
+    /// too.
     words: Box<[(u64, u64)]>,
     probes: Probes,
     #[cfg(target_arch = "x86_64")]
     avx2: Option<pulp::x86::V3>,
 }
 
-/// A match, in bytes of the text.
+/// A match, as byte offsets in the text.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Match {
     pub(super) start: usize,
     pub(super) end: usize,
-    /// The next line feed, or the end of the text.
+    /// Offset of the next line feed, or the length of the text.
     pub(super) line_end: usize,
 }
 
 impl LiteralFinder {
-    /// `None` if the literal is empty, very long or not ASCII.
+    /// Creates a case-insensitive finder. Returns `None` for an empty, very long or non-ASCII
+    /// literal.
     pub(crate) fn in_either_case(literal: &[u8]) -> Option<Self> {
         Self::new(literal.to_ascii_lowercase().into(), true)
     }
 
-    /// Likewise.
+    /// Creates a case-sensitive finder. Returns `None` for an empty, very long or non-ASCII
+    /// literal.
     pub(super) fn as_written(literal: &[u8]) -> Option<Self> {
         Self::new(literal.into(), false)
     }
@@ -69,7 +73,7 @@ impl LiteralFinder {
             COMMON.iter().position(|c| c.eq_ignore_ascii_case(&byte)).unwrap_or(COMMON.len())
         };
         let mut offsets: Vec<usize> = (1..needle.len()).collect();
-        // of equals the later one, which depends less on the first byte
+        // On a tie, prefer the later byte, which is less correlated with the first.
         offsets.sort_by_cached_key(|offset| std::cmp::Reverse((rarity(needle[*offset]), *offset)));
         let probe = |offset: Option<&usize>| {
             let offset = offset.copied().unwrap_or(0);
@@ -79,7 +83,7 @@ impl LiteralFinder {
             .map(|it| (ignores_case && needle.contains(&it.1)).then_some(it.0[0]));
         let probes = Probes {
             bytes: [None, offsets.first(), offsets.get(1)].map(probe),
-            // where there is none, a byte that UTF-8 does not have
+            // If there is no partner, use a byte that never occurs in UTF-8.
             partners: partners.map(|it| it.unwrap_or(0xff)),
         };
         let word = |bytes: &[u8]| {
@@ -99,8 +103,8 @@ impl LiteralFinder {
         })
     }
 
-    /// Finds the start and the end of the first match in `text`. Returns `None` if time is up, which the owner of
-    /// `poller` can tell.
+    /// Returns the start and end of the first match in `text`. Also returns `None` if `poller`
+    /// stops the search.
     pub(crate) fn find(&self, text: &[u8], poller: &StopPoller<'_>) -> Option<(usize, usize)> {
         let mut first = None;
         self.each::<false>(text, &[], poller, |found| {
@@ -110,8 +114,9 @@ impl LiteralFinder {
         first
     }
 
-    /// Calls `then` with the first match, which returns where the search goes on, and so forth. Ends early if time is up.
-    /// Without `LINES`, the ends of lines are not looked for. `following` is what the caller reads next, if it knows.
+    /// Calls `then` for each match. `then` returns the offset to resume from, or `None` to stop.
+    /// The search also ends if `poller` stops it. Line ends are only computed if `LINES` is true.
+    /// `following` is the text that the caller will read next, if known.
     #[inline]
     pub(super) fn each<const LINES: bool>(
         &self,
@@ -142,7 +147,8 @@ impl LiteralFinder {
         let (probes, len, ahead) =
             (self.probes, self.needle.len(), ReadAhead::new(text, following));
         let num_places = (text.len() + 1).saturating_sub(len);
-        // No match starts before `floor`. `hits` are of the places from `first` on, and `next` is behind them.
+        // No match may start before `floor`. Bit `i` of `hits` marks a candidate at `first + i`,
+        // and `next` is the first position that has not been probed yet.
         let (mut floor, mut first, mut hits, mut next, mut line_end) = (0, 0, 0u64, 0, 0);
         loop {
             while hits == 0 {
@@ -153,7 +159,8 @@ impl LiteralFinder {
                         .unwrap_or((num_places, 0));
                     next = (first + LANES).min(num_places);
                 } else {
-                    // a short text, and the end of any: a match that starts before may have a partner there
+                    // Scan short texts and tails bytewise: an earlier match may have a partner
+                    // here.
                     let byte = *text.get(next)?;
                     let is_first = next < num_places && probes.bytes[0].is(byte);
                     (first, hits) = (next, u64::from(is_first || probes.partners.contains(&byte)));
@@ -169,14 +176,14 @@ impl LiteralFinder {
             };
             let Some((start, end)) = found else { continue };
             if LINES && line_end < end {
-                line_end = end + vectors.line_end(&text[end..]); // once per line, since it may be long
+                line_end = end + vectors.line_end(&text[end..]); // once per line, as lines may be long
             }
             floor = then(Match { start, end, line_end })?;
             hits &= u64::MAX.checked_shl((floor - first).min(LANES) as u32).unwrap_or(0);
         }
     }
 
-    /// Whether `text` begins with the literal in ASCII.
+    /// Checks whether `text` starts with the literal, ignoring non-ASCII case variants.
     #[inline(always)]
     fn is_at(&self, text: &[u8]) -> bool {
         let Some(there) = text.as_chunks().0.get(..self.words.len()) else {
@@ -192,7 +199,8 @@ impl LiteralFinder {
         pairs.all(|(eight, (word, ignored))| u64::from_le_bytes(*eight) | ignored == *word)
     }
 
-    /// Looks for a match from `floor` on whose first partner is `at`. The outer `None` says that time is up.
+    /// Finds a match that starts at or after `floor` and has its first partner at `at`. The outer
+    /// `None` means that the search has to stop.
     #[cold]
     fn around_partner(
         &self,
@@ -223,7 +231,7 @@ impl LiteralFinder {
     }
 }
 
-/// The partner that `text` begins with, and its letter.
+/// Returns the partner that `text` starts with, and its ASCII letter.
 fn partner_at(text: &[u8]) -> Option<(&'static [u8], u8)> {
     [KELVIN_SIGN, LONG_S].into_iter().find(|(partner, _)| text.starts_with(partner))
 }
@@ -250,7 +258,7 @@ mod tests {
         finder.find(text, &poller)
     }
 
-    /// All matches with the ends of their lines, or the first of each line.
+    /// Returns each match with its line end. With `by_line`, returns only the first per line.
     fn all(needle: &str, text: &[u8], by_line: bool) -> Vec<(usize, usize, usize)> {
         let (finder, poller) =
             (LiteralFinder::in_either_case(needle.as_bytes()).unwrap(), StopPoller::new(&|| false));
@@ -313,7 +321,7 @@ mod tests {
 
     #[test]
     fn work_grows_with_what_is_looked_at_and_no_faster() {
-        // every line matches, by a letter that the search for ASCII never finds
+        // Every line matches through a non-ASCII letter, which the ASCII probes never find.
         let text = "\u{212a}\n".repeat(64 << 10).into_bytes();
         let looks = std::cell::Cell::new(0);
         let stop = || {

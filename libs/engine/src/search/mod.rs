@@ -1,13 +1,13 @@
-//! Searches a snapshot, in steps with the cheapest first.
+//! Searches a snapshot in stages, cheapest first.
 //!
-//! 1. Compile the query, once for all segments.
-//! 2. Per segment, choose candidate documents by filters and trigrams. For patterns that stay within a line, choose
-//!    candidate blocks too.
-//! 3. Order the candidates by a score that the index alone gives.
-//! 4. Verify their text in parallel, best first, until enough match.
+//! 1. Compile the query once for all segments.
+//! 2. In each segment, select candidate documents using filters and trigrams. For single-line
+//!    patterns, also select candidate blocks.
+//! 3. Order the candidates by a score computed from the index alone.
+//! 4. Verify their text in parallel, best first, until there are enough matches.
 //!
-//! Every step checks often whether time is up: after each pattern that is compiled, and while searching as
-//! [`stop_poller`] says. Long searches give way to quick ones: see [`lanes`].
+//! Every stage checks the deadline frequently: once per pattern during compilation, and as
+//! described in [`stop_poller`] while matching. Slow searches run at lower priority; see [`lanes`].
 
 mod best_lines;
 #[cfg(target_arch = "x86_64")]
@@ -60,16 +60,18 @@ use std::{
     time::Instant,
 };
 
-/// Documents verified in the first round. Each further round has twice as many, up to the maximum.
+/// Number of documents verified in the first round. It doubles each round, up to `MAX_ROUND`.
 const FIRST_ROUND: usize = 64;
 const MAX_ROUND: usize = 4096;
-/// Tags and fields that are returned: the most frequent. Each file may have some of its own.
+/// Maximum number of tags and fields to return, keeping the most frequent. A limit is needed
+/// because every file may have unique labels.
 const MAX_LABELS: usize = 10_000;
-/// The least number of hits that are ranked by their matches in a masked snapshot.
+/// Minimum number of hits that get second-phase ranking in a masked snapshot.
 const LEAST_MASKED_HITS: usize = 32;
-/// The most text patterns of a query that are sorted by rarity, which takes a look-up in every segment.
+/// Text patterns are only sorted by rarity if there are at most this many, because each needs a
+/// lookup in every segment.
 const MAX_ORDERED: usize = 16;
-/// The most documents that a thread takes at a time. It takes fewer where that makes up to so many jobs.
+/// Maximum number of documents per job. Small rounds use smaller jobs, aiming for `LEAST_JOBS`.
 const DOCS_PER_JOB: usize = 16;
 const LEAST_JOBS: usize = 6;
 
@@ -78,7 +80,7 @@ const LEAST_JOBS: usize = 6;
 struct JobResult {
     hits: Vec<Hit>,
     tally: Tally,
-    /// Candidates that are not verified yet, since the search had to give way.
+    /// Candidates left unverified because the search had to yield.
     left: Vec<Candidate>,
 }
 
@@ -87,34 +89,35 @@ struct Search<'a> {
     snapshot: &'a Snapshot,
     plan: &'a Plan<'a>,
     parts: Vec<SegmentPlan>,
-    /// Made for the first candidate, unless the order does not matter.
+    /// Created when the first candidate is found, unless matches are only being counted.
     ranking: OnceLock<Ranking<'a>>,
     options: &'a SearchOptions,
     stop: &'a Stop,
     stopped: AtomicBool,
-    /// When it has to leave the quick lane, and whether that time has come.
+    /// When the search must leave the quick lane, and whether that time has passed.
     quick_until: Instant,
     overdue: AtomicBool,
-    /// It has left the quick lane.
+    /// True once the search has left the quick lane.
     is_long: AtomicBool,
-    /// Its own thread's, while it is in the quick lane.
+    /// The core reserved for the search's own thread while it is in the quick lane.
     core: Mutex<Option<Counted<'static>>>,
-    /// Bytes of the results that are kept.
+    /// Memory used by the results so far, in bytes.
     held: AtomicUsize,
-    /// Buffers and automata that no thread uses now. To compute an automaton's states anew for each job would cost more
-    /// than the job.
+    /// Pool of unused buffers and DFA caches. Rebuilding the DFA states for each job would cost
+    /// more than the job itself.
     idle: Mutex<Vec<Scratch>>,
 }
 
 impl Snapshot {
     /// Finds the files that match `query`, best first.
     ///
-    /// Blocks. Never call it on a thread of a rayon pool: such a thread starts other jobs of its pool while it waits,
-    /// and a search started so may wait forever for the one beneath it.
+    /// This call blocks. Never call it from a rayon thread: a waiting rayon thread runs other jobs
+    /// from its pool, and a search started that way can deadlock with the search below it on the
+    /// stack.
     ///
     /// # Errors
-    /// If a regular expression is too large, or a segment turns out to be corrupt. A passed deadline is no error: the
-    /// outcome tells it.
+    /// Fails if a regex is too large or a segment is corrupt. A timeout is not an error; it is
+    /// reported in the outcome.
     pub fn search(
         &self,
         query: &Query,
@@ -156,7 +159,7 @@ impl Snapshot {
 }
 
 impl Snapshot {
-    /// For each text pattern the approximate number of units that may have it.
+    /// Estimates the number of candidate units for each text pattern.
     fn estimates(&self, plan: &Plan<'_>) -> Result<Vec<u64>> {
         let of_part =
             |part: &LiveSegment, text: &TextAtom| part.segment.content_grams.estimate(&text.grams);
@@ -168,10 +171,11 @@ impl Snapshot {
 }
 
 impl<'a> Search<'a> {
-    /// Chooses and scores the candidates of all parts.
+    /// Selects and scores the candidates in all segments.
     fn choose(&mut self) -> Result<Queue> {
         let num = self.snapshot.parts.len();
-        // the newest first: they are the smallest, and show whether the others are worth more threads
+        // Start with the newest segments. They are the smallest, and show whether the rest need
+        // more threads.
         let chosen = CORES.share(num, |i| self.choose_in(num - 1 - i))?;
         let scored;
         (self.parts, scored) = chosen.into_iter().rev().map_while(|chosen| chosen).unzip();
@@ -186,7 +190,7 @@ impl<'a> Search<'a> {
         })
     }
 
-    /// Chooses the candidates of one part; `None` if the search is stopped.
+    /// Selects and scores the candidates in one segment. Returns `None` if the search has stopped.
     fn choose_in(&self, number: usize) -> Result<Option<(SegmentPlan, Scored)>> {
         if self.is_stopped() {
             return Ok(None);
@@ -213,16 +217,16 @@ impl<'a> Search<'a> {
         Ok(self.ranking.get_or_init(|| made))
     }
 
-    /// Verifies candidates in rounds until more match than the limit.
+    /// Verifies candidates in rounds until the number of matches exceeds the limit.
     fn verify(&self, mut rest: Queue) -> Result<SearchOutcome> {
         let (limit, max_lines) = (self.options.limit, self.options.max_lines);
         let (mut hits, mut num_lines): (Vec<Hit>, usize) = (Vec::new(), 0);
         let mut tally = Tally::default();
         let mut round = limit.saturating_add(1).clamp(FIRST_ROUND, MAX_ROUND);
         if max_lines < usize::MAX && !self.options.count_only {
-            round = FIRST_ROUND; // it is not known how many files have so many lines
+            round = FIRST_ROUND; // the number of files needed to reach the line limit is unknown
         } else if limit >= rest.len() {
-            round = rest.len(); // all are returned: they need no order yet
+            round = rest.len(); // every candidate is needed, so there is no need to sort yet
         }
         let mut turn = None;
         let is_page = self.options.sort == Sort::Relevance && !self.options.count_only;
@@ -245,6 +249,8 @@ impl<'a> Search<'a> {
             }
             round = (round * 2).min(MAX_ROUND);
         }
+        // Hidden documents affect which false candidates take up room in a round, and thus how
+        // many extra hits it finds. Drop the extra hits, so that they cannot change the order.
         if is_masked && is_enough(hits.len(), num_lines) {
             keep_first(&mut hits, is_enough);
         }
@@ -254,7 +260,7 @@ impl<'a> Search<'a> {
         Ok(self.outcome(hits, tally))
     }
 
-    /// Verifies the candidates of one round, in the lane where the search is.
+    /// Verifies one round of candidates, moving to the long lane if necessary.
     fn round(
         &self,
         candidates: &[Candidate],
@@ -267,7 +273,7 @@ impl<'a> Search<'a> {
             if left.is_empty() || self.is_stopped() {
                 return Ok(done);
             }
-            drop(turn.take()); // a search that waits goes first
+            drop(turn.take()); // let a waiting search go first
             if !self.is_long.swap(true, Ordering::Relaxed) {
                 self.stop.notify_long_search();
                 self.core.lock().unwrap_or_else(PoisonError::into_inner).take();
@@ -281,7 +287,7 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Verifies candidates until the search has to give way.
+    /// Verifies candidates until they are all done or the search has to yield.
     fn pass(&self, candidates: &[Candidate], turn: Option<&Turn<'_>>) -> Result<Vec<JobResult>> {
         if let Some(long) = turn {
             let jobs = candidates.par_chunks(DOCS_PER_JOB);
@@ -326,7 +332,7 @@ impl<'a> Search<'a> {
         let mut more = hits.len() > self.options.limit || self.is_full();
         hits.truncate(self.options.limit);
         more |= hit::cut(&mut hits, self.options.max_lines);
-        // How much was read depends on what else the posting lists have.
+        // The amount read depends on hidden documents, so a masked search must not report it.
         let tally = if self.snapshot.is_masked() { Tally::default() } else { tally };
         let mut groups = self.options.group_by.map_or_else(Vec::new, |by| self.groups(by, &hits));
         if matches!(self.options.group_by, Some(GroupBy::Label)) && groups.len() > MAX_LABELS {
@@ -358,7 +364,7 @@ impl<'a> Search<'a> {
         Explanation { patterns: self.plan.patterns(), segments: segments.map(segment).collect() }
     }
 
-    /// Counts the files and lines of each name.
+    /// Counts the matching files and lines in each group.
     fn groups(&self, by: GroupBy, hits: &[Hit]) -> Vec<GroupCount> {
         let mut groups: BTreeMap<&str, (u64, u64)> = BTreeMap::new();
         for hit in hits {
@@ -383,12 +389,12 @@ impl<'a> Search<'a> {
         groups.into_iter().map(count).collect()
     }
 
-    /// Whether the results take more memory than allowed.
+    /// Checks whether the results exceed the memory limit.
     fn is_full(&self) -> bool {
         self.held.load(Ordering::Relaxed) > self.options.max_bytes
     }
 
-    /// Whether the search has to stop. Once true, it stays true.
+    /// Checks whether the search has to stop. Once this returns true, it always does.
     fn is_stopped(&self) -> bool {
         if self.stopped.load(Ordering::Relaxed) {
             return true;
@@ -406,7 +412,7 @@ impl<'a> Search<'a> {
             return true;
         }
         let now = Instant::now();
-        // written only when it changes, since all threads read these all the time
+        // Write these flags only when they change, because every thread reads them constantly.
         if self.stop.is_due_at(now) {
             self.stopped.store(true, Ordering::Relaxed);
         } else if now >= self.quick_until && !self.is_long.load(Ordering::Relaxed) {
@@ -415,7 +421,8 @@ impl<'a> Search<'a> {
         self.was_cut()
     }
 
-    /// Whether an earlier check said so. Then results found since may be incomplete.
+    /// Returns whether an earlier check interrupted the search. If so, results found since then may
+    /// be incomplete.
     fn was_cut(&self) -> bool {
         let is_overdue =
             self.overdue.load(Ordering::Relaxed) && !self.is_long.load(Ordering::Relaxed);
@@ -423,7 +430,7 @@ impl<'a> Search<'a> {
     }
 }
 
-/// Keeps the hits that verifying one candidate at a time would have found until they are enough.
+/// Keeps only the hits that a sequential search would have found before it had enough.
 fn keep_first(hits: &mut Vec<Hit>, is_enough: impl Fn(usize, usize) -> bool) {
     let as_candidate = |hit: &Hit| Candidate { score: hit.first_score, ..hit.candidate };
     hits.sort_unstable_by(|a, b| Candidate::order(&as_candidate(a), &as_candidate(b)));

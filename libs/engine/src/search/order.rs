@@ -1,19 +1,19 @@
-//! Ranks candidates in the order that `sort:` asks for, so that the first are verified first.
+//! Ranks candidates in the order requested by `sort:`, so that they are verified in that order.
 
 use super::Candidate;
 use crate::{Snapshot, Stop};
 use ax_query::Sort;
 use std::{cmp::Reverse, collections::BinaryHeap};
 
-/// Candidates ranked between two checks of the time.
+/// Number of candidates ranked between deadline checks.
 const PLACES_PER_CHECK: u64 = 1024;
 
-/// Sets the rank of each candidate, lowest first. Those with equal ranks are ordered by score. If time is up, the
-/// remaining candidates get no rank.
+/// Sets the rank of each candidate. Lower ranks come first, and ties are broken by score. If the
+/// search has to stop, the remaining candidates are left unranked.
 pub(super) fn rank(candidates: &mut [Candidate], snapshot: &Snapshot, sort: Sort, stop: &Stop) {
     let docs = |candidate: &Candidate| &snapshot.parts[candidate.part as usize].segment.docs;
     match sort {
-        Sort::Relevance => {} // the score alone
+        Sort::Relevance => {} // ordered by score only
         Sort::Recency => {
             for candidate in candidates {
                 candidate.rank = descending(docs(candidate).committed_at_ms(candidate.doc));
@@ -28,7 +28,8 @@ pub(super) fn rank(candidates: &mut [Candidate], snapshot: &Snapshot, sort: Sort
     }
 }
 
-/// Ranks by repository and path. Keys of a segment are numbered in this order, so that only segments are merged.
+/// Ranks by repository and path. Each segment's keys are already in this order, so a merge across
+/// segments is enough.
 fn rank_by_path(candidates: &mut [Candidate], snapshot: &Snapshot, stop: &Stop) {
     let segment = |candidate: &Candidate| &snapshot.parts[candidate.part as usize].segment;
     let key = |candidate: &Candidate| segment(candidate).docs.key(candidate.doc);
@@ -59,8 +60,9 @@ fn rank_by_path(candidates: &mut [Candidate], snapshot: &Snapshot, stop: &Stop) 
     }
 }
 
-/// Converts a time to a rank: the latest has the lowest.
+/// Converts a timestamp to a rank, so that the most recent sorts first.
 fn descending(time_ms: i64) -> u64 {
+    // Flipping the sign bit maps `i64` order to `u64` order, and `!` reverses it.
     !(time_ms as u64 ^ (1 << 63))
 }
 

@@ -1,16 +1,18 @@
-//! Verifies of a round's candidates only those that can be among the files returned. A search that runs to its end
-//! returns the same without it.
+//! Skips the candidates in a round that cannot score high enough to be returned. This does not
+//! change the results of a search that runs to completion.
 //!
-//! The text adds to a score by nearness alone. So the best score that a candidate can get is known before it is read.
+//! Proximity is the only signal that depends on a file's text, and it is bounded. A candidate's
+//! best possible score is therefore known before the file is read.
 
 use super::{Candidate, JobResult, Search, hit::Hit, lanes::Turn};
 use crate::Result;
 
-/// The least candidates that are verified at a time.
+/// Minimum number of candidates to verify at a time.
 const LEAST_STEP: usize = 4;
 
 impl Search<'_> {
-    /// Verifies candidates until `wanted` hits, with those of `before`, are better than all others can be.
+    /// Verifies candidates until `wanted` hits, including those in `before`, score higher than any
+    /// remaining candidate can.
     pub(super) fn best_of_round(
         &self,
         candidates: &[Candidate],
@@ -27,11 +29,14 @@ impl Search<'_> {
         let score = |hit: &Hit| if is_masked { hit.first_score } else { hit.candidate.score };
         while at < candidates.len() && !self.is_full() && !self.is_stopped() {
             let hits = before.iter().chain(done.iter().flat_map(|it| &it.hits));
+            // Bounds are in descending order, so a hit above `bounds[at]` beats every remaining
+            // candidate. The comparison is strict, because a tie could still win on its key.
             let missing = wanted.saturating_sub(hits.filter(|it| score(it) > bounds[at]).count());
             if missing == 0 {
                 break;
             }
-            // Steps grow with the candidates that did not match, and a long search takes all: threads need several jobs.
+            // Take larger steps as more candidates fail to match. A search in the long lane takes
+            // all the rest, so that every thread has several jobs.
             let num_failed = at - done.iter().map(|it| it.hits.len()).sum::<usize>();
             let step = missing.max(LEAST_STEP).max(at / 8).max(num_failed);
             let end =
@@ -42,7 +47,8 @@ impl Search<'_> {
         Ok(done)
     }
 
-    /// Within a mask, the score before the text was read decides which hits are kept.
+    /// Returns an upper bound on a candidate's final score. With a mask, returns the first-phase
+    /// score, because that score decides which hits are kept.
     fn best_score(&self, candidate: &Candidate) -> Result<f32> {
         if self.snapshot.is_masked() {
             return Ok(candidate.score);

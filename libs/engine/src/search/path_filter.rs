@@ -10,13 +10,13 @@ use ax_query::{
     grams::{GramLimits, GramQuery, plan},
 };
 
-/// Keys checked between two checks of the time.
+/// Number of keys matched between deadline checks.
 const KEYS_PER_CHECK: usize = 256;
 
-/// A compiled filter on paths.
+/// A compiled path filter.
 pub(crate) struct PathFilter {
     pub(super) finder: Finder,
-    /// The trigrams that a matching path has.
+    /// The trigrams that a matching path must contain.
     pub(super) grams: GramQuery,
 }
 
@@ -27,7 +27,7 @@ impl PathFilter {
         Ok(Self { finder: Finder::of_matcher(matcher, num)?, grams })
     }
 
-    /// Whether a path matches. Also false if time is up, which the owner of `poller` can tell.
+    /// Checks whether a path matches. Also returns false if `poller` stops the search.
     pub(crate) fn is_match(
         &self,
         cache: &mut FinderCache,
@@ -37,8 +37,9 @@ impl PathFilter {
         self.finder.find(cache, path, 0, path.len(), poller).is_some()
     }
 
-    /// Looks up by trigrams the documents of `within` whose paths match. Returns `None` if trigrams do not help, so
-    /// that every path has to be read. If time is up, some documents are missing.
+    /// Uses the trigram index to find the documents in `within` whose paths match. Returns `None`
+    /// if the index cannot help and every path must be read. The result is incomplete if `stop`
+    /// fires.
     pub(crate) fn look_up(
         &self,
         part: &LiveSegment,

@@ -1,7 +1,7 @@
-//! Simulates the automaton of an expression, with all its threads side by side in order of preference.
+//! A Pike VM, which simulates a regex's NFA by running all threads in lockstep, in priority order.
 //!
-//! It is slow, and used where nothing faster can decide: for Unicode's word boundaries in a long text. Unlike the
-//! `regex` crate's own, it stops when time is up.
+//! It is slow, and is only used when nothing faster works: for Unicode word boundaries in long
+//! texts. Unlike the Pike VM in the `regex` crate, it can be interrupted at the deadline.
 
 use super::stop_poller::StopPoller;
 use regex_automata::{
@@ -10,19 +10,19 @@ use regex_automata::{
 };
 use std::ops::Range;
 
-/// Units of work of a thread per byte, with the states that it reaches without reading.
+/// Units of work per NFA thread per byte, including epsilon transitions.
 const WORK_PER_THREAD: u64 = 4;
 
-/// A thread: its state, and where its match starts.
+/// An NFA thread: its state and the start offset of its match.
 type Thread = (StateID, usize);
 
-/// Lists of threads, reused by later searches.
+/// Thread lists, reused between searches.
 #[derive(Default)]
 pub(super) struct PikeVmCache {
     now: Vec<Thread>,
     next: Vec<Thread>,
     stack: Vec<StateID>,
-    /// For each state the number of the list that it was last added to.
+    /// For each state, the number of the list that it was last added to.
     seen: Vec<u64>,
     list: u64,
 }
@@ -33,7 +33,7 @@ impl PikeVmCache {
     }
 }
 
-/// Finds the first match within `range`; `None` if time is up.
+/// Finds the first match within `range`. Also returns `None` if `poller` stops the search.
 pub(super) fn find(
     nfa: &NFA,
     cache: &mut PikeVmCache,
@@ -49,7 +49,7 @@ pub(super) fn find(
             break;
         }
         if found.is_none() {
-            // the current list has the current number, so that earlier starts are preferred
+            // Reuse the current list number, so that threads that started earlier take priority.
             let PikeVmCache { now, stack, seen, list, .. } = cache;
             follow(nfa, (nfa.start_anchored(), at), text, at, (now, stack, seen, *list));
         }
@@ -61,7 +61,7 @@ pub(super) fn find(
         let PikeVmCache { now, next, stack, seen, list } = cache;
         for (state, start) in now.iter().copied() {
             if let State::Match { .. } = nfa.state(state) {
-                found = Some((start, at)); // later threads are less preferred
+                found = Some((start, at)); // the remaining threads have lower priority
                 break;
             }
             let target = if at < range.end { target_of(nfa.state(state), text[at]) } else { None };
@@ -74,7 +74,7 @@ pub(super) fn find(
     found
 }
 
-/// The state that a thread reaches by reading a byte.
+/// Returns the state that `state` moves to on `byte`.
 fn target_of(state: &State, byte: u8) -> Option<StateID> {
     match state {
         State::ByteRange { trans } => trans.matches_byte(byte).then_some(trans.next),
@@ -84,7 +84,7 @@ fn target_of(state: &State, byte: u8) -> Option<StateID> {
     }
 }
 
-/// Adds the states that a thread reaches without reading a byte, in order of preference.
+/// Adds the states in a thread's epsilon closure, in priority order.
 fn follow(
     nfa: &NFA,
     (state, start): Thread,

@@ -1,9 +1,9 @@
-//! Checks 64 places of a text at once for a few bytes of a literal, or for line feeds.
+//! Tests 64 positions of a text at once for a few bytes of a literal, or for line feeds.
 
 use crate::prefetch::ReadAhead;
 use std::ops::Range;
 
-/// Places checked together.
+/// Number of positions tested at once.
 pub(super) const LANES: usize = 64;
 
 /// A byte of a literal to look for.
@@ -11,16 +11,16 @@ pub(super) const LANES: usize = 64;
 pub(super) struct Probe {
     pub(super) offset: usize,
     pub(super) byte: u8,
-    /// The bit that makes a letter lower case; 0 where case matters, and for other bytes.
+    /// The ASCII lowercase bit for a case-insensitive letter, and 0 otherwise.
     pub(super) fold: u8,
 }
 
-/// What makes a place worth a look.
+/// The conditions that make a position a candidate match.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Probes {
-    /// All of these, of which the first has the offset 0,
+    /// A position is a candidate if all of these match. The first probe has offset 0.
     pub(super) bytes: [Probe; 3],
-    /// or one of these, which are not ASCII.
+    /// A position is also a candidate if it holds one of these non-ASCII bytes.
     pub(super) partners: [u8; 2],
 }
 
@@ -37,8 +37,9 @@ impl Probe {
 }
 
 impl Probes {
-    /// Finds the first [`LANES`] places from `start` on of which some are worth a look, among `num_places`. Returns the
-    /// first of them, and a bit for each. The text has at least [`LANES`] places.
+    /// Finds the first group of [`LANES`] positions from `start` that contains a candidate. Returns
+    /// the group's offset and a bit mask of candidates. `num_places`, the total number of
+    /// positions, must be at least one full group.
     #[inline(always)]
     pub(super) fn next(
         &self,
@@ -62,7 +63,7 @@ impl Probes {
                 hits => return Some((at, hits)),
             }
         }
-        // the last places are checked together with some before them
+        // Test the last positions with a group that overlaps the previous one.
         let last = num_places.checked_sub(LANES).filter(|_| at < num_places)?;
         let [a, b, c] = [
             p.sees(text, last, num_places)?,
@@ -73,12 +74,12 @@ impl Probes {
     }
 }
 
-/// The instructions of a processor.
+/// SIMD operations for one instruction set.
 pub(super) trait Vectors: Copy {
-    /// A bit for each place that is worth a look. `seen` has the bytes at the offset of each probe.
+    /// Returns a bit mask of candidate positions. `seen` holds the bytes at each probe's offset.
     fn hits(self, probes: &Probes, seen: [&[u8; LANES]; 3]) -> u64;
 
-    /// The number of line feeds in a range of a text, and the place behind the last of them.
+    /// Returns the number of line feeds in `range`, and the offset just after the last one.
     #[inline(always)]
     fn line_feeds(self, text: &[u8], range: Range<usize>) -> (usize, Option<usize>) {
         let (start, text) = (range.start, &text[range]);
@@ -86,14 +87,14 @@ pub(super) trait Vectors: Copy {
         (memchr::memchr_iter(b'\n', text).count(), last.map(|at| start + at + 1))
     }
 
-    /// The first line feed of a text, or its end.
+    /// Returns the offset of the first line feed, or the length of the text.
     #[inline(always)]
     fn line_end(self, text: &[u8]) -> usize {
         memchr::memchr(b'\n', text).unwrap_or(text.len())
     }
 }
 
-/// Written so that the compiler uses the vectors that every processor of its kind has.
+/// A portable implementation that the compiler can auto-vectorise for the baseline instruction set.
 #[derive(Clone, Copy)]
 pub(super) struct Portable;
 
@@ -110,7 +111,7 @@ impl Vectors for Portable {
         if any == 0 {
             return 0;
         }
-        // the product has the lowest bits of eight bytes in its highest byte
+        // The multiplication gathers the low bit of each of the eight bytes into the top byte.
         let bits =
             |eight: &[u8; 8]| u64::from_le_bytes(*eight).wrapping_mul(0x0102_0408_1020_4080) >> 56;
         hits.as_chunks().0.iter().rev().fold(0, |all, eight| all << 8 | bits(eight))
@@ -167,7 +168,7 @@ impl Vectors for pulp::x86::V3 {
         let ([p, q, r], [one, other], avx2) = (probes.bytes, probes.partners, self.avx2);
         let (a, b, c): ([__m256i; 2], [__m256i; 2], [__m256i; 2]) =
             (pulp::cast(*a), pulp::cast(*b), pulp::cast(*c));
-        // no closures: one that is not inlined would not have the instructions
+        // Use macros, because a closure that is not inlined would be compiled without AVX2.
         macro_rules! equal {
             ($bytes:expr, $byte:expr) => {
                 avx2._mm256_cmpeq_epi8($bytes, self.avx._mm256_set1_epi8($byte as i8))
@@ -181,7 +182,7 @@ impl Vectors for pulp::x86::V3 {
                 )
             };
         }
-        // Partners are outside of ASCII: the highest bits of the text rule them out.
+        // Partners are non-ASCII, so they can be ruled out if no byte has its top bit set.
         let (mut all, mut any) = (a, avx2._mm256_or_si256(a[0], a[1]));
         for i in 0..2 {
             all[i] = avx2

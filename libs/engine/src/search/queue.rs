@@ -1,19 +1,21 @@
-//! Hands out the candidates of a search, best first.
+//! Yields the candidates of a search, best first.
 //!
-//! A frequent word has tens of thousands, of which the first hundred are verified. So the best few hundred are set apart
-//! by a score that a sample tells, and the others stay as they were scored until they are needed.
+//! A common word has tens of thousands of candidates, of which only about a hundred are verified.
+//! The queue therefore samples the scores to find a threshold that selects the best few hundred.
+//! The other candidates are left untouched until they are needed.
 
 use std::cmp::Ordering;
 
-/// One of so many scores is in the sample.
+/// Interval at which scores are sampled.
 const STRIDE: usize = 16;
-/// The place in the sample of the least score that is set apart.
+/// Index of the threshold score in the sample, sorted best first.
 const SAMPLED_BEST: usize = 32;
 
 /// A document that may match.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) struct Candidate {
-    /// Its place in the order asked for, lowest first. All are equal if that is by score.
+    /// Position in the requested sort order, lowest first. All ranks are equal when sorting by
+    /// score.
     pub(super) rank: u64,
     pub(super) score: f32,
     pub(super) part: u32,
@@ -21,32 +23,32 @@ pub(super) struct Candidate {
 }
 
 impl Candidate {
-    /// The better one first.
+    /// Compares two candidates, so that the better one sorts first.
     pub(super) fn order(a: &Self, b: &Self) -> Ordering {
         let by_score = b.score.total_cmp(&a.score);
         a.rank.cmp(&b.rank).then(by_score).then((a.part, a.doc).cmp(&(b.part, b.doc)))
     }
 }
 
-/// The candidates of one part, ascending, and the score of each.
+/// The candidates in one segment, in document order, and their scores.
 pub(super) struct Scored {
     pub(super) docs: Vec<u32>,
     pub(super) scores: Vec<f32>,
 }
 
-/// The candidates that are not verified yet.
+/// The candidates that have not been verified yet.
 pub(super) struct Queue {
-    /// Each is better than all that wait.
+    /// Candidates that are ready to be taken. Each is better than every deferred candidate.
     ready: Vec<Candidate>,
     num_taken: usize,
-    /// Of each part. Those with less than `least` wait.
+    /// The candidates in each segment. Those that score below `least` are deferred.
     parts: Vec<Scored>,
     least: f32,
     num_waiting: usize,
 }
 
 impl Queue {
-    /// In the order of `rank`, which gets all candidates.
+    /// Creates a queue ordered by `rank`, which is called once with all the candidates.
     pub(super) fn ranked(parts: Vec<Scored>, rank: impl FnOnce(&mut [Candidate])) -> Self {
         let mut ready = Vec::with_capacity(parts.iter().map(|it| it.docs.len()).sum());
         add(&parts, |_| true, &mut ready);
@@ -54,7 +56,7 @@ impl Queue {
         Self { ready, num_taken: 0, parts: Vec::new(), least: 0.0, num_waiting: 0 }
     }
 
-    /// In the order of scores.
+    /// Creates a queue ordered by score.
     pub(super) fn by_score(parts: Vec<Scored>) -> Self {
         let sample = parts.iter().flat_map(|it| it.scores.iter().step_by(STRIDE).copied());
         let mut sample: Vec<f32> = sample.collect();
@@ -72,7 +74,7 @@ impl Queue {
         self.ready.len() - self.num_taken + self.num_waiting
     }
 
-    /// Removes the `num` best, and returns them in no particular order.
+    /// Removes the best `num` candidates and returns them in no particular order.
     pub(super) fn take(&mut self, num: usize) -> &[Candidate] {
         if num > self.ready.len() - self.num_taken && self.num_waiting > 0 {
             self.ready.reserve(std::mem::take(&mut self.num_waiting));

@@ -1,22 +1,23 @@
-//! Rules out texts that lack what every match of an expression has: a byte outside of ASCII, or a long run of one
-//! class, as in `[0-9a-f]{40}`. Trigrams cannot tell either, and the automaton takes ten times as long as this check.
+//! A prefilter that rejects texts that lack something a regex requires: a non-ASCII byte, or a long
+//! run of one character class, as in `[0-9a-f]{40}`. Trigrams cannot express either, and this check
+//! is ten times faster than the DFA.
 
 use regex_syntax::hir::{Class, Hir, HirKind};
 
-/// Nearly every text has shorter runs.
+/// Minimum run length to check for. Nearly every text contains shorter runs.
 const MIN_RUN: u32 = 8;
-/// Nearly every text has runs of classes with more ASCII characters.
+/// Maximum number of ASCII characters in the class. Nearly every text has runs of larger classes.
 const MAX_ASCII: usize = 64;
 
-/// What every match has.
+/// The bytes that every match must contain.
 #[derive(Debug)]
 pub(super) struct RequiredBytes {
-    /// A byte above 127.
+    /// True if a byte above 127 is required.
     non_ascii: bool,
     run: Option<Run>,
 }
 
-/// `len` bytes of a set in a row.
+/// A run of `len` consecutive bytes from a set.
 #[derive(Debug)]
 struct Run {
     set: [bool; 256],
@@ -24,18 +25,18 @@ struct Run {
 }
 
 impl RequiredBytes {
-    /// `None` if nothing is known to be required.
+    /// Analyses a regex. Returns `None` if no requirement is found.
     pub(super) fn of(hir: &Hir) -> Option<Self> {
         let (non_ascii, run) = (needs_non_ascii(hir), longest_run(hir));
         (non_ascii || run.is_some()).then_some(Self { non_ascii, run })
     }
 
-    /// Whether it is a byte outside of ASCII.
+    /// Returns whether a non-ASCII byte is required.
     pub(super) fn is_outside_ascii(&self) -> bool {
         self.non_ascii
     }
 
-    /// Whether `text` has it.
+    /// Checks whether `text` contains the required bytes.
     pub(super) fn is_in(&self, text: &[u8]) -> bool {
         !(self.non_ascii && text.is_ascii()) && self.run.as_ref().is_none_or(|run| run.is_in(text))
     }
@@ -55,14 +56,15 @@ impl Run {
         for (start, end) in ranges {
             (start..=end.min(127)).for_each(|byte| set[byte as usize] = true);
             if end > 127 {
-                set[128..].fill(true); // any byte of a longer character
+                set[128..].fill(true); // any byte of a multi-byte character
             }
         }
         let num_ascii = set[..128].iter().filter(|is_in| **is_in).count();
         (len >= MIN_RUN && num_ascii <= MAX_ASCII).then_some(Self { set, len: len as usize })
     }
 
-    /// Checks one byte in `len`, since a run covers one of them.
+    /// Checks whether `text` contains the run. Probes every `len`-th byte, since a run must cover
+    /// one.
     fn is_in(&self, text: &[u8]) -> bool {
         let is_of_it = |at: usize| self.set[usize::from(text[at])];
         let (mut floor, mut probe) = (0, self.len - 1);

@@ -1,11 +1,11 @@
-//! Buffers and caches that a thread reuses from document to document.
+//! Buffers and caches that a thread reuses between documents.
 
 use super::{collect::Collected, compile::Plan, finder::FinderCache, snippets::Snippets};
 
-/// The most matched lines that are kept apart by pattern.
+/// Maximum number of matching lines to store separately per pattern before merging them.
 const MAX_SEPARATE_LINES: usize = 1 << 18;
 
-/// What one thread needs to verify documents.
+/// Per-thread state for verifying documents.
 pub(super) struct Scratch {
     pub(super) text_caches: Vec<FinderCache>,
     pub(super) file_caches: Vec<FinderCache>,
@@ -17,7 +17,7 @@ pub(super) struct Scratch {
     pub(super) tally: Tally,
 }
 
-/// Counts the work of verification.
+/// Counters for the work done during verification.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Tally {
     pub(super) num_candidates: u64,
@@ -50,8 +50,8 @@ impl Scratch {
         self.path_ranges.clear();
     }
 
-    /// Merges the results of several patterns if they are large. They are shown together anyway, and a thousand
-    /// patterns with a million lines each would fill the memory.
+    /// Merges the results of several patterns if they are large. They are displayed together
+    /// anyway, and a thousand patterns with a million lines each would exhaust memory.
     pub(super) fn gather(&mut self, shown: &mut Vec<usize>, from: usize) {
         let num_lines = |found: &[Collected], shown: &[usize]| -> usize {
             shown.iter().map(|i| found[*i].lines.len()).sum()
@@ -66,7 +66,7 @@ impl Scratch {
         self.found[shown[from]] = all;
     }
 
-    /// The counts since the last call.
+    /// Returns the counters and resets them.
     pub(super) fn take_tally(&mut self) -> Tally {
         std::mem::take(&mut self.tally)
     }

@@ -1,4 +1,4 @@
-//! Builds the lines to show of a document: numbers, text, matched ranges, context.
+//! Builds the lines to display for a document: line numbers, text, match ranges and context.
 
 use super::{
     collect::Collected,
@@ -8,23 +8,23 @@ use crate::{Lines, SearchOptions, Segment, lines::LinesWriter};
 use memchr::{memchr, memchr_iter, memrchr};
 use std::ops::Range;
 
-/// A line of a text. `range` is without its line feed, and `number` counts from 1.
+/// A line of text. `range` excludes the line feed, and `number` starts at 1.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Line {
     range: Range<usize>,
     number: u64,
 }
 
-/// Builds the lines of one document after another.
+/// A snippet builder that is reused between documents.
 #[derive(Default)]
 pub(super) struct Snippets {
     lines: LinesWriter,
-    /// The matches of the line that is added next, relative to its start.
+    /// Match ranges for the next line to be added, relative to the start of that line.
     ranges: Vec<[u32; 2]>,
 }
 
 impl Snippets {
-    /// Builds the lines to show of a document: the first of `found`.
+    /// Builds the lines to display for a document from the first lines in `found`.
     pub(super) fn show(
         &mut self,
         segment: &Segment,
@@ -68,7 +68,8 @@ impl Snippets {
         self.lines.take()
     }
 
-    /// Notes the parts of `spans` on a line, and merges those that overlap. Takes those before the line off `spans`.
+    /// Records the parts of `spans` that fall on `line`, merging overlaps. Advances `spans` past
+    /// the matches before the line.
     #[inline(always)]
     fn mark(&mut self, line: &Line, spans: &mut &[(u32, u32)]) {
         let (start, end) = (line.range.start as u32, line.range.end as u32);
@@ -77,7 +78,7 @@ impl Snippets {
             if from > end {
                 break;
             }
-            // a match that ends with the line feed before this line does not touch it
+            // A match that ends with the previous line feed does not touch this line.
             if to < start || (to == start && from < start) {
                 continue;
             }
@@ -89,7 +90,7 @@ impl Snippets {
         }
     }
 
-    /// Adds the context before a line, back to the one with the number `shown`.
+    /// Adds the context lines before `line` that come after line number `shown`.
     fn add_before(&mut self, text: &[u8], line: &Line, shown: u64, options: &SearchOptions) {
         let (mut before, mut first) = (Vec::new(), line.clone());
         while before.len() < options.context_lines && first.number > shown + 1 {
@@ -101,7 +102,8 @@ impl Snippets {
         before.iter().rev().for_each(|line| self.add(text, line, options.max_line_bytes));
     }
 
-    /// Adds the context after a line, up to the `next` matched one. Returns the number of the last line that is shown.
+    /// Adds the context lines after `last`, stopping before line `next`. Returns the number of the
+    /// last line shown.
     fn add_after(
         &mut self,
         text: &[u8],
@@ -124,7 +126,7 @@ impl Snippets {
     #[inline(always)]
     fn add(&mut self, text: &[u8], line: &Line, max_bytes: usize) {
         let bytes = &text[line.range.clone()];
-        // A fixed length that is more than most lines have takes no branch.
+        // Check a fixed length that covers most lines, which avoids branches.
         let with_more = text[line.range.start..].first_chunk::<128>();
         let is_ascii = with_more.is_some_and(|it| {
             bytes.len() <= it.len() && it.iter().fold(0, |all, byte| all | byte) < 0x80
@@ -137,7 +139,7 @@ impl Snippets {
         self.ranges.clear();
     }
 
-    /// Adds a line that is long, or not ASCII.
+    /// Adds a line that is too long or is not ASCII.
     fn add_unusual(&mut self, bytes: &[u8], number: u64, max_bytes: usize) {
         let ranges = self.ranges.iter().map(|[from, to]| (*from as usize, *to as usize));
         if bytes.len() <= max_bytes
@@ -155,7 +157,7 @@ impl Snippets {
     }
 }
 
-/// Builds every matched line of a text, without context.
+/// Builds every matching line of a text, without context.
 pub(super) fn show_all(text: &[u8], found: &Collected, max_line_bytes: usize) -> Lines {
     let (mut line, mut spans) = (Line { range: 0..0, number: 1 }, found.spans.as_slice());
     let mut snippets = Snippets::default();
@@ -168,7 +170,8 @@ pub(super) fn show_all(text: &[u8], found: &Collected, max_line_bytes: usize) ->
     snippets.lines.take()
 }
 
-/// The part of a line to show. In a long line, it is around the first match, and cuts no character.
+/// Returns the part of a line to display. For a long line, this is a window around the first match
+/// that does not split a character.
 fn window(bytes: &[u8], first: Option<(usize, usize)>, max_bytes: usize) -> Range<usize> {
     if bytes.len() <= max_bytes {
         return 0..bytes.len();
@@ -182,10 +185,10 @@ fn window(bytes: &[u8], first: Option<(usize, usize)>, max_bytes: usize) -> Rang
     start..end.max(start)
 }
 
-/// Converts bytes to text, and ranges in them to ranges in the text, widened to whole characters.
+/// Converts bytes to a string, and maps byte ranges to ranges of whole characters in that string.
 fn to_text(bytes: &[u8], ranges: &[(usize, usize)]) -> (String, Vec<[u32; 2]>) {
     let mut text = String::with_capacity(bytes.len());
-    // for each chunk: the start of its bytes, the start of its text, and its number of valid bytes
+    // For each chunk: its offset in `bytes`, its offset in `text`, and its number of valid bytes.
     let mut chunks = Vec::new();
     let mut at = 0;
     for chunk in bytes.utf8_chunks() {
@@ -223,7 +226,7 @@ fn to_text(bytes: &[u8], ranges: &[(usize, usize)]) -> (String, Vec<[u32; 2]>) {
     };
     let ranges = ranges.iter().map(|(from, to)| {
         let start = floor(moved(*from));
-        // a match that ends inside of invalid bytes ends after their replacement character
+        // A match that ends inside invalid bytes is extended past their replacement character.
         let end = if is_valid_end(*to) { moved(*to) } else { ends(*to).unwrap_or(text.len()) };
         [start as u32, ceil(end.max(start)) as u32]
     });
@@ -231,7 +234,7 @@ fn to_text(bytes: &[u8], ranges: &[(usize, usize)]) -> (String, Vec<[u32; 2]>) {
     (text, ranges)
 }
 
-/// The number of the line that a place of a document's text is on; 0 behind the text.
+/// Returns the number of the line that contains offset `place`, or 0 if it is past the end.
 pub(super) fn line_at(segment: &Segment, doc: u32, place: u32) -> u64 {
     let (text, place) = (segment.text(doc), place as usize);
     if place > text.len() {
@@ -241,14 +244,14 @@ pub(super) fn line_at(segment: &Segment, doc: u32, place: u32) -> u64 {
     }
 }
 
-/// Finds the numbers of ascending lines. Reads only the blocks that they are in.
+/// Computes line numbers for ascending offsets, reading only the blocks that contain them.
 struct LineNumbers<'a> {
     segment: &'a Segment,
     text: &'a [u8],
-    /// From the one behind that of the last line.
+    /// The blocks after the one that contains the previous line.
     blocks: Range<u32>,
     text_start: usize,
-    /// The end of the last line, and the number of line feeds before it.
+    /// End offset of the previous line, and the number of line feeds before that offset.
     known: (usize, u64),
 }
 

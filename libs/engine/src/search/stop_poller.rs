@@ -1,28 +1,29 @@
-//! Checks regularly whether a search has to stop.
+//! Checks periodically whether a search has to stop.
 //!
-//! A check costs as much as twenty steps of a search, so that it is not done after each. A single search may take
-//! seconds, so that a check between searches is not enough either. Therefore work is counted: a unit is a byte times
-//! a thread of the automaton. A check is due after a fixed number of units, which take ten milliseconds at most, as
-//! measured with the slowest expressions (15 ns a unit).
+//! A check costs as much as twenty matching steps, so checking after every step is too slow. A
+//! single regex search can take seconds, so checking between searches is not enough. The poller
+//! therefore counts work, where one unit is one NFA thread processing one byte, and checks after a
+//! fixed number of units. The slowest regexes were measured at 15 ns per unit, or about 60 ms
+//! between checks.
 
 use std::cell::Cell;
 
 /// Units of work between two checks.
 pub(super) const WORK_PER_CHECK: u64 = 4 << 20;
 
-/// Counts the work of one search on one thread.
+/// Tracks the work done by one search on one thread.
 pub(crate) struct StopPoller<'a> {
     left: Cell<u64>,
     stop: &'a dyn Fn() -> bool,
 }
 
 impl<'a> StopPoller<'a> {
-    /// `stop` returns whether the search has to stop.
+    /// Creates a poller. `stop` returns true when the search has to stop.
     pub(crate) fn new(stop: &'a dyn Fn() -> bool) -> Self {
         Self { left: Cell::new(WORK_PER_CHECK), stop }
     }
 
-    /// Counts `work`. Returns false if a check is due and the search has to stop.
+    /// Records `work`. Returns false if a check is due and the search has to stop.
     #[inline]
     pub(super) fn may_continue(&self, work: u64) -> bool {
         if let Some(left) = self.left.get().checked_sub(work) {
@@ -30,7 +31,7 @@ impl<'a> StopPoller<'a> {
             return true;
         }
         let goes_on = !(self.stop)();
-        self.left.set(if goes_on { WORK_PER_CHECK } else { 0 }); // a search around this one learns it at once
+        self.left.set(if goes_on { WORK_PER_CHECK } else { 0 }); // so that outer loops stop immediately too
         goes_on
     }
 }

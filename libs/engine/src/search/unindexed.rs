@@ -1,4 +1,4 @@
-//! Finds the patterns of a query in a text that no segment has, such as an earlier version of a file.
+//! Finds a query's patterns in text that is not indexed, such as an earlier version of a file.
 
 use super::{
     collect::{CollectLimits, Collected, Stretch, collect_lines, collect_text},
@@ -10,12 +10,13 @@ use crate::{Lines, Result, SearchOptions, Stop, languages};
 use ax_query::{Atom, Query};
 use ax_syntax::Definition;
 
-/// The first `max_lines` lines of `text` that have a pattern of the query which is not negated, whether or not the
-/// whole query holds. `definitions` are those of the text, in its order. If time is up, some lines are missing.
+/// Returns the first `max_lines` lines of `text` that match any non-negated pattern in the query,
+/// whether or not the whole query matches. `definitions` lists the symbols in the text, in order.
+/// The result is incomplete if `stop` fires.
 ///
 /// # Errors
 ///
-/// When a pattern is too large to be compiled.
+/// Fails if a pattern is too large to compile.
 pub fn matching_lines(
     query: &Query,
     text: &[u8],

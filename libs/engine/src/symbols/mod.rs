@@ -1,20 +1,22 @@
-//! The definitions of a segment: distinct names in order, each with the places that define it.
+//! A segment's symbol table: the distinct names in sorted order, each with the locations of its
+//! definitions.
 //!
-//! Names are stored in runs of 32, which are the units of the trigram index `symbol`. Within a run, a name is stored as
-//! the number of bytes that it shares with the name before, and the rest. Large code bases have millions of long names
-//! that differ only at their ends.
+//! Names are stored in runs of 32, which are the units of the `symbol` trigram index. Each run is
+//! front-coded: a name is stored as the length of the prefix it shares with the previous name,
+//! followed by the remaining bytes. For example, `spin_lock_irq` after `spin_lock` is stored as 9
+//! and `_irq`. Large code bases have millions of long names that differ only at the end.
 //!
 //! ```text
-//! symbols/units  := (text_start:u32 places_start:u32)* sentinel        one per run of 32 names
+//! symbols/units  := (text_start:u32 places_start:u32)* sentinel     one per run of 32 names
 //! symbols/text   := name*
-//! name           := shared:leb len:leb rest:[len] places_len:leb       the first of a run shares 0
-//! symbols/places := place*                                             by name, doc, start
-//! place          := doc:leb start:leb container:leb kind:leb           doc minus the one before of
-//!                                                                      the same name
+//! name           := shared:leb len:leb rest:[len] places_len:leb    shared is 0 at a run's start
+//! symbols/places := place*                                          sorted by name, doc, start
+//! place          := doc:leb start:leb container:leb kind:leb        doc is a delta from the name's
+//!                                                                   previous location
 //! ```
 //!
-//! `start` is in bytes of the document's text. `container` is 0 for none, or 1 + a name's place in order. No name has a
-//! line feed.
+//! `start` is a byte offset in the document's text. `container` is 0 for none, or 1 + the sorted
+//! index of a name. Names never contain a line feed.
 
 mod reader;
 mod run;
@@ -25,38 +27,38 @@ pub(crate) use reader::{StoredName, Symbols};
 pub(crate) use run::NameRun;
 pub(crate) use writer::SymbolsBuilder;
 
-/// The field of the trigram index.
+/// The field name of the symbol trigram index.
 const FIELD: &str = "symbol";
-/// Longer names are dropped. They come from parsing errors only.
+/// Longer names are dropped, because they only result from parse errors.
 const MAX_NAME_BYTES: usize = 512;
 const UNIT_BYTES: usize = 8;
 
 /// A definition to be stored.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct NewSymbol {
-    /// The name as it is in the text.
+    /// The name as it appears in the text.
     pub(crate) name: Vec<u8>,
-    /// First byte of the name in the document's text.
+    /// The byte offset of the name in the document's text.
     pub(crate) start: u32,
-    /// Number of the kind's name in the table of strings.
+    /// The index of the symbol kind in the string table.
     pub(crate) kind: u32,
-    /// Name of the definition that contains it.
+    /// The name of the enclosing definition.
     pub(crate) container: Option<Vec<u8>>,
 }
 
-/// A definition with the name of its kind.
+/// A definition paired with the name of its kind.
 pub(crate) type SymbolWithKind = (NewSymbol, String);
 
-/// A place that defines a name.
+/// The location of a symbol definition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct DefinitionPlace {
-    /// The document.
+    /// The document number.
     pub(crate) doc: u32,
-    /// First byte of the name in the document's text.
+    /// The byte offset of the name in the document's text.
     pub(crate) start: u32,
-    /// The container's place among the names.
+    /// The sorted index of the enclosing definition's name.
     pub(crate) container: Option<u32>,
-    /// Number of the kind's name in the table of strings.
+    /// The index of the symbol kind in the string table.
     pub(crate) kind: u32,
 }
 

@@ -1,4 +1,4 @@
-//! Reads definitions. Damaged bytes give wrong names or places, or an error, but no panic.
+//! Reads the symbol table. Corrupt data may yield wrong results or an error, but never a panic.
 
 use super::{DefinitionPlace, FIELD, MAX_NAME_BYTES, NewSymbol, SymbolWithKind, UNIT_BYTES};
 use crate::{
@@ -13,10 +13,10 @@ use crate::{
 use std::ops::Range;
 use tantivy::directory::OwnedBytes;
 
-/// Bytes of the places of a run that are loaded early: all, unless its names are defined often.
+/// Bytes of location data to prefetch per run. Covers the run unless it has many definitions.
 const PLACES_AHEAD: usize = 256;
 
-/// The definitions of a mapped segment.
+/// The symbol table of a memory-mapped segment.
 #[derive(Debug)]
 pub(crate) struct Symbols {
     units: OwnedBytes,
@@ -24,18 +24,18 @@ pub(crate) struct Symbols {
     places: OwnedBytes,
     num_units: u32,
     num_docs: u64,
-    /// Runs of 32 names by trigram.
+    /// The trigram index over runs of 32 names.
     pub(crate) grams: GramIndex,
-    /// The runs of the words that were asked for last. Searches within a mask have their own.
+    /// Cached lookups for recently searched words. Searches with a mask use a separate cache.
     pub(crate) kept: KeptResults,
 }
 
 impl Symbols {
-    /// Opens the sections and checks that the runs are within them. The content of a run is checked when it is read.
+    /// Opens the sections and checks the bounds of each run. Run contents are validated when read.
     pub(crate) fn open(sections: &Sections) -> Result<Self> {
         let units = sections.get(section::SYMBOL_UNITS)?;
         if !units.len().is_multiple_of(UNIT_BYTES) || units.is_empty() {
-            return Err(corrupt("runs are cut"));
+            return Err(corrupt("run table is truncated"));
         }
         let num_units = u32::try_from(units.len() / UNIT_BYTES - 1);
         let num_units = num_units.map_err(|_| corrupt("too many runs"))?;
@@ -55,22 +55,22 @@ impl Symbols {
         }
         let ends = (symbols.start(num_units, 0), symbols.start(num_units, 4));
         if ends != (symbols.text.len(), symbols.places.len()) {
-            return Err(corrupt("runs do not fill their sections"));
+            return Err(corrupt("runs do not cover their sections"));
         }
         Ok(symbols)
     }
 
-    /// The number of runs.
+    /// Returns the number of runs.
     pub(crate) fn num_units(&self) -> u32 {
         self.num_units
     }
 
-    /// The names of a run.
+    /// Returns a cursor over the names in a run.
     pub(crate) fn unit(&self, unit: u32) -> Unit<'_> {
         Unit { entries: self.entries(unit), name: Vec::with_capacity(MAX_NAME_BYTES) }
     }
 
-    /// The names of a run in their stored form.
+    /// Returns a cursor over the front-coded entries in a run.
     pub(super) fn entries(&self, unit: u32) -> Entries<'_> {
         let range = |field| self.start(unit, field)..self.start(unit + 1, field);
         Entries {
@@ -82,19 +82,19 @@ impl Symbols {
         }
     }
 
-    /// Has the processor load where a run is, which [`announce`](Self::announce) needs.
+    /// Prefetches a run's offsets, which [`announce`](Self::announce) reads.
     pub(super) fn announce_start(&self, unit: u32) {
         self.units.get(unit as usize * UNIT_BYTES).inspect(|start| prefetch_start(*start));
     }
 
-    /// Has the processor load a run that is read soon.
+    /// Prefetches a run's names and locations.
     pub(super) fn announce(&self, unit: u32) {
         let Entries { text, num_behind, places, .. } = self.entries(unit);
         prefetch(&text[..text.len() - num_behind]);
         prefetch(&places[..places.len().min(PLACES_AHEAD)]);
     }
 
-    /// The name with this place in order.
+    /// Returns the name at sorted index `number`.
     pub(crate) fn name(&self, number: u32) -> Result<Vec<u8>> {
         let mut unit = self.unit_of(number)?;
         while let Some(found) = unit.next_name()? {
@@ -102,19 +102,19 @@ impl Symbols {
                 return Ok(found.name.to_vec());
             }
         }
-        Err(corrupt("a name is not there"))
+        Err(corrupt("name index is out of range"))
     }
 
-    /// The run of the name with this place in order.
+    /// Returns the run that contains the name at sorted index `number`.
     fn unit_of(&self, number: u32) -> Result<Unit<'_>> {
         let unit = number / NAMES_PER_UNIT as u32;
         if unit >= self.num_units {
-            return Err(corrupt("a name is not there"));
+            return Err(corrupt("name index is out of range"));
         }
         Ok(self.unit(unit))
     }
 
-    /// The definitions of the name with this place in order.
+    /// Returns the definitions of the name at sorted index `number`.
     pub(crate) fn places(&self, number: u32) -> Result<Vec<DefinitionPlace>> {
         let mut unit = self.unit_of(number)?;
         while let Some(named) = unit.next_name()? {
@@ -124,22 +124,22 @@ impl Symbols {
                 return Ok(places);
             }
         }
-        Err(corrupt("a name is not there"))
+        Err(corrupt("name index is out of range"))
     }
 
-    /// The runs that have all names with this beginning, and few others.
+    /// Returns the runs that cover all names with the given prefix. They may include a few others.
     pub(crate) fn units_beginning(&self, beginning: &[u8]) -> Result<Range<u32>> {
         let is_behind = |name: &[u8]| name > beginning && !name.starts_with(beginning);
         Ok(self.unit_before(beginning)?..self.first_unit(is_behind)?)
     }
 
-    /// The last run whose first name is `name` or before it; the first run if there is none.
+    /// Returns the last run whose first name is at most `name`, or the first run if there is none.
     fn unit_before(&self, name: &[u8]) -> Result<u32> {
         Ok(self.first_unit(|first| first > name)?.saturating_sub(1))
     }
 
-    /// The first run whose first name passes `is_so`, as those of all later runs must. If none does, the number of
-    /// runs.
+    /// Binary-searches for the first run whose first name satisfies `is_so`, which must also hold
+    /// for all later runs. Returns the number of runs if there is none.
     fn first_unit(&self, is_so: impl Fn(&[u8]) -> bool) -> Result<u32> {
         let (mut low, mut high) = (0, self.num_units);
         while low < high {
@@ -154,7 +154,7 @@ impl Symbols {
         Ok(low)
     }
 
-    /// The place of a name in order, and its definitions; `None` if it has none.
+    /// Returns the sorted index and the definitions of `name`, or `None` if it is not in the table.
     pub(crate) fn find(&self, name: &[u8]) -> Result<Option<(u32, Vec<DefinitionPlace>)>> {
         let low = self.unit_before(name)?;
         if low == self.num_units {
@@ -171,7 +171,7 @@ impl Symbols {
         Ok(None)
     }
 
-    /// All definitions with the places of their names, in order of document and start.
+    /// Returns every definition with the index of its name, sorted by document and offset.
     pub(crate) fn by_doc(&self) -> Result<Vec<(u32, DefinitionPlace)>> {
         let mut all = Vec::new();
         for unit in 0..self.num_units {
@@ -185,7 +185,7 @@ impl Symbols {
         Ok(all)
     }
 
-    /// Converts a stored definition back to what was added when the segment was built. `kinds` are the segment's.
+    /// Converts a stored definition back to builder input. `kinds` is this segment's kind table.
     pub(crate) fn restore(
         &self,
         name: Vec<u8>,
@@ -193,7 +193,7 @@ impl Symbols {
         kinds: &[String],
     ) -> Result<SymbolWithKind> {
         let container = place.container.map(|number| self.name(number)).transpose()?;
-        // the new segment numbers the kind by its name
+        // The new segment assigns its own index to the kind.
         let symbol = NewSymbol { name, start: place.start, kind: 0, container };
         Ok((symbol, kinds.get(place.kind as usize).cloned().unwrap_or_default()))
     }
@@ -203,46 +203,46 @@ impl Symbols {
     }
 }
 
-/// A run of names, read from its start.
+/// A cursor that reads a run of names from the start.
 pub(crate) struct Unit<'a> {
     entries: Entries<'a>,
     name: Vec<u8>,
 }
 
-/// The rest of a run in its stored form.
+/// The unread, front-coded entries of a run.
 pub(super) struct Entries<'a> {
-    /// Up to the end of the section. The last `num_behind` bytes are of other runs.
+    /// Extends to the end of the section. The last `num_behind` bytes belong to later runs.
     text: &'a [u8],
     num_behind: usize,
     places: &'a [u8],
-    /// The next name's place among all names in order.
+    /// The sorted index of the next name.
     pub(super) next: u32,
     pub(super) num_docs: u64,
 }
 
-/// A name in its stored form.
+/// A front-coded name.
 pub(super) struct Entry<'a> {
-    /// The number of bytes that it shares with the name before.
+    /// The length of the prefix shared with the previous name.
     pub(super) shared: usize,
-    /// Its other bytes.
+    /// The bytes after the shared prefix.
     pub(super) rest: &'a [u8],
-    /// The number of bytes of the section from `rest` on.
+    /// The number of bytes from the start of `rest` to the end of the section.
     pub(super) num_from_rest: usize,
     pub(super) places: &'a [u8],
 }
 
-/// A name. Valid until the next one is read.
+/// A decoded name, valid until the next name is read.
 pub(crate) struct StoredName<'u> {
-    /// Its place among all names in order.
+    /// The sorted index of the name.
     pub(crate) number: u32,
-    /// Its bytes.
+    /// The bytes of the name.
     pub(crate) name: &'u [u8],
     pub(super) places: &'u [u8],
     pub(super) num_docs: u64,
 }
 
 impl Unit<'_> {
-    /// Reads the next name; `None` after the last one.
+    /// Reads the next name, or returns `None` at the end of the run.
     pub(crate) fn next_name(&mut self) -> Result<Option<StoredName<'_>>> {
         let Self { entries, name } = self;
         let number = entries.next;
@@ -254,14 +254,15 @@ impl Unit<'_> {
 }
 
 impl<'a> Entries<'a> {
-    /// Reads the next name; `None` after the last one. `previous_len` is the length of the name before.
+    /// Reads the next entry, or returns `None` at the end of the run. `previous_len` is the length
+    /// of the previous name.
     #[inline(always)]
     pub(super) fn next_entry(&mut self, previous_len: usize) -> Result<Option<Entry<'a>>> {
         if self.text.len() <= self.num_behind {
             return Ok(None);
         }
         self.next += 1;
-        self.read(previous_len).ok_or_else(|| corrupt("a name is cut")).map(Some)
+        self.read(previous_len).ok_or_else(|| corrupt("name is truncated")).map(Some)
     }
 
     #[inline(always)]
@@ -290,10 +291,11 @@ impl StoredName<'_> {
     pub(crate) fn each_place(&self, mut found: impl FnMut(DefinitionPlace)) -> Result<()> {
         let (mut rest, mut doc) = (self.places, 0u32);
         while !rest.is_empty() {
-            let place = read_place(&mut rest, doc).ok_or_else(|| corrupt("a place is cut"))?;
+            let place = read_place(&mut rest, doc)
+                .ok_or_else(|| corrupt("definition location is truncated"))?;
             doc = place.doc;
             if u64::from(doc) >= self.num_docs {
-                return Err(corrupt("a document is not there"));
+                return Err(corrupt("definition refers to a document that does not exist"));
             }
             found(place);
         }

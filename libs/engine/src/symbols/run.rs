@@ -1,4 +1,4 @@
-//! Decodes a run of names into one text, so that all of them are searched at once.
+//! Decodes a run of names into one buffer, so that they can all be searched in a single pass.
 
 use super::{MAX_NAME_BYTES, StoredName, Symbols, reader::Entry};
 use crate::{
@@ -7,20 +7,22 @@ use crate::{
     search::{literal::LiteralFinder, stop_poller::StopPoller},
 };
 
-/// A name of up to so many bytes is put together in registers: from the name before, and from the stored bytes around its
-/// rest. A copy of a varying length would take a call, and one from the text would wait until the name before is written.
+/// Names up to this length are assembled in registers, by blending the previous name with the
+/// stored bytes around the suffix. A variable-length copy would need a function call, and copying
+/// from the output would stall until the previous name had been written.
 const SHORT: usize = 64;
-/// From `SHORT - n` on, its first `n` bytes have all bits.
+/// Blend masks: the slice that starts at `SHORT - n` has its first `n` bytes set to `0xff`.
 static MASKS: [[u8; SHORT]; 2] = [[0xff; SHORT], [0; SHORT]];
-/// Bytes that are written for one name at most.
+/// Maximum number of bytes written for one name.
 const ROOM: usize = MAX_NAME_BYTES + 1;
 
-/// A decoded run of names. Reused for the next run, to keep its memory.
+/// A decoded run of names. Reused across runs to avoid allocations.
 #[derive(Default)]
 pub(crate) struct NameRun<'a> {
-    /// The names, each with a line feed behind it. No name has one itself. What follows them means nothing.
+    /// The names, each terminated by a line feed, which no name contains. Trailing bytes are
+    /// garbage.
     text: Vec<u8>,
-    /// The start of each name, then the end of the last one's line.
+    /// The start offset of each name, followed by the end of the last line.
     starts: Vec<usize>,
     places: Vec<&'a [u8]>,
     first: u32,
@@ -28,7 +30,7 @@ pub(crate) struct NameRun<'a> {
 }
 
 impl<'a> NameRun<'a> {
-    /// Replaces the content by another run.
+    /// Decodes run `unit`, replacing the current contents.
     pub(crate) fn read(&mut self, symbols: &'a Symbols, unit: u32) -> Result<()> {
         self.places.clear();
         self.starts.clear();
@@ -45,6 +47,8 @@ impl<'a> NameRun<'a> {
                 self.text.resize(start + 4 * ROOM, 0);
             }
             let text = &mut self.text[..start + ROOM];
+            // Start `shared` bytes before the suffix, so that it lines up with its place in the name.
+            // If that underflows, `get` fails and the slow path runs.
             let around = section.get((section.len() - num_from_rest).wrapping_sub(shared)..);
             if shared + rest.len() <= SHORT
                 && let Some(around) = around.and_then(<[u8]>::first_chunk::<SHORT>)
@@ -68,7 +72,7 @@ impl<'a> NameRun<'a> {
         Ok(())
     }
 
-    /// The indexes of the names in which `finder` finds its text; without one, of all names.
+    /// Returns the indexes of the names that `finder` matches, or of all names if it is `None`.
     pub(crate) fn with(&self, finder: Option<&LiteralFinder>) -> impl Iterator<Item = usize> {
         let (num_names, mut next) = (self.places.len(), 0);
         std::iter::from_fn(move || {
@@ -83,7 +87,7 @@ impl<'a> NameRun<'a> {
         })
     }
 
-    /// The name at `index`, which is one of [`with`](Self::with).
+    /// Returns the name at `index`, which must come from [`with`](Self::with).
     pub(crate) fn named(&self, index: usize) -> StoredName<'_> {
         let name = &self.text[self.starts[index]..self.starts[index + 1] - 1];
         let (number, num_docs) = (self.first + index as u32, self.num_docs);

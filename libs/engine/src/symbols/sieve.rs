@@ -1,14 +1,14 @@
-//! Finds the names of some runs that contain some words, in any case.
+//! Scans runs for symbol names that contain a set of words, ignoring case.
 
 use super::{NameRun, StoredName, Symbols};
 use crate::{Result, search::literal::LiteralFinder};
 
-/// So many runs are asked for before they are read.
+/// Number of runs to prefetch ahead of the current one.
 const RUNS_AHEAD: usize = 3;
 
 impl Symbols {
-    /// Calls `found` with each name of `runs` that has all `words`, and with its run, until that returns false. Returns
-    /// whether it never did. Case is ignored within ASCII.
+    /// Calls `found` with the run and name for each name in `runs` that contains all `words`,
+    /// ignoring ASCII case. Stops and returns false as soon as `found` returns false.
     pub(crate) fn sieve(
         &self,
         runs: &[u32],
@@ -37,7 +37,7 @@ impl Symbols {
 
 fn has(name: &[u8], word: &[u8]) -> bool {
     let Some(first) = word.first() else { return true };
-    // the first test spares most places the second
+    // The cheap first-byte test rules out most positions before the full comparison.
     name.windows(word.len())
         .any(|there| there[0] | 0x20 == first | 0x20 && there.eq_ignore_ascii_case(word))
 }

@@ -1,4 +1,4 @@
-//! Gathers definitions and writes their sections.
+//! Collects definitions and writes the symbol table sections.
 
 use super::{FIELD, MAX_NAME_BYTES, NewSymbol};
 use crate::{
@@ -12,14 +12,15 @@ use rayon::prelude::*;
 use rustc_hash::{FxHashMap, FxHasher};
 use std::{hash::Hasher, path::Path};
 
-/// Gathers definitions. Each name is stored once, all in one buffer, since there are millions.
+/// Collects definitions. There can be millions of names, so they are interned in a single buffer.
 #[derive(Debug, Default)]
 pub(crate) struct SymbolsBuilder {
     names: Names,
     places: Vec<RawPlace>,
 }
 
-/// A place whose name and container are numbers in [`Names`]. Container 0 means none, others count from 1.
+/// A location whose name and container are indexes into [`Names`]. `container` is 1-based, and 0
+/// means none.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct RawPlace {
     name: u32,
@@ -30,7 +31,7 @@ struct RawPlace {
 }
 
 impl SymbolsBuilder {
-    /// Adds a definition of `doc`. Drops it if its name cannot be stored.
+    /// Adds a definition in `doc`, or drops it if its name cannot be stored.
     pub(crate) fn add(&mut self, doc: u32, symbol: NewSymbol) {
         let Some(name) = self.names.number_of(&symbol.name) else {
             return;
@@ -40,9 +41,9 @@ impl SymbolsBuilder {
         self.places.push(RawPlace { name, doc, start: symbol.start, container, kind: symbol.kind });
     }
 
-    /// Writes the sections of symbols and their trigram index.
+    /// Writes the symbol sections and their trigram index.
     pub(crate) fn write(mut self, out: &mut SectionWriter, scratch_dir: &Path) -> Result<()> {
-        self.names.numbers = FxHashMap::default(); // not needed any more
+        self.names.numbers = FxHashMap::default(); // no longer needed
         let order = self.names.in_order();
         let mut ranks = vec![0; order.len()];
         for (rank, number) in order.iter().enumerate() {
@@ -65,7 +66,7 @@ impl SymbolsBuilder {
 struct Names {
     text: Vec<u8>,
     ends: Vec<u32>,
-    /// By hash. If another name has the same hash, the next free one is used.
+    /// Maps hashes to name numbers. On a collision, the next free hash value is used.
     numbers: FxHashMap<u64, u32>,
 }
 
@@ -99,7 +100,7 @@ impl Names {
 
     fn in_order(&self) -> Vec<u32> {
         let mut order: Vec<u32> = (0..self.ends.len() as u32).collect();
-        // by merging: names that came together lie together
+        // Merge sort has good locality here: names added together are adjacent in memory.
         order.par_sort_by(|a, b| self.get(*a).cmp(self.get(*b)));
         order
     }
@@ -141,8 +142,8 @@ fn write_runs(
 
 fn push_unit(units: &mut Vec<u8>, text_start: u64, places_start: u64) -> Result<()> {
     for start in [text_start, places_start] {
-        let start =
-            u32::try_from(start).map_err(|_| EngineError::SegmentFull("4 GiB of definitions"))?;
+        let start = u32::try_from(start)
+            .map_err(|_| EngineError::SegmentFull("reached the limit of 4 GiB of definitions"))?;
         units.extend_from_slice(&start.to_le_bytes());
     }
     Ok(())
@@ -165,7 +166,7 @@ fn write_grams(
     out: &mut SectionWriter,
     scratch_dir: &Path,
 ) -> Result<()> {
-    /// Units sorted at a time.
+    /// Number of units to sort at a time.
     const UNITS_PER_RUN: usize = 1 << 15;
     let mut grams = GramBuilder::new(scratch_dir);
     let mut sorter = GramSorter::new();

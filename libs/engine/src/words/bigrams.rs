@@ -1,12 +1,13 @@
-//! Makes words of Chinese, Japanese and Korean text, which has no spaces between them: each two adjacent characters.
+//! Splits Chinese, Japanese and Korean text, which has no spaces between words, into overlapping
+//! pairs of characters (bigrams).
 //!
-//! Rejected: a dictionary for each language. It is tens of megabytes, and its versions would split a query otherwise
-//! than the index.
+//! Per-language dictionaries were rejected: they take tens of megabytes, and different versions
+//! could split a query differently from the index.
 
 use ax_model::Tokenizer;
 use std::borrow::Cow;
 
-/// A text in which spaces separate what `tokenizer` takes for identifiers. Borrowed if that is so already.
+/// Inserts spaces between the identifiers that `tokenizer` recognises. Borrows `text` if unchanged.
 pub(crate) fn spaced(tokenizer: Tokenizer, text: &str) -> Cow<'_, str> {
     let is_changed = |c| is_cjk_letter(c) || is_cjk_punctuation(c);
     if tokenizer == Tokenizer::Code || text.is_ascii() || !text.chars().any(is_changed) {
@@ -36,7 +37,7 @@ fn is_cjk_letter(c: char) -> bool {
     is_in_block && c.is_alphanumeric()
 }
 
-/// Also the quotation marks and dashes that these languages share with others.
+/// Checks for CJK punctuation, including the quotation marks and dashes shared with other scripts.
 fn is_cjk_punctuation(c: char) -> bool {
     matches!(c, '\u{2010}'..='\u{2027}' | '\u{3000}'..='\u{30ff}' | '\u{ff00}'..='\u{ff65}')
         && !c.is_alphanumeric()

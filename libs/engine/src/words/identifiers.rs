@@ -1,26 +1,28 @@
-//! Splits text into words: each identifier, and its parts by case, digits and underscores, all in lower case.
+//! Splits text into lower-case words: each identifier, plus its parts as delimited by case changes,
+//! digits and underscores.
 
 use rustc_hash::{FxHashMap, FxHasher};
 use std::{hash::Hasher, ops::Range};
 
-/// Longer words are data, not names.
+/// Anything longer is treated as data rather than a name.
 const MAX_WORD_BYTES: usize = 96;
-/// Longer identifiers are indexed by their parts only, except in paths. Nearly all of them are rare, and they would be
-/// half of the dictionary.
+/// Longer identifiers are indexed only by their parts, except in paths. Nearly all of them are
+/// rare, and they would make up half of the dictionary.
 pub(crate) const MAX_WHOLE: usize = 20;
-/// Longer numbers tell nothing, and tables of registers have many of them.
+/// Longer numbers are useless for ranking, and register tables are full of them.
 const MAX_NUMBER_BYTES: usize = 5;
-/// The most times that a word is repeated in a digest.
+/// Maximum number of times a word is repeated in a digest.
 const MAX_REPEATS: u32 = 8;
-/// A larger table is not kept for the next text, whose words would be scattered beyond the processor's caches.
+/// Tables shrink to this size between texts. A larger one would not fit in the CPU caches.
 const MAX_KEPT_WORDS: usize = 3_000;
 
-/// Makes digests: the words of a document, one per line, each repeated by the logarithm of its frequency.
+/// Builds digests. A digest lists a document's words, one per line, each repeated according to the
+/// logarithm of its frequency.
 ///
-/// BM25 flattens high frequencies anyway, and the index takes several times longer if it gets every occurrence of a
-/// word. Digests are made on all cores, while the index is built on one.
+/// BM25 saturates at high frequencies anyway, and indexing every occurrence takes several times
+/// longer. Digests are built on all cores, whereas the index is built on one.
 ///
-/// Identifiers are counted first and then split once each, since most of a text repeats.
+/// Most identifiers repeat, so they are counted first and then split only once each.
 #[derive(Debug, Default)]
 pub(crate) struct Digester {
     identifiers: Counts,
@@ -28,7 +30,7 @@ pub(crate) struct Digester {
 }
 
 impl Digester {
-    /// Makes the digest of `text`. Identifiers of more than `max_whole` bytes are in it by their parts only.
+    /// Builds the digest of `text`. Identifiers over `max_whole` bytes contribute only their parts.
     pub(crate) fn digest(&mut self, text: &str, max_whole: usize) -> String {
         let bytes = text.as_bytes();
         self.identifiers.clear();
@@ -55,8 +57,8 @@ impl Digester {
     }
 }
 
-/// Counts words, in order of first appearance. If the hashes of two words collide, one of them is missing in the
-/// ranking of this document.
+/// Counts words in order of first appearance. If two words have the same hash, one of them is
+/// ignored when ranking this document.
 #[derive(Debug, Default)]
 struct Counts {
     places: FxHashMap<u64, u32>,
@@ -80,17 +82,18 @@ impl Counts {
     }
 }
 
-/// Sets in every byte the bit in which upper and lower case differ. Other bytes that become equal by that, as `_` and
-/// DEL, are not both in identifiers.
+/// A mask with the ASCII case bit set in every byte. It also conflates other byte pairs, such as
+/// `_` and DEL, but these do not both occur in identifiers.
 const EITHER_CASE: u64 = 0x2020_2020_2020_2020;
 
-/// Hashes a word of a text, with the bits of `set` set in each eight bytes.
+/// Hashes a word in `text`, OR-ing `set` into each eight-byte chunk.
 #[inline]
 fn hash(text: &[u8], word: &Range<usize>, set: u64) -> u64 {
     let mut hasher = FxHasher::default();
     let (chunks, rest) = text[word.clone()].as_chunks();
     chunks.iter().for_each(|chunk| hasher.write_u64(u64::from_le_bytes(*chunk) | set));
     let last = match text[word.end - rest.len()..].first_chunk() {
+        // Load eight bytes at once, and mask off those beyond the end of the word.
         Some(beyond) => u64::from_le_bytes(*beyond) & ((1 << (8 * rest.len())) - 1),
         None => rest.iter().rev().fold(0, |last, byte| last << 8 | u64::from(*byte)),
     };
@@ -99,31 +102,31 @@ fn hash(text: &[u8], word: &Range<usize>, set: u64) -> u64 {
     hasher.finish()
 }
 
-/// An identifier of a query.
+/// An identifier in a query.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Identifier {
-    /// As it is written in the query.
+    /// The identifier as written in the query.
     pub(crate) typed: String,
-    /// In lower case.
+    /// The whole identifier in lower case.
     pub(crate) whole: String,
-    /// In lower case; empty if it has no parts.
+    /// The lower-case parts; empty if the identifier cannot be split.
     parts: Vec<String>,
 }
 
 impl Identifier {
-    /// Its distinct parts, without the whole.
+    /// Returns the distinct parts, excluding the whole identifier.
     pub(crate) fn strict_parts(&self) -> impl Iterator<Item = &str> {
         self.parts.iter().map(String::as_str)
     }
 
-    /// Its parts, or the whole if it has none.
+    /// Returns the parts, or the whole identifier if it has none.
     pub(crate) fn parts(&self) -> impl Iterator<Item = &str> {
         let whole = self.parts.is_empty().then_some(self.whole.as_str());
         self.strict_parts().chain(whole)
     }
 }
 
-/// The identifiers of a query's text, in order, without those that are too long or too short to be words.
+/// Returns the identifiers in a query, in order, except those too long or short to be indexed.
 pub(crate) fn identifiers_of(text: &str) -> Vec<Identifier> {
     let bytes = text.as_bytes();
     let lower = |range: Range<usize>| {
@@ -148,7 +151,7 @@ pub(crate) fn identifiers_of(text: &str) -> Vec<Identifier> {
     Identifiers::new(bytes).filter_map(identifier).collect()
 }
 
-/// The parts of a name's identifiers. An identifier without parts counts as its own part.
+/// Returns the parts of the identifiers in `name`. One that cannot be split is returned whole.
 pub(crate) fn parts_of(name: &[u8]) -> impl Iterator<Item = &[u8]> {
     Identifiers::new(name).flat_map(move |identifier| {
         let mut parts = IdentifierWords::of(name, identifier.clone(), 0).peekable();
@@ -167,14 +170,14 @@ fn push_lower(word: &str, out: &mut String) {
     }
 }
 
-/// Iterates over the ranges of identifiers: letters, digits, underscores, and characters outside of ASCII.
+/// Iterates over identifier ranges: runs of letters, digits, underscores and non-ASCII characters.
 struct Identifiers<'a> {
     text: &'a [u8],
-    /// So many bytes were looked at, in pieces of 64.
+    /// The number of bytes scanned so far, in 64-byte chunks.
     seen: usize,
-    /// A bit for each byte of the last piece at which an identifier begins or has ended, as far as it is not returned.
+    /// One bit for each identifier boundary in the current chunk that has not been returned yet.
     edges: u64,
-    /// The last piece ends within an identifier.
+    /// Whether the current chunk ends inside an identifier.
     is_within: bool,
 }
 
@@ -187,6 +190,8 @@ impl<'a> Identifiers<'a> {
     fn next_edge(&mut self) -> Option<usize> {
         while self.edges == 0 {
             let bits = word_bits(self.text.get(self.seen..)?);
+            // A boundary is a bit that differs from the one before it. `is_within` carries the
+            // last bit of the previous chunk.
             self.edges = bits ^ (bits << 1 | u64::from(self.is_within));
             (self.seen, self.is_within) = (self.seen + 64, bits >> 63 == 1);
         }
@@ -205,7 +210,7 @@ impl Iterator for Identifiers<'_> {
     }
 }
 
-/// A bit for each of the first 64 bytes that belongs to an identifier. Written so that it becomes vector instructions.
+/// Returns a mask of the identifier bytes among the first 64. Written so that it auto-vectorises.
 fn word_bits(text: &[u8]) -> u64 {
     let filled = || {
         let mut piece = [0; 64];
@@ -219,6 +224,7 @@ fn word_bits(text: &[u8]) -> u64 {
             is_letter | (byte.wrapping_sub(b'0') < 10) | (*byte == b'_') | (*byte >= 0x80),
         );
     }
+    // Each byte is now 0 or 1. Multiplying moves byte `i` to bit `56 + i`, without any carries.
     let gathered =
         |eight: &[u8; 8]| u64::from_le_bytes(*eight).wrapping_mul(0x0102_0408_1020_4080) >> 56;
     piece.as_chunks().0.iter().rev().fold(0, |bits, eight| bits << 8 | gathered(eight))
@@ -227,17 +233,17 @@ fn word_bits(text: &[u8]) -> u64 {
 /// Iterates over the ranges of an identifier's words: the whole, then its parts.
 struct IdentifierWords<'a> {
     text: &'a [u8],
-    /// `None` if it was returned already, or is not wanted.
+    /// The whole identifier; `None` if it is not wanted or has already been returned.
     whole: Option<Range<usize>>,
     len: usize,
-    /// The rest of the identifier, which is still to be split.
+    /// The part of the identifier that has not been split yet.
     rest: Range<usize>,
 }
 
 impl<'a> IdentifierWords<'a> {
     fn of(text: &'a [u8], identifier: Range<usize>, max_whole: usize) -> Self {
         let (bytes, len) = (&text[identifier.clone()], identifier.len());
-        // parts of numbers and of base64 would only fill the dictionary
+        // Parts of numbers and base64 strings would only bloat the dictionary.
         let has_parts = len <= MAX_WORD_BYTES && !bytes[0].is_ascii_digit();
         let rest = if has_parts { identifier.clone() } else { 0..0 };
         let whole = (is_word(bytes) && len <= max_whole).then_some(identifier);
@@ -264,7 +270,7 @@ impl Iterator for IdentifierWords<'_> {
     }
 }
 
-/// Whether the length of an identifier allows it or a part of it to be a word.
+/// Checks whether an identifier's length allows it, or any of its parts, to be a word.
 fn may_have_words(bytes: &[u8]) -> bool {
     let most = if bytes[0].is_ascii_digit() { MAX_NUMBER_BYTES } else { MAX_WORD_BYTES };
     (2..=most).contains(&bytes.len())
@@ -274,7 +280,7 @@ fn is_word(bytes: &[u8]) -> bool {
     may_have_words(bytes) && bytes.iter().any(|byte| *byte != b'_')
 }
 
-/// The kinds of bytes. An identifier is split where the kind changes.
+/// Byte classes. An identifier is split where the class changes.
 #[derive(PartialEq, Clone, Copy)]
 enum Kind {
     Lower,
@@ -300,7 +306,7 @@ fn kind(byte: u8) -> Kind {
     KINDS[usize::from(byte)]
 }
 
-/// The length of the first part. The parts of `XMLHttp2__` are `XML`, `Http`, `2` and `__`.
+/// Returns the length of the first part. `XMLHttp2__` splits into `XML`, `Http`, `2` and `__`.
 fn part_len(bytes: &[u8]) -> usize {
     let first = kind(bytes[0]);
     let run = bytes.iter().position(|byte| kind(*byte) != first).unwrap_or(bytes.len());

@@ -2,7 +2,7 @@
 
 use tantivy::tokenizer::{Token, TokenStream, Tokenizer};
 
-/// Every line is a token.
+/// A tokenizer that emits each line as one token.
 #[derive(Debug, Clone, Default)]
 pub(super) struct LineTokenizer {
     token: Token,
@@ -13,12 +13,12 @@ impl Tokenizer for LineTokenizer {
 
     fn token_stream<'a>(&'a mut self, text: &'a str) -> LineStream<'a> {
         self.token.reset();
-        self.token.position = 0; // positions are not stored; `reset` leaves one that overflows
+        self.token.position = 0; // unused, but the value that `reset` leaves would overflow
         LineStream { rest: text, token: &mut self.token }
     }
 }
 
-/// The lines of a text. Each ends with a line feed.
+/// A stream over the lines of a text. Every line must end with a line feed.
 pub(super) struct LineStream<'a> {
     rest: &'a str,
     token: &'a mut Token,
@@ -26,7 +26,7 @@ pub(super) struct LineStream<'a> {
 
 impl TokenStream for LineStream<'_> {
     fn advance(&mut self) -> bool {
-        // words are too short for a quicker search to pay
+        // Words are too short to benefit from a vectorised search.
         let Some(len) = self.rest.bytes().position(|byte| byte == b'\n') else {
             return false;
         };

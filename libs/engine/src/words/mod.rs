@@ -1,5 +1,5 @@
-//! The inverted index of words, for ranking. It is a tantivy index with the segment's documents in the same order, and
-//! never decides whether a document matches.
+//! The inverted word index, used only for ranking and never for matching. It is a tantivy index
+//! that holds the segment's documents in the same order.
 
 mod bigrams;
 mod identifiers;
@@ -28,17 +28,17 @@ use tantivy::{
 };
 
 const TOKENIZER: &str = "ax_words";
-/// The size of the first hash table. It grows on demand.
+/// The memory budget for the initial hash table, which grows on demand.
 const FIRST_TABLE_BUDGET: usize = 3_000_000;
 
-/// The fields of the index. Each has frequencies and lengths, but no positions.
+/// The index fields. Each stores term frequencies and field lengths, but no positions.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Fields {
-    /// Words of the text.
+    /// Words in the file contents.
     pub(crate) text: Field,
-    /// Words of the path.
+    /// Words in the path.
     pub(crate) path: Field,
-    /// Words of the names of definitions.
+    /// Words in symbol names.
     pub(crate) symbol: Field,
 }
 
@@ -54,23 +54,23 @@ fn schema() -> (Schema, Fields) {
     (schema.build(), Fields { text, path, symbol })
 }
 
-/// The words of one document by field, one per line.
+/// The words in each field of a document, one per line.
 #[derive(Debug)]
 pub(crate) struct Digest {
     pub(crate) text: String,
     pub(crate) path: String,
-    /// Words of the names of definitions.
+    /// Words in symbol names.
     pub(crate) symbol: String,
 }
 
-/// Builds the index in memory, one document after another.
+/// Builds the index in memory, one document at a time.
 pub(crate) struct WordIndexWriter {
     writer: SingleSegmentIndexWriter,
     fields: Fields,
 }
 
 impl WordIndexWriter {
-    /// Creates an empty index. Its files will be about a tenth of the text.
+    /// Creates an empty index. The finished index is about a tenth of the size of the text.
     pub(crate) fn new() -> Result<Self> {
         let (schema, fields) = schema();
         let tokenizers = TokenizerManager::default();
@@ -130,35 +130,35 @@ impl BuiltWordIndex {
     }
 }
 
-/// The index of a mapped segment.
+/// The word index of a memory-mapped segment.
 pub(crate) struct WordIndex {
-    /// By the numbers of the fields. tantivy would look them up for each word.
+    /// Readers indexed by field ID. Cached because tantivy would look them up for every word.
     readers: Vec<FieldReader>,
     pub(crate) fields: Fields,
 }
 
-/// One field of it.
+/// The readers for one field of the index.
 pub(crate) struct FieldReader {
     pub(crate) index: Arc<InvertedIndexReader>,
     pub(crate) lengths: FieldNormReader,
 }
 
 impl WordIndex {
-    /// Opens the index in the segment's sections. Their checksums must be verified before, since the library may panic
-    /// on damaged bytes.
+    /// Opens the index stored in the segment's sections. Verify their checksums first, because
+    /// tantivy may panic on corrupt data.
     pub(crate) fn open(sections: &Sections) -> Result<Self> {
         let index = Index::open(SectionDirectory::new(sections.clone()))?;
         let (expected, fields) = schema();
         let segments = index.searchable_segments()?;
         let [segment] = segments.as_slice() else {
-            return Err(EngineError::corrupt("index", "does not have exactly one segment"));
+            return Err(EngineError::corrupt("index", "expected exactly one tantivy segment"));
         };
         if index.schema() != expected {
-            return Err(EngineError::corrupt("index", "has another schema"));
+            return Err(EngineError::corrupt("index", "unexpected schema"));
         }
         let reader = SegmentReader::open(segment)?;
         if u64::from(reader.max_doc()) != sections.footer().num_docs {
-            return Err(EngineError::corrupt("index", "has another number of documents"));
+            return Err(EngineError::corrupt("index", "document count does not match the footer"));
         }
         let open = |(field, _)| {
             let (index, lengths) =
@@ -168,7 +168,7 @@ impl WordIndex {
         Ok(Self { readers: expected.fields().map(open).collect::<Result<_>>()?, fields })
     }
 
-    /// The reader of one of its `fields`.
+    /// Returns the reader for one of the index's `fields`.
     pub(crate) fn field(&self, field: Field) -> &FieldReader {
         &self.readers[field.field_id() as usize]
     }

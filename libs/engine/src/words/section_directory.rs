@@ -7,7 +7,7 @@ use tantivy::directory::{
     error::{DeleteError, LockError, OpenReadError, OpenWriteError},
 };
 
-/// The files are the sections whose names start with `index/`.
+/// Exposes the sections whose names start with `index/` as files.
 #[derive(Debug, Clone)]
 pub(super) struct SectionDirectory(Arc<Sections>);
 
@@ -24,7 +24,7 @@ impl SectionDirectory {
 }
 
 fn read_only() -> io::Error {
-    io::Error::new(io::ErrorKind::ReadOnlyFilesystem, "a segment never changes")
+    io::Error::new(io::ErrorKind::ReadOnlyFilesystem, "segments are read-only")
 }
 
 impl Directory for SectionDirectory {

@@ -1,27 +1,29 @@
-//! Looks up which repository has a name at this moment, and whether it is public.
+//! Looks up which repository currently has a given name, and whether it is public.
 
 use super::Client;
 use crate::{HostError, hosts::Scope, http::Request};
 use ax_model::Code;
 use tokio::time::Instant;
 
-/// The repository that a name leads to.
+/// The repository that a name resolves to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Identity {
-    /// Its id, in the format of [`super::Listed::host_id`].
+    /// Repository ID, in the format of [`super::Listed::host_id`].
     pub host_id: String,
     /// Whether the host lists it as public.
     pub is_public: bool,
 }
 
 impl Client {
-    /// Returns the repository that `name` leads to, or `None` if there is none. Like git, it follows the host's redirect
-    /// for a renamed repository. It usually costs one request. If that request gives no usable result, a listing decides.
+    /// Resolves `name` to a repository, or returns `None` if there is none. Like git, this follows
+    /// redirects for renamed repositories. It usually takes one request, and falls back to a full
+    /// listing if the response is unusable.
     pub async fn look_up(&self, name: &str) -> Result<Option<Identity>, HostError> {
         let limited_until = *self.lookups_limited_until.lock().await;
         if let Some(wait) = limited_until.and_then(|at| at.checked_duration_since(Instant::now())) {
             let seconds = wait.as_secs() + 1;
-            let message = format!("the host's rate limit allows no request for {seconds} s");
+            let message =
+                format!("the host's rate limit was reached; requests resume in {seconds} s");
             return Err(HostError::new(Code::HostLimited, message));
         }
         let found = match self.request_repository(name).await {
@@ -37,7 +39,7 @@ impl Client {
         found
     }
 
-    /// False if the host requires a sign-in even for the repositories that it calls public.
+    /// Returns false if the host requires a sign-in even for public repositories.
     pub async fn is_open_to_strangers(&self) -> Result<bool, HostError> {
         match &self.remote {
             Some(remote) => remote.is_open_to_strangers().await,

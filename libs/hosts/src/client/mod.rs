@@ -1,4 +1,4 @@
-//! Asks the host of one connection.
+//! The API client for a connection's code host.
 
 mod lookup;
 
@@ -16,22 +16,22 @@ use reqwest::{Certificate, Method, StatusCode, Url};
 use std::collections::{HashMap, HashSet};
 use tokio::{sync::Mutex, time::Instant};
 
-/// Most pages of one listing.
+/// Maximum number of pages in one listing.
 pub(crate) const MAX_PAGES: usize = 20_000;
-/// The smallest size of a page that is asked for.
+/// The smallest page size that is requested from any host.
 const MIN_PAGE: usize = 50;
-/// Most pages of an owner's webhooks that are looked through.
+/// Maximum number of pages to search for an owner's existing webhook.
 const MAX_HOOK_PAGES: usize = 20;
 
-/// The client of a connection's host.
+/// A client for a connection's code host.
 pub struct Client {
     settings: Settings,
-    /// `None` for a plain list.
+    /// The host's API, or `None` for a static list of repositories.
     remote: Option<Remote>,
     installation: InstallationToken,
-    /// The pages of the last listing with their tags, for conditional requests.
+    /// Cached pages of the last listing with their ETags, for conditional requests.
     pages: Mutex<Pages>,
-    /// The end of the rate limit that a lookup ran into last.
+    /// Time at which the last rate limit hit by a lookup resets.
     lookups_limited_until: Mutex<Option<Instant>>,
 }
 
@@ -42,43 +42,44 @@ struct Remote {
 
 type Pages = HashMap<Url, (String, Page)>;
 
-/// What a host listed.
+/// The result of listing a host's repositories.
 #[derive(Debug, Clone, Default)]
 pub struct Listing {
-    /// Each repository once.
+    /// The repositories, without duplicates.
     pub repositories: Vec<Listed>,
-    /// Why there may be more; `None` when the listing is complete.
+    /// The error that made the listing incomplete, or `None` if it is complete.
     pub failure: Option<HostError>,
 }
 
 /// A repository in a listing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Listed {
-    /// What it is called whatever its name, as in `github.com/42`.
+    /// Stable ID that survives renames, such as `github.com/42`.
     pub host_id: String,
-    /// As in `github.com/acme/api`.
+    /// Repository name, such as `github.com/acme/api`.
     pub name: String,
-    /// Where git fetches it.
+    /// Clone URL.
     pub source: String,
-    /// What the host says of it.
+    /// Repository metadata reported by the host.
     pub facts: PartialFacts,
-    /// The rule that leaves it out.
+    /// The rule that excludes the repository, if any.
     pub excluded_by: Option<String>,
 }
 
-/// A listing under way.
+/// State of a listing in progress.
 struct Walk<'a> {
     client: &'a Client,
     remote: &'a Remote,
     pages: &'a mut Pages,
     asked: HashSet<Url>,
-    /// The host shows nothing to strangers.
+    /// True if the host allows no anonymous access.
     is_closed: bool,
     listing: Listing,
 }
 
 impl Client {
-    /// A client that trusts `authorities` besides the system's. Asks nothing yet.
+    /// Creates a client that trusts the CA certificates in `authorities` in addition to the
+    /// system's. Sends no requests.
     pub fn new(settings: Settings, authorities: Vec<Certificate>) -> Result<Self, Fault> {
         let remote = settings.host.map(|host| {
             Http::new(&host.api(&settings), authorities).map(|http| Remote { host, http })
@@ -93,12 +94,12 @@ impl Client {
         })
     }
 
-    /// Its settings.
+    /// Returns the connection's settings.
     pub fn settings(&self) -> &Settings {
         &self.settings
     }
 
-    /// Lists all that the settings name, as far as the host answers.
+    /// Lists the repositories that the settings select. The result is partial if a request fails.
     pub async fn list(&self) -> Listing {
         let mut listing = match &self.remote {
             None => Listing { repositories: hosts::list::listed(&self.settings), failure: None },
@@ -123,7 +124,8 @@ impl Client {
         listing
     }
 
-    /// User and password for git; `None` when there is no token, or `url` is of another origin than the host.
+    /// Returns the username and password for git, or `None` if there is no token or `url` has a
+    /// different origin from the host.
     pub async fn git_account(&self, url: &str) -> Result<Option<(String, String)>, HostError> {
         let Settings { given, host, url: own, .. } = &self.settings;
         if own
@@ -138,12 +140,13 @@ impl Client {
         Ok(self.token().await?.map(|token| (user.to_owned(), token)))
     }
 
-    /// Changes when the secret is replaced.
+    /// Returns a hash of the secret, which is used to detect rotation.
     pub async fn secret_hash(&self) -> Option<ContentHash> {
         token::secret(&self.settings.given).await.ok()?.map(|it| ContentHash::of(it.as_bytes()))
     }
 
-    /// Gives an organisation or group a webhook to `url`, or updates the one that it has. True when it is new.
+    /// Creates or updates an organisation's or group's webhook for `url`. Returns true if the
+    /// webhook was created.
     pub async fn set_up_webhook(
         &self,
         org: &str,
@@ -151,8 +154,12 @@ impl Client {
         secret: &str,
     ) -> Result<bool, HostError> {
         let hook = self.remote.as_ref().and_then(|it| Some((it, it.host.hook(org, url, secret)?)));
-        let by_hand =
-            || HostError::new(Code::BadRequest, "webhooks of this kind of host are set up by hand");
+        let by_hand = || {
+            HostError::new(
+                Code::BadRequest,
+                "webhooks for this kind of host must be set up manually",
+            )
+        };
         let (remote, Hook { path, body, update }) = hook.ok_or_else(by_hand)?;
         let known = self.find_webhook(remote, &path, url).await?;
         let (method, path) = match &known {
@@ -224,9 +231,11 @@ impl Remote {
 }
 
 impl Walk<'_> {
-    /// An owner that fails does not keep the others from being listed, unless the rate limit is reached.
+    /// Lists every source. A failure for one owner does not stop the others, unless it is a rate
+    /// limit.
     async fn run(mut self) -> Listing {
-        // An error counts as closed: a page for signing in may come with any status, or from elsewhere.
+        // Treat any error as no anonymous access: a sign-in page may have any status code, or be
+        // served from another origin.
         self.is_closed = self.remote.is_open_to_strangers().await != Ok(true);
         for source in &self.client.settings.rules.sources {
             let Err(error) = self.source(source).await else { continue };
@@ -242,7 +251,7 @@ impl Walk<'_> {
 
     async fn source(&mut self, Source { scope, is_whole }: &Source) -> Result<(), HostError> {
         match (self.scope(scope, *is_whole).await, scope) {
-            // A glob does not say what its owner is.
+            // A glob does not specify whether its owner is an organisation or a user, so try both.
             (Err(error), Scope::Org(name))
                 if !is_whole && error.fault.code == Code::UnknownOwner =>
             {
@@ -260,7 +269,7 @@ impl Walk<'_> {
             while let Some(url) = next {
                 if !seen.insert(url.clone()) || seen.len() > MAX_PAGES {
                     return Err(HostError::failed(format!(
-                        "the pages of {} have no end",
+                        "the listing at {} loops or has too many pages",
                         url.path()
                     )));
                 }
@@ -277,8 +286,8 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// One page. A last one with `full` entries is asked for without condition: its tag stays the same when it gains
-    /// a successor.
+    /// Fetches one page. A last page that had at least `full` entries is requested unconditionally,
+    /// because its ETag does not change when a further page is added.
     async fn page(&mut self, scope: &Scope, url: &Url, full: usize) -> Result<Page, HostError> {
         self.asked.insert(url.clone());
         let known = self
@@ -291,7 +300,10 @@ impl Walk<'_> {
             return Ok(page.clone());
         }
         let mut page = self.remote.host.page(scope, url, &answer.json()).ok_or_else(|| {
-            HostError::failed(format!("the answer to {} is no list of repositories", url.path()))
+            HostError::failed(format!(
+                "the response from {} is not a list of repositories",
+                url.path()
+            ))
         })?;
         page.next = page.next.or(answer.next_link());
         if let Some(tag) = answer.header("etag") {
@@ -305,7 +317,8 @@ impl Walk<'_> {
         if self.is_closed {
             facts.public = Some(false);
         }
-        // Not by the rule for private ones, which removes at once: one failed request would empty the index.
+        // Use a distinct reason, because the plain `exclude.private` rule removes repositories
+        // immediately. One failed request could otherwise empty the index.
         let closed = (self.is_closed && settings.rules.exclude.private)
             .then(|| "exclude.private: the host shows nothing without a sign-in".to_owned());
         let name = format!("{}/{}", settings.server(), repo.path);

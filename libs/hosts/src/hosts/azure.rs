@@ -1,5 +1,5 @@
-//! Azure DevOps. An owner is an organisation (a collection, on a server of one's own), or `organisation/project`. All
-//! its repositories come in one answer.
+//! Azure DevOps. An owner is an organisation (a collection, if self-hosted) or
+//! `organisation/project`. Listings are not paginated.
 
 use super::{FirstPage, Host, Page, Repository, Scope, basic, escape, escape_path, text};
 use crate::Settings;

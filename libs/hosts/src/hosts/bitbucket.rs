@@ -1,4 +1,5 @@
-//! Bitbucket Cloud. With `user`, an email address, the token is an API token; without, an access token of a workspace.
+//! Bitbucket Cloud. If `user` is set to an email address, the token is an API token. Otherwise it
+//! is a workspace access token.
 
 use super::{
     FirstPage, Hook, Host, Page, Repository, Scope, WebhookGuide, basic, escape, escape_path, text,
@@ -64,7 +65,7 @@ impl Host for Bitbucket {
     }
 
     fn guide(&self) -> Option<WebhookGuide> {
-        let place = "Repository settings > Webhooks; that of a whole workspace needs --create";
+        let place = "Repository settings > Webhooks (use --create for a workspace-wide webhook)";
         Some(WebhookGuide { route: "bitbucket", place, events: "Push, Updated" })
     }
 

@@ -1,4 +1,4 @@
-//! Bitbucket Data Center. An organisation is the key of a project.
+//! Bitbucket Data Center. Project keys take the place of organisation names.
 
 use super::{
     FirstPage, Host, Page, Repository, Scope, WebhookGuide, escape, escape_path, id_of, text,
@@ -70,7 +70,7 @@ impl Host for DataCenter {
     }
 
     fn guide(&self) -> Option<WebhookGuide> {
-        let place = "Project settings > Webhooks of each project";
+        let place = "Project settings > Webhooks, in each project";
         Some(WebhookGuide { route: "bitbucket", place, events: "Repository: Push, Modified" })
     }
 }

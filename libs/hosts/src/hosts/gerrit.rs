@@ -1,4 +1,4 @@
-//! Gerrit. An owner is a folder of projects. A project's name is its id.
+//! Gerrit. An owner is a project name prefix, and a project's name serves as its ID.
 
 use super::{FirstPage, Host, Page, Repository, Scope, basic, escape, escape_path, with_parameter};
 use crate::Settings;
@@ -27,7 +27,7 @@ impl Host for Gerrit {
 
     fn listings(&self, settings: &Settings, scope: &Scope) -> Vec<FirstPage> {
         let prefix = scope.owner().map(|it| format!("&p={}%2F", escape(it))).unwrap_or_default();
-        // Without a limit: older releases do not say that there is more.
+        // Set no limit, because older Gerrit versions do not indicate that more results exist.
         vec![FirstPage::Exact(format!("{}projects/?type=CODE{prefix}", signed_in(settings)))]
     }
 
@@ -61,7 +61,7 @@ impl Host for Gerrit {
     }
 }
 
-/// Gerrit looks at credentials only below this path.
+/// Returns the path prefix for authenticated requests. Gerrit ignores credentials outside `a/`.
 fn signed_in(settings: &Settings) -> &'static str {
     if settings.has_token() { "a/" } else { "" }
 }

@@ -1,4 +1,5 @@
-//! Gitea and Forgejo. Their pages may be shorter than asked for, so that only `Link` tells the end.
+//! Gitea and Forgejo. Pages may be shorter than requested, so only the `Link` header reliably marks
+//! the last page.
 
 use super::{
     AccountApi, FirstPage, Hook, Host, Page, Scope, WebhookGuide, escape, escape_path, github,
@@ -10,7 +11,7 @@ use serde_json::{Value, json};
 
 pub(super) struct Gitea;
 
-/// Whether strangers cannot read a repository's code, although it may not be `private`.
+/// Checks whether a repository's code is hidden from anonymous users even if it is not `private`.
 pub(crate) fn is_closed(repo: &Value) -> bool {
     let is_owner_closed = repo["owner"]["visibility"].as_str().is_some_and(|it| it != "public");
     is_owner_closed || repo["internal"] == true || repo["has_code"] == false
@@ -58,7 +59,7 @@ impl Host for Gitea {
     }
 
     fn guide(&self) -> Option<WebhookGuide> {
-        let place = "Settings > Webhooks of each organisation, of the type Gitea";
+        let place = "Settings > Webhooks, in each organisation (webhook type: Gitea)";
         Some(WebhookGuide { route: "gitea", place, events: "Push, Repository" })
     }
 

@@ -1,4 +1,5 @@
-//! GitHub, with Enterprise Server and Apps. Its search is never used: that ends at 1,000 results without saying so.
+//! GitHub, including Enterprise Server and GitHub Apps. The search API is not used, because it
+//! silently stops at 1,000 results.
 
 use super::{
     AccountApi,
@@ -11,7 +12,7 @@ use ax_model::PartialFacts;
 use reqwest::{Method, Url};
 use serde_json::{Value, json};
 
-/// Oldest first, so that a new repository changes only the last page.
+/// Sorts oldest first, so that a new repository only changes the last page.
 const ORDER: &str = "per_page=100&sort=created&direction=asc";
 
 pub(super) struct GitHub;
@@ -58,7 +59,7 @@ impl Host for GitHub {
     }
 
     fn guide(&self) -> Option<WebhookGuide> {
-        let place = "Settings > Webhooks of each organisation, or the settings of the App";
+        let place = "Settings > Webhooks, in each organisation, or the GitHub App's settings";
         Some(WebhookGuide {
             route: "github",
             place,
@@ -76,7 +77,7 @@ impl Host for GitHub {
     fn accounts(&self) -> Option<AccountApi> {
         Some(AccountApi {
             endpoints: ["login/oauth/authorize", "login/oauth/access_token"],
-            scope: "repo", // there is none that only reads; a GitHub App ignores it
+            scope: "repo", // there is no read-only scope; GitHub Apps ignore this
             repositories: "user/repos?per_page=100&sort=created&direction=asc",
         })
     }

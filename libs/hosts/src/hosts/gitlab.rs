@@ -1,4 +1,5 @@
-//! GitLab. It leaves out the totals above 10,000 rows, so that only `Link` tells the end.
+//! GitLab. It omits totals above 10,000 rows, so only the `Link` header reliably marks the last
+//! page.
 
 use super::{
     AccountApi, FirstPage, Hook, Host, Page, Repository, Scope, WebhookGuide, escape, id_of, stars,
@@ -51,7 +52,7 @@ impl Host for GitLab {
                 facts: PartialFacts {
                     archived: project["archived"].as_bool(),
                     fork: Some(project["forked_from_project"].is_object()),
-                    // Only the short form lacks it, which those get who are not signed in.
+                    // `visibility` is only missing from the short form that anonymous users get.
                     public: Some(
                         project["visibility"].as_str().is_none_or(|it| it == "public")
                             && project["repository_access_level"] != "private",
@@ -67,11 +68,11 @@ impl Host for GitLab {
     }
 
     fn guide(&self) -> Option<WebhookGuide> {
-        let place = "Admin > System hooks, or Settings > Webhooks of each group (Premium)";
+        let place = "Admin > System hooks, or Settings > Webhooks in each group (Premium)";
         Some(WebhookGuide {
             route: "gitlab",
             place,
-            events: "Push; for a group also Project, Subgroup, Member",
+            events: "Push; for group webhooks, also Project, Subgroup and Member",
         })
     }
 
@@ -87,7 +88,7 @@ impl Host for GitLab {
         Some(AccountApi {
             endpoints: ["oauth/authorize", "oauth/token"],
             scope: "read_api",
-            // From Reporter on: guests are members, too, and read no private code.
+            // Require Reporter or higher: guests are members too, but cannot read private code.
             repositories: "projects?min_access_level=20&pagination=keyset&order_by=id&sort=asc&per_page=100",
         })
     }

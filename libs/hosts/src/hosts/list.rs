@@ -1,4 +1,4 @@
-//! A plain list of addresses. Nobody is asked.
+//! A static list of repository URLs, which needs no API requests.
 
 use super::Repository;
 use crate::{Listed, Settings};
@@ -21,7 +21,7 @@ pub(crate) fn listed(settings: &Settings) -> Vec<Listed> {
     settings.given.urls.iter().filter_map(one).collect()
 }
 
-/// `host/path` of a URL, or of `user@host:path`.
+/// Derives the `host/path` name from a URL or a `user@host:path` address.
 pub(crate) fn name_of(address: &str) -> Option<String> {
     let url = match address.contains("://") {
         true => Url::parse(address),

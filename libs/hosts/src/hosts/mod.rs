@@ -1,7 +1,9 @@
-//! What differs between hosts: where to ask, and how to read the answer. Pure; [`crate::Client`] makes the requests.
+//! Host-specific API paths and response parsing. Performs no I/O: [`crate::Client`] sends the
+//! requests.
 //!
-//! To add a host: implement [`Host`] in a file here, name it in [`KINDS`] and [`of_kind`], and add it to the double in
-//! `tests/e2e/tests/all/connections`, to `docs/connections.md` and to `helm/automatosx/values.schema.json`.
+//! To add a host, implement [`Host`] in a new file here, and register it in [`KINDS`] and
+//! [`of_kind`]. Then add it to the mock in `tests/e2e/tests/all/connections`, to
+//! `docs/connections.md` and to `helm/automatosx/values.schema.json`.
 
 mod azure;
 mod bitbucket;
@@ -19,7 +21,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::{Method, Url};
 use serde_json::Value;
 
-/// The values of `kind`.
+/// The valid values of `kind`.
 pub const KINDS: [&str; 9] = [
     "github",
     "gitlab",
@@ -45,36 +47,36 @@ pub(crate) fn of_kind(kind: &str) -> Option<&'static dyn Host> {
     })
 }
 
-/// One kind of code host.
+/// The API of one kind of code host.
 pub(crate) trait Host: Sync {
-    /// The address of its public service.
+    /// Returns the URL of the host's public service, if it has one.
     fn public_url(&self) -> Option<&'static str> {
         None
     }
 
-    /// What its listings do not tell, of `topics`, `size`, `forks`, `archived` and `private`.
+    /// Returns which of `topics`, `size`, `forks`, `archived` and `private` its listings omit.
     fn unknown_facts(&self) -> &'static [&'static str] {
         &[]
     }
 
-    /// The address that all of its API is below.
+    /// Returns the base URL of the API.
     fn api(&self, settings: &Settings) -> String;
 
-    /// The header `Authorization`.
+    /// Returns the value of the `Authorization` header.
     fn authorization(&self, _user: &str, token: &str) -> String {
         format!("Bearer {token}")
     }
 
-    /// The user that git names with the token; empty when that has to be the token's own account.
+    /// Returns the git username for the token. Empty if it must be the token owner's name.
     fn git_user(&self, settings: &Settings) -> &'static str;
 
-    /// The listings that together have a scope; none when it cannot be listed.
+    /// Returns the listings that together cover `scope`. Empty if the scope cannot be listed.
     fn listings(&self, settings: &Settings, scope: &Scope) -> Vec<FirstPage>;
 
-    /// Reads the answer to `url`; `None` when any of it is not as expected.
+    /// Parses the response from `url`. Returns `None` if any part is malformed.
     fn page(&self, scope: &Scope, url: &Url, body: &Value) -> Option<Page>;
 
-    /// The address of a single repository, below the API. `None` if the host has no ids to look up.
+    /// Returns the API path of a single repository, or `None` if the host has no IDs to look up.
     fn repository_path(&self, _path: &str) -> Option<String> {
         None
     }
@@ -84,55 +86,55 @@ pub(crate) trait Host: Sync {
         Value::Array(vec![repository])
     }
 
-    /// A path below the API that answers without a token, with a text of that name. If it does not, the host shows
-    /// nothing to strangers, whatever its listings call public.
+    /// Returns an API path for probing anonymous access. The response should have a string field of
+    /// the same name. If it does not, no repository is treated as public, regardless of listings.
     fn open_path(&self) -> Option<&'static str> {
         None
     }
 
-    /// Where git finds a repository, below the host's address. Clone addresses in answers are ignored, so that no
-    /// answer can send git and the token elsewhere.
+    /// Returns the clone path, relative to the host's URL. Clone URLs in API responses are ignored,
+    /// so that a response cannot send git and the token to another server.
     fn clone_path(&self, _settings: &Settings, path: &str) -> String {
         format!("{}.git", escape_path(path))
     }
 
-    /// How a person sets up a webhook; `None` when ingest takes none of this host.
+    /// Returns manual webhook setup instructions, or `None` if webhooks are not supported.
     fn guide(&self) -> Option<WebhookGuide> {
         None
     }
 
-    /// How the API sets up the webhook of an organisation.
+    /// Builds the API request that sets up an organisation's webhook.
     fn hook(&self, _org: &str, _url: &str, _secret: &str) -> Option<Hook> {
         None
     }
 
-    /// How a person's own permissions are read.
+    /// Returns the API for reading a user's permissions, if the host supports it.
     fn accounts(&self) -> Option<AccountApi> {
         None
     }
 }
 
 pub(crate) struct AccountApi {
-    /// Of OAuth, below the host's address: for authorization, and for tokens.
+    /// OAuth authorisation and token endpoints, relative to the host's URL.
     pub endpoints: [&'static str; 2],
     pub scope: &'static str,
-    /// The first page of the repositories whose code the token's account may read, below the API.
+    /// API path of the first page of repositories whose code the account can read.
     pub repositories: &'static str,
 }
 
-/// What to enter at a host for a webhook.
+/// Instructions for setting up a webhook manually.
 #[derive(Debug, Clone, Copy)]
 pub struct WebhookGuide {
-    /// The last part of the path at ingest.
+    /// Last segment of the ingest webhook path.
     pub route: &'static str,
-    /// Where the form is.
+    /// Location of the webhook form in the host's UI.
     pub place: &'static str,
-    /// The events to choose.
+    /// The events to select.
     pub events: &'static str,
 }
 
 impl WebhookGuide {
-    /// The webhook's address, from that by which the host reaches ingest.
+    /// Builds the webhook URL from `ingest_url`, the URL at which the host can reach ingest.
     pub fn url(&self, ingest_url: &str) -> Result<String, Fault> {
         let (url, path) =
             (web_address("ingest_url", ingest_url)?, format!("/webhooks/{}", self.route));
@@ -140,22 +142,22 @@ impl WebhookGuide {
     }
 }
 
-/// The guide for a kind of host; fails when ingest takes no webhooks of it.
+/// Returns the setup instructions for a kind of host. Fails if its webhooks are not supported.
 pub fn webhook_guide(kind: &str) -> Result<WebhookGuide, Fault> {
     let none = || {
         Fault::new(
             Code::BadRequest,
-            format!("the kind `{kind}` has no webhooks here; it is polled"),
+            format!("webhooks are not supported for kind `{kind}`; the host is polled instead"),
         )
     };
     of_kind(kind).and_then(Host::guide).ok_or_else(none)
 }
 
 pub(crate) struct Hook {
-    /// The collection of webhooks, below the API.
+    /// API path of the webhook collection.
     pub path: String,
     pub body: Value,
-    /// The method that changes one.
+    /// HTTP method that updates an existing webhook.
     pub update: Method,
 }
 
@@ -163,7 +165,7 @@ pub(crate) struct Hook {
 pub(crate) enum Scope {
     Org(String),
     User(String),
-    /// All that the token's account has access to.
+    /// Every repository that the token's account can access.
     All,
 }
 
@@ -176,24 +178,24 @@ impl Scope {
     }
 
     pub fn contains(&self, path: &str) -> bool {
-        // Bitbucket Data Center writes a user as `~name`.
+        // Bitbucket Data Center prefixes user names with `~`.
         let plain = |name: &str| name.trim_start_matches('~').to_lowercase();
         self.owner().is_none_or(|owner| plain(path).starts_with(&format!("{}/", plain(owner))))
     }
 }
 
-/// Where a listing begins, below the API.
+/// The API path of a listing's first page.
 pub(crate) enum FirstPage {
-    /// It has the scope alone, perhaps under the name that its owner has by now.
+    /// A listing of only this scope, possibly under the owner's new name after a rename.
     Exact(String),
-    /// It has other owners' repositories, too.
+    /// A listing that also includes other owners' repositories.
     Wider(String),
 }
 
 #[derive(Debug, Clone)]
 pub(crate) struct Page {
     pub repositories: Vec<Repository>,
-    /// The address of the next one.
+    /// URL of the next page.
     pub next: Option<String>,
 }
 
@@ -206,19 +208,19 @@ impl Page {
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Repository {
-    /// Stays when it is renamed.
+    /// Stable ID that survives renames.
     pub id: String,
-    /// With its owner, as in `acme/api`.
+    /// Path including the owner, such as `acme/api`.
     pub path: String,
     pub facts: PartialFacts,
-    /// Zero when unknown.
+    /// Repository size, or zero if unknown.
     pub num_bytes: u64,
     pub topics: Vec<String>,
-    /// It cannot be fetched.
+    /// Whether the repository is disabled and cannot be fetched.
     pub is_disabled: bool,
 }
 
-/// An id, whether it is a number or text.
+/// Reads an ID that may be either a JSON number or a string.
 pub(crate) fn id_of(value: &Value) -> Option<String> {
     value.as_u64().map(|id| id.to_string()).or_else(|| text(value))
 }
@@ -241,7 +243,7 @@ fn basic(user: &str, token: &str) -> String {
 
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
 
-/// A name as one part of a path.
+/// Percent-encodes a name as a single path segment.
 pub(crate) fn escape(name: &str) -> String {
     utf8_percent_encode(name, RESERVED).to_string()
 }
@@ -250,7 +252,7 @@ fn escape_path(path: &str) -> String {
     path.split('/').map(escape).collect::<Vec<_>>().join("/")
 }
 
-/// `url` with another value of one parameter.
+/// Returns `url` with the query parameter `name` set to `value`.
 fn with_parameter(url: &Url, name: &str, value: u64) -> String {
     let mut next = url.clone();
     let others = url.query_pairs().filter(|(key, _)| key != name);

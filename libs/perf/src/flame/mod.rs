@@ -1,6 +1,6 @@
-//! Draws samples of stacks as a flame graph (B. Gregg, 2011): one SVG without scripts.
+//! Renders stack samples as a flame graph (B. Gregg, 2011) in a single SVG without scripts.
 //!
-//! It is drawn here, since the usual crate for it has a licence that this project does not accept (CDDL).
+//! We render it ourselves because this project does not accept the usual crate's licence (CDDL).
 
 mod svg;
 
@@ -8,11 +8,11 @@ pub use svg::{Measure, svg};
 
 use std::collections::BTreeMap;
 
-/// The count of each stack. A stack's functions are joined by `;`, the outermost first.
+/// Sample counts by stack. A stack is its function names joined by `;`, outermost first.
 pub type Folded = BTreeMap<String, u64>;
 
-/// Counts the stacks in the output of `perf script -F comm,ip,sym`. A sample is a line with the thread's name, a line
-/// per frame with the innermost first, and an empty line.
+/// Counts the stacks in the output of `perf script -F comm,ip,sym`. Each sample consists of a line
+/// with the thread name, one line per frame (innermost first), and an empty line.
 pub fn fold_perf_script(text: &str) -> Folded {
     let mut folded = Folded::new();
     for block in text.split("\n\n") {
@@ -29,7 +29,7 @@ pub fn fold_perf_script(text: &str) -> Folded {
     folded
 }
 
-/// The function in a line as `  55d0 alloc::vec::push+0x12`. One without a name stays unknown.
+/// Extracts the demangled function name from a line such as `  55d0 alloc::vec::push+0x12`.
 fn frame(line: &str) -> Option<String> {
     let (_, symbol) = line.trim().split_once(' ')?;
     let symbol = symbol.rsplit_once("+0x").map_or(symbol, |(name, _)| name).trim();
@@ -37,12 +37,12 @@ fn frame(line: &str) -> Option<String> {
     Some(readable.replace(';', ","))
 }
 
-/// Writes the text form: a stack, a space and its count per line.
+/// Formats folded stacks as text. Each line holds a stack, a space and a count.
 pub fn write(folded: &Folded) -> String {
     folded.iter().map(|(stack, count)| format!("{stack} {count}\n")).collect()
 }
 
-/// Reads the text form, without invalid lines.
+/// Parses folded stacks from text, skipping invalid lines.
 pub fn read(text: &str) -> Folded {
     let mut folded = Folded::new();
     for line in text.lines() {
@@ -55,7 +55,7 @@ pub fn read(text: &str) -> Folded {
     folded
 }
 
-/// The functions with the most samples of their own, each with its share.
+/// Returns the functions with the most self samples, each with its fraction of the total.
 pub fn hottest(folded: &Folded, most: usize) -> Vec<(String, f64)> {
     let total = folded.values().sum::<u64>().max(1) as f64;
     let mut own: BTreeMap<&str, u64> = BTreeMap::new();
@@ -103,6 +103,6 @@ mod tests {
             assert!(picture.contains(part), "{part}");
         }
         assert!(!picture.contains("<script") && !picture.contains("href"));
-        assert!(svg("none", &Folded::new(), Measure::Memory).contains(">nothing<"));
+        assert!(svg("none", &Folded::new(), Measure::Memory).contains(">no samples<"));
     }
 }

@@ -8,9 +8,9 @@ const WIDTH: f64 = 1400.0;
 const MARGIN: f64 = 10.0;
 const ROW: f64 = 18.0;
 const TOP: f64 = 56.0;
-/// Narrower frames are left out, since they cannot be seen.
+/// Minimum frame width. Narrower frames would be invisible, so they are omitted.
 const NARROWEST: f64 = 0.4;
-/// The width of a letter at the size used, in a monospaced font.
+/// Width of one character in the monospaced label font.
 const LETTER: f64 = 7.3;
 
 #[derive(Default)]
@@ -19,14 +19,14 @@ struct Frame<'a> {
     children: BTreeMap<&'a str, Frame<'a>>,
 }
 
-/// What the numbers of a graph count.
+/// The quantity that a flame graph shows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Measure {
-    /// Samples of a clock.
+    /// CPU time samples.
     Time,
-    /// Bytes held.
+    /// Bytes of memory in use.
     Memory,
-    /// Fuel of a plugin.
+    /// Fuel consumed by a plugin.
     Fuel,
 }
 
@@ -41,15 +41,15 @@ impl Measure {
 
     fn what_width_is(self) -> &'static str {
         match self {
-            Self::Time => "time on a core",
-            Self::Memory => "memory held",
+            Self::Time => "CPU time",
+            Self::Memory => "memory in use",
             Self::Fuel => "fuel used",
         }
     }
 }
 
-/// Draws the stacks. The width of a frame is its share, and the outermost function is at the bottom. The full name and
-/// the share of a frame are shown if one points at it.
+/// Renders the stacks with the outermost function at the bottom. A frame's width is proportional to
+/// its count. Hovering over a frame shows its full name and percentage.
 pub fn svg(title: &str, folded: &Folded, measure: Measure) -> String {
     let mut root = Frame::default();
     for (stack, count) in folded {
@@ -65,7 +65,7 @@ pub fn svg(title: &str, folded: &Folded, measure: Measure) -> String {
     let height = TOP + ROW * (depth.max(1) as f64) + 2.0 * MARGIN;
     let mut out = head(title, root.count, measure, height);
     if root.count == 0 {
-        let _ = write!(out, "<text class=\"title\" x=\"{MARGIN}\" y=\"70\">nothing</text>");
+        let _ = write!(out, "<text class=\"title\" x=\"{MARGIN}\" y=\"70\">no samples</text>");
     }
     let mut x = MARGIN;
     for (name, child) in &root.children {
@@ -96,7 +96,7 @@ fn deepest(node: &Frame<'_>, scale: f64) -> usize {
     wide.map(|child| 1 + deepest(child, scale)).max().unwrap_or(0)
 }
 
-/// Draws a frame and the ones that it called. Returns the start of the next frame.
+/// Draws a frame and its callees. Returns the x coordinate of the next frame.
 fn draw(
     out: &mut String,
     name: &str,
@@ -136,7 +136,7 @@ fn draw(
     x + width
 }
 
-/// Shortens a name at its start, since the end of a path tells most.
+/// Truncates a name from the left, because the end of a path is the most informative part.
 fn fitting(name: &str, room: usize) -> String {
     let length = name.chars().count();
     if length <= room {
@@ -146,7 +146,7 @@ fn fitting(name: &str, room: usize) -> String {
     format!("…{tail}")
 }
 
-/// Green for our own crates, grey for the system, warm colours for the rest. A name always gets the same colour.
+/// Picks a stable colour for a name: green for our crates, grey for the system, warm otherwise.
 fn colour(name: &str) -> String {
     let mix = xxhash_rust::xxh3::xxh3_64(name.as_bytes());
     let (a, b) = ((mix % 30) as i64, (mix / 30 % 14) as i64);

@@ -1,4 +1,4 @@
-//! The page of a comparison of two runs.
+//! The HTML report that compares two runs.
 
 use super::{
     page::{Page, Tone},
@@ -11,29 +11,29 @@ use crate::{
     workload::brief,
 };
 
-/// Builds the page: all verdicts, and plots with the latencies of both runs.
+/// Renders the report: all verdicts, and latency plots for both runs.
 pub fn comparison(a: &RunResult, b: &RunResult, found: &Comparison) -> String {
     let title = format!("{}: before and after", a.workload.name);
     let mut page = Page::new(&title, &format!("{} · ax {} and {}", a.corpus.label, a.ax, b.ax));
     let outcome = found.outcome();
     let num = |verdict| found.rows.iter().filter(|row| row.verdict == verdict).count().to_string();
     page.tiles(&[
-        (outcome_words(outcome).to_owned(), "all in all".to_owned(), outcome == Outcome::Worse),
+        (outcome_words(outcome).to_owned(), "overall".to_owned(), outcome == Outcome::Worse),
         (num(Verdict::Worse), "worse".to_owned(), outcome == Outcome::Worse),
         (num(Verdict::Better), "better".to_owned(), false),
-        (num(Verdict::TooNoisy), "too noisy to say".to_owned(), false),
+        (num(Verdict::TooNoisy), "too noisy".to_owned(), false),
     ]);
     for unlike in &found.unlike {
-        page.note(&format!("Not alike, compared by force: {unlike}"));
+        page.note(&format!("Forced comparison of mismatched runs: {unlike}"));
     }
-    page.heading("Measures");
+    page.heading("Metrics");
     let columns = [
         ("class", "l"),
-        ("measure", "l"),
+        ("metric", "l"),
         ("before", ""),
         ("after", ""),
         ("difference", ""),
-        ("99 % interval", ""),
+        ("99% interval", ""),
         ("verdict", "l"),
     ];
     let rows: Vec<_> = found.rows.iter().map(comparison_cells).collect();
@@ -59,7 +59,7 @@ fn both(page: &mut Page, histograms: &[Histogram; 2]) {
     let x = Axis {
         logarithmic: true,
         range: ((low / 1.3).min(high / 10.0), high * 1.2),
-        name: "latency, logarithmic".into(),
+        name: "latency (log scale)".into(),
         spelt: brief,
     };
     let percent = |share: f64| format!("{:.0} %", share * 100.0);

@@ -1,4 +1,5 @@
-//! Reports of runs as HTML pages. A page has no scripts and loads nothing, and is dark or light as the reader's system.
+//! HTML reports of benchmark runs. Each page is self-contained, has no scripts, and follows the
+//! system's light or dark theme.
 
 mod comparison;
 mod page;

@@ -4,7 +4,7 @@ use super::stylesheet::CSS;
 use ax_model::escape_html;
 use std::fmt::Write as _;
 
-/// How good a figure is.
+/// The highlighting of a value: neutral, good or bad.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Tone {
     Plain,
@@ -36,7 +36,7 @@ impl Page {
         ))
     }
 
-    /// Adds figures in large type. Each has a value, a name, and whether it is bad.
+    /// Adds a row of headline numbers. Each tile is `(value, label, is_bad)`.
     pub(super) fn tiles(&mut self, tiles: &[(String, String, bool)]) {
         self.0.push_str("<div class=\"tiles\">");
         for (figure, what, bad) in tiles {
@@ -56,8 +56,9 @@ impl Page {
         let _ = write!(self.0, "<p class=\"note\">{}</p>", escape_html(text));
     }
 
-    /// Adds a table. Columns are `(name, class)`: class `l` for text, `q` for queries, empty for numbers. `tone`
-    /// returns how good a cell is, by row and column.
+    /// Adds a table. Each column is `(name, class)`, where the class is `l` for text, `q` for
+    /// queries and empty for numbers. `tone` returns a cell's highlighting, given its row and
+    /// column.
     pub(super) fn table(
         &mut self,
         columns: &[(&str, &str)],
@@ -90,7 +91,7 @@ impl Page {
         self.0.push_str("</dl></div>");
     }
 
-    /// Adds a plot with its key.
+    /// Adds a plot with its legend.
     pub(super) fn plot(&mut self, key: &[(String, usize)], svg: &str) {
         self.0.push_str("<div class=\"card\"><div class=\"key\">");
         for (name, number) in key {

@@ -13,21 +13,21 @@ const BOTTOM: f64 = 40.0;
 pub(super) struct Axis {
     pub(super) logarithmic: bool,
     pub(super) range: (f64, f64),
-    /// The name of its values.
+    /// Axis label.
     pub(super) name: String,
-    /// Formats a value.
+    /// Formatter for tick labels.
     pub(super) spelt: fn(f64) -> String,
 }
 
 /// A line. `number` selects its colour.
 pub(super) struct Line {
     pub(super) number: usize,
-    /// Further classes of the line: `thin`, `dash`.
+    /// Additional CSS class: `thin` or `dash`.
     pub(super) class: &'static str,
     pub(super) points: Vec<(f64, f64)>,
 }
 
-/// Draws the lines in a frame of `height`.
+/// Draws the lines in a plot of the given `height`.
 pub(super) fn plot(x: &Axis, y: &Axis, height: f64, lines: &[Line]) -> String {
     let (right, bottom) = (WIDTH - RIGHT, height - BOTTOM);
     let at_x = |value: f64| LEFT + x.share(value) * (right - LEFT);
@@ -71,7 +71,7 @@ pub(super) fn plot(x: &Axis, y: &Axis, height: f64, lines: &[Line]) -> String {
     out
 }
 
-/// An SVG path, without points that would be on top of one another.
+/// Builds an SVG path, skipping points that would overlap.
 fn path(points: impl Iterator<Item = (f64, f64)>) -> String {
     let (mut out, mut last) = (String::new(), None::<(f64, f64)>);
     for (x, y) in points {
@@ -91,7 +91,7 @@ impl Axis {
         ((scale(value) - low) / (high - low).max(1e-9)).clamp(0.0, 1.0)
     }
 
-    /// About `wanted` round values within the range.
+    /// Returns about `wanted` round values within the range.
     pub(super) fn ticks(&self, wanted: usize) -> Vec<f64> {
         let (low, high) = self.range;
         if self.logarithmic {
@@ -111,7 +111,7 @@ fn linear_ticks(low: f64, high: f64, wanted: usize) -> Vec<f64> {
     (first..).map(|n| n as f64 * step).take_while(|tick| *tick <= high * (1.0 + 1e-9)).collect()
 }
 
-/// 1, 2 and 5 times each power of ten, or only the powers if those are too many.
+/// Returns ticks at 1, 2 and 5 times each power of ten, or only at the powers if that is too many.
 fn log_ticks(low: f64, high: f64, wanted: usize) -> Vec<f64> {
     let (from, to) = (low.max(1e-9).log10().floor() as i32, high.max(1e-9).log10().ceil() as i32);
     let all = |parts: &[f64]| -> Vec<f64> {

@@ -1,4 +1,4 @@
-//! The page of one run.
+//! The HTML report for a single run.
 
 use super::{
     page::{Page, Tone},
@@ -12,7 +12,7 @@ use crate::{
     workload::{brief, spelt},
 };
 
-/// Builds the page.
+/// Renders the report.
 pub fn run(result: &RunResult) -> String {
     let workload = &result.workload;
     let sub = format!(
@@ -26,7 +26,7 @@ pub fn run(result: &RunResult) -> String {
     let mut page = Page::new(&workload.name, sub.trim_start_matches([' ', '·']));
     tiles(&mut page, result);
     judged(&mut page, result);
-    page.heading("Latency by class of query");
+    page.heading("Latency by query class");
     classes(&mut page, result);
     plots(&mut page, result);
     if let Some(cost) = &result.cost {
@@ -52,15 +52,15 @@ fn tiles(page: &mut Page, result: &RunResult) {
         (micros(latency.p95), "p95".to_owned(), false),
         (micros(latency.p99), "p99".to_owned(), false),
         (micros(latency.max), "slowest".to_owned(), false),
-        (format!("{}/s", rate(all.throughput)), "answers".to_owned(), false),
+        (format!("{}/s", rate(all.throughput)), "throughput".to_owned(), false),
         (all.num_errors().to_string(), "errors".to_owned(), all.num_errors() > 0),
     ];
     if all.partial > 0 {
-        tiles.push((all.partial.to_string(), "partial answers".to_owned(), true));
+        tiles.push((all.partial.to_string(), "partial results".to_owned(), true));
     }
     if let Some(cost) = &result.cost {
         let cores = cost.cpu_seconds / result.seconds;
-        tiles.push((format!("{cores:.2}"), "cores busy in the server".to_owned(), false));
+        tiles.push((format!("{cores:.2}"), "server cores busy".to_owned(), false));
         let memory = bytes(cost.peak_anonymous_bytes);
         tiles.push((memory, "peak anonymous memory".to_owned(), false));
     }
@@ -69,17 +69,20 @@ fn tiles(page: &mut Page, result: &RunResult) {
 
 fn judged(page: &mut Page, result: &RunResult) {
     if result.late_p99_us.is_some_and(|late| late > crate::judge::MOST_LATE_US) {
-        page.note("Invalid: the clients fell behind, so that the times are partly their own.");
+        page.note(
+            "Invalid run: the clients fell behind schedule, so latencies include client-side \
+             delay.",
+        );
     }
     if result.judged.is_empty() {
         return;
     }
     page.heading("Thresholds");
-    let columns = [("stage", "l"), ("threshold", "l"), ("at most", ""), ("found", ""), ("", "l")];
+    let columns = [("stage", "l"), ("threshold", "l"), ("limit", ""), ("measured", ""), ("", "l")];
     let verdict = |judged: &Judged| match (judged.is_kept, judged.decides) {
-        (true, _) => "kept",
-        (false, true) => "not kept",
-        (false, false) => "not kept, and need not be",
+        (true, _) => "met",
+        (false, true) => "not met",
+        (false, false) => "not met (not required)",
     };
     let rows = result.judged.iter().map(|judged| {
         let Judged { stage, what, limit, found, .. } = judged;
@@ -95,7 +98,7 @@ fn judged(page: &mut Page, result: &RunResult) {
 fn classes(page: &mut Page, result: &RunResult) {
     let columns = CLASS_COLUMNS.map(|name| (name, if name == "class" { "l" } else { "" }));
     let rows = class_rows(result);
-    // any number in the last two columns, partial answers and errors, is bad
+    // Highlight non-zero values in the last two columns (partial results and errors).
     page.table(&columns, &rows, |y, x| match x + 2 >= columns.len() && rows[y][x] != "0" {
         true => Tone::Bad,
         false => Tone::Plain,
@@ -106,7 +109,7 @@ fn classes(page: &mut Page, result: &RunResult) {
 }
 
 fn plots(page: &mut Page, result: &RunResult) {
-    page.heading("How many are answered within a time");
+    page.heading("Cumulative latency distribution");
     let histograms: Vec<Histogram> = result
         .classes
         .iter()
@@ -118,7 +121,7 @@ fn plots(page: &mut Page, result: &RunResult) {
     let x = Axis {
         logarithmic: true,
         range: (low, slowest * 1.2),
-        name: "latency, logarithmic".into(),
+        name: "latency (log scale)".into(),
         spelt: brief,
     };
     let share = Axis { logarithmic: false, range: (0.0, 1.0), name: String::new(), spelt: percent };
@@ -131,7 +134,7 @@ fn plots(page: &mut Page, result: &RunResult) {
     over_time(page, result);
 }
 
-/// Converts shares to steps, since a share stays the same until the next time with an answer.
+/// Converts a cumulative distribution to a step function, which is flat between recorded latencies.
 fn steps(cumulative: &[(u64, f64)]) -> Vec<(f64, f64)> {
     let mut points = Vec::with_capacity(2 * cumulative.len());
     let mut before = 0.0;
@@ -187,7 +190,7 @@ fn over_time(page: &mut Page, result: &RunResult) {
     let most = result.series.iter().map(rates).fold(1.0, f64::max) * 1.1;
     let y = Axis { logarithmic: false, range: (0.0, most), name: String::new(), spelt: plain };
     let mut lines = vec![all(2, "", &rates)];
-    let mut key = vec![("answers per second, by when they were asked for".to_owned(), 2)];
+    let mut key = vec![("responses per second, by request time".to_owned(), 2)];
     if result.overall.num_errors() > 0 {
         lines.push(all(1, "dash", &errors));
         key.push(("errors per second".to_owned(), 1));
@@ -211,15 +214,15 @@ fn baseline(page: &mut Page, result: &RunResult) {
     if result.baseline.is_empty() {
         return;
     }
-    page.heading("Beside ripgrep, in the same run");
+    page.heading("Comparison with ripgrep in the same run");
     let columns = [
         ("class", "l"),
         ("patterns", ""),
-        ("its p50", ""),
-        ("its max", ""),
-        ("our time over its: median", ""),
-        ("worst", ""),
-        ("of", "q"),
+        ("ripgrep p50", ""),
+        ("ripgrep max", ""),
+        ("median ax/ripgrep ratio", ""),
+        ("worst ratio", ""),
+        ("worst pattern", "q"),
     ];
     let ratio = |ratio: f64| format!("{ratio:.3}x");
     let tone = |y: usize, x: usize| {
@@ -249,13 +252,13 @@ fn slowest(page: &mut Page, result: &RunResult) {
     let columns = [
         ("query", "q"),
         ("class", "l"),
-        ("took", ""),
-        ("in the server", ""),
+        ("latency", ""),
+        ("server time", ""),
         ("files", ""),
         ("lines", ""),
         ("documents verified", ""),
         ("bytes verified", ""),
-        ("at", ""),
+        ("start time", ""),
     ];
     let rows = result.slowest.iter().map(|slow| {
         let partial = if slow.partial { " (partial)" } else { "" };
@@ -272,5 +275,8 @@ fn slowest(page: &mut Page, result: &RunResult) {
         ]
     });
     page.table(&columns, &rows.collect::<Vec<_>>(), |_, _| Tone::Plain);
-    page.note("Each query once, by its slowest time. The server's time begins when it has read the request.");
+    page.note(
+        "Each query is listed once, with its highest latency. Server time starts once the server \
+         has read the request.",
+    );
 }

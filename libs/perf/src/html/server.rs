@@ -1,4 +1,4 @@
-//! Plots the resources of the server's process over time.
+//! Plots the server's resource usage over time.
 
 use super::{
     page::Page,
@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{Cost, CostPoint, table::bytes};
 
-/// Adds plots of cores and memory. Adds nothing with fewer than two readings.
+/// Adds CPU and memory plots, provided that there are at least two readings.
 pub(super) fn server(page: &mut Page, cost: &Cost, seconds: f64) {
     if cost.looks.len() < 2 {
         return;
@@ -18,14 +18,14 @@ pub(super) fn server(page: &mut Page, cost: &Cost, seconds: f64) {
         spelt: |value| format!("{value:.0}"),
     };
     let line = |number, points| Line { number, class: "", points };
-    page.heading("The server's cores over time");
+    page.heading("Server CPU usage over time");
     let cores = cores(&cost.looks);
     let most = cores.iter().map(|(_, cores)| *cores).fold(1.0, f64::max) * 1.1;
     let spelt = |value: f64| format!("{value:.1}");
     let y = Axis { logarithmic: false, range: (0.0, most), name: String::new(), spelt };
     page.plot(&[("cores busy".to_owned(), 4)], &plot(&time(), &y, 180.0, &[line(4, cores)]));
 
-    page.heading("The server's memory over time");
+    page.heading("Server memory usage over time");
     let memory = |of: fn(&CostPoint) -> u64| -> Vec<(f64, f64)> {
         cost.looks.iter().map(|look| (look.at_seconds, of(look) as f64)).collect()
     };
@@ -34,11 +34,12 @@ pub(super) fn server(page: &mut Page, cost: &Cost, seconds: f64) {
     let y = Axis { logarithmic: false, range: (0.0, most), name: String::new(), spelt };
     let lines =
         [line(7, memory(|look| look.resident_bytes)), line(3, memory(|look| look.anonymous_bytes))];
-    let key = [("anonymous", 3), ("with mapped files", 7)].map(|(name, n)| (name.to_owned(), n));
+    let key =
+        [("anonymous", 3), ("including mapped files", 7)].map(|(name, n)| (name.to_owned(), n));
     page.plot(&key, &plot(&time(), &y, 200.0, &lines));
 }
 
-/// The busy cores between each two readings, at the middle of the time between them.
+/// Returns the average number of busy cores between consecutive readings, at each midpoint.
 fn cores(looks: &[CostPoint]) -> Vec<(f64, f64)> {
     let between = looks.windows(2).filter(|pair| pair[1].at_seconds - pair[0].at_seconds > 0.1);
     between

@@ -1,7 +1,8 @@
-//! The stylesheet of all pages.
+//! The stylesheet shared by all pages.
 
-/// Colours are variables, so that dark and light mode are one list each. The eight colours of series differ clearly in
-/// both modes, also for people with colour blindness (after P. Okabe and K. Ito).
+/// The stylesheet. Colours are CSS variables, with one list each for dark and light mode. The eight
+/// series colours are distinguishable in both modes, including for colour-blind readers (based on
+/// P. Okabe and K. Ito).
 pub(super) const CSS: &str = "\
 :root{--bg:#fbfbfa;--card:#fff;--ink:#1d232b;--soft:#5d6773;--line:#e3e5e8;--grid:#eceef0;--bad:#c2331f;\
 --good:#1a7f4b;--s0:#0f6fb5;--s1:#d1741a;--s2:#16866b;--s3:#b2447f;--s4:#7a5ccf;--s5:#8a7a12;--s6:#3b9bc6;--s7:#5f6b78}\

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-/// Parses a duration as `500ms`, `10s`, `2m` or `1.5s`. A number alone is in seconds.
+/// Parses a duration such as `500ms`, `10s`, `2m` or `1.5s`. A bare number means seconds.
 pub fn duration(text: &str) -> Option<Duration> {
     let text = text.trim();
     let at = text.find(|c: char| c.is_ascii_alphabetic()).unwrap_or(text.len());
@@ -19,7 +19,7 @@ pub fn duration(text: &str) -> Option<Duration> {
     Duration::try_from_secs_f64(number * unit).ok()
 }
 
-/// Formats a duration as short as possible, as in `5 ms`, for the ticks of an axis.
+/// Formats a duration compactly for axis ticks, as in `5 ms`.
 pub fn brief(micros: f64) -> String {
     let (value, unit) = match micros {
         us if us < 1e3 => (us, "µs"),
@@ -29,7 +29,7 @@ pub fn brief(micros: f64) -> String {
     format!("{} {unit}", (value * 100.0).round() / 100.0)
 }
 
-/// Formats a duration with three figures, as in `1.23 ms`.
+/// Formats a duration to three significant digits, as in `1.23 ms`.
 pub fn spelt(micros: f64) -> String {
     let (value, unit) = match micros {
         us if us < 1e3 => (us, "µs"),

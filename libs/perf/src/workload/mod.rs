@@ -1,5 +1,5 @@
-//! Workloads: the server, the queries and the load of a run. They are read from TOML in two stages: `raw` has the text
-//! as written, and `resolve` checks it and fills in defaults.
+//! Workloads, which define the server, queries and load for a run. They are read from TOML in two
+//! stages: `raw` parses the file as written, and `resolve` validates it and fills in defaults.
 
 mod durations;
 mod raw;
@@ -18,80 +18,80 @@ use std::{path::PathBuf, time::Duration};
 /// A complete and valid workload.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Workload {
-    /// Its name, for people.
+    /// Display name.
     pub name: String,
-    /// The server.
+    /// The server under test.
     pub target: Target,
     /// The corpus that the server has indexed.
     pub corpus: Corpus,
-    /// The classes of queries; at least one.
+    /// The query classes. There is at least one.
     pub classes: Vec<Class>,
-    /// The clients, the pace and the length.
+    /// Concurrency, pacing and duration.
     pub load: Load,
     /// Another tool that searches the same patterns in the same run.
     pub baseline: Option<Baseline>,
-    /// What the run has to keep.
+    /// Thresholds that the run must meet.
     pub thresholds: Thresholds,
 }
 
-/// What a run has to keep. Without any, it only measures.
+/// Thresholds that a run must meet. If none is set, the run only reports measurements.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub struct Thresholds {
-    /// Half of the answers take no longer.
+    /// Maximum median latency.
     pub p50: Option<Duration>,
-    /// 95 of 100 take no longer.
+    /// Maximum 95th percentile latency.
     pub p95: Option<Duration>,
-    /// 99 of 100 take no longer.
+    /// Maximum 99th percentile latency.
     pub p99: Option<Duration>,
-    /// None takes longer.
+    /// Maximum latency of any query.
     pub max: Option<Duration>,
-    /// The most failures, as a share of all queries.
+    /// Maximum fraction of queries that may fail.
     pub errors: Option<f64>,
-    /// The most incomplete answers, as a share of all queries.
+    /// Maximum fraction of queries that may return partial results.
     pub partial: Option<f64>,
-    /// Stages with a higher rate may break all of this.
+    /// Highest stage rate at which the thresholds are enforced.
     pub up_to_rate: Option<f64>,
 }
 
-/// The server.
+/// The server under test.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Target {
     /// A running server.
     Running {
-        /// Its address, as in `http://127.0.0.1:7080`.
+        /// URL of the server, such as `http://127.0.0.1:7080`.
         url: String,
     },
-    /// A server of this binary. It is started with an empty folder, and stopped at the end.
+    /// A server started from this binary with an empty data directory, and stopped after the run.
     Serve,
 }
 
 /// The corpus that the server has indexed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Corpus {
-    /// Its name. Runs with different labels are not compared.
+    /// Name of the corpus. Runs with different labels are not comparable.
     pub label: String,
-    /// Its folder on this machine. Words are drawn from it, and the baseline searches it.
+    /// Local directory of the corpus. Words are sampled from it, and the baseline searches it.
     pub path: Option<PathBuf>,
-    /// Paths or URLs of repositories, for a server that is started.
+    /// Paths or URLs of the repositories to index, if the run starts its own server.
     pub repos: Vec<String>,
 }
 
 /// A class of queries.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Class {
-    /// Its name in tables and plots.
+    /// Name shown in tables and plots.
     pub name: String,
-    /// Its frequency relative to the others.
+    /// Frequency relative to the other classes.
     pub weight: f64,
-    /// The source of its patterns.
+    /// Source of the patterns.
     pub source: Source,
     /// How a pattern becomes a query.
     pub kind: Kind,
-    /// Whether case matters. For literals and regular expressions only.
+    /// Whether matching is case-sensitive. Applies only to literals and regexes.
     pub case_sensitive: bool,
-    /// What the answer should have.
+    /// The kind of results to request.
     pub ask: Ask,
-    /// The most matched lines in all; 0 for no limit.
+    /// Maximum total number of matching lines, or 0 for no limit.
     pub max_lines: u32,
 }
 
@@ -102,7 +102,7 @@ pub enum Source {
     List(Vec<String>),
     /// A file with one pattern per line.
     File(PathBuf),
-    /// Words of the corpus, drawn by frequency.
+    /// Words sampled from the corpus by frequency.
     Words {
         /// The number of words.
         num: usize,
@@ -113,80 +113,81 @@ pub enum Source {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Kind {
-    /// It is a query already.
+    /// The pattern is already a query.
     Query,
-    /// It is a literal text.
+    /// The pattern is literal text.
     Literal,
-    /// It is a regular expression.
+    /// The pattern is a regex.
     Regex,
 }
 
-/// What an answer should have.
+/// The kind of results to request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Ask {
-    /// The best files, up to this number.
+    /// The top-ranked files, up to this number.
     Page(u32),
-    /// Every file.
+    /// Every matching file.
     All,
-    /// Exact counts and no files.
+    /// Exact counts only, without files.
     Count,
-    /// Definitions whose names match the pattern, as after `sym:`.
+    /// Symbol definitions whose names match the pattern, as with `sym:`.
     Symbols,
-    /// The definitions of the name at a place. The pattern is `REPO:PATH:LINE:COL`, or a word; then it is a place where
-    /// the server finds the word used.
+    /// Definitions of the symbol at a location. The pattern is either `REPO:PATH:LINE:COL` or a
+    /// word, in which case the server is searched for a location that uses the word.
     Definitions,
-    /// The references to the pattern, which is a name.
+    /// References to the symbol that the pattern names.
     References,
 }
 
 impl Ask {
-    /// Whether patterns are names or places, and not queries.
+    /// Checks whether the patterns are symbol names or locations rather than queries.
     pub fn is_of_names(self) -> bool {
         matches!(self, Self::Symbols | Self::Definitions | Self::References)
     }
 }
 
-/// The load: clients, pace and length.
+/// Load settings: concurrency, pacing and duration.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Load {
     /// When the next query is sent.
     pub pace: Pace,
-    /// The most queries at the same time.
+    /// Maximum number of concurrent queries.
     pub clients: usize,
-    /// The time of queries before the measurement.
+    /// Duration of the warm-up before the measurement.
     pub warm_up: Duration,
-    /// The length of the measurement.
+    /// Duration of the measurement.
     pub duration: Duration,
-    /// Its stages, if the rate changes. The warm-up has the rate of the first one.
+    /// Stages, if the rate varies. The warm-up runs at the rate of the first stage.
     pub stages: Vec<Stage>,
-    /// The deadline of a query.
+    /// Timeout for each query.
     pub timeout: Duration,
-    /// Whether the server may answer from its cache.
+    /// Whether the server may use its result cache.
     pub cache: bool,
-    /// The seed of all random numbers.
+    /// Seed for all random numbers.
     pub seed: u64,
 }
 
-/// A part of an open loop with a rate of its own.
+/// A phase of an open loop with its own rate.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Stage {
-    /// How long it lasts.
+    /// Duration of the stage.
     pub length: Duration,
     /// Queries per second.
     pub rate: f64,
 }
 
-/// When the next query is sent.
+/// The pacing mode, which determines when the next query is sent.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Pace {
-    /// As soon as a client has its answer, so that the server sets the pace.
+    /// Closed loop: a client sends its next query once it has a response, so the server sets the
+    /// pace.
     Closed,
-    /// At scheduled times, whatever the server does.
+    /// Open loop: queries are sent on a schedule, regardless of the server's speed.
     Open {
         /// Queries per second.
         rate: f64,
-        /// How they are spread over time.
+        /// How the queries are spread over time.
         arrivals: Arrivals,
     },
 }
@@ -195,16 +196,16 @@ pub enum Pace {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Arrivals {
-    /// With equal gaps.
+    /// Evenly spaced arrivals.
     Even,
-    /// At random, as from independent people: with exponential gaps.
+    /// Random arrivals with exponentially distributed gaps, as from independent users.
     Poisson,
 }
 
 /// Another tool that searches the same patterns in the same run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Baseline {
-    /// The folder that ripgrep searches.
+    /// The directory that ripgrep searches.
     pub path: PathBuf,
 }
 
@@ -223,7 +224,7 @@ impl Class {
     }
 }
 
-/// Escapes slashes, which would end the expression, unless they are escaped already.
+/// Escapes any unescaped slashes, which would otherwise end the regex.
 fn slashes_escaped(pattern: &str) -> String {
     let mut out = String::with_capacity(pattern.len());
     let mut escaped = false;

@@ -1,4 +1,4 @@
-//! The first stage: a workload as it is written. Unknown keys are refused, since a misspelt one would be ignored.
+//! The first stage: parses a workload as written. Unknown keys are rejected to catch typos.
 
 use ax_model::{Code, Fault};
 use serde::Deserialize;
@@ -74,7 +74,7 @@ pub(super) struct RawLoad {
     pub(super) seed: Option<u64>,
 }
 
-/// One of `load.stages`
+/// An entry of `load.stages`.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RawStage {
@@ -104,7 +104,7 @@ pub(super) struct RawBaseline {
     pub(super) path: Option<String>,
 }
 
-/// One `KEY=VALUE` that replaces a value of the file.
+/// A `KEY=VALUE` override for a value in the file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Setting {
     key: String,
@@ -124,7 +124,7 @@ impl std::str::FromStr for Setting {
     }
 }
 
-/// Parses the text, with values replaced by `settings`.
+/// Parses the text and applies the overrides in `settings`.
 pub(super) fn parse(text: &str, settings: &[Setting]) -> Result<RawWorkload, Fault> {
     let raw: RawWorkload = toml::from_str(text).map_err(|error| refused(text, &error))?;
     if settings.is_empty() {
@@ -137,12 +137,12 @@ pub(super) fn parse(text: &str, settings: &[Setting]) -> Result<RawWorkload, Fau
     let keys: Vec<&str> = settings.iter().map(|setting| setting.key.as_str()).collect();
     table.try_into().map_err(|error: toml::de::Error| {
         let fault = Fault::new(code_of(error.message()), error.message().trim().to_owned());
-        fault.in_field("--set").hint(format!("look at --set {}", keys.join(", --set ")))
+        fault.in_field("--set").hint(format!("check --set {}", keys.join(", --set ")))
     })
 }
 
-/// Converts an error of the TOML parser, and adds the line. For wrong values, the parser's message does not name the
-/// key.
+/// Converts a TOML parser error and adds the offending line, because the parser's message for an
+/// invalid value does not name the key.
 fn refused(text: &str, error: &toml::de::Error) -> Fault {
     let fault = Fault::new(code_of(error.message()), error.message().trim().to_owned());
     let Some(span) = error.span() else { return fault };
@@ -158,7 +158,7 @@ fn code_of(message: &str) -> Code {
     if unknown { Code::ConfigUnknownKey } else { Code::ConfigBadValue }
 }
 
-/// Sets a value in the table. A value that is not valid TOML is taken as text, so that paths need no quotes.
+/// Sets a value in the table. Invalid TOML is treated as a string, so paths need no quotes.
 fn lay_over(table: &mut Table, setting: &Setting) -> Result<(), Fault> {
     let as_toml = format!("v = {}", setting.value).parse::<Table>().ok();
     let value = as_toml.and_then(|mut table| table.remove("v"));
@@ -169,7 +169,7 @@ fn lay_over(table: &mut Table, setting: &Setting) -> Result<(), Fault> {
     for part in parts {
         let inner = place.entry(part).or_insert_with(|| Value::Table(Table::new()));
         let Value::Table(inner) = inner else {
-            let message = format!("`{part}` of `{}` is not a table", setting.key);
+            let message = format!("`{part}` in `{}` is not a table", setting.key);
             return Err(Fault::new(Code::ConfigUnknownKey, message).in_field("--set"));
         };
         place = inner;

@@ -1,4 +1,5 @@
-//! The second stage: checks everything and fills in defaults. An error names the key and what it accepts.
+//! The second stage: validates a workload and fills in defaults. Errors name the key and the values
+//! that it accepts.
 
 use super::{
     Arrivals, Ask, Baseline, Class, Corpus, Kind, Load, Pace, Setting, Source, Stage, Target,
@@ -8,14 +9,14 @@ use super::{
 use ax_model::{Code, Fault};
 use std::{path::PathBuf, time::Duration};
 
-/// The most clients. By default a process may not even have so many sockets.
+/// Maximum number of clients. Default process limits may not even allow this many sockets.
 const MAX_CLIENTS: usize = 10_000;
-/// The longest run. The time of every query is kept in memory.
+/// Maximum duration of a run. Every query's latency is held in memory.
 const MAX_DURATION: Duration = Duration::from_secs(100 * 3600);
-/// The most words to draw.
+/// Maximum number of words to sample.
 const MAX_WORDS: usize = 100_000;
 
-/// Reads a workload. `settings` replace values of the text. `name` is its name if the text has none.
+/// Reads a workload and applies the overrides in `settings`. `name` is the default workload name.
 pub fn read(name: &str, text: &str, settings: &[Setting]) -> Result<Workload, Fault> {
     let raw = raw::parse(text, settings)?;
     let corpus = corpus(raw.corpus);
@@ -27,7 +28,7 @@ pub fn read(name: &str, text: &str, settings: &[Setting]) -> Result<Workload, Fa
     let classes = classes.map(|(i, raw)| class(i, raw, &corpus)).collect::<Result<Vec<_>, _>>()?;
     for (i, class) in classes.iter().enumerate() {
         if classes[..i].iter().any(|other| other.name == class.name) {
-            return Err(bad(&format!("queries.{i}.class"), "a name that no other class has"));
+            return Err(bad(&format!("queries.{i}.class"), "a unique class name"));
         }
     }
     Ok(Workload {
@@ -46,10 +47,11 @@ fn target(raw: RawTarget, corpus: &Corpus) -> Result<Target, Fault> {
         (Some(url), false) if url.starts_with("http://") || url.starts_with("https://") => {
             Ok(Target::Running { url: url.trim_end_matches('/').to_owned() })
         }
-        (Some(_), false) => Err(bad("target.url", "an address as in `http://127.0.0.1:7080`")),
-        (None, true) if corpus.repos.is_empty() => {
-            Err(bad("corpus.repos", "what to serve, or `corpus.path`, with `target.serve = true`"))
-        }
+        (Some(_), false) => Err(bad("target.url", "a URL such as `http://127.0.0.1:7080`")),
+        (None, true) if corpus.repos.is_empty() => Err(bad(
+            "corpus.repos",
+            "repositories to index (or `corpus.path`) when `target.serve = true`",
+        )),
         (None, true) => Ok(Target::Serve),
         _ => Err(bad("target", "either `url = \"http://…\"` or `serve = true`")),
     }
@@ -67,7 +69,7 @@ fn class(number: usize, raw: RawClass, corpus: &Corpus) -> Result<Class, Fault> 
         (Some(list), None, None) if !list.is_empty() => Source::List(list),
         (None, Some(file), None) => Source::File(PathBuf::from(file)),
         (None, None, Some(_)) if corpus.path.is_none() => {
-            return Err(bad("corpus.path", "the text to draw words from"));
+            return Err(bad("corpus.path", "a directory to sample words from"));
         }
         (None, None, Some(num)) if (1..=MAX_WORDS).contains(&num) => Source::Words { num },
         (None, None, Some(_)) => {
@@ -86,7 +88,10 @@ fn class(number: usize, raw: RawClass, corpus: &Corpus) -> Result<Class, Fault> 
         _ => return Err(bad(&key("kind"), "`query`, `literal` or `regex`")),
     };
     if kind == Kind::Query && raw.ignore_case.is_some() {
-        return Err(bad(&key("ignore_case"), "nothing with `kind = \"query\"`: the query says it"));
+        return Err(bad(
+            &key("ignore_case"),
+            "no value when `kind = \"query\"`; use `case:` in the query instead",
+        ));
     }
     let ask = match (raw.ask.as_deref().unwrap_or("page"), raw.limit) {
         ("page", limit @ (None | Some(1..=10_000))) => Ask::Page(limit.unwrap_or(50)),
@@ -97,7 +102,7 @@ fn class(number: usize, raw: RawClass, corpus: &Corpus) -> Result<Class, Fault> 
         ("definitions", None) => Ask::Definitions,
         ("references", None) => Ask::References,
         ("all" | "count" | "symbols" | "definitions" | "references", Some(_)) => {
-            return Err(bad(&key("limit"), "nothing without `ask = \"page\"`"));
+            return Err(bad(&key("limit"), "no value unless `ask = \"page\"`"));
         }
         _ => {
             let what = "`page`, `all`, `count`, `symbols`, `definitions` or `references`";
@@ -105,16 +110,20 @@ fn class(number: usize, raw: RawClass, corpus: &Corpus) -> Result<Class, Fault> 
         }
     };
     if ask.is_of_names() && (raw.kind.is_some() || raw.ignore_case.is_some()) {
-        let what = "neither it nor `ignore_case` where names are asked for";
+        let what = "neither `kind` nor `ignore_case` when `ask` is `symbols`, `definitions` or \
+                    `references`";
         return Err(bad(&key("kind"), what));
     }
     let max_lines = raw.max_lines.unwrap_or(0);
     if raw.max_lines.is_some() && (max_lines == 0 || (ask == Ask::Count || ask.is_of_names())) {
-        return Err(bad(&key("max_lines"), "over 0; nothing where no lines are asked for"));
+        return Err(bad(
+            &key("max_lines"),
+            "a positive number, and only when `ask` is `page` or `all`",
+        ));
     }
     let weight = raw.weight.unwrap_or(1.0);
     if !(weight > 0.0 && weight.is_finite()) {
-        return Err(bad(&key("weight"), "a number over 0"));
+        return Err(bad(&key("weight"), "a positive number"));
     }
     let name = raw.class.unwrap_or_else(|| format!("class {}", number + 1));
     let case_sensitive = !raw.ignore_case.unwrap_or(false);
@@ -126,17 +135,17 @@ fn load(raw: RawLoad) -> Result<Load, Fault> {
     let rate = stages.first().map(|stage| stage.rate).or(raw.rate);
     let pace = match (raw.pace.as_deref().unwrap_or("closed"), rate) {
         ("closed", None) => Pace::Closed,
-        ("closed", Some(_)) => return Err(bad("load.rate", "nothing with `loop = \"closed\"`")),
+        ("closed", Some(_)) => return Err(bad("load.rate", "no value when `loop = \"closed\"`")),
         ("open", Some(rate)) if rate > 0.0 && rate <= 1e6 => {
             Pace::Open { rate, arrivals: arrivals(raw.arrivals.as_deref())? }
         }
-        ("open", _) => return Err(bad("load.rate", "queries per second, over 0")),
+        ("open", _) => return Err(bad("load.rate", "a positive number of queries per second")),
         _ => return Err(bad("load.loop", "`closed` or `open`")),
     };
     if pace == Pace::Closed && raw.arrivals.is_some() {
-        return Err(bad("load.arrivals", "nothing with `loop = \"closed\"`"));
+        return Err(bad("load.arrivals", "no value when `loop = \"closed\"`"));
     }
-    // an open loop needs enough clients that queries rarely wait for one
+    // An open loop needs enough clients that queries rarely wait for one.
     let default_clients = if pace == Pace::Closed { 1 } else { 64 };
     let clients = raw.clients.unwrap_or(default_clients);
     if !(1..=MAX_CLIENTS).contains(&clients) {
@@ -159,19 +168,19 @@ fn load(raw: RawLoad) -> Result<Load, Fault> {
     })
 }
 
-/// The stages of an open loop, which say its rate and length.
+/// Validates the stages of an open loop, which determine its rate and duration.
 fn stages(raw: &RawLoad) -> Result<Vec<Stage>, Fault> {
     let Some(stages) = &raw.stages else { return Ok(Vec::new()) };
     if raw.rate.is_some() || raw.duration.is_some() || stages.is_empty() {
         return Err(bad(
             "load.stages",
-            "one at least, and neither `load.rate` nor `load.duration` beside them",
+            "at least one stage, without `load.rate` or `load.duration`",
         ));
     }
     let stage = |(number, stage): (usize, &RawStage)| {
         let key = |name: &str| format!("load.stages.{number}.{name}");
         if !(stage.rate > 0.0 && stage.rate <= 1e6) {
-            return Err(bad(&key("rate"), "queries per second, over 0"));
+            return Err(bad(&key("rate"), "a positive number of queries per second"));
         }
         let least = Duration::from_millis(100);
         Ok(Stage {
@@ -189,7 +198,7 @@ fn thresholds(raw: RawThresholds) -> Result<Thresholds, Fault> {
     };
     let share = |name: &str, share: Option<f64>| match share {
         Some(share) if !(0.0..=1.0).contains(&share) => {
-            Err(bad(&format!("thresholds.{name}"), "a share from 0 to 1, as in 0.001"))
+            Err(bad(&format!("thresholds.{name}"), "a fraction from 0 to 1, such as 0.001"))
         }
         share => Ok(share),
     };
@@ -221,7 +230,7 @@ fn span(
     let text = text.unwrap_or_else(|| default.to_owned());
     let good = duration(&text).filter(|span| (least..=MAX_DURATION).contains(span));
     good.ok_or_else(|| {
-        bad(key, &format!("a time from {least:?} to 100h, as in `500ms`, `10s` or `2m`"))
+        bad(key, &format!("a duration from {least:?} to 100h, such as `500ms`, `10s` or `2m`"))
     })
 }
 
@@ -231,7 +240,7 @@ fn baseline(raw: RawBaseline, corpus: &Corpus) -> Result<Baseline, Fault> {
     }
     let path = raw.path.map(PathBuf::from).or_else(|| corpus.path.clone());
     let path =
-        path.ok_or_else(|| bad("baseline.path", "the folder to search, or `corpus.path`"))?;
+        path.ok_or_else(|| bad("baseline.path", "the directory to search, or `corpus.path`"))?;
     Ok(Baseline { path })
 }
 

@@ -197,8 +197,11 @@ fn results_are_read_back_and_other_files_refused() {
     let text = serde_json::to_string(&run("l", &times(50, 1), 2)).unwrap();
     let back = read("f", &text).unwrap();
     assert_eq!((back.overall.num_errors(), back.classes[0].samples.took_us.len()), (2, 50));
-    for (text, says) in [("{\"format\":99}", "format 99"), ("{}", "no result"), ("x", "no result")]
-    {
+    for (text, says) in [
+        ("{\"format\":99}", "format 99"),
+        ("{}", "not a benchmark result"),
+        ("x", "not a benchmark result"),
+    ] {
         let fault = read("f", text).unwrap_err();
         assert!(fault.message.contains(says) && fault.message.starts_with("f: "), "{fault}");
     }

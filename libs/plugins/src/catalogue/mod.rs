@@ -1,4 +1,5 @@
-//! What is published and what is installed, and the rules by which that changes. Pure.
+//! The catalogue of published and installed plugins, and the rules for changing it. Performs no
+//! I/O.
 
 #[cfg(test)]
 mod tests;
@@ -9,120 +10,122 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Each change writes all of them again.
+/// Maximum number of releases. Every change rewrites the whole list.
 const MAX_RELEASES: usize = 2000;
-/// Each is loaded by every process of its role.
+/// Maximum number of installed plugins. Each is loaded by every process whose role calls it.
 pub(crate) const MAX_INSTALLED: usize = 50;
 
-/// One state of the registry.
+/// One version of the registry's state.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Catalogue {
-    /// Its place in the chain; zero for the empty one.
+    /// Sequence number of this version. The empty catalogue is zero.
     pub number: u64,
-    /// In the order in which they were published.
+    /// All releases, in publication order.
     pub releases: Vec<Release>,
-    /// By name.
+    /// Installed plugins, by name.
     pub installed: BTreeMap<String, Installation>,
 }
 
 /// One version of a plugin.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Release {
-    /// What it says of itself.
+    /// The plugin's manifest.
     pub manifest: Manifest,
-    /// SHA-256 of its file, in hex.
+    /// SHA-256 of the package file, in hex.
     pub digest: String,
-    /// The size of its file.
+    /// Size of the package file, in bytes.
     pub num_bytes: u64,
-    /// Its author's.
+    /// The author's signature.
     pub signature: Signature,
-    /// What an admin has said of it.
+    /// The result of an admin's review.
     pub review: Review,
-    /// It is not installed any more, but goes on running where it is.
+    /// Whether the release is yanked. It cannot be newly installed, but keeps running if installed.
     pub yanked: bool,
-    /// Who has sent it.
+    /// The user who published the release.
     pub published_by: String,
-    /// When, in milliseconds since 1970.
+    /// Publication time, in milliseconds since the Unix epoch.
     pub published_at_ms: i64,
-    /// How often it was installed, or upgraded to.
+    /// Number of installations of this release, including upgrades to it.
     pub installs: u64,
 }
 
-/// The state of a release's review.
+/// The review status of a release.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Review {
-    /// Nobody has said anything.
+    /// The release has not been reviewed.
     Unreviewed,
-    /// It may run also where only such may.
+    /// The release may run even if `plugins.approved_only` is set.
     Approved,
-    /// It runs nowhere.
+    /// The release must not run.
     Rejected,
 }
 
-/// A plugin that is installed.
+/// An installed plugin.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Installation {
-    /// Which release.
+    /// The installed version.
     pub version: String,
-    /// The capabilities that it has.
+    /// The granted capabilities.
     pub grants: BTreeSet<Capability>,
-    /// Settings over those of the manifest.
+    /// Settings that override the manifest's defaults.
     pub config: BTreeMap<String, String>,
-    /// False while it is disabled.
+    /// Whether the plugin is enabled.
     pub enabled: bool,
-    /// How often it was enabled. Each time it begins anew, with its budget and with the files that it failed on.
+    /// Number of times the plugin was enabled. Enabling it resets its budget and retries the files
+    /// that it failed on.
     pub attempt: u64,
-    /// Who has installed or upgraded it last.
+    /// The user who last installed or upgraded the plugin.
     pub installed_by: String,
-    /// When, in milliseconds since 1970.
+    /// Time of the last install or upgrade, in milliseconds since the Unix epoch.
     pub installed_at_ms: i64,
 }
 
-/// What is installed, or upgraded to.
+/// Parameters of an install or upgrade.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Install {
-    /// By default the newest that is not yanked.
+    /// The version to install. Defaults to the newest that is not yanked.
     pub version: Option<String>,
-    /// Needed whenever it asks for something new.
+    /// Capabilities to grant. Required whenever the plugin requests a new capability or host.
     pub grants: Option<BTreeSet<Capability>>,
-    /// Settings to set.
+    /// Settings to add or change.
     pub config: BTreeMap<String, String>,
 }
 
-/// What can be done with a plugin.
+/// An operation on a plugin.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 pub enum Change {
-    /// Install it. If it is, that changes its settings and grants, and no version unless one is named.
+    /// Installs the plugin. If it is already installed, updates its settings and grants, and only
+    /// changes the version if one is given.
     Install(Install),
-    /// Replace the installed version.
+    /// Replaces the installed version.
     Upgrade(Install),
-    /// Stop calling it, and keep its settings.
+    /// Stops calling the plugin, but retains its settings.
     Disable {},
-    /// Call it again.
+    /// Resumes calling the plugin.
     Enable {},
-    /// Stop calling it, and forget its settings.
+    /// Uninstalls the plugin and deletes its settings.
     Remove {},
-    /// Keep a version from being installed, or allow that again.
+    /// Blocks or unblocks new installations of a version.
     Yank {
-        /// The version.
+        /// The version to yank.
         version: String,
-        /// False allows it again.
+        /// False undoes the yank.
         yanked: bool,
     },
-    /// Say whether a version may run.
+    /// Sets the review status of a version.
     Review {
-        /// The version.
+        /// The reviewed version.
         version: String,
-        /// The verdict.
+        /// The new review status.
         review: Review,
     },
 }
 
 impl Review {
-    /// Its name in JSON.
+    /// Returns the name used in JSON.
     pub fn name(self) -> &'static str {
         match self {
             Self::Unreviewed => "unreviewed",
@@ -137,7 +140,7 @@ impl Release {
         !self.yanked && self.review != Review::Rejected
     }
 
-    /// A release as it is published.
+    /// Creates a newly published release.
     pub fn new(package: &Package, signature: Signature, (who, now_ms): (&str, i64)) -> Self {
         Self {
             manifest: package.manifest.clone(),
@@ -158,12 +161,12 @@ impl Release {
 }
 
 impl Catalogue {
-    /// One version of a plugin.
+    /// Looks up one version of a plugin.
     pub fn release(&self, name: &str, version: &str) -> Option<&Release> {
         self.releases.iter().find(|it| it.manifest.name == name && it.manifest.version == version)
     }
 
-    /// The same with the releases that come with `ax`, unless an author has their names.
+    /// Adds the releases bundled with `ax`, unless another author already owns their names.
     pub fn with_bundled(mut self) -> Self {
         for package in bundled::all() {
             let _ = self
@@ -172,40 +175,40 @@ impl Catalogue {
         self
     }
 
-    /// Adds a release, unless it is there. A version never changes, and a name belongs to its first author, or to the
-    /// authors of the policy.
+    /// Adds a release, unless it already exists. Versions are immutable. A name belongs to its
+    /// first author, or is shared by the authors listed in the policy.
     pub(crate) fn add(&mut self, release: Release, policy: &Policy) -> Result<(), Fault> {
         policy.allow_author(&release)?;
         let Manifest { name, version, world, .. } = &release.manifest;
         if let Some(there) = self.release(name, version) {
             let differs = if there.digest != release.digest {
-                "with other bytes"
+                "with different contents"
             } else if there.signature.author != release.signature.author {
-                "with another key"
+                "with a different key"
             } else {
                 return Ok(());
             };
-            return Err(refused(format!("{name}@{version} is published, {differs}"))
-                .hint("raise `version` in plugin.toml"));
+            return Err(refused(format!("{name}@{version} is already published {differs}"))
+                .hint("increase `version` in plugin.toml"));
         }
         if let Some(first) = self.releases.iter().find(|it| it.manifest.name == *name) {
             let author = &first.signature.author;
             if *author != release.signature.author
                 && (policy.authors.is_empty() || author.is_empty())
             {
-                return Err(refused(format!("the name `{name}` is another author's"))
-                    .hint("choose another `name` in plugin.toml"));
+                return Err(refused(format!("the name `{name}` belongs to another author"))
+                    .hint("choose a different `name` in plugin.toml"));
             }
             if first.manifest.world != *world {
                 return Err(refused(format!(
-                    "`{name}` is of the world `{}`, and stays so",
+                    "`{name}` was published for the `{}` world, which cannot be changed",
                     first.manifest.world.name()
                 )));
             }
         }
         if self.releases.len() >= MAX_RELEASES {
             return Err(refused(format!(
-                "the registry has {MAX_RELEASES} releases, which is the most"
+                "the registry has reached its limit of {MAX_RELEASES} releases"
             )));
         }
         self.releases.push(release);
@@ -229,7 +232,7 @@ impl Catalogue {
             }
             Change::Upgrade(wanted) => {
                 let installed = self.installation(name)?.version.clone();
-                // A pre-release stays, where the newest release is older.
+                // Keep an installed pre-release if the newest stable release is older.
                 let newest = self.newest(name).and_then(|it| it.manifest.semver());
                 let stays = self
                     .release(name, &installed)
@@ -262,7 +265,7 @@ impl Catalogue {
         let before = self.installed.get(name).cloned();
         if before.is_none() && self.installed.len() >= MAX_INSTALLED {
             return Err(refused(format!(
-                "{MAX_INSTALLED} plugins are installed, which is the most"
+                "the limit of {MAX_INSTALLED} installed plugins has been reached"
             )));
         }
         let known = before
@@ -300,33 +303,37 @@ impl Catalogue {
 
     fn installation(&mut self, name: &str) -> Result<&mut Installation, Fault> {
         self.installed.get_mut(name).ok_or_else(|| {
-            Fault::new(Code::UnknownPlugin, format!("no plugin `{name}` is installed"))
-                .hint("`ax plugin` lists those that are")
+            Fault::new(Code::UnknownPlugin, format!("plugin `{name}` is not installed"))
+                .hint("run `ax plugin` to list the installed plugins")
         })
     }
 
-    /// What `install` takes if no version is named: a pre-release only if there is no other.
+    /// Returns the version that `install` selects by default. Pre-releases are only selected if
+    /// there is no stable release.
     pub fn newest(&self, name: &str) -> Option<&Release> {
         let all = self.releases.iter().filter(|it| it.manifest.name == name && it.is_offered());
         all.max_by_key(|it| it.manifest.semver().map(|it| (it.pre.is_empty(), it)))
     }
 
-    /// That version, or the newest.
+    /// Finds the given version, or the newest if `version` is `None`.
     fn find(&mut self, name: &str, version: Option<&String>) -> Result<&mut Release, Fault> {
         let wanted = version.or_else(|| Some(&self.newest(name)?.manifest.version)).cloned();
         let is_wanted = |it: &Release| {
             it.manifest.name == name && Some(&it.manifest.version) == wanted.as_ref()
         };
         self.releases.iter_mut().find(|it| is_wanted(it)).ok_or_else(|| {
-            let which =
-                version.map_or("to install".to_owned(), |it| format!("of the version {it}"));
-            Fault::new(Code::UnknownPlugin, format!("the registry has no `{name}` {which}"))
-                .hint("`ax plugin search` lists what it has")
+            let which = version
+                .map_or("that can be installed".to_owned(), |it| format!("with version {it}"));
+            Fault::new(
+                Code::UnknownPlugin,
+                format!("the registry has no release of `{name}` {which}"),
+            )
+            .hint("run `ax plugin search` to list the available plugins")
         })
     }
 }
 
-/// The grants of before count as long as the plugin asks for nothing new.
+/// Determines the grants. Existing grants carry over if the plugin requests nothing new.
 fn grants_for(
     manifest: &Manifest,
     wanted: &Install,
@@ -342,10 +349,10 @@ fn grants_for(
         None if asked.is_empty() => Ok(BTreeSet::new()),
         None => {
             let (list, hosts) = (Capability::list(asked), manifest.hosts.join(", "));
-            let hosts = if hosts.is_empty() { hosts } else { format!(", and reaches {hosts}") };
+            let hosts = if hosts.is_empty() { hosts } else { format!(", and access to {hosts}") };
             let fault =
-                refused(format!("{} asks for the capabilities {list}{hosts}", manifest.id()));
-            Err(fault.in_field("grants").hint(format!("if you agree, add `--grant {list}`")))
+                refused(format!("{} requests the capabilities {list}{hosts}", manifest.id()));
+            Err(fault.in_field("grants").hint(format!("to allow this, add `--grant {list}`")))
         }
     }
 }
@@ -357,8 +364,11 @@ pub(crate) fn config_for(
 ) -> Result<BTreeMap<String, String>, Fault> {
     if let Some(key) = wanted.config.keys().find(|key| !manifest.config.contains_key(*key)) {
         let known = manifest.config.keys().cloned().collect::<Vec<_>>().join(", ");
-        let hint =
-            if known.is_empty() { "it has none".to_owned() } else { format!("it has {known}") };
+        let hint = if known.is_empty() {
+            "the plugin has no settings".to_owned()
+        } else {
+            format!("available settings: {known}")
+        };
         return Err(refused(format!("{} has no setting `{key}`", manifest.id()))
             .in_field("config")
             .hint(hint));

@@ -49,15 +49,24 @@ impl World {
 fn a_version_never_changes_and_a_name_is_its_authors() {
     let mut world = World::new();
     assert_eq!([world.publish(0, "p@1.0.0", ""), world.publish(0, "p@1.0.0", "")], ["", ""]);
-    assert_eq!(world.publish(0, "p@1.0.0", "# other"), "p@1.0.0 is published, with other bytes");
-    assert_eq!(world.publish(1, "p@1.0.0", ""), "p@1.0.0 is published, with another key");
-    assert_eq!(world.publish(1, "p@1.1.0", ""), "the name `p` is another author's");
+    assert_eq!(
+        world.publish(0, "p@1.0.0", "# other"),
+        "p@1.0.0 is already published with different contents"
+    );
+    assert_eq!(
+        world.publish(1, "p@1.0.0", ""),
+        "p@1.0.0 is already published with a different key"
+    );
+    assert_eq!(world.publish(1, "p@1.1.0", ""), "the name `p` belongs to another author");
     let forged =
         Release { signature: world.keys[0].sign("other"), ..world.release(0, "p@2.0.0", "") };
     assert_eq!(world.catalogue.add(forged, &world.policy).unwrap_err().code, Code::PluginInvalid);
     world.policy.authors = vec![world.keys[1].author()];
     assert_eq!(world.publish(1, "p@1.1.0", ""), "", "the policy's authors share names");
-    assert_eq!(world.publish(1, "secrets@9.0.0", ""), "the name `secrets` is another author's");
+    assert_eq!(
+        world.publish(1, "secrets@9.0.0", ""),
+        "the name `secrets` belongs to another author"
+    );
     assert!(world.publish(0, "q@1.0.0", "").ends_with("is not in `plugins.authors`"));
     assert!(world.change(r#"{"install": {"version": "1.0.0"}}"#).ends_with("`plugins.authors`"));
 }
@@ -69,11 +78,11 @@ fn the_newest_is_installed_that_is_neither_yanked_nor_rejected() {
         world.publish(0, id, "");
     }
     for (change, expected) in [
-        (r#"{"upgrade": {}}"#, "no plugin `p` is installed"),
+        (r#"{"upgrade": {}}"#, "plugin `p` is not installed"),
         (r#"{"yank": {"version": "1.12.0", "yanked": true}}"#, ""),
         (r#"{"review": {"version": "1.11.0", "review": "rejected"}}"#, ""),
         (r#"{"install": {"version": "1.12.0"}}"#, "p@1.12.0 is yanked"),
-        (r#"{"install": {"version": "1.11.0"}}"#, "p@1.11.0 was rejected in its review"),
+        (r#"{"install": {"version": "1.11.0"}}"#, "p@1.11.0 was rejected in review"),
         (r#"{"install": {"version": "1.9.0"}}"#, "1.9.0"),
         (r#"{"install": {}}"#, "1.9.0"),
         (r#"{"upgrade": {}}"#, "1.10.0"),
@@ -86,7 +95,10 @@ fn the_newest_is_installed_that_is_neither_yanked_nor_rejected() {
         (r#"{"yank": {"version": "1.12.0", "yanked": true}}"#, "1.12.0"),
         (r#"{"upgrade": {}}"#, "1.10.0"),
         (r#"{"yank": {"version": "1.10.0", "yanked": true}}"#, "1.10.0"),
-        (r#"{"upgrade": {"version": "3.0.0"}}"#, "the registry has no `p` of the version 3.0.0"),
+        (
+            r#"{"upgrade": {"version": "3.0.0"}}"#,
+            "the registry has no release of `p` with version 3.0.0",
+        ),
         (r#"{"remove": {}}"#, ""),
     ] {
         assert_eq!(world.change(change), expected, "{change}");
@@ -107,7 +119,7 @@ fn nothing_new_is_granted_without_the_operators_word() {
     world.publish(0, "p@4.0.0", "capabilities=['http']\nhosts=['b.example']");
     assert_eq!(
         world.change(r#"{"install": {"version": "1.0.0"}}"#),
-        "p@1.0.0 asks for the capabilities log"
+        "p@1.0.0 requests the capabilities log"
     );
     let install = r#"{"install": {"version": "1.0.0", "grants": ["log", "config"], "config": {"old": "x", "kept": "y"}}}"#;
     assert_eq!(world.change(&install.replace("old", "odl")), "p@1.0.0 has no setting `odl`");
@@ -126,7 +138,7 @@ fn nothing_new_is_granted_without_the_operators_word() {
     assert_eq!(world.change(upgrade), "the host a.example is not in `plugins.hosts`");
     world.policy.hosts = vec!["a.example".into(), "b.example".into()];
     assert_eq!(world.change(upgrade), "3.0.0");
-    assert!(world.change(r#"{"upgrade": {}}"#).ends_with("and reaches b.example"));
+    assert!(world.change(r#"{"upgrade": {}}"#).ends_with("and access to b.example"));
 }
 
 #[test]

@@ -1,16 +1,17 @@
-//! Checks what a plugin has returned against what it was given. Messages repeat none of its text.
+//! Validates a plugin's output against its input. Error messages never quote the plugin's text.
 
 use super::{Definition, Field, Findings, Input, Output, Span, Verdict};
 
-/// Most entries in each list of a file's findings.
+/// Maximum number of entries in each list of a file's findings.
 const MAX_ENTRIES: usize = 1000;
 const MAX_VALUE_BYTES: usize = 200;
 const MAX_NAME_BYTES: usize = 40;
-/// What an entry counts for beside its text. Indexers and query nodes keep all in memory.
+/// Overhead charged per entry, in addition to its text. Indexers and query nodes hold all findings
+/// in memory.
 const ENTRY_BYTES: usize = 16;
 
 impl Output {
-    /// Says why this cannot be the output of `input`.
+    /// Checks that this is a valid output for `input`.
     pub(crate) fn check(&self, input: &Input) -> Result<(), String> {
         match (self, input) {
             (Self::Findings(all), Input::Analyse(files)) => {
@@ -31,33 +32,38 @@ impl Output {
 }
 
 fn one_each(returned: usize, given: usize) -> Result<(), String> {
-    require(returned == given, &format!("it returned {returned} results for {given} files"))
+    require(returned == given, &format!("the plugin returned {returned} results for {given} files"))
 }
 
 fn findings(found: &Findings, text: &str) -> Result<(), String> {
     let Findings { tags, fields, definitions, references } = found;
     let lengths = [tags.len(), fields.len(), definitions.len(), references.len()];
-    require(lengths.iter().all(|len| *len <= MAX_ENTRIES), "a list has over 1,000 entries")?;
+    require(lengths.iter().all(|len| *len <= MAX_ENTRIES), "a list has more than 1,000 entries")?;
     let texts = tags.iter().chain(fields.iter().flat_map(|it| [&it.name, &it.value]));
     let num_bytes =
         texts.map(String::len).sum::<usize>() + lengths.iter().sum::<usize>() * ENTRY_BYTES;
     require(
         num_bytes <= 4096 + 4 * text.len(),
-        "the findings take over 4 KiB and four times their file, at 16 bytes for each beside its text",
+        "the findings exceed 4 KiB plus four times the file size (each entry counts as its text \
+         plus 16 bytes)",
     )?;
     let is_value =
         |it: &String| (1..=MAX_VALUE_BYTES).contains(&it.len()) && !it.contains(char::is_control);
     require(
         tags.iter().chain(fields.iter().map(|it| &it.value)).all(is_value),
-        "a tag or value is empty, is over 200 bytes, or has a control character",
+        "a tag or value is empty, is longer than 200 bytes, or contains a control character",
     )?;
     require(
         fields.iter().all(has_name),
-        "a field's name is not 1 to 40 small letters, digits, `-` and `_`, or is `plugin-failed`",
+        "a field name must be 1 to 40 lowercase letters, digits, `-` or `_`, and must not be \
+         `plugin-failed`",
     )?;
     definitions.iter().try_for_each(|it| definition(it, text))?;
     let is_place = |at: &u32| (*at as usize) < text.len() && text.is_char_boundary(*at as usize);
-    require(references.iter().all(is_place), "a reference is not at a character of the text")
+    require(
+        references.iter().all(is_place),
+        "a reference does not point to the start of a character in the text",
+    )
 }
 
 fn has_name(Field { name, .. }: &Field) -> bool {
@@ -72,15 +78,22 @@ fn definition(Definition { start, end, kind }: &Definition, text: &str) -> Resul
     let name = text.get(*start as usize..*end as usize).unwrap_or_default();
     require(
         (1..=MAX_VALUE_BYTES).contains(&name.len()) && !name.contains(char::is_control),
-        "a definition is not 1 to 200 bytes of one line of the text; places count bytes of UTF-8",
+        "a definition must span 1 to 200 bytes within one line of the text; offsets are in UTF-8 \
+         bytes",
     )?;
-    require(ax_syntax::Kind::from_name(kind).is_some(), "a definition's kind is none of `symkind:`")
+    require(
+        ax_syntax::Kind::from_name(kind).is_some(),
+        "a definition's kind is not a valid `symkind:` value",
+    )
 }
 
 fn verdict(verdict: &Verdict, text: &str) -> Result<(), String> {
     let Verdict::Redact(spans) = verdict else { return Ok(()) };
     let is_part = |it: &Span| text.get(it.start as usize..it.end as usize).is_some();
-    require(spans.iter().all(is_part), "a span is no part of the text; places count bytes of UTF-8")
+    require(
+        spans.iter().all(is_part),
+        "a span is not a valid range of the text; offsets are in UTF-8 bytes",
+    )
 }
 
 fn require(holds: bool, why_not: &str) -> Result<(), String> {

@@ -1,8 +1,8 @@
-//! The interface `ax:plugin` as the host has it: the values of `proto/plugin`, which documents each field, and what a
-//! call takes and gives in each world. Their JSON is that of fixtures.
+//! Host-side types of the `ax:plugin` interface: the values defined and documented in
+//! `proto/plugin`, and each world's input and output. Fixtures use their JSON form.
 //!
-//! A published version never changes. Another one gets a folder of its own in `proto/plugin`, an entry in [`VERSIONS`],
-//! and types that `sandbox` converts to these.
+//! Published versions are immutable. A new version needs its own directory in `proto/plugin`, an
+//! entry in [`VERSIONS`], and types that `sandbox` converts to the ones here.
 
 mod check;
 mod values;
@@ -14,10 +14,10 @@ use serde::{Deserialize, Serialize};
 
 /// The version that new plugins are built against.
 pub const VERSION: &str = "1.0.0";
-/// Every version that this release runs.
+/// All interface versions that this release supports.
 pub const VERSIONS: &[&str] = &[VERSION];
 
-/// The files of [`VERSION`], by their names.
+/// The names and contents of the WIT files for [`VERSION`].
 pub const WIT: &[(&str, &str)] = &[
     ("host.wit", include_str!("../../../../proto/plugin/host.wit")),
     ("analyser.wit", include_str!("../../../../proto/plugin/analyser.wit")),
@@ -30,39 +30,39 @@ pub const WIT: &[(&str, &str)] = &[
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 pub enum Input {
-    /// Of an analyser.
+    /// Files for an analyser.
     Analyse(Vec<File>),
-    /// Of a filter.
+    /// Texts for a filter.
     Check(Vec<Text>),
-    /// Of a ranker.
+    /// Search results for a ranker.
     Rank {
-        /// The search.
+        /// The search query.
         question: Question,
-        /// Its best files.
+        /// The top-ranked files.
         hits: Vec<Hit>,
     },
-    /// Of a command.
+    /// Arguments for a command.
     Run(Vec<String>),
 }
 
-/// What a call returns.
+/// The return value of a call.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Output {
-    /// Of an analyser.
+    /// An analyser's findings for each file.
     Findings(Vec<Findings>),
-    /// Of a filter.
+    /// A filter's verdict on each text.
     Verdicts(Vec<Verdict>),
-    /// Of a ranker.
+    /// A ranker's score for each hit.
     Scores(Vec<f64>),
-    /// Of a command that succeeds.
+    /// The output of a successful command.
     Printed(String),
-    /// Of a command that refuses.
+    /// The error message of a failed command.
     Refused(String),
 }
 
 impl Input {
-    /// The world that takes it.
+    /// Returns the world that accepts this input.
     pub fn world(&self) -> World {
         match self {
             Self::Analyse(_) => World::Analyser,
@@ -72,7 +72,7 @@ impl Input {
         }
     }
 
-    /// A call for each of its files alone; none in the worlds that take no files.
+    /// Splits a batch into one input per file. Returns nothing for rankers and commands.
     pub fn each_alone(&self) -> Vec<Self> {
         match self {
             Self::Analyse(files) => {
@@ -93,7 +93,7 @@ impl Input {
 }
 
 impl Output {
-    /// What it has for each file, as if that had been alone in the call.
+    /// Splits the output of a batch into one output per file.
     pub fn each_alone(self) -> Vec<Self> {
         match self {
             Self::Findings(all) => all.into_iter().map(|it| Self::Findings(vec![it])).collect(),
@@ -103,7 +103,8 @@ impl Output {
     }
 }
 
-/// Bytes as the text that a plugin gets. Each byte that is not UTF-8 becomes a `?`, so that all places stay.
+/// Converts bytes to the text passed to a plugin. Each invalid UTF-8 byte becomes `?`, which
+/// preserves all offsets.
 pub fn text_of(bytes: &[u8]) -> String {
     if let Ok(text) = std::str::from_utf8(bytes) {
         return text.to_owned();

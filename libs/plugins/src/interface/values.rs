@@ -5,7 +5,7 @@
 use serde::{Deserialize, Serialize};
 use wasmtime::component::{ComponentType, Lift, Lower};
 
-/// A file for an analyser.
+/// A file passed to an analyser.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ComponentType, Lower)]
 #[component(record)]
 #[serde(default, deny_unknown_fields)]
@@ -17,7 +17,7 @@ pub struct File {
     pub definitions: Vec<Definition>,
 }
 
-/// A name that a text defines.
+/// A symbol definition in a file.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ComponentType, Lift, Lower)]
 #[component(record)]
 #[serde(default, deny_unknown_fields)]
@@ -36,7 +36,7 @@ pub struct Field {
     pub value: String,
 }
 
-/// What an analyser says of a file.
+/// An analyser's results for one file.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ComponentType, Lift)]
 #[component(record)]
 #[serde(default, deny_unknown_fields)]
@@ -51,7 +51,7 @@ pub struct Findings {
     pub references: Vec<u32>,
 }
 
-/// A file for a filter.
+/// A file passed to a filter.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ComponentType, Lower)]
 #[component(record)]
 #[serde(default, deny_unknown_fields)]
@@ -61,7 +61,7 @@ pub struct Text {
     pub text: String,
 }
 
-/// A part of a text.
+/// A byte range in a text.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ComponentType, Lift)]
 #[component(record)]
 #[serde(default, deny_unknown_fields)]
@@ -70,7 +70,7 @@ pub struct Span {
     pub end: u32,
 }
 
-/// What a filter says of a text.
+/// A filter's decision about one file.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ComponentType, Lift)]
 #[component(variant)]
 #[serde(rename_all = "snake_case")]
@@ -83,7 +83,7 @@ pub enum Verdict {
     Redact(Vec<Span>),
 }
 
-/// A search, for a ranker.
+/// The search query passed to a ranker.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ComponentType, Lower)]
 #[component(record)]
 #[serde(default, deny_unknown_fields)]
@@ -93,7 +93,7 @@ pub struct Question {
     pub today_ms: i64,
 }
 
-/// A part of a score.
+/// One component of a score.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ComponentType, Lower)]
 #[component(record)]
 #[serde(default, deny_unknown_fields)]
@@ -102,7 +102,7 @@ pub struct Signal {
     pub value: f32,
 }
 
-/// A file for a ranker.
+/// A search result passed to a ranker.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ComponentType, Lower)]
 #[component(record)]
 #[serde(default, deny_unknown_fields)]
@@ -120,7 +120,7 @@ pub struct Hit {
     pub matched_lines: u32,
 }
 
-/// A line that matches.
+/// A matching line.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ComponentType, Lower)]
 #[component(record)]
 #[serde(default, deny_unknown_fields)]
@@ -129,7 +129,7 @@ pub struct Line {
     pub text: String,
 }
 
-/// A file that a command has found.
+/// A file in the results of a command's search.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ComponentType, Lower)]
 #[component(record)]
 #[serde(default, deny_unknown_fields)]
@@ -143,7 +143,7 @@ pub struct Found {
     pub matched_lines: u32,
 }
 
-/// The answer to the search of a command.
+/// The results of a command's search.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ComponentType, Lower)]
 #[component(record)]
 #[serde(default, deny_unknown_fields)]
@@ -152,7 +152,7 @@ pub struct Answer {
     pub complete: bool,
 }
 
-/// The answer of a host.
+/// An HTTP response.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ComponentType, Lower)]
 #[component(record)]
 #[serde(default, deny_unknown_fields)]
@@ -162,10 +162,10 @@ pub struct Response {
 }
 
 impl Findings {
-    /// The field that names the analysers which have failed on a file.
+    /// Name of the field that lists the analysers that failed on a file.
     pub const FAILED: &str = "plugin-failed";
 
-    /// Tags and fields as the index has them.
+    /// Returns the tags and fields as index labels.
     pub fn labels(&self) -> Vec<String> {
         let tags = self.tags.iter().map(|tag| format!("tag:{tag}"));
         let fields = self.fields.iter().map(|it| format!("field.{}:{}", it.name, it.value));

@@ -1,8 +1,10 @@
-//! Turns the instructions that fill and copy memory into loops of short steps, before a component is compiled. Wasmtime
-//! looks at the deadline before such an instruction and not within it, and one of them can take a third of a second.
+//! Rewrites bulk memory instructions (fill, copy and init) into loops of small chunks before
+//! compilation. Wasmtime cannot interrupt such an instruction, and one can take a third of a
+//! second.
 //!
-//! All else stays byte for byte, and no function changes its number. The outcome is validated as any component is. A
-//! range that leaves the memory traps after some steps instead of before them, which nobody sees: a trap ends the instance.
+//! All other bytes and all function indices are unchanged, and the result is validated like any
+//! other component. An out-of-bounds range now traps after some chunks have been written, rather
+//! than before. This is unobservable, because a trap destroys the instance.
 
 use wasm_encoder::{BlockType, CodeSection, Encode, InstructionSink, ValType};
 use wasmparser::{
@@ -10,22 +12,22 @@ use wasmparser::{
     FunctionSectionReader, Operator, Parser, TypeSectionReader,
 };
 
-/// Bytes of a step. Where each page is touched for the first time, it takes 0.3 ms.
+/// Chunk size in bytes. A chunk takes 0.3 ms if none of its pages have been touched before.
 pub(super) const STEP: i32 = 256 << 10;
 
 const HEADER_BYTES: usize = 8;
-/// Sections of a component that hold a module or a component.
+/// IDs of the component sections that contain a nested module or component.
 const NESTED: [u8; 2] = [1, 4];
-/// Sections of a module.
+/// IDs of the core module sections.
 const TYPES: u8 = 1;
 const FUNCTIONS: u8 = 3;
 const CODE: u8 = 10;
 
-/// The component or module, with its long instructions in steps.
+/// Rewrites a component or module so that its bulk memory instructions run in chunks.
 pub(super) fn in_steps(wasm: &[u8]) -> Result<Vec<u8>, BinaryReaderError> {
     let (mut reader, is_module) = (BinaryReader::new(wasm, 0), Parser::is_core_wasm(wasm));
     let mut out = reader.read_bytes(HEADER_BYTES)?.to_vec();
-    // The number of parameters, of each type and of each function.
+    // Parameter counts, indexed by type and by function.
     let (mut types, mut functions) = (Vec::new(), Vec::new());
     while !reader.eof() {
         let (id, len) = (reader.read_u8()?, reader.read_var_u32()?);
@@ -65,7 +67,7 @@ pub(super) fn in_steps(wasm: &[u8]) -> Result<Vec<u8>, BinaryReaderError> {
     Ok(out)
 }
 
-/// The body, with three more locals if it has such an instruction.
+/// Rewrites a function body. Adds three locals if it contains a bulk instruction to split.
 fn function(body: &FunctionBody<'_>, num_parameters: u32) -> Result<Vec<u8>, BinaryReaderError> {
     let (bytes, base) = (body.as_bytes(), body.range().start);
     let mut locals = body.get_locals_reader()?;
@@ -76,6 +78,7 @@ fn function(body: &FunctionBody<'_>, num_parameters: u32) -> Result<Vec<u8>, Bin
     }
     let mut copied = locals.original_position() - base;
     let mut out = Vec::new();
+    // Declare three extra `i32` locals after the existing ones, so that no index changes.
     num_groups.saturating_add(1).encode(&mut out);
     out.extend(&bytes[groups_at..copied]);
     3u32.encode(&mut out);
@@ -95,15 +98,27 @@ fn function(body: &FunctionBody<'_>, num_parameters: u32) -> Result<Vec<u8>, Bin
             steps(&mut out, &operator, &bytes[start..end], num_locals.min(u32::MAX - 2));
             (copied, is_changed) = (end, true);
         }
-        // The length is the last operand.
+        // The length is the last operand, so a small constant just before a bulk instruction means
+        // that it needs no loop.
         is_short = matches!(operator, Operator::I32Const { value: 0..=STEP });
     }
     out.extend(&bytes[copied..]);
     Ok(if is_changed { out } else { bytes.to_vec() })
 }
 
-/// Writes the loop for one instruction, which is `encoded`. Its operands go into the locals from `first` on.
+/// Emits the loop that replaces the instruction `encoded`. Its operands are held in the three
+/// locals starting at `first`.
 fn steps(out: &mut Vec<u8>, operator: &Operator<'_>, encoded: &[u8], first: u32) {
+    // The emitted code, where `op` is the original instruction:
+    //
+    //   while len > STEP {
+    //       len -= STEP
+    //       if is_copy && to > from { op(to + len, from + len, STEP) }
+    //       else { op(to, from, STEP); to += STEP; from += STEP }
+    //   }
+    //   op(to, from, len)
+    //
+    // For a fill, `from` holds the byte value and is not advanced.
     let (to, from, len) = (first, first + 1, first + 2);
     let (is_fill, is_copy) = (
         matches!(operator, Operator::MemoryFill { .. }),
@@ -114,7 +129,7 @@ fn steps(out: &mut Vec<u8>, operator: &Operator<'_>, encoded: &[u8], first: u32)
     code.local_get(len).i32_const(STEP).i32_gt_u().if_(BlockType::Empty).loop_(BlockType::Empty);
     code.local_get(len).i32_const(STEP).i32_sub().local_set(len);
     if is_copy {
-        // Upwards, the last step comes first, since the ranges may overlap.
+        // The ranges may overlap, so a copy to a higher address must start with the last chunk.
         code.local_get(to).local_get(from).i32_gt_u().if_(BlockType::Empty);
         code.local_get(to).local_get(len).i32_add().local_get(from).local_get(len).i32_add();
         code.i32_const(STEP);

@@ -1,45 +1,45 @@
-//! Why a call has no output.
+//! Failures of plugin calls.
 
 use crate::{Limits, printable};
 use std::fmt;
 use wasmtime::{Trap, WasmBacktrace};
 
-/// The kinds of failures.
+/// The cause of a failed call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Cause {
-    /// It used all its fuel.
+    /// The call ran out of fuel.
     Fuel,
-    /// It used all its time.
+    /// The call timed out.
     Deadline,
-    /// It wanted more memory.
+    /// The call exceeded its memory limit.
     Memory,
-    /// It wanted larger tables.
+    /// The call exceeded its table size limit.
     Table,
-    /// It used all its stack.
+    /// The call overflowed its stack.
     Stack,
-    /// It returned too much.
+    /// The output was too large.
     Answer,
-    /// It used a capability without the grant.
+    /// The plugin used a capability that it was not granted.
     Capability,
-    /// It trapped, as after a panic or an exception.
+    /// The plugin trapped, for example after a panic or an exception.
     Trap,
-    /// What it returned is against the rules of its world.
+    /// The output violates the rules of the plugin's world.
     Invalid,
-    /// It was not called, because it is throttled or switched off.
+    /// The plugin was not called, because it is throttled or switched off.
     Budget,
 }
 
-/// A call without an output.
+/// A failed plugin call.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Failure {
-    /// Its kind.
+    /// The cause of the failure.
     pub cause: Cause,
-    /// For people, on one line.
+    /// A human-readable, single-line message.
     pub message: String,
 }
 
 impl Cause {
-    /// The label in metrics.
+    /// Returns the metric label value.
     pub fn name(self) -> &'static str {
         match self {
             Self::Fuel => "fuel",
@@ -57,7 +57,7 @@ impl Cause {
 }
 
 impl Failure {
-    /// A failure with this message.
+    /// Creates a failure, reducing `message` to one printable line.
     pub fn new(cause: Cause, message: impl AsRef<str>) -> Self {
         Self { cause, message: printable(message.as_ref()) }
     }
@@ -68,25 +68,26 @@ impl Failure {
         }
         let root = error.root_cause().to_string();
         match error.downcast_ref::<Trap>() {
-            Some(Trap::OutOfFuel) => {
-                Self::new(Cause::Fuel, format!("it used all of its {} fuel", limits.fuel))
-            }
+            Some(Trap::OutOfFuel) => Self::new(
+                Cause::Fuel,
+                format!("the plugin exceeded its fuel limit of {}", limits.fuel),
+            ),
             Some(Trap::StackOverflow) => Self::new(
                 Cause::Stack,
-                format!("it used all of its {} bytes of stack", limits.stack_bytes),
+                format!("the plugin exceeded its stack limit of {} bytes", limits.stack_bytes),
             ),
             Some(_) => Self::new(Cause::Trap, root + &functions_of(error)),
-            // The type of this error is private. A test has its text.
+            // Wasmtime's error type is private, so match on the message. A test covers the wording.
             None if root.starts_with("too much data is being copied") => Self::new(
                 Cause::Answer,
-                format!("it handed over more than {} bytes", limits.answer_bytes),
+                format!("the plugin passed more than {} bytes to the host", limits.answer_bytes),
             ),
             None => Self::new(Cause::Invalid, root),
         }
     }
 }
 
-/// The innermost functions, without those by which Rust panics.
+/// Formats the three innermost stack frames, skipping Rust's panic machinery.
 fn functions_of(error: &wasmtime::Error) -> String {
     let frames = error.downcast_ref::<WasmBacktrace>().map_or(&[][..], WasmBacktrace::frames);
     let names = frames.iter().filter_map(|it| it.func_name()).map(super::profile::readable);

@@ -1,5 +1,5 @@
-//! The machine code of each function of one compilation, for the next. After a save in Python or JavaScript, nearly all
-//! functions are the interpreter's, and as they were.
+//! Per-function machine code cache for incremental compilation. When a Python or JavaScript plugin
+//! is edited, nearly all functions belong to the interpreter and are unchanged.
 
 use parking_lot::Mutex;
 use std::{borrow::Cow, collections::HashMap};
@@ -7,16 +7,16 @@ use wasm_encoder::Encode;
 use wasmparser::BinaryReader;
 use wasmtime::CacheStore;
 
-/// Code by the hash of all that it was made of. It is trusted as machine code.
+/// Machine code keyed by a hash of its compilation inputs. The contents are trusted.
 #[derive(Debug)]
 pub(super) struct Functions {
     before: HashMap<Vec<u8>, Vec<u8>>,
-    /// Those that this compilation has used, so that no others pile up.
+    /// The entries used by this compilation. Only these are saved, so stale entries do not pile up.
     now: Mutex<HashMap<Vec<u8>, Vec<u8>>>,
 }
 
 impl Functions {
-    /// Of what [`Functions::used`] has returned.
+    /// Restores the cache from the output of [`Functions::used`].
     pub(super) fn new(bytes: &[u8]) -> Self {
         let mut reader = BinaryReader::new(bytes, 0);
         let mut next = || {

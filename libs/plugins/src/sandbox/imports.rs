@@ -1,5 +1,5 @@
-//! What a plugin can ask of the host. All of it is linked, since interpreters import their whole world; a call is
-//! refused unless its capability is granted.
+//! Host functions that plugins can import. All of them are linked, because interpreters import
+//! their entire world. A call fails unless its capability has been granted.
 
 use super::{Call, Cause, Failure, limiter::Limiter, profile::Profile};
 use crate::{
@@ -15,45 +15,46 @@ use std::{
 };
 use wasmtime::{Engine, StoreContextMut, component::Linker};
 
-/// Searches and requests of one call.
+/// Maximum number of searches and HTTP requests per plugin call.
 const MAX_OUTSIDE_CALLS: u32 = 100;
-/// Steps that are kept of one call.
+/// Maximum number of host calls recorded per plugin call.
 const MAX_STEPS: usize = 1000;
 
-/// What a plugin may ask for.
+/// The resources that a plugin may access.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Grants {
-    /// Its capabilities.
+    /// The granted capabilities.
     pub capabilities: BTreeSet<Capability>,
-    /// What `http` reaches.
+    /// Hosts that `http` may contact.
     pub hosts: Vec<String>,
-    /// What `config` has.
+    /// Settings available through `config`.
     pub config: BTreeMap<String, String>,
 }
 
-/// Answers a search or a request before a deadline, in the JSON of a [`Step`].
+/// A callback that runs a search or HTTP request before a deadline. It uses the JSON format of a
+/// [`Step`].
 pub type Outside = Box<dyn FnMut(Capability, &Value, Instant) -> Result<Value, String> + Send>;
 
 /// One call to the host.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Step {
-    /// Its interface.
+    /// The capability that was called.
     pub call: Capability,
-    /// The line, the key, the address, or `query` and `limit`.
+    /// The log line, setting key, URL, or search `query` and `limit`.
     pub argument: Value,
-    /// What the host answered.
+    /// The host's response.
     #[serde(default, skip_serializing_if = "Value::is_null")]
     pub answer: Value,
-    /// Or why it did not.
+    /// The error, if the call failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
-    /// Fuel that was used before it.
+    /// Fuel used before this call.
     #[serde(default)]
     pub fuel: u64,
 }
 
-/// The host's side of one call.
+/// Host-side state of one plugin call.
 pub(super) struct Host {
     call: Call,
     limits: Limits,
@@ -86,7 +87,10 @@ impl Host {
         if Instant::now() < self.deadline {
             return Ok(());
         }
-        Err(Failure::new(Cause::Deadline, format!("it took longer than {:?}", self.limits.time)))
+        Err(Failure::new(
+            Cause::Deadline,
+            format!("the plugin took longer than {:?}", self.limits.time),
+        ))
     }
 
     fn require(&self, capability: Capability) -> Result<(), Failure> {
@@ -95,7 +99,7 @@ impl Host {
         }
         Err(Failure::new(
             Cause::Capability,
-            format!("it used the capability `{capability}`, which it is not granted"),
+            format!("the plugin used the `{capability}` capability, which it has not been granted"),
         ))
     }
 }
@@ -156,7 +160,8 @@ fn ask<T: DeserializeOwned>(
     let host = store.data_mut();
     host.num_outside += 1;
     if host.num_outside > MAX_OUTSIDE_CALLS {
-        let why = format!("it made more than {MAX_OUTSIDE_CALLS} searches and requests");
+        let why =
+            format!("the plugin made more than {MAX_OUTSIDE_CALLS} searches and HTTP requests");
         return Err(Failure::new(Cause::Capability, why).into());
     }
     let answer = (host.call.outside)(capability, &argument, host.deadline);

@@ -1,12 +1,13 @@
-//! Bounds the memories and tables of an instance together. Wasmtime's own limiter bounds each alone.
+//! Limits the total size of an instance's memories and tables. Wasmtime's built-in limiter only
+//! limits each one individually.
 
 use super::{Cause, Failure};
 use crate::Limits;
 use wasmtime::ResourceLimiter;
 
-/// An interpreter is some dozen modules, which share one memory.
+/// Maximum number of core instances. An interpreter has dozens of modules that share one memory.
 const MAX_INSTANCES: usize = 200;
-/// Each takes 4 GiB of addresses.
+/// Maximum number of memories. Each reserves 4 GiB of address space.
 const MAX_MEMORIES: usize = 8;
 const MAX_TABLES: usize = 200;
 
@@ -49,7 +50,7 @@ impl ResourceLimiter for Limiter {
             to - from,
             self.limits.table_elements,
             Cause::Table,
-            "elements of tables",
+            "table elements",
         )
     }
 
@@ -66,10 +67,15 @@ impl ResourceLimiter for Limiter {
     }
 }
 
-/// Ends the call, where a mere refusal would end in a trap that names no cause.
+/// Adds `more` to `sum`, or aborts the call if that would exceed `most`. Merely denying the growth
+/// would lead to a trap with no clear cause.
 fn grow(sum: &mut u64, more: usize, most: u64, cause: Cause, what: &str) -> wasmtime::Result<bool> {
     if sum.saturating_add(more as u64) > most {
-        return Err(Failure::new(cause, format!("it wanted more than {most} {what}")).into());
+        return Err(Failure::new(
+            cause,
+            format!("the plugin tried to allocate more than {most} {what}"),
+        )
+        .into());
     }
     *sum += more as u64;
     Ok(true)

@@ -1,5 +1,5 @@
-//! Runs a compiled component within limits. Each call has an instance of its own, so that nothing stays from one caller
-//! for the next, and a trap leaves nothing broken.
+//! Runs a compiled component under resource limits. Each call gets a fresh instance, so no state
+//! leaks between callers and a trap cannot affect later calls.
 
 mod bulk;
 mod failure;
@@ -32,14 +32,15 @@ use wasmtime::{
     component::{Component, Instance, InstancePre, TypedFunc},
 };
 
-/// Most frames of a stack in a profile.
+/// Maximum stack depth captured in a profile.
 const MAX_FRAMES: Option<NonZeroUsize> = NonZeroUsize::new(128);
-/// Bytes of stack for a compilation, whose code does not depend on them.
+/// Placeholder stack size for compilation. The generated code does not depend on it.
 const ANY_STACK: usize = 512 << 10;
-/// No world has resources; these are a component's own.
+/// Maximum number of resource handles. No world defines resources, so all are internal to the
+/// component.
 const MAX_HANDLES: usize = 1000;
 
-/// Machine code that [`Compiled::of`] has made of a component, in this or another process of this program.
+/// Machine code produced by [`Compiled::of`], in this process or another running the same binary.
 pub struct Compiled(pub(crate) Vec<u8>);
 
 /// A component that is ready to be called.
@@ -48,42 +49,44 @@ pub struct Program {
     limits: Limits,
 }
 
-/// How a call is made.
+/// Options for a plugin call.
 pub struct Call {
-    /// What it may ask of the host.
+    /// The resources that the plugin may access.
     pub grants: Arc<Grants>,
-    /// Answers its searches and requests.
+    /// Handles the plugin's searches and HTTP requests.
     pub outside: Outside,
-    /// Keep all its calls to the host, and not only its log.
+    /// Whether to record all host calls, not just log lines.
     pub is_recorded: bool,
-    /// Find out where its fuel goes. That takes a hundred times as long.
+    /// Whether to profile fuel use. This makes the call about 100 times slower.
     pub is_profiled: bool,
 }
 
-/// How a call went.
+/// The result and statistics of a call.
 #[derive(Debug)]
 pub struct Run {
-    /// What it returned, checked.
+    /// The validated output.
     pub output: Result<Output, Failure>,
-    /// Fuel that it used.
+    /// Fuel used.
     pub fuel: u64,
-    /// Its time.
+    /// Wall-clock duration.
     pub took: Duration,
-    /// Bytes of its memories at the end.
+    /// Total size of the instance's memories at the end of the call.
     pub memory_bytes: u64,
-    /// Its calls to the host.
+    /// The recorded host calls.
     pub steps: Vec<Step>,
-    /// Fuel by stacks of functions, which are joined by `;`, the outermost first.
+    /// Fuel used per call stack. Keys are function names joined by `;`, outermost first.
     pub stacks: BTreeMap<String, u64>,
 }
 
 impl Compiled {
-    /// Compiles in this process. Time and memory for that have no bound, so that a server uses [`crate::Compiler`].
+    /// Compiles in this process, with no time or memory limit. Servers should use
+    /// [`crate::Compiler`] instead.
     pub fn of(component: &[u8]) -> Result<Self, Fault> {
         Self::by(&config(ANY_STACK), component).map_err(unfit)
     }
 
-    /// The same, sooner: it takes the `functions` that an earlier call has returned, and returns those for the next.
+    /// Compiles incrementally, reusing the `functions` cache from an earlier call. Returns the code
+    /// and the updated cache.
     pub(crate) fn again(component: &[u8], functions: &[u8]) -> Result<(Self, Vec<u8>), Fault> {
         let (mut config, functions) = (config(ANY_STACK), Arc::new(Functions::new(functions)));
         config.enable_incremental_compilation(functions.clone()).map_err(unfit)?;
@@ -94,7 +97,7 @@ impl Compiled {
         Engine::new(config)?.precompile_component(&bulk::in_steps(component)?).map(Self)
     }
 
-    /// Differs between machines and releases that cannot run one another's code.
+    /// Returns a hash that differs between machines and releases whose code is incompatible.
     pub(crate) fn compatibility() -> Result<u64, Fault> {
         let mut hasher = DefaultHasher::new();
         let engine = Engine::new(&config(ANY_STACK)).map_err(unfit)?;
@@ -104,41 +107,43 @@ impl Compiled {
 }
 
 impl Call {
-    /// A plain call that reaches nothing outside.
+    /// Creates default call options, with no access to search or HTTP.
     pub fn with(grants: Arc<Grants>) -> Self {
+        // The frozen fixtures in `tests/plugins/published` contain this exact message.
         let outside = Box::new(|_, _: &_, _| Err("nothing answers that here".to_owned()));
         Self { grants, outside, is_recorded: false, is_profiled: false }
     }
 }
 
 impl Program {
-    /// Loads the code, and checks that it imports nothing but our interfaces. Runs none of it.
+    /// Loads the code without running it, and checks that it only imports our interfaces.
     pub fn load(compiled: &Compiled, limits: Limits) -> Result<Self, Fault> {
-        // An engine of its own: the size of the stack is an engine's, and so is the epoch that ends its calls.
+        // Use a separate engine, because the stack size and the interruption epoch are per engine.
         let engine = Engine::new(&config(limits.stack_bytes as usize)).map_err(unfit)?;
-        // SAFETY: these bytes are trusted as machine code. A `Compiled` is only made of what `precompile_component` has
-        // returned: here, in a child that runs this program, or in a file whose signature by our own key was verified
-        // after it was read into this memory.
-        #[allow(unsafe_code)] // as argued above
+        // SAFETY: these bytes are trusted as machine code. A `Compiled` only ever holds output from
+        // `precompile_component`: from this process, from a child running the same binary, or from
+        // a file whose signature was verified with our own key after it was read into memory.
+        #[allow(unsafe_code)] // see the safety comment above
         let component = unsafe { Component::deserialize(&engine, &compiled.0) }.map_err(unfit)?;
         let prepared = imports::linker(&engine).and_then(|it| it.instantiate_pre(&component));
         let prepared = prepared.map_err(|error| {
             unfit(error).hint(
-                "a plugin imports nothing but `ax:plugin`: there are no files, sockets or clocks",
+                "plugins can only import `ax:plugin`; files, sockets and clocks are not available",
             )
         })?;
         component.initialize_copy_on_write_image().map_err(unfit)?;
         Ok(Self { prepared, limits })
     }
 
-    /// The limits of each call.
+    /// Returns the per-call limits.
     pub fn limits(&self) -> Limits {
         self.limits
     }
 
-    /// Starts an instance, and checks that it has the function of a world. Blocks.
+    /// Instantiates the component, and checks that it exports the function for `world`. This call
+    /// blocks.
     pub fn check(&self, world: World, grants: Arc<Grants>) -> Result<(), Fault> {
-        // The first instance may take longer than a ranker has.
+        // The first instantiation may take longer than a ranker's timeout.
         let limits = Limits { time: self.limits.time.max(Duration::from_secs(2)), ..self.limits };
         let (checked, _) = self.enter(limits, Call::with(grants), |store, instance| match world {
             World::Analyser => analyse(store, instance).map(drop),
@@ -148,13 +153,13 @@ impl Program {
         });
         checked.map_err(|failure| {
             invalid(format!(
-                "it does not start as a plugin of the world `{}`: {failure}",
+                "the component cannot be started as a plugin for the `{}` world: {failure}",
                 world.name()
             ))
         })
     }
 
-    /// Calls it. Blocks.
+    /// Calls the plugin, blocking until it returns.
     pub fn call(&self, input: &Input, call: Call) -> Run {
         let began = Instant::now();
         let (output, mut store) =
@@ -182,7 +187,8 @@ impl Program {
         work: impl FnOnce(&mut Store<Host>, Instance) -> wasmtime::Result<T>,
     ) -> (Result<T, Failure>, Store<Host>) {
         let (engine, deadline) = (self.prepared.engine(), Instant::now() + limits.time);
-        // A profile looks at the stack at every function and loop, where the epoch is checked.
+        // An epoch deadline of zero runs the callback at every function entry and loop iteration,
+        // which lets the profiler sample the stack.
         let epochs = u64::from(!call.is_profiled);
         let mut store = Store::new(engine, Host::new(call, limits, deadline));
         store.limiter(|host| &mut host.limiter);
@@ -198,7 +204,7 @@ impl Program {
         let instance =
             store.set_fuel(limits.fuel).and_then(|()| self.prepared.instantiate(&mut store));
         let done = instance.and_then(|instance| work(&mut store, instance));
-        // Code without a function or a loop does not look at the clock.
+        // Check the deadline again, because code with no calls or loops never checks the epoch.
         let done = done.and_then(|done| Ok(store.data().require_time().map(|()| done)?));
         (done.map_err(|error| Failure::of(&error, &limits)), store)
     }
@@ -239,7 +245,7 @@ fn invoke(store: &mut Store<Host>, of: Instance, input: &Input) -> wasmtime::Res
     })
 }
 
-/// The same code gives the same results, and takes the same fuel, on every machine.
+/// Builds a deterministic engine configuration: results and fuel use are the same on every machine.
 fn config(stack_bytes: usize) -> Config {
     let mut config = Config::new();
     config.consume_fuel(true).epoch_interruption(true).max_wasm_stack(stack_bytes);

@@ -1,17 +1,17 @@
-//! Finds out where fuel goes. The stack is looked at where a function or a turn of a loop begins, and gets the fuel that
-//! is used until the next look.
+//! Fuel profiler. It samples the stack at function entries and loop iterations, and attributes the
+//! fuel used until the next sample to that stack.
 
 use super::imports::Host;
 use std::collections::BTreeMap;
 use wasmtime::{StoreContextMut, WasmBacktrace};
 
-/// After so many looks, every second one is left out; and so on.
+/// Number of samples after which the sampling interval roughly doubles.
 const LOOKS_PER_STAGE: u64 = 20_000;
 
 #[derive(Default)]
 pub(super) struct Profile {
     stacks: BTreeMap<Vec<String>, u64>,
-    /// The stack at the last look, and the fuel that was used before it.
+    /// The last sampled stack, and the fuel used before that sample.
     last: (Vec<String>, u64),
     num_chances: u64,
     num_looks: u64,
@@ -23,7 +23,7 @@ impl Profile {
         *self.stacks.entry(before).or_default() += used.saturating_sub(used_before);
     }
 
-    /// The stacks of a call that has used this fuel.
+    /// Returns the fuel per stack, given the total fuel `used` by the call.
     pub(super) fn finish(mut self, used: u64) -> BTreeMap<String, u64> {
         self.turn_to(Vec::new(), used);
         let mut folded = BTreeMap::new();
@@ -36,11 +36,11 @@ impl Profile {
     }
 }
 
-/// Looks at the stack, if the call is profiled.
+/// Samples the stack if the call is being profiled.
 pub(super) fn sample(store: &mut StoreContextMut<'_, Host>) {
     let Some(mut profile) = store.data_mut().profile.take() else { return };
     profile.num_chances += 1;
-    // Odd, so that it does not keep step with a loop of two or four calls.
+    // Use an odd interval, so that sampling does not alias with a loop of two or four calls.
     let every = (1 << (profile.num_looks / LOOKS_PER_STAGE).min(30)) | 1;
     if profile.num_chances.is_multiple_of(every) {
         profile.num_looks += 1;
@@ -55,7 +55,7 @@ pub(super) fn sample(store: &mut StoreContextMut<'_, Host>) {
     store.data_mut().profile = Some(profile);
 }
 
-/// A function's name as its author wrote it.
+/// Demangles a function name.
 pub(super) fn readable(name: &str) -> String {
     crate::printable(&format!("{:#}", rustc_demangle::demangle(name))).replace(';', ",")
 }

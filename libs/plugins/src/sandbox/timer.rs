@@ -1,5 +1,5 @@
-//! One thread that interrupts calls at their deadlines. It sleeps while none is near. Rejected: a tick each
-//! millisecond, which never lets a server be idle.
+//! A single thread that interrupts calls at their deadlines. It sleeps until the next deadline,
+//! because a fixed millisecond tick would never let the server go idle.
 
 use parking_lot::{Condvar, Mutex};
 use std::{
@@ -9,14 +9,14 @@ use std::{
 };
 use wasmtime::Engine;
 
-/// An alarm rings again after this: a call misses one that comes while it handles that of another call.
+/// Repeat interval for an expired alarm. A call can miss its alarm while handling another call's.
 const AGAIN: Duration = Duration::from_millis(1);
 
 struct Alarms {
-    /// By deadline and number.
+    /// Pending alarms, keyed by deadline and sequence number.
     set: BTreeMap<(Instant, u64), Engine>,
     num_ever: u64,
-    /// `None` while the thread waits for an alarm.
+    /// The thread's next wake-up time, or `None` if there are no alarms.
     wakes_at: Option<Instant>,
 }
 
@@ -24,17 +24,18 @@ static ALARMS: Mutex<Alarms> =
     Mutex::new(Alarms { set: BTreeMap::new(), num_ever: 0, wakes_at: None });
 static SOONER: Condvar = Condvar::new();
 
-/// Rings until it is dropped.
+/// An alarm that fires repeatedly after its deadline, until it is dropped.
 pub(super) struct Alarm((Instant, u64));
 
-/// Has the calls of `engine` look at the time from `deadline` on.
+/// Sets an alarm that makes the calls on `engine` check their deadlines from `deadline` onwards.
 pub(super) fn set(engine: &Engine, deadline: Instant) -> Alarm {
     static START: Once = Once::new();
     START.call_once(|| {
         if let Err(error) =
             std::thread::Builder::new().name("ax-plugin-timer".to_owned()).spawn(ring)
         {
-            tracing::error!(%error, "plugins have no deadlines; only their fuel ends them");
+            tracing::error!(%error, "cannot start the plugin timer thread; only fuel limits will \
+                                     interrupt plugin calls");
         }
     });
     let mut alarms = ALARMS.lock();

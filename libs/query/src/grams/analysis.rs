@@ -1,16 +1,16 @@
-//! Derives a formula over trigrams from an expression, bottom-up.
+//! Derives a trigram formula from a regex, bottom-up.
 
 use regex_syntax::hir::{Hir, HirKind, Repetition};
 
 use super::string_set::StringSet;
 use super::{GramLimits, GramQuery};
 
-/// Copies of a counted repetition that are analysed one by one.
+/// Maximum number of copies of a counted repetition to unroll.
 const MAX_COPIES: u32 = 16;
 
-/// The formula that every text with a match of the expression satisfies.
+/// Returns a formula that every text containing a match of the regex satisfies.
 ///
-/// The time it takes grows with the tree and the limits, not with the counts of repetitions.
+/// The running time depends on the tree size and the limits, not on repetition counts.
 pub fn plan(hir: &Hir, limits: &GramLimits) -> GramQuery {
     let formula = match analyse(hir, limits) {
         MatchInfo::Exact(strings) => strings.formula(),
@@ -19,17 +19,18 @@ pub fn plan(hir: &Hir, limits: &GramLimits) -> GramQuery {
     formula.within(limits)
 }
 
-/// What is known of the matches of an expression.
+/// A summary of the strings that a regex can match.
 #[derive(Debug, Clone)]
 enum MatchInfo {
     /// The matches are exactly these strings.
     Exact(StringSet),
-    /// The matches start with one of `prefix`, end with one of `suffix`, and satisfy `formula`.
+    /// Every match starts with a string in `prefix`, ends with one in `suffix`, and satisfies
+    /// `formula`.
     Partial { prefix: StringSet, suffix: StringSet, formula: GramQuery },
 }
 
 impl MatchInfo {
-    /// For an expression that may match anything.
+    /// Returns the summary of a regex that can match anything.
     fn any() -> Self {
         let (prefix, suffix) = (StringSet::empty_string(), StringSet::empty_string());
         Self::Partial { prefix, suffix, formula: GramQuery::All }
@@ -45,7 +46,7 @@ impl MatchInfo {
     }
 }
 
-/// Recursion is as deep as the tree, whose depth the parser limits.
+/// Analyses a regex recursively. The parser limits the tree depth, and thus the recursion.
 fn analyse(hir: &Hir, limits: &GramLimits) -> MatchInfo {
     match hir.kind() {
         HirKind::Empty | HirKind::Look(_) => MatchInfo::Exact(StringSet::empty_string()),
@@ -104,7 +105,7 @@ fn repeated(repetition: &Repetition, limits: &GramLimits) -> MatchInfo {
     }
     let copies = repetition.min.min(MAX_COPIES);
     let mut run = Concat::new();
-    // the formula of the first copy need not be repeated for the others
+    // The first copy's formula does not need to be repeated for the other copies.
     let bare = match &sub {
         MatchInfo::Exact(_) => sub.clone(),
         MatchInfo::Partial { prefix, suffix, .. } => MatchInfo::Partial {
@@ -119,19 +120,19 @@ fn repeated(repetition: &Repetition, limits: &GramLimits) -> MatchInfo {
     if repetition.max == Some(copies) {
         return known;
     }
-    // more copies may follow, but a match still starts with the first copy and ends with the last
+    // More copies may follow, but a match still starts with the first and ends with the last.
     let (prefix, suffix, formula) = known.into_partial(limits);
     MatchInfo::Partial { prefix, suffix, formula }
 }
 
 /// A concatenation, analysed from left to right.
 struct Concat {
-    /// What matches start with; `None` while `tail` is the whole match.
+    /// Possible prefixes of a match, or `None` while `tail` is the whole match.
     prefix: Option<StringSet>,
-    /// What matches end with, as far as it is known. Its trigrams are not in `formulas` yet.
+    /// Known suffixes of a match so far. Their trigrams are not in `formulas` yet.
     tail: StringSet,
     formulas: Vec<GramQuery>,
-    /// Trigrams in `formulas`; once there are enough, no more are added.
+    /// Number of trigrams in `formulas`. No more are added once this reaches the limit.
     num_grams: usize,
 }
 
@@ -166,14 +167,14 @@ impl Concat {
         self.tail = over_edge.unwrap_or(strings);
     }
 
-    /// Adds the tail's trigrams to the formulas, with those that reach into what follows.
+    /// Adds the tail's trigrams to the formulas, including those that extend into `next`.
     fn flush(&mut self, next: &StringSet, limits: &GramLimits) {
         let longer = self.tail.times(next, limits);
         if self.prefix.is_none() {
             self.prefix = Some(longer.as_ref().unwrap_or(&self.tail).prefixes(limits));
         }
         match longer {
-            // its formula includes that of the tail alone
+            // This formula implies the formula of the tail alone.
             Some(longer) => self.demand(|| longer.formula(), limits),
             None => {
                 let tail = self.tail.formula();

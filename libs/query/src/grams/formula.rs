@@ -1,4 +1,4 @@
-//! The formula and its simplification.
+//! Trigram formulas and their simplification.
 
 use std::fmt;
 
@@ -7,23 +7,24 @@ use super::{Gram, GramLimits};
 /// A boolean formula over the trigrams of a document, without negation.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum GramQuery {
-    /// Holds of every document: no trigram helps.
+    /// Matches every document, because no trigram narrows the search.
     All,
-    /// Holds of none: the expression cannot match.
+    /// Matches no document, because the regex cannot match.
     None,
-    /// The document holds this trigram.
+    /// The document contains this trigram.
     Gram(Gram),
-    /// All members hold. There are at least two, sorted, distinct, and none is `And`, `All` or `None`.
+    /// A conjunction of at least two sorted, distinct operands, none of them `And`, `All` or
+    /// `None`.
     And(Vec<GramQuery>),
-    /// One member holds. There are at least two, sorted, distinct, and none is `Or`, `All` or `None`.
+    /// A disjunction of at least two sorted, distinct operands, none of them `Or`, `All` or `None`.
     Or(Vec<GramQuery>),
 }
 
-/// With more members absorption is not tried, since it compares each with each.
+/// Maximum number of operands for absorption, which takes quadratic time.
 const MAX_ABSORB: usize = 16;
 
 impl GramQuery {
-    /// Whether a document satisfies the formula, given which trigrams it `has`.
+    /// Checks whether a document satisfies the formula. `has` tests whether it contains a trigram.
     pub fn matches(&self, has: &dyn Fn(Gram) -> bool) -> bool {
         match self {
             Self::All => true,
@@ -34,7 +35,7 @@ impl GramQuery {
         }
     }
 
-    /// The number of trigrams in the formula.
+    /// Returns the number of trigrams in the formula.
     pub fn num_grams(&self) -> usize {
         match self {
             Self::All | Self::None => 0,
@@ -43,13 +44,13 @@ impl GramQuery {
         }
     }
 
-    /// Every trigram of a string; `All` of one that is shorter than three bytes.
+    /// Returns the conjunction of a string's trigrams, or `All` if it is shorter than three bytes.
     pub(crate) fn of_string(folded: &[u8]) -> Self {
         let grams = folded.windows(3).map(|bytes| Self::Gram([bytes[0], bytes[1], bytes[2]]));
         Self::and(grams.collect())
     }
 
-    /// The conjunction, simplified.
+    /// Returns the simplified conjunction of `members`.
     pub fn and(members: Vec<Self>) -> Self {
         let mut flat = Vec::with_capacity(members.len());
         for member in members {
@@ -66,7 +67,7 @@ impl GramQuery {
         one_or(flat, Self::All, Self::And)
     }
 
-    /// The disjunction, simplified; what all members have in common is factored out.
+    /// Returns the simplified disjunction of `members`, with common parts factored out.
     pub fn or(members: Vec<Self>) -> Self {
         let mut flat = Vec::with_capacity(members.len());
         for member in members {
@@ -88,8 +89,8 @@ impl GramQuery {
         Self::and(common.into_iter().chain([rest]).collect())
     }
 
-    /// The formula with at most `limits.max_grams` trigrams. One with more is weakened: a conjunction may lose
-    /// members, a disjunction only all of them.
+    /// Weakens the formula until it has at most `limits.max_grams` trigrams. A conjunction can drop
+    /// individual operands, but a disjunction can only be dropped as a whole.
     pub(crate) fn within(self, limits: &GramLimits) -> Self {
         self.shrink(limits.max_grams)
     }
@@ -109,7 +110,7 @@ impl GramQuery {
     }
 }
 
-/// Keeps members while they fit. Single trigrams come first, as they are the cheapest to run.
+/// Keeps operands until the budget is spent. Single trigrams come first, as they are the cheapest.
 fn shrink_and(members: Vec<GramQuery>, mut budget: usize) -> GramQuery {
     let mut kept = Vec::new();
     for member in members {
@@ -123,7 +124,7 @@ fn shrink_and(members: Vec<GramQuery>, mut budget: usize) -> GramQuery {
     GramQuery::and(kept)
 }
 
-/// Whether `member` implies `part`, as far as its form shows it.
+/// Checks whether `member` implies `part`, judging only by their structure.
 fn implies(member: &GramQuery, part: &GramQuery) -> bool {
     match (member, part) {
         (GramQuery::And(all), GramQuery::And(parts)) => {
@@ -134,7 +135,7 @@ fn implies(member: &GramQuery, part: &GramQuery) -> bool {
     }
 }
 
-/// Removes the members that another member `covers`.
+/// Removes each operand that another operand `covers`.
 fn absorb(members: &mut Vec<GramQuery>, covers: impl Fn(&GramQuery, &GramQuery) -> bool) {
     if members.len() > MAX_ABSORB {
         return;
@@ -148,7 +149,7 @@ fn absorb(members: &mut Vec<GramQuery>, covers: impl Fn(&GramQuery, &GramQuery) 
     members.retain(|_| keep.next().unwrap_or(true));
 }
 
-/// Removes from every member the parts that all of them have, and returns these parts.
+/// Removes the parts that all operands share, and returns those parts.
 fn factor_out_common(members: &mut [GramQuery]) -> Vec<GramQuery> {
     if members.len() < 2 {
         return Vec::new();
@@ -187,7 +188,8 @@ fn one_or(
     }
 }
 
-/// Prints `abc (bcd | cde def)`: a space for "and", a bar for "or". Bytes that are not printable ASCII are escaped.
+/// Prints the formula as `abc (bcd | cde def)`, where a space means "and" and a bar means "or".
+/// Bytes other than printable ASCII are escaped.
 impl fmt::Display for GramQuery {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

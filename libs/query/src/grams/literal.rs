@@ -1,18 +1,19 @@
-//! The formula of the usual pattern: a word in ASCII whose case is ignored.
+//! Plans the most common kind of pattern: a case-insensitive ASCII literal.
 //!
-//! `k` and `s` have a partner outside of ASCII, so that the general analysis doubles its strings at each of them.
+//! `k` and `s` have non-ASCII case variants, so the general analysis would double its string set at
+//! each of them.
 
 use super::{Gram, GramQuery, fold};
 
 const KELVIN_SIGN: Gram = [0xe2, 0x84, 0xaa];
 const LONG_S: [u8; 2] = [0xc5, 0xbf];
 
-/// The formula that every text with an ASCII literal satisfies, in whichever case it stands there.
+/// Returns a formula that every text containing the ASCII literal, in any case, satisfies.
 pub fn plan_in_either_case(literal: &[u8]) -> GramQuery {
     GramQuery::and(literal.windows(3).map(|it| of_three([it[0], it[1], it[2]].map(fold))).collect())
 }
 
-/// Three letters stand there as they are, or with a Kelvin sign, or with a long s beside a neighbour.
+/// Returns the formula for three letters, allowing a Kelvin sign for `k` and a long s for `s`.
 fn of_three(letters: Gram) -> GramQuery {
     if !letters.iter().any(|it| matches!(it, b'k' | b's')) {
         return GramQuery::Gram(letters);

@@ -6,11 +6,11 @@ use regex_syntax::hir::{Class, ClassBytes, ClassUnicode};
 
 use super::{GramLimits, GramQuery, fold};
 
-/// Bytes at an edge that can be part of a trigram with neighbouring text.
+/// Number of bytes at either end of a string that can form a trigram with adjacent text.
 const EDGE: usize = 2;
 
-/// The strings that a match may be, start with, or end with. The empty string allows any match, the empty set
-/// none.
+/// A set of possible matches, prefixes or suffixes. The empty string allows any match, and the
+/// empty set allows none.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct StringSet(BTreeSet<Vec<u8>>);
 
@@ -23,7 +23,7 @@ impl StringSet {
         Self(BTreeSet::from([bytes.iter().copied().map(fold).collect()]))
     }
 
-    /// The strings that a class stands for, unless they are too many.
+    /// Expands a class to its strings, or returns `None` if there are too many.
     pub(super) fn of_class(class: &Class, limits: &GramLimits) -> Option<Self> {
         let set = match class {
             Class::Unicode(class) => chars_of(class, limits)?,
@@ -36,7 +36,8 @@ impl StringSet {
         Self(sets.flat_map(|set| set.0.iter().cloned()).collect())
     }
 
-    /// Each string of this set followed by each of `other`; `None` if that is too many.
+    /// Concatenates each string with each string in `other`. Returns `None` if that exceeds the
+    /// limits.
     pub(super) fn times(&self, other: &Self, limits: &GramLimits) -> Option<Self> {
         let count = self.0.len() * other.0.len();
         let num_bytes = self.num_bytes() * other.0.len() + other.num_bytes() * self.0.len();
@@ -51,12 +52,12 @@ impl StringSet {
         self.0.len() <= limits.max_strings && self.num_bytes() <= limits.max_string_bytes
     }
 
-    /// The first bytes of each string; only the empty string if these are too many.
+    /// Returns the first bytes of each string, or just the empty string if there are too many.
     pub(super) fn prefixes(&self, limits: &GramLimits) -> Self {
         self.edges(limits, |string, len| &string[..len])
     }
 
-    /// The last bytes of each string; only the empty string if these are too many.
+    /// Returns the last bytes of each string, or just the empty string if there are too many.
     pub(super) fn suffixes(&self, limits: &GramLimits) -> Self {
         self.edges(limits, |string, len| &string[string.len() - len..])
     }
@@ -72,7 +73,7 @@ impl StringSet {
         Self::empty_string()
     }
 
-    /// The formula that every text with one of the strings satisfies.
+    /// Returns a formula that every text containing one of the strings satisfies.
     pub(super) fn formula(&self) -> GramQuery {
         if self.0.iter().any(|string| string.len() < 3) {
             return GramQuery::All;
@@ -85,7 +86,7 @@ impl StringSet {
     }
 }
 
-/// Most characters of a class before they are folded: letters in both cases become half as many.
+/// Returns the maximum class size before case folding, which can halve the number of letters.
 fn max_unfolded(limits: &GramLimits) -> usize {
     limits.max_class * 2 + 8
 }

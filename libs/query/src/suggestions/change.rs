@@ -1,12 +1,12 @@
-//! Changes the conditions of a query.
+//! Helpers that rewrite the conditions of a query.
 
 use crate::pattern::ParsedRegex;
 use crate::{Atom, Expr, Limits, Pattern, PatternSyntax, Query};
 
-/// Longer texts have no other reading as a regular expression, which might take long to compile.
+/// Maximum length of text to reinterpret as a regex, since longer ones could be slow to compile.
 const MOST_BYTES: usize = 128;
 
-/// The query with some of its conditions replaced; `None` if `change` changes none.
+/// Applies `change` to each condition of the query. Returns `None` if nothing changed.
 pub(super) fn replaced(query: &Query, change: &dyn Fn(&Atom) -> Option<Atom>) -> Option<Query> {
     fn walk(expr: &mut Expr, change: &dyn Fn(&Atom) -> Option<Atom>) -> bool {
         match expr {
@@ -27,7 +27,7 @@ pub(super) fn replaced(query: &Query, change: &dyn Fn(&Atom) -> Option<Atom>) ->
     walk(&mut changed.expr, change).then_some(changed)
 }
 
-/// The query with some of its literal texts as other patterns; `None` if `change` changes none.
+/// Applies `change` to each literal text pattern of the query. Returns `None` if nothing changed.
 pub(super) fn replaced_texts(
     query: &Query,
     change: &dyn Fn(&Pattern) -> Option<Pattern>,
@@ -40,11 +40,12 @@ pub(super) fn replaced_texts(
     })
 }
 
-/// A pattern as a regular expression; `None` if it would find the same, or is none.
+/// Compiles `source` as a regex to replace `pattern`. Returns `None` if the regex is invalid or
+/// would make no useful difference.
 pub(super) fn compiled(pattern: &Pattern, source: &str) -> Option<Pattern> {
     let has_meaning = source != pattern.source()
         || source.contains(['.', '*', '+', '?', '[', '(', '|', '^', '$', '\\']);
-    let is_bare = !source.starts_with(char::is_whitespace); // else its slash would be text
+    let is_bare = !source.starts_with(char::is_whitespace); // or its opening slash would be text
     if !has_meaning || !is_bare || source.len() > MOST_BYTES {
         return None;
     }
@@ -53,7 +54,7 @@ pub(super) fn compiled(pattern: &Pattern, source: &str) -> Option<Pattern> {
     regex.filter(|regex| !finds_everything(regex))
 }
 
-/// Whether the expression finds the empty text, and so everything.
+/// Checks whether the pattern can match the empty string, and therefore matches everything.
 fn finds_everything(pattern: &Pattern) -> bool {
     pattern.hir().properties().minimum_len().is_none_or(|len| len == 0)
 }

@@ -1,4 +1,4 @@
-//! What to ask instead of a text that is refused.
+//! Suggests corrections for an invalid query.
 
 use super::{Parts, Suggestion, interpret, is_code, other_forms, quoted};
 use crate::scanner::Scanner;
@@ -7,13 +7,13 @@ use regex::Regex;
 use std::ops::Range;
 use std::sync::LazyLock;
 
-/// Longer texts have no corrections: a person would not read them.
+/// Maximum length of a query to correct. Nobody would read a longer suggestion.
 const MOST_BYTES: usize = 512;
-/// Mistakes that are corrected in one text.
+/// Maximum number of mistakes to correct in one query.
 const MOST_MISTAKES: usize = 8;
 
-/// What to ask instead of a text that is refused, likeliest first: the proposal of the error's hint in its place, and the
-/// text as it stands. `place` is where the error is.
+/// Returns corrections for an invalid query, most likely first: the query with the error's hint
+/// applied, and then a literal search for the text. `place` is the span of the error.
 ///
 /// ```
 /// let text = "main lnag:rust";
@@ -32,12 +32,13 @@ pub fn corrections(text: &str, place: Range<usize>, hint: &str) -> Vec<Suggestio
         matches!(kind, Err(QueryErrorKind::UnknownFilter | QueryErrorKind::Unavailable));
     let is_valid = |reading: &Suggestion| interpret(&reading.query, &limits).is_ok();
     let corrected = corrected(text, place.clone(), hint).and_then(settled).or_else(|| {
-        has_no_filter
-            .then(|| Suggestion::new("Without it", without(text, condition_at(text, &place))))
+        has_no_filter.then(|| {
+            Suggestion::new("Without this filter", without(text, condition_at(text, &place)))
+        })
     });
     let mut found: Vec<Suggestion> = corrected.into_iter().collect();
     let may_be_text = match kind {
-        Ok(_) => false, // a name that only the engine knows to be wrong
+        Ok(_) => false, // it parses, so the engine rejected a name in it
         Err(QueryErrorKind::Empty | QueryErrorKind::TooLarge) => false,
         Err(QueryErrorKind::BadValue | QueryErrorKind::Unavailable) => {
             is_code(text) || text[place].ends_with(':') || found.is_empty()
@@ -46,9 +47,10 @@ pub fn corrections(text: &str, place: Range<usize>, hint: &str) -> Vec<Suggestio
     };
     if may_be_text {
         let parts = Parts::of(text);
-        let within = Suggestion::new("To find the text", parts.around(&quoted(parts.core.trim())));
-        // The mistake may be in what looks like a filter: `a:hover { color: red }`.
-        let whole = Suggestion::new("To find the text", quoted(text.trim()));
+        let within =
+            Suggestion::new("Search for the exact text", parts.around(&quoted(parts.core.trim())));
+        // The error may be in something that only looks like a filter: `a:hover { color: red }`.
+        let whole = Suggestion::new("Search for the exact text", quoted(text.trim()));
         let is_needed = found.is_empty() && !is_valid(&within);
         found.push(if is_needed { whole } else { within });
     }
@@ -56,7 +58,7 @@ pub fn corrections(text: &str, place: Range<usize>, hint: &str) -> Vec<Suggestio
     found
 }
 
-/// The same with its other mistakes corrected, too; `None` if a valid query does not come of it.
+/// Corrects any remaining mistakes in a suggestion. Returns `None` if it does not become valid.
 fn settled(mut reading: Suggestion) -> Option<Suggestion> {
     for _ in 0..MOST_MISTAKES {
         let Err(error) = interpret(&reading.query, &Limits::default()) else {
@@ -67,7 +69,7 @@ fn settled(mut reading: Suggestion) -> Option<Suggestion> {
     None
 }
 
-/// The text with what the hint proposes in place of what is wrong.
+/// Replaces the offending part of the text with the fix that the hint proposes.
 fn corrected(text: &str, place: Range<usize>, hint: &str) -> Option<Suggestion> {
     if let Some(query) = other_forms::rewritten(text, &place) {
         return Some(Suggestion::new("Did you mean", query));
@@ -84,7 +86,7 @@ fn corrected(text: &str, place: Range<usize>, hint: &str) -> Option<Suggestion> 
     };
     let is_name = text[place.end..].starts_with(':');
     let (why, query) = match proposal(hint)? {
-        "" => ("Without it", Some(without(text, condition))),
+        "" => ("Without this term", Some(without(text, condition))),
         name if is_name && name.ends_with(':') => {
             ("Did you mean", replaced(place.start, name, place.end + 1))
         }
@@ -99,7 +101,7 @@ fn corrected(text: &str, place: Range<usize>, hint: &str) -> Option<Suggestion> 
     query.map(|query| Suggestion::new(why, query))
 }
 
-/// The condition around a place, without a minus before it.
+/// Returns the span of the condition that contains `place`, excluding any leading minus.
 fn condition_at(text: &str, place: &Range<usize>) -> Range<usize> {
     let before = &text[..place.start];
     let word = &before[before.trim_end_matches(|c: char| !c.is_whitespace()).len()..];
@@ -118,7 +120,7 @@ fn condition_at(text: &str, place: &Range<usize>) -> Range<usize> {
     start..(end + closing).max(place.end)
 }
 
-/// The text without a condition, nor an operator that would have nothing to join.
+/// Removes a condition from the text, along with any operator that would be left dangling.
 fn without(text: &str, condition: Range<usize>) -> String {
     static BEFORE: LazyLock<Option<Regex>> =
         LazyLock::new(|| Regex::new(r"(?i)(?:\b(?:and|or|not)\s+)*-?$").ok());
@@ -136,7 +138,8 @@ fn without(text: &str, condition: Range<usize>) -> String {
     }
 }
 
-/// Where the name of a language ends that was typed with spaces: `lang:visual basic`, if `proposed` is one with dashes.
+/// Returns the end offset of a language name that was typed with spaces, such as
+/// `lang:visual basic`, if `proposed` is the hyphenated name.
 fn end_of_name(text: &str, condition: &Range<usize>, proposed: &str) -> usize {
     let value = |filter: &str| filter.split_once(':').map(|(_, value)| value.to_lowercase());
     let (typed, proposed) = (value(&text[condition.clone()]), value(proposed));
@@ -153,7 +156,10 @@ fn end_of_name(text: &str, condition: &Range<usize>, proposed: &str) -> usize {
     end
 }
 
-/// What a hint tells to type: `did you mean lang: ?`, `write file:*.txt; …`, `write main alone`. Nothing for `remove it`.
+/// Extracts the replacement from a hint such as `did you mean lang: ?`, `write file:*.txt; …` or
+/// `write main alone`. Returns an empty string for `remove it`.
+///
+/// This depends on the exact wording of hints, so keep these forms when you edit them.
 fn proposal(hint: &str) -> Option<&str> {
     if hint.starts_with("remove it") {
         return Some("");

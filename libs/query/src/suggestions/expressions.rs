@@ -1,4 +1,4 @@
-//! Texts that look like regular expressions, which here stand between slashes.
+//! Suggestions for text that looks like a regex but is not enclosed in slashes.
 
 use super::{
     Parts, Suggestion,
@@ -7,10 +7,10 @@ use super::{
 use crate::scanner::Scanner;
 use crate::{Atom, Pattern, PatternSyntax, Query};
 
-/// Words that begin behind so many characters are not looked for as they were typed.
+/// Maximum number of characters to scan when looking for a word's original spelling.
 const MOST_BYTES: usize = 512;
 
-/// The whole text as a regular expression, as grep would take it, then each of its words alone.
+/// Suggests treating the whole text as a regex, as grep would, and then each word separately.
 pub(super) fn readings(text: &str, query: &Query) -> Vec<Suggestion> {
     let is_quoted = |source: &str| text.contains(&format!("\"{source}\""));
     let of = |pattern: &Pattern| match is_quoted(pattern.source()) {
@@ -32,8 +32,8 @@ pub(super) fn readings(text: &str, query: &Query) -> Vec<Suggestion> {
     found.map(|query| Suggestion::new("As a regular expression", query)).collect()
 }
 
-/// All that stands between the filters as one expression, if it has spaces or begins with a group: `struct \w+Error`,
-/// `(get|set)Name`.
+/// Converts everything between the filters to one regex if it contains spaces or starts with a
+/// group, as in `struct \w+Error` or `(get|set)Name`.
 fn whole(text: &str) -> Option<String> {
     let parts = Parts::of(text);
     let typed = parts.core.trim();
@@ -50,13 +50,13 @@ fn whole(text: &str) -> Option<String> {
     Some(parts.around(&regex.to_string()))
 }
 
-/// A literal of the text as the regular expression that it looks like.
+/// Converts a literal to a regex if it looks like one.
 fn regex_of(text: &str, pattern: &Pattern) -> Option<Pattern> {
     if pattern.syntax() != PatternSyntax::Literal {
         return None;
     }
     let source = pattern.source();
-    // The backslashes belong to the expression, but grep and sed need one for a sign that has a meaning.
+    // Keep the backslashes, unless this is grep or sed syntax, where `\|` means alternation.
     let typed = as_typed(text, source).filter(|typed| !typed.contains(r"\|")).unwrap_or(source);
     looks_like_regex(typed).then(|| compiled(pattern, typed))?
 }
@@ -80,7 +80,7 @@ fn looks_like_regex(text: &str) -> bool {
         || text.strip_suffix('$').is_some_and(|rest| rest.ends_with(is_word))
 }
 
-/// The word of the text that is read as `source`, with its backslashes.
+/// Returns the word in `text` that unescapes to `source`, with its original backslashes.
 fn as_typed<'a>(text: &'a str, source: &str) -> Option<&'a str> {
     let begins = |at: usize| text[..at].ends_with([' ', '(', ':', '-']) || at == 0;
     let places = text.char_indices().map(|(at, _)| at).take(MOST_BYTES).filter(|at| begins(*at));

@@ -1,5 +1,5 @@
-//! Recognises a place in a file, as people paste it: a path with a line, a line of a stack trace, the address of a file
-//! at a code host.
+//! Recognises pasted file locations: a path with a line number, a line from a stack trace, or the
+//! URL of a file on a code host.
 
 use super::quoted;
 use percent_encoding::percent_decode_str;
@@ -7,29 +7,29 @@ use regex::Regex;
 use std::borrow::Cow;
 use std::sync::LazyLock;
 
-/// A file or a folder, and a line in it.
+/// A file or directory, with an optional line number.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Location {
-    /// The query that finds it.
+    /// A query that finds the file or directory.
     pub query: String,
-    /// The line, from 1.
+    /// One-based line number.
     pub line: Option<u32>,
-    /// The repository's name as far as the text has it, such as `github.com/acme/shop`.
+    /// As much of the repository name as the text contains, such as `github.com/acme/shop`.
     repo: String,
-    /// What stands behind it in an address: a branch, then the path.
+    /// The part of a URL after the repository: a branch, followed by the path.
     version: String,
 }
 
 impl Location {
-    /// How well a file fits that the query finds, to choose between several: how many parts at the end of its repository's
-    /// name are those of the text, whether these are all of them, whether it has the very path, and whether it is on the
-    /// branch.
+    /// Returns a sort key for choosing among the files that the query finds. Its fields are the
+    /// number of matching trailing components of the repository name, whether the whole name
+    /// matches, whether the path matches exactly, and whether the file is on the branch.
     pub fn fit(&self, repo: &str, path: &str, branches: &[String]) -> (usize, bool, bool, bool) {
         let same = self.repo.rsplit('/').zip(repo.rsplit('/'));
         let num_same = same.take_while(|(a, b)| a.eq_ignore_ascii_case(b)).count();
         let is_whole = num_same == repo.split('/').count();
         let branch = self.branch(branches);
-        // Of other versions only one part is known to be no folder: the name of a branch or a commit.
+        // If no branch matches, assume that only the first component is a branch or commit.
         let before_path = |version: &str| {
             version.len() - version.split_once('/').map_or("", |(_, path)| path).len()
         };
@@ -38,24 +38,24 @@ impl Location {
         (num_same, is_whole, is_path, branch.is_some())
     }
 
-    /// Whether the address names another owner than that of the repository, as `acme` of `github.com/acme/web`.
+    /// Checks whether the URL and `repo` have different owners (`acme` in `github.com/acme/web`).
     pub fn has_other_owner(&self, repo: &str) -> bool {
         let owner = |name: &str| name.rsplit('/').nth(1).map(str::to_lowercase);
         owner(&self.repo).zip(owner(repo)).is_some_and(|(ours, theirs)| ours != theirs)
     }
 
-    /// The repository that the address names.
+    /// Returns the repository named in the URL.
     pub fn repo(&self) -> &str {
         &self.repo
     }
 
-    /// The commit that the address names instead of a branch, or `HEAD`.
+    /// Returns the commit hash or `HEAD`, if the URL has one instead of a branch.
     pub fn commit(&self) -> Option<&str> {
         let version = self.version.split('/').next()?;
         (version == "HEAD" || is_commit(version)).then_some(version)
     }
 
-    /// The one of the branches that the address names.
+    /// Returns the branch in `branches` that the URL refers to.
     pub fn branch<'a>(&self, branches: &'a [String]) -> Option<&'a str> {
         let is_named = |branch: &&str| {
             let rest = self.version.strip_prefix(branch);
@@ -65,72 +65,75 @@ impl Location {
     }
 }
 
-/// Forms of places, with the groups `repo`, `path` and `line`. `url`, `folder` and `either` of them begin with a branch.
-/// `HOST` and `PATH` stand for expressions below.
+/// Regexes for the supported location formats, with the groups `repo`, `path` and `line`. The
+/// groups `url`, `folder` and `either` start with a branch. `HOST` and `PATH` are placeholders for
+/// the regexes below.
 const FORMS: &[&str] = &[
     r"^https?://raw\.(?<repo>HOST/[^/\s]+/[^/\s]+)/(?<url>[^?#\s]+)$",
     // Sourcegraph and OpenGrok
     r"^https?://[^/\s]+/(?<repo>HOST/[^?#\s@]+?)(?:@[^/\s]+)?/-/blob/(?<path>[^?#\s]+)(?:\?L(?<line>\d+)\S*)?(?:#\S*)?$",
     r"^https?://[^/\s]+/(?:[^?#\s]+/)?xref/(?<repo>[^/?#\s]+)/(?<path>[^?#\s]+)(?:\?[^#\s]*)?(?:#(?<line>\d+))?$",
     r"^file://(?<path>/[^?#\s]+?)(?::(?<line>\d+))?$",
-    // GitHub and GitLab, whose addresses tell folders from files, then Gitea and Bitbucket
+    // GitHub and GitLab, whose URLs distinguish directories from files, then Gitea and Bitbucket
     r"^(?:https?://)?(?<repo>HOST/[^/?#\s]+/[^?#\s]+?)/(?:-/)?(?:(?:blob|raw|blame|edit)/(?<url>[^?#\s]+)|tree/(?<folder>[^?#\s]+)|src/(?:branch/|commit/)?(?<either>[^?#\s]+))(?:\?[^#\s]*)?(?:#(?:L|lines-)?(?<line>\d+)\S*|#\S*)?$",
     // Python
     r#"^\s*File "(?<path>[^"]+)", line (?<line>\d+)"#,
     // Java, JavaScript, Rust and gdb
     r"^\s*(?:#\d+ .*)?at (?:.*[\s(])?(?:file://)?PATH:(?<line>\d+)(?::\d+)?\)?$",
-    // compilers, grep, Go, and what `ax search` prints
+    // Compilers, grep, Go and the output of `ax search`
     r#"^\s*(?:--> |[^"]*panicked at )?(?:(?<repo>[\w.+-]+(?:/[\w.+-]+)*):)?PATH:(?<line>\d+)(?::.*|-\d+| \+0x[0-9a-f]+)?$"#,
     r"^\s*PATH(?:\(|#L)(?<line>\d+)(?:[,)-].*)?$",
 ];
 
-/// A path with a line anywhere in a text.
+/// A path with a line number, anywhere in a text.
 const WITHIN: &str =
     r#"PATH(?::line |: ?\(|:\[|:|\(|#L|["']?[,:]? (?:on )?line |"\},\{line,)(?<line>\d+)"#;
 
-/// How grep begins a line of context.
+/// The prefix of a context line in grep's output.
 const OF_CONTEXT: &str = r"^(?<path>[^\s\[]+?\.[A-Za-z]\w*)-(?<line>\d+)-";
 
-/// A path whose folders or name may have spaces, with a line.
+/// A path that may contain spaces, with a line number.
 const WITH_SPACES: &str = r#"^(?<path>[^:"]* [^:"]*\.\w+):(?<line>\d+)(?::\d+)?:?$"#;
 
-/// A server with a domain.
+/// A host name with a domain and an optional port.
 const HOST: &str = r"[\w-]+(?:\.[\w-]+)+(?::\d+)?";
 
-/// A path whose name has an extension, or is known without one. Folders may be in parentheses: `app/(shop)/cart.tsx`.
+/// A path whose file name has an extension or is well known. Directory names may be in parentheses,
+/// as in `app/(shop)/cart.tsx`.
 const PATH: &str =
     r##"(?<path>(?:(?:[^\s():"#]|\([\w.@+-]+\))*[/\\])?(?:[\w.@+$\[\]~-]+\.[A-Za-z]\w*|NAME))"##;
 
-/// A drive of Windows before a path, with what is before it.
+/// A Windows drive letter before a path, along with the preceding character.
 const DRIVE: &str = r#"(?<before>^|[\s("'/=:])[A-Za-z]:(?<slash>[/\\])"#;
 
-/// Signs around a place in a text.
+/// Punctuation that can surround a location in a text.
 const AROUND: [char; 14] = ['"', '\'', '`', '<', '>', '(', ')', '[', ']', '{', '}', ',', ';', '='];
 
-/// Names of files that have no extension.
+/// Well-known file names that have no extension.
 const NAMES: &str = "(?:GNU)?[Mm]akefile|Dockerfile|Containerfile|Jenkinsfile|Vagrantfile|Gemfile|Rakefile|Procfile|Brewfile|[Jj]ustfile|Kconfig|Kbuild|CODEOWNERS|BUILD|WORKSPACE";
 
-/// Names that end like this and have a number after them are servers with their ports.
+/// Suffixes that mark `name:number` as a host and port, rather than a file and line.
 const DOMAINS: [&str; 8] = [".com", ".org", ".net", ".io", ".dev", ".local", ".internal", ".svc"];
 
-/// The address of a repository at a code host, as a browser or `git clone` has it.
+/// The web or clone URL of a repository on a code host.
 const REPOSITORY: &str = r"^(?:https?://|ssh://)?(?:git@)?(?:[\w-]+\.)*(?:github|gitlab|gitea|bitbucket|codeberg)\.[\w.-]+(?::\d+/|[/:])(?:[\w.-]+/)+(?<name>[\w.-]+?)(?:\.git)?/?$";
 
-/// The place that the text is, if it is one.
+/// Parses the text as a location, if it is one.
 pub fn location(text: &str) -> Option<Location> {
     read(text, 0)
 }
 
-/// The same place without the first folder of its path. That may be the repository's own, or the `b` of a patch.
+/// Parses a location without the first directory of its path, which may be the repository's own
+/// directory or the `b` prefix of a patch.
 pub(super) fn below_first_folder(text: &str) -> Option<Location> {
     read(text, 1).or_else(|| read(&format!("{text}:1"), 1))
 }
 
-/// The places that a text has somewhere: an address, and a path with its line; then its name alone, since the folders may
-/// be those of another machine. Each of them is a place by itself.
+/// Finds locations embedded in a text: a URL, a path with a line number, and then just the file
+/// name, since the directories may come from another machine. Each result parses as a location.
 pub(super) fn within(text: &str) -> Vec<String> {
     static REGEX: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(&expanded(WITHIN)).ok());
-    let words = text.split_whitespace().flat_map(|word| word.split("](")); // links of Markdown
+    let words = text.split_whitespace().flat_map(|word| word.split("](")); // Markdown links
     let words = words.map(|word| word.trim_end_matches('.').trim_matches(AROUND));
     let address = words.filter(|word| word.contains("://")).find(|word| location(word).is_some());
     static CONTEXT: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(OF_CONTEXT).ok());
@@ -149,7 +152,7 @@ pub(super) fn within(text: &str) -> Vec<String> {
     found
 }
 
-/// The place that a path with spaces is, with its line.
+/// Parses a location whose path contains spaces and is followed by a line number.
 pub(super) fn with_spaces(text: &str) -> Option<Location> {
     static REGEX: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(WITH_SPACES).ok());
     let found = REGEX.as_ref()?.captures(text)?;
@@ -161,7 +164,7 @@ fn without_drives(text: &str) -> Cow<'_, str> {
     REGEX.as_ref().map_or(text.into(), |regex| regex.replace_all(text, "$before$slash"))
 }
 
-/// The text with a filter for the repository whose address is in it.
+/// Replaces a repository URL in the text with a `repo:` filter.
 pub(super) fn repository(text: &str) -> Option<String> {
     static REGEX: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(REPOSITORY).ok());
     let regex = REGEX.as_ref()?;
@@ -170,19 +173,19 @@ pub(super) fn repository(text: &str) -> Option<String> {
     Some(text.trim().replacen(address, &filter, 1))
 }
 
-/// The filter for a repository of that name. Code hosts take it in any case, as the filter does without an upper-case
-/// letter.
+/// Returns a filter for the named repository. Code hosts ignore case, so the name is converted to
+/// lower case to make the filter case-insensitive.
 fn of_repository(name: &str) -> String {
     format!(r"repo:/(^|\/){}$/", escaped(&name.to_lowercase()))
 }
 
-/// The name of a repository with the host that people clone it from.
+/// Normalises the host in a repository name to the one used for cloning.
 fn with_host_of_clones(repo: &str) -> String {
     let repo = repo.strip_prefix("www.").unwrap_or(repo);
     repo.replacen("githubusercontent.com/", "github.com/", 1)
 }
 
-/// Reads a place, without so many of the folders that are sure.
+/// Parses a location, dropping the first `dropped` directories that are known to be in the path.
 fn read(text: &str, dropped: usize) -> Option<Location> {
     static REGEXES: LazyLock<Vec<Regex>> = LazyLock::new(|| {
         FORMS.iter().filter_map(|form| Regex::new(&expanded(form)).ok()).collect()
@@ -197,7 +200,7 @@ fn read(text: &str, dropped: usize) -> Option<Location> {
     let below = |path: &str, end: &str| match in_url(path.trim_end_matches('/'), dropped) {
         Some(path) => format!("file:/{path}{end}/"),
         None if path.contains('/') => format!("branch:{}", quoted(path.trim_end_matches('/'))),
-        None => String::new(), // the branch alone
+        None => String::new(), // only a branch
     };
     let file = match (url, folder, either) {
         ("", "", "") => format!("file:/{}$/", in_path(found.name("path")?.as_str(), dropped)?),
@@ -227,14 +230,15 @@ fn expanded(form: &str) -> String {
     form.replace("HOST", HOST).replace("PATH", PATH).replace("NAME", NAMES)
 }
 
-/// What stands before a branch in some addresses.
+/// The prefix of the branch name in some URLs.
 const REF: &str = "refs/heads/";
 
-/// Branches that no other one has as its first part, since git keeps them as files and folders.
+/// Common branch names that cannot be the first component of another branch name, because git
+/// stores refs as files and directories.
 const WHOLE_BRANCHES: [&str; 6] = ["main", "master", "HEAD", "develop", "dev", "trunk"];
 
-/// The expression for the path of an address, which begins with a branch or a commit. A branch may have slashes, so that
-/// of most only the last part is sure to belong to the path.
+/// Returns a regex for the path in a URL, which starts with a branch or commit. Branch names can
+/// contain slashes, so in general only the last component is certain to be part of the path.
 fn in_url(path: &str, dropped: usize) -> Option<String> {
     let path = path.strip_prefix(REF).unwrap_or(path);
     let path = percent_decode_str(path).decode_utf8().ok()?;
@@ -254,8 +258,8 @@ fn is_commit(version: &str) -> bool {
     version.len() >= 7 && version.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
-/// The expression for a path. Of an absolute one nobody knows where its repository begins: the last folder and the name
-/// have to do.
+/// Returns a regex for a path. For an absolute path, the repository root is unknown, so only the
+/// last directory and the file name are used.
 fn in_path(path: &str, dropped: usize) -> Option<String> {
     let is_server = !path.contains('/') && DOMAINS.iter().any(|domain| path.ends_with(domain));
     let parts: Vec<&str> =

@@ -1,19 +1,19 @@
-//! How a text is read, and what else it may mean. A person who meant something else would not know why the answer is
-//! short or empty.
+//! Interprets query text and suggests alternative interpretations. Without these, a user who meant
+//! something else would not know why there are few or no results.
 //!
-//! | typed | read as | also offered |
+//! | input | interpreted as | also suggested |
 //! |---|---|---|
-//! | `src/main.rs:41:9`, a line of a stack trace, a file's address | the file | the text |
-//! | `max(a, b);` and other code that is no query | the text | |
-//! | either of them beside filters: `max(a, b) lang:c` | the same within the filters | the whole text |
-//! | `foo|bar`, `foo.*bar`, `^foo$` | these characters | the regular expression |
-//! | `foo*` | these characters | `foo` |
-//! | `"world\n"` | a line break behind the word | the backslash as text |
-//! | `café` | these letters | with accents written the other way |
-//! | `docker rm -f`, `file not found` | without `f`, without `found` | the text |
-//! | `if (x == 0) {` | each word | the text |
-//! | `-file:/test/` | the regular expression `test` | the folder |
-//! | `file:[id]` | any `i` or `d`, and the name | the name alone |
+//! | `src/main.rs:41:9`, a stack trace line, a file's URL | the file | the exact text |
+//! | `max(a, b);` and other code that is not a valid query | the exact text | |
+//! | either of these with filters: `max(a, b) lang:c` | the same, with the filters applied | the whole text |
+//! | `foo|bar`, `foo.*bar`, `^foo$` | literal text | the regex |
+//! | `foo*` | literal text | `foo` |
+//! | `"world\n"` | the word and a newline | a literal backslash |
+//! | `café` | these code points | the other Unicode normalisation form |
+//! | `docker rm -f`, `file not found` | excluding `f`, excluding `found` | the exact text |
+//! | `if (x == 0) {` | separate words | the exact text |
+//! | `-file:/test/` | the regex `test` | the directory |
+//! | `file:[id]` | `i` or `d`, or the literal name | only the literal name |
 
 mod change;
 mod corrections;
@@ -34,14 +34,15 @@ use crate::{Limits, Pattern, Query, QueryError, QueryErrorKind, parse};
 use others::other_readings;
 use parts::Parts;
 
-/// A query that may have been meant.
+/// An alternative query that the user may have meant.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Suggestion {
-    /// What is different about it, for people. A sentence without its full stop.
+    /// A user-facing explanation of how it differs, without a final full stop.
     pub why: String,
-    /// Its text.
+    /// The text of the suggested query.
     pub query: String,
-    /// It finds some of the files that the query itself finds. If it finds all of them, it is of no use.
+    /// Whether it matches a subset of the original results. It is useless if it matches all of
+    /// them.
     pub is_part: bool,
 }
 
@@ -55,24 +56,26 @@ impl Suggestion {
     }
 }
 
-/// Queries with more conditions have no other readings: a person did not type them, and each reading is a copy.
+/// Maximum number of conditions in a query that gets suggestions. Larger queries are probably
+/// generated, and each suggestion copies the query.
 const MOST_CONDITIONS: usize = 12;
 
-/// How a text is searched for.
+/// The interpretation of a query text.
 #[derive(Debug, Clone)]
 pub struct Interpretation {
-    /// The text of the query to run. It is the given one, unless that is a place in a file or code.
+    /// Text of the query to run. It differs from the input only for a file location or pasted code.
     pub text: String,
     /// The query to run.
     pub query: Query,
-    /// The place that the text names, if it is read as one.
+    /// The file location, if the text was interpreted as one.
     pub place: Option<Location>,
-    /// What else it may have meant, for anybody who sees the answer.
+    /// Alternative interpretations to show with the results.
     pub others: Vec<Suggestion>,
 }
 
 impl Interpretation {
-    /// The error with its place in `typed`, from which this was made. Only filters are the same in both.
+    /// Maps the error's span back to the original input, `typed`. Only the filters are identical in
+    /// both texts.
     pub fn in_typed(&self, typed: &str, mut error: QueryError) -> QueryError {
         let is_before = typed.get(..error.span.end) == self.text.get(..error.span.end);
         if !is_before {
@@ -83,12 +86,12 @@ impl Interpretation {
     }
 }
 
-/// Decides how to read a text. A place in a file finds that file. Code that is no valid query is searched for as it
-/// stands. Filters at either end are filters.
+/// Decides how to interpret a text. A file location finds that file, and code that is not a valid
+/// query is searched for literally. Filters at either end of the text still apply.
 ///
 /// # Errors
 ///
-/// When it is neither a query nor code.
+/// Fails if the text is neither a valid query nor code.
 pub fn interpret(text: &str, limits: &Limits) -> Result<Interpretation, QueryError> {
     if let Some(found) = as_place(text, limits) {
         return found;
@@ -107,23 +110,23 @@ fn as_place(text: &str, limits: &Limits) -> Option<Result<Interpretation, QueryE
         .into_iter()
         .find_map(|parts| Some((parts, location(parts.core)?)))?;
     let typed = parts.around(&quoted(parts.core.trim()));
-    // A filter before it may end otherwise before quotes.
+    // A preceding filter may parse differently when it is followed by quotes.
     let is_valid = parse(&typed, limits).is_ok();
-    let text = Suggestion::new("Read as a place in a file. To find the text", typed);
+    let text = Suggestion::new("Interpreted as a file location. Search for the exact text", typed);
     let others = is_valid.then_some(text).into_iter().collect();
     let found = parts.parse_around(&place.query, limits);
     Some(found.map(|(text, query)| Interpretation { text, query, place: Some(place), others }))
 }
 
-/// Reads a text that is no valid query as what was pasted, or gives its error back.
+/// Interprets an invalid query as pasted text if possible, and otherwise returns `error`.
 fn as_text(text: &str, error: QueryError, limits: &Limits) -> Result<Interpretation, QueryError> {
-    // A path of Windows in quotes has escapes that there are not.
+    // A quoted Windows path contains invalid escape sequences.
     let doubled = text.replace('\\', r"\\");
     if error.kind == QueryErrorKind::Syntax
         && doubled != text
         && let Ok(query) = parse(&doubled, limits)
     {
-        let others = vec![Suggestion::new("Read with each backslash as text", "")];
+        let others = vec![Suggestion::new("Backslashes were interpreted literally", "")];
         return Ok(Interpretation { text: doubled, query, place: None, others });
     }
     let parts = Parts::of(text);
@@ -131,14 +134,14 @@ fn as_text(text: &str, error: QueryError, limits: &Limits) -> Result<Interpretat
         return Err(error);
     }
     let (read, query) = parts.parse_around(&quoted(parts.core.trim()), limits)?;
-    let mut others = vec![Suggestion::new("Read as one text", "")];
+    let mut others = vec![Suggestion::new("Interpreted as exact text", "")];
     if parts.has_filters() {
-        others.push(Suggestion::new("With the filters as text, too", quoted(text.trim())));
+        others.push(Suggestion::new("Treat the filters as text too", quoted(text.trim())));
     }
     Ok(Interpretation { text: read, query, place: None, others })
 }
 
-/// Whether a text that is no valid query is a piece of a program, rather than a mistake in a query.
+/// Checks whether an invalid query is pasted code rather than a mistyped query.
 fn is_pasted(text: &str, error: &QueryError) -> bool {
     match error.kind {
         QueryErrorKind::Syntax => is_code(text),
@@ -158,7 +161,7 @@ fn is_pasted(text: &str, error: &QueryError) -> bool {
     }
 }
 
-/// Whether a text has a call, or characters that no query needs.
+/// Checks whether the text contains a function call, or punctuation that queries do not need.
 fn is_code(text: &str) -> bool {
     let is_word = |c: char| c.is_alphanumeric() || c == '_';
     let calls = text.match_indices('(').any(|(at, _)| text[..at].ends_with(is_word));
@@ -168,7 +171,7 @@ fn is_code(text: &str) -> bool {
         || text.contains(['{', '}', ';', '=', '<', '>', '[', ']', '&', '+', '#', ','])
 }
 
-/// The text in quotes, which is searched for as it stands.
+/// Quotes the text so that it is searched for literally.
 fn quoted(text: &str) -> String {
     Pattern::of_literal(text.to_owned(), false).to_string()
 }
@@ -210,7 +213,7 @@ mod tests {
     fn backslashes_that_escape_nothing_are_text() {
         let found = read(r#""C:\web\src" lang:c"#).unwrap();
         assert_eq!(found.text, r#""C:\\web\\src" lang:c"#);
-        assert_eq!(found.others[0].why, "Read with each backslash as text");
+        assert_eq!(found.others[0].why, "Backslashes were interpreted literally");
     }
 
     #[test]

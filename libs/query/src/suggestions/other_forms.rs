@@ -1,5 +1,5 @@
-//! Rewrites what other engines take in one filter, and what stands apart here: several values, a text, or how all patterns
-//! are read.
+//! Rewrites filter syntax from other search engines into ours: lists of values, text inside a
+//! filter, and query-wide pattern modes.
 
 use super::Parts;
 use crate::filter::Filter;
@@ -7,7 +7,7 @@ use regex::{Captures, Regex};
 use std::ops::Range;
 use std::sync::LazyLock;
 
-/// How a match is rewritten. `None` if it means something else.
+/// A function that rewrites a match, or returns `None` if the match means something else.
 type Rewrite = fn(&Captures<'_>) -> Option<String>;
 
 const FORMS: [(&str, Rewrite); 9] = [
@@ -19,7 +19,7 @@ const FORMS: [(&str, Rewrite); 9] = [
     (r"(?i)^(?<before>.*?)\bpatterntype:regexp?\b(?<after>.*)$", |found| {
         let rest = format!("{} {}", found["before"].trim(), found["after"].trim());
         let parts = Parts::of(rest.trim());
-        // there, a space stands for anything
+        // In Sourcegraph's regexp mode, a space matches anything.
         let core = parts.core.split_whitespace().collect::<Vec<_>>().join(".*?");
         (!core.is_empty() && !core.starts_with(['/', '"'])).then(|| parts.around(&pattern(&core)))
     }),
@@ -45,7 +45,7 @@ const FORMS: [(&str, Rewrite); 9] = [
     }),
 ];
 
-/// OpenGrok's names of languages after `type:`, and ours.
+/// OpenGrok's `type:` language names, mapped to ours.
 const OPENGROK: &[(&str, &str)] = &[
     ("ada", "ada"),
     ("c", "c"),
@@ -73,7 +73,7 @@ const OPENGROK: &[(&str, &str)] = &[
     ("xml", "xml"),
 ];
 
-/// The text with the form around `place` as it is typed here. `None` if there is none.
+/// Rewrites the foreign syntax around `place` into ours. Returns `None` if none is recognised.
 pub(super) fn rewritten(text: &str, place: &Range<usize>) -> Option<String> {
     static REGEXES: LazyLock<Vec<(Regex, Rewrite)>> = LazyLock::new(|| {
         let compiled = |(form, rewrite): (&str, Rewrite)| Some((Regex::new(form).ok()?, rewrite));
@@ -90,7 +90,7 @@ pub(super) fn rewritten(text: &str, place: &Range<usize>) -> Option<String> {
     })
 }
 
-/// `(lang:rust or lang:go)` for `lang:(rust or go)`.
+/// Rewrites `lang:(rust or go)` to `(lang:rust or lang:go)`.
 fn either(found: &Captures<'_>) -> Option<String> {
     let name = &found["name"];
     let values = found["values"].replace([',', '|'], " or ");
@@ -104,7 +104,7 @@ fn either(found: &Captures<'_>) -> Option<String> {
         .then(|| format!("({})", filters.collect::<Vec<_>>().join(" or ")))
 }
 
-/// A word alone, or anything else as the regular expression that it is there.
+/// Returns a plain word unchanged, and anything else as a regex, as the other engine treats it.
 fn pattern(text: &str) -> String {
     let is_word = text.chars().all(|c| c.is_alphanumeric() || c == '_');
     if is_word { text.to_owned() } else { between_slashes(text) }

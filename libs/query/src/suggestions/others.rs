@@ -1,4 +1,4 @@
-//! What a query may have meant beside what it says.
+//! Alternative interpretations of a valid query.
 
 use super::{
     MOST_CONDITIONS, Suggestion,
@@ -11,7 +11,7 @@ use crate::{Atom, Limits, Matcher, MatcherSyntax, Pattern, Query, parse};
 use regex::{Captures, Regex};
 use std::sync::LazyLock;
 
-/// Other readings of a query, for anybody who sees its answer.
+/// Returns alternative interpretations of a query, to show with its results.
 pub(super) fn other_readings(text: &str, query: &Query) -> Vec<Suggestion> {
     if query.atoms().len() > MOST_CONDITIONS {
         return Vec::new();
@@ -23,20 +23,23 @@ pub(super) fn other_readings(text: &str, query: &Query) -> Vec<Suggestion> {
     };
     found.extend(expressions::readings(text, query));
     found.extend(in_double_quotes(text).map(|query| {
-        Suggestion::new("Single quotes are text. To keep what is between them together", query)
+        Suggestion::new(
+            "Single quotes are matched literally. Use double quotes to search for a phrase",
+            query,
+        )
     }));
     let without_star = replaced_texts(query, &|pattern| {
         let word = word_before_star(pattern).filter(|_| !is_quoted(pattern.source()))?;
         Some(literal(pattern, word))
     });
-    let star = "A star outside slashes is text. To find every word that begins so";
+    let star = "A * outside slashes is matched literally. Omit it to find words with this prefix";
     found.extend(without_star.map(|query| Suggestion::new(star, query)));
     found.extend(sentences::readings(text, query));
     let folders = replaced(query, &|atom| match atom {
         Atom::File(matcher) => folder_of(text, matcher).map(Atom::File),
         _ => None,
     });
-    let folder = "Slashes enclose a regular expression. To mean the folder";
+    let folder = "Slashes enclose a regular expression. Match the directory instead";
     found.extend(folders.map(|query| Suggestion::new(folder, query)));
     let names = replaced(query, &|atom| match atom {
         Atom::Repo(matcher) => as_name(matcher).map(Atom::Repo),
@@ -44,7 +47,7 @@ pub(super) fn other_readings(text: &str, query: &Query) -> Vec<Suggestion> {
         Atom::Branch(matcher) => as_name(matcher).map(Atom::Branch),
         _ => None,
     });
-    let name = "Names match as a pattern, too. To find the name alone";
+    let name = "Names are also matched as patterns. Match only the literal name";
     found.extend(names.map(|query| Suggestion::new(name, query).of_a_part()));
     let as_written = replaced_texts(query, &|pattern| {
         let quoted = pattern.to_string();
@@ -52,16 +55,18 @@ pub(super) fn other_readings(text: &str, query: &Query) -> Vec<Suggestion> {
         let has_escapes = written != pattern.source() && text.contains(&quoted);
         has_escapes.then(|| literal(pattern, written))
     });
-    found.extend(as_written.map(|query| Suggestion::new("With each backslash as text", query)));
+    found.extend(as_written.map(|query| Suggestion::new("With literal backslashes", query)));
     let accents =
         replaced_texts(query, &|pattern| Some(literal(pattern, &other_form(pattern.source())?)));
-    found.extend(accents.map(|query| Suggestion::new("With accents written the other way", query)));
+    found.extend(
+        accents.map(|query| Suggestion::new("With accents in the other Unicode form", query)),
+    );
     let repository = location::repository(text);
-    found.extend(repository.map(|query| Suggestion::new("To see the repository", query)));
+    found.extend(repository.map(|query| Suggestion::new("Search in this repository", query)));
     found
 }
 
-/// What a person should know of how the query was read, without another query.
+/// Returns notes on how the query was interpreted. They do not suggest another query.
 fn notes(text: &str, query: &Query) -> Vec<Suggestion> {
     let is_of = |test: &dyn Fn(&Pattern) -> bool| {
         query
@@ -71,19 +76,21 @@ fn notes(text: &str, query: &Query) -> Vec<Suggestion> {
     };
     let mut found = Vec::new();
     if is_of(&|pattern| pattern.source().starts_with("meta.") && pattern.source().contains(':')) {
-        let why = "There are no filters meta.: what repositories are about is not kept";
+        let why =
+            "meta.* filters are not supported: repository topics and descriptions are not indexed";
         found.push(Suggestion::new(why, ""));
     }
     let has_return =
         |pattern: &Pattern| pattern.source().contains('\r') || pattern.source().contains(r"\r");
     if is_of(&has_return) && !text.contains(r"\r\n") {
-        let why = r"Lines are kept with \n alone at their ends, so that \r finds returns within lines only";
+        let why =
+            r"Line endings are stored as \n, so \r only matches carriage returns within a line";
         found.push(Suggestion::new(why, ""));
     }
     found
 }
 
-/// The text with double quotes around the values of filters, and around several words, that have single ones.
+/// Replaces single quotes with double quotes around filter values and multi-word phrases.
 fn in_double_quotes(text: &str) -> Option<String> {
     const QUOTED: &str = r#"(?<before>\b(?<name>[A-Za-z]+):|^|\s)['`‘](?<value>[^'`’"]+)['`’]\B"#;
     static VALUE: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(QUOTED).ok());
@@ -101,14 +108,14 @@ fn in_double_quotes(text: &str) -> Option<String> {
     (changed != text && parse(&changed, &Limits::default()).is_ok()).then(|| changed.into_owned())
 }
 
-/// `foo` of the literal `foo*`.
+/// Returns `foo` for the literal `foo*`.
 fn word_before_star(pattern: &Pattern) -> Option<&str> {
     let word = pattern.source().strip_suffix('*')?;
     let is_word = word.len() > 1 && word.chars().all(|c| c.is_alphanumeric() || c == '_');
     is_word.then_some(word)
 }
 
-/// The folder that a plain word between slashes may mean.
+/// Returns a matcher for the directory that a plain word between slashes may refer to.
 fn folder_of(text: &str, matcher: &Matcher) -> Option<Matcher> {
     let name = matcher.source();
     let is_plain = name.chars().all(|c| c.is_alphanumeric() || matches!(c, '_' | '-'));
@@ -119,7 +126,7 @@ fn folder_of(text: &str, matcher: &Matcher) -> Option<Matcher> {
     })?
 }
 
-/// The value of a filter as a name, if it has characters that also mean something in a pattern.
+/// Returns a literal matcher for a filter value that contains pattern metacharacters.
 fn as_name(matcher: &Matcher) -> Option<Matcher> {
     let name = matcher.source();
     let is_name = matcher.literal_too() && !name.starts_with('^') && !name.contains('*');
@@ -216,9 +223,9 @@ mod tests {
     #[test]
     fn what_is_not_kept_is_told() {
         for (text, why) in [
-            ("x meta.license:MIT", "There are no filters meta."),
-            (r"/a\r/", "Lines are kept with"),
-            ("\"two;\\r\"", "Lines are kept with"),
+            ("x meta.license:MIT", "meta.* filters are not supported"),
+            (r"/a\r/", "Line endings are stored as"),
+            ("\"two;\\r\"", "Line endings are stored as"),
         ] {
             let found = interpret(text, &Limits::default()).unwrap();
             assert!(found.others[0].why.starts_with(why), "{text}: {:?}", found.others);

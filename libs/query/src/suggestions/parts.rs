@@ -1,5 +1,5 @@
-//! Takes the filters off the ends of a text, as in `std::max(a, b) lang:c++`: people add them to what they pasted, and
-//! the search page's links do.
+//! Splits off the filters at either end of a text, as in `std::max(a, b) lang:c++`. Both users and
+//! links in the web UI add filters to pasted text.
 
 use super::MOST_CONDITIONS;
 use crate::filter::Filter;
@@ -7,26 +7,26 @@ use crate::{Limits, Query, QueryError, parse};
 use regex::Regex;
 use std::sync::LazyLock;
 
-/// A filter or a setting with its value.
+/// A regex for a filter or setting with its value.
 const FILTER: &str =
     r#"-?(?<name>[A-Za-z_]+):(?<value>"(?:[^"\\]|\\.)*"|/(?:[^/\\]|\\.)*/|[^\s"]+)"#;
 
-/// A text between filters.
+/// A text split into leading filters, a core and trailing filters.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Parts<'a> {
     before: &'a str,
-    /// What stands between the filters.
+    /// The text between the filters.
     pub(super) core: &'a str,
     after: &'a str,
 }
 
 impl<'a> Parts<'a> {
-    /// The text as it is, with nothing taken off.
+    /// Treats the whole text as the core.
     pub(super) fn whole(text: &'a str) -> Self {
         Self { before: "", core: text, after: "" }
     }
 
-    /// The text without the filters at its ends. One of filters alone stays whole.
+    /// Splits off the filters at both ends. A text that consists only of filters is not split.
     pub(super) fn of(text: &'a str) -> Self {
         static FIRST: LazyLock<Option<Regex>> =
             LazyLock::new(|| Regex::new(&format!(r"^\s*{FILTER}\s+")).ok());
@@ -35,7 +35,7 @@ impl<'a> Parts<'a> {
         let (mut start, mut end) = (0, text.len());
         for _ in 0..MOST_CONDITIONS {
             match filter_len(FIRST.as_ref(), &text[start..end]) {
-                // behind a backslash, a space is a part of the value
+                // An escaped space is part of the value.
                 Some(len) if !text[..start + len].trim_end().ends_with('\\') => start += len,
                 _ => break,
             }
@@ -51,17 +51,17 @@ impl<'a> Parts<'a> {
         if is_filter || parts.core.trim().is_empty() { Self::whole(text) } else { parts }
     }
 
-    /// Whether there are filters around the text.
+    /// Checks whether there are filters around the core.
     pub(super) fn has_filters(&self) -> bool {
         !self.before.is_empty() || !self.after.is_empty()
     }
 
-    /// The whole text with something else between the filters.
+    /// Returns the full text with the core replaced.
     pub(super) fn around(&self, core: &str) -> String {
         format!("{}{core}{}", self.before, self.after)
     }
 
-    /// Parses the filters with a valid query between them.
+    /// Parses the full text with the core replaced by a valid query.
     pub(super) fn parse_around(
         &self,
         core: &str,
@@ -71,7 +71,8 @@ impl<'a> Parts<'a> {
         match parse(&text, limits) {
             Ok(query) => Ok((text, query)),
             Err(error) => {
-                // The fault is in a filter. With a word as long as the core, it has its place in the text as typed.
+                // The error is in a filter. Reparse with a placeholder of the core's length, so
+                // that the span refers to the text as typed.
                 let typed = self.around(&"x".repeat(self.core.len()));
                 Err(parse(&typed, limits).err().unwrap_or(error))
             }
@@ -79,7 +80,8 @@ impl<'a> Parts<'a> {
     }
 }
 
-/// The length of what `regex` finds, if that is a filter and no code: `{a: x, file:y}` has brackets of its own.
+/// Returns the length of the match if it is a filter rather than code. For example, `file:y}` in
+/// `{a: x, file:y}` has an unbalanced bracket.
 fn filter_len(regex: Option<&Regex>, text: &str) -> Option<usize> {
     let found = regex?.captures(text)?;
     let value = &found["value"];

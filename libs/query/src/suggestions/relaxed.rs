@@ -1,4 +1,4 @@
-//! What to try when a query finds nothing.
+//! Suggestions for a query that has no results.
 
 use super::change::{compiled, replaced, replaced_texts};
 use super::location::{self, Location, location};
@@ -10,13 +10,13 @@ use regex::{Captures, Regex};
 use std::borrow::Cow;
 use std::sync::LazyLock;
 
-/// Quotes and marks around a text that was copied from a page.
+/// Quotation marks that can surround text copied from a web page.
 const QUOTES: [char; 12] = ['"', '\'', '`', '“', '”', '„', '‘', '’', '‚', '«', '»', '´'];
 
-/// Most words of a line that are looked for in their order.
+/// Maximum number of words from one line to search for.
 const MOST_WORDS: usize = 16;
 
-/// What to try when nothing matches, likeliest first. One condition is changed at a time.
+/// Returns queries to try when nothing matches, most likely first. Each makes one kind of change.
 pub fn relaxed(text: &str, query: &Query) -> Vec<Suggestion> {
     if query.atoms().len() > MOST_CONDITIONS {
         return Vec::new();
@@ -35,7 +35,7 @@ pub fn relaxed(text: &str, query: &Query) -> Vec<Suggestion> {
     readings.concat()
 }
 
-/// The query in any case, in more folders, and with the names in quotes as patterns.
+/// Suggests ignoring case, searching more directories, and treating quoted names as patterns.
 fn wider(query: &Query) -> Vec<Suggestion> {
     let is_sensitive =
         query.case != CaseMode::No && query.atoms().iter().any(|(atom, _)| is_case_sensitive(atom));
@@ -54,15 +54,16 @@ fn wider(query: &Query) -> Vec<Suggestion> {
         Atom::Branch(matcher) => as_pattern(matcher).map(Atom::Branch),
         _ => None,
     });
-    let patterns =
-        patterns.map(|query| Suggestion::new("Names in quotes are no patterns. Without", query));
-    let any_case = any_case.map(|query| Suggestion::new("In any case", query));
-    let deeper = deeper.map(|query| Suggestion::new("In deeper folders, too", query));
-    let below = below.map(|query| Suggestion::new("In all folders below", query));
+    let patterns = patterns.map(|query| {
+        Suggestion::new("Quoted names are matched literally. Without the quotes", query)
+    });
+    let any_case = any_case.map(|query| Suggestion::new("Ignoring case", query));
+    let deeper = deeper.map(|query| Suggestion::new("At any directory depth", query));
+    let below = below.map(|query| Suggestion::new("Including subdirectories", query));
     any_case.into_iter().chain(deeper).chain(below).chain(patterns).collect()
 }
 
-/// What was typed between the filters, taken apart or together.
+/// Suggests splitting the text between the filters into words, or joining it into a phrase.
 fn other_texts(parts: &Parts<'_>, query: &Query) -> Vec<Suggestion> {
     let is_text = |(atom, _): &(&Atom, bool)| matches!(atom, Atom::Text { .. });
     if !query.atoms().iter().any(is_text) {
@@ -74,22 +75,19 @@ fn other_texts(parts: &Parts<'_>, query: &Query) -> Vec<Suggestion> {
     let is_valid = |text: &String| parse(text, &Limits::default()).is_ok();
     let around = |core: &str| Some(parts.around(core)).filter(is_valid);
     let readings = [
+        ("Without the line number", without_number(typed).and_then(|line| around(&quoted(line)))),
         (
-            "Without the number of the line",
-            without_number(typed).and_then(|line| around(&quoted(line))),
-        ),
-        (
-            "With the same words in a line",
+            "With the same words on one line",
             words.as_ref().and_then(|_| in_order(typed)).and_then(|line| around(&line)),
         ),
-        ("Without the values in it", sentences::without_values(parts).filter(is_valid)),
+        ("Without the variable parts", sentences::without_values(parts).filter(is_valid)),
         ("As separate words", words.map(|query| query.to_string())),
-        ("As one text", is_whole.then(|| quoted(whole))),
+        ("As exact text", is_whole.then(|| quoted(whole))),
     ];
     readings.into_iter().filter_map(|(why, query)| Some(Suggestion::new(why, query?))).collect()
 }
 
-/// Each condition alone that is not negated, to find out which of them match nothing.
+/// Returns each non-negated condition as its own query, to find out which ones match nothing.
 pub fn conditions(query: &Query) -> Vec<Suggestion> {
     let Expr::And(members) = &query.expr else { return Vec::new() };
     let alone = |member: &Expr| {
@@ -100,32 +98,31 @@ pub fn conditions(query: &Query) -> Vec<Suggestion> {
     members.iter().filter(is_wanted).take(MOST_CONDITIONS).map(alone).collect()
 }
 
-/// The files that the text may name.
+/// Suggests files that the text may refer to.
 fn places(parts: &Parts<'_>) -> Vec<Suggestion> {
     let typed = parts.core.trim();
     let within = location::within(typed).into_iter().filter(|place| place != typed);
-    let within = within.map(|place| Suggestion::new("As the place in it", parts.around(&place)));
+    let within = within.map(|place| Suggestion::new("As a file location", parts.around(&place)));
     let mut words = typed.split_whitespace();
     let path = words.rfind(|word| word.contains(['/', '\\'])).unwrap_or(typed);
-    let target = path.rsplit_once("](").and_then(|(_, rest)| rest.split([')', '#']).next()); // of a link
+    let target = path.rsplit_once("](").and_then(|(_, rest)| rest.split([')', '#']).next()); // a Markdown link
     let path = target.unwrap_or(path).trim_matches(QUOTES);
-    let path = path.split_once("::").map_or(path, |(path, _)| path); // a test of pytest
+    let path = path.split_once("::").map_or(path, |(path, _)| path); // a pytest test ID
     let paths = [
         location::with_spaces(typed),
         location(&format!("{path}:1")),
         location::below_first_folder(path),
     ];
-    let as_path =
-        |place: Location| Suggestion::new("As the path of a file", parts.around(&place.query));
+    let as_path = |place: Location| Suggestion::new("As a file path", parts.around(&place.query));
     let is_valid = |found: &Suggestion| interpret(&found.query, &Limits::default()).is_ok();
     within.chain(paths.into_iter().flatten().map(as_path)).filter(is_valid).collect()
 }
 
-/// The files and repositories that parts of the text may name.
+/// Suggests files and repositories that parts of the text may refer to.
 fn named(text: &str) -> Vec<Suggestion> {
     let readings = [
-        ("With the path of a file", paths_in_filters(text)),
-        ("In the repository", repository_in(text)),
+        ("With the filter as a file path", paths_in_filters(text)),
+        ("As a repository name", repository_in(text)),
     ];
     let is_valid = |query: &String| parse(query, &Limits::default()).is_ok();
     let readings =
@@ -133,7 +130,7 @@ fn named(text: &str) -> Vec<Suggestion> {
     readings.map(|(why, query)| Suggestion::new(why, query)).collect()
 }
 
-/// The paths of filters as those of files, whose folders may be those of another machine.
+/// Treats the values of path filters as file locations, which may come from another machine.
 fn paths_in_filters(text: &str) -> Option<String> {
     static FILE: LazyLock<Option<Regex>> =
         LazyLock::new(|| Regex::new(r"(?i)\b(?:file|f|path|filename):(?<path>[^\s*]+)").ok());
@@ -146,7 +143,7 @@ fn paths_in_filters(text: &str) -> Option<String> {
     (changed != text).then(|| changed.into_owned())
 }
 
-/// A word that is an owner and a repository, as at code hosts.
+/// Turns a word of the form `owner/repository` into a `repo:` filter.
 fn repository_in(text: &str) -> Option<String> {
     static NAME: LazyLock<Option<Regex>> =
         LazyLock::new(|| Regex::new(r"(?:^|\s)(?<name>[\w.-]+/[\w.-]+)(?:\s|$)").ok());
@@ -154,14 +151,15 @@ fn repository_in(text: &str) -> Option<String> {
     Some(format!("{}repo:{}{}", &text[..name.start()], name.as_str(), &text[name.end()..]))
 }
 
-/// The words of a line in their order, whatever is between them: a line may be spaced otherwise.
+/// Returns a regex for the words of a line in order, ignoring differences in spacing and
+/// punctuation.
 fn in_order(line: &str) -> Option<String> {
     let line = without_number(line).unwrap_or(line);
     let words: Vec<&str> = words_of(line).take(MOST_WORDS).collect();
     (words.len() > 1).then(|| format!("/{}/", words.join(r"\W+")))
 }
 
-/// A line without the number that grep, `cat -n`, compilers and pagers put before it.
+/// Strips the line number that grep, `cat -n`, compilers and pagers put before a line.
 fn without_number(line: &str) -> Option<&str> {
     static NUMBER: LazyLock<Option<Regex>> =
         LazyLock::new(|| Regex::new(r"^\d+(?:\s*[|│→]|[:\s-])\s*").ok());
@@ -172,7 +170,7 @@ fn words_of(text: &str) -> impl Iterator<Item = &str> {
     text.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| !word.is_empty())
 }
 
-/// Other readings of what is searched for in texts.
+/// Suggests alternative interpretations of the text patterns.
 fn loose(query: &Query) -> Vec<Suggestion> {
     let files = replaced(query, &|atom| match atom {
         Atom::Text { pattern, .. } => file_of(pattern).map(Atom::File),
@@ -188,27 +186,28 @@ fn loose(query: &Query) -> Vec<Suggestion> {
     };
     let literal = |pattern: &Pattern, text| Pattern::of_literal(text, pattern.case_sensitive());
     let readings = [
-        ("As the name of a file", files),
+        ("As a file name", files),
         (
             "As a regular expression",
             replaced_texts(query, &|pattern| compiled(pattern, &between_slashes(pattern.source()))),
         ),
         (
-            "With * and ? for parts of a word",
+            "With * and ? as wildcards",
             replaced_texts(query, &|pattern| compiled(pattern, &wildcards(pattern.source())?)),
         ),
         (
-            "As text, not as a regular expression",
+            "As literal text instead of a regular expression",
             of_regexes(&|pattern| {
-                // The parser adds the backslash in `interface\{}`. Any other is typed by who means an expression.
+                // The parser adds the backslash in `interface\{}`. Any other backslash means that
+                // the user intended a regex.
                 let text = pattern.source().replace(r"\{", "{");
                 (!text.contains('\\')).then(|| literal(pattern, text))
             }),
         ),
         (
-            "With signs that need no backslash",
+            "With unescaped regex operators",
             of_regexes(&|pattern| {
-                // as grep and sed have them
+                // grep and sed write these operators with a backslash.
                 let is_of_grep = pattern.source().contains(r"\|");
                 let signs = ["|", "(", ")", "{", "}", "+", "?"].into_iter();
                 let source = signs.fold(pattern.source().to_owned(), |source, sign| {
@@ -221,7 +220,7 @@ fn loose(query: &Query) -> Vec<Suggestion> {
     readings.into_iter().filter_map(|(why, query)| Some(Suggestion::new(why, query?))).collect()
 }
 
-/// The name that a bare glob may be, as in `*.sh`.
+/// Returns a file name matcher for a bare glob such as `*.sh`.
 fn file_of(pattern: &Pattern) -> Option<Matcher> {
     let glob = pattern.source().trim_start_matches('/');
     let is_glob = glob.contains(['*', '?'])
@@ -235,7 +234,7 @@ fn file_of(pattern: &Pattern) -> Option<Matcher> {
     Some(anywhere(&matcher).unwrap_or(matcher))
 }
 
-/// `foo` of `/foo/i`, which other languages take for an expression with flags.
+/// Extracts the regex from `/foo/i`, which other languages treat as a regex with flags.
 fn between_slashes(source: &str) -> Cow<'_, str> {
     let between = source.strip_prefix('/').and_then(|rest| rest.rsplit_once('/'));
     let is_flag = |c: char| "gimsuxy".contains(c);
@@ -248,13 +247,13 @@ fn between_slashes(source: &str) -> Cow<'_, str> {
     }
 }
 
-/// The expression for a word in which `*` and `?` stand for letters; `None` without any.
+/// Converts a word with `*` and `?` wildcards to a regex. Returns `None` if it has no wildcards.
 fn wildcards(word: &str) -> Option<String> {
     let regex = regex_syntax::escape(word).replace(r"\*", r"\w*").replace(r"\?", r"\w");
     word.contains(['*', '?']).then_some(regex)
 }
 
-/// Other readings of what is searched for among definitions.
+/// Suggests alternative interpretations of symbol searches.
 fn names(query: &Query) -> Vec<Suggestion> {
     let simple = replaced(query, &|atom| match atom {
         Atom::Sym { pattern, kinds } => {
@@ -271,19 +270,19 @@ fn names(query: &Query) -> Vec<Suggestion> {
         }
         _ => None,
     });
-    let simple = simple.map(|query| Suggestion::new("Definitions have simple names", query));
-    let text = text.map(|query| Suggestion::new("Not only among definitions", query));
+    let simple = simple.map(|query| Suggestion::new("As an unqualified symbol name", query));
+    let text = text.map(|query| Suggestion::new("As text instead of a symbol", query));
     simple.into_iter().chain(text).collect()
 }
 
-/// The whole text, if it is one word with a colon: pasted code has such words, as in `f:int`.
+/// Suggests a literal search if the text is one word with a colon, as in the pasted code `f:int`.
 fn as_typed(text: &str) -> Option<Suggestion> {
     let typed = text.trim();
     let is_word = typed.contains(':') && !typed.contains(char::is_whitespace);
-    is_word.then(|| Suggestion::new("Not as a filter, but as text", quoted(typed)))
+    is_word.then(|| Suggestion::new("As text instead of a filter", quoted(typed)))
 }
 
-/// The query without each of its conditions, filters first.
+/// Suggests dropping each condition in turn, starting with the filters.
 fn without_each(query: &Query) -> Vec<Suggestion> {
     let mut found = Vec::new();
     let Expr::And(members) = &query.expr else { return found };
@@ -303,7 +302,8 @@ fn without_each(query: &Query) -> Vec<Suggestion> {
     found
 }
 
-/// The name of `Type.method`, `Type::method`, `method()` or `with*` among definitions, which have simple names.
+/// Converts `Type.method`, `Type::method`, `method()` or `with*` to a pattern for symbol names,
+/// which are unqualified.
 fn name_of(pattern: &Pattern) -> Option<Pattern> {
     let source = pattern.source();
     if pattern.syntax() != PatternSyntax::Literal {
@@ -316,7 +316,7 @@ fn name_of(pattern: &Pattern) -> Option<Pattern> {
     compiled(pattern, &format!("^{}$", wildcards(source)?))
 }
 
-/// A name in quotes as the glob or regular expression that it looks like.
+/// Converts a quoted name to the glob or regex that it looks like.
 fn as_pattern(matcher: &Matcher) -> Option<Matcher> {
     let source = matcher.source();
     let is_pattern =
@@ -326,7 +326,7 @@ fn as_pattern(matcher: &Matcher) -> Option<Matcher> {
     })?
 }
 
-/// `src/**/*.rs` for `src/*.rs`.
+/// Converts `src/*.rs` to `src/**/*.rs`.
 fn below(matcher: &Matcher) -> Option<Matcher> {
     let (folder, name) = matcher.source().rsplit_once('/')?;
     let is_glob = matcher.syntax() == MatcherSyntax::Glob && name.starts_with("*.");
@@ -336,7 +336,7 @@ fn below(matcher: &Matcher) -> Option<Matcher> {
     })?
 }
 
-/// The same glob in every folder, and in all folders below.
+/// Widens a glob to match at any depth. A trailing `/*` is extended to subdirectories.
 fn anywhere(matcher: &Matcher) -> Option<Matcher> {
     let glob = matcher.source();
     if matcher.syntax() != MatcherSyntax::Glob || !glob.contains('/') {
@@ -351,7 +351,7 @@ fn anywhere(matcher: &Matcher) -> Option<Matcher> {
     })?
 }
 
-/// The query with each text that is not one word as a condition for each of its words.
+/// Splits each literal that is not a single word into one condition per word.
 fn as_words(query: &Query) -> Option<Query> {
     let of_words = |expr: Expr| match &expr {
         Expr::Atom(Atom::Text { pattern, field }) if is_of_words(pattern) => {
@@ -370,7 +370,8 @@ fn as_words(query: &Query) -> Option<Query> {
     is_changed.then(|| Query { expr, ..query.clone() })
 }
 
-/// Whether it is a literal with more than a word. Tabs and line breaks come from escapes, as in `"C:\new\table"`.
+/// Checks whether the pattern is a literal with more than a single word. Excludes literals with
+/// tabs or newlines, which come from accidental escapes such as `"C:\new\table"`.
 fn is_of_words(pattern: &Pattern) -> bool {
     let source = pattern.source();
     pattern.syntax() == PatternSyntax::Literal
@@ -400,9 +401,9 @@ mod tests {
     #[test]
     fn an_empty_answer_can_be_relaxed_in_each_condition() {
         let expected = [
-            ("In any case", "Foo file:src/*.rs branch:/dev/ case:no"),
-            ("In deeper folders, too", "Foo file:**/src/*.rs branch:/dev/"),
-            ("In all folders below", "Foo file:src/**/*.rs branch:/dev/"),
+            ("Ignoring case", "Foo file:src/*.rs branch:/dev/ case:no"),
+            ("At any directory depth", "Foo file:**/src/*.rs branch:/dev/"),
+            ("Including subdirectories", "Foo file:src/**/*.rs branch:/dev/"),
             ("Without file:src/*.rs", "Foo branch:/dev/"),
             ("In all branches", "Foo file:src/*.rs"),
             ("Without Foo", "file:src/*.rs branch:/dev/"),

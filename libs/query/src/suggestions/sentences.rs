@@ -1,18 +1,18 @@
-//! Several words that are one text: a piece of a program, a command, a message. Those have a minus, a `not` and an `or`, too,
-//! which mean something else in a query.
+//! Suggestions for words that form one phrase, such as code, a command or a message. Phrases can
+//! contain `-`, `not` and `or`, which are operators in a query.
 
 use super::{Parts, Suggestion, is_code, quoted};
 use crate::{Atom, Limits, PatternSyntax, Query, parse};
 
-/// An `or` between fewer words is meant as one.
+/// In a text of up to this many words, `or` and `and` are assumed to be intended as operators.
 const LONG_SENTENCE: usize = 4;
 
-/// Words of a log's line before the message, at most.
+/// Maximum number of words before the message in a log line.
 const MOST_OF_PREFIX: usize = 4;
-/// Levels of logs.
+/// Log levels.
 const LEVELS: [&str; 8] = ["trace", "debug", "info", "warn", "warning", "error", "fatal", "panic"];
 
-/// The words as one text, and with the operators in it as words or as signs.
+/// Suggests searching for the words as one phrase, quoting `not`, or spelling out `||` and `&&`.
 pub(super) fn readings(text: &str, query: &Query) -> Vec<Suggestion> {
     let parts = Parts::of(text);
     let typed = parts.core.trim();
@@ -21,32 +21,33 @@ pub(super) fn readings(text: &str, query: &Query) -> Vec<Suggestion> {
         parse(&text, &Limits::default()).is_ok().then_some(text)
     };
     let signs = with_words_for_signs(typed).and_then(around);
-    let signs = signs.map(|text| Suggestion::new("With `or` and `and` for the signs", text));
+    let signs = signs.map(|text| Suggestion::new("With `or` and `and` instead of || and &&", text));
     let mut found: Vec<Suggestion> = signs.into_iter().collect();
     let Some(core) = core_of_words(&parts, query) else { return found };
     let atoms = core.atoms();
-    // What looks like a filter at the end may be the end of a regular expression.
+    // Something that looks like a trailing filter may be the end of a regex.
     let as_text = |why| around(quoted(typed)).map(|text| Suggestion::new(why, text));
     let has = |operator: &str| words_before(typed, operator).is_some();
     let is_sentence = typed.split_whitespace().count() > LONG_SENTENCE && (has("or") || has("and"));
     let has_signs = typed.starts_with('/') || [" /", "*", ": "].iter().any(|it| typed.contains(it));
     if atoms.iter().any(|(_, negated)| *negated) {
-        found.extend(as_text("A minus or a `not` leaves files out. To find the text"));
+        found.extend(as_text("A minus or `not` excludes files. Search for the exact text"));
         if let Some(text) = with_not_as_word(typed).and_then(around) {
             found.push(Suggestion::new("With `not` as a word", text));
         }
     } else if is_sentence {
-        found.extend(as_text("`or` and `and` join conditions. To find the text"));
+        found.extend(as_text("`or` and `and` are operators. Search for the exact text"));
     } else if atoms.len() > 1 && (is_code(typed) || has_signs) {
         found.extend(
-            as_text("Each word may stand anywhere. To find the text").map(Suggestion::of_a_part),
+            as_text("Each word can match anywhere in a file. Search for the exact text")
+                .map(Suggestion::of_a_part),
         );
     }
     found
 }
 
-/// A message without what changes from one time to the next: `Field created_at not found` has the same as
-/// `Field x not found`.
+/// Removes the variable parts of a message, so that `Field created_at not found` and
+/// `Field x not found` give the same query.
 pub(super) fn without_values(parts: &Parts<'_>) -> Option<String> {
     let typed = parts.core.trim();
     let is_plain = |word: &&str| {
@@ -54,7 +55,7 @@ pub(super) fn without_values(parts: &Parts<'_>) -> Option<String> {
         !word.is_empty() && word.chars().all(char::is_alphabetic)
     };
     let all: Vec<&str> = typed.split_whitespace().collect();
-    // What a log puts before a message, and the cause behind it.
+    // Skip the log prefix before the message, and the cause after it.
     let is_prefix =
         |word: &&str| word.ends_with([':', ']']) || LEVELS.contains(&word.to_lowercase().as_str());
     let start = all.iter().take(MOST_OF_PREFIX).rposition(is_prefix).map_or(0, |at| at + 1);
@@ -67,7 +68,7 @@ pub(super) fn without_values(parts: &Parts<'_>) -> Option<String> {
     (words.len() > 2 && text != typed).then(|| parts.around(&text))
 }
 
-/// What stands between the filters, if that is nothing but words.
+/// Returns the query between the filters if it consists only of words.
 fn core_of_words(parts: &Parts<'_>, query: &Query) -> Option<Query> {
     let core = match parts.has_filters() {
         true => parse(parts.core, &Limits::default()).ok()?,
@@ -81,7 +82,7 @@ fn core_of_words(parts: &Parts<'_>, query: &Query) -> Option<Query> {
     (is_of_words && !parts.core.trim().starts_with('"')).then_some(core)
 }
 
-/// The words before an operator, if there is one.
+/// Returns the words before `operator`, or `None` if the operator does not occur.
 fn words_before<'a>(typed: &'a str, operator: &str) -> Option<Vec<&'a str>> {
     let words: Vec<&str> = typed.split_whitespace().collect();
     let at = words.iter().position(|word| word.eq_ignore_ascii_case(operator))?;
@@ -97,7 +98,7 @@ fn with_not_as_word(text: &str) -> Option<String> {
     (changed != text).then_some(changed)
 }
 
-/// The text with `or` for `||` and `and` for `&&`.
+/// Replaces `||` with `or`, and `&&` with `and`.
 fn with_words_for_signs(text: &str) -> Option<String> {
     let words = text.split_whitespace().map(|word| match word {
         "||" | "|" => "or",

@@ -126,9 +126,9 @@ fn the_context_of_everything_is_no_setting() {
     reads_as("context:global foo", "foo");
     reads_as("(Context:GLOBAL foo) or bar", "foo or bar");
     reads_as("context:\"global\" foo context:3", "foo context:3");
-    refused("context:@me foo", "@me", "leave it out");
-    refused("context:@acme/web foo", "@acme/web", "leave it out");
-    refused("foo context:kubernetes", "kubernetes", "leave it out");
+    refused("context:@me foo", "@me", "omit it");
+    refused("context:@acme/web foo", "@acme/web", "omit it");
+    refused("foo context:kubernetes", "kubernetes", "omit it");
     for text in ["context:global", "context:3 context:global"] {
         let error = parse(text, &Limits::default()).expect_err(text);
         assert_eq!((error.code().as_str(), error.span), ("AX-Q001", 0..text.len()), "{text}");

@@ -151,8 +151,8 @@ fn sizes_are_ranges() {
     check("size:100 size:..5 size:5..", "size:100 size:<=5 size:>=5");
     check("size:\">1k\"", "size:>=1025");
     fails("x size:big", "AX-Q005", "big", "size:>10k");
-    fails("size:<0", "AX-Q005", "<0", "a file can have");
-    fails("size:2k..1k", "AX-Q005", "2k..1k", "a file can have");
+    fails("size:<0", "AX-Q005", "<0", "a non-empty range");
+    fails("size:2k..1k", "AX-Q005", "2k..1k", "a non-empty range");
     fails("size:\"\"", "AX-Q005", "\"\"", "size:>10k");
 }
 
@@ -166,13 +166,13 @@ fn a_kind_restricts_the_names_beside_it() {
     check("(sym:a symkind:f) symkind:g", "(sym:a symkind:f symkind:g)");
     check("(sym:a symkind:f) or sym:b", "(sym:a symkind:f) or sym:b");
     check("-(sym:a symkind:f)", "-(sym:a symkind:f)");
-    let no_name = "no sym: beside it";
+    let no_name = "requires an accompanying sym:";
     fails("symkind:function", "AX-Q005", "symkind:function", no_name);
     fails("x symkind:f", "AX-Q005", "symkind:f", no_name);
     fails("sym:a or symkind:f", "AX-Q005", "symkind:f", no_name);
     fails("sym:a -symkind:f", "AX-Q005", "symkind:f", "cannot be negated");
-    fails("sym:a symkind:f,,g", "AX-Q005", "f,,g", "kind of definition");
-    fails("sym:a symkind:/f/", "AX-Q005", "/f/", "kind of definition");
+    fails("sym:a symkind:f,,g", "AX-Q005", "f,,g", "invalid symbol kind");
+    fails("sym:a symkind:/f/", "AX-Q005", "/f/", "invalid symbol kind");
 }
 
 #[test]
@@ -220,14 +220,14 @@ fn settings_shape_the_answer() {
     assert_eq!((shape.count.unwrap().value, place), (Count::Most(9), Some((4, 11))));
     assert_eq!(shape.timeout.unwrap().value, Duration::from_secs(60));
     fails("count:5 foo count:6", "AX-Q005", "count:6", "twice");
-    fails("count:0 foo", "AX-Q005", "0", "from 1");
+    fails("count:0 foo", "AX-Q005", "0", "a positive number");
     fails("timeout:2 foo", "AX-Q005", "2", "500ms");
     fails("context:-1 foo", "AX-Q005", "-1", "number of lines");
     fails("sort:rceency foo", "AX-Q005", "rceency", "did you mean sort:recency ?");
-    fails("type:file select:repo foo", "AX-Q005", "select:repo", "keep one");
-    fails("type:symbol select:content foo", "AX-Q005", "select:content", "keep one");
-    fails("count:5", "AX-Q001", "count:5", "nothing to look for");
-    fails("type:repo", "AX-Q001", "type:repo", "nothing to look for");
+    fails("type:file select:repo foo", "AX-Q005", "select:repo", "keep only one");
+    fails("type:symbol select:content foo", "AX-Q005", "select:content", "keep only one");
+    fails("count:5", "AX-Q001", "count:5", "nothing to search for");
+    fails("type:repo", "AX-Q001", "type:repo", "nothing to search for");
 }
 
 #[test]
@@ -320,15 +320,15 @@ fn patterns_match_as_ripgrep_would() {
 fn errors_point_at_the_place() {
     fails("", "AX-Q001", "", "word");
     fails("   ", "AX-Q001", "   ", "word");
-    fails("case:yes", "AX-Q001", "case:yes", "nothing to look for");
+    fails("case:yes", "AX-Q001", "case:yes", "nothing to search for");
     fails(r#"foo "bar"#, "AX-Q001", "\"bar", "not closed");
     fails(r#"foo "bar\"#, "AX-Q001", r#""bar\"#, "not closed");
     fails(r#""a\q""#, "AX-Q001", r"\q", r"\\");
     fails(r#""\u{110000}""#, "AX-Q001", r"\u{110000}", "hexadecimal");
     fails(r#""\u{é}""#, "AX-Q001", r"\u{é}", "hexadecimal");
     fails("foo (bar", "AX-Q001", "(", "not closed");
-    fails("foo bar)", "AX-Q001", ")", "closes nothing");
-    fails("foo ()", "AX-Q001", "()", "nothing");
+    fails("foo bar)", "AX-Q001", ")", "unmatched closing");
+    fails("foo ()", "AX-Q001", "()", "parentheses are empty");
     fails("foo or", "AX-Q001", "or", "quotes");
     fails("or foo", "AX-Q001", "or", "quotes");
     fails("a and and b", "AX-Q001", "and", "both sides");
@@ -337,7 +337,7 @@ fn errors_point_at_the_place() {
     fails("a or case:yes", "AX-Q001", "or", "both sides");
     fails("-case:yes a", "AX-Q001", "-", "negated");
     fails("content:/ x", "AX-Q001", "/", "not closed");
-    fails("\"\"", "AX-Q001", "\"\"", "no text");
+    fails("\"\"", "AX-Q001", "\"\"", "string is empty");
     fails("lnag:rust", "AX-Q004", "lnag", "lang:");
     fails("fiel:x foo", "AX-Q004", "fiel", "file:");
     fails("xyzzy:file", "AX-Q004", "xyzzy", "quotes");
@@ -401,18 +401,18 @@ fn translation_is_paid_for_before_it_is_made() {
         assert!(error.message.contains(says), "{text:.40} {error:?}");
         assert!(!error.span.is_empty() && !error.hint.is_empty(), "{text:.40} {error:?}");
     };
-    too_large(format!("/{}/", r"\pL".repeat(10_000)), "too many classes");
-    too_large(format!("/[{}]/", r"\w".repeat(10_000)), "too many classes");
-    too_large(format!("file:/{}/", r"\p{Greek}".repeat(2_000)), "too many classes");
+    too_large(format!("/{}/", r"\pL".repeat(10_000)), "too many Unicode classes");
+    too_large(format!("/[{}]/", r"\w".repeat(10_000)), "too many Unicode classes");
+    too_large(format!("file:/{}/", r"\p{Greek}".repeat(2_000)), "too many Unicode classes");
     too_large(r"/\w\w\w\w\w\w\w/ ".repeat(150) + r"/\d/", "");
-    too_large(format!("/{}/", r"[\x{20}-\x{10fffe}]".repeat(100)), "brackets");
-    too_large(format!("/{}/", r"[\W_]".repeat(100)), "brackets");
-    too_large(format!("/{}/", r"[\s\S]x".repeat(20)), "brackets");
-    too_large(format!("/{}a{}/", "[^".repeat(60), "]".repeat(60)), "brackets");
-    too_large(format!(r"/{}\P{{Greek}}{}/", "[".repeat(60), "]".repeat(60)), "brackets");
-    too_large(format!(r"/[\W{}]/", r"&&\W".repeat(60)), "brackets");
+    too_large(format!("/{}/", r"[\x{20}-\x{10fffe}]".repeat(100)), "bracketed");
+    too_large(format!("/{}/", r"[\W_]".repeat(100)), "bracketed");
+    too_large(format!("/{}/", r"[\s\S]x".repeat(20)), "bracketed");
+    too_large(format!("/{}a{}/", "[^".repeat(60), "]".repeat(60)), "bracketed");
+    too_large(format!(r"/{}\P{{Greek}}{}/", "[".repeat(60), "]".repeat(60)), "bracketed");
+    too_large(format!(r"/[\W{}]/", r"&&\W".repeat(60)), "bracketed");
     let odd = |i: u32| char::from_u32(0x4e00 + 2 * i).unwrap();
-    too_large(format!("/[{}]/ case:yes", (0..10_000).map(odd).collect::<String>()), "brackets");
+    too_large(format!("/[{}]/ case:yes", (0..10_000).map(odd).collect::<String>()), "bracketed");
     read(&format!("/[{}]/", (0..1_000).map(odd).collect::<String>()));
     read(&format!("/{}/ case:yes", r"[\W_]".repeat(100)));
     read(&format!("/{}/", r"[\s\S]x".repeat(10)));

@@ -1,15 +1,15 @@
-//! Generates known-item sets: queries from a corpus, each with the one file that it must find.
+//! Generates known-item query sets from a corpus. Each query has one file that it must find.
 //!
-//! | set | the query | must find |
+//! | set | query | must find |
 //! |---|---|---|
-//! | `names` | a name that only one file defines, outside of tests | that file |
-//! | `subwords` | the words of such a name, at least two | that file |
-//! | `words` | the three most distinctive words of a file | that file |
-//! | `filename` | the words of a file's name, and its most distinctive word | that file |
+//! | `names` | a symbol that only one file defines, outside of tests | that file |
+//! | `subwords` | the words in such a symbol, at least two | that file |
+//! | `words` | the three most distinctive words in a file | that file |
+//! | `filename` | the words in a file's name, plus its most distinctive word | that file |
 //!
-//! Files are drawn evenly, with one name each. If names were drawn, most would come from the few files that define
-//! thousands. The order of a draw is that of hashes with a seed, so that it does not depend on the order of files and
-//! names, and changes little if the corpus changes.
+//! Files are sampled uniformly, with one symbol each. If symbols were sampled instead, most would
+//! come from the few files that define thousands. Samples are ordered by a seeded hash, so they do
+//! not depend on input order and change little when the corpus changes.
 
 mod names;
 mod words;
@@ -20,20 +20,20 @@ pub use words::{Frequencies, TextSets, text_sets};
 use crate::{Expected, FileId, Judged, JudgedSet};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-/// The names of the sets, in the order of reports.
+/// Names of the generated sets, in report order.
 pub const SETS: [&str; 4] = ["names", "subwords", "words", "filename"];
 
-/// How queries are drawn.
+/// Settings for sampling queries.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Draw {
-    /// The seed. Another one gives other queries.
+    /// The seed. A different seed gives different queries.
     pub seed: u64,
-    /// The most queries of one set.
+    /// Maximum number of queries per set.
     pub per_set: usize,
 }
 
 impl Draw {
-    /// The indexes of the files in the order in which they are drawn.
+    /// Returns the file indexes in sampling order.
     pub fn order(&self, files: &[FileId]) -> Vec<usize> {
         let mut order: Vec<(u64, usize)> =
             (0..).zip(files).map(|(place, file)| (self.draw_key(&file.bytes()), place)).collect();
@@ -41,7 +41,7 @@ impl Draw {
         order.into_iter().map(|(_, place)| place).collect()
     }
 
-    /// The sort key of a file or name. The lowest is drawn first.
+    /// Returns the sort key of a file or symbol. Lower keys are sampled first.
     fn draw_key(&self, bytes: &[u8]) -> u64 {
         xxh3_64_with_seed(bytes, self.seed)
     }
@@ -63,7 +63,7 @@ impl Drawn {
         self.set.queries.len() >= self.wanted
     }
 
-    /// Adds a query, unless it is already there for another file: it could not find both first.
+    /// Adds a query, unless another file already uses it: both files could not rank first.
     fn add(&mut self, query: String, file: &FileId) {
         if !self.is_full() && self.set.queries.iter().all(|other| other.query != query) {
             let expected = vec![Expected { file: file.clone(), grade: 3 }];
@@ -72,7 +72,7 @@ impl Drawn {
     }
 }
 
-/// Joins words to a query. Words that are operators are quoted.
+/// Joins words into a query, quoting any that are operators.
 fn query_of<'a>(words: impl IntoIterator<Item = &'a str>) -> String {
     let spelt = words.into_iter().map(|word| match word {
         "and" | "or" | "not" => format!("\"{word}\""),

@@ -1,4 +1,4 @@
-//! Draws names that only one file defines, and the words of such names.
+//! Generates queries from symbols that only one file defines, and from the words in those symbols.
 
 use super::{Draw, Drawn, query_of};
 use crate::{FileId, JudgedSet};
@@ -7,7 +7,7 @@ use rustc_hash::FxHashMap;
 use std::collections::hash_map::Entry;
 use xxhash_rust::xxh3::xxh3_64;
 
-/// The kinds whose names people search for. Fields, members of enumerations and modules are not among them.
+/// Symbol kinds that users search for. Fields, enum members and modules are excluded.
 const KINDS: [&str; 12] = [
     "function",
     "method",
@@ -24,14 +24,15 @@ const KINDS: [&str; 12] = [
 ];
 const MIN_NAME_CHARS: usize = 4;
 const MAX_SUBWORDS: usize = 6;
-/// Used instead of a file if several define the name.
+/// Sentinel file index for a symbol that several files define.
 const SEVERAL: u32 = u32::MAX;
 
-/// Draws names in two passes over all definitions: the first calls [`Self::count`], the second [`Self::offer`].
+/// A symbol sampler that makes two passes over all definitions. Call [`Self::count`] in the first
+/// pass and [`Self::offer`] in the second.
 #[derive(Debug)]
 pub struct NameDraw {
     draw: Draw,
-    /// The one file that defines a name, by the name's hash.
+    /// The only file that defines each symbol, keyed by the hash of the name.
     definer: FxHashMap<u64, u32>,
     whole: FxHashMap<u32, Candidate>,
     in_words: FxHashMap<u32, Candidate>,
@@ -44,7 +45,7 @@ struct Candidate {
 }
 
 impl NameDraw {
-    /// Creates an empty draw.
+    /// Creates an empty sampler.
     pub fn new(draw: Draw) -> Self {
         Self {
             draw,
@@ -54,7 +55,8 @@ impl NameDraw {
         }
     }
 
-    /// Notes that a file, given by its index, defines a name. Call it for all kinds, also in tests.
+    /// Records that the file with index `file` defines `name`. Call this for all kinds, including
+    /// definitions in tests.
     pub fn count(&mut self, name: &str, file: u32) {
         let definer = self.definer.entry(xxh3_64(name.as_bytes())).or_insert(file);
         if *definer != file {
@@ -62,7 +64,7 @@ impl NameDraw {
         }
     }
 
-    /// Offers a definition as a candidate. Call it after all are counted, and only for definitions outside of tests.
+    /// Offers a definition as a candidate. Call this after the counting pass, and not for tests.
     pub fn offer(&mut self, name: &str, kind: &str, file: u32) {
         let is_unique = self.definer.get(&xxh3_64(name.as_bytes())) == Some(&file);
         if !is_unique || !KINDS.contains(&kind) || !is_plain(name) {
@@ -75,7 +77,7 @@ impl NameDraw {
         }
     }
 
-    /// Returns the sets `names` and `subwords`. `files` has the files by index.
+    /// Returns the `names` and `subwords` sets. `files` lists the files by index.
     pub fn finish(self, files: &[FileId]) -> [JudgedSet; 2] {
         let mut names = Drawn::new("names", &self.draw);
         let mut words = Drawn::new("subwords", &self.draw);
@@ -94,7 +96,7 @@ impl NameDraw {
     }
 }
 
-/// Keeps the name with the lowest key of each file.
+/// Keeps the symbol with the lowest key for each file.
 fn offer(candidates: &mut FxHashMap<u32, Candidate>, file: u32, draw_key: u64, name: &str) {
     let candidate = || Candidate { draw_key, name: name.to_owned() };
     match candidates.entry(file) {
@@ -108,7 +110,7 @@ fn offer(candidates: &mut FxHashMap<u32, Candidate>, file: u32, draw_key: u64, n
     }
 }
 
-/// Whether a name is an identifier. Names as `operator+` are not words of the query language.
+/// Checks whether a name is a plain identifier. Names like `operator+` are not plain query words.
 fn is_plain(name: &str) -> bool {
     let mut chars = name.chars();
     chars.next().is_some_and(|first| first.is_alphabetic() || first == '_')
@@ -116,7 +118,7 @@ fn is_plain(name: &str) -> bool {
         && name.chars().count() >= MIN_NAME_CHARS
 }
 
-/// The words of a name as a query, if there are at least two and one of them is long enough.
+/// Turns the words of a name into a query, if there are two to six and one is long enough.
 fn words_in(name: &str) -> Option<String> {
     let mut words: Vec<String> = Vec::new();
     for word in subwords(name) {

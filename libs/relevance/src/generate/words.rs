@@ -1,9 +1,10 @@
-//! Finds the most distinctive words of a file: those with the largest tf · idf, as (1 + ln tf) · ln(N / df)
-//! (G. Salton and C. Buckley, "Term-weighting approaches in automatic text retrieval", 1988).
+//! Finds the most distinctive words in a file: those with the highest tf-idf, computed as (1 + ln
+//! tf) · ln(N / df) (G. Salton and C. Buckley, "Term-weighting approaches in automatic text
+//! retrieval", 1988).
 //!
-//! Words are runs of letters, as somebody remembers them of a file. Whole identifiers are mostly in one file only, so
-//! that any ranking would find it. For the same reason, only words count that are in at least ten files (in a small
-//! corpus, two).
+//! Words are runs of letters, which is how people remember a file's content. Whole identifiers
+//! usually occur in only one file, so any ranking would find it. For the same reason, a word must
+//! occur in at least ten files (as few as two in a small corpus).
 
 use super::{Draw, Drawn, query_of};
 use crate::{FileId, JudgedSet};
@@ -13,10 +14,10 @@ use std::hash::Hasher;
 
 const MIN_LETTERS: usize = 4;
 const MAX_LETTERS: usize = 20;
-/// Words of a query of the set `words`.
+/// Number of words per query in the `words` set.
 const WORDS: usize = 3;
 
-/// The number of files with each word.
+/// Document frequencies: the number of files that contain each word.
 #[derive(Debug, Default, Clone)]
 pub struct Frequencies {
     num_files: u32,
@@ -24,7 +25,7 @@ pub struct Frequencies {
 }
 
 impl Frequencies {
-    /// Counts a file.
+    /// Counts the words in a file.
     pub fn add(&mut self, text: &[u8]) {
         let mut words: Vec<u64> = runs(text).map(hash).collect();
         words.sort_unstable();
@@ -35,7 +36,7 @@ impl Frequencies {
         }
     }
 
-    /// Adds the counts of other files.
+    /// Merges in the counts from another set of files.
     pub fn merge(mut self, other: Self) -> Self {
         if other.files_with.len() > self.files_with.len() {
             return other.merge(self);
@@ -47,7 +48,7 @@ impl Frequencies {
         self
     }
 
-    /// The most distinctive words of a text, best first.
+    /// Returns the words of a text, most distinctive first.
     fn distinctive(&self, text: &[u8]) -> Vec<String> {
         let least = (self.num_files / 100).clamp(2, 10);
         let mut counts: FxHashMap<String, u32> = FxHashMap::default();
@@ -65,17 +66,17 @@ impl Frequencies {
     }
 }
 
-/// The sets that need the text of files.
+/// The query sets that are generated from file content.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TextSets {
-    /// The set `words`.
+    /// The `words` set.
     pub words: JudgedSet,
-    /// The set `filename`.
+    /// The `filename` set.
     pub filename: JudgedSet,
 }
 
-/// Draws both sets. `text` returns a file's text by its index, if it has any. It is called for no more files than
-/// needed.
+/// Generates both sets. `text` returns the content of the file with the given index, if any, and is
+/// called only for as many files as needed.
 pub fn text_sets<E>(
     draw: Draw,
     files: &[FileId],
@@ -101,7 +102,8 @@ pub fn text_sets<E>(
     Ok(TextSets { words: words.set, filename: filename.set })
 }
 
-/// A query with the words of a file's name up to its first dot, and the most distinctive word that is not among them.
+/// Builds a query from the words in a file's name (up to the first dot), plus the file's most
+/// distinctive other word.
 fn by_file_name(path: &str, distinctive: &[String]) -> Option<String> {
     let name = path.rsplit('/').next()?;
     let stem = name.split('.').next()?;
@@ -118,13 +120,13 @@ fn by_file_name(path: &str, distinctive: &[String]) -> Option<String> {
     Some(query_of(words.iter().map(String::as_str)))
 }
 
-/// The runs of letters that are neither too short nor too long, which would be data.
+/// Returns the runs of letters within the length limits. Very long runs are usually data.
 fn runs(text: &[u8]) -> impl Iterator<Item = &[u8]> {
     let runs = text.split(|byte| !byte.is_ascii_alphabetic());
     runs.filter(|run| (MIN_LETTERS..=MAX_LETTERS).contains(&run.len()))
 }
 
-/// Hashes a run in lower case.
+/// Hashes a run of letters, ignoring case.
 fn hash(run: &[u8]) -> u64 {
     let mut hasher = FxHasher::default();
     run.iter().for_each(|byte| hasher.write_u8(byte.to_ascii_lowercase()));

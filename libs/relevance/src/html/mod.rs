@@ -1,4 +1,5 @@
-//! Reports results as an HTML page. It has no scripts and loads nothing, and is dark or light as the reader's system.
+//! Renders results as a self-contained HTML page that has no scripts and follows the system's light
+//! or dark theme.
 
 use crate::{
     Estimate, Half, Measure, Results, Row,
@@ -11,7 +12,7 @@ use crate::{
 use ax_model::escape_html;
 use std::fmt::Write as _;
 
-/// Colours are variables, so that dark and light mode are one list each.
+/// The stylesheet. Colours are CSS variables, with one list each for dark and light mode.
 const CSS: &str = "\
 :root{--bg:#fbfbfa;--card:#fff;--ink:#1d232b;--soft:#5d6773;--line:#e3e5e8;--grid:#eceef0;--bad:#c2331f;\
 --good:#1a7f4b;--mark:#0f6fb5;--best:#d1741a}\
@@ -34,15 +35,15 @@ svg .p{fill:none;stroke:var(--mark);stroke-width:2;stroke-linejoin:round}svg .d{
 svg .best{fill:none;stroke:var(--best);stroke-width:2}\
 svg .bar{stroke:var(--mark);stroke-width:3;stroke-linecap:round}svg .zero{stroke:var(--soft)}";
 
-/// The content of a page. Empty parts are left out.
+/// The content of a report. Empty sections are omitted.
 pub struct Findings<'a> {
-    /// The run.
+    /// Results of the run.
     pub results: &'a Results,
-    /// The figures of each set.
+    /// Metrics for each query set.
     pub figures: &'a [Row],
-    /// The half of the figures; `None` for both.
+    /// The half that the metrics cover, or `None` for both.
     pub half: Option<Half>,
-    /// The ablations of the signals.
+    /// Ablation results for each signal.
     pub ablations: &'a [Ablation],
     /// The trials of a sweep.
     pub trials: &'a [Trial],
@@ -52,12 +53,12 @@ pub struct Findings<'a> {
     pub comparison: Option<&'a Comparison>,
 }
 
-/// Builds the page.
+/// Renders the report.
 pub fn page(findings: &Findings<'_>) -> String {
     let Results { ax, corpus, num_files, queries, .. } = findings.results;
     let half = match findings.half {
-        Some(Half::Tune) => "the half for tuning",
-        Some(Half::Test) => "the half for testing",
+        Some(Half::Tune) => "the tuning half",
+        Some(Half::Test) => "the test half",
         None => "all queries",
     };
     let corpus = corpus.get(..12).unwrap_or(corpus);
@@ -71,9 +72,12 @@ pub fn page(findings: &Findings<'_>) -> String {
         escape_html(corpus),
         escape_html(ax)
     );
-    let _ = write!(page, "<h2>Figures of {half}</h2>");
+    let _ = write!(page, "<h2>Metrics for {half}</h2>");
     table(&mut page, &table::FIGURES, 1, findings.figures.iter().map(table::figure_cells));
-    page.push_str("<p class=\"note\">± is half the 95 % interval (bootstrap over files).</p>");
+    page.push_str(
+        "<p class=\"note\">± is the half-width of the 95% confidence interval (bootstrap over \
+         files).</p>",
+    );
     if let Some(comparison) = findings.comparison {
         compared(&mut page, comparison);
     }
@@ -87,7 +91,7 @@ pub fn page(findings: &Findings<'_>) -> String {
     page
 }
 
-/// A table. Its first `texts` columns have text.
+/// Writes a table whose first `texts` columns are left-aligned text.
 fn table(
     page: &mut String,
     columns: &[&str],
@@ -112,12 +116,12 @@ fn table(
 
 fn compared(page: &mut String, comparison: &Comparison) {
     let (class, verdict) = match comparison.is_worse() {
-        true => ("bad", "worse than the baseline beyond noise"),
+        true => ("bad", "significantly worse than the baseline"),
         false => ("good", "not worse than the baseline"),
     };
-    let _ = write!(page, "<h2 class=\"{class}\">On the half for testing: {verdict}</h2>");
+    let _ = write!(page, "<h2 class=\"{class}\">Test half: {verdict}</h2>");
     let rows = table::difference_cells(&comparison.differences);
-    table(page, &["measure", "difference"], 1, rows.into_iter());
+    table(page, &["metric", "difference"], 1, rows.into_iter());
     for (name, changes) in [("Worse", &comparison.worse), ("Better", &comparison.better)] {
         if !changes.is_empty() {
             let _ = write!(page, "<h2>{name}: {} queries</h2>", changes.len());
@@ -131,13 +135,13 @@ fn ablated(page: &mut String, ablations: &[Ablation]) {
     page.push_str("<h2>Without each signal</h2><div class=\"card\">");
     page.push_str(&bars(ablations));
     page.push_str(
-        "</div><p class=\"note\">Change of MRR on the half for testing, with its 95 % interval. \
-         Left of zero: the signal helps.</p>",
+        "</div><p class=\"note\">Change in MRR on the test half, with its 95% confidence \
+         interval. A value left of zero means that the signal helps.</p>",
     );
     table(page, &table::ABLATION, 1, ablations.iter().map(table::ablation_cells));
 }
 
-/// Plots the interval of each ablation, one below the other.
+/// Plots the confidence interval of each ablation, one per row.
 fn bars(ablations: &[Ablation]) -> String {
     const ROW: f64 = 22.0;
     let (left, right, height) = (150.0, 1040.0, ROW * ablations.len() as f64 + 26.0);
@@ -184,7 +188,7 @@ fn bars(ablations: &[Ablation]) -> String {
 }
 
 fn swept(page: &mut String, findings: &Findings<'_>) {
-    page.push_str("<h2>MRR by value, on the half for tuning</h2><div class=\"panels\">");
+    page.push_str("<h2>MRR by value (tuning half)</h2><div class=\"panels\">");
     let best = findings.best.map(|(setting, _)| setting.clone()).unwrap_or_default();
     let panels = plot::panels(findings.trials, &best);
     let range = plot::range(&panels);
@@ -193,17 +197,18 @@ fn swept(page: &mut String, findings: &Findings<'_>) {
         let _ = write!(page, "<div class=\"card\"><h3>{name}</h3>{svg}</div>");
     }
     page.push_str(
-        "</div><p class=\"note\">Of a grid all trials, of a descent each parameter's last turn. \
-         A dot per trial, a line through the best of each value, dashed \
-         where the search began, a ring around the best setting. Values by their square root.</p>",
+        "</div><p class=\"note\">A grid search shows all trials, and coordinate descent shows \
+         each parameter's last round. Each dot is a trial, and the line joins the best trial for \
+         each value. The dashed line marks the starting value, and the ring marks the best \
+         setting. The x axis uses a square-root scale.</p>",
     );
     if let Some((_, gain)) = findings.best {
         let measure = Measure::Mrr.name();
         let gain = table::difference(&gain);
         let _ = write!(
             page,
-            "<p class=\"note\">The best setting changes {measure} on the half for testing, which \
-             the search never saw, by {gain}.</p>"
+            "<p class=\"note\">On the held-out test half, the best setting changes {measure} by \
+             {gain}.</p>"
         );
     }
     let columns = table::trial_columns(findings.trials);

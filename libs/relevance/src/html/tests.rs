@@ -25,7 +25,7 @@ fn everything_is_on_the_page() {
         comparison: Some(&comparison),
     });
     for part in [
-        "Figures of the half for testing",
+        "Metrics for the test half",
         "than the baseline",
         "Without each signal",
         "MRR by value",
@@ -55,6 +55,6 @@ fn what_is_not_there_is_left_out() {
         best: None,
         comparison: None,
     });
-    assert!(page.contains("Figures of all queries") && !page.contains("<svg"));
+    assert!(page.contains("Metrics for all queries") && !page.contains("<svg"));
     assert!(!page.contains("baseline"));
 }

@@ -1,13 +1,14 @@
-//! Searches for better parameters: by a grid over some of them, or by coordinate descent over all. This module chooses
-//! the settings. The caller measures each one, on the half for tuning only.
+//! Searches for better ranking parameters, by grid search over some of them or coordinate descent
+//! over all of them. This module chooses the settings, and the caller evaluates each one on the
+//! tuning half only.
 
 use ax_model::{Code, Fault};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 
-/// The most settings of a sweep. For each, all queries are run once.
+/// Maximum number of settings in a sweep. Each setting runs all queries once.
 pub const MAX_TRIALS: usize = 1000;
-/// A smaller gain is chance, and would keep the descent running forever.
+/// Minimum gain to accept. Smaller gains are noise, and would keep the descent running forever.
 const LEAST_GAIN: f64 = 1e-4;
 
 /// A value for every parameter.
@@ -16,11 +17,11 @@ pub type Setting = BTreeMap<String, f32>;
 /// A parameter that can be swept.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Knob {
-    /// Its name.
+    /// Name of the parameter.
     pub name: String,
-    /// The least value.
+    /// Minimum value.
     pub min: f32,
-    /// The greatest value.
+    /// Maximum value.
     pub max: f32,
 }
 
@@ -29,33 +30,33 @@ pub struct Knob {
 pub struct Axis {
     /// The parameter's name.
     pub name: String,
-    /// Its values, ascending and distinct.
+    /// Values to try, ascending and distinct.
     pub values: Vec<f32>,
 }
 
 /// One setting that was tried.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Trial {
-    /// The parameter that was changed; `None` for the start, and for the points of a grid.
+    /// The parameter that was changed, or `None` for the starting point and for grid points.
     pub moved: Option<String>,
-    /// All values.
+    /// Values of all parameters.
     pub setting: Setting,
-    /// MRR on the half for tuning.
+    /// MRR on the tuning half.
     pub score: f64,
 }
 
 /// Parses `name=value,value…`.
 ///
 /// # Errors
-/// AX-F002 if it has another form, if there is no such parameter, or if a value is out of bounds.
+/// AX-F002 if the text is malformed, the parameter is unknown, or a value is out of range.
 pub fn axis(text: &str, knobs: &[Knob]) -> Result<Axis, Fault> {
     let bad = |what: String| Fault::new(Code::ConfigBadValue, what).in_field("--sweep");
     let (name, values) = text
         .split_once('=')
-        .ok_or_else(|| bad(format!("`{text}`: `NAME=VALUE,VALUE…` is expected")))?;
+        .ok_or_else(|| bad(format!("`{text}`: expected `NAME=VALUE,VALUE…`")))?;
     let knob = knobs.iter().find(|knob| knob.name == name).ok_or_else(|| {
         let names: Vec<_> = knobs.iter().map(|knob| knob.name.as_str()).collect();
-        bad(format!("no parameter is called `{name}`; there are: {}", names.join(", ")))
+        bad(format!("unknown parameter `{name}`; valid parameters: {}", names.join(", ")))
     })?;
     let mut read = Vec::new();
     for value in values.split(',') {
@@ -63,7 +64,7 @@ pub fn axis(text: &str, knobs: &[Knob]) -> Result<Axis, Fault> {
         let number = number.filter(|number| (knob.min..=knob.max).contains(number));
         read.push(number.ok_or_else(|| {
             let Knob { min, max, .. } = knob;
-            bad(format!("{name}: `{value}`: a number from {min} to {max} is expected"))
+            bad(format!("{name}: `{value}`: expected a number from {min} to {max}"))
         })?);
     }
     read.sort_by(f32::total_cmp);
@@ -71,20 +72,23 @@ pub fn axis(text: &str, knobs: &[Knob]) -> Result<Axis, Fault> {
     Ok(Axis { name: name.to_owned(), values: read })
 }
 
-/// All combinations of the axes' values. Other parameters are as in `start`.
+/// Returns all combinations of the axes' values. Other parameters keep their values from `start`.
 ///
 /// # Errors
-/// AX-F002 if there are more than [`MAX_TRIALS`], or two axes for one parameter.
+/// AX-F002 if there are more than [`MAX_TRIALS`] combinations, or two axes for one parameter.
 pub fn grid(start: &Setting, axes: &[Axis]) -> Result<Vec<Setting>, Fault> {
     let bad = |what: String| Fault::new(Code::ConfigBadValue, what).in_field("--sweep");
     let num = axes.iter().fold(1usize, |num, axis| num.saturating_mul(axis.values.len()));
     if num > MAX_TRIALS {
-        return Err(bad(format!("the grid has {num} points; at most {MAX_TRIALS} are expected")));
+        return Err(bad(format!("the grid has {num} points; the limit is {MAX_TRIALS}")));
     }
     let mut settings = vec![start.clone()];
     for (place, axis) in axes.iter().enumerate() {
         if axes[..place].iter().any(|other| other.name == axis.name) {
-            return Err(bad(format!("{} is swept twice; name all its values at once", axis.name)));
+            return Err(bad(format!(
+                "{} is swept twice; list all its values in one --sweep",
+                axis.name
+            )));
         }
         let with = |setting: &Setting, value: f32| {
             let mut setting = setting.clone();
@@ -99,11 +103,11 @@ pub fn grid(start: &Setting, axes: &[Axis]) -> Result<Vec<Setting>, Fault> {
     Ok(settings)
 }
 
-/// Coordinate descent: sets one parameter after another to the best of a few values around its current one. Ends if a
-/// whole round improves nothing, or if the trials are used up.
+/// Coordinate descent, which sets each parameter in turn to the best of a few values around its
+/// current one. It stops when a whole round brings no improvement, or at the trial limit.
 ///
-/// Rejected: to change all parameters at once, by gradient or at random. The measure is a step function, and the trials
-/// would not show the effect of each parameter.
+/// We do not change all parameters at once, by gradient or at random: the metric is a step
+/// function, and the trials would not show the effect of each parameter.
 #[derive(Debug)]
 pub struct Descent {
     knobs: Vec<Knob>,
@@ -112,15 +116,15 @@ pub struct Descent {
     trials: Vec<Trial>,
     most: usize,
     queue: VecDeque<(usize, f32)>,
-    /// The parameter whose values come next.
+    /// Index of the next parameter to vary.
     next: usize,
-    /// The number of parameters since the last gain.
+    /// Number of parameters tried since the last improvement.
     idle: usize,
     asked: Option<(Option<usize>, Setting)>,
 }
 
 impl Descent {
-    /// Starts at `start`, with at most `most` trials.
+    /// Creates a descent that starts at `start` and runs at most `most` trials.
     pub fn new(knobs: Vec<Knob>, start: Setting, most: usize) -> Self {
         Self {
             knobs,
@@ -135,7 +139,7 @@ impl Descent {
         }
     }
 
-    /// The next setting to measure. Call [`Self::tell`] before the next call.
+    /// Returns the next setting to evaluate. Call [`Self::tell`] before calling this again.
     pub fn ask(&mut self) -> Option<&Setting> {
         if self.trials.len() >= self.most {
             return None;
@@ -151,7 +155,7 @@ impl Descent {
         self.asked.as_ref().map(|(_, setting)| setting)
     }
 
-    /// Sets the score of the last setting of [`Self::ask`].
+    /// Records the score of the setting last returned by [`Self::ask`].
     pub fn tell(&mut self, score: f64) {
         let Some((knob, setting)) = self.asked.take() else { return };
         let moved = knob.map(|knob| self.knobs[knob].name.clone());
@@ -163,12 +167,12 @@ impl Descent {
         }
     }
 
-    /// All trials, in order.
+    /// Returns all trials, in order.
     pub fn trials(&self) -> &[Trial] {
         &self.trials
     }
 
-    /// The best setting so far.
+    /// Returns the best setting so far.
     pub fn best(&self) -> &Setting {
         &self.best
     }
@@ -188,7 +192,8 @@ impl Descent {
     }
 }
 
-/// The values to try around the current one: 0, and multiples of it. If it is 0, shares of the parameter's range.
+/// Returns the values to try: 0 and multiples of the current value or, if that is 0, fractions of
+/// the parameter's range.
 fn around(knob: &Knob, now: f32) -> Vec<f32> {
     let values = if now > 0.0 {
         [0.0, 0.5, 0.75, 1.33, 2.0].map(|factor| factor * now)

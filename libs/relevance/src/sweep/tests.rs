@@ -15,11 +15,11 @@ fn axes_are_read() {
     let found = axis("text=2,0.5, 1,2", &knobs()).unwrap();
     assert_eq!(found, Axis { name: "text".into(), values: vec![0.5, 1.0, 2.0] });
     for (text, expected) in [
-        ("text", "`NAME=VALUE,VALUE…` is expected"),
-        ("txet=1", "no parameter is called `txet`; there are: text, b, idle"),
-        ("b=0.5,1.5", "b: `1.5`: a number from 0 to 1 is expected"),
-        ("b=NaN", "b: `NaN`: a number from 0 to 1"),
-        ("b=", "b: ``: a number from 0 to 1"),
+        ("text", "expected `NAME=VALUE,VALUE…`"),
+        ("txet=1", "unknown parameter `txet`; valid parameters: text, b, idle"),
+        ("b=0.5,1.5", "b: `1.5`: expected a number from 0 to 1"),
+        ("b=NaN", "b: `NaN`: expected a number from 0 to 1"),
+        ("b=", "b: ``: expected a number from 0 to 1"),
     ] {
         let fault = axis(text, &knobs()).unwrap_err();
         assert_eq!(fault.code, Code::ConfigBadValue);

@@ -1,4 +1,5 @@
-//! The JSON of search answers. `docs/api.md` describes it; the client prints the same.
+//! The JSON types of search responses, as documented in `docs/api.md`. The CLI prints the same
+//! format.
 
 use super::explain::{ShardPlanBody, SignalBody};
 use ax_proto::search as pb;
@@ -6,165 +7,167 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use std::collections::BTreeMap;
 
-/// A whole answer.
+/// A complete search response.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct AnswerBody {
-    /// Best files first.
+    /// Matching files, best first unless the query uses `sort:`.
     pub files: Vec<FileBody>,
-    /// Counts and where the answer came from.
+    /// Match counts, completeness and the index versions that were searched.
     pub summary: SummaryBody,
 }
 
 /// A matching file.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct FileBody {
-    /// Repository.
+    /// Name of the repository.
     pub repo: String,
-    /// The first branch that shows it.
+    /// The first entry of `branches`.
     pub branch: String,
-    /// All branches that show it.
+    /// All branches that contain this version of the file.
     pub branches: Vec<String>,
-    /// Path.
+    /// Path of the file within the repository.
     pub path: String,
-    /// Language; empty when unknown.
+    /// Language of the file. Empty if unknown.
     pub language: String,
-    /// Git's blob id in hex.
+    /// Git blob id, in hexadecimal.
     pub blob: String,
-    /// Rank; larger is better, within one answer only.
+    /// Relevance score; higher is better. Scores are comparable only within one response.
     pub score: f64,
-    /// Matched lines and their context, in order.
+    /// Matched lines and their context lines, in file order.
     pub lines: Vec<LineBody>,
-    /// Matched lines in the whole file.
+    /// Number of matched lines in the whole file, including any that were not returned.
     pub num_matched_lines: u64,
-    /// The line that defines a name of the query, if there is one.
+    /// Number of the line that defines a symbol from the query, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub definition_line: Option<u64>,
-    /// Size in bytes: of the text, or of the blob when there is no text.
+    /// Size of the file's text in bytes, or of the blob if the text is not indexed.
     pub num_bytes: u64,
-    /// When the newest commit involved was made, in milliseconds since 1970.
+    /// Commit time of the file's most recent change, in Unix milliseconds.
     pub committed_at_ms: i64,
-    /// Matches in the path.
+    /// Matches in the path, as `[start, end)` byte offsets.
     pub path_ranges: Vec<(u32, u32)>,
-    /// The tags that analysers have given it.
+    /// Tags that analyser plugins assigned to the file.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<String>,
-    /// The values of its fields, by their names.
+    /// Field values that analyser plugins assigned to the file, keyed by field name.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub fields: BTreeMap<String, Vec<String>>,
-    /// The parts of the score, with `explain`.
+    /// The components of the score. Returned with `explain`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub signals: Vec<SignalBody>,
 }
 
-/// One line.
+/// A matched line or a context line.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct LineBody {
-    /// From 1.
+    /// Line number, starting at 1.
     pub number: u64,
-    /// Without its line ending.
+    /// Text of the line, without the line ending.
     pub text: String,
-    /// `[start, end)` in bytes of the text; none for a line of context.
+    /// Matches in `text`, as `[start, end)` byte offsets. Empty for a context line.
     pub ranges: Vec<(u32, u32)>,
-    /// The text was cut.
+    /// Whether `text` was truncated because the line is very long.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub cut: bool,
 }
 
-/// The summary of an answer.
+/// The summary of a search response.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct SummaryBody {
-    /// Matching files, as far as they were counted.
+    /// Number of matching files. A lower bound if `more` is true.
     pub num_files: u64,
-    /// Matching lines, as far as they were counted.
+    /// Number of matching lines. A lower bound if `more` is true.
     pub num_lines: u64,
-    /// There are more than were returned or counted.
+    /// Whether there are more matches than were returned or counted.
     pub more: bool,
-    /// Something is missing.
+    /// Whether the results may be incomplete. See `missing` for details.
     pub partial: bool,
-    /// What, and why.
+    /// The shards whose results are missing, incomplete or stale, with the reason for each.
     pub missing: Vec<MissingBody>,
-    /// Repositories whose recent pushes may be missing, and since when. At most ten.
+    /// Up to ten repositories whose recent pushes may be missing from the index.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub stale: Vec<StaleBody>,
-    /// The one manifest version of each shard.
+    /// The manifest version that was searched for each shard.
     pub shards: Vec<ShardBody>,
-    /// Microseconds at the root.
+    /// Time spent on the node that received the request, in microseconds.
     pub elapsed_us: u64,
-    /// Correlation id.
+    /// Correlation id of the request.
     pub request_id: String,
-    /// Version token of what was read.
+    /// Version token of the searched data. Pass it as `wait_for` to get results that are at least
+    /// as recent.
     pub version: String,
-    /// Documents whose text was read to verify matches.
+    /// Number of documents whose text was read to verify matches.
     pub num_candidates: u64,
-    /// Bytes of that text.
+    /// Number of bytes of text read to verify matches.
     pub num_bytes_verified: u64,
-    /// Repositories, languages, or tags and fields, when the query selects them.
+    /// Match counts by repository, language, tag or field, if the query requests them with
+    /// `select:`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub groups: Vec<GroupBody>,
-    /// How each shard ran the query, with `explain`.
+    /// How each shard executed the query. Returned with `explain`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub explanation: Vec<ShardPlanBody>,
-    /// What else could be asked, for the person who asked.
+    /// Notices and suggested queries to show to the user.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub advice: Vec<AdviceBody>,
 }
 
-/// A sentence to the person who asked.
+/// A notice or query suggestion for the user.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct AdviceBody {
-    /// What the query was read as, or why nothing was found.
+    /// The message, such as how the query was interpreted or why nothing matched.
     pub text: String,
-    /// The query to run instead; empty when there is none.
+    /// A suggested query to run instead. Empty if there is no suggestion.
     pub query: String,
 }
 
-/// The matches in one repository or language.
+/// The match counts for one repository, language, tag or field value.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct GroupBody {
-    /// The repository or the language; empty for files of no known language.
+    /// Name of the group. Empty for files whose language is unknown.
     pub name: String,
-    /// Matching files.
+    /// Number of matching files.
     pub num_files: u64,
-    /// Matched lines in those files.
+    /// Number of matched lines in those files.
     pub num_lines: u64,
 }
 
-/// A shard that is missing in an answer, or incomplete.
+/// A shard whose results are missing, incomplete or stale.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct MissingBody {
-    /// Shard.
+    /// Shard number.
     pub shard: u32,
-    /// Stable code.
+    /// Stable error code of the cause.
     pub code: String,
-    /// Why.
+    /// Human-readable description of the cause.
     pub reason: String,
 }
 
 /// A repository whose recent pushes may be missing from the index.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct StaleBody {
-    /// The repository. Empty if all repositories are affected.
+    /// Name of the repository. Empty if all repositories are affected.
     pub repo: String,
-    /// Stable code of the cause. Empty while ingest is trying again.
+    /// Stable error code of the cause. Empty while ingest is retrying.
     pub code: String,
-    /// When the cause was first observed, in milliseconds since 1970.
+    /// Time when the cause was first observed, in Unix milliseconds.
     pub since_ms: i64,
 }
 
-/// Where a shard's answer came from.
+/// The version of a shard that was searched, and the node that searched it.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct ShardBody {
-    /// Shard.
+    /// Shard number.
     pub shard: u32,
-    /// Manifest version.
+    /// Version of the shard's manifest.
     pub manifest_version: u64,
-    /// Position applied.
+    /// Position in the change stream up to which changes have been applied.
     pub position: u64,
-    /// Writer's epoch.
+    /// Epoch of the indexer that wrote the manifest.
     pub epoch: u64,
-    /// Node that answered.
+    /// Id of the node that searched the shard.
     pub node: String,
-    /// The answer comes from the result cache.
+    /// Whether the shard's results came from the result cache.
     pub cached: bool,
 }
 

@@ -1,69 +1,70 @@
-//! The JSON of an explanation. `docs/api.md` describes it.
+//! The JSON types of query explanations, as documented in `docs/api.md`.
 
 use ax_proto::search as pb;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-/// How one shard ran the query.
+/// The query plan and execution statistics of one shard.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct ShardPlanBody {
-    /// Shard.
+    /// Shard number.
     pub shard: u32,
-    /// The plan of each pattern.
+    /// The plan for each pattern in the query.
     pub patterns: Vec<PatternBody>,
-    /// Segments, oldest first.
+    /// The shard's segments, oldest first.
     pub segments: Vec<SegmentBody>,
-    /// Documents whose text was read.
+    /// Number of documents whose text was read to verify matches.
     pub num_candidates: u64,
-    /// Bytes of text read.
+    /// Number of bytes of text read to verify matches.
     pub num_bytes_verified: u64,
-    /// Files that match, as far as they were counted.
+    /// Number of matching files. May be a lower bound.
     pub num_files: u64,
 }
 
-/// The plan of a pattern.
+/// The plan for one pattern.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct PatternBody {
-    /// In its canonical form.
+    /// The pattern in canonical form.
     pub pattern: String,
-    /// How matches are found in the text.
+    /// The method used to find matches in the text.
     pub method: String,
-    /// The trigrams that a match must contain; `all` when there are none.
+    /// The trigrams that a match must contain, or `all` if the pattern requires none.
     pub grams: String,
-    /// A match may span lines.
+    /// Whether a match can span multiple lines.
     pub over_lines: bool,
 }
 
-/// How a segment's documents were filtered.
+/// The filtering steps applied to one segment's documents.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct SegmentBody {
-    /// Its name.
+    /// Segment id.
     pub id: String,
-    /// Documents that searches see.
+    /// Number of documents that are visible to searches.
     pub live_docs: u64,
-    /// Conditions in the order in which they were checked.
+    /// The conditions, in evaluation order.
     pub steps: Vec<StepBody>,
 }
 
-/// One condition, and how much is left after it.
+/// One condition, and the number of candidates that remain after it.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct StepBody {
-    /// In its canonical form.
+    /// The condition in canonical form.
     pub condition: String,
-    /// Blocks, runs of names or paths that contain the rarest trigram; null without trigrams.
+    /// Number of index units (text blocks, files, groups of symbols or paths) that contain the
+    /// rarest trigram. Null if the condition has no trigrams.
     pub estimated_units: Option<u64>,
-    /// Those that contain all trigrams.
+    /// Number of index units that contain all of the trigrams.
     pub units: Option<u64>,
-    /// Documents left after it.
+    /// Number of documents that remain after this step.
     pub docs: u64,
 }
 
-/// A part of a file's score.
+/// One component of a file's score.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct SignalBody {
-    /// The ranking parameter.
+    /// Name of the ranking parameter.
     pub name: String,
-    /// What it added.
+    /// The parameter's contribution to the score.
     pub value: f32,
 }
 

@@ -1,4 +1,5 @@
-//! The JSON form of search results: the types that define it, and a faster writer for the same bytes.
+//! JSON encoding of search results: the types that define the format, and a faster writer that
+//! produces identical bytes.
 
 mod body;
 mod explain;

@@ -1,6 +1,7 @@
-//! Writes the JSON of [`AnswerBody`](super::AnswerBody) straight from the messages.
+//! Writes the JSON for [`AnswerBody`](super::AnswerBody) directly from the protobuf messages.
 //!
-//! Nearly all of an answer is lines. serde would copy each into a body first, and escape its text byte by byte.
+//! A response consists almost entirely of lines. Using serde would copy each line into a struct
+//! first, and then escape its text one byte at a time.
 
 use super::{FileBody, SummaryBody};
 use ax_engine::{announced, prefetch, unpack_lines};
@@ -15,18 +16,19 @@ use std::{
     sync::{Arc, LazyLock},
 };
 
-/// A part of an answer with about so many bytes is worth a thread.
+/// Approximate amount of output that justifies an additional thread.
 const BYTES_PER_THREAD: usize = 48 << 10;
-/// The most that a thread of the runtime writes and frees, while its other tasks wait.
+/// Maximum response size to encode and free on a runtime thread, where it delays other tasks.
 const BYTES_IN_TASK: usize = 512 << 10;
-/// To free more takes longer than to wake the thread that a further task needs.
+/// Above this many files, drop the response in a separate task: freeing it costs more than spawning
+/// the task.
 const FILES_FREED_AT_ONCE: usize = 32;
-/// Bytes of a text that are checked and copied at once. Most lines have fewer.
+/// Number of bytes to scan and copy at a time. Most lines are shorter.
 const CHUNK: usize = 64;
 static MAX_THREADS: LazyLock<usize> =
     LazyLock::new(|| std::thread::available_parallelism().map_or(2, usize::from).clamp(2, 4));
 
-/// Returns the JSON of a response, in several buffers that are sent one after another.
+/// Encodes a response as JSON, in several buffers to be sent in order.
 pub fn encode_response(
     answer: SearchResponse,
 ) -> BoxFuture<'static, Result<VecDeque<Vec<u8>>, Fault>> {
@@ -54,13 +56,13 @@ pub fn encode_response(
         if !is_light {
             tokio::task::spawn_blocking(move || drop(files));
         } else if files.len() > FILES_FREED_AT_ONCE {
-            tokio::spawn(async move { drop(files) }); // it runs when this task has sent the answer
+            tokio::spawn(async move { drop(files) }); // runs after this task has sent the response
         }
         Ok(pieces)
     })
 }
 
-/// The files that one thread writes.
+/// The range of files that one thread encodes.
 struct Part {
     files: Range<usize>,
     num_bytes: usize,
@@ -74,7 +76,8 @@ impl Part {
     }
 }
 
-/// At least one part. They are even in bytes and not in files, since the best files have the most lines.
+/// Splits `files` into one or more parts. Parts are balanced by size, not file count, because the
+/// best files have the most lines.
 fn parts_of(files: &[FileMatch]) -> Vec<Part> {
     let sizes: Vec<usize> = files.iter().map(guess).collect();
     let all: usize = sizes.iter().sum();
@@ -90,14 +93,14 @@ fn parts_of(files: &[FileMatch]) -> Vec<Part> {
     parts
 }
 
-/// Returns the JSON of one file.
+/// Encodes one file as JSON.
 pub fn encode_file(file: &FileMatch) -> Result<String, Fault> {
     let mut json = Vec::with_capacity(guess(file));
     write_files(std::slice::from_ref(file), &mut json)?;
     String::from_utf8(json).map_err(|error| Fault::new(Code::Internal, error.to_string()))
 }
 
-/// The bytes of JSON that a file takes, as a rule a little too many.
+/// Estimates the size of a file's JSON. The estimate is usually slightly too high.
 fn guess(file: &FileMatch) -> usize {
     let of_packed = |it: &PackedLines| it.text.len() + 11 * it.layout.len();
     let plain = file.lines.iter().map(|line| line.text.len() + 56);
@@ -168,14 +171,15 @@ fn write_range(&[start, end]: &[u32; 2], json: &mut Vec<u8>) {
     json.push(b']');
 }
 
-/// Writes a number that has at most four digits as a rule, without a branch on how many.
+/// Writes a number. For up to four digits, the common case, this does not branch on the digit
+/// count.
 #[inline(always)]
 fn write_small(before: &[u8], number: u64, json: &mut Vec<u8>) {
     if number > 9_999 {
         return write_number(before, number, json);
     }
     let pairs = (number as u32 / 100) | (number as u32 % 100) << 16;
-    let tens = (pairs * 103) >> 10 & 0x000f_000f; // a tenth of each
+    let tens = (pairs * 103) >> 10 & 0x000f_000f; // divides each pair by 10
     let digits = tens | (pairs - 10 * tens) << 8;
     let num_zeros = (digits | 1 << 24).trailing_zeros() / 8;
     json.extend_from_slice(before);
@@ -183,7 +187,8 @@ fn write_small(before: &[u8], number: u64, json: &mut Vec<u8>) {
     write_first(&digits.to_le_bytes(), 4 - num_zeros as usize, json);
 }
 
-/// To copy a fixed number of bytes and take some back is quicker than to copy `len`.
+/// Appends the first `len` bytes. A fixed-size copy followed by a truncation is faster than a
+/// variable-length copy.
 #[inline(always)]
 fn write_first<const N: usize>(bytes: &[u8; N], len: usize, json: &mut Vec<u8>) {
     let end = json.len() + len;
@@ -215,7 +220,8 @@ fn write_text(before: &[u8], text: &str, json: &mut Vec<u8>) {
     write_escaped(text.as_bytes(), text.len(), json);
 }
 
-/// Writes the first `len` bytes as a string. With more behind them, its end needs no padding.
+/// Writes the first `len` bytes as a JSON string. Passing a longer slice avoids having to pad the
+/// last chunk.
 fn write_escaped(bytes: &[u8], len: usize, json: &mut Vec<u8>) {
     json.push(b'"');
     let mut at = 0;
@@ -269,7 +275,8 @@ fn is_plain(byte: u8) -> bool {
     (byte >= b' ') & (byte != b'"') & (byte != b'\\')
 }
 
-/// The number of bytes at the beginning that need no escape. Written so that it becomes vector instructions.
+/// Returns the number of leading bytes that need no escaping. Written so that the compiler
+/// vectorises it.
 #[inline(always)]
 fn num_plain(bytes: &[u8; CHUNK]) -> usize {
     let mut first = CHUNK as u8;

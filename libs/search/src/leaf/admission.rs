@@ -1,4 +1,4 @@
-//! Limits how many searches of a leaf, or requests of a root, run and wait at once.
+//! Admission control: limits the number of running and queued requests on a leaf or root.
 
 use ax_model::{Code, Fault};
 use std::{
@@ -10,7 +10,7 @@ use std::{
 };
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// A fixed number of permits, and a bounded queue for them.
+/// A fixed number of permits with a bounded wait queue.
 pub struct Admission {
     permits: Arc<Semaphore>,
     waiting: Arc<AtomicUsize>,
@@ -19,27 +19,32 @@ pub struct Admission {
 }
 
 impl Admission {
-    /// `at_once` permits, for which at most `max_waiting` callers wait. `gauge` shows how many wait.
+    /// Creates `at_once` permits and a queue for up to `max_waiting` callers. `gauge` reports the
+    /// queue length.
     pub fn new(at_once: usize, max_waiting: usize, gauge: metrics::Gauge) -> Self {
         let permits = Arc::new(Semaphore::new(at_once.max(1)));
         Self { permits, waiting: Arc::default(), max_waiting, gauge }
     }
 
-    /// The same permits, for which `factor` times as many may wait.
+    /// Returns a handle to the same permits whose queue limit is multiplied by `factor`.
     pub fn with_queue_times(&self, factor: usize) -> Self {
         let (permits, waiting, gauge) =
             (self.permits.clone(), self.waiting.clone(), self.gauge.clone());
         Self { permits, waiting, max_waiting: self.max_waiting.saturating_mul(factor), gauge }
     }
 
-    /// Waits for a permit. `AX-A008` when too many wait already, `AX-Q006` when the deadline comes first.
+    /// Waits for a permit. Fails with `AX-A008` if the queue is full, or `AX-Q006` if the deadline
+    /// expires.
     pub async fn enter(&self, deadline: Instant) -> Result<OwnedSemaphorePermit, Fault> {
         let _slot = self.take_slot()?;
         let permit = self.permits.clone().acquire_owned();
         match tokio::time::timeout_at(deadline.into(), permit).await {
             Ok(Ok(permit)) => Ok(permit),
             Ok(Err(_)) => Err(Fault::new(Code::NotReady, "this node is shutting down")),
-            Err(_) => Err(Fault::new(Code::QueryDeadline, "the deadline passed in the queue")),
+            Err(_) => Err(Fault::new(
+                Code::QueryDeadline,
+                "the deadline expired while the request was queued",
+            )),
         }
     }
 
@@ -48,9 +53,9 @@ impl Admission {
         let ahead = self.waiting.fetch_add(1, Ordering::AcqRel);
         self.gauge.set(ahead as f64);
         if ahead >= self.max_waiting && self.permits.available_permits() == 0 {
-            let message = "as many searches wait here as the node can hold";
+            let message = "this node's search queue is full";
             let fault = Fault::new(Code::Overloaded, message);
-            return Err(fault.hint("try again, or ask another node"));
+            return Err(fault.hint("retry later, or use another node"));
         }
         Ok(slot)
     }

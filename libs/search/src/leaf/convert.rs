@@ -1,4 +1,4 @@
-//! Converts the engine's results to messages.
+//! Converts engine results to protobuf messages.
 
 use super::explain;
 use crate::peers::ShardReply;
@@ -9,7 +9,7 @@ use ax_engine::{
 use ax_model::{RepositoryInfo, ShardId};
 use ax_proto::search as pb;
 
-/// The reply for the outcome of a search, without its origin.
+/// Builds the reply for a search outcome. The caller adds the shard version metadata.
 pub(super) fn reply(mut outcome: SearchOutcome, shard: ShardId, is_packed: bool) -> ShardReply {
     let files =
         announced(std::mem::take(&mut outcome.files).into_iter(), |it| prefetch(&it.blob.0));
@@ -55,7 +55,7 @@ fn file_match(hit: FileHit, shard: u32) -> pb::FileMatch {
     }
 }
 
-/// The record of a repository for clients, without the history of its branches.
+/// Converts a repository record for clients, omitting its branch history.
 pub(super) fn repository(info: &RepositoryInfo) -> pb::Repository {
     pb::Repository {
         source: ax_model::without_secrets(&info.source), // older versions stored secrets
@@ -103,14 +103,14 @@ fn group(group: &GroupCount) -> pb::Group {
     pb::Group { name, num_files, num_lines }
 }
 
-/// Gives a file `lines` in the place of packed ones.
+/// Replaces a file's `packed_lines` with the equivalent `lines`.
 pub(crate) fn unpack(file: &mut pb::FileMatch) {
     if let Some(packed) = file.packed_lines.take() {
         file.lines = unpack_lines(&packed).map(line).collect();
     }
 }
 
-/// Converts a matched line to its message.
+/// Converts a matched line to its protobuf message.
 pub fn line(hit: LineHit<'_>) -> pb::Line {
     let ranges = hit.ranges.iter().map(|&[start, end]| pb::Span { start, end }).collect();
     pb::Line { number: hit.number, text: hit.text.to_owned(), ranges, cut: hit.cut }

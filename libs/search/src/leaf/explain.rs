@@ -1,10 +1,10 @@
-//! Converts the engine's explanation to messages.
+//! Converts the engine's query explanation to protobuf messages.
 
 use ax_engine::{ExplainedSegment, PlannedPattern, SearchOutcome, Signal, Step};
 use ax_model::ShardId;
 use ax_proto::search as pb;
 
-/// The plan of a shard, if an explanation was asked for.
+/// Returns the shard's query plan, if an explanation was requested.
 pub(super) fn plan(outcome: &SearchOutcome, shard: ShardId) -> Option<pb::ShardPlan> {
     let explanation = outcome.explanation.as_deref()?;
     Some(pb::ShardPlan {
@@ -17,7 +17,7 @@ pub(super) fn plan(outcome: &SearchOutcome, shard: ShardId) -> Option<pb::ShardP
     })
 }
 
-/// A part of a file's score.
+/// Converts one component of a file's score.
 pub(super) fn signal(Signal { name, value }: Signal) -> pb::Signal {
     pb::Signal { name: name.to_owned(), value }
 }

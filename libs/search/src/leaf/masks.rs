@@ -1,4 +1,5 @@
-//! The sets of repositories that roots have sent, and their masks of segments.
+//! Enforces permissions on a leaf. Caches the readable sets received from roots, and the document
+//! mask of each set for each segment.
 
 use crate::readable_cache::{self, ReadableCache};
 use ax_access::{Digest, Readable};
@@ -8,10 +9,10 @@ use ax_proto::search::{self as pb, ShardAnswer};
 use quick_cache::{Weighter, sync::Cache};
 use std::sync::Arc;
 
-/// A mask has a bit for each document of its segment.
+/// Maximum size of all cached masks. A mask has one bit per document in its segment.
 const MAX_MASK_BYTES: u64 = 256 << 20;
 
-/// Shard, segment and set.
+/// Shard number, segment id and digest of the readable set.
 type Key = (u32, SegmentId, Digest);
 
 pub(super) struct Masks {
@@ -36,7 +37,7 @@ impl Masks {
         }
     }
 
-    /// What the field of a call says.
+    /// Decodes the readable set of a request, and caches it if it is new.
     pub fn readable(&self, message: Option<&pb::Readable>) -> Result<Readable, Fault> {
         let mut is_new = true;
         let readable = Readable::from_message(message, |digest| {
@@ -48,8 +49,8 @@ impl Masks {
         Ok(readable)
     }
 
-    /// Runs `work` on what is readable of a snapshot. Also returns what the origin of its answer has to say of the set.
-    /// Blocks.
+    /// Runs `work` on the readable part of a snapshot. If access is restricted, also returns the
+    /// response metadata that depends on the set. This call blocks.
     pub fn within<T>(
         &self,
         snapshot: &Snapshot,

@@ -1,4 +1,4 @@
-//! The leaf: searches single shards that are open on this node.
+//! The leaf, which searches individual shards that are open on this node.
 
 mod admission;
 pub mod convert;
@@ -40,14 +40,14 @@ use std::{
 };
 use tracing::Instrument;
 
-/// Entries of a listing when the request does not say.
+/// Default number of entries in a listing.
 const DEFAULT_LIST: usize = 1_000;
-/// Approximate memory that the files and lines of one answer may take.
+/// Approximate memory limit for the files and lines of one response.
 const MAX_HELD_BYTES: usize = 256 << 20;
-/// Timeout of a request that has none.
+/// Timeout for requests that do not specify one.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Answers requests for single shards, each from one view. Cheap to clone.
+/// Serves requests for individual shards. Each request reads a single view. Cheap to clone.
 #[derive(Clone)]
 pub struct Leaf {
     shards: Arc<Shards>,
@@ -59,7 +59,7 @@ pub struct Leaf {
 }
 
 impl Leaf {
-    /// A leaf of node `node_id` without a result cache.
+    /// Creates a leaf for node `node_id`, without a result cache.
     pub fn new(shards: Arc<Shards>, admission: Admission, node_id: &str) -> Self {
         let (admission, ranking) = (Arc::new(admission), Ranking::default());
         Self {
@@ -72,23 +72,23 @@ impl Leaf {
         }
     }
 
-    /// The same, with answers cached in `results`.
+    /// Sets the result cache.
     pub fn with_result_cache(self, results: Option<Arc<ResultCache>>) -> Self {
         Self { results, ..self }
     }
 
-    /// The same, with files ranked by `ranking`.
+    /// Sets the ranking parameters.
     pub fn with_ranking(self, ranking: Ranking) -> Self {
         Self { ranking, ..self }
     }
 
-    /// Searches one shard for the text in `request`, as the root of another node asks. Dropping the future
-    /// cancels the search.
+    /// Parses the query in `request` and searches one shard, on behalf of a remote root. Dropping
+    /// the future cancels the search.
     pub async fn search_shard(&self, request: LeafRequest) -> Result<ShardReply, Fault> {
         self.run_search(None, request).await
     }
 
-    /// Searches one shard for `parsed`, or without it for the text in `request`.
+    /// Searches one shard for `parsed`, or for the query text in `request` if `parsed` is `None`.
     async fn run_search(
         &self,
         parsed: Option<Arc<Query>>,
@@ -129,16 +129,16 @@ impl Leaf {
             let cache_entry = cache_entry.map(|results| {
                 (results, key_of(&view, readable, (&ranking, today), &query, &wanted))
             });
-            // A cached answer needs no core, so it does not wait for a permit.
+            // A cache hit needs almost no CPU, so it does not wait for a permit.
             if let Some(reply) = cache_entry.as_ref().and_then(|(results, key)| results.get(key)) {
                 return Ok(self.with_origin(reply, &view, true));
             }
             let permit = self.admission.enter(deadline).await?;
             let options = engine_options(&wanted, &query.shape, &ranking);
             let (query, options) = (query.clone(), SearchOptions { today, ..options });
-            // The engine's work holds the permit, so that it ends with that work, whether this future is
-            // polled, paused or dropped. Long searches release the permit early, so that they cannot
-            // starve short ones.
+            // The blocking task owns the permit, so the permit is released when the task finishes,
+            // whether this future is polled, paused or dropped. Long searches release it early, so
+            // that they cannot starve short ones.
             let permit = Arc::new(Mutex::new(Some(permit)));
             let released = permit.clone();
             let on_long = LongSearchCallback::new(move || drop(released.lock().take()));
@@ -159,23 +159,24 @@ impl Leaf {
                     return Ok(self.with_origin(reply, &view, false));
                 }
                 Err(error) if is_damage(&error) && attempt == 0 => {
-                    tracing::warn!(%shard, %error, "a segment is damaged; opening the shard anew");
+                    tracing::warn!(%shard, %error, "a segment is corrupt; reopening the shard");
                     self.shards.close_damaged(&view);
                 }
                 Err(error) => return Err(fault_of(&error)),
             }
         }
-        unreachable!("the loop above returns")
+        unreachable!("the loop only exits by returning")
     }
 
-    /// Adds the origin to the reply.
+    /// Adds the shard version metadata to the reply.
     fn with_origin(&self, mut reply: ShardReply, view: &ShardView, cached: bool) -> ShardReply {
         let origin = self.origin(view, reply.summary.answer.take());
         reply.summary.answer = Some(ShardAnswer { cached, analysed: view.analysed(), ..origin });
         reply
     }
 
-    /// Where an answer came from, with what [`Masks::within`] has said of its set.
+    /// Returns the shard version metadata, including the set-dependent fields from
+    /// [`Masks::within`].
     fn origin(&self, view: &ShardView, of_set: Option<ShardAnswer>) -> ShardAnswer {
         let whole = view.answer(&self.node_id);
         let ShardAnswer { readable, num_unparsed, unparsed_bytes, .. } =
@@ -183,7 +184,8 @@ impl Leaf {
         ShardAnswer { readable, num_unparsed, unparsed_bytes, ..whole }
     }
 
-    /// Runs engine work on a thread that may block. It is the only way to a view's documents.
+    /// Runs engine work on a blocking thread, with permissions applied. All access to a view's
+    /// documents goes through here.
     async fn run_engine<T: Send + 'static>(
         &self,
         view: &Arc<ShardView>,
@@ -216,7 +218,7 @@ impl Leaf {
         Ok(ListResponse { answer: Some(self.origin(&view, of_set)), ..list })
     }
 
-    /// Reads one file from the shard that holds it.
+    /// Reads one file from the shard that contains it.
     pub async fn get_file(&self, request: FileRequest) -> Result<FileResponse, Fault> {
         let readable = self.masks.readable(request.readable.as_ref())?;
         let view = self.shards.view(ShardId(request.shard)).await?;
@@ -232,7 +234,8 @@ impl Leaf {
     }
 }
 
-/// Lets the root call this process's leaf as it calls those of other nodes, but without the network.
+/// Lets the root call the local leaf through the same interface as remote leaves, without using the
+/// network.
 #[async_trait]
 impl Leaves for Leaf {
     async fn search(
@@ -274,7 +277,7 @@ impl Leaves for Leaf {
     }
 }
 
-/// Stops the engine when the caller no longer waits.
+/// Cancels the engine's work when the caller stops waiting.
 struct CancelOnDrop(Arc<AtomicBool>);
 
 impl Drop for CancelOnDrop {
@@ -306,7 +309,7 @@ fn list_skipped(
     limit: usize,
 ) -> Result<ListResponse, EngineError> {
     let Ok(repo) = RepoName::new(request.repo.as_str()) else {
-        return Ok(ListResponse::default()); // no repository has such a name
+        return Ok(ListResponse::default()); // an invalid name matches nothing
     };
     let (mut found, more) = snapshot.skipped(&repo, &request.after, limit)?;
     if more {
@@ -316,8 +319,8 @@ fn list_skipped(
     Ok(ListResponse { skipped, more, ..Default::default() })
 }
 
-/// Drops the last path of a page that was cut: the next page begins after a path, and would skip its other
-/// versions. A page with only one path stays.
+/// Removes the last path from a truncated page. The next page starts after the last returned path,
+/// so it would skip that path's remaining versions. A page with only one path is left unchanged.
 fn drop_last_path(page: &mut Vec<SkippedDoc>) {
     if let Some(last) = page.last().map(|doc| doc.path.clone())
         && page.first().is_some_and(|first| first.path != last)
@@ -344,7 +347,8 @@ fn timeout_of(wanted: &Wanted) -> Duration {
     }
 }
 
-/// The root sends the bounds, with those of the query applied; sorting and grouping come from the query.
+/// Builds the engine options. The root has already applied the query's limits to `wanted`; sorting
+/// and grouping come from the query.
 fn engine_options(
     wanted: &Wanted,
     shape: &OutputOptions,

@@ -18,17 +18,17 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// A question with its key and query parsed.
+/// A navigation request with its document key and query parsed.
 enum ParsedQuestion {
     Place(DocKey, PlaceQuestion),
-    /// With its query, if it has one.
+    /// A symbol lookup, with its optional query.
     Symbols(SymbolQuestion, Option<Arc<Query>>),
     References(ReferenceQuestion),
     Paths(PathQuestion),
 }
 
 impl Leaf {
-    /// Answers one navigation request. Dropping the future cancels it.
+    /// Handles one navigation request. Dropping the future cancels it.
     pub async fn navigate(&self, question: ShardQuestion) -> Result<NavigateResponse, Fault> {
         let ShardQuestion { query, request } = question;
         let (started, readable) = (Instant::now(), self.masks.readable(request.readable.as_ref())?);
@@ -44,7 +44,7 @@ impl Leaf {
             let permit = self.admission.enter(deadline).await?;
             let question = question.clone();
             let work = move |snapshot: &Snapshot, stop: &Stop| {
-                let _permit = permit; // until the engine's work ends
+                let _permit = permit; // held until the engine finishes
                 question.answer(snapshot, stop)
             };
             match self.run_engine(&view, &readable, Some(deadline), None, work).await? {
@@ -54,18 +54,19 @@ impl Leaf {
                     return Ok(NavigateResponse { answer, ..response });
                 }
                 Err(error) if is_damage(&error) && attempt == 0 => {
-                    tracing::warn!(%shard, %error, "a segment is damaged; opening the shard anew");
+                    tracing::warn!(%shard, %error, "a segment is corrupt; reopening the shard");
                     self.shards.close_damaged(&view);
                 }
                 Err(error) => return Err(fault_of(&error)),
             }
         }
-        unreachable!("the loop above returns")
+        unreachable!("the loop only exits by returning")
     }
 }
 
 impl ParsedQuestion {
-    /// `parsed` is the query of a search for names, if it came parsed.
+    /// Parses a request. `parsed` is the query of a symbol search, if the root has already parsed
+    /// it.
     async fn of(
         question: Option<Question>,
         parsed: Option<Arc<Query>>,
@@ -87,14 +88,14 @@ impl ParsedQuestion {
                     None => query_parsing::parse(&symbols.query, deadline).await?,
                 };
                 if SymbolQuery::of(&query).is_none() {
-                    let message = "the query is not one sym: and filters";
+                    let message = "the query must consist of one sym: term and optional filters";
                     return Err(Fault::new(Code::BadRequest, message).in_field("query"));
                 }
                 Ok(Self::Symbols(symbols, Some(query)))
             }
             Some(Question::References(references)) => Ok(Self::References(references)),
             Some(Question::Paths(paths)) => Ok(Self::Paths(paths)),
-            None => Err(Fault::new(Code::BadRequest, "the request asks no question that is known")),
+            None => Err(Fault::new(Code::BadRequest, "unknown navigation request type")),
         }
     }
 

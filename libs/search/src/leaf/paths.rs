@@ -1,4 +1,4 @@
-//! Folders and the file finder in one shard.
+//! Directory listings and the file finder for one shard.
 
 use ax_engine::{FolderQuery, Letters, Snapshot, Stop};
 use ax_model::RepoName;
@@ -14,7 +14,7 @@ pub(super) fn answer(
     let (name, limit) = (RepoName::new(repo.as_str()).ok(), *limit as usize);
     let below = Some(glob).filter(|glob| !glob.is_empty()).and_then(|glob| Matcher::path(glob));
     let found = match &name {
-        None if !repo.is_empty() => Vec::new(), // no repository has such a name
+        None if !repo.is_empty() => Vec::new(), // an invalid name matches nothing
         Some(repo) if letters.is_empty() => {
             let query = FolderQuery { repo, branch, folder, below: below.as_ref(), after };
             snapshot.folder(&query, limit + 1, stop)

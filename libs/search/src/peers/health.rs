@@ -1,25 +1,26 @@
-//! Which nodes failed lately. It has no clock: the caller passes the time.
+//! Tracks nodes that failed recently. The caller supplies the current time.
 
 use std::{
     collections::HashMap,
     time::{Duration, Instant},
 };
 
-/// Nodes that are asked last for a while, since they did not answer.
+/// Nodes that are temporarily tried last because they did not respond.
 ///
-/// Coordination would not help: it may be down, and a node's lease outlives the node by seconds.
+/// The coordination store is not enough for this: it may be down, and a node's lease outlives the
+/// node by several seconds.
 #[derive(Debug, Default)]
 pub struct Health {
     suspect_until: HashMap<String, Instant>,
     losses: HashMap<String, u32>,
 }
 
-/// Hedged calls lost in a row after which a node counts as failed: a stopped node accepts connections and
-/// never answers, and so may one behind a broken network.
+/// Number of consecutive hedged calls that a node must lose to be considered failed. A frozen node,
+/// or one behind a faulty network, can accept connections and never respond.
 const MOST_LOSSES: u32 = 8;
 
 impl Health {
-    /// Notes that another node answered before `id`, although `id` was asked earlier.
+    /// Records that another node responded before `id`, even though `id` was called first.
     pub fn note_slower(&mut self, id: &str, now: Instant, penalty: Duration) {
         let losses = self.losses.entry(id.to_owned()).or_default();
         *losses += 1;
@@ -28,20 +29,20 @@ impl Health {
         }
     }
 
-    /// Notes that `id` could not be reached: it is asked last until `now + penalty`.
+    /// Records that `id` is unreachable. It is tried last until `now + penalty`.
     pub fn note_unreachable(&mut self, id: &str, now: Instant, penalty: Duration) {
-        self.suspect_until.retain(|_, until| *until > now); // bounded by the members of a penalty
+        self.suspect_until.retain(|_, until| *until > now); // expire old entries to bound the map
         self.suspect_until.insert(id.to_owned(), now + penalty);
         self.losses.remove(id);
     }
 
-    /// Notes that `id` answered, which ends its penalty.
+    /// Records that `id` responded, which clears its penalty.
     pub fn note_answered(&mut self, id: &str) {
         self.suspect_until.remove(id);
         self.losses.remove(id);
     }
 
-    /// True while `id` should be asked last.
+    /// Checks whether `id` should be tried last.
     pub fn is_suspect(&self, id: &str, now: Instant) -> bool {
         self.suspect_until.get(id).is_some_and(|until| *until > now)
     }

@@ -1,4 +1,4 @@
-//! How a root calls leaves: the trait, and its implementation over gRPC.
+//! The interface that a root uses to call leaves, and its gRPC implementation.
 
 use super::Peer;
 use crate::grpc_error::LeafError;
@@ -29,54 +29,56 @@ use tonic::{
 };
 use tower::service_fn;
 
-/// Metadata key of the correlation id, in gRPC and HTTP alike.
+/// Metadata key of the correlation id, in both gRPC and HTTP.
 pub const REQUEST_ID: &str = "x-request-id";
 
-/// Metadata key of what shows a leaf that the caller is a query node.
+/// Metadata key of the token that authenticates a query node to a leaf.
 pub const PEER_TOKEN: &str = "ax-peer";
 /// The request header that selects a generation, over HTTP and in calls to a leaf.
 pub const GENERATION_HEADER: &str = "ax-generation";
 
-/// Largest gRPC message accepted from a leaf: one file with many long lines, or one file's text.
+/// Maximum size of a gRPC message from a leaf, which holds one file's matched lines or full text.
 pub const MAX_MESSAGE_BYTES: usize = 128 << 20;
 
-/// A search of one shard, as the root asks a leaf for it.
+/// A request from the root to search one shard.
 #[derive(Debug, Clone)]
 pub struct ShardSearch {
-    /// The query as the root parsed it. This process's own leaf runs it as it is.
+    /// The query as parsed by the root. The local leaf runs it directly.
     pub query: Arc<Query>,
-    /// Its text. A leaf of another node gets this, and parses it for itself.
+    /// The query text, which a remote leaf receives and parses again.
     pub text: Arc<str>,
-    /// Everything else; its `query` is empty.
+    /// The remaining parameters. The `query` field is empty.
     pub request: LeafRequest,
 }
 
 impl ShardSearch {
-    /// The message for a leaf of another node.
+    /// Builds the message for a remote leaf.
     pub fn into_message(self) -> LeafRequest {
         LeafRequest { query: String::from(&*self.text), ..self.request }
     }
 }
 
-/// A question of code navigation to one shard, as the root asks it.
+/// A code navigation request from the root to one shard.
 #[derive(Debug, Clone)]
 pub struct ShardQuestion {
-    /// The query of a search for names, if the root has parsed it. This process's own leaf runs it as it is.
+    /// The query of a symbol search, if the root has parsed it. The local leaf runs it directly.
     pub query: Option<Arc<Query>>,
-    /// The question, with the query's text. A leaf of another node gets this alone.
+    /// The request, including the query text. A remote leaf receives only this field.
     pub request: NavigateRequest,
 }
 
-/// One shard's whole answer. A message, so that it can be cached as bytes; it is never sent.
+/// The complete results of one shard. This is a protobuf message so that it can be cached as bytes;
+/// it is never sent.
 #[derive(Clone, PartialEq, Message)]
 pub struct ShardReply {
-    /// Best files first.
+    /// Matching files, best first.
     #[prost(message, repeated, tag = "1")]
     pub files: Vec<FileMatch>,
-    /// Counts and where the answer came from.
+    /// Match counts and shard version metadata.
     #[prost(message, required, tag = "2")]
     pub summary: LeafSummary,
-    /// The sum of the files' encoded lengths. It takes long to count, so that this is done once, where they are made.
+    /// Total encoded length of the files. This is slow to compute, so it is computed once, when the
+    /// reply is built.
     #[prost(uint64, tag = "3")]
     pub file_bytes: u64,
 }
@@ -84,8 +86,8 @@ pub struct ShardReply {
 /// The calls that a root makes to leaves, in this process or on another node.
 #[async_trait]
 pub trait Leaves: Send + Sync + 'static {
-    /// Searches one shard. Returns at most `max_bytes` of files, and sets `more` when there were more.
-    /// Dropping the future cancels the search.
+    /// Searches one shard. Returns at most `max_bytes` of files, and sets `more` if any were
+    /// omitted. Dropping the future cancels the search.
     async fn search(
         &self,
         peer: &Peer,
@@ -94,7 +96,7 @@ pub trait Leaves: Send + Sync + 'static {
         max_bytes: usize,
     ) -> Result<ShardReply, LeafError>;
 
-    /// Lists documents of one shard.
+    /// Lists the documents of one shard.
     async fn list(
         &self,
         peer: &Peer,
@@ -110,7 +112,7 @@ pub trait Leaves: Send + Sync + 'static {
         deadline: Instant,
     ) -> Result<FileResponse, LeafError>;
 
-    /// Answers a navigation request from one shard.
+    /// Runs a navigation request on one shard.
     async fn navigate(
         &self,
         peer: &Peer,
@@ -119,7 +121,7 @@ pub trait Leaves: Send + Sync + 'static {
     ) -> Result<NavigateResponse, LeafError>;
 }
 
-/// The leaves of a generation over gRPC, with one connection per node, opened when first used.
+/// A gRPC client for the leaves of one generation. It opens one connection per node on first use.
 pub struct GrpcLeaves {
     generation: Generation,
     connect_timeout: Duration,
@@ -129,8 +131,8 @@ pub struct GrpcLeaves {
 }
 
 impl GrpcLeaves {
-    /// Without connections yet; opening one may take `connect_timeout`. With certificates, only nodes that have some of the
-    /// same authority are asked.
+    /// Creates a client without connecting. With `certificates`, it connects only to nodes whose
+    /// certificates are signed by the same CA.
     pub fn new(
         generation: Generation,
         connect_timeout: Duration,
@@ -158,12 +160,13 @@ impl GrpcLeaves {
         Ok(LeafClient::new(channel).max_decoding_message_size(MAX_MESSAGE_BYTES))
     }
 
-    /// Pings detect a dead peer within two seconds, even if its whole host is gone.
+    /// Creates a lazy channel. Keep-alive pings detect a dead peer within two seconds, even if its
+    /// host is down.
     fn connect(&self, peer: &Peer) -> Result<Channel, LeafError> {
-        // The library refuses `https` with a connector that does TLS itself.
+        // tonic rejects `https` when the connector handles TLS itself.
         let address = peer.grpc.replacen("https://", "http://", 1);
         let endpoint = Endpoint::from_shared(address).map_err(|error| {
-            let message = format!("node {} has no usable address: {error}", peer.id);
+            let message = format!("node {} has an invalid address: {error}", peer.id);
             LeafError { fault: Fault::new(Code::ShardUnavailable, message), unreachable: true }
         })?;
         let endpoint = endpoint
@@ -212,10 +215,10 @@ impl Leaves for GrpcLeaves {
             match event.event {
                 Some(Event::File(file)) => reply.push(file),
                 Some(Event::Summary(summary)) => return Ok(reply.finish(summary)),
-                None => {} // an event of a later version, which we cannot use
+                None => {} // unknown event type from a newer release
             }
         }
-        let message = format!("node {} ended its answer without a summary", peer.id);
+        let message = format!("the response from node {} ended without a summary", peer.id);
         Err(LeafError { fault: Fault::new(Code::ShardUnavailable, message), unreachable: true })
     }
 
@@ -264,14 +267,14 @@ impl Leaves for GrpcLeaves {
 }
 
 impl ShardReply {
-    /// Counts the bytes of the files.
+    /// Creates a reply and computes the encoded size of its files.
     pub fn new(files: Vec<FileMatch>, summary: LeafSummary) -> Self {
         let layout = |it: &FileMatch| it.packed_lines.iter().for_each(|it| prefetch(&it.layout));
         let file_bytes = announced(files.iter(), layout).map(|it| it.encoded_len() as u64).sum();
         Self { files, summary, file_bytes }
     }
 
-    /// The best files that fit into `max_bytes`.
+    /// Truncates the reply to the best files that fit in `max_bytes`.
     pub fn within(self, max_bytes: usize) -> Self {
         if self.file_bytes <= max_bytes as u64 {
             return self;
@@ -282,7 +285,7 @@ impl ShardReply {
     }
 }
 
-/// Collects one shard's files up to a number of bytes.
+/// Collects one shard's files up to a size limit.
 pub struct ReplyBuilder {
     reply: ShardReply,
     bytes_left: usize,
@@ -290,16 +293,16 @@ pub struct ReplyBuilder {
 }
 
 impl ReplyBuilder {
-    /// Collects at most `max_bytes`.
+    /// Creates a builder that collects at most `max_bytes`.
     pub fn new(max_bytes: usize) -> Self {
         Self { reply: ShardReply::default(), bytes_left: max_bytes, cut: false }
     }
 
-    /// Adds `file`, or notes that there was no room.
+    /// Adds `file`, or marks the reply as truncated if the file does not fit.
     pub fn push(&mut self, file: FileMatch) {
         let num_bytes = file.encoded_len();
         if self.cut || num_bytes > self.bytes_left {
-            self.cut = true; // nothing after the first that did not fit, so that only the best are kept
+            self.cut = true; // skip all later files too, so that only the best remain
             return;
         }
         self.bytes_left -= num_bytes;
@@ -307,7 +310,7 @@ impl ReplyBuilder {
         self.reply.files.push(file);
     }
 
-    /// The reply; its `more` is set when a file did not fit.
+    /// Returns the reply, with `more` set if a file did not fit.
     pub fn finish(mut self, summary: LeafSummary) -> ShardReply {
         self.reply.summary = summary;
         self.reply.summary.more |= self.cut;
@@ -316,7 +319,8 @@ impl ReplyBuilder {
 }
 
 impl GrpcLeaves {
-    /// A gRPC request with the generation, our token, the deadline, the correlation id and the trace.
+    /// Builds a gRPC request with the generation, peer token, deadline, correlation id and trace
+    /// context.
     fn outgoing<T>(&self, message: T, request_id: &str, deadline: Instant) -> Request<T> {
         let mut request = Request::new(message);
         request.metadata_mut().insert(GENERATION_HEADER, self.generation.0.into());
@@ -328,7 +332,7 @@ impl GrpcLeaves {
             (ax_telemetry::propagation::TRACEPARENT, trace.as_deref()),
         ];
         for (name, value) in headers {
-            // A value that is not ASCII is left out; the message has the id as well.
+            // Non-ASCII values are omitted. The message body also carries the request id.
             if let Some(Ok(value)) = value.map(str::parse::<MetadataValue<Ascii>>) {
                 request.metadata_mut().insert(name, value);
             }

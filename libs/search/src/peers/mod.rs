@@ -1,4 +1,5 @@
-//! The other query nodes: which there are, which of them to ask for a shard, and how.
+//! Tracks the other query nodes, selects the nodes to call for a shard, and provides the client for
+//! calling them.
 
 mod health;
 mod leaves;
@@ -19,25 +20,25 @@ use std::{
 };
 use tokio::sync::watch;
 
-/// Makes the client by which the root of a generation asks other nodes.
+/// A factory for the client that a generation's root uses to call other nodes.
 pub type RemoteLeaves = Arc<dyn Fn(ax_model::Generation) -> Arc<dyn Leaves> + Send + Sync>;
 
-/// A query node as the root sees it.
+/// A query node that the root can call.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Peer {
     /// Unique id.
     pub id: String,
-    /// Address of its gRPC server, as in `http://10.0.0.7:7081`; empty for this node itself.
+    /// Address of the node's gRPC server, as in `http://10.0.0.7:7081`. Empty for the local node.
     pub grpc: String,
     /// Relative capacity.
     pub weight: u32,
-    /// It is shutting down: it is asked only when no other node is there.
+    /// Whether the node is shutting down. If so, it is used only when no other node is available.
     pub draining: bool,
 }
 
-/// The members last known and the placement that follows from them.
+/// The last known members and the resulting shard placement.
 ///
-/// While no member is known, this node serves every shard itself.
+/// Until any members are known, this node serves every shard itself.
 pub struct Peers {
     me: Peer,
     shards: u32,
@@ -51,12 +52,12 @@ pub struct Peers {
 struct Known {
     members: Vec<Peer>,
     placement: Placement,
-    /// The shards of this node, now and once all that are warming are asked.
+    /// The shards placed on this node, either now or once all warming nodes are serving.
     here: Vec<ShardId>,
 }
 
 impl Peers {
-    /// Without any member yet.
+    /// Creates an instance with no known members.
     pub fn new(
         node_id: &str,
         weight: u32,
@@ -81,23 +82,23 @@ impl Peers {
         }
     }
 
-    /// This node.
+    /// Returns the local node.
     pub fn me(&self) -> &Peer {
         &self.me
     }
 
-    /// The members last known.
+    /// Returns the last known members.
     pub fn members(&self) -> Vec<Peer> {
         self.known.load().members.clone()
     }
 
-    /// Replaces the list of members. Draining ones are left out, unless all of them drain.
+    /// Replaces the member list. Draining members are excluded, unless all members are draining.
     pub fn set_members(&self, members: Vec<Peer>) {
         self.set_members_beside(members, Vec::new());
     }
 
-    /// The same beside members that are `warming`: these load the shards that they will get, and are asked only while
-    /// there is no other.
+    /// Like `set_members`, but with additional `warming` members. These preload their future
+    /// shards, and receive requests only if there are no warm members.
     pub fn set_members_beside(&self, warm: Vec<Peer>, warming: Vec<Peer>) {
         let soon = self.placed([warm.clone(), warming].concat());
         let mut known = self.placed(if warm.is_empty() { soon.members } else { warm });
@@ -108,7 +109,7 @@ impl Peers {
         self.changes.send_replace(());
     }
 
-    /// Tells when the members were replaced.
+    /// Returns a receiver that is notified whenever the member list is replaced.
     pub fn changes(&self) -> watch::Receiver<()> {
         self.changes.subscribe()
     }
@@ -131,8 +132,8 @@ impl Peers {
         Known { members, placement, here }
     }
 
-    /// The nodes to ask for `shard`, in order: its replicas, then those of them that failed lately, and
-    /// last this node, which can open any shard.
+    /// Returns the nodes to try for `shard`, in order: healthy replicas, replicas that failed
+    /// recently, and finally the local node, which can open any shard.
     pub fn candidates(&self, shard: ShardId) -> Vec<Peer> {
         let known = self.known.load();
         let now = Instant::now();
@@ -143,39 +144,40 @@ impl Peers {
             .iter()
             .map(|member| self.as_seen_from_here(&known.members[*member]))
             .collect();
-        peers.sort_by_key(|peer| health.is_suspect(&peer.id, now)); // stable: keeps the placement
+        peers.sort_by_key(|peer| health.is_suspect(&peer.id, now)); // stable: preserves placement order
         if !peers.contains(&self.me) {
             peers.push(self.me.clone());
         }
         peers
     }
 
-    /// The shards that this node should keep open: all of them while no member is known.
+    /// Returns the shards that this node should keep open, or all shards if no members are known.
     pub fn placed_here(&self) -> Vec<ShardId> {
         self.known.load().here.clone()
     }
 
-    /// Notes that `peer` could not be reached.
+    /// Records that `peer` is unreachable.
     pub fn note_unreachable(&self, peer: &Peer) {
         self.health.lock().note_unreachable(&peer.id, Instant::now(), self.penalty);
     }
 
-    /// Notes that `peer` was asked first and another answered first.
+    /// Records that `peer` lost a hedged call to a node that was called later.
     pub fn note_slower(&self, peer: &Peer) {
         self.health.lock().note_slower(&peer.id, Instant::now(), self.penalty);
     }
 
-    /// Notes that `peer` answered.
+    /// Records that `peer` responded.
     pub fn note_answered(&self, peer: &Peer) {
         self.health.lock().note_answered(&peer.id);
     }
 
-    /// True for this node.
+    /// Checks whether `peer` is the local node.
     pub fn is_me(&self, peer: &Peer) -> bool {
         peer.id == self.me.id
     }
 
-    /// This node has no address here, so that it is called without the network.
+    /// Substitutes `me` for the local member. It has no address, because local calls bypass the
+    /// network.
     fn as_seen_from_here(&self, member: &Peer) -> Peer {
         if self.is_me(member) { self.me.clone() } else { member.clone() }
     }

@@ -1,33 +1,39 @@
-//! Places shards on query nodes, by rendezvous hashing with bounded load.
+//! Places shards on query nodes, using rendezvous hashing with bounded load.
 //!
-//! Placement is a hint for caches, which each node computes for itself, and never ownership: a node that is
-//! asked for another shard opens it from the object store. Nodes that see the same members compute the same
-//! placement; if they see different ones, they only waste a little cache.
+//! Each node computes the placement independently. Placement provides cache affinity, not
+//! ownership: a node that receives a request for any other shard opens it from the object store.
+//! Nodes with the same member list compute the same placement, and a disagreement only wastes some
+//! cache space.
 //!
-//! Goals, in order: (a) deterministic; (b) the replicas of a shard are distinct; (c) no member holds
-//! more than `load_factor` times its fair share, of first replicas and of all replicas; (d) when a
-//! member joins or leaves, few other shards move. Rejected: a ring of tokens, which balances only
-//! with hundreds of tokens each, and plain rendezvous hashing, which leaves the fullest of five nodes
-//! with a third more than its share of sixteen shards.
+//! The goals, in order of priority:
+//!
+//! 1. Placement is deterministic.
+//! 2. The replicas of a shard are on distinct members.
+//! 3. No member holds more than `load_factor` times its fair share, either of first replicas or of
+//!    all replicas.
+//! 4. Few other shards move when a member joins or leaves.
+//!
+//! A token ring would need hundreds of tokens per node to be balanced. Plain rendezvous hashing of
+//! sixteen shards leaves the fullest of five nodes with a third more than its share.
 
 use ax_model::ShardId;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-/// A member as placement sees it.
+/// A member that shards can be placed on.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Candidate {
     /// Unique id.
     pub id: String,
-    /// Relative capacity; zero counts as one.
+    /// Relative capacity. Zero is treated as one.
     pub weight: u32,
 }
 
-/// The rules of placement.
+/// Settings for shard placement.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct PlacementRules {
-    /// Replicas of each shard, as far as there are members.
+    /// Number of replicas per shard, capped at the number of members.
     pub replicas: usize,
-    /// Most load of a member relative to its fair share; 1.05 is five per cent of slack.
+    /// Maximum load of a member relative to its fair share. For example, 1.05 allows 5% extra.
     pub load_factor: f64,
 }
 
@@ -44,12 +50,13 @@ pub struct Placement {
 }
 
 impl Placement {
-    /// The replicas of `shard`, preferred first; empty when there are no members or no such shard.
+    /// Returns the replicas of `shard` in order of preference. Empty if there are no members or the
+    /// shard does not exist.
     pub fn replicas_of(&self, shard: ShardId) -> &[usize] {
         self.replicas.get(shard.0 as usize).map_or(&[], Vec::as_slice)
     }
 
-    /// Shards that `member` is a replica of, in shard order.
+    /// Returns the shards that have a replica on `member`, in shard order.
     pub fn shards_of(&self, member: usize) -> Vec<ShardId> {
         (0u32..)
             .zip(&self.replicas)
@@ -59,7 +66,7 @@ impl Placement {
     }
 }
 
-/// Places `shards` shards on `members`. The order of `members` does not matter but for the indices.
+/// Places `shards` shards on `members`. The order of `members` affects only the returned indices.
 pub fn place(shards: u32, members: &[Candidate], rules: PlacementRules) -> Placement {
     let mut builder = PlacementBuilder::new(shards, members, rules);
     for rank in 0..rules.replicas.clamp(1, members.len().max(1)) {
@@ -68,14 +75,14 @@ pub fn place(shards: u32, members: &[Candidate], rules: PlacementRules) -> Place
     Placement { replicas: builder.replicas }
 }
 
-/// A placement in the making. It places the first replica of every shard, then the second of every shard, and
-/// so on, so that the first replicas are balanced among themselves.
+/// A placement under construction. It places the first replica of every shard, then the second, and
+/// so on, so that the first replicas are also balanced on their own.
 struct PlacementBuilder<'a> {
     members: &'a [Candidate],
     rules: PlacementRules,
-    /// Per shard, all members from the best hash to the worst.
+    /// For each shard, all members sorted by descending hash score.
     ranked: Vec<Vec<usize>>,
-    /// Replicas held per member so far.
+    /// Number of replicas assigned to each member so far.
     load: Vec<usize>,
     replicas: Vec<Vec<usize>>,
 }
@@ -91,7 +98,7 @@ impl<'a> PlacementBuilder<'a> {
         }
     }
 
-    /// Gives each shard its next replica.
+    /// Assigns the next replica of each shard.
     fn place_rank(&mut self, rank: usize) {
         let capacity = self.capacity(rank + 1);
         for shard in 0..self.replicas.len() {
@@ -102,8 +109,8 @@ impl<'a> PlacementBuilder<'a> {
         }
     }
 
-    /// The best member with room for `shard`. For the last shards, all members with room may hold them
-    /// already; then the least loaded of the others.
+    /// Picks the best-ranked member with spare capacity for `shard`. If all such members already
+    /// hold the shard, which can happen for the last shards, picks the least loaded of the others.
     fn choose(&self, shard: usize, capacity: &[usize]) -> Option<usize> {
         let free = |member: &&usize| !self.replicas[shard].contains(member);
         let ranked = &self.ranked[shard];
@@ -115,7 +122,8 @@ impl<'a> PlacementBuilder<'a> {
             .copied()
     }
 
-    /// Most replicas per member once `ranks` replicas of each shard are placed.
+    /// Returns each member's maximum number of replicas once `ranks` replicas of each shard are
+    /// placed.
     fn capacity(&self, ranks: usize) -> Vec<usize> {
         let total = (self.replicas.len() * ranks) as f64;
         let weights: f64 = self.members.iter().map(weight_of).sum();
@@ -129,7 +137,7 @@ impl<'a> PlacementBuilder<'a> {
     }
 }
 
-/// Members from the highest score to the lowest; equal scores by id, so that order is total.
+/// Sorts members by descending score. Ties are broken by id, so the order is total.
 fn rank(shard: u32, members: &[Candidate]) -> Vec<usize> {
     let scores: Vec<f64> = members.iter().map(|member| score(shard, member)).collect();
     let mut order: Vec<usize> = (0..members.len()).collect();
@@ -139,8 +147,8 @@ fn rank(shard: u32, members: &[Candidate]) -> Vec<usize> {
     order
 }
 
-/// Weighted rendezvous score: `-weight / ln(u)` for `u` uniform in (0, 1) (Schindelhauer and
-/// Schomaker, "Weighted distributed hash tables", 2005).
+/// Computes the weighted rendezvous score: `-weight / ln(u)` for `u` uniform in (0, 1)
+/// (Schindelhauer and Schomaker, "Weighted distributed hash tables", 2005).
 fn score(shard: u32, member: &Candidate) -> f64 {
     let hash = xxh3_64_with_seed(member.id.as_bytes(), u64::from(shard));
     let uniform = ((hash >> 11) as f64 + 0.5) / (1u64 << 53) as f64;

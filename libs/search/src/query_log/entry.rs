@@ -5,44 +5,45 @@ use ax_proto::search::{SearchOptions, Summary};
 use serde::{Deserialize, Serialize};
 use std::time::{Duration, SystemTime};
 
-/// A query and its outcome. `ax perf replay` reads it back; a newer version may add fields.
+/// A query and its outcome, in the format that `ax perf replay` reads. Newer releases may add
+/// fields.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct LoggedQuery {
-    /// When the query came, in milliseconds since 1970.
+    /// Arrival time of the query, in Unix milliseconds.
     pub at_ms: u64,
-    /// Its text.
+    /// Query text.
     pub query: String,
-    /// Most files asked for.
+    /// Maximum number of files requested.
     pub limit: u32,
-    /// Every file was asked for.
+    /// Whether all matching files were requested.
     pub all: bool,
-    /// Most matched lines asked for; 0 is no bound.
+    /// Maximum number of matched lines requested. 0 means unlimited.
     pub max_lines: u32,
-    /// Only counts were asked for.
+    /// Whether only counts were requested.
     pub count: bool,
-    /// Lines of context asked for.
+    /// Number of context lines requested.
     pub context: u32,
-    /// Its deadline.
+    /// Timeout, in milliseconds.
     pub timeout_ms: u32,
-    /// Cached answers were allowed.
+    /// Whether cached results were allowed.
     pub cache: bool,
-    /// How long it took at the root, in microseconds.
+    /// Time spent at the root, in microseconds.
     pub took_us: u64,
-    /// Matching files, as far as they were counted.
+    /// Number of matching files. May be a lower bound.
     pub files: u64,
-    /// Matching lines, as far as they were counted.
+    /// Number of matching lines. May be a lower bound.
     pub lines: u64,
-    /// Something was missing in the answer.
+    /// Whether the response was partial.
     pub partial: bool,
-    /// Stable code of the error; empty when there was an answer.
+    /// Stable error code. Empty if the query succeeded.
     pub code: String,
     /// Correlation id.
     pub request_id: String,
 }
 
 impl LoggedQuery {
-    /// A query that has taken `took` until now.
+    /// Creates an entry for a query that arrived `took` ago.
     pub fn asked(query: &str, options: &SearchOptions, took: Duration) -> Self {
         let came = SystemTime::now().checked_sub(took).unwrap_or(SystemTime::UNIX_EPOCH);
         Self {
@@ -60,7 +61,7 @@ impl LoggedQuery {
         }
     }
 
-    /// Adds what the answer's summary says.
+    /// Fills in the outcome from the response summary.
     pub fn answered(mut self, summary: &Summary) -> Self {
         (self.files, self.lines) = (summary.num_files, summary.num_lines);
         self.partial = summary.partial;

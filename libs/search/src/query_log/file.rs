@@ -1,4 +1,5 @@
-//! The log's file, with rotation: at its size limit it becomes `NAME.1`, and older files move up.
+//! A rotating log file. At its size limit, the file is renamed to `NAME.1` and older files are
+//! renumbered.
 
 use std::{
     fs::{self, File, OpenOptions},
@@ -6,10 +7,10 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// When a file is rotated, and how many files are kept.
+/// Settings for log rotation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct FileRules {
-    /// Most bytes of a file. Only a single line may exceed it.
+    /// Maximum file size. A file exceeds it only if it consists of a single oversized line.
     pub max_bytes: u64,
     /// Number of rotated files to keep.
     pub keep: u32,
@@ -25,7 +26,7 @@ pub struct LogFile {
 }
 
 impl LogFile {
-    /// Opens or creates `path` and its folders. Existing lines stay.
+    /// Opens `path` for appending, creating the file and its parent directories if necessary.
     pub fn open(path: PathBuf, rules: FileRules) -> io::Result<Self> {
         if let Some(folder) = path.parent() {
             fs::create_dir_all(folder)?;
@@ -34,7 +35,7 @@ impl LogFile {
         Ok(Self { path, rules, writer, num_bytes })
     }
 
-    /// Appends one line. [`LogFile::flush`] hands it to the system.
+    /// Appends one line to the buffer. Call [`LogFile::flush`] to write it to the file.
     pub fn write(&mut self, entry: &impl serde::Serialize) -> io::Result<()> {
         let mut line = serde_json::to_vec(entry)?;
         line.push(b'\n');
@@ -46,7 +47,7 @@ impl LogFile {
         self.writer.write_all(&line)
     }
 
-    /// Hands everything to the system.
+    /// Flushes buffered lines to the operating system.
     pub fn flush(&mut self) -> io::Result<()> {
         self.writer.flush()
     }
@@ -78,7 +79,7 @@ fn numbered(path: &Path, number: u32) -> PathBuf {
     name.into()
 }
 
-/// Renames a rotated file, if it exists: a young log has only some of them.
+/// Renames a rotated file if it exists. A new log does not have all of them yet.
 fn move_up(from: &Path, to: &Path) -> io::Result<()> {
     match fs::rename(from, to) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),

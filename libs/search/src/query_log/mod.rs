@@ -1,9 +1,9 @@
-//! The query log: the queries to this node and their outcomes, one JSON object per line, without any text of
-//! results. It is off unless a file is named or live reading is allowed, since queries reveal what people
-//! work on.
+//! Logs this node's queries and their outcomes as one JSON object per line, without any result
+//! text. Queries reveal what people work on, so the log is disabled unless a file is configured or
+//! live streaming is enabled.
 //!
-//! A query never waits for the log. Lines go through a bounded queue to a thread that writes them. When the
-//! disk is too slow, lines are dropped and counted.
+//! Logging never blocks a query. Entries pass through a bounded queue to a writer thread. If the
+//! disk is too slow, entries are dropped and counted.
 
 mod entry;
 mod file;
@@ -17,21 +17,22 @@ use tokio::sync::{broadcast, mpsc};
 use tokio_stream::wrappers::{BroadcastStream, errors::BroadcastStreamRecvError};
 use tokio_util::sync::CancellationToken;
 
-/// Lines that wait for the disk: at 200 bytes each, a second of 20,000 queries in 4 MB.
+/// Capacity of the write queue. At 200 bytes per entry, this buffers one second at 20,000 queries/s
+/// in 4 MB.
 const QUEUE: usize = 20_000;
-/// Lines that a live reader may be behind before it loses some.
+/// Number of entries that a live reader can fall behind before it starts to miss some.
 const LIVE_QUEUE: usize = 4096;
 
-/// Whether and where queries are logged.
+/// Settings for the query log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct QueryLogRules {
-    /// The file; `None` writes none.
+    /// Path of the log file, or `None` to write no file.
     pub path: Option<PathBuf>,
     /// Size at which a file is rotated.
     pub max_bytes: u64,
     /// Number of rotated files to keep; the oldest are deleted.
     pub keep: u32,
-    /// `/debug/queries` may be read.
+    /// Whether live streaming through `/debug/queries` is enabled.
     pub live: bool,
 }
 
@@ -50,8 +51,8 @@ pub struct QueryLog {
 }
 
 impl QueryLog {
-    /// Starts a log by these rules. A thread writes the file until the last clone is dropped. Must be called
-    /// within a tokio runtime. Fails when the file cannot be opened.
+    /// Starts the query log. A thread writes to the file until the last clone is dropped. Must be
+    /// called within a tokio runtime. Fails if the file cannot be opened.
     pub fn start(rules: &QueryLogRules) -> std::io::Result<Self> {
         let live = rules.live.then(|| broadcast::channel(LIVE_QUEUE).0);
         let whole = Self { file: None, live, ended: CancellationToken::new() };
@@ -63,7 +64,7 @@ impl QueryLog {
         Ok(Self { file: Some(sender), ..whole })
     }
 
-    /// True when queries are written or read now.
+    /// Checks whether there is a log file or a live reader.
     pub fn is_on(&self) -> bool {
         let read = self.live.as_ref().is_some_and(|live| live.receiver_count() > 0);
         self.file.is_some() || read
@@ -78,12 +79,12 @@ impl QueryLog {
             metrics::counter!("ax_query_log_dropped_total").increment(1);
         }
         if let Some(live) = &self.live {
-            let _ = live.send(query); // fails only when nobody reads
+            let _ = live.send(query); // fails only if there are no readers
         }
     }
 
-    /// Streams queries from now on; `None` when live reading is not allowed. An error says how many queries a
-    /// slow reader missed.
+    /// Streams new queries, or returns `None` if live streaming is disabled. An error item reports
+    /// how many queries a slow reader missed.
     pub fn follow(
         &self,
     ) -> Option<impl Stream<Item = Result<Arc<LoggedQuery>, BroadcastStreamRecvError>> + use<>>
@@ -112,7 +113,7 @@ fn write_all(mut file: LogFile, mut lines: mpsc::Receiver<Arc<LoggedQuery>>) {
         if let Err(error) = &done {
             metrics::counter!("ax_query_log_dropped_total").increment(1);
             if !failing {
-                tracing::warn!(%error, "the query log cannot be written; queries go on");
+                tracing::warn!(%error, "cannot write the query log; searches are not affected");
             }
         }
         failing = done.is_err();

@@ -1,4 +1,4 @@
-//! The key of a cached answer.
+//! The result cache key.
 
 use crate::shards::ViewId;
 use ax_access::Digest;
@@ -6,29 +6,29 @@ use ax_proto::search::SearchOptions;
 use ax_query::Query;
 use prost::Message;
 
-/// Everything that shapes an answer of one shard.
+/// All inputs that determine the results of one shard.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct ResultKey {
     view: ViewId,
-    /// The set of repositories; `None` for all.
+    /// Digest of the readable set, or `None` if access is unrestricted.
     readable: Option<Digest>,
     ranking: RankingInputs,
     query: Box<str>,
     options: Box<[u8]>,
 }
 
-/// What the order of files depends on beside the query.
+/// The inputs to ranking other than the query.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct RankingInputs {
-    /// Version of the ranking's parameters.
+    /// Version of the ranking parameters.
     pub ranking: u64,
-    /// The day from which the age of files counts, in days since 1970.
+    /// The reference date for file recency, in days since the Unix epoch.
     pub today: u32,
 }
 
 impl ResultKey {
-    /// The key of `query` with `options` in a view. All options count but the timeout and whether the
-    /// cache may be used.
+    /// Creates the key for a search of `view`. All options are part of the key, except `timeout_ms`
+    /// and `no_cache`.
     pub fn new(
         view: ViewId,
         readable: Option<Digest>,
@@ -51,17 +51,17 @@ impl ResultKey {
         }
     }
 
-    /// The same search in another view.
+    /// Returns the key for the same search in another view.
     pub fn in_view(&self, view: ViewId) -> Self {
         Self { view, ..self.clone() }
     }
 
-    /// The view that was searched.
+    /// Returns the view that was searched.
     pub fn view(&self) -> ViewId {
         self.view
     }
 
-    /// Its bytes in memory.
+    /// Returns the key's size in memory, in bytes.
     pub(super) fn weight(&self) -> u64 {
         (size_of::<Self>() + self.query.len() + self.options.len()) as u64
     }

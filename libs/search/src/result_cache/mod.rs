@@ -1,45 +1,47 @@
-//! Caches the answers of single shards. The main type is [`ResultCache`].
+//! Caches the search results of individual shards. The main type is [`ResultCache`].
 //!
-//! **Where: at the leaf, one entry per shard.** A leaf answers from one view, which is one manifest
-//! version, and the entry's key names that view. So no entry can be stale, none has to be invalidated,
-//! and a publication to one shard leaves the entries of all others useful. The answer names its true
-//! version, as any other does (I7). Rejected: one entry per whole answer at the root. A root learns the
-//! versions of shards on other nodes only by asking them, which is the round trip that such an entry would
-//! save; and every publication to any shard would invalidate it.
+//! **Entries are per shard, on the leaf.** A leaf searches one view, which is one manifest version,
+//! and that view is part of the key. Entries therefore never become stale and never need
+//! invalidation, and publishing to one shard does not affect the entries of other shards. A cached
+//! response reports its true version, like any other (I7). Caching whole responses at the root
+//! would not help: the root needs a round trip to learn the versions of remote shards anyway, and a
+//! publish to any shard would invalidate the entry.
 //!
-//! **The key** has everything that shapes an answer, and nothing else:
+//! **The key** contains exactly the inputs that determine the results:
 //!
 //! | part | why |
 //! |---|---|
-//! | generation, shard, manifest version | what was searched |
-//! | the opening of the view | a damaged segment is opened again under the same version (I15) |
-//! | the caller's rights | empty: there are no permissions yet |
-//! | the parsed query, printed in its canonical form | two spellings of one query share an entry |
-//! | the options as the wire has them | a new option is part of the key from its first day |
+//! | generation, shard, manifest version | identifies the searched data |
+//! | the view's `opening` number | a corrupt segment is reopened under the same version (I15) |
+//! | the digest of the readable set | results depend on the caller's permissions |
+//! | the ranking version and the current date | both affect scores |
+//! | the parsed query, in canonical form | equivalent spellings share an entry |
+//! | the encoded options | new options become part of the key automatically |
 //!
-//! The deadline, the correlation id and the position waited for are not in it. Keys are compared whole,
-//! not by a hash: a query text is up to 64 KiB, and counts towards the cache's bytes.
+//! The deadline, correlation id and awaited position are excluded. Keys are compared in full, not
+//! by hash. The query text can be up to 64 KiB, and counts towards the cache size.
 //!
-//! **Never cached:** an answer that ended early (by the deadline or because the caller went away), that
-//! failed, that is stale since its shard is being rebuilt, or that is larger than 1/32 of the cache or
-//! 1 MiB. A larger answer takes longer to send than to find, and decoding it would block a runtime thread.
+//! **Never cached:** failed searches, searches that ended early (deadline or cancellation), stale
+//! results (for example, during a rebuild), and results larger than 1/32 of the cache or 1 MiB.
+//! Larger results take longer to send than to compute, and decoding them would block a runtime
+//! thread.
 //!
-//! **The form:** the answer's wire encoding in one allocation. Its size in memory is known exactly, it is
-//! smaller than the decoded form, and decoding costs no more than copying that would. Rejected: the engine's
-//! values behind a pointer, whose size could only be estimated.
+//! **Values** are stored in their wire encoding, in one allocation. This is smaller than the
+//! decoded form, its size is known exactly, and decoding costs no more than cloning would. The size
+//! of shared engine values could only be estimated.
 //!
-//! **Eviction:** `quick_cache`, a CLOCK-PRO: entries used once live in a small part of the cache and go
-//! first, so that one big scan does not evict popular answers. It never exceeds its bound. Rejected: `moka`,
-//! which admits and evicts some time after an insertion, exceeds its bound in between, and has a clock that
-//! tests cannot drive. The hash has a new random key in each process (the standard library's), since clients
-//! choose what is hashed.
+//! **Eviction** uses `quick_cache` (CLOCK-PRO). Entries that were used only once occupy a small
+//! part of the cache and are evicted first, so one large scan does not evict popular results. The
+//! size limit is never exceeded. `moka` was rejected because it admits and evicts lazily, exceeds
+//! its limit in the meantime, and has a clock that tests cannot control. Clients control the keys,
+//! so the cache uses the standard library's randomly seeded hasher.
 //!
-//! **Age** saves memory; it is not needed for correctness. A task of its own drops entries that are too old
-//! or whose view is closed.
+//! **Expiry** saves memory, and is not needed for correctness. A background task removes entries
+//! that have expired or whose view is closed.
 //!
-//! **No single flight.** Two equal queries at the same time both search. If one waited for the other, it
-//! would inherit that one's deadline: its partial answer, its failure, or a wait for nothing. Admission
-//! bounds the work.
+//! **No request coalescing.** Two identical concurrent queries both run. If one waited for the
+//! other, it would inherit the other's deadline, and could get a partial result or an error, or
+//! wait in vain. Admission control limits the total work.
 
 mod key;
 
@@ -60,44 +62,45 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Memory of an entry beside its key and answer: a map slot, a list node and two allocations.
+/// Memory overhead per entry, excluding the key and value: a map slot, a list node and two
+/// allocations.
 const ENTRY_OVERHEAD: u64 = 96;
-/// One entry may take at most this part of the cache.
+/// An entry may use at most `1 / MAX_ENTRY_SHARE` of the cache.
 const MAX_ENTRY_SHARE: u64 = 32;
-/// Most bytes of an entry, however large the cache is.
+/// Maximum entry size, regardless of the cache size.
 const MAX_ENTRY_BYTES: u64 = 1 << 20;
-/// Average size of an entry, from which the size of the tables follows.
+/// Average entry size, used to size the hash tables.
 const AVERAGE_ENTRY_BYTES: u64 = 8 << 10;
-/// Time between two sweeps.
+/// Interval between sweeps.
 const SWEEP_EVERY: Duration = Duration::from_secs(5);
 
-/// How much is cached, and for how long.
+/// Size and age limits of the result cache.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ResultRules {
-    /// Most bytes, including keys and bookkeeping. Zero turns the cache off.
+    /// Maximum size in bytes, including keys and overhead. Zero disables the cache.
     pub max_bytes: u64,
-    /// Older answers are searched for again.
+    /// Age at which an entry expires.
     pub max_age: Duration,
 }
 
 impl Default for ResultRules {
-    /// A third of the memory that a serving node should take.
+    /// Uses a third of the memory target of a serving node.
     fn default() -> Self {
         Self { max_bytes: 32 << 20, max_age: Duration::from_secs(300) }
     }
 }
 
-/// Returns the current time.
+/// A function that returns the current time.
 pub type Clock = Arc<dyn Fn() -> Instant + Send + Sync>;
 
-/// A cache of shards' answers, bounded in bytes.
+/// A size-bounded cache of per-shard search results.
 pub struct ResultCache {
     entries: Cache<ResultKey, CachedReply, ByteWeighter, RandomState, CollectEvicted>,
     rules: ResultRules,
     clock: Clock,
 }
 
-/// A [`ShardReply`] without its origin, encoded.
+/// An encoded [`ShardReply`], without its shard version metadata.
 #[derive(Clone)]
 struct CachedReply {
     since: Instant,
@@ -105,17 +108,17 @@ struct CachedReply {
 }
 
 impl ResultCache {
-    /// A cache that uses the system's clock; `None` when the rules turn it off.
+    /// Creates a cache that uses the system clock. Returns `None` if `rules` disable caching.
     pub fn new(rules: ResultRules) -> Option<Arc<Self>> {
         (rules.max_bytes > 0).then(|| Arc::new(Self::with_clock(rules, Arc::new(Instant::now))))
     }
 
-    /// A cache that uses `clock`.
+    /// Creates a cache that uses `clock`.
     pub fn with_clock(rules: ResultRules, clock: Clock) -> Self {
         let num_entries =
             usize::try_from(rules.max_bytes / AVERAGE_ENTRY_BYTES).unwrap_or(usize::MAX);
         let options = OptionsBuilder::new()
-            .shards(1) // so that the bound is for the whole cache, and an entry may take any part of it
+            .shards(1) // so that the size limit applies to the cache as a whole
             .estimated_items_capacity(num_entries.max(64))
             .weight_capacity(rules.max_bytes)
             .build()
@@ -125,7 +128,7 @@ impl ResultCache {
         Self { entries, rules, clock }
     }
 
-    /// The answer cached under `key`, without its origin. Counts a hit or a miss.
+    /// Returns the cached reply for `key`, without shard version metadata. Records a hit or a miss.
     pub fn get(&self, key: &ResultKey) -> Option<ShardReply> {
         let found = self.entries.get(key).filter(|cached| {
             let is_young = self.is_young(cached);
@@ -134,7 +137,8 @@ impl ResultCache {
             }
             is_young
         });
-        // This process encoded it, so it decodes. If it ever did not, a search gives the same answer.
+        // This process encoded the entry, so decoding should not fail. If it does, treat it as a
+        // miss.
         let reply = found.and_then(|cached| ShardReply::decode(cached.reply).ok());
         match &reply {
             Some(_) => metrics::counter!("ax_query_result_cache_hits_total").increment(1),
@@ -143,7 +147,8 @@ impl ResultCache {
         reply
     }
 
-    /// Caches a whole answer, unless it is too large. `reply` names no origin.
+    /// Caches a complete reply unless it is too large. `reply` must not contain shard version
+    /// metadata.
     pub fn put(&self, key: ResultKey, reply: &ShardReply) {
         let weight = ENTRY_OVERHEAD + key.weight() + reply.encoded_len() as u64;
         if weight > self.max_entry_bytes() || self.contains(&key) {
@@ -156,14 +161,14 @@ impl ResultCache {
         self.show_bytes();
     }
 
-    /// Drops entries that are too old or belong to none of the `open` views.
+    /// Removes entries that have expired or whose view is not in `open`.
     pub fn sweep(&self, open: &HashSet<ViewId>) {
         self.retain("closed", |key, _| open.contains(&key.view()));
         self.retain("age", |_, cached| self.is_young(cached));
         self.show_bytes();
     }
 
-    /// Bytes used now, including keys and bookkeeping.
+    /// Returns the current size in bytes, including keys and overhead.
     pub fn num_bytes(&self) -> u64 {
         self.entries.weight()
     }
@@ -172,7 +177,7 @@ impl ResultCache {
         (self.rules.max_bytes / MAX_ENTRY_SHARE).min(MAX_ENTRY_BYTES)
     }
 
-    /// True when an equal search has been cached meanwhile, whose answer is as good.
+    /// Checks for an unexpired entry, which an identical concurrent search may have added.
     fn contains(&self, key: &ResultKey) -> bool {
         self.entries.peek(key).is_some_and(|cached| self.is_young(&cached))
     }
@@ -181,7 +186,7 @@ impl ResultCache {
         (self.clock)().saturating_duration_since(cached.since) < self.rules.max_age
     }
 
-    /// Drops the entry unless a young one has replaced it.
+    /// Removes an expired entry, unless a fresh one has replaced it in the meantime.
     fn remove_if_old(&self, key: &ResultKey) {
         let gone = self.entries.remove_if(key, |cached| !self.is_young(cached));
         count_evicted("age", usize::from(gone.is_some()));
@@ -198,12 +203,12 @@ impl ResultCache {
     }
 }
 
-/// True when an answer may be cached: it is whole, and the shard is not being rebuilt.
+/// Checks whether a result may be cached: it must be complete, and the shard must not be stale.
 pub fn is_cacheable(summary: &LeafSummary, origin: &ShardAnswer) -> bool {
     !summary.timed_out && origin.stale.is_none()
 }
 
-/// Sweeps until dropped.
+/// Sweeps the cache periodically until the future is dropped.
 pub async fn run(cache: Arc<ResultCache>, shards: Arc<Shards>) {
     let mut ticks = tokio::time::interval(SWEEP_EVERY);
     ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
@@ -221,7 +226,7 @@ fn count_evicted(reason: &'static str, count: usize) {
     }
 }
 
-/// Weighs an entry by its bytes in memory.
+/// Weighs an entry by its size in memory.
 #[derive(Clone)]
 struct ByteWeighter;
 

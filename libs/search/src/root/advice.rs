@@ -1,8 +1,9 @@
-//! Says what else could be asked, and why nothing was found.
+//! Suggests alternative queries, and explains empty results.
 //!
-//! Other readings of the query are counted, after an empty answer also variants with one condition changed, and those
-//! that find something are offered. If none does, the conditions are named that match nothing by themselves. That takes a
-//! bounded time.
+//! The root counts the matches for each alternative interpretation of the query. If there were no
+//! results, it also tries variants with one condition changed. It suggests the variants that have
+//! matches. If none do, it reports the conditions that match nothing on their own. All of this runs
+//! within a time limit.
 
 use super::{ResolvedSearch, Root, merge::SummaryBuilder};
 use crate::query_parsing;
@@ -11,22 +12,24 @@ use ax_query::{Query, Suggestion, conditions, relaxed};
 use futures::{StreamExt, future::join_all};
 use std::time::{Duration, Instant};
 
-/// Variants that are offered.
+/// Maximum number of variants to suggest.
 const OFFERED: usize = 3;
 
 impl Root {
-    /// Time for all variants together. It grows with `query.timeout_ms`, which operators raise where searches are slow.
+    /// Returns the total time budget for variants. It scales with `query.timeout_ms`, which
+    /// operators raise if searches are slow.
     fn time_for_variants(&self) -> Duration {
         self.time_for_notes() * 7
     }
 
-    /// Time for a note that accompanies results, which must not wait long for it: 1 % of `query.timeout_ms`.
+    /// Returns the time budget for a notice, which must not delay the results much: 1% of
+    /// `query.timeout_ms`, clamped to 100-600 ms.
     fn time_for_notes(&self) -> Duration {
         (self.limits().default_timeout / 100)
             .clamp(Duration::from_millis(100), Duration::from_millis(600))
     }
 
-    /// The summary with advice for the person who asked.
+    /// Adds notices and suggestions for the user to the summary.
     pub(super) async fn advised(&self, summary: Summary, resolved: &ResolvedSearch) -> Summary {
         let is_empty = summary.num_files == 0 && summary.groups.is_empty() && !summary.partial;
         let (notes, mut variants): (Vec<_>, Vec<_>) =
@@ -35,7 +38,7 @@ impl Root {
         advice.extend(self.generations().frozen_as_of_ms(self.sharding().generation).map(
             |at_ms| Advice {
                 text: format!(
-                    "The index is frozen as of {}: later pushes are not in it.",
+                    "The index is frozen as of {}, so it does not include later pushes.",
                     ax_snapshots::time::show(at_ms)
                 ),
                 query: String::new(),
@@ -55,7 +58,7 @@ impl Root {
             let found = (!summary.more).then_some(summary.num_files);
             self.count_variants(variants, found, deadline, &mut advice).await
         });
-        let is_tried = found.await.unwrap_or(false); // what was found by then is offered
+        let is_tried = found.await.unwrap_or(false); // on timeout, keep the suggestions so far
         if is_empty && advice.len() == notes.len() {
             advice.extend(self.nothing_helps(&resolved.query, resolved.deadline, is_tried).await);
         }
@@ -69,7 +72,7 @@ impl Root {
         Summary { advice, ..summary }
     }
 
-    /// What to ask when no definition matches `query`, which has a `sym:`.
+    /// Returns suggestions for a `sym:` query that matches no definition.
     pub(super) async fn advise_names(&self, query: &str) -> Vec<Advice> {
         let deadline = Instant::now() + self.time_for_variants();
         let mut advice = Vec::new();
@@ -85,11 +88,12 @@ impl Root {
         }
     }
 
-    /// Names the conditions that match nothing by themselves, if the query has several. `is_tried` tells whether there was
-    /// time for all variants.
+    /// Explains an empty result. If the query has several conditions, reports those that match
+    /// nothing on their own. `is_tried` is true if there was time to try all variants.
     async fn nothing_helps(&self, query: &Query, deadline: Instant, is_tried: bool) -> Vec<Advice> {
         if self.num_readable() == Some(0) {
-            let text = "You may read no repository yet. An admin can grant some; /account and `ax whoami` say what counts.";
+            let text = "You do not have access to any repositories yet. Ask an admin for access; \
+                        /account and `ax whoami` show your permissions.";
             return vec![Advice { text: text.to_owned(), query: String::new() }];
         }
         let deadline = deadline.min(Instant::now() + self.time_for_variants());
@@ -104,14 +108,20 @@ impl Root {
             return alone.iter().map(offer).collect();
         }
         let text = match is_tried {
-            true => "No variant of it finds anything either. Is it spelt so? A part of it may do.",
-            false => "There was no time to try variants of it. Ask again, or for a part of it.",
+            true => {
+                "Similar queries have no matches either. Check the spelling, or search for part \
+                 of the query."
+            }
+            false => {
+                "There was not enough time to try similar queries. Try again, or search for part \
+                 of the query."
+            }
         };
         vec![Advice { text: text.to_owned(), query: String::new() }]
     }
 
-    /// Adds the variants that find something. `found` is how many files the query itself finds. Returns whether there was
-    /// time for each that is not offered.
+    /// Adds the variants that have matches to `advice`. `found` is the number of files that match
+    /// the original query. Returns false if a variant could not be ruled out in time.
     async fn count_variants(
         &self,
         variants: Vec<Suggestion>,
@@ -143,7 +153,7 @@ impl Root {
         is_tried
     }
 
-    /// How many files a query finds; `None` if it cannot be asked in time.
+    /// Counts the files that match `query`. Returns `None` if the search fails or times out.
     async fn count(&self, query: &str, deadline: Instant) -> Option<Counted> {
         let parsed = query_parsing::interpret(query, deadline).await.ok()?;
         let left = deadline.saturating_duration_since(Instant::now()).as_millis();
@@ -170,11 +180,11 @@ impl Root {
     }
 }
 
-/// Files that a query finds.
+/// The number of files that match a query.
 #[derive(Debug, Clone, Copy)]
 struct Counted {
     files: u64,
-    /// There was time for all of them.
+    /// Whether the count is complete.
     is_exact: bool,
 }
 
@@ -184,7 +194,7 @@ impl Counted {
     }
 }
 
-/// The reading as the API gives it.
+/// Converts a suggestion to its API representation.
 fn offer(reading: &Suggestion) -> Advice {
     let end = if reading.query.is_empty() { "." } else { ":" };
     Advice { text: format!("{}{end}", reading.why), query: reading.query.clone() }

@@ -1,10 +1,10 @@
-//! Checks each answer against the invariants that a root can judge by itself.
+//! Checks each response against the invariants that a root can verify on its own.
 
 use ax_invariants::{Coverage, Gap, Part};
 use ax_model::{Sharding, VersionToken};
 use ax_proto::search::{Missing, ShardAnswer, Summary};
 
-/// What a summary says about the origin of its answer.
+/// Extracts the shard coverage and versions from a summary.
 pub fn coverage_of(summary: &Summary) -> Coverage {
     let part = |answer: &ShardAnswer| {
         let ShardAnswer { shard, generation, manifest_version, epoch, position, .. } = *answer;
@@ -19,7 +19,8 @@ pub fn coverage_of(summary: &Summary) -> Coverage {
     }
 }
 
-/// Reports a violation. The answer is still sent: a mistake in a check must not become an outage.
+/// Reports any invariant violation. The response is still sent, because a bug in a check must not
+/// cause an outage.
 pub(super) fn audit(summary: &Summary, sharding: Sharding, token: &VersionToken) {
     if let Err(violation) = coverage_of(summary).check(sharding, Some(token)) {
         ax_telemetry::report_violation(violation.invariant.name(), &violation.evidence);

@@ -1,33 +1,33 @@
-//! Tells a branch that is there but not indexed from one that does not exist.
+//! Distinguishes branches that exist but are not indexed from branches that do not exist.
 
 use super::Root;
 use ax_proto::search::{Advice, Repository};
 use ax_query::{Atom, Expr, Matcher, Query};
 
-/// What the repositories know of a branch that a query names.
+/// The information gathered about one `branch:` filter of a query.
 #[derive(Debug, Default)]
 struct Known {
-    /// A repository that the query searches has it, by exactly this name.
+    /// Whether a searched repository has a branch with exactly this name.
     is_name: bool,
-    /// Such a repository has it in the index.
+    /// Whether a searched repository has a matching branch that is indexed.
     is_indexed: bool,
-    /// Such repositories have it, but not in the index: those of exactly this name, and others that match.
+    /// Unindexed branches of searched repositories: exact name matches first, then other matches.
     left_out: [LeftOut; 2],
-    /// A repository that the query does not search has it.
+    /// A repository outside the search that has a matching branch.
     elsewhere: Option<String>,
 }
 
-/// Branches that are there and not indexed.
+/// Branches that exist but are not indexed.
 #[derive(Debug, Default)]
 struct LeftOut {
-    /// The first branch, and its repository.
+    /// The first such branch and its repository.
     first: Option<(String, String)>,
     others: usize,
 }
 
 impl Root {
-    /// What a person should know of the branches that a query names: that some are there and not indexed, and, if the
-    /// answer is empty, that there are none.
+    /// Returns notices about the query's `branch:` filters: that matching branches are not indexed
+    /// or, if there are no results, that none exist.
     pub(super) async fn about_branches(&self, query: &Query, is_empty: bool) -> Vec<Advice> {
         let atoms = query.atoms().into_iter();
         let wanted = atoms.filter_map(|(atom, negated)| match atom {
@@ -74,9 +74,9 @@ impl Known {
         }
     }
 
-    /// The sentence about it, if there is something to say.
+    /// Returns the notice for this filter, if one is needed.
     fn told(&self, is_empty: bool) -> Option<String> {
-        // With `branch:main`, nobody minds that `maintenance` is not indexed.
+        // With `branch:main`, it is irrelevant that `maintenance` is not indexed.
         let left_out = &self.left_out[usize::from(!self.is_name)];
         if let Some((branch, repo)) = &left_out.first {
             let (more, are) = match left_out.others {
@@ -85,25 +85,27 @@ impl Known {
                 others => (format!(" and {others} more"), "are"),
             };
             return Some(format!(
-                "The branch {branch} of {repo}{more} {are} there, but not indexed: left out by the registration's branches or by `ingest.max_branches`."
+                "The branch {branch} of {repo}{more} {are} present but not indexed, because of \
+                 the repository's branch settings or `ingest.max_branches`."
             ));
         }
         match &self.elsewhere {
             _ if !is_empty || self.is_indexed => None,
-            Some(repo) => {
-                Some(format!("No repository that is searched has such a branch; {repo} has one."))
-            }
-            None => Some("No repository has such a branch.".to_owned()),
+            Some(repo) => Some(format!(
+                "None of the searched repositories has a matching branch, but {repo} does."
+            )),
+            None => Some("No repository has a matching branch.".to_owned()),
         }
     }
 }
 
-/// Whether a query can find files of a repository, by its `repo:` filters alone.
+/// Checks whether a query can match files in a repository, based only on its `repo:` filters.
 pub(super) fn may_search(expr: &Expr, name: &str) -> bool {
     holds(expr, name) != Some(false)
 }
 
-/// Whether a condition holds for all files of a repository, or for none; `None` if its name does not tell.
+/// Evaluates `expr` for all files of a repository. Returns `None` if the name alone does not
+/// determine the result.
 fn holds(expr: &Expr, name: &str) -> Option<bool> {
     let each = |members: &[Expr], decides: bool| {
         let found: Vec<_> = members.iter().map(|member| holds(member, name)).collect();
@@ -158,22 +160,22 @@ mod tests {
     #[test]
     fn what_is_left_out_is_told_of_the_repositories_that_are_searched() {
         for (query, is_empty, start) in [
-            ("x branch:topic/0", false, "The branch topic/06 of many and one more are there"),
-            ("x branch:topic/06", true, "The branch topic/06 of many is there"),
-            ("x branch:main", false, "The branch main of web is there"),
-            ("x branch:HEAD repo:web", true, "The branch main of web is there"),
-            ("x branch:origin/HEAD repo:web", true, "The branch main of web is there"),
+            ("x branch:topic/0", false, "The branch topic/06 of many and one more are present"),
+            ("x branch:topic/06", true, "The branch topic/06 of many is present"),
+            ("x branch:main", false, "The branch main of web is present"),
+            ("x branch:HEAD repo:web", true, "The branch main of web is present"),
+            ("x branch:origin/HEAD repo:web", true, "The branch main of web is present"),
             ("x branch:HEAD repo:many", true, ""),
             ("x branch:main repo:many", false, ""),
             ("x branch:main -repo:web", false, ""),
-            ("x branch:main (repo:web or repo:shop)", false, "The branch main of web is there"),
-            ("x branch:topic/06 repo:shop", true, "No repository has such a branch."),
+            ("x branch:main (repo:web or repo:shop)", false, "The branch main of web is present"),
+            ("x branch:topic/06 repo:shop", true, "No repository has a matching branch."),
             (
                 "x branch:topic/01 repo:shop",
                 true,
-                "No repository that is searched has such a branch; many",
+                "None of the searched repositories has a matching branch, but many",
             ),
-            ("x branch:nowhere", true, "No repository has such a branch."),
+            ("x branch:nowhere", true, "No repository has a matching branch."),
             ("x branch:nowhere", false, ""),
             ("x branch:dev", true, ""),
         ] {

@@ -1,4 +1,5 @@
-//! Tells leaves what the caller may read, and checks what they answer (invariant I9).
+//! Sends the caller's readable set to leaves, and verifies their responses against it (invariant
+//! I9).
 
 use crate::{
     grpc_error::{LeafError, is_of_request},
@@ -13,10 +14,11 @@ use ax_proto::search::{
 };
 use std::{sync::Arc, time::Instant};
 
-/// Sets up to this size go with every call.
+/// Sets up to this size are sent in full with every call.
 const INLINE_BYTES: u64 = 2048;
 
-/// Leaves that keep to a set. One that does not counts as failed, so that another is asked.
+/// A wrapper that restricts leaf calls to a readable set. A response that violates the set is
+/// treated as a failure, so another replica is tried.
 pub(super) struct Checked {
     pub leaves: Arc<dyn Leaves>,
     pub readable: Readable,
@@ -28,17 +30,21 @@ impl Checked {
         F: Future<Output = Result<T, LeafError>>,
     {
         let with_ids = |has_ids| Some(self.readable.to_message(has_ids));
+        // Send only the digest of a large set, and retry with the ids if the leaf has not cached
+        // it.
         let mut answer = call(with_ids(self.readable.num_bytes() <= INLINE_BYTES)).await;
         if answer.as_ref().is_err_and(|error| error.fault.code == Code::UnknownSet) {
             answer = call(with_ids(true)).await;
         }
+        // For a restricted caller, replace the message with the generic text for its code, unless
+        // the error only describes the request. A wait timeout would reveal a position.
         answer.map_err(|error| {
             let code = error.fault.code;
             if self.readable.digest().is_none() || is_of_request(code) && code != Code::WaitTimedOut
             {
                 return error;
             }
-            tracing::debug!(%error, "a leaf failed"); // its words may have positions and sizes
+            tracing::debug!(%error, "a leaf call failed"); // the message may reveal positions and sizes
             LeafError { fault: Fault::new(code, code.meaning()), ..error }
         })
     }
@@ -54,13 +60,16 @@ impl Checked {
         let older = || {
             Fault::new(
                 Code::ShardUnavailable,
-                format!("{sender} is of a release without permissions"),
+                format!("{sender} runs an older release that does not support permissions"),
             )
         };
+        // A leaf echoes the digest of the set that it applied. An older release ignores the set and
+        // searches everything, so reject any response without the digest.
         let answer = answer.as_mut().filter(|it| it.readable == digest[..]);
         let answer = answer.ok_or_else(older)?;
         check_names(&self.readable, &sender, repos)?;
         answer.readable.clear();
+        // The detailed reason includes stream positions, so replace it with generic text.
         if let Some(stale) = &mut answer.stale {
             let code = Code::ALL.iter().find(|it| it.as_str() == stale.code);
             stale.reason = code.map_or("", |it| it.meaning()).to_owned();
@@ -69,7 +78,8 @@ impl Checked {
     }
 }
 
-/// Checks the repositories of a merged summary's groups. Leaves send thousands, of which few are left by then.
+/// Checks the repository groups of a merged summary. Leaves send thousands of groups, so only the
+/// few that survive the merge are checked.
 pub(super) fn check_groups(readable: &Readable, summary: &Summary) -> Result<(), Fault> {
     let nodes: Vec<_> = summary.shards.iter().map(|it| it.node.as_str()).collect();
     let sender = format!("one of the nodes {}", nodes.join(", "));
@@ -83,9 +93,10 @@ fn check_names<'a>(
 ) -> Result<(), Fault> {
     let Some(repo) = repos.find(|it| !readable.has(it)) else { return Ok(()) };
     let epoch = readable.epoch();
-    let what = format!("{sender} answered with {repo}, which the set of epoch {epoch} lacks");
+    let what =
+        format!("{sender} returned {repo}, which is not in the readable set of epoch {epoch}");
     ax_telemetry::report_violation("I9", &what);
-    Err(Fault::new(Code::ShardUnavailable, format!("{sender} gave an answer that cannot be used")))
+    Err(Fault::new(Code::ShardUnavailable, format!("{sender} returned an invalid response")))
 }
 
 #[async_trait]

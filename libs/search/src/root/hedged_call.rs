@@ -1,4 +1,4 @@
-//! Calls one of several nodes that can answer, with hedging and retries.
+//! Calls one of a shard's replicas, with hedging and retries.
 
 use super::unordered::first_done;
 use crate::{
@@ -11,15 +11,15 @@ use futures::future::BoxFuture;
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
-/// How long to wait for a current replica when an outdated one has already responded.
+/// How long to wait for an up-to-date replica after an outdated one has responded.
 const CURRENT_WITHIN: Duration = Duration::from_millis(500);
 
-/// A response of one replica.
+/// A response from one replica.
 pub(super) trait Reply: 'static {
-    /// The version of the shard that it came from.
+    /// Returns the shard version that produced the response.
     fn origin(&self) -> Option<&ShardAnswer>;
 
-    /// Whether the replica lacks changes that other replicas may have, because it cannot load them.
+    /// Checks whether the replica failed to load changes that other replicas may have.
     fn is_behind(&self) -> bool {
         let stale = self.origin().and_then(|origin| origin.stale.as_ref());
         let causes =
@@ -46,10 +46,12 @@ macro_rules! replies {
 
 replies!(FileResponse, ListResponse, NavigateResponse);
 
-/// Calls the first of `candidates`, and the next one at once when it fails. When no answer has come after
-/// `hedge`, the next one is called beside it, then after twice that time, and so on. The first answer wins;
-/// the other calls are dropped, which cancels them. A fault of the request itself is returned at once. The
-/// response of a replica that is behind is only used if no other replica has a better one in time.
+/// Calls `candidates` in order, and returns the first successful response.
+///
+/// If a call fails, the next candidate is called immediately. If there is no response after the
+/// `hedge` delay, the next candidate is called in parallel, and the delay doubles. Once a response
+/// wins, the other calls are cancelled. An error caused by the request itself is returned
+/// immediately. A response from an outdated replica is used only if no better one arrives in time.
 pub(super) async fn first_answer<T: Reply>(
     peers: &Peers,
     (candidates, deadline): (Vec<Peer>, Instant),
@@ -60,14 +62,17 @@ pub(super) async fn first_answer<T: Reply>(
         HedgedCall { peers, waiting: candidates.into_iter(), running: Vec::new(), call };
     let mut calls = Vec::new();
     let mut next_hedge = if hedged.waiting.len() > 1 { hedge() } else { Duration::ZERO };
-    let mut last = Fault::new(Code::ShardUnavailable, "there is no node to ask");
+    let mut last = Fault::new(Code::ShardUnavailable, "no node is available");
     let (mut outdated, mut give_up_at) = (None, deadline);
     calls.extend(hedged.next());
     loop {
         tokio::select! {
+            // Poll responses before timers, so that a ready response never triggers a hedge.
             biased;
             done = first_done(&mut calls) => match done {
                 None => return outdated.ok_or(last),
+                // Keep the first outdated response as a fallback and try the next replica. Wait at
+                // most half of the remaining time, so that the fallback still meets the deadline.
                 Some((peer, Ok(answer))) if answer.is_behind() => {
                     hedged.running.retain(|running| *running != peer);
                     let left = deadline.saturating_duration_since(Instant::now());
@@ -96,7 +101,7 @@ pub(super) async fn first_answer<T: Reply>(
     }
 }
 
-/// Which nodes were called, and which are left.
+/// The state of a hedged call: the nodes that have been called, and those that remain.
 struct HedgedCall<'a, C> {
     peers: &'a Peers,
     waiting: std::vec::IntoIter<Peer>,
@@ -123,6 +128,8 @@ impl<C> HedgedCall<'_, C> {
 
     fn won(&self, winner: &Peer) {
         self.peers.note_answered(winner);
+        // `running` is in call order. Only nodes that were called before the winner had a head
+        // start, so only they are recorded as slow.
         for peer in self.running.iter().take_while(|peer| *peer != winner) {
             self.peers.note_slower(peer);
         }
@@ -131,7 +138,7 @@ impl<C> HedgedCall<'_, C> {
     fn failed(&mut self, peer: &Peer, error: &LeafError) {
         self.running.retain(|running| running != peer);
         metrics::counter!("ax_query_retries_total").increment(1);
-        tracing::debug!(node = peer.id, %error, "leaf failed; asking another");
+        tracing::debug!(node = peer.id, %error, "a leaf call failed; trying another replica");
         if error.unreachable {
             self.peers.note_unreachable(peer);
         }

@@ -1,4 +1,4 @@
-//! Says that an empty answer may be too early: a repository that it is about is not, or not wholly, in the index.
+//! Warns that a result may be empty because a searched repository is not fully indexed yet.
 
 use super::{Root, branches::may_search};
 use ax_cluster::IngestProgress;
@@ -7,11 +7,12 @@ use ax_proto::search::Advice;
 use ax_query::Query;
 use futures::future::join_all;
 
-/// Repositories that are looked up in the index, to tell a first import from a later look for changes.
+/// Maximum number of repositories to look up in the index, to distinguish a first import from a
+/// routine update.
 const MOST_LOOKED_UP: usize = 16;
 
 impl Root {
-    /// A sentence about the repositories of `query` of which the version `read` lacks something.
+    /// Returns a notice if a repository that `query` searches is incomplete at version `read`.
     pub async fn about_imports(&self, query: &Query, read: &str) -> Option<Advice> {
         let cluster = self.inner.cluster.as_ref()?;
         let read: VersionToken = read.parse().ok().or_else(|| self.opened(read))?;
@@ -23,7 +24,7 @@ impl Root {
                 Some(progress) if progress.phase == "done" => continue,
                 _ => &mut unsure,
             };
-            // Last, since it takes longest and few come so far.
+            // Checked last, because it is the slowest test and few repositories get this far.
             if list.len() < MOST_LOOKED_UP && may_search(&query.expr, name) && self.may_read(name) {
                 list.push(name);
             }
@@ -35,9 +36,12 @@ impl Root {
             Some(progress) if !progress.failure.is_empty() => "could not be imported",
             _ => "is still being indexed",
         };
-        let others =
-            if absent.len() + behind.len() > 1 { ", and others are not complete" } else { "" };
-        let text = format!("The repository {first} {state}{others}: `ax repos` tells more.");
+        let others = if absent.len() + behind.len() > 1 {
+            ", and other repositories are also incomplete"
+        } else {
+            ""
+        };
+        let text = format!("The repository {first} {state}{others}. Run `ax repos` for details.");
         Some(Advice { text, query: String::new() })
     }
 
@@ -46,7 +50,7 @@ impl Root {
     }
 }
 
-/// Whether ingest has emitted, or is emitting, what the version `read` does not have.
+/// Checks whether ingest has emitted, or is emitting, changes that version `read` does not include.
 fn is_ahead(progress: &IngestProgress, sharding: Sharding, read: &VersionToken) -> bool {
     let is_unread = |emitted: VersionToken| {
         let at = |shard| read.positions.get(shard).map_or(0, |offset| offset.0);

@@ -1,36 +1,38 @@
-//! The limits of requests.
+//! Request limits.
 
 use ax_cluster::GenerationWatch;
 use ax_model::Sharding;
 use std::time::Duration;
 
-/// Bounds of one request. Larger values are refused with `AX-Q005`, never cut in silence.
+/// Limits on requests. Larger values are rejected with `AX-Q005`, never silently clamped.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RequestLimits {
-    /// Files returned when the request does not say.
+    /// Default number of files to return.
     pub default_limit: u32,
-    /// Most files returned without `all`.
+    /// Maximum number of files to return, unless `all` is set.
     pub max_limit: u32,
-    /// Most lines of context.
+    /// Maximum number of context lines.
     pub max_context: u32,
-    /// Lines per file when the request does not say.
+    /// Default number of lines per file.
     pub default_lines_per_file: u32,
-    /// Most lines per file.
+    /// Maximum number of lines per file.
     pub max_lines_per_file: u32,
-    /// Deadline when the request does not say.
+    /// Default timeout.
     pub default_timeout: Duration,
-    /// Longest deadline.
+    /// Maximum timeout.
     pub max_timeout: Duration,
-    /// Most bytes of files that a root gathers for one answer. If there are more, the answer says so.
+    /// Maximum size of the files that a root collects for one response. A truncated response sets
+    /// `more`.
     pub max_answer_bytes: usize,
-    /// Requests that a root works on at once; more wait.
+    /// Maximum number of concurrent requests on a root. Further requests are queued.
     pub max_requests: usize,
-    /// Requests that wait, each at most until its deadline; more are refused with `AX-A008`.
+    /// Maximum number of queued requests, each of which waits until its deadline at most. Further
+    /// requests fail with `AX-A008`.
     pub max_queued: usize,
-    /// Most bytes of all answers that wait for their readers. When another answer needs room, the
-    /// reader who has been idle for longest is cut off.
+    /// Maximum total size of unread responses. When a new response does not fit, the client that
+    /// has been idle the longest is disconnected.
     pub held_answer_bytes: usize,
-    /// A reader who has been idle for this long is cut off.
+    /// Idle time after which a client is disconnected.
     pub reader_timeout: Duration,
 }
 
@@ -53,13 +55,13 @@ impl Default for RequestLimits {
     }
 }
 
-/// What requests are checked against.
+/// The limits and cluster layout that requests are validated against.
 #[derive(Debug, Clone)]
 pub(super) struct ClusterLimits {
-    /// The generation that is searched.
+    /// The generation being searched.
     pub(super) sharding: Sharding,
-    /// All of them.
+    /// All generations.
     pub(super) generations: GenerationWatch,
-    /// Bounds of each request.
+    /// Per-request limits.
     pub(super) requests: RequestLimits,
 }

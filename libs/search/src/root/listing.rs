@@ -1,4 +1,5 @@
-//! Lists repositories and their skipped files, and reads single files, from the shards that hold them.
+//! Lists repositories and skipped files, and reads individual files from the shards that contain
+//! them.
 
 use super::Root;
 use ax_model::{Code, Fault, RepoName, Router, ShardId};
@@ -8,39 +9,41 @@ use ax_proto::search::{
 use futures::{StreamExt, stream::FuturesUnordered};
 use std::time::{Duration, Instant};
 
-/// Deadline of a listing.
+/// Timeout for a listing.
 const LISTING_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Repositories that are asked for at a time.
+/// Number of repositories to request at a time.
 const PAGE: u32 = 5_000;
 
-/// Repositories in the order of their names.
+/// A page of repositories, sorted by name.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct RepositoryPage {
     /// The repositories.
     pub repositories: Vec<Repository>,
-    /// There are more after the last one.
+    /// Whether there is another page.
     pub more: bool,
-    /// Shards that did not answer.
+    /// Shards that did not respond or are stale.
     pub missing: Vec<Missing>,
 }
 
-/// Skipped files in the order of their paths.
+/// A page of skipped files, sorted by path.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct SkippedPage {
     /// The files.
     pub skipped: Vec<SkippedFile>,
-    /// There are more after the last one.
+    /// Whether there is another page.
     pub more: bool,
-    /// Shards that did not answer.
+    /// Shards that did not respond or are stale.
     pub missing: Vec<Missing>,
 }
 
 impl SkippedPage {
-    /// The first `limit` files of all lists. The next page begins after a path, so that this one ends with
-    /// all versions of its last path, even if that one path has more than `limit`.
+    /// Merges the lists and keeps the first `limit` files. The next page starts after a path, so a
+    /// page always ends with all versions of its last path, even if that path alone exceeds
+    /// `limit`.
     fn of(lists: Vec<ListResponse>, limit: usize) -> Self {
-        // What a shard with `more` holds after its last path is not known yet.
+        // A shard with `more` may have unseen paths after its last one, so the page cannot extend
+        // past that path.
         let known_to = lists
             .iter()
             .filter(|list| list.more)
@@ -68,11 +71,11 @@ impl SkippedPage {
     }
 }
 
-/// A file and where it was found.
+/// A file and the shard version that it was read from.
 pub type FoundFile = FileResponse;
 
 impl Root {
-    /// At most `limit` repositories whose names come after `after`.
+    /// Lists up to `limit` repositories whose names sort after `after`.
     pub async fn repositories(&self, after: &str, limit: u32) -> Result<RepositoryPage, Fault> {
         let request = ListRequest { limit, after: after.to_owned(), ..Default::default() };
         let (lists, missing) = self.list_everywhere(request).await?;
@@ -88,7 +91,7 @@ impl Root {
         Ok(page)
     }
 
-    /// All repositories.
+    /// Lists all repositories.
     pub async fn all_repositories(&self) -> Result<RepositoryPage, Fault> {
         let mut all = RepositoryPage { more: true, ..Default::default() };
         while all.more {
@@ -101,7 +104,7 @@ impl Root {
         Ok(all)
     }
 
-    /// The record of one repository; `None` when the index does not hold it.
+    /// Returns the record of one repository, or `None` if it is not in the index.
     pub async fn repository(&self, repo: &RepoName) -> Result<Option<Repository>, Fault> {
         let home = Router::new(self.sharding().partitions).home_of_repo(repo);
         let request =
@@ -110,7 +113,7 @@ impl Root {
         Ok(list.repositories.into_iter().next())
     }
 
-    /// At most `limit` files of `repo` without text whose paths come after `after`.
+    /// Lists up to `limit` skipped files of `repo` whose paths sort after `after`.
     pub async fn skipped(
         &self,
         repo: &RepoName,
@@ -128,9 +131,10 @@ impl Root {
         Ok(SkippedPage { missing, ..SkippedPage::of(lists, limit as usize) })
     }
 
-    /// One file. An empty branch means the default one, or the only version.
+    /// Reads one file. An empty `branch` selects the default branch, or the file's only version.
     ///
-    /// Asks every shard, since the repository's spread may just have changed. It is a cheap look-up by key.
+    /// Queries every shard, because the repository's distribution across shards may have just
+    /// changed. The lookup is by key, and cheap.
     pub async fn file(
         &self,
         repo: &RepoName,
@@ -170,7 +174,7 @@ impl Root {
         Ok(match self.repository(repo).await? {
             None => unknown_repository(repo),
             Some(_) => {
-                let message = format!("`{repo}` has no file `{path}` in that branch");
+                let message = format!("`{repo}` has no file `{path}` on that branch");
                 Fault::new(Code::UnknownFile, message).in_field("path")
             }
         })
@@ -201,7 +205,8 @@ impl Root {
         .await
     }
 
-    /// The lists of all shards, and what is missing. An error when none answered.
+    /// Collects the lists from all shards, and reports which shards are missing. Fails if no shard
+    /// responds.
     async fn list_everywhere(
         &self,
         request: ListRequest,
@@ -232,11 +237,11 @@ impl Root {
     }
 }
 
-/// The fault for a repository that does not exist.
+/// Returns the error for a repository that does not exist.
 pub fn unknown_repository(repo: &RepoName) -> Fault {
-    Fault::new(Code::UnknownRepository, format!("there is no repository `{repo}`"))
+    Fault::new(Code::UnknownRepository, format!("repository `{repo}` not found"))
         .in_field("repo")
-        .hint("GET /api/v1/repos lists those that there are")
+        .hint("GET /api/v1/repos lists the available repositories")
 }
 
 #[cfg(test)]

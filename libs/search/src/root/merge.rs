@@ -1,4 +1,5 @@
-//! Merges the answers of shards, in the requested order or best first. Ties go by repository and path.
+//! Merges the results of all shards, by relevance or in the requested order. Ties are broken by
+//! repository and path.
 
 use ax_engine::unpack_lines;
 use ax_model::{Code, Fault, Generation, Offset, ShardId, VersionToken};
@@ -8,10 +9,10 @@ use std::{cmp::Ordering, collections::HashMap};
 
 use crate::{leaf::convert::unpack, peers::ShardReply};
 
-/// The answer of one shard, or why there is none.
+/// The reply or error from one shard.
 pub(super) type ShardResult = Result<ShardReply, Fault>;
 
-/// The order by relevance. It is total, so that every node gives the same.
+/// Compares files by relevance. The order is total, so every node produces the same result.
 pub(super) fn best_first(a: &FileMatch, b: &FileMatch) -> Ordering {
     b.score
         .total_cmp(&a.score)
@@ -20,7 +21,7 @@ pub(super) fn best_first(a: &FileMatch, b: &FileMatch) -> Ordering {
         .then_with(|| a.branches.cmp(&b.branches))
 }
 
-/// The order that `sort` asks for; ties go by relevance.
+/// Compares files according to `sort`, breaking ties by relevance.
 pub(super) fn in_order(sort: Sort, a: &FileMatch, b: &FileMatch) -> Ordering {
     let asked_for = match sort {
         Sort::Relevance => Ordering::Equal,
@@ -31,25 +32,28 @@ pub(super) fn in_order(sort: Sort, a: &FileMatch, b: &FileMatch) -> Ordering {
     asked_for.then_with(|| best_first(a, b))
 }
 
-/// The most that an answer may hold.
+/// Limits on the size of a response.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Bounds {
     pub(super) files: usize,
-    /// Matched lines of all files; the file that exceeds it is cut.
+    /// Total number of matched lines. The file that crosses the limit is truncated.
     pub(super) lines: usize,
-    /// Bytes of the answer on the wire.
+    /// Encoded size of the response, in bytes.
     pub(super) bytes: usize,
 }
 
-/// The first files in order that fit `bounds`, and whether anything was left out.
+/// Sorts the files, and returns the first ones that fit within `bounds`, and whether anything was
+/// omitted.
 pub(super) fn best_files(
     mut replies: Vec<Vec<FileMatch>>,
     sort: Sort,
     bounds: Bounds,
 ) -> (Vec<FileMatch>, bool) {
-    // Files are large, so each is moved only once.
+    // `FileMatch` is large, so sort references and move each file only once.
     let mut files: Vec<&mut FileMatch> = replies.iter_mut().flatten().collect();
     files.sort_by(|a, b| in_order(sort, a, b));
+    // Take files in order until one exceeds the remaining bytes. The iterator is lazy, so nothing
+    // is measured if there is no byte limit.
     let fitting = files.iter().take(bounds.files).scan(bounds.bytes, |left, file| {
         *left = left.checked_sub(prost::Message::encoded_len(&**file))?;
         Some(())
@@ -61,7 +65,7 @@ pub(super) fn best_files(
     (files, cut || cut_within)
 }
 
-/// Cuts the files after `max_lines` matched lines; false when there were no more.
+/// Truncates `files` after `max_lines` matched lines. Returns whether anything was removed.
 fn cut_lines(files: &mut Vec<FileMatch>, max_lines: usize) -> bool {
     let mut left = max_lines;
     for i in 0..files.len() {
@@ -72,6 +76,8 @@ fn cut_lines(files: &mut Vec<FileMatch>, max_lines: usize) -> bool {
             left = rest;
             continue;
         }
+        // This file crosses the limit. Keep its lines up to the last allowed match; context lines
+        // do not count. Drop all later files, and this one too if no match is allowed.
         unpack(file);
         let mut kept = 0;
         file.lines.retain(|line| {
@@ -85,7 +91,7 @@ fn cut_lines(files: &mut Vec<FileMatch>, max_lines: usize) -> bool {
     false
 }
 
-/// Adds up the summaries of shards.
+/// Aggregates the summaries of all shards.
 pub(super) struct SummaryBuilder {
     summary: Summary,
     version: VersionToken,
@@ -96,7 +102,7 @@ pub(super) struct SummaryBuilder {
 }
 
 impl SummaryBuilder {
-    /// An empty summary.
+    /// Creates an empty summary.
     pub(super) fn new(generation: Generation, request_id: &str) -> Self {
         let summary = Summary { request_id: request_id.to_owned(), ..Default::default() };
         let version = VersionToken::new(generation);
@@ -104,17 +110,18 @@ impl SummaryBuilder {
         Self { summary, version, faults, groups, asks_names, analysers: None }
     }
 
-    /// With `asks_names`, files whose definitions are not extracted yet are reported as missing.
+    /// If `asks_names` is true, reports shards with pending symbol extraction as incomplete.
     pub(super) fn asking_names(self, asks_names: bool) -> Self {
         Self { asks_names, ..self }
     }
 
-    /// With the stamp of the analysers that are installed, a shard that they have not seen whole is reported as missing.
+    /// Given the stamp of the installed analysers, reports shards that they have not fully analysed
+    /// as incomplete.
     pub(super) fn asking_labels(self, analysers: Option<u64>) -> Self {
         Self { analysers, ..self }
     }
 
-    /// Adds one shard, and returns its files for the caller to merge.
+    /// Adds one shard's result, and returns its files for the caller to merge.
     pub(super) fn add(&mut self, shard: ShardId, result: ShardResult) -> Vec<FileMatch> {
         match result {
             Ok(reply) => self.add_reply(shard, reply),
@@ -126,12 +133,12 @@ impl SummaryBuilder {
         }
     }
 
-    /// Notes whether files were left out.
+    /// Records whether files were omitted.
     pub(super) fn more(&mut self, more: bool) {
         self.summary.more |= more;
     }
 
-    /// The summary with at most `limit` groups, or the fault when no shard answered at all.
+    /// Returns the summary with at most `limit` groups. Fails if no shard responded.
     pub(super) fn finish(mut self, limit: usize) -> Result<Summary, Fault> {
         if self.summary.shards.is_empty()
             && let Some(fault) = self.faults.pop()
@@ -161,7 +168,7 @@ impl SummaryBuilder {
         sum.num_bytes_verified += of_shard.num_bytes_verified;
         sum.explanation.extend(of_shard.explanation);
         if of_shard.timed_out {
-            let reason = "the deadline passed before all of its files were looked at";
+            let reason = "the deadline expired before all of the shard's files were searched";
             self.summary.missing.push(missing(shard, Code::QueryDeadline, reason));
         }
         if let Some(answer) = of_shard.answer {
@@ -178,7 +185,7 @@ impl SummaryBuilder {
     fn note(&mut self, mut answer: ShardAnswer) {
         let analysed = std::mem::take(&mut answer.analysed);
         if self.analysers.is_some_and(|stamp| analysed.iter().any(|it| *it != stamp)) {
-            let reason = "the analysers that are installed have not seen all of its files yet";
+            let reason = "the installed analysers have not processed all of the shard's files yet";
             self.summary.missing.push(missing(ShardId(answer.shard), Code::AnalysisLag, reason));
         }
         self.version.raise(ShardId(answer.shard), Offset(answer.position));
@@ -188,7 +195,8 @@ impl SummaryBuilder {
         if self.asks_names && answer.num_unparsed > 0 {
             let ShardAnswer { shard, num_unparsed, unparsed_bytes, .. } = answer;
             let reason = format!(
-                "definitions of {num_unparsed} files ({unparsed_bytes} bytes) are not extracted yet"
+                "symbols have not been extracted yet from {num_unparsed} files ({unparsed_bytes} \
+                 bytes)"
             );
             self.summary.missing.push(missing(ShardId(shard), Code::SymbolsLag, &reason));
         }

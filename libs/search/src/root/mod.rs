@@ -1,4 +1,4 @@
-//! The root: takes a request, asks a replica of every shard, and merges their answers into one.
+//! The root, which sends a request to one replica of every shard and merges the results.
 
 mod advice;
 mod audit;
@@ -54,27 +54,27 @@ use std::{sync::Arc, time::Instant};
 use tokio::sync::OwnedSemaphorePermit;
 use tracing::Instrument;
 
-/// What a root is built from.
+/// The settings and dependencies of a root.
 pub struct RootParts {
     /// The generation to search.
     pub sharding: Sharding,
-    /// All of them.
+    /// All generations.
     pub generations: GenerationWatch,
-    /// Bounds of requests.
+    /// Request limits.
     pub limits: RequestLimits,
-    /// When to hedge.
+    /// Bounds on the hedging delay.
     pub hedge: HedgeRule,
-    /// Members and placement.
+    /// Cluster members and shard placement.
     pub peers: Arc<Peers>,
-    /// This process's own leaf.
+    /// The leaf in this process.
     pub local: Arc<dyn Leaves>,
-    /// Other nodes' leaves.
+    /// The client for leaves on other nodes.
     pub remote: Arc<dyn Leaves>,
-    /// The log of queries.
+    /// The query log.
     pub query_log: QueryLog,
-    /// Registrations and progress; `None` without coordination.
+    /// Repository registrations and import progress. `None` if there is no coordination store.
     pub cluster: Option<Arc<ClusterView>>,
-    /// `None` for a node without any.
+    /// The plugins, or `None` if this node runs none.
     pub plugins: Option<Plugins>,
 }
 
@@ -100,7 +100,7 @@ struct Inner {
 }
 
 impl Root {
-    /// A root over these parts. It finds nothing until it is given a [`Sight`].
+    /// Creates a root. It cannot read any repository until it is given a [`Sight`].
     pub fn new(parts: RootParts) -> Self {
         let RootParts {
             sharding,
@@ -134,32 +134,32 @@ impl Root {
         Self { inner: Arc::new(inner), sight: Sight::nothing() }
     }
 
-    /// The bounds of requests.
+    /// Returns the request limits.
     pub fn limits(&self) -> RequestLimits {
         self.inner.limits.requests
     }
 
-    /// The generation that it searches.
+    /// Returns the generation that this root searches.
     pub fn sharding(&self) -> Sharding {
         self.inner.limits.sharding
     }
 
-    /// All generations.
+    /// Returns all generations.
     pub fn generations(&self) -> Arc<Generations> {
         self.inner.limits.generations.now()
     }
 
-    /// Bounds the responses that wait for their readers.
+    /// Returns the memory budget for unread responses.
     pub fn response_budget(&self) -> &Arc<ResponseBudget> {
         &self.inner.response_budget
     }
 
-    /// The log of queries.
+    /// Returns the query log.
     pub fn query_log(&self) -> &QueryLog {
         &self.inner.query_log
     }
 
-    /// Searches and returns the whole answer: the best files of all shards, best first.
+    /// Runs a search and returns the complete response, with the best files from all shards.
     pub fn search(&self, request: SearchRequest) -> BoxFuture<'_, Result<SearchResponse, Fault>> {
         Box::pin(async move {
             let (resolved, _permit) = self.admit(request).await?;
@@ -171,8 +171,8 @@ impl Root {
         })
     }
 
-    /// A search on behalf of another one, as for its totals. Nobody typed it: it gets no advice, is not logged, and
-    /// does not count towards the objectives.
+    /// Runs an auxiliary search, for example to compute totals for another search. It gets no
+    /// suggestions, is not logged, and does not count towards the SLOs.
     pub async fn search_aside(
         &self,
         query: impl ToString,
@@ -205,13 +205,13 @@ impl Root {
         Ok(summary)
     }
 
-    /// The deadline of a request that begins now and names none.
+    /// Returns the deadline for a request that starts now with the default timeout.
     pub fn deadline(&self) -> Instant {
         Instant::now() + self.limits().default_timeout
     }
 
-    /// Resolves the request, and waits for a permit to work on it, at most until its deadline. When too
-    /// many requests wait already, it is refused.
+    /// Resolves the request and waits for a permit until the request's deadline. Fails if the queue
+    /// is full.
     async fn admit(
         &self,
         mut request: SearchRequest,
@@ -243,7 +243,7 @@ impl Root {
         Ok((resolved, permit))
     }
 
-    /// Counts and logs how a search ended.
+    /// Records the outcome of a search in the metrics and logs.
     fn note(&self, resolved: &ResolvedSearch, answer: Result<Option<&Summary>, &Fault>) {
         if let Ok(Some(summary)) = answer {
             audit::audit(summary, self.sharding(), &resolved.wait_for);
@@ -297,7 +297,7 @@ impl Root {
             replies.push(files);
         }
         let max_bytes = self.inner.limits.requests.max_answer_bytes;
-        let max_bytes = if reserved <= max_bytes { usize::MAX } else { max_bytes }; // not counted again
+        let max_bytes = if reserved <= max_bytes { usize::MAX } else { max_bytes }; // everything fits: skip measuring
         let (mut files, cut) = best_files(replies, resolved.sort, resolved.bounds(max_bytes));
         let advice = resolved.plugins.rank(&mut files, resolved).await;
         let cut = self.keep_closest(&mut files, resolved).await || cut;
@@ -305,7 +305,7 @@ impl Root {
         let is_changed = cut || resolved.plugins.num_ranked() > 0;
         let kept = if is_changed { size(&files) } else { reserved };
         reservation.release(reserved.saturating_sub(kept));
-        reservation.grow(kept.saturating_sub(reserved))?; // an explanation of rankers
+        reservation.grow(kept.saturating_sub(reserved))?; // rankers may add signals
         if resolved.place.is_some() {
             self.add_line_of_place(&mut files, resolved).await;
             reservation.grow(size(&files).saturating_sub(kept))?;
@@ -317,7 +317,7 @@ impl Root {
         })
     }
 
-    /// Asks every shard, and yields the answers as they come.
+    /// Searches every shard, and yields the results as they arrive.
     fn ask_shards<'a>(
         &'a self,
         resolved: &'a ResolvedSearch,
@@ -348,7 +348,7 @@ impl Root {
         result
     }
 
-    /// Makes one call to the candidates of `shard`, until `deadline`.
+    /// Makes a hedged call to the replicas of `shard`, giving up at `deadline`.
     async fn ask<T: hedged_call::Reply>(
         &self,
         shard: ShardId,
@@ -364,13 +364,14 @@ impl Root {
         match tokio::time::timeout_at(deadline.into(), answer).await {
             Ok(result) => result,
             Err(_) => {
-                let message = format!("shard {shard} did not answer before the deadline");
+                let message = format!("shard {shard} did not respond before the deadline");
                 Err(Fault::new(Code::QueryDeadline, message))
             }
         }
     }
 
-    /// This node's own leaf is called without the network.
+    /// Returns the client for `peer`, wrapped in permission checks. The local leaf is called
+    /// directly.
     fn leaves_of(&self, peer: &Peer) -> Arc<dyn Leaves> {
         let inner = &self.inner;
         let leaves = if inner.peers.is_me(peer) { &inner.local } else { &inner.remote };
@@ -378,7 +379,8 @@ impl Root {
     }
 }
 
-/// Fails with a fault of the request itself, which is every shard's. Any other stays in the result.
+/// Propagates errors caused by the request itself, which affect every shard. Other errors stay in
+/// the per-shard result.
 fn check_request_fault(result: ShardResult) -> Result<Result<ShardReply, Fault>, Fault> {
     match result {
         Err(fault) if is_of_request(fault.code) => Err(fault),
@@ -386,8 +388,8 @@ fn check_request_fault(result: ShardResult) -> Result<Result<ShardReply, Fault>,
     }
 }
 
-/// The span, like all logs, does not contain the query's text: only the query log tells what people search
-/// for, if the operator turns it on. The request's id leads there.
+/// Creates the span for a search. Like all logs, it omits the query text, which appears only in the
+/// opt-in query log. The request id links the two.
 fn span_of(resolved: &ResolvedSearch) -> tracing::Span {
     tracing::info_span!("search", request_id = resolved.request_id)
 }
@@ -404,7 +406,8 @@ fn note_answer(resolved: &ResolvedSearch, answer: Result<Option<&Summary>, &Faul
             }
             let num_files = summary.map_or(0, |summary| summary.num_files);
             let (elapsed, request_id) = (resolved.started.elapsed(), request_id.clone());
-            // The line takes a tenth of a rare name's time, so the answer does not wait for it.
+            // Logging takes about a tenth as long as a search for a rare identifier, so do it off
+            // the response path.
             let line =
                 async move { tracing::info!(request_id, num_files, partial, ?elapsed, "searched") };
             tokio::spawn(line.in_current_span());

@@ -1,4 +1,5 @@
-//! Code navigation over all shards: the name at a place, its definitions, and where it is used.
+//! Code navigation across all shards: finds the identifier at a position, its definitions and its
+//! references.
 
 use super::{
     Root, ShardReply, SummaryBuilder, check_request_fault, request::resolve_token,
@@ -21,46 +22,47 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Most bytes of the letters that a file is found by.
+/// Maximum length of a file finder query, in bytes.
 const MAX_LETTERS: usize = 512;
 
-/// Bounds of a navigation request.
+/// Options for a navigation request.
 #[derive(Debug, Clone, Default)]
 pub struct NavigateOptions {
-    /// Most results; zero means the server's default.
+    /// Maximum number of results. Zero selects the server's default.
     pub limit: u32,
-    /// Results to skip: those of earlier pages.
+    /// Number of results to skip, for pagination.
     pub offset: u32,
-    /// Deadline; zero means the server's default.
+    /// Timeout. Zero selects the server's default.
     pub timeout: Duration,
-    /// When the request came, from which the deadline of all its steps counts. `None` means now.
+    /// Arrival time of the request. The timeout for all of its steps starts then. `None` means now.
     pub begun: Option<Instant>,
-    /// Version token to wait for; empty for none.
+    /// Version token to wait for, or empty to not wait.
     pub wait_for: String,
     /// Correlation id.
     pub request_id: String,
 }
 
-/// The results, and where they came from.
+/// Navigation results and their summary.
 #[derive(Debug, Clone, Default)]
 pub struct NavigateAnswer<T> {
-    /// The most likely ones first.
+    /// The results, most likely first.
     pub found: Vec<T>,
-    /// What is missing, and which manifest versions were read.
+    /// The missing shards, and the manifest versions that were read.
     pub summary: Summary,
 }
 
-/// A search for names that a person typed.
+/// A symbol search entered by a user.
 #[derive(Debug, Clone)]
 pub struct NameSearch {
-    /// The question, with the text of the query.
+    /// The request, including the query text.
     pub question: SymbolQuestion,
-    /// The query.
+    /// The parsed query.
     pub query: Arc<Query>,
 }
 
 impl NameSearch {
-    /// The definitions whose names have the words of any query, within its filters.
+    /// Converts any query to a search for symbols whose names contain its words, keeping its
+    /// filters.
     pub async fn of(query: &Query, deadline: Instant) -> Result<Self, Fault> {
         let text = query.of_names().to_string();
         let query = crate::query_parsing::parse(&text, deadline).await?;
@@ -76,17 +78,18 @@ struct ResolvedOptions {
     offset: u32,
     wait_for: VersionToken,
     request_id: String,
-    /// The query of the question, if it is parsed.
+    /// The request's query, if it has been parsed.
     query: Option<Arc<Query>>,
 }
 
 impl ResolvedOptions {
-    /// How many results each shard is asked for: any of them may be on the page.
+    /// Returns the number of results to request from each shard. A single shard may supply the
+    /// whole page.
     fn of_shard(&self) -> u32 {
         self.offset + self.limit
     }
 
-    /// The page of `found`, which is in order, and whether there are more.
+    /// Returns the requested page of the sorted results, and whether more follow.
     fn page<T>(&self, mut found: Vec<T>) -> (Vec<T>, bool) {
         let more = found.len() > self.of_shard() as usize;
         found.truncate(self.of_shard() as usize);
@@ -96,7 +99,8 @@ impl ResolvedOptions {
 }
 
 impl Root {
-    /// The name at a place, with its surroundings. `AX-A013` when there is no name.
+    /// Returns the identifier at a position, with its context. Fails with `AX-A013` if there is
+    /// none.
     pub async fn place(
         &self,
         question: PlaceQuestion,
@@ -128,13 +132,13 @@ impl Root {
             Some(fault) => Err(fault),
             None if self.repository(&repo).await?.is_none() => Err(unknown_repository(&repo)),
             None => {
-                let message = format!("`{repo}` has no such version of a file `{path}` with text");
+                let message = format!("`{repo}` has no indexed text for that version of `{path}`");
                 Err(Fault::new(Code::UnknownFile, message).in_field("path"))
             }
         }
     }
 
-    /// The definitions that match, ranked as seen from `origin`.
+    /// Finds matching definitions, ranked relative to `origin`.
     pub async fn symbols(
         &self,
         question: SymbolQuestion,
@@ -161,7 +165,7 @@ impl Root {
         Ok(NavigateAnswer { found, summary })
     }
 
-    /// The definitions that match what a person typed, or advice when there are none.
+    /// Finds the definitions that match a user's search. Adds suggestions if there are none.
     pub async fn symbols_or_advice(
         &self,
         search: NameSearch,
@@ -184,7 +188,7 @@ impl Root {
         Ok(answer)
     }
 
-    /// The uses of a name, ranked as seen from `origin`.
+    /// Finds the references to a symbol, ranked relative to `origin`.
     pub async fn references(
         &self,
         question: ReferenceQuestion,
@@ -203,10 +207,10 @@ impl Root {
         Ok(NavigateAnswer { found, summary })
     }
 
-    /// The paths of a folder in their order, or the best for some letters.
+    /// Lists a directory in path order, or returns the best fuzzy matches for `letters`.
     pub async fn paths(&self, question: PathQuestion) -> Result<NavigateAnswer<FoundPath>, Fault> {
         if question.letters.len() > MAX_LETTERS {
-            let message = format!("a file is found by at most {MAX_LETTERS} bytes of its path");
+            let message = format!("the file name query is longer than {MAX_LETTERS} bytes");
             return Err(Fault::new(Code::QueryTooLarge, message));
         }
         let limit = question.limit.min(self.limits().max_limit);
@@ -216,7 +220,7 @@ impl Root {
         let mut found: Vec<FoundPath> =
             answers.into_iter().flat_map(|answer| answer.paths).collect();
         found.sort_by(|a, b| (b.score, &a.repo, &a.path).cmp(&(a.score, &b.repo, &b.path)));
-        found.dedup(); // a folder has files in several shards
+        found.dedup(); // a directory can appear in several shards
         let (found, more) = resolved.page(found);
         summary.more |= more;
         Ok(NavigateAnswer { found, summary })
@@ -225,7 +229,7 @@ impl Root {
     fn resolve_options(&self, options: &NavigateOptions) -> Result<ResolvedOptions, Fault> {
         let limits = self.limits();
         let refused = |field: &str, most: String| {
-            let message = format!("`{field}` is over its most, which is {most}");
+            let message = format!("`{field}` exceeds the maximum of {most}");
             Err(Fault::new(Code::QueryBadValue, message).in_field(field))
         };
         if options.limit > limits.max_limit {
@@ -233,7 +237,7 @@ impl Root {
         }
         let limit = if options.limit == 0 { limits.default_limit } else { options.limit };
         if options.offset > limits.max_limit.saturating_sub(limit) {
-            return refused("offset", format!("{} with `limit`", limits.max_limit));
+            return refused("offset", format!("{} minus `limit`", limits.max_limit));
         }
         if options.timeout > limits.max_timeout {
             return refused("timeout", format!("{} s", limits.max_timeout.as_secs()));
@@ -251,7 +255,8 @@ impl Root {
         })
     }
 
-    /// The answers of all shards, and what is missing. An error when none answered.
+    /// Collects the responses from all shards, and reports which shards are missing. Fails if no
+    /// shard responds.
     async fn gather_names(
         &self,
         resolved: &ResolvedOptions,
@@ -275,7 +280,7 @@ impl Root {
         Ok((found, self.shown(summary)))
     }
 
-    /// Asks every shard, and yields the answers as they come.
+    /// Sends the request to every shard, and yields the responses as they arrive.
     fn navigate<'a>(
         &'a self,
         resolved: &'a ResolvedOptions,
@@ -294,7 +299,8 @@ impl Root {
 }
 
 impl ResolvedOptions {
-    /// The leaf gets a little less time than is left, so that its answer can still travel.
+    /// Builds the request for one shard. Its timeout is slightly shorter than the remaining time,
+    /// to allow for network latency.
     fn for_shard(&self, shard: ShardId, question: &Question) -> ShardQuestion {
         let left = self.deadline.saturating_duration_since(Instant::now());
         let travel = (left / 10).min(Duration::from_millis(50));
@@ -304,13 +310,13 @@ impl ResolvedOptions {
             min_position: self.wait_for.positions.get(&shard).map_or(0, |offset| offset.0),
             request_id: self.request_id.clone(),
             question: Some(question.clone()),
-            readable: None, // each call gets it on its way
+            readable: None, // set by `Checked` on each call
         };
         ShardQuestion { query: self.query.clone(), request }
     }
 }
 
-/// The answer without its results, in the form that a search has.
+/// Converts a response's metadata to a search reply without files.
 fn summary_of(answer: &NavigateResponse) -> ShardReply {
     let NavigateResponse { answer, more, timed_out, .. } = answer.clone();
     let summary = LeafSummary { answer, more, timed_out, ..Default::default() };
@@ -318,7 +324,8 @@ fn summary_of(answer: &NavigateResponse) -> ShardReply {
 }
 
 fn no_name(line: u64, column: u32) -> Fault {
-    let message = format!("no name stands at line {line}, column {column}");
-    let hint = "lines and columns count from 1, columns in characters; a caret right behind a name is at it";
+    let message = format!("no identifier at line {line}, column {column}");
+    let hint = "lines and columns start at 1, and columns count characters; the position just \
+                after an identifier also selects it";
     Fault::new(Code::NoName, message).in_field("col").hint(hint)
 }

@@ -1,22 +1,22 @@
-//! An order of files in which later pages continue earlier ones, on any node and without state.
+//! Stateless pagination: a file order in which later pages continue earlier ones, on any node.
 //!
-//! A shard ranks only so many candidates for each file that is asked for, so that the best 50 need not be the first of
-//! the best 300. Pages therefore come from searches of fixed sizes: the best 50, then the others of the best 300, and
-//! so on.
+//! A shard ranks a limited number of candidates per requested file, so the top 50 are not
+//! necessarily a prefix of the top 300. Pages are therefore built from searches of fixed sizes: the
+//! top 50, then the rest of the top 300, and so on.
 
 use super::Root;
 use ax_model::Fault;
 use ax_proto::search::{FileMatch, SearchOptions, SearchRequest, Summary};
 use std::collections::HashSet;
 
-/// Files of the first search.
+/// Number of files in the first search.
 const FIRST: u32 = 50;
-/// Each further search has so many times as many.
+/// Factor by which each subsequent search grows.
 const TIMES: u32 = 6;
 
 impl Root {
-    /// At least the first `num` files of that order, or groups, as far as there are any. The query must have no
-    /// `count:`.
+    /// Returns at least the first `num` files or groups in pagination order, if that many exist.
+    /// The query must not contain `count:`.
     pub async fn first_files(
         &self,
         mut request: SearchRequest,

@@ -1,4 +1,4 @@
-//! Shows the line that a pasted place names, as in `src/main.rs:41`.
+//! Shows the line that a pasted file location refers to, as in `src/main.rs:41`.
 
 use super::{ResolvedSearch, Root};
 use ax_model::RepoName;
@@ -7,14 +7,14 @@ use ax_query::{Location, Select, Sort};
 use futures::future::join_all;
 use std::cmp::Reverse;
 
-/// Files that get their line; each is read for it.
+/// Maximum number of files to show the line for. Each requires a file read.
 const SHOWN: usize = 10;
-/// Most bytes shown of a line.
+/// Maximum number of bytes to show per line.
 const MAX_LINE_BYTES: usize = 4096;
 
 impl Root {
-    /// Puts first what is in the repository and on the branch that a pasted address names, and keeps as many files as were
-    /// asked for. True if there were more.
+    /// Moves files from the repository and branch of a pasted URL to the front, and truncates the
+    /// list to the requested limit. Returns whether any files were removed.
     pub(super) async fn keep_closest(
         &self,
         files: &mut Vec<FileMatch>,
@@ -33,7 +33,8 @@ impl Root {
         is_cut
     }
 
-    /// The branch that shows the commit of an address, else the default one, if the first file has several versions.
+    /// If the first file has several versions, returns the branch at the URL's commit, falling back
+    /// to the default branch.
     async fn branch_of_commit(&self, place: &Location, files: &[FileMatch]) -> Option<String> {
         let [first, second, ..] = files else { return None };
         let commit = place.commit().filter(|_| is_same_file(first, second))?;
@@ -42,8 +43,8 @@ impl Root {
         Some(of_commit.map_or(repo.default_branch, |branch| branch.name))
     }
 
-    /// Adds the line of the place to the best files, with the context that was asked for. The query found them by their
-    /// paths, so that they have no lines.
+    /// Adds the requested line and its context to the top files. These files matched by path, so
+    /// they have no matched lines.
     pub(super) async fn add_line_of_place(
         &self,
         files: &mut [FileMatch],
@@ -70,20 +71,22 @@ impl Root {
     }
 }
 
-/// Says that the best file is of another owner than the address: a fork, a mirror, or nothing but a namesake.
+/// Returns a notice if the results belong to a different owner than the URL: a fork, a mirror, or
+/// an unrelated repository with the same name.
 pub(super) fn about_owner(files: &[FileMatch], resolved: &ResolvedSearch) -> Option<Advice> {
     let (place, found) = (resolved.place.as_ref()?, &files.first()?.repo);
-    let text = format!("Nothing of {} is found at that address; this is {found}.", place.repo());
+    let text = format!("That URL was not found in {}; showing {found} instead.", place.repo());
     let is_other = files.iter().all(|file| place.has_other_owner(&file.repo));
     is_other.then_some(Advice { text, query: String::new() })
 }
 
-/// Whether two results are versions of one file.
+/// Checks whether two results are versions of the same file.
 pub fn is_same_file(a: &FileMatch, b: &FileMatch) -> bool {
     (&a.repo, &a.path) == (&b.repo, &b.path)
 }
 
-/// The line of that number, from 1, marked, and those around it. Nothing if the text is shorter.
+/// Returns line `number` (starting at 1), highlighted, with its context. Empty if the text has
+/// fewer lines.
 fn lines_around(text: &[u8], number: usize, context: usize) -> Vec<Line> {
     let text = text.strip_suffix(b"\n").unwrap_or(text);
     let first = number.saturating_sub(context).max(1);
@@ -107,7 +110,7 @@ fn shown(number: usize, line: &[u8]) -> Line {
     let mut text = String::from_utf8_lossy(&line[..line.len().min(MAX_LINE_BYTES)]).into_owned();
     let cut = line.len() > MAX_LINE_BYTES;
     if cut {
-        text.truncate(text.trim_end_matches(char::REPLACEMENT_CHARACTER).len()); // half a character
+        text.truncate(text.trim_end_matches(char::REPLACEMENT_CHARACTER).len()); // drop a split character
     }
     Line { number: number as u64, text, ranges: Vec::new(), cut }
 }

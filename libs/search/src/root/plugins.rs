@@ -1,5 +1,5 @@
-//! The part that plugins have in a search: rankers give its best files new scores, and a question about tags or fields is
-//! complete only once the analysers have seen all files.
+//! Applies plugins to a search. Rankers rescore the top files. A search by tag or field is complete
+//! only once the analysers have processed all files.
 
 use super::{ResolvedSearch, Root, merge::best_first};
 use ax_model::{Code, Fault};
@@ -12,28 +12,28 @@ use ax_query::{Atom, Select, Sort};
 use ax_telemetry::blocking;
 use std::{fmt, time::Duration};
 
-/// Files that a ranker gets.
+/// Number of top files passed to a ranker.
 const RANKED: u32 = 200;
-/// How long after its deadline a ranker is waited for: its thread has to begin, and to be interrupted.
+/// Extra time to wait after a ranker's deadline, to allow for starting and interrupting its thread.
 const GRACE: Duration = Duration::from_millis(5);
 const DAY_MS: i64 = 24 * 3600 * 1000;
 
-/// The plugins of one search.
+/// The plugins that apply to one search.
 #[derive(Clone, Default)]
 pub(super) struct SearchPlugins {
     rankers: Vec<Slot>,
-    /// The stamp of the analysers, if it asks what they say.
+    /// The stamp of the installed analysers, if the query uses tags or fields.
     pub(super) analysers: Option<u64>,
 }
 
 impl Root {
-    /// The plugins of this process.
+    /// Returns the plugins of this process.
     pub fn plugins(&self) -> Result<&Plugins, Fault> {
-        let none = || Fault::new(Code::PluginUnavailable, "this node runs no plugins");
+        let none = || Fault::new(Code::PluginUnavailable, "plugins are not enabled on this node");
         self.inner.plugins.as_ref().ok_or_else(none)
     }
 
-    /// Whether files may have tags and fields.
+    /// Checks whether any analyser is installed, in which case files may have tags and fields.
     pub fn has_analysers(&self) -> bool {
         let state = self.inner.plugins.as_ref().and_then(Plugins::now_or_loading);
         state.is_some_and(|it| it.of(World::Analyser).next().is_some())
@@ -61,12 +61,13 @@ impl Root {
 }
 
 impl SearchPlugins {
-    /// The files to gather for rankers. One that is off gets none.
+    /// Returns the number of files to collect for rankers, or zero if no ranker is active.
     pub(super) fn num_ranked(&self) -> u32 {
         if self.rankers.iter().any(|it| it.plugin().is_ok()) { RANKED } else { 0 }
     }
 
-    /// Orders the files by the scores of each ranker in turn. Returns what is to be said of those that gave none.
+    /// Applies each ranker in turn and reorders the files. Returns a notice for each ranker that
+    /// failed.
     pub(super) async fn rank(
         &self,
         files: &mut [FileMatch],
@@ -81,7 +82,7 @@ impl SearchPlugins {
             match scores(ranker, best, search).await {
                 Ok(scores) => apply(best, scores, &ranker.manifest.name),
                 Err(why) => {
-                    let text = format!("{why}, so that the order is the one without it.");
+                    let text = format!("{why}, so the results are ranked without it.");
                     advice.push(Advice { text, query: String::new() });
                 }
             }
@@ -94,10 +95,10 @@ impl SearchPlugins {
         advice
     }
 
-    /// Why a question about tags or fields finds nothing, if no analyser is installed.
+    /// Returns a notice if the query uses tags or fields but no analyser is installed.
     pub(super) fn about_labels(&self) -> Option<Advice> {
-        let text = "Tags and fields come from analysers, and none is installed: see docs/plugins. The tags of git are not \
-                    indexed; branch:NAME asks for a branch.";
+        let text = "Tags and fields require an analyser plugin, and none is installed: see \
+                    docs/plugins. Git tags are not indexed; use branch:NAME to search a branch.";
         (self.analysers == Some(0)).then(|| Advice { text: text.to_owned(), query: String::new() })
     }
 }
@@ -128,7 +129,7 @@ async fn scores(
         Err(_) => format!("it took longer than {time:?}"),
     };
     Err(format!(
-        "{}: the ranker `{}` gave no scores ({why})",
+        "{}: the ranker `{}` returned no scores ({why})",
         Code::PluginFailed,
         ranker.manifest.name
     ))

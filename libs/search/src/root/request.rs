@@ -1,4 +1,4 @@
-//! Checks a search request against the limits, and fills in what it leaves out.
+//! Validates a search request against the limits, and fills in defaults.
 
 use super::{
     limits::{ClusterLimits, RequestLimits},
@@ -13,43 +13,45 @@ use std::{
     time::{Duration, Instant, SystemTime},
 };
 
-/// Longest correlation id that is accepted.
+/// Maximum length of a correlation id.
 const MAX_REQUEST_ID_BYTES: usize = 128;
 
-/// Versions of a file that are compared with a pasted address. They have no lines.
+/// Number of candidate file versions to compare with a pasted URL. They are returned without lines.
 const PLACE_CANDIDATES: u32 = 1000;
 
-/// A search request with nothing left to decide.
+/// A validated search request with all defaults applied.
 #[derive(Debug, Clone)]
 pub(super) struct ResolvedSearch {
     pub(super) query: Arc<Query>,
-    /// What `query` was parsed from.
+    /// The text that `query` was parsed from.
     pub(super) text: Arc<str>,
-    /// What was typed.
+    /// The user's original input.
     pub(super) typed: String,
-    /// What else the person who asked may have meant.
+    /// Alternative interpretations of the input.
     pub(super) others: Vec<Suggestion>,
-    /// The place in a file that was typed.
+    /// The file location that the input refers to, if any.
     pub(super) place: Option<Location>,
-    /// With every field set. `timeout_ms` is the time for the whole request.
+    /// The options, with all fields set. `timeout_ms` covers the whole request.
     pub(super) options: SearchOptions,
-    /// The order of the files.
+    /// The sort order of the files.
     pub(super) sort: Sort,
-    /// The query searches definitions.
+    /// Whether the query searches for symbol definitions.
     pub(super) asks_names: bool,
-    /// The plugins that were in force when it began.
+    /// The plugins that were active when the search started.
     pub(super) plugins: SearchPlugins,
     /// Positions to wait for.
     pub(super) wait_for: VersionToken,
     pub(super) request_id: String,
-    /// In days since 1970. All shards get the same, so that their scores can be compared.
+    /// The current date in days since the Unix epoch. All shards use the same value, so their
+    /// scores are comparable.
     pub(super) today: u32,
     pub(super) started: Instant,
     pub(super) deadline: Instant,
 }
 
 impl ResolvedSearch {
-    /// Checks everything that needs no shard. `query` is the request's own, parsed.
+    /// Performs all validation that does not need a shard. `query` is the parsed query of
+    /// `request`.
     pub(super) fn of(
         request: SearchRequest,
         query: Arc<Query>,
@@ -77,8 +79,8 @@ impl ResolvedSearch {
         })
     }
 
-    /// What the leaf of `shard` is asked beside the query. It gets a little less time than is left, so
-    /// that its answer can still travel.
+    /// Builds the leaf request for `shard`, without the query. Its timeout is slightly shorter than
+    /// the remaining time, to allow for network latency.
     pub(super) fn for_shard(&self, shard: ShardId) -> LeafRequest {
         let left = self.deadline.saturating_duration_since(Instant::now());
         let travel = (left / 10).min(Duration::from_millis(50));
@@ -92,17 +94,17 @@ impl ResolvedSearch {
             min_position: self.wait_for.positions.get(&shard).map_or(0, |offset| offset.0),
             request_id: self.request_id.clone(),
             today: self.today,
-            readable: None, // each call gets it on its way
+            readable: None, // set by `Checked` on each call
         }
     }
 
-    /// True when files of one shard may be sent before those of another are known.
+    /// Checks whether one shard's files may be streamed before the other shards have responded.
     pub(super) fn is_unordered(&self) -> bool {
         let is_bounded = self.options.max_lines > 0 || self.place.is_some();
         self.options.all && self.sort == Sort::Relevance && !is_bounded
     }
 
-    /// The most that the answer may hold.
+    /// Returns the limits on the size of the response.
     pub(super) fn bounds(&self, max_bytes: usize) -> Bounds {
         let lines = match self.options.max_lines {
             0 => usize::MAX,
@@ -112,25 +114,27 @@ impl ResolvedSearch {
         Bounds { files, lines, bytes: max_bytes }
     }
 
-    /// Most files to take from a shard. Which of the files at a pasted place fits best is known only once they are here.
+    /// Returns the maximum number of files to request from a shard. Pasted locations and rankers
+    /// need extra candidates, because the root picks the best ones.
     fn num_candidates(&self) -> u32 {
         let of_place = if self.place.is_some() { PLACE_CANDIDATES } else { 0 };
         self.options.limit.max(of_place).max(self.plugins.num_ranked())
     }
 
-    /// Most files, or groups, to return.
+    /// Returns the maximum number of files or groups in the response.
     pub(super) fn limit(&self) -> usize {
         if self.options.all { usize::MAX } else { self.options.limit as usize }
     }
 }
 
-/// The day by this node's clock, in days since 1970.
+/// Returns the current date by this node's clock, in days since the Unix epoch.
 fn today() -> u32 {
     let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     u32::try_from(since.as_secs() / (24 * 60 * 60)).unwrap_or(u32::MAX)
 }
 
-/// When to give up parsing the query, whose own `timeout:` may be shorter than this.
+/// Returns the deadline for parsing the query. The query's own `timeout:` may turn out to be
+/// shorter.
 pub(super) fn parse_deadline(
     request: &SearchRequest,
     limits: &RequestLimits,
@@ -144,8 +148,8 @@ pub(super) fn parse_deadline(
     now + timeout
 }
 
-/// The options, overridden by what the query itself says: a person typed the query, while options often
-/// come from a tool or a page.
+/// Overrides the options with those in the query. The query takes precedence because a user typed
+/// it, whereas options often come from a tool or the web UI.
 fn shaped(
     mut options: SearchOptions,
     shape: &OutputOptions,
@@ -155,17 +159,23 @@ fn shaped(
         None => {}
         Some((Count::All, _)) => options.all = true,
         Some((Count::Most(number), place)) => {
-            check("count:", number, limits.max_limit, place, "count:all returns every file")?;
+            check("count:", number, limits.max_limit, place, "use count:all to return every file")?;
             (options.limit, options.all) = (number, false);
         }
     }
     if let Some(lines) = shape.context {
-        check("context:", lines.value, limits.max_context, lines.place, "ask for less")?;
+        check(
+            "context:",
+            lines.value,
+            limits.max_context,
+            lines.place,
+            "request fewer context lines",
+        )?;
         options.context_lines = lines.value;
     }
     if let Some(time) = shape.timeout {
         let (ms, most) = (to_ms(time.value), to_ms(limits.max_timeout));
-        check("timeout: in milliseconds", ms, most, time.place, "ask for less")?;
+        check("timeout: (in milliseconds)", ms, most, time.place, "use a shorter timeout")?;
         options.timeout_ms = ms;
     }
     Ok(options)
@@ -175,7 +185,8 @@ fn check(name: &str, wanted: u32, most: u32, place: QuerySpan, hint: &str) -> Re
     if wanted <= most {
         return Ok(());
     }
-    let fault = Fault::new(Code::QueryBadValue, format!("{name} is {wanted}; the most is {most}"));
+    let fault =
+        Fault::new(Code::QueryBadValue, format!("{name} is {wanted}; the maximum is {most}"));
     Err(fault.in_field("q").at(place.start, place.end).hint(hint))
 }
 
@@ -191,7 +202,7 @@ fn resolve_options(wanted: SearchOptions, limits: &RequestLimits) -> Result<Sear
             limits.default_lines_per_file,
             limits.max_lines_per_file,
         )?,
-        // Without a limit, a count is exact: it returns no files, so it needs no bound.
+        // A count without a limit is exact. It returns no files, so it does not need a bound.
         all: wanted.all || (wanted.count_only && wanted.limit == 0),
         count_only: wanted.count_only,
         max_lines: wanted.max_lines,
@@ -202,12 +213,13 @@ fn resolve_options(wanted: SearchOptions, limits: &RequestLimits) -> Result<Sear
     })
 }
 
-/// The wanted value, or the default if that is zero. Above `most` it is refused, with the field's name.
+/// Returns `wanted`, or `default` if `wanted` is zero. Fails with an error for `field` if `wanted`
+/// exceeds `most`.
 pub fn within(field: &str, wanted: u32, default: u32, most: u32) -> Result<u32, Fault> {
     if wanted > most {
-        let message = format!("`{field}` is {wanted}; the most is {most}");
+        let message = format!("`{field}` is {wanted}; the maximum is {most}");
         let fault = Fault::new(Code::QueryBadValue, message).in_field(field);
-        let hint = if field == "limit" { "use `all=true` for every match" } else { "" };
+        let hint = if field == "limit" { "use `all=true` to return every match" } else { "" };
         return Err(fault.hint(hint));
     }
     Ok(or_default(wanted, default))
@@ -229,23 +241,25 @@ pub(super) fn resolve_token(text: &str, cluster: &ClusterLimits) -> Result<Versi
     let token: VersionToken =
         text.parse().map_err(|error: ax_model::InvalidToken| refused(error.to_string()))?;
     let all = cluster.generations.now();
-    // Ingest gives tokens of the first generation, whose shards are the partitions.
+    // Ingest issues tokens for the first generation, whose shards correspond to the stream
+    // partitions.
     let of_stream = (token.generation == Generation::FIRST).then_some(cluster.sharding.partitions);
     let Some(shards) = of_stream.or(all.entry(token.generation).map(|it| it.shards)) else {
         let message = format!(
-            "the token is of generation {}; this cluster serves {}",
+            "the version token is for generation {}, but this cluster serves generation {}",
             token.generation, cluster.sharding.generation
         );
         return Err(refused(message));
     };
     if let Some(shard) = token.positions.keys().find(|shard| shard.0 >= shards) {
-        let message = format!("the token names shard {shard}; there are {shards}");
+        let message =
+            format!("the version token refers to shard {shard}, but the shard count is {shards}");
         return Err(refused(message));
     }
     Ok(cluster.sharding.translate(token))
 }
 
-/// The caller's id if it fits into logs and headers, else a new one.
+/// Returns the caller's request id if it is safe for logs and headers, or generates a new one.
 pub fn request_id(given: String) -> String {
     let fit = !given.is_empty()
         && given.len() <= MAX_REQUEST_ID_BYTES

@@ -1,8 +1,9 @@
-//! What a caller sees of the index: which repositories, and whether positions.
+//! Controls which repositories a caller can see, and whether stream positions are revealed.
 //!
-//! A position counts the changes of all repositories of a shard, and so tells how busy the hidden ones are. A reader gets
-//! zeros instead, and version tokens that are encrypted for them. These are bound to the reader and to the rights that
-//! make their set. Rejected: the names in the set, by which each new repository would end every wait for a push.
+//! A position counts the changes to all repositories in a shard, so it reveals how active the
+//! hidden ones are. Restricted readers therefore get zeros instead, and encrypted version tokens. A
+//! token is bound to the reader and their permissions. Binding it to the names in the readable set
+//! would invalidate the token whenever a repository was added, and break any wait for a push.
 
 use super::Root;
 use crate::seal::Sealer;
@@ -11,58 +12,62 @@ use ax_model::{Code, Fault, Generation, Offset, ShardId, VersionToken};
 use ax_proto::search::{Advice, ShardAnswer, Summary};
 use std::sync::Arc;
 
-/// What an encrypted token begins with.
+/// The prefix of an encrypted version token.
 const SEALED: &str = "s.";
 
-/// What a root lets one caller see. Cheap to clone.
+/// The parts of the index that are visible to one caller. Cheap to clone.
 #[derive(Clone)]
 pub struct Sight {
     pub(super) readable: Readable,
-    /// With what, and for whom, tokens are encrypted.
+    /// The key and the caller-specific purpose string for encrypting version tokens.
     seal: Option<(Sealer, Arc<str>)>,
     is_concealed: bool,
 }
 
 impl Sight {
-    /// For the process itself, and for everybody where there is no sign-in.
+    /// Returns full visibility, for internal use and for all callers when sign-in is disabled.
     pub fn everything() -> Self {
         Self { readable: Readable::everything(), seal: None, is_concealed: false }
     }
 
-    /// For a caller who may read no repository.
+    /// Returns the visibility of a caller who may not read any repository.
     pub fn nothing() -> Self {
         Self { readable: Readable::nothing(), seal: None, is_concealed: false }
     }
 
-    /// For the caller `holder`, who may read `readable`. With `is_concealed`, its version tokens are encrypted.
+    /// Creates the visibility of the caller `holder`. If `is_concealed` is true, version tokens are
+    /// encrypted.
     pub fn new(readable: Readable, sealer: Sealer, holder: &str, is_concealed: bool) -> Self {
         Self { readable, seal: Some((sealer, format!("version of {holder}").into())), is_concealed }
     }
 }
 
 impl Root {
-    /// The same root for a caller.
+    /// Returns a handle to this root that searches on behalf of a caller.
     pub fn with_sight(&self, sight: Sight) -> Self {
         Self { inner: self.inner.clone(), sight }
     }
 
-    /// Whether the caller may know that there is a repository of this name.
+    /// Checks whether the caller may read the repository, or even learn that it exists.
     pub fn may_read(&self, name: &str) -> bool {
         self.sight.readable.has(name)
     }
 
-    /// The number of repositories that the caller may read; `None` for all.
+    /// Returns the number of repositories that the caller may read, or `None` if access is
+    /// unrestricted.
     pub fn num_readable(&self) -> Option<usize> {
         self.sight.readable.count()
     }
 
-    /// What the caller's cursors begin with: a short name of its set, or nothing if it reads everything.
+    /// Returns the prefix for the caller's cursors: a short digest of the readable set, or an empty
+    /// string if access is unrestricted.
     pub fn cursor_prefix(&self) -> String {
         let short = |digest| format!("{}.", &blake3::Hash::from_bytes(digest).to_hex()[..8]);
         self.sight.readable.digest().map(short).unwrap_or_default()
     }
 
-    /// A version token as the caller gets it. Its length does not depend on the positions.
+    /// Returns a version token for the caller, encrypted if necessary. The encrypted length does
+    /// not depend on the positions.
     pub fn shown_token(&self, plain: &str) -> String {
         let Some((sealer, purpose)) = self.sight.seal.as_ref().filter(|_| self.sight.is_concealed)
         else {
@@ -76,8 +81,8 @@ impl Root {
         format!("{SEALED}{}", sealer.seal(purpose, &bytes))
     }
 
-    /// The plain text of the token that a caller waits for. With tokens of their own making, readers could find out
-    /// positions.
+    /// Decrypts the caller's `wait_for` token. Restricted readers may not send plain tokens, which
+    /// would let them probe for positions.
     pub(super) fn plain_token(&self, shown: &str) -> Result<String, Fault> {
         if shown.is_empty() || !self.sight.is_concealed && !shown.starts_with(SEALED) {
             return Ok(shown.to_owned());
@@ -85,10 +90,14 @@ impl Root {
         self.opened(shown).map(|it| it.to_string()).ok_or_else(|| {
             Fault::new(
                 Code::QueryBadValue,
-                "this version token is of another caller, or of other permissions",
+                "this version token was issued to a different caller or under different \
+                 permissions",
             )
             .in_field("wait_for")
-            .hint("take one from a new answer of your own, as from /api/v1/repos")
+            .hint(
+                "use a token from a new request with your own credentials, for example to \
+                 /api/v1/repos",
+            )
         })
     }
 
@@ -104,7 +113,8 @@ impl Root {
         Some(token)
     }
 
-    /// The summary as the caller gets it.
+    /// Prepares a summary for the caller: conceals positions if necessary, and adds the staleness
+    /// notice.
     pub(super) fn shown(&self, mut summary: Summary) -> Summary {
         summary.version = self.shown_token(&summary.version);
         let text = super::describe_stale(&summary.stale);
@@ -113,7 +123,8 @@ impl Root {
         summary
     }
 
-    /// That an answer was cached would tell what somebody else has asked.
+    /// Hides positions from a restricted reader. Also clears `cached`, which would reveal other
+    /// users' queries.
     pub(super) fn conceal(&self, answer: &mut ShardAnswer) {
         if self.sight.is_concealed {
             (answer.manifest_version, answer.epoch, answer.position, answer.cached) =

@@ -1,4 +1,4 @@
-//! Reports in a response since when the searched repositories have not been updated.
+//! Reports which of the searched repositories are out of date, and since when.
 
 use super::{Root, branches::may_search};
 use ax_model::Code;
@@ -21,7 +21,8 @@ impl Root {
         else {
             return;
         };
-        let reason = format!("no ingest has been running since {}", time::show(down.since_ms));
+        let reason =
+            format!("no ingest process has been running since {}", time::show(down.since_ms));
         let shards = summary.shards.iter().map(|answer| answer.shard);
         summary.missing.extend(shards.map(|shard| Missing {
             shard,
@@ -32,7 +33,7 @@ impl Root {
         summary.partial = true;
     }
 
-    /// The reasons why one repository may lack recent pushes.
+    /// Returns the reasons why `repo` may be missing recent pushes.
     pub fn stale_sources_of(&self, repo: &str) -> Vec<StaleSource> {
         self.stale_sources(|name| name == repo)
     }
@@ -51,7 +52,7 @@ impl Root {
     }
 }
 
-/// A notice for users about the stale sources of a response. `None` if there are none.
+/// Returns a notice for users about the stale sources of a response, or `None` if there are none.
 pub fn describe_stale(sources: &[StaleSource]) -> Option<String> {
     let StaleSource { repo, code, since_ms } = sources.first()?;
     let since = time::show(*since_ms);

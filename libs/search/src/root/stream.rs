@@ -1,8 +1,7 @@
-//! Streams answers: files shard by shard, or the best first, then a summary.
+//! Streams search results: the files, either shard by shard or best first, followed by a summary.
 //!
-//! Shards are searched while files are sent, so that a reader who pauses delays no shard and does not use
-//! up the deadline. What waits for the reader counts against the
-//! [response budget](crate::response_budget).
+//! Shards are searched while files are being sent, so a slow client neither delays a shard nor uses
+//! up the deadline. Unread results count against the [response budget](crate::response_budget).
 
 use super::{ResolvedSearch, Root, check_request_fault, span_of};
 use crate::response_budget::{Reader, Reservation, cut_off};
@@ -21,10 +20,10 @@ use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument;
 
-/// Events that are buffered, so that the reader need not wait for a task to wake.
+/// Number of events to buffer, so that the client does not have to wait for a task to wake up.
 const STREAM_BUFFER: usize = 4;
 
-/// An event, and the bytes that are reserved for it until it is read.
+/// An event, and the number of bytes reserved for it until it is read.
 type SizedEvent = (Result<SearchEvent, Fault>, usize);
 
 /// A stream of events that ends with a summary or an error.
@@ -45,7 +44,8 @@ impl Stream for EventStream {
                 self.ended = is_last(&event);
                 Poll::Ready(Some(event))
             }
-            // A reader that was cut off and reads on gets an error, not half an answer.
+            // If an aborted client keeps reading, return an error instead of a silently truncated
+            // response.
             Poll::Ready(None) if !self.ended && self.cancel.is_cancelled() => {
                 self.ended = true;
                 Poll::Ready(Some(Err(cut_off())))
@@ -60,11 +60,12 @@ fn is_last(event: &Result<SearchEvent, Fault>) -> bool {
 }
 
 impl Root {
-    /// Searches and streams files, then one summary. With a limit or a `sort:` they come in order; with
-    /// `all` alone, each shard's files are sent as soon as that shard and those before it have answered.
+    /// Runs a search and streams the files, followed by one summary. With a limit or `sort:`, files
+    /// are sent in order. With `all` alone, each shard's files are sent as soon as that shard and
+    /// all earlier shards have responded.
     ///
-    /// Waits for admission. A faulty request is refused before the stream begins. Dropping the stream
-    /// cancels the search.
+    /// Waits for admission first. An invalid request is rejected before the stream starts. Dropping
+    /// the stream cancels the search.
     pub fn search_stream(
         &self,
         request: SearchRequest,
@@ -87,7 +88,7 @@ impl Root {
             let task = async move {
                 let gone = queue.events.clone();
                 tokio::select! {
-                    () = gone.closed() => tracing::debug!("the client went away"),
+                    () = gone.closed() => tracing::debug!("the client disconnected"),
                     () = cancel.cancelled() => {}
                     () = root.feed(&resolved, queue, permit) => {}
                 }
@@ -108,7 +109,7 @@ impl Root {
         } else {
             self.best_first(resolved, &mut queue).await
         };
-        drop(permit); // the work is done; the rest depends on the reader
+        drop(permit); // the search is done; only sending remains
         self.note(resolved, answer.as_ref().map(Some));
         queue.finish(answer.map(|summary| self.shown(summary))).await;
     }
@@ -123,7 +124,7 @@ impl Root {
         Ok(answer.summary.unwrap_or_default())
     }
 
-    /// Each shard's files, in the order of the shards.
+    /// Forwards each shard's files, in shard order.
     async fn forward(
         &self,
         resolved: &ResolvedSearch,
@@ -146,19 +147,21 @@ impl Root {
     }
 }
 
-/// The events of a stream on their way to its reader: a queue whose bytes are reserved, then a small buffer.
+/// The outgoing events of a stream: a queue that counts against the response budget, followed by a
+/// small buffer.
 struct EventQueue {
     events: mpsc::Sender<SizedEvent>,
     reservation: Arc<Reservation>,
     reader: Reader,
     waiting: VecDeque<FileMatch>,
-    /// What came before the answer of `next`, by shard. So the order is the same in every run.
+    /// Results that arrived before those of shard `next`. They are held back to keep the order
+    /// deterministic.
     early: BTreeMap<ShardId, Vec<FileMatch>>,
     next: ShardId,
 }
 
 impl EventQueue {
-    /// Adds the only answer of a shard.
+    /// Adds the results of a shard. Called once per shard.
     fn push(&mut self, shard: ShardId, files: Vec<FileMatch>) -> Result<(), Fault> {
         self.reservation.grow(files.iter().map(Message::encoded_len).sum())?;
         self.early.insert(shard, files);
@@ -169,27 +172,30 @@ impl EventQueue {
         Ok(())
     }
 
-    /// The reader can take these files, and is cut off if it takes none for too long.
+    /// Makes files available to the client, which can be disconnected from now on if it stays idle.
     fn make_ready(&mut self, files: Vec<FileMatch>) {
         self.reservation.start_reading(self.reader.cancel.clone());
         self.waiting.extend(files);
     }
 
-    /// Sends the next file once there is room. Dropping the future before then loses nothing.
+    /// Sends the next file once the buffer has room. This is cancel-safe.
     async fn send_one(&mut self) {
         let slot = match self.reader.timeout {
             None => self.events.reserve().await,
             Some(timeout) => match tokio::time::timeout(timeout, self.events.reserve()).await {
                 Ok(slot) => slot,
                 Err(_) => {
-                    tracing::warn!(?timeout, "cut off a client that took no event for so long");
-                    self.reader.cancel.cancel(); // ends this task at its next pause
+                    tracing::warn!(
+                        ?timeout,
+                        "disconnected a client that stopped reading the stream"
+                    );
+                    self.reader.cancel.cancel(); // stops this task at its next await
                     return std::future::pending().await;
                 }
             },
         };
         match slot {
-            Err(_) => std::future::pending().await, // the client went away, which ends the task
+            Err(_) => std::future::pending().await, // the client is gone, so the task will stop
             Ok(slot) => {
                 if let Some(file) = self.waiting.pop_front() {
                     let bytes = file.encoded_len();
@@ -199,12 +205,12 @@ impl EventQueue {
         }
     }
 
-    /// Sends the files that wait, then the summary. A fault is sent at once.
+    /// Sends the remaining files and then the summary. An error is sent immediately.
     async fn finish(mut self, answer: Result<Summary, Fault>) {
         while answer.is_ok() && !self.waiting.is_empty() {
             self.send_one().await;
         }
         let last = answer.map(|summary| SearchEvent { event: Some(Event::Summary(summary)) });
-        let _ = self.events.send((last, 0)).await; // fails only when nobody listens any more
+        let _ = self.events.send((last, 0)).await; // fails only if the client is gone
     }
 }

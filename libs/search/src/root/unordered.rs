@@ -1,7 +1,8 @@
-//! Waits for calls in the order in which they end.
+//! Awaits concurrent calls in completion order.
 //!
-//! `FuturesUnordered` yields after each round of polls. That wakes another thread of the runtime, which takes a core from
-//! the searches that have just begun. So a few calls are simply all polled.
+//! `FuturesUnordered` yields after each round of polling. That wakes another runtime thread, which
+//! takes a core away from the searches that have just started. For a small number of calls, this
+//! module simply polls all of them instead.
 
 use futures::{
     Stream, StreamExt,
@@ -9,10 +10,11 @@ use futures::{
     stream::{self, FuturesUnordered},
 };
 
-/// To poll all calls whenever one ends takes the square of their number.
+/// Maximum number of calls to poll directly. Polling all of them on every completion takes
+/// quadratic time.
 const MAX_POLLED: usize = 8;
 
-/// The results of calls that run side by side.
+/// Runs the calls concurrently, and yields their results as they complete.
 pub(super) fn as_they_end<F: Future>(
     calls: impl ExactSizeIterator<Item = F>,
 ) -> impl Stream<Item = F::Output> {
@@ -24,7 +26,8 @@ pub(super) fn as_they_end<F: Future>(
         .right_stream()
 }
 
-/// Waits for one of a few calls, and removes it. Dropping the future loses nothing.
+/// Waits for the first of a few calls to complete, and removes it from `calls`. This is
+/// cancel-safe.
 pub(super) async fn first_done<F: Future + Unpin>(calls: &mut Vec<F>) -> Option<F::Output> {
     if calls.is_empty() {
         return None;

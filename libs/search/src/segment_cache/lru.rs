@@ -1,20 +1,21 @@
-//! Chooses the cached segments to evict: a pure function.
+//! The LRU eviction policy of the segment cache, as a pure function.
 
 use std::{collections::HashMap, hash::Hash};
 
-/// What is known of one cached segment.
+/// The eviction metadata of one cached segment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct CacheEntry {
-    /// Its size on disk.
+    /// Size on disk, in bytes.
     pub(super) num_bytes: u64,
-    /// Number of the opening that used it last.
+    /// Sequence number of the most recent access.
     pub(super) last_used: u64,
-    /// A view uses it: it stays even beyond the budget.
+    /// Whether a view uses the segment. Pinned segments are never evicted, even if the cache is
+    /// over budget.
     pub(super) pinned: bool,
 }
 
-/// The keys to remove, least recently used first, so that at most `max_bytes` stay or only pinned
-/// ones are left.
+/// Returns the keys to evict, least recently used first, so that at most `max_bytes` or only pinned
+/// entries remain.
 pub(super) fn to_evict<K: Clone + Eq + Hash + Ord>(
     uses: &HashMap<K, CacheEntry>,
     max_bytes: u64,

@@ -1,4 +1,4 @@
-//! Caches segments on the local disk. They are fetched when first needed, and verified before use.
+//! Caches segments on the local disk. Segments are downloaded on demand and verified before use.
 
 mod lru;
 
@@ -15,24 +15,24 @@ use std::{
     sync::{Arc, Weak},
 };
 
-/// Why a segment cannot be opened.
+/// An error from opening a segment.
 #[derive(Debug, thiserror::Error)]
 pub enum CacheError {
-    /// The store cannot provide it.
+    /// The segment cannot be read from the object store.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// Its bytes match the manifest, but are not a segment.
+    /// The file matches the manifest, but is not a valid segment.
     #[error(transparent)]
     Engine(#[from] ax_engine::EngineError),
-    /// The cache's folder cannot be used.
-    #[error("the segment cache at {path:?} failed: {source}")]
+    /// The cache directory cannot be read or written.
+    #[error("cannot use the segment cache at {path:?}: {source}")]
     Disk {
-        /// What could not be read or written.
+        /// The path that could not be read or written.
         path: PathBuf,
-        /// The system's error.
+        /// The underlying I/O error.
         source: io::Error,
     },
-    /// The task that opened it panicked.
+    /// The task that was opening the segment panicked.
     #[error(transparent)]
     Panicked(#[from] Fault),
 }
@@ -44,12 +44,13 @@ impl From<Panicked> for CacheError {
 }
 
 impl CacheError {
-    /// True when the segment is gone from the store, since a newer manifest does not name it.
+    /// Checks whether the segment was deleted from the store, which happens once newer manifests no
+    /// longer refer to it.
     pub fn is_gone(&self) -> bool {
         matches!(self, Self::Store(StoreError::NotFound { .. }))
     }
 
-    /// The stable code.
+    /// Returns the stable error code.
     pub fn code(&self) -> Code {
         match self {
             Self::Store(error) => error.code(),
@@ -70,7 +71,7 @@ struct Key {
     id: SegmentId,
 }
 
-/// A segment in use. Its file is not evicted before this is dropped.
+/// An open segment. Its file cannot be evicted until this value is dropped.
 #[derive(Debug)]
 pub struct OpenSegment {
     segment: Arc<Segment>,
@@ -80,17 +81,17 @@ pub struct OpenSegment {
 }
 
 impl OpenSegment {
-    /// The segment itself.
+    /// Returns the segment.
     pub fn segment(&self) -> &Arc<Segment> {
         &self.segment
     }
 
-    /// Its entry in the manifest.
+    /// Returns the segment's manifest entry.
     pub fn entry(&self) -> &SegmentEntry {
         &self.entry
     }
 
-    /// Its file.
+    /// Returns the path of the segment's file.
     pub fn path(&self) -> &Path {
         &self.path
     }
@@ -108,9 +109,11 @@ struct State {
     num_openings: u64,
 }
 
-/// A folder of segments, bounded in bytes. Segments in use stay even beyond the bound.
+/// A size-bounded directory of segments. Segments in use are never evicted, even if the limit is
+/// exceeded.
 ///
-/// Only one caller at a time opens the segments of one shard: [`crate::shards::Shards`] ensures that.
+/// The segments of one shard must not be opened concurrently. [`crate::shards::Shards`] ensures
+/// this.
 pub struct SegmentCache {
     dir: PathBuf,
     max_bytes: u64,
@@ -119,8 +122,8 @@ pub struct SegmentCache {
 }
 
 impl SegmentCache {
-    /// Opens the folder with the files that an earlier process left there. Segments that `local_sources`
-    /// have are linked instead of fetched. Blocks.
+    /// Opens the cache directory, reusing files from earlier runs. Segments that are available in
+    /// `local_sources` are linked instead of downloaded. This call blocks.
     pub fn open(
         dir: impl Into<PathBuf>,
         max_bytes: u64,
@@ -134,7 +137,8 @@ impl SegmentCache {
         Ok(cache)
     }
 
-    /// Opens the segment of `entry`, from the disk if its bytes match, else from the store.
+    /// Opens the segment for `entry`. Uses the cached file if it is intact, and downloads the
+    /// segment otherwise.
     pub async fn get(
         &self,
         store: &ShardStore,
@@ -157,19 +161,21 @@ impl SegmentCache {
         Ok(open)
     }
 
-    /// True when all of `entries` have files of the right length here. Bytes are not checked.
+    /// Checks whether all `entries` have cached files of the right length. Contents are not
+    /// verified.
     pub fn has_all(&self, store: &ShardStore, entries: &[SegmentEntry]) -> bool {
         entries.iter().all(|entry| self.file_of(store, entry).is_some())
     }
 
-    /// The file of a segment, if it is here and has the right length. Bytes are not checked.
+    /// Returns the path of a cached segment, if it exists and has the right length. Contents are
+    /// not verified.
     pub fn file_of(&self, store: &ShardStore, entry: &SegmentEntry) -> Option<PathBuf> {
         let (generation, shard) = (store.generation(), store.shard());
         let path = self.path_of(&Key { generation, shard, id: entry.id.clone() });
         fs::metadata(&path).is_ok_and(|facts| facts.len() == entry.num_bytes).then_some(path)
     }
 
-    /// Marks `open` as damaged: the next caller gets the segment opened again, with every byte checked.
+    /// Marks `open` as corrupt, so that the next caller reopens and fully verifies the segment.
     pub fn mark_damaged(&self, open: &Arc<OpenSegment>) {
         if let Some(cached) = self.state.lock().cached.get_mut(&open.key)
             && std::ptr::eq(cached.open.as_ptr(), Arc::as_ptr(open))
@@ -178,12 +184,13 @@ impl SegmentCache {
         }
     }
 
-    /// Bytes on disk, including segments in use.
+    /// Returns the cache size on disk, including segments in use.
     pub fn num_bytes(&self) -> u64 {
         self.state.lock().cached.values().map(|cached| cached.num_bytes).sum()
     }
 
-    /// Deletes every cached segment that is not in use, and returns the files that stay. Blocks.
+    /// Deletes every cached segment that is not in use, and returns the remaining files. This call
+    /// blocks.
     pub fn erase_unused(&self) -> Result<Vec<PathBuf>, CacheError> {
         let mut state = self.state.lock();
         let unused = state.cached.iter().filter(|(_, cached)| cached.open.strong_count() == 0);
@@ -208,8 +215,8 @@ impl SegmentCache {
         cached.open.upgrade()
     }
 
-    /// True when the file is there with the right bytes. A damaged file is removed, so that it is
-    /// fetched again and never served.
+    /// Checks whether the file exists and matches the manifest. A corrupt file is deleted, so that
+    /// it is downloaded again and never served.
     async fn is_intact(&self, path: &Path, entry: &SegmentEntry) -> Result<bool, CacheError> {
         let (path, entry) = (path.to_owned(), entry.clone());
         blocking(move || match has_bytes_of(&path, &entry) {
@@ -217,7 +224,7 @@ impl SegmentCache {
             Ok(false) if ax_planted::bug("disk-trusted") => Ok(true),
             Ok(false) => {
                 metrics::counter!("ax_query_cache_corrupt_total").increment(1);
-                tracing::warn!(?path, "a cached segment is damaged; fetching it again");
+                tracing::warn!(?path, "a cached segment is corrupt; downloading it again");
                 fs::remove_file(&path).map_err(disk(&path))?;
                 Ok(false)
             }
@@ -256,7 +263,7 @@ impl SegmentCache {
         state.cached.insert(open.key.clone(), cached);
     }
 
-    /// Removes unused segments until the rest fits the budget.
+    /// Evicts unused segments until the cache fits its budget.
     fn evict(&self) {
         self.evict_to(self.max_bytes);
         metrics::gauge!("ax_query_cache_bytes").set(self.num_bytes() as f64);
@@ -286,7 +293,8 @@ impl SegmentCache {
         local_folder(&self.dir, *generation, *shard).join(format!("{id}.seg"))
     }
 
-    /// Lists the files that are there, and removes incomplete ones. Bytes are checked when a file is opened.
+    /// Registers existing files and deletes incomplete ones. Contents are verified when a file is
+    /// opened.
     fn load_files(&self) -> Result<(), CacheError> {
         let mut state = self.state.lock();
         for (generation, dir) in numbered(&self.dir, 'g')? {
@@ -306,7 +314,7 @@ impl SegmentCache {
     }
 }
 
-/// Folders named by `letter` and a number.
+/// Lists the subdirectories whose names are `letter` followed by a number.
 fn numbered(dir: &Path, letter: char) -> Result<Vec<(u32, PathBuf)>, CacheError> {
     let number = |path: &PathBuf| {
         path.file_name()?.to_str()?.strip_prefix(letter)?.parse().ok().filter(|_| path.is_dir())

@@ -1,38 +1,41 @@
-//! The errors of opening a shard.
+//! Errors from opening a shard.
 
 use crate::segment_cache::CacheError;
 use ax_model::{Code, Fault, ManifestVersion, Offset, ShardId};
 use ax_store::StoreError;
 
-/// Why a shard cannot be searched here.
+/// The reason why a shard cannot be searched on this node.
 #[derive(Debug, thiserror::Error)]
 pub enum ShardError {
-    /// There is no such shard.
-    #[error("there is no shard {0}")]
+    /// The shard does not exist.
+    #[error("shard {0} does not exist")]
     NoSuchShard(ShardId),
-    /// Its manifest cannot be read.
+    /// The shard's manifest cannot be read.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// One of its segments cannot be opened.
+    /// One of the shard's segments cannot be opened.
     #[error(transparent)]
     Cache(#[from] CacheError),
-    /// Its segments do not fit together.
+    /// The shard's segments are inconsistent with each other.
     #[error(transparent)]
     Engine(#[from] ax_engine::EngineError),
     /// The requested position was not reached in time.
-    #[error("shard {shard} is at position {position}; {wanted} was not reached in time")]
+    #[error(
+        "timed out waiting for shard {shard} to reach position {wanted}; it is at position \
+         {position}"
+    )]
     Behind {
         /// The shard.
         shard: ShardId,
-        /// Where it is.
+        /// The shard's current position.
         position: Offset,
         /// The requested position.
         wanted: Offset,
     },
-    /// Opening it failed a moment ago, and is not tried again for each query.
+    /// A recent attempt to open the shard failed, and it is too early to retry.
     #[error("{0}")]
     FailedLately(Fault),
-    /// The store returns an older manifest than it did before.
+    /// The store returned an older manifest than it did before.
     #[error(
         "the object store has lost manifests of shard {shard}: version {found} lacks changes that version {shown} had"
     )]
@@ -41,13 +44,13 @@ pub enum ShardError {
         shard: ShardId,
         /// The newest version that is known to have existed.
         shown: ManifestVersion,
-        /// The version that the store returns.
+        /// The version that the store returned.
         found: ManifestVersion,
     },
 }
 
 impl ShardError {
-    /// The stable code.
+    /// Returns the stable error code.
     pub fn code(&self) -> Code {
         match self {
             Self::NoSuchShard(_) => Code::BadRequest,
@@ -60,14 +63,15 @@ impl ShardError {
         }
     }
 
-    /// True for a full disk and for damage in the store. Unlike an outage, these do not pass by waiting.
+    /// Checks for a full disk or corrupt data in the store. Unlike an outage, these do not resolve
+    /// on their own.
     pub(super) fn is_lasting(&self) -> bool {
         use Code::{ManifestCorrupt, SegmentCorrupt, StoreFull, StoreRolledBack};
         matches!(self.code(), StoreFull | SegmentCorrupt | ManifestCorrupt | StoreRolledBack)
     }
 
-    /// True when the store is unavailable, or its data is damaged. False when the store refuses this node: a
-    /// node with wrong credentials must not seem healthy.
+    /// Checks whether the store is unavailable or its data is corrupt. Returns false if the store
+    /// denies access, because a node with wrong credentials must not appear healthy.
     pub(super) fn is_of_store(&self) -> bool {
         let (Self::Store(error) | Self::Cache(CacheError::Store(error))) = self else {
             return matches!(self, Self::Backwards { .. });

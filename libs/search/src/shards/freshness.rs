@@ -1,14 +1,14 @@
-//! Whether answers of a shard may lack recent changes, and why.
+//! Determines whether a shard's results may be missing recent changes, and why.
 //!
-//! | known of the shard                                            | answers say so        |
+//! | condition                                                     | reported as stale     |
 //! |---------------------------------------------------------------|-----------------------|
-//! | its change stream was created again, and it waits for that    | at once               |
-//! | this node cannot load newer changes: a full disk, or damage   | at once               |
-//! | its indexer has reported a failure for some time              | after [`RefreshRules::stale_after`] |
-//! | its indexer has ended, and no other has taken it over         | the same              |
-//! | the object store has not confirmed its version for some time  | after that and two polls |
+//! | the change stream was recreated, and a rebuild is pending     | immediately           |
+//! | a full disk or corruption prevents loading newer changes      | immediately           |
+//! | the shard's indexer keeps reporting a failure                 | after [`RefreshRules::stale_after`] |
+//! | the shard's indexer has exited, and no other has taken over   | after the same delay  |
+//! | the object store has not confirmed the shard's version        | after that delay plus two polls |
 //!
-//! Shorter faults are no news: the next refresh makes up for them.
+//! Shorter failures are not reported, because the next refresh catches up.
 
 use super::RefreshRules;
 use ax_cluster::Published;
@@ -16,39 +16,42 @@ use ax_model::{Code, Fault, Offset};
 use parking_lot::Mutex;
 use std::time::{Duration, Instant};
 
-/// What is known of a shard's freshness. The views of a shard share it.
+/// The freshness state of a shard, shared by all of its views.
 #[derive(Debug, Default)]
 pub(super) struct Freshness(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
-    /// When the store last confirmed that the view has all changes. `None` while nobody refreshes the shard regularly.
+    /// Time when the store last confirmed that the view is up to date. `None` until periodic
+    /// refreshes start.
     confirmed_at: Option<Instant>,
-    /// How long that counts.
+    /// How long a confirmation remains valid.
     lasts: Duration,
-    /// How long a failure of the indexer is no news.
+    /// How long an indexer failure must last before it is reported.
     stale_after: Duration,
     failure: Option<Failure>,
-    /// Since when no living indexer has the shard.
+    /// Time since which the shard has had no running indexer.
     abandoned_at: Option<Instant>,
-    /// A fault that does not pass by itself, and that keeps this node from loading the newest version.
+    /// A persistent error that prevents this node from loading the newest version.
     load_fault: Option<Fault>,
-    /// The view has all changes in spite of `load_fault`, because the newest version only merged segments.
+    /// Whether the view is up to date despite `load_fault`, because the newest version only merged
+    /// segments.
     has_all_changes: bool,
 }
 
-/// What the shard's indexer reports.
+/// A failure reported by the shard's indexer.
 #[derive(Debug)]
 struct Failure {
-    /// When it was first seen.
+    /// Time when the failure was first seen.
     since: Instant,
     text: String,
-    /// Where the shard stood. A view that is beyond shows that the failure is over.
+    /// The shard's position at the failure. A view past this position shows that the indexer has
+    /// recovered.
     position: Offset,
 }
 
 impl Freshness {
-    /// The shard is refreshed by these rules from now on.
+    /// Starts expecting periodic refreshes according to `rules`.
     pub fn expect_refreshes(&self, rules: &RefreshRules) {
         let mut state = self.0.lock();
         state.confirmed_at = Some(Instant::now());
@@ -56,7 +59,7 @@ impl Freshness {
         state.stale_after = rules.stale_after;
     }
 
-    /// The store has confirmed that the view has all changes.
+    /// Records that the store confirmed that the view is up to date.
     pub fn confirm(&self) {
         if let Some(at) = &mut self.0.lock().confirmed_at {
             *at = Instant::now();
@@ -69,12 +72,12 @@ impl Freshness {
         (state.load_fault, state.has_all_changes) = (fault, has_all_changes);
     }
 
-    /// The fault that keeps this node from loading the newest version, if there is one.
+    /// Returns the error that prevents this node from loading the newest version, if any.
     pub fn load_fault(&self) -> Option<Fault> {
         self.0.lock().load_fault.clone()
     }
 
-    /// Takes the failure, or its end, from the indexer's hint.
+    /// Records or clears the indexer's failure, based on its publish notification.
     pub fn update(&self, hint: &Published) {
         let mut state = self.0.lock();
         let since = state.failure.take().map_or_else(Instant::now, |known| known.since);
@@ -84,13 +87,14 @@ impl Freshness {
         }
     }
 
-    /// Takes whether the shard is assigned to an indexer that has ended.
+    /// Records whether the shard's assigned indexer has exited.
     pub fn update_owner(&self, has_ended: bool) {
         let mut state = self.0.lock();
         state.abandoned_at = has_ended.then(|| state.abandoned_at.unwrap_or_else(Instant::now));
     }
 
-    /// Why a view at `position` may lack changes, without the version that it answers as of.
+    /// Returns the reason why a view at `position` may be stale. The caller appends the version
+    /// being served.
     pub fn why_stale(&self, position: Offset) -> Option<(Code, String)> {
         self.why_stale_at(position, Instant::now())
     }
@@ -98,31 +102,34 @@ impl Freshness {
     fn why_stale_at(&self, position: Offset, now: Instant) -> Option<(Code, String)> {
         let state = self.0.lock();
         if let Some(fault) = state.load_fault.as_ref().filter(|_| !state.has_all_changes) {
-            return Some((fault.code, format!("it cannot be updated: {}", fault.message)));
+            return Some((fault.code, format!("the shard cannot be updated: {}", fault.message)));
         }
         if let Some(Failure { since, text, position: at }) = &state.failure
             && position <= *at
         {
             if text.starts_with(Code::LogRecreated.as_str()) {
                 let reason =
-                    "its change stream was created again, and it will be rebuilt from that";
+                    "the change stream was recreated, and the shard will be rebuilt from it";
                 return Some((Code::ShardRebuilding, reason.to_owned()));
             }
             if text.starts_with(Code::StoreRolledBack.as_str()) {
-                let reason =
-                    "the object store has lost its newest versions, and it will be rebuilt";
+                let reason = "the object store has lost the shard's newest versions, and the \
+                              shard will be rebuilt";
                 return Some((Code::StoreRolledBack, reason.to_owned()));
             }
             if now.duration_since(*since) > state.stale_after {
-                return Some((Code::ShardStalled, format!("its indexer stands still ({text})")));
+                return Some((
+                    Code::ShardStalled,
+                    format!("the shard's indexer is stalled ({text})"),
+                ));
             }
         }
         if state.abandoned_at.is_some_and(|at| now.duration_since(at) > state.stale_after) {
-            let reason = "its indexer has ended, and no other has taken it over";
+            let reason = "the shard's indexer has exited, and no other indexer has taken over";
             return Some((Code::ShardStalled, reason.to_owned()));
         }
         let waited = now.duration_since(state.confirmed_at?);
-        let reason = || format!("the object store has not answered for {} s", waited.as_secs());
+        let reason = || format!("the object store has not responded for {} s", waited.as_secs());
         (waited > state.lasts).then(|| (Code::StoreUnavailable, reason()))
     }
 }
@@ -160,7 +167,7 @@ mod tests {
         check(&Freshness::default(), 1000, None);
         let freshness = refreshed();
         check(&freshness, 24, None);
-        let why = "the object store has not answered for 26 s";
+        let why = "the object store has not responded for 26 s";
         check(&freshness, 26, Some((Code::StoreUnavailable, why)));
     }
 
@@ -170,7 +177,7 @@ mod tests {
         freshness.update_owner(true);
         freshness.update_owner(true);
         check(&freshness, 14, None);
-        let why = "its indexer has ended, and no other has taken it over";
+        let why = "the shard's indexer has exited, and no other indexer has taken over";
         check(&freshness, 16, Some((Code::ShardStalled, why)));
         freshness.update_owner(false);
         check(&freshness, 16, None);
@@ -181,14 +188,14 @@ mod tests {
         let freshness = refreshed();
         freshness.update(&hint("AX-C008: no"));
         check(&freshness, 14, None);
-        let why = "its indexer stands still (AX-C008: no)";
+        let why = "the shard's indexer is stalled (AX-C008: no)";
         check(&freshness, 16, Some((Code::ShardStalled, why)));
         let later = Instant::now() + Duration::from_secs(16);
         assert_eq!(freshness.why_stale_at(Offset(8), later), None, "an old hint");
         freshness.update(&hint(""));
         check(&freshness, 16, None);
         freshness.update(&hint("AX-C001: created again"));
-        let why = "its change stream was created again, and it will be rebuilt from that";
+        let why = "the change stream was recreated, and the shard will be rebuilt from it";
         check(&freshness, 0, Some((Code::ShardRebuilding, why)));
     }
 }

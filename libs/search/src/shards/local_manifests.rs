@@ -1,7 +1,7 @@
-//! Saves the last manifest of each shard on this node's own disk. With it and the cached segments that it
-//! names, a node can start and answer while the store is unavailable.
+//! Saves the latest manifest of each shard on the local disk. Together with the cached segments,
+//! this lets a node start and serve queries while the object store is unavailable.
 //!
-//! A stored manifest contains its own checksum, so that a damaged file counts as none.
+//! Each manifest contains its own checksum, and a corrupt file is treated as missing.
 
 use ax_model::{ContentHash, Generation, ShardId};
 use ax_store::{Link, manifest};
@@ -13,7 +13,7 @@ use std::{
     sync::Arc,
 };
 
-/// A folder of manifests, one file per shard. Without a folder nothing is saved.
+/// A directory with one manifest file per shard. If no directory is configured, nothing is saved.
 #[derive(Debug, Clone)]
 pub(super) struct LocalManifests(Option<Arc<Path>>);
 
@@ -26,23 +26,24 @@ impl LocalManifests {
         Some(self.0.as_ref()?.join(format!("g{generation}-s{shard}.pb")))
     }
 
-    /// True when there is a file for the shard, damaged or not.
+    /// Checks whether a file exists for the shard, without validating it.
     pub(super) fn has(&self, generation: Generation, shard: ShardId) -> bool {
         self.file(generation, shard).is_some_and(|file| file.exists())
     }
 
-    /// Saves `link` as the newest of its shard. The file is not synced; the checksum reveals a damaged one.
+    /// Saves `link` as the shard's newest manifest. The file is not synced, because the checksum
+    /// detects corruption.
     pub(super) async fn save(&self, link: &Link) {
         let (shard, version) = (link.manifest.shard, link.version());
         let Some(file) = self.file(link.manifest.generation, shard) else { return };
         let bytes = manifest::encode(&link.manifest);
         let written = blocking(move || replace(&file, &bytes)).await;
         if let Err(error) = written.unwrap_or_else(|fault| Err(io::Error::other(fault))) {
-            tracing::warn!(%shard, %version, %error, "a manifest cannot be kept on this disk");
+            tracing::warn!(%shard, %version, %error, "cannot save a manifest to the local disk");
         }
     }
 
-    /// The saved manifest of a shard, unless it is damaged.
+    /// Loads the saved manifest of a shard. Returns `None` if it is missing or corrupt.
     pub(super) async fn load(&self, generation: Generation, shard: ShardId) -> Option<Arc<Link>> {
         let file = self.file(generation, shard)?;
         let read = blocking(move || fs::read(file)).await;
@@ -53,7 +54,7 @@ impl LocalManifests {
             }
             Ok(_) => None,
             Err(error) => {
-                tracing::warn!(%shard, %error, "the manifest kept on this disk is damaged");
+                tracing::warn!(%shard, %error, "the locally saved manifest is corrupt");
                 None
             }
         }

@@ -1,4 +1,4 @@
-//! Opens the shards on this node for searching, each as its newest known manifest describes it.
+//! Opens shards for searching on this node, each at its newest known manifest version.
 
 mod error;
 mod freshness;
@@ -33,20 +33,21 @@ use std::{
 };
 use tokio::sync::{Mutex, watch};
 
-/// Segments fetched at once for one shard.
+/// Number of concurrent segment downloads per shard.
 const FETCHES: usize = 4;
-/// Attempts to open a view, since its segments may be collected meanwhile.
+/// Maximum number of attempts to open a view, whose segments may be garbage collected in the
+/// meantime.
 const MAX_ATTEMPTS: usize = 4;
-/// Time between two polls of the store while a request waits for a position.
+/// Interval between polls of the store while a request waits for a position.
 const WAIT_POLL: Duration = Duration::from_millis(100);
-/// After a shard failed to open, queries do not retry for this long. Otherwise each would wait for the
-/// attempts of all before it.
+/// How long queries fail fast after a shard failed to open. Otherwise, each query would wait for
+/// the attempts of all earlier ones.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
-/// After waiting this long for the store, a shard is opened from this node's own disk. Longer than a busy
-/// store takes, shorter than a query waits.
+/// How long to wait for the store before opening a shard from the local disk. This is longer than a
+/// busy store takes, but shorter than a query's timeout.
 const STORE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// All shards of a generation. Each is opened when it is first requested.
+/// All shards of a generation. Each shard is opened on first use.
 pub struct Shards {
     slots: Vec<Slot>,
     cache: Arc<SegmentCache>,
@@ -59,19 +60,20 @@ struct Slot {
     view: ArcSwapOption<ShardView>,
     /// Position of the view, for requests that wait for one.
     position: watch::Sender<Offset>,
-    /// Newest version that was ever open here. It never goes back (I6), even after the view was closed.
+    /// The newest version ever opened on this node. It never decreases (I6), even if the view is
+    /// closed.
     shown: AtomicU64,
-    /// Locked while the view is replaced. Holds when and why that last failed.
+    /// Locked while the view is being replaced. Holds the time and error of the last failure.
     refreshing: Mutex<Option<(Instant, Fault)>>,
-    /// When it was last requested, in milliseconds after the start.
+    /// Time of the last request, in milliseconds since startup.
     asked_at: AtomicU64,
     freshness: Arc<Freshness>,
     rollback: RollbackDetector,
 }
 
 impl Shards {
-    /// The shards of `generation` in `store`, none opened yet. The newest manifests are saved in
-    /// `manifest_dir`, for a later start without the store.
+    /// Creates the shards of `generation` without opening them. The newest manifests are saved in
+    /// `manifest_dir`, so that the node can later start without the store.
     pub fn new(
         store: &Store,
         generation: Generation,
@@ -85,7 +87,8 @@ impl Shards {
         Self { slots, cache, manifests, started: Instant::now() }
     }
 
-    /// The current view of `shard`, opened if necessary. A search uses the same view to its end.
+    /// Returns the current view of `shard`, opening it if necessary. A search uses one view
+    /// throughout.
     pub async fn view(self: &Arc<Self>, shard: ShardId) -> Result<Arc<ShardView>, ShardError> {
         let slot = self.slot(shard)?;
         slot.asked_at.store(self.now_ms(), Ordering::Relaxed);
@@ -95,14 +98,15 @@ impl Shards {
         }
     }
 
-    /// Opens a shard in a task of its own, so that a caller that gives up does not abort the download.
+    /// Opens a shard in a separate task, so that a cancelled caller does not abort the download.
     async fn open_detached(self: &Arc<Self>, shard: ShardId) -> Result<Arc<ShardView>, ShardError> {
         let shards = self.clone();
         let opening = tokio::spawn(async move { shards.open_unless_failed(shard).await });
         opening.await.map_err(|error| CacheError::from(Panicked::from(error)))?
     }
 
-    /// The view of `shard` once it has reached `position`; [`ShardError::Behind`] at the deadline.
+    /// Waits for `shard` to reach `position`, and returns its view. Fails with
+    /// [`ShardError::Behind`] at the deadline.
     pub async fn view_at(
         self: &Arc<Self>,
         shard: ShardId,
@@ -131,7 +135,7 @@ impl Shards {
         let slot = self.slot(shard)?;
         let mut failure = slot.refreshing.lock().await;
         if let Some(view) = slot.view.load_full() {
-            return Ok(view); // opened while this call waited
+            return Ok(view); // opened while waiting for the lock
         }
         match &*failure {
             Some((at, fault)) if at.elapsed() < RETRY_AFTER => {
@@ -141,12 +145,12 @@ impl Shards {
         }
     }
 
-    /// Refreshes a shard for requests that wait, unless a running refresh serves them all. An error is only
-    /// logged, since a later refresh may succeed in time.
+    /// Refreshes a shard for waiting requests, unless a refresh is already running. Errors are only
+    /// logged, because a later refresh may still succeed in time.
     async fn refresh_unless_refreshing(&self, shard: ShardId) {
         let is_idle = self.slot(shard).is_ok_and(|slot| slot.refreshing.try_lock().is_ok());
         if is_idle && let Err(error) = self.refresh(shard).await {
-            tracing::debug!(%shard, %error, "cannot look for a position that is waited for");
+            tracing::debug!(%shard, %error, "cannot refresh a shard while waiting for a position");
         }
     }
 
@@ -196,7 +200,7 @@ impl Shards {
             *has_all_changes =
                 current.as_ref().is_some_and(|view| view.has_all_of(head.as_deref()));
             if *has_all_changes {
-                slot.freshness.confirm(); // a newer version may still have to be fetched, but it has no other documents
+                slot.freshness.confirm(); // a newer version, if any, has the same documents
             }
             if let Some(view) = current.as_ref().filter(|view| view.is_at_least(head.as_deref())) {
                 return Ok(view.clone());
@@ -216,16 +220,16 @@ impl Shards {
                 }
                 Err(ShardError::Cache(error)) if error.is_gone() && round < MAX_ATTEMPTS => {
                     let shard = slot.store.shard();
-                    tracing::debug!(%shard, "a segment was collected meanwhile; reading on");
+                    tracing::debug!(%shard, "a segment was garbage collected; rereading the manifest");
                 }
                 Err(error) => return Err(error),
             }
         }
-        unreachable!("the loop above returns")
+        unreachable!("the loop only exits by returning")
     }
 
-    /// The shard's newest manifest in the store, which has limited time to answer if the disk can serve
-    /// instead.
+    /// Reads the shard's newest manifest from the store. Applies a timeout if there is a local copy
+    /// to fall back to.
     async fn head(&self, slot: &Slot) -> Result<Option<Arc<Link>>, ShardError> {
         let (generation, shard) = (slot.store.generation(), slot.store.shard());
         if slot.view.load().is_some() || !self.manifests.has(generation, shard) {
@@ -235,18 +239,18 @@ impl Shards {
         asked
             .map_err(|_| StoreError::Unavailable {
                 path: format!("the newest manifest of shard {shard}"),
-                source: format!("no answer within {STORE_TIMEOUT:?}").into(),
+                source: format!("no response within {STORE_TIMEOUT:?}").into(),
             })?
             .map_err(ShardError::from)
     }
 
-    /// Opens a shard from this node's own disk, if all of it is there.
+    /// Opens a shard from the local disk, if its manifest and all of its segments are there.
     async fn open_from_disk(&self, slot: &Slot, why: &ShardError) -> Option<Arc<ShardView>> {
         let (generation, shard) = (slot.store.generation(), slot.store.shard());
         let head = self.manifests.load(generation, shard).await?;
         let version = head.version();
         if !self.cache.has_all(&slot.store, &head.manifest.segments) {
-            tracing::warn!(%shard, %version, "this disk does not have all segments of the manifest kept");
+            tracing::warn!(%shard, %version, "some segments of the locally saved manifest are not cached");
             return None;
         }
         let shown = match self.open(slot, Some(head), None).await {
@@ -255,17 +259,18 @@ impl Shards {
         };
         match shown {
             Ok(view) => {
-                tracing::warn!(%shard, %version, %why, "answering as this node's disk has the shard");
+                tracing::warn!(%shard, %version, %why, "serving the shard from the local disk");
                 Some(view)
             }
             Err(error) => {
-                tracing::warn!(%shard, %version, %error, "the manifest kept cannot be opened");
+                tracing::warn!(%shard, %version, %error, "cannot open the locally saved manifest");
                 None
             }
         }
     }
 
-    /// Closes a damaged view. The next one checks every byte again, even while searches still use this one.
+    /// Closes a corrupt view. The next view verifies all segments again, even if searches still use
+    /// this one.
     pub fn close_damaged(&self, view: &Arc<ShardView>) {
         view.segments().iter().for_each(|open| self.cache.mark_damaged(open));
         if let Ok(slot) = self.slot(view.shard()) {
@@ -273,8 +278,8 @@ impl Shards {
         }
     }
 
-    /// Takes a damaged segment out of service at once, and opens its shard with an intact copy. After an
-    /// error the shard stays closed until the next query tries again.
+    /// Takes a corrupt segment out of service immediately, and reopens its shard with an intact
+    /// copy. On error, the shard stays closed until the next query retries.
     pub(crate) async fn replace_damaged(
         &self,
         shard: ShardId,
@@ -282,58 +287,61 @@ impl Shards {
     ) -> Result<Arc<ShardView>, ShardError> {
         let slot = self.slot(shard)?;
         self.cache.mark_damaged(damaged);
-        // Held to the end, so that its other segments stay open and need not be checked again.
+        // Hold the old view, so that its other segments stay open and need no new verification.
         let _first = slot.close_if_with(damaged);
         let mut failure = slot.refreshing.lock().await;
-        // Again, since a refresh may just have opened another view with it.
+        // Close again, because a concurrent refresh may have opened another view with this segment.
         let _second = slot.close_if_with(damaged);
         self.refresh_slot(slot, &mut failure).await
     }
 
-    /// Closes the view of `shard` if it was not requested during `idle`.
+    /// Closes the view of `shard` if it has been unused for `idle`.
     pub fn close_if_idle(&self, shard: ShardId, idle: Duration) {
         let Ok(slot) = self.slot(shard) else { return };
         let oldest = self.now_ms().saturating_sub(to_ms(idle));
         if slot.asked_at.load(Ordering::Relaxed) <= oldest && slot.view.swap(None).is_some() {
-            tracing::debug!(%shard, "closed: not placed here and not used");
+            tracing::debug!(%shard, "closed an idle shard that is placed on other nodes");
             ax_telemetry::retire("query", "shard", &slot.store.generation().label(shard));
         }
     }
 
-    /// The views that are open now, in shard order.
+    /// Returns the open views, in shard order.
     pub fn open_views(&self) -> Vec<Arc<ShardView>> {
         self.slots.iter().filter_map(|slot| slot.view.load_full()).collect()
     }
 
-    /// True when the view of `shard` is open.
+    /// Checks whether `shard` is open.
     pub fn is_open(&self, shard: ShardId) -> bool {
         self.slot(shard).is_ok_and(|slot| slot.view.load().is_some())
     }
 
-    /// Why a shard failed to open lately; `None` when none did, or when all of them are being tried again.
+    /// Returns the error of a shard that recently failed to open. Shards that are being retried are
+    /// ignored.
     pub fn failure(&self) -> Option<Fault> {
         self.slots
             .iter()
             .find_map(|slot| slot.refreshing.try_lock().ok()?.as_ref().map(|f| f.1.clone()))
     }
 
-    /// The shards that this node cannot load or update because of a full disk or damage in the store.
+    /// Returns the shards that this node cannot load or update because of a full disk or corruption
+    /// in the store.
     pub fn load_faults(&self) -> Vec<(ShardId, Fault)> {
         let shards = (0..self.len()).map(ShardId);
         shards.filter_map(|shard| Some((shard, self.load_fault(shard)?))).collect()
     }
 
-    /// The same for one shard.
+    /// Like `load_faults`, but for one shard.
     pub fn load_fault(&self, shard: ShardId) -> Option<Fault> {
         self.slot(shard).ok()?.freshness.load_fault()
     }
 
-    /// The open shards are refreshed by these rules from now on. Answers say so when that fails for long.
+    /// Starts expecting periodic refreshes. If they keep failing, responses are marked as stale.
     fn expect_refreshes(&self, rules: &RefreshRules) {
         self.slots.iter().for_each(|slot| slot.freshness.expect_refreshes(rules));
     }
 
-    /// Takes what the indexer of a shard says of it. Answers name a failure that lasts.
+    /// Applies a publish notification from a shard's indexer. Persistent failures are reported in
+    /// responses.
     fn update_freshness(&self, hint: &Published) {
         if let Ok(slot) = self.slot(ShardId(hint.shard)) {
             slot.freshness.update(hint);
@@ -341,31 +349,31 @@ impl Shards {
         }
     }
 
-    /// Forgets the load fault of a shard that this node no longer tries to load.
+    /// Clears the load error of a shard that this node no longer tries to load.
     fn forget_load_fault(&self, shard: ShardId) {
         if let Ok(slot) = self.slot(shard) {
             slot.freshness.update_load_fault(None, true);
         }
     }
 
-    /// Takes whether a shard is assigned to an indexer that has ended.
+    /// Records whether a shard's assigned indexer has exited.
     fn update_owner(&self, shard: ShardId, has_ended: bool) {
         if let Ok(slot) = self.slot(shard) {
             slot.freshness.update_owner(has_ended);
         }
     }
 
-    /// The store of `shard`.
+    /// Returns the store of `shard`.
     pub fn store_of(&self, shard: ShardId) -> Result<&ShardStore, ShardError> {
         Ok(&self.slot(shard)?.store)
     }
 
-    /// Number of shards.
+    /// Returns the number of shards.
     pub fn len(&self) -> u32 {
-        u32::try_from(self.slots.len()).expect("made from a u32")
+        u32::try_from(self.slots.len()).expect("the shard count was given as a u32")
     }
 
-    /// True when there are none, which the configuration refuses.
+    /// Checks whether there are no shards. A valid configuration always has at least one.
     pub fn is_empty(&self) -> bool {
         self.slots.is_empty()
     }
@@ -433,7 +441,8 @@ impl Slot {
         })
     }
 
-    /// Makes `view` the current one, unless a newer version was open before. `refreshing` must be locked.
+    /// Makes `view` the current view, unless a newer version was open before. The caller must hold
+    /// `refreshing`.
     fn show(&self, view: ShardView) -> Result<Arc<ShardView>, ShardError> {
         let (shard, found) = (view.shard(), view.version());
         let shown = ManifestVersion(self.shown.load(Ordering::Acquire));
@@ -441,7 +450,8 @@ impl Slot {
             return Err(ShardError::Backwards { shard, shown, found });
         }
         let view = Arc::new(view);
-        // Only versions from the store count here: the disk may have a newer one if the store was reset.
+        // Track only versions confirmed by the store: the disk may have a higher one if the store
+        // was reset.
         if !view.is_unconfirmed() {
             self.shown.store(found.0, Ordering::Release);
         }

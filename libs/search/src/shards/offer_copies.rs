@@ -1,4 +1,4 @@
-//! Uploads this node's copies of the segments that an indexer reports as damaged in the object store.
+//! Uploads this node's copies of segments that an indexer reports as corrupt in the object store.
 
 use super::Shards;
 use ax_cluster::{Published, Table};
@@ -6,10 +6,10 @@ use ax_model::{Generation, ShardId};
 use ax_store::{ShardStore, StoreError};
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-/// Time before an upload is tried again after an outage of the store.
+/// Delay before retrying an upload while the store is unavailable.
 const RETRY_AFTER: Duration = Duration::from_secs(2);
 
-/// Follows the hints of a generation until it is dropped.
+/// Watches the publish notifications of a generation until the future is dropped.
 pub(super) async fn run(shards: Arc<Shards>, generation: Generation, mut hints: Table<Published>) {
     let mut handled = BTreeSet::new();
     loop {
@@ -25,7 +25,7 @@ pub(super) async fn run(shards: Arc<Shards>, generation: Generation, mut hints: 
             match offer(&shards, store, &id).await {
                 Err(error) if error.is_retryable() => continue,
                 Err(error) => {
-                    tracing::warn!(shard, segment = id, %error, "cannot upload a copy of a damaged segment")
+                    tracing::warn!(shard, segment = id, %error, "cannot upload a replacement for a corrupt segment")
                 }
                 Ok(()) => {}
             }
@@ -38,7 +38,7 @@ pub(super) async fn run(shards: Arc<Shards>, generation: Generation, mut hints: 
     }
 }
 
-/// Does nothing if this node has no copy. The upload verifies the file.
+/// Uploads this node's copy of a segment, if it has one. The upload verifies the file.
 async fn offer(shards: &Shards, store: &ShardStore, id: &str) -> Result<(), StoreError> {
     let Some(head) = store.head().await? else { return Ok(()) };
     let Some(entry) = head.manifest.all_segments().find(|entry| entry.id.0 == id) else {

@@ -1,27 +1,29 @@
-//! The last span of a push's trace: this node opens the manifest that contains the push.
+//! Creates the last span in the trace of a push, which covers opening the manifest that contains
+//! the push.
 
 use ax_cluster::Cause;
 use ax_model::{ManifestVersion, ShardId, now_ms};
 use ax_telemetry::{Causes, propagation};
 use tracing::{Span, field::Empty};
 
-/// Spans of the versions of one shard that are published but not open here yet.
+/// The spans for versions of one shard that are published but not yet open on this node.
 pub(super) struct OpenSpans {
     shard: ShardId,
-    /// Versions published earlier get no span, since this node did not follow the shard then.
+    /// Versions published before this time get no span, because this node was not following the
+    /// shard yet.
     since_ms: i64,
-    /// Causes up to this version have had their span.
+    /// The highest version whose causes have been handled.
     seen: u64,
     waiting: Vec<(u64, Span)>,
 }
 
 impl OpenSpans {
-    /// Without spans yet, for a node that follows `shard` from now on.
+    /// Starts tracking `shard` from now on.
     pub(super) fn new(shard: ShardId) -> Self {
         Self { shard, since_ms: now_ms(), seen: 0, waiting: Vec::new() }
     }
 
-    /// Begins the spans of new causes.
+    /// Starts a span for each new cause.
     pub(super) fn begin(&mut self, causes: &[Cause]) {
         let (seen, since_ms) = (self.seen, self.since_ms);
         let news = causes.iter().filter(|cause| cause.version > seen && cause.at_ms >= since_ms);
@@ -42,7 +44,7 @@ impl OpenSpans {
         self.skip(causes);
     }
 
-    /// Skips causes of a shard that is not open here.
+    /// Marks causes as handled without creating spans, for a shard that is not open on this node.
     pub(super) fn skip(&mut self, causes: &[Cause]) {
         let newest = causes.iter().map(|cause| cause.version).max();
         self.seen = self.seen.max(newest.unwrap_or_default());

@@ -1,4 +1,4 @@
-//! Keeps views fresh, by hints of new manifests and by polling the store.
+//! Keeps views up to date by watching publish notifications and polling the store.
 
 use super::{Shards, offer_copies, open_spans::OpenSpans, view::since};
 use crate::{cluster_view::ClusterView, peers::Peers};
@@ -10,44 +10,45 @@ use tokio::{
     task::JoinSet,
 };
 
-/// Shards refreshed at once: enough to hide the latency of a store, few enough for its bandwidth.
+/// Number of concurrent shard refreshes: enough to hide the store's latency without saturating its
+/// bandwidth.
 const REFRESHES: usize = 8;
 
-/// How often views are refreshed, and when they are closed.
+/// Settings for refreshing and closing views.
 #[derive(Debug, Clone, Copy)]
 pub struct RefreshRules {
-    /// Generation served.
+    /// The generation being served.
     pub generation: Generation,
-    /// Time between two polls of the store.
+    /// Interval between polls of the store.
     pub poll: Duration,
-    /// How long a shard may lack changes before answers say so.
+    /// How long a shard may be out of date before responses report it as stale.
     pub stale_after: Duration,
-    /// Time after which an unused view of a shard that is placed elsewhere is closed.
+    /// Idle time after which a shard that is placed on other nodes is closed.
     pub idle: Duration,
 }
 
-/// Opens the shards that are placed here, and refreshes all open ones. Each shard has its own task, so that
-/// large segments or a failing store delay no other shard.
+/// Opens the shards placed on this node, and refreshes all open shards. Each shard has its own
+/// task, so a large download or a store failure does not delay other shards.
 pub struct ShardRefresher {
     shards: Arc<Shards>,
     peers: Arc<Peers>,
-    /// Its hints may be missing or wrong: they only save time.
+    /// The source of publish notifications. They only reduce latency, and may be missing or wrong.
     cluster: Option<Arc<ClusterView>>,
     rules: RefreshRules,
     room: Semaphore,
 }
 
-/// The newest version that is published as far as hints tell, and the traces that it belongs to.
+/// The newest version according to publish notifications, and the traces that it belongs to.
 #[derive(Default)]
 struct Hint {
     version: ManifestVersion,
     causes: Vec<Cause>,
 }
 
-/// One per shard.
+/// One sender per shard.
 type Hints = Vec<watch::Sender<Hint>>;
 
-/// Counts a shard in a gauge, until dropped.
+/// A guard that counts a shard in a gauge until it is dropped.
 struct CountedShard(metrics::Gauge);
 
 impl CountedShard {
@@ -72,7 +73,7 @@ impl Drop for CountedShard {
 }
 
 impl ShardRefresher {
-    /// Refreshes `shards`.
+    /// Creates a refresher for `shards`.
     pub fn new(
         shards: Arc<Shards>,
         peers: Arc<Peers>,
@@ -82,10 +83,12 @@ impl ShardRefresher {
         Self { shards, peers, cluster, rules, room: Semaphore::new(REFRESHES) }
     }
 
-    /// Works until dropped. It opens no shard before `placement_known` has completed.
+    /// Runs until the future is dropped. Does not open any shard before `placement_known`
+    /// completes.
     pub async fn run(self, placement_known: impl Future<Output = ()>) {
         let mut published = self.cluster.as_ref().map(|cluster| cluster.published.clone());
-        // A query can open a shard meanwhile, and needs the hints to detect a rollback.
+        // A query can open a shard in the meantime, and needs the notifications to detect a
+        // rollback.
         let note_hints = async {
             loop {
                 self.send_hints(published.as_ref(), &Hints::new());
@@ -100,7 +103,7 @@ impl ShardRefresher {
         self.shards.expect_refreshes(&self.rules);
         metrics::gauge!("ax_query_shards_without_store").increment(0);
         let refresher = Arc::new(self);
-        let mut tasks = JoinSet::new(); // dropped with this future, and the tasks with it
+        let mut tasks = JoinSet::new(); // dropping this future aborts the tasks
         let mut hints = Hints::new();
         refresher.send_hints(published.as_ref(), &hints); // The first refresh needs them to detect a rollback.
         for shard in (0..refresher.shards.len()).map(ShardId) {
@@ -118,7 +121,8 @@ impl ShardRefresher {
         }
     }
 
-    /// Sends each shard's task the newest hint, and notes which shards stand still.
+    /// Sends the newest publish notification to each shard's task, and records which shards are
+    /// stalled.
     fn send_hints(&self, published: Option<&Table<Published>>, hints: &Hints) {
         let rows = published.map(Table::rows).unwrap_or_default();
         for row in rows.values().filter(|row| row.generation == self.rules.generation.0) {
@@ -165,7 +169,8 @@ impl ShardRefresher {
         }
     }
 
-    /// Whether the shard is assigned to an indexer that is no member any more. While coordination is away, nobody knows.
+    /// Checks whether the shard's assigned indexer has left the cluster. Returns false if the
+    /// member list has not been loaded.
     fn has_lost_its_indexer(&self, shard: ShardId) -> bool {
         let Some(cluster) = self.cluster.as_ref().filter(|cluster| cluster.members.is_loaded())
         else {
@@ -190,10 +195,10 @@ impl ShardRefresher {
                 Ok(())
             }
             Err(error) => {
-                // The open view stays: it is still correct, only not the newest.
+                // Keep the open view: it is out of date, but still correct.
                 let code = error.code().as_str();
                 metrics::counter!("ax_query_refresh_failures_total", "code" => code).increment(1);
-                tracing::warn!(%shard, %error, "cannot refresh a shard; trying again later");
+                tracing::warn!(%shard, %error, "cannot refresh a shard; will retry");
                 Err(error.code())
             }
         }

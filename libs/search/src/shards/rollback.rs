@@ -1,8 +1,9 @@
-//! Detects that the object store has lost a shard's newest manifests, for example because it was restored from a backup.
+//! Detects that the object store has lost a shard's newest manifests, for example because it was
+//! restored from a backup.
 //!
-//! The evidence is a later manifest in this process's memory, on this node's disk, or in the indexer's hint. The indexer then
-//! rebuilds the shard, and may reuse version numbers. Until the rebuild is complete, this node keeps its own view and marks it
-//! as stale.
+//! The evidence is a later manifest in this process's memory, on the local disk, or in the
+//! indexer's publish notification. The indexer then rebuilds the shard, and may reuse version
+//! numbers. Until the rebuild is complete, this node keeps its own view and marks it as stale.
 
 use super::{ShardError, Shards, Slot};
 use ax_cluster::Published;
@@ -11,7 +12,7 @@ use ax_store::{Link, StoreError};
 use parking_lot::Mutex;
 use std::sync::Arc;
 
-/// The evidence about one shard.
+/// The rollback detection state of one shard.
 #[derive(Default)]
 pub(super) struct RollbackDetector(Mutex<State>);
 
@@ -19,13 +20,13 @@ pub(super) struct RollbackDetector(Mutex<State>);
 struct State {
     hinted_version: ManifestVersion,
     hinted: Progress,
-    /// The indexer reports that the hinted version has every change of the stream.
+    /// Whether the indexer reports that `hinted_version` includes the whole stream.
     is_hint_current: bool,
-    /// The open view belongs to a chain of manifests that the store has lost.
+    /// Whether the open view belongs to a manifest chain that the store has lost.
     is_view_orphaned: bool,
 }
 
-/// How much of the change stream a manifest has.
+/// A manifest's progress through the change stream.
 #[derive(Default, Clone, Copy)]
 struct Progress {
     rebuilt: u64,
@@ -39,7 +40,8 @@ impl Progress {
         Self { rebuilt, resumptions, position: manifest.position().0 }
     }
 
-    /// A position may decrease only through a rebuild, or after the stream has lost records.
+    /// Checks for an unexplained regression. A position may decrease only after a rebuild, or after
+    /// the stream has lost records.
     fn is_behind(self, earlier: Self) -> bool {
         self.position < earlier.position
             && self.rebuilt <= earlier.rebuilt
@@ -63,7 +65,7 @@ impl RollbackDetector {
 }
 
 impl State {
-    /// Whether the store's newest manifest lacks changes of a manifest that this node has served.
+    /// Checks whether the store's newest manifest lacks changes that this node has already served.
     fn lacks_changes_of(&self, head: Option<&Manifest>, served: &Manifest) -> bool {
         let Some(head) = head else { return served.position().0 > 0 };
         let is_other_stream = !head.log_id.is_empty() && head.log_id != served.log_id;
@@ -87,7 +89,8 @@ impl Shards {
             None => self.manifests.load(slot.store.generation(), slot.store.shard()).await,
         };
         let served = view.as_ref().map_or(saved.as_deref(), |view| view.head());
-        // A hint is written after its manifest, so the head that is read after the hint cannot be older.
+        // A notification is written after its manifest, so a head that is read afterwards cannot be
+        // older.
         let before = *slot.rollback.0.lock();
         let is_version_reused = served.is_some_and(|served| {
             served.version() == before.hinted_version

@@ -1,4 +1,4 @@
-//! A shard as one manifest version describes it.
+//! A view of a shard at one manifest version.
 
 use super::freshness::Freshness;
 use crate::segment_cache::OpenSegment;
@@ -14,8 +14,8 @@ use std::{
     time::Duration,
 };
 
-/// The segments of one manifest, open for searching. A view never changes. A search uses one view to its end,
-/// which also keeps the segments' files (I7).
+/// The segments of one manifest, open for searching. Views are immutable. A search uses one view
+/// throughout, which also pins the segment files (I7).
 pub struct ShardView {
     generation: Generation,
     shard: ShardId,
@@ -27,16 +27,17 @@ pub struct ShardView {
     freshness: Arc<Freshness>,
 }
 
-/// Identifies a view. No two views of a process have the same.
+/// Identifies a view uniquely within a process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct ViewId {
-    /// Generation.
+    /// Generation of the shard.
     pub generation: Generation,
-    /// Shard.
+    /// Shard number.
     pub shard: ShardId,
     /// Manifest version.
     pub version: ManifestVersion,
-    /// Number of the opening. A version is opened again after damage, or after it was closed as unused.
+    /// Sequence number of the view. The same version may be reopened after corruption or an idle
+    /// close.
     pub opening: u64,
 }
 
@@ -47,8 +48,8 @@ pub(super) struct ReusableParts {
 }
 
 impl ShardView {
-    /// A view of `opened`, the segments of `head`. A shard that was never written has no head. Blocks: it
-    /// computes which documents are live.
+    /// Builds a view from `opened`, the segments of `head`. `head` is `None` if the shard has never
+    /// been written. This call blocks while it computes the live documents.
     pub(super) fn build(
         generation: Generation,
         shard: ShardId,
@@ -75,63 +76,63 @@ impl ShardView {
         })
     }
 
-    /// The same view, whose answers say when they may lack changes.
+    /// Attaches the state that is used to mark responses as stale.
     pub(super) fn with_freshness(self, freshness: Arc<Freshness>) -> Self {
         Self { freshness, ..self }
     }
 
-    /// The same view, from a manifest on this node's disk that the store has not confirmed.
+    /// Marks the view as loaded from a local manifest that the store has not confirmed.
     pub(super) fn unconfirmed(self) -> Self {
         Self { is_unconfirmed: true, ..self }
     }
 
-    /// True when the store has not confirmed that this version is the newest.
+    /// Returns true if the store has not confirmed that this version is the newest.
     pub fn is_unconfirmed(&self) -> bool {
         self.is_unconfirmed
     }
 
-    /// Which view this is.
+    /// Returns the view's unique id.
     pub fn id(&self) -> ViewId {
         let Self { generation, shard, opening, .. } = *self;
         ViewId { generation, shard, version: self.version(), opening }
     }
 
-    /// The shard.
+    /// Returns the shard number.
     pub fn shard(&self) -> ShardId {
         self.shard
     }
 
-    /// Its documents.
+    /// Returns the snapshot of the view's documents.
     pub fn snapshot(&self) -> &Arc<Snapshot> {
         &self.snapshot
     }
 
-    /// The manifest; `None` before the shard is first written.
+    /// Returns the manifest, or `None` if the shard has never been written.
     pub fn head(&self) -> Option<&Link> {
         self.head.as_deref()
     }
 
-    /// Manifest version; zero before the shard is first written.
+    /// Returns the manifest version, or zero if the shard has never been written.
     pub fn version(&self) -> ManifestVersion {
         self.head().map_or_else(ManifestVersion::default, |link| link.manifest.version)
     }
 
-    /// Position in the change stream up to which changes are applied.
+    /// Returns the position in the change stream up to which changes have been applied.
     pub fn position(&self) -> Offset {
         self.head().map_or_else(Offset::default, |link| link.manifest.position())
     }
 
-    /// Epoch of the manifest's writer.
+    /// Returns the epoch of the manifest's writer.
     pub fn epoch(&self) -> Epoch {
         self.head().map_or_else(Epoch::default, |link| link.manifest.epoch)
     }
 
-    /// Its segments, as the manifest orders them.
+    /// Returns the segments, in manifest order.
     pub(crate) fn segments(&self) -> &[Arc<OpenSegment>] {
         &self.segments
     }
 
-    /// The origin that an answer from this view names.
+    /// Returns the shard version metadata for a response from this view.
     pub fn answer(&self, node: &str) -> ShardAnswer {
         let (num_unparsed, unparsed_bytes) = self.unparsed();
         ShardAnswer {
@@ -154,42 +155,43 @@ impl ShardView {
         }
     }
 
-    /// Why answers from this view may lack recent changes; `None` when they do not.
+    /// Returns the reason why this view may be missing recent changes, or `None` if it is fresh.
     fn stale(&self) -> Option<(Code, String)> {
         if self.is_unconfirmed && self.freshness.load_fault().is_none() {
             let age = since(self.head()?.manifest.created_at_ms).as_secs();
             let version = self.version();
             let reason = format!(
-                "the object store has not answered since this node started; it answers as of version \
-                 {version}, published {age} s ago"
+                "the object store has not responded since this node started; results are from \
+                 version {version}, published {age} s ago"
             );
             return Some((Code::StoreUnavailable, reason));
         }
         let position = self.position();
         let (code, why) = match self.rebuild() {
             Some(rebuild) => {
-                let how_far = format!("it is being rebuilt, {} % done", rebuild.percent());
+                let how_far = format!("the shard is being rebuilt, {} % done", rebuild.percent());
                 (Code::ShardRebuilding, how_far)
             }
             None => self.freshness.why_stale(position)?,
         };
-        Some((code, format!("{why}; until then it answers as of position {position}")))
+        Some((code, format!("{why}; results are as of position {position}")))
     }
 
-    /// True once all changes before `position` are applied. While the shard is rebuilt from another stream,
-    /// its position cannot be compared with `position`, which is in the new stream.
+    /// Checks whether all changes before `position` have been applied. During a rebuild from a
+    /// different stream, `position` refers to the new stream and cannot be compared with the view's
+    /// position.
     pub fn has_reached(&self, position: Offset) -> bool {
         let served = self.head().map_or("", |link| &link.manifest.log_id);
         let is_other = self.rebuild().is_some_and(|rebuild| rebuild.log_id != served);
         position == Offset(0) || !is_other && self.position() >= position
     }
 
-    /// Files whose definitions are not extracted yet, and the bytes of their text.
+    /// Returns the number and total text size of the files that await symbol extraction.
     pub fn unparsed(&self) -> (u64, u64) {
         self.head().map_or((0, 0), |link| link.manifest.unparsed())
     }
 
-    /// The distinct stamps of the analysers that have seen its segments.
+    /// Returns the distinct stamps of the analysers that have processed the view's segments.
     pub(crate) fn analysed(&self) -> Vec<u64> {
         let segments = self.head().into_iter().flat_map(|link| &link.manifest.segments);
         let mut stamps: Vec<u64> =
@@ -207,11 +209,11 @@ impl ShardView {
         !self.is_unconfirmed && head.is_none_or(|head| self.version() >= head.manifest.version)
     }
 
-    /// True when no change is applied in `head` that is not in this view.
+    /// Checks whether this view includes every change in `head`.
     pub(super) fn has_all_of(&self, head: Option<&Link>) -> bool {
         let resumptions = self.head().map_or(0, |link| link.manifest.resumptions);
         let has_all = |head: &Link| {
-            // Positions of before the stream lost records say nothing about those after.
+            // Positions from before and after a loss of stream records are not comparable.
             head.manifest.resumptions == resumptions && self.position() >= head.manifest.position()
         };
         !self.is_unconfirmed && self.rebuild().is_none() && head.is_none_or(has_all)
@@ -233,7 +235,7 @@ impl ShardView {
         metrics::gauge!("ax_query_shard_position", "shard" => shard.clone())
             .set(self.position().0 as f64);
         if !manifest.applied.is_empty() && manifest.committed_at_ms > 0 {
-            // The time from commit to searchable. It also counts old commits that are imported late.
+            // Commit-to-searchable latency. This includes old commits that are imported late.
             metrics::histogram!("ax_query_commit_to_searchable_seconds")
                 .record(since(manifest.committed_at_ms));
         }
@@ -242,7 +244,8 @@ impl ShardView {
     }
 }
 
-/// Time since a moment in milliseconds since 1970; zero when clocks disagree.
+/// Returns the time elapsed since a Unix timestamp in milliseconds, or zero if clock skew puts it
+/// in the future.
 pub(crate) fn since(at_ms: i64) -> Duration {
     Duration::from_millis(u64::try_from(now_ms().saturating_sub(at_ms)).unwrap_or_default())
 }

@@ -8,23 +8,24 @@ use object_store::{
     path::Path,
 };
 
-/// A container, and how to reach it.
+/// Connection settings for an Azure container.
 #[derive(Debug, Clone)]
 pub struct AzureConfig {
-    /// The container.
+    /// The container name.
     pub container: String,
-    /// What the names of all objects start with; may be empty.
+    /// The prefix for all object names. May be empty.
     pub prefix: Path,
-    /// The storage account; `None` takes `AZURE_STORAGE_ACCOUNT_NAME`.
+    /// The storage account. Defaults to `AZURE_STORAGE_ACCOUNT_NAME`.
     pub account: Option<String>,
-    /// The account's address where it is not at Azure itself, as in `http://127.0.0.1:10000/devstoreaccount1`.
+    /// A custom endpoint for the account, such as `http://127.0.0.1:10000/devstoreaccount1`.
     pub endpoint: Option<String>,
-    /// The account's key; `None` takes what the `AZURE_` variables say, or the identity of the workload or machine.
+    /// The account key. Defaults to the `AZURE_` environment variables, or the workload or machine
+    /// identity.
     pub access_key: Option<Secret>,
 }
 
 impl AzureConfig {
-    /// All of a container, by the identity of this machine.
+    /// Creates settings for a whole container, using this machine's identity.
     pub fn new(container: impl Into<String>) -> Self {
         Self {
             container: container.into(),
@@ -55,7 +56,7 @@ impl AzureConfig {
     }
 }
 
-/// True for `PUT /name?comp=blocklist`, which ends an upload in parts.
+/// Checks for `PUT /name?comp=blocklist`, which completes a multipart upload.
 fn ends_upload(request: &HttpRequest) -> bool {
     let query = request.uri().query().unwrap_or_default();
     request.method() == "PUT" && query.contains("comp=blocklist")

@@ -1,9 +1,11 @@
-//! A directory as a store. Makes names durable, and removes what killed processes left.
+//! A store backed by a local directory. Makes directory entries durable, and cleans up after killed
+//! processes.
 //!
-//! `object_store` writes each object under a staging name `NAME#N`, syncs it, and then links
-//! (create) or renames (replace) it into place and syncs the directory. Linking fails when the name
-//! exists, so creation is atomic even between processes. Two things are left to us: the directory's
-//! sync may fail after the link is in place, and a killed process leaves its staging file behind.
+//! `object_store` writes each object to a staging file `NAME#N`, syncs it, links (create) or
+//! renames (replace) it into place, and syncs the directory. Linking fails if the name exists, so
+//! creation is atomic even across processes. This module handles the two remaining cases: the
+//! directory sync can fail after the link is in place, and a killed process leaves its staging file
+//! behind.
 
 use super::bad_url;
 use crate::StoreError;
@@ -15,25 +17,25 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-/// Refuses a path that is not absolute. It comes from a URL with two slashes, as `file://data`.
+/// Rejects a relative path, which comes from a URL with only two slashes, such as `file://data`.
 pub(super) fn check(path: &FilePath) -> Result<(), StoreError> {
     match path.is_absolute() {
         true => Ok(()),
-        false => Err(bad_url("a directory needs three slashes, as in file:///var/lib/ax")),
+        false => Err(bad_url("a directory URL needs three slashes, as in file:///var/lib/ax")),
     }
 }
 
-/// The client for the files below `path`, and the directory. Makes it when it is missing.
+/// Returns a client for the files under `path`, and the directory. Creates it if necessary.
 pub(super) fn open(path: &FilePath) -> Result<(LocalFileSystem, LocalDir), StoreError> {
     check(path)?;
     let dir = LocalDir::open(path.to_owned())?;
     let files = LocalFileSystem::new_with_prefix(&dir.root)
         .map_err(|e| StoreError::of(&Path::default(), e))?
-        .with_fsync(true); // a published manifest survives a power cut
+        .with_fsync(true); // so that a published manifest survives a power failure
     Ok((files, dir))
 }
 
-/// The directory under a store.
+/// The root directory of a local store.
 #[derive(Debug, Clone)]
 pub(crate) struct LocalDir {
     root: PathBuf,
@@ -46,14 +48,15 @@ impl LocalDir {
         Ok(Self { root })
     }
 
-    /// Syncs the folder of `path`.
+    /// Syncs the parent directory of `path`.
     pub(crate) async fn sync_folder_of(&self, path: &Path) -> Result<(), StoreError> {
         let file = self.root.join(path.as_ref());
         let folder = file.parent().unwrap_or(&self.root).to_owned();
         try_blocking(move || sync(&folder).map_err(|e| StoreError::local(&folder, e))).await
     }
 
-    /// Removes staging files older than `age`, left by processes that were killed; returns how many.
+    /// Removes staging files older than `age` that killed processes left behind. Returns their
+    /// count.
     pub(crate) async fn sweep(&self, age: Duration) -> Result<u64, StoreError> {
         let root = self.root.clone();
         try_blocking(move || {
@@ -72,7 +75,7 @@ fn sweep(folder: &FilePath, before: SystemTime) -> io::Result<u64> {
     let mut swept = 0;
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
-        // Another process may remove what we look at: that is no failure.
+        // Another process may have just removed the entry, which is not an error.
         let Ok(meta) = entry.metadata() else { continue };
         if meta.is_dir() {
             swept += sweep(&entry.path(), before).unwrap_or(0);

@@ -8,22 +8,22 @@ use object_store::{
     path::Path,
 };
 
-/// A bucket, and how to reach it.
+/// Connection settings for a Google Cloud Storage bucket.
 #[derive(Debug, Clone)]
 pub struct GoogleConfig {
-    /// The bucket.
+    /// The bucket name.
     pub bucket: String,
-    /// What the names of all objects start with; may be empty.
+    /// The prefix for all object names. May be empty.
     pub prefix: Path,
-    /// The server, where it is not Google's.
+    /// A custom endpoint to use instead of Google's.
     pub endpoint: Option<String>,
-    /// File with the key of a service account; `None` takes what `GOOGLE_APPLICATION_CREDENTIALS` names, or the
-    /// identity of the workload or machine.
+    /// The path of a service account key file. Defaults to `GOOGLE_APPLICATION_CREDENTIALS`, or the
+    /// workload or machine identity.
     pub credentials_file: Option<String>,
 }
 
 impl GoogleConfig {
-    /// All of a bucket, by the identity of this machine.
+    /// Creates settings for a whole bucket, using this machine's identity.
     pub fn new(bucket: impl Into<String>) -> Self {
         Self {
             bucket: bucket.into(),
@@ -50,7 +50,7 @@ impl GoogleConfig {
     }
 }
 
-/// True for `POST /name?uploadId=…`, which ends an upload in parts, as with S3.
+/// Checks for `POST /name?uploadId=…`, which completes a multipart upload, as in S3.
 fn ends_upload(request: &HttpRequest) -> bool {
     let query = request.uri().query().unwrap_or_default();
     request.method() == "POST" && query.contains("uploadId=")

@@ -1,13 +1,13 @@
-//! What clients over HTTP have in common: retries, TLS, and how long a request may take, by what it asks for.
+//! Settings shared by the HTTP backends: retries, TLS, and a timeout for each type of request.
 //!
-//! | request | may take |
+//! | request | timeout |
 //! |---|---|
-//! | the end of an upload in parts | `completion`: the server may have gigabytes to put together first, and some send white space meanwhile, others nothing |
-//! | what sends a body | `silence`, and a second for each 256 KiB |
-//! | everything else | `silence` until the answer begins, and as long between any two pieces of it |
+//! | completing a multipart upload | `completion`: the server may have to assemble gigabytes, and only some servers send whitespace in the meantime |
+//! | any other request with a body | `silence`, plus one second per 256 KiB |
+//! | everything else | `silence` until the response starts, and again between chunks |
 //!
-//! Nothing takes longer than `completion`. Rejected: one time-out for all of them. It is too short for the end
-//! of a large upload, or too long to notice that a small question got no answer.
+//! No request takes longer than `completion`. A single timeout would be either too short to
+//! complete a large upload, or too long to detect an unanswered small request.
 
 use crate::StoreConfig;
 use async_trait::async_trait;
@@ -20,16 +20,16 @@ use object_store::{
 };
 use std::time::Duration;
 
-/// The slowest that a body may be sent, in bytes per second: three parts at once need 6 Mbit/s.
+/// Minimum upload rate in bytes per second. Three concurrent parts need 6 Mbit/s.
 const SLOWEST: usize = 256 << 10;
 
-/// Options of a client. It does without TLS only for an endpoint that says `http`.
+/// Returns the client options. TLS is required unless the endpoint starts with `http://`.
 pub(super) fn options(config: &StoreConfig, endpoint: Option<&str>) -> ClientOptions {
     let allow_http = endpoint.is_some_and(|endpoint| endpoint.starts_with("http://"));
     ClientOptions::new().with_connect_timeout(config.connect_timeout).with_allow_http(allow_http)
 }
 
-/// How a client repeats single requests.
+/// Returns the retry settings for individual requests.
 pub(super) fn retries(config: &StoreConfig) -> RetryConfig {
     RetryConfig {
         backoff: BackoffConfig {
@@ -42,10 +42,10 @@ pub(super) fn retries(config: &StoreConfig) -> RetryConfig {
     }
 }
 
-/// Tells whether a request ends an upload in parts. Each protocol has its own way to say so.
+/// A protocol-specific check for whether a request completes a multipart upload.
 pub(super) type EndsUpload = fn(&HttpRequest) -> bool;
 
-/// Connects clients that keep the deadlines of the module's table.
+/// A connector whose clients enforce the timeouts in the module documentation.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Deadlines {
     silence: Duration,
@@ -64,8 +64,8 @@ impl HttpConnector for Deadlines {
     fn connect(&self, options: &ClientOptions) -> Result<HttpClient> {
         let connect = |options| ReqwestConnector::default().connect(&options);
         let bounded = options.clone().with_timeout(self.completion);
-        // A client counts the time in which it sends a body as silence. So requests with a body have a client without
-        // that time-out.
+        // The read timeout also runs while the request body is being sent, so requests with a body
+        // use a separate client without it.
         let asking = connect(bounded.clone().with_read_timeout(self.silence))?;
         let sending = connect(bounded)?;
         let Self { silence, ends_upload, .. } = *self;

@@ -1,18 +1,24 @@
-//! The kinds of place where a store can be. Each has a file here with its settings and its client.
+//! The object store backends. Each has a file here with its settings and its client.
 //!
-//! To add one (paths from the repository's root):
+//! To add a backend, edit these files (paths are relative to the repository root):
 //!
-//! 1. `Cargo.toml`: the feature of `object_store` that has its client.
-//! 2. `libs/store/src/backends/`: a file as `s3.rs`, with its settings, its client, and which request ends an upload.
-//! 3. `libs/store/src/backends/mod.rs`: a variant of [`Backend`] and its URL. The compiler asks for the rest.
-//! 4. `libs/store/src/lib.rs`: its settings among the public names.
-//! 5. `services/ax/src/config/mod.rs`: its keys in `StoreSection`; `services/ax/src/config/check.rs`: their limits.
-//! 6. `services/ax/src/roles/backends.rs`: from the keys to the settings, in `store_backend`.
-//! 7. `tests/servers/`: a script that runs a server for tests, as `s3.sh`, and its installation in `install.sh`.
-//! 8. `tests/harness/src/`: the type that starts this server, as `s3.rs`, with its tests in `tests/harness/tests/all/`.
-//! 9. `libs/store/tests/all/contract/`: a store on this server in `places.rs`, and a module in the macro of `mod.rs`,
-//!    which runs the same tests on each back end.
-//! 10. `docs/configuration.md`: the keys, the URL, and the rights that roles need. A test compares the keys.
+//! 1. `Cargo.toml`: enable the `object_store` feature for its client.
+//! 2. `libs/store/src/backends/`: add a file like `s3.rs`, with the settings, the client, and a
+//!    check for the request that completes an upload.
+//! 3. `libs/store/src/backends/mod.rs`: add a [`Backend`] variant and its URL scheme, and fix the
+//!    resulting compiler errors.
+//! 4. `libs/store/src/lib.rs`: export the settings type.
+//! 5. `services/ax/src/config/mod.rs`: add its keys to `StoreSection`, and validate them in
+//!    `services/ax/src/config/check.rs`.
+//! 6. `services/ax/src/roles/backends.rs`: convert the keys to settings in `store_backend`.
+//! 7. `tests/servers/`: add a script like `s3.sh` that runs a test server, and install the server
+//!    in `install.sh`.
+//! 8. `tests/harness/src/`: add a type that starts the server, as in `s3.rs`, with tests in
+//!    `tests/harness/tests/all/`.
+//! 9. `libs/store/tests/all/contract/`: add a store on this server to `places.rs`, and a module to
+//!    the macro in `mod.rs`, which runs the same tests on every backend.
+//! 10. `docs/configuration.md`: document the keys, the URL, and the permissions that each role
+//!     needs. A test checks the keys.
 
 mod azure;
 pub(crate) mod directory;
@@ -29,21 +35,21 @@ use directory::LocalDir;
 use object_store::{ObjectStore, path::Path, prefix::PrefixStore};
 use std::{path::PathBuf, str::FromStr, sync::Arc};
 
-/// Where a store is, with the settings of that kind of place.
+/// The location of a store, with its backend-specific settings.
 #[derive(Debug, Clone)]
 pub enum Backend {
-    /// A directory on this machine, by its absolute path. It is made when it is missing.
+    /// The absolute path of a local directory, which is created if it does not exist.
     Directory(PathBuf),
-    /// A bucket of Amazon S3, or of a server with the same protocol.
+    /// A bucket in Amazon S3 or an S3-compatible server.
     S3(S3Config),
-    /// A container of Azure Blob Storage.
+    /// An Azure Blob Storage container.
     Azure(AzureConfig),
-    /// A bucket of Google Cloud Storage.
+    /// A Google Cloud Storage bucket.
     Google(GoogleConfig),
 }
 
-/// Reads a URL: `file:///directory`, the rest being the path as it stands, or `s3://bucket[/prefix]`, and the same with
-/// `az` and `gs`.
+/// Parses a store URL: `file:///directory` (the path is taken literally), `s3://bucket[/prefix]`,
+/// or the same form with `az` or `gs`.
 impl FromStr for Backend {
     type Err = StoreError;
 
@@ -67,14 +73,15 @@ impl FromStr for Backend {
                 Ok(Self::Google(GoogleConfig { prefix, ..GoogleConfig::new(bucket) }))
             }
             _ => Err(bad_url(format!(
-                "`{url}` is none of file:///directory, s3://bucket, az://container and gs://bucket"
+                "expected file:///directory, s3://bucket, az://container or gs://bucket, found \
+                 `{url}`"
             ))),
         }
     }
 }
 
 impl Backend {
-    /// The client for the store and, when it is a directory, what that needs besides. Reaches over no network.
+    /// Returns the store's client, and its `LocalDir` if it is a directory. Makes no network calls.
     pub(crate) fn open(
         &self,
         config: &StoreConfig,
@@ -91,12 +98,13 @@ impl Backend {
         }
     }
 
-    /// A text that tells this store from every other one, made of `endpoint` and `url` as the configuration has them. A
-    /// back end whose stores differ in other settings adds those. Folders of running nodes are named after it, so it
-    /// must never change for a configuration that is in use.
+    /// Returns a string that uniquely identifies this store. It consists of the configured
+    /// `endpoint` and `url`, plus any other setting that distinguishes stores on this backend.
+    /// Nodes name local directories after it, so it must never change for an existing
+    /// configuration.
     pub fn identity(&self, endpoint: &str, url: &str) -> String {
         match self {
-            // An endpoint has no effect on a directory, but it is in the names of existing folders.
+            // A local store ignores the endpoint, but existing directory names include it.
             Self::Directory(_) | Self::S3(_) | Self::Google(_) => format!("{endpoint} {url}"),
             Self::Azure(azure) => {
                 format!("{endpoint} {url} {}", azure.account.as_deref().unwrap_or_default())
@@ -105,17 +113,19 @@ impl Backend {
     }
 }
 
-/// Splits what follows the scheme of a URL.
+/// Splits the part of a URL after the scheme into a bucket and a prefix.
 fn bucket_and_prefix(scheme: &str, place: &str) -> Result<(String, Path), StoreError> {
     let (bucket, prefix) = place.split_once('/').unwrap_or((place, ""));
     if bucket.is_empty() {
-        return Err(bad_url(format!("the bucket is missing, as in {scheme}://bucket/prefix")));
+        return Err(bad_url(format!(
+            "the bucket name is missing; expected {scheme}://bucket/prefix"
+        )));
     }
     let prefix = Path::parse(prefix.trim_matches('/')).map_err(|e| bad_url(e.to_string()))?;
     Ok((bucket.to_owned(), prefix))
 }
 
-/// The part of a bucket whose names start with `prefix`.
+/// Restricts a bucket to the objects under `prefix`.
 fn below(prefix: &Path, bucket: impl ObjectStore) -> Arc<dyn ObjectStore> {
     if prefix.as_ref().is_empty() {
         return Arc::new(bucket);

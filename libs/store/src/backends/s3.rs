@@ -1,4 +1,4 @@
-//! Amazon S3, and servers with the same protocol.
+//! Amazon S3 and S3-compatible servers.
 
 use super::{bad_url, http};
 use crate::{Secret, StoreConfig, StoreError};
@@ -9,30 +9,34 @@ use object_store::{
 };
 use std::ffi::OsString;
 
-/// A bucket, and how to reach it.
+/// Connection settings for an S3 bucket.
 #[derive(Debug, Clone)]
 pub struct S3Config {
-    /// The bucket.
+    /// The bucket name.
     pub bucket: String,
-    /// What the names of all objects start with; may be empty.
+    /// The prefix for all object names. May be empty.
     pub prefix: Path,
-    /// The server, as in `http://127.0.0.1:9000`; `None` for Amazon's of the region. TLS is used unless it says `http`.
+    /// The endpoint, such as `http://127.0.0.1:9000`. Defaults to the regional AWS endpoint. TLS is
+    /// used unless the scheme is `http`.
     pub endpoint: Option<String>,
-    /// The region; `None` takes `AWS_REGION`, or else `us-east-1`.
+    /// The region. Defaults to `AWS_REGION`, or to `us-east-1` if that is not set.
     pub region: Option<String>,
-    /// The access key; `None` takes what the `AWS_` variables say, or the identity of the workload or machine.
+    /// The access key. Defaults to the `AWS_` environment variables, or the workload or machine
+    /// identity.
     pub access_key: Option<String>,
     /// The secret key.
     pub secret_key: Option<Secret>,
-    /// What belongs to keys that last for some hours.
+    /// The session token for temporary credentials.
     pub session_token: Option<Secret>,
-    /// The bucket is a part of the server's name, as in `https://bucket.s3.example.org`, and not of the path.
+    /// Whether the bucket name goes in the host name, as in `https://bucket.s3.example.org`,
+    /// instead of the path.
     pub virtual_hosted: bool,
-    /// Key of AWS KMS to encrypt with; `None` leaves it to the bucket.
+    /// The AWS KMS key for server-side encryption. Defaults to the bucket's own settings.
     pub kms_key: Option<String>,
 }
 
-/// Variables that say who we are, and where. Others, as that for the endpoint, would make another store of this one.
+/// The environment variables for credentials and region. Others, such as the endpoint, are ignored
+/// because they would point the client at a different store.
 const VARIABLES: [AmazonS3ConfigKey; 13] = [
     AmazonS3ConfigKey::AccessKeyId,
     AmazonS3ConfigKey::SecretAccessKey,
@@ -50,7 +54,7 @@ const VARIABLES: [AmazonS3ConfigKey; 13] = [
 ];
 
 impl S3Config {
-    /// All of a bucket at Amazon, with the defaults of everything else.
+    /// Creates default settings for a whole bucket on AWS.
     pub fn new(bucket: impl Into<String>) -> Self {
         Self {
             bucket: bucket.into(),
@@ -65,7 +69,7 @@ impl S3Config {
         }
     }
 
-    /// Where requests go.
+    /// Returns the base URL for requests.
     fn address(&self, endpoint: &str) -> String {
         match endpoint.split_once("://") {
             Some((scheme, host)) if self.virtual_hosted => {
@@ -85,7 +89,7 @@ impl S3Config {
             .with_bucket_name(&self.bucket)
             .with_virtual_hosted_style_request(self.virtual_hosted)
             .with_conditional_put(S3ConditionalPut::ETagMatch)
-            // Single deletions are part of every S3-like server; the bulk call is not.
+            // Every S3-compatible server supports single deletes, but not all support bulk deletes.
             .with_disable_bulk_delete(true)
             .with_client_options(http::options(config, endpoint))
             .with_http_connector(http::Deadlines::new(config, ends_upload))
@@ -109,7 +113,7 @@ impl S3Config {
     }
 }
 
-/// Takes over what the given variables say of [`VARIABLES`].
+/// Applies the given environment variables, if they are listed in [`VARIABLES`].
 fn with_variables(
     builder: AmazonS3Builder,
     variables: impl Iterator<Item = (OsString, OsString)>,
@@ -122,7 +126,8 @@ fn with_variables(
     known.fold(builder, |builder, (key, value)| builder.with_config(key, value))
 }
 
-/// True for `POST /name?uploadId=…`, which ends an upload in parts. Its beginning says `?uploads`.
+/// Checks for `POST /name?uploadId=…`, which completes a multipart upload. The request that starts
+/// one has `?uploads` instead.
 fn ends_upload(request: &HttpRequest) -> bool {
     let query = request.uri().query().unwrap_or_default();
     request.method() == "POST" && query.contains("uploadId=")

@@ -1,37 +1,39 @@
-//! Stores blobs that are too large for the change stream under the hash of their bytes, and deletes those that nobody
-//! needs.
+//! Content-addressed storage and garbage collection for blobs that are too large for the change
+//! stream.
 //!
-//! An object holds the bytes as they are, or packed ([`crate::packing`]). The hash tells which: it is that of the
-//! object, or of what the object unpacks to. So objects of both kinds may stand side by side, and a blob has the same
-//! hash however it is stored.
+//! An object holds either the raw or the compressed bytes ([`crate::packing`]). A reader detects
+//! which by checking whether the hash matches the object itself or its decompressed content. Both
+//! kinds can therefore coexist, and a blob's hash does not depend on how it is stored.
 //!
-//! A blob is needed while the change stream holds a record that names it, since an indexer may read it, also for a
-//! rebuild. A writer that finds a blob in the store must be able to rely on it. So each copy belongs to an *era*, a
-//! number that only grows:
+//! A blob is needed as long as a record in the change stream references it, because an indexer may
+//! read that record, for example during a rebuild. A writer that finds an existing blob must be
+//! sure that it will not be deleted. To guarantee this, each copy of a blob belongs to an *era*, a
+//! number that only increases:
 //!
-//! | a writer, in this order | a collector, in this order |
+//! | writer, in this order | collector, in this order |
 //! |---|---|
-//! | reads the era `e` | begins era `E` |
-//! | makes sure that there is a copy of era `e` | lists the copies of eras up to `E - 2` |
-//! | appends the record, and waits until it is acknowledged | reads the quarantined records |
-//! | reads the era again: after `e + 1` it emits all of it again | reads the whole stream, to an end that it asks for last |
-//! | notes the record as emitted | deletes listed copies by the table below |
+//! | reads the current era `e` | starts era `E` |
+//! | ensures that a copy exists for era `e` | lists the copies from eras up to `E - 2` |
+//! | appends the record, and waits for the acknowledgement | reads the quarantined records |
+//! | reads the era again, and starts over if it is later than `e + 1` | fetches the stream's end offset, and reads the whole stream up to it |
+//! | marks the record as emitted | deletes listed copies according to the table below |
 //!
-//! | the stream names the blob | a newer copy exists | the listed copy |
+//! | referenced by the stream | a newer copy exists | the listed copy is |
 //! |---|---|---|
-//! | no | | is deleted |
-//! | yes | yes | is deleted |
-//! | yes | no | stays |
+//! | no | | deleted |
+//! | yes | yes | deleted |
+//! | yes | no | retained |
 //!
-//! A record that uses a copy of era `k` is acknowledged before era `k + 2` begins, or it is emitted again. A collector
-//! that may delete the copy reads the stream after that, so it sees the record. This needs no clock: a writer or a
-//! collector may stand still between two steps for any time, since no writer begins to use a copy of an old era.
+//! A record that uses a copy from era `k` is either acknowledged before era `k + 2` starts, or
+//! re-emitted. Any collector that may delete the copy reads the stream after that point, so it sees
+//! the record. This does not depend on clocks: a writer or collector can pause between steps for
+//! any length of time, because no writer starts using a copy from an old era.
 //!
-//! A writer that is killed emits again what it had not noted. A collector that is killed leaves some copies to the next
-//! one.
+//! If a writer is killed, it re-emits the records that it had not marked as emitted. If a collector
+//! is killed, the next one deletes the remaining copies.
 //!
-//! Rejected: to delete by age. A writer that has found an old blob may stand still for longer than any age, and so
-//! may a collector.
+//! Deleting by age would be unsafe, because a collector, or a writer that has found an old blob,
+//! can pause for longer than any age limit.
 
 mod sweep;
 
@@ -44,30 +46,34 @@ use bytes::Bytes;
 use object_store::path::Path;
 use tokio::sync::OnceCell;
 
-/// Stores the blobs of one emission.
+/// A writer for the blobs of one emission.
 #[derive(Debug)]
 pub struct BlobWriter {
     store: Store,
-    /// The era when the first blob was put.
+    /// The era at the time of the first `put`.
     era: OnceCell<u64>,
 }
 
 impl BlobWriter {
-    /// Stores `bytes` unless they are there. A damaged object is replaced.
+    /// Stores `bytes` unless they already exist. Replaces a damaged object.
     pub async fn put(&self, bytes: Bytes) -> Result<StoredBlob, StoreError> {
         let era = *self.era.get_or_try_init(|| self.store.blob_era()).await?;
         self.store.put_copy(era, bytes).await
     }
 
-    /// Checks that none of the blobs can have been collected. To be called once the records that name them are
-    /// acknowledged, and before these are noted as emitted. After [`StoreError::Unavailable`] a new writer has to
-    /// put the blobs again, and they are named in new records.
+    /// Checks that none of the blobs can have been garbage collected. Call this after the records
+    /// that reference them are acknowledged, and before marking those records as emitted. After
+    /// [`StoreError::Unavailable`], put the blobs again with a new writer and append new records.
     pub async fn check_not_collected(&self) -> Result<(), StoreError> {
         let Some(era) = self.era.get() else { return Ok(()) };
         match self.store.blob_era().await? {
             now if now <= era + 1 => Ok(()),
             now => {
-                let source = format!("blobs of era {era} were named in era {now}").into();
+                let source = format!(
+                    "blobs stored in era {era} may have been garbage collected; the current era \
+                     is {now}"
+                )
+                .into();
                 Err(StoreError::Unavailable { path: layout::eras().to_string(), source })
             }
         }
@@ -75,17 +81,17 @@ impl BlobWriter {
 }
 
 impl Store {
-    /// A writer for the blobs of one emission.
+    /// Returns a writer for the blobs of one emission.
     pub fn blob_writer(&self) -> BlobWriter {
         BlobWriter { store: self.clone(), era: OnceCell::new() }
     }
 
-    /// Stores one blob for a record that is appended at once: see [`BlobWriter::put`].
+    /// Stores one blob for a record that will be appended immediately. See [`BlobWriter::put`].
     pub async fn put_blob(&self, bytes: Bytes) -> Result<StoredBlob, StoreError> {
         self.blob_writer().put(bytes).await
     }
 
-    /// The present era; zero until blobs are collected for the first time.
+    /// Returns the current era, which is zero until blobs are first collected.
     async fn blob_era(&self) -> Result<u64, StoreError> {
         Ok(self.newest_era().await?.map_or(0, |(era, _)| era))
     }
@@ -97,14 +103,15 @@ impl Store {
         let blob = StoredBlob { hash: hash.0, num_bytes };
         let path = layout::blob(&blob, era);
         let stored_bytes = object.len() as u64;
-        // Checked before the upload: a store that refuses an upload half-way may cut the connection, which looks as if
-        // the store were away.
+        // Check before uploading. A store that rejects an upload midway may close the connection,
+        // which looks like an outage.
         let mut found = self.objects.stat(&path).await?;
         if found.is_none() && !self.objects.ensure(&path, object.clone()).await? {
-            found = self.objects.stat(&path).await?; // another writer was first
+            found = self.objects.stat(&path).await?; // another writer won the race
         }
         if let Some(found) = found {
-            // Another version may have packed it to another length; then it does no harm to replace it.
+            // Another release may have compressed it to a different size. Replacing it is then
+            // harmless.
             let has_size = found.size == num_bytes || found.size == stored_bytes;
             if has_size && self.is_intact_copy(&blob, &path).await? {
                 self.objects.make_durable(&path).await?;
@@ -122,7 +129,7 @@ impl Store {
         try_blocking(move || Ok(unpack(&name, object, &wanted).is_ok())).await
     }
 
-    /// Reads a blob. Damaged bytes are fetched again a few times before this fails with
+    /// Reads a blob. Retries a few times if the data is corrupt, and then fails with
     /// [`StoreError::SegmentCorrupt`].
     pub async fn get_blob(&self, blob: &StoredBlob) -> Result<Bytes, StoreError> {
         let first = layout::blob(blob, 0);
@@ -133,7 +140,7 @@ impl Store {
                 if path == first {
                     return Err(failure);
                 }
-                continue; // a newer copy exists, and this one was collected since it was listed
+                continue; // this copy was collected after the listing, so a newer one exists
             };
             metrics::counter!("ax_store_received_bytes_total").increment(object.len() as u64);
             let (name, wanted) = (path.to_string(), blob.clone());
@@ -147,7 +154,7 @@ impl Store {
         Err(failure)
     }
 
-    /// The name of a blob's newest copy; that of era zero when there is no other.
+    /// Returns the path of a blob's newest copy, or its era-zero path if there is no other copy.
     async fn newest_copy(&self, blob: &StoredBlob) -> Result<Path, StoreError> {
         let copies = self.objects.list(&layout::blob_copies(blob), None).await?;
         let newest = copies.into_iter().map(|meta| meta.location).max();
@@ -164,7 +171,7 @@ impl Store {
     }
 }
 
-/// The hash of `bytes`, and the object that holds them: packed if that is shorter.
+/// Returns the hash of `bytes` and the object to store, which is compressed if that is smaller.
 fn pack(compression: Compression, bytes: Bytes) -> Result<(ContentHash, Bytes), StoreError> {
     let hash = ContentHash::of(&bytes);
     let mut packed = Vec::new();
@@ -180,13 +187,14 @@ fn pack(compression: Compression, bytes: Bytes) -> Result<(ContentHash, Bytes), 
     }
 }
 
-/// The blob in `object`, or how it is damaged.
+/// Extracts the blob from `object` and verifies its hash.
 fn unpack(name: &str, object: Bytes, blob: &StoredBlob) -> Result<Bytes, StoreError> {
     let found = ContentHash::of(&object);
     if found.0 == blob.hash {
         return Ok(object);
     }
-    // For an object that is neither the bytes nor frames of them, its hash says more than the first bad frame.
+    // If the object is neither the raw blob nor valid zstd, a hash mismatch is more informative
+    // than a decompression error.
     let damaged = |_| StoreError::wrong_hash(name, ContentHash(blob.hash), found);
     let bytes = packing::unpack_all(name, &object, blob.num_bytes).map_err(damaged)?;
     match ContentHash::of(&bytes) {

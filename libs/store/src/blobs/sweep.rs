@@ -1,4 +1,4 @@
-//! Deletes the blobs that no record names any more. The module above says why the steps are safe.
+//! Deletes blobs that no record references any more. The parent module explains why this is safe.
 
 use crate::{Store, StoreError, layout, objects::Objects};
 use bytes::Bytes;
@@ -6,35 +6,35 @@ use futures::{TryStreamExt, stream};
 use object_store::{ObjectMeta, path::Path};
 use std::collections::HashMap;
 
-/// Most deletions at the same time.
+/// Maximum number of concurrent deletions.
 const AT_ONCE: usize = 8;
 
-/// What one sweep deleted.
+/// The result of one sweep.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct SweptBlobs {
-    /// Copies deleted.
+    /// Number of copies deleted.
     pub num_copies: u64,
-    /// Their bytes, as stored.
+    /// Total stored size of the deleted copies.
     pub num_bytes: u64,
 }
 
-/// What stands before a hash in a record that names a blob: the first field of `ax.changes.v1.StoredBlob`,
-/// 32 bytes long.
+/// The bytes that precede the hash in a blob reference: the protobuf tag of the first field of
+/// `ax.changes.v1.StoredBlob`, and its length of 32.
 const BEFORE_HASH: [u8; 2] = [0x0a, 0x20];
 
-/// A sweep that has begun its era. It is then told what the stream names, with [`BlobSweep::note`].
+/// A sweep that has started its era. Pass each record of the stream to [`BlobSweep::note`].
 #[derive(Debug)]
 pub struct BlobSweep {
     objects: Objects,
-    /// By hash: the blobs with a copy that is old enough to be deleted.
+    /// The blobs that have a copy old enough to delete, keyed by hash.
     blobs: HashMap<[u8; 32], Blob>,
-    /// The first era whose copies are spared.
+    /// The oldest era whose copies are protected from deletion.
     spared: u64,
 }
 
 #[derive(Debug, Default)]
 struct Blob {
-    /// All of them, from old to new: the newest counts.
+    /// All copies, oldest first. Readers use the newest.
     copies: Vec<Copy>,
     is_named: bool,
 }
@@ -47,8 +47,8 @@ struct Copy {
 }
 
 impl Store {
-    /// The newest era of blobs, and when it began by the store's clock, in milliseconds since 1970; `None`
-    /// before the first sweep.
+    /// Returns the latest blob era and its start time by the store's clock, in Unix milliseconds.
+    /// Returns `None` before the first sweep.
     pub async fn newest_era(&self) -> Result<Option<(u64, i64)>, StoreError> {
         let found = self.objects.list(&layout::eras(), None).await?;
         let eras = found.iter().filter_map(|meta| {
@@ -57,8 +57,8 @@ impl Store {
         Ok(eras.max())
     }
 
-    /// Begins an era, and lists the copies that are old enough to be deleted. The stream must be read after this. The
-    /// first sweep begins era zero, which only records when eras began.
+    /// Starts an era, and lists the copies that are old enough to delete. The stream must be read
+    /// after this call. The first sweep starts era zero, which only records the start time.
     pub async fn sweep_blobs(&self) -> Result<BlobSweep, StoreError> {
         let era = self.newest_era().await?.map_or(0, |(era, _)| era + 1);
         let path = layout::era(era);
@@ -87,13 +87,14 @@ impl Store {
 }
 
 impl BlobSweep {
-    /// True when nothing can be deleted, whatever the stream names.
+    /// Checks whether there is nothing to delete, regardless of what the stream references.
     pub fn is_empty(&self) -> bool {
         self.blobs.is_empty()
     }
 
-    /// Notes the blobs that a record's value names. The bytes are searched, not decoded: so it also finds the blobs
-    /// of a record that is damaged, or that a newer release wrote. Bytes that only look like a name do no harm.
+    /// Marks the blobs that a record's value references. The bytes are scanned instead of decoded,
+    /// so this also works for damaged records and records from a newer release. False positives are
+    /// harmless.
     pub fn note(&mut self, value: &[u8]) {
         for bytes in value.windows(BEFORE_HASH.len() + 32) {
             if let Some(hash) = bytes.strip_prefix(&BEFORE_HASH)
@@ -104,8 +105,8 @@ impl BlobSweep {
         }
     }
 
-    /// Deletes the copies that are not needed. Every record of the stream, and every quarantined one, must have been
-    /// noted.
+    /// Deletes the copies that are not needed. Every record in the stream and in quarantine must
+    /// have been passed to `note` first.
     pub async fn finish(&self) -> Result<SweptBlobs, StoreError> {
         let dead: Vec<&Copy> = self.blobs.values().flat_map(|blob| self.dead(blob)).collect();
         let objects = &self.objects;
@@ -117,7 +118,7 @@ impl BlobSweep {
         Ok(SweptBlobs { num_copies, num_bytes: dead.iter().map(|copy| copy.num_bytes).sum() })
     }
 
-    /// The copies to delete, by the table of the module above.
+    /// Returns the copies to delete, according to the table in the parent module.
     fn dead<'a>(&self, blob: &'a Blob) -> impl Iterator<Item = &'a Copy> + use<'a> {
         let spared = self.spared;
         let older = blob.copies.len().saturating_sub(usize::from(blob.is_named));

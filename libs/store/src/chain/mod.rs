@@ -1,16 +1,19 @@
-//! The rules of a shard's chain of manifests, without IO: which link may follow another, and what the
-//! outcome of a conditional creation means.
+//! The rules for a shard's manifest chain: which manifest may follow another, and how to interpret
+//! the outcome of a conditional create. This module does no I/O.
 //!
-//! A link may follow another if
+//! A *link* is a manifest together with its hash. A manifest may follow the previous one if:
 //!
-//! - a. it is of the same shard and generation, and its version is the next;
-//! - b. it holds the hash of the other's stored bytes;
-//! - c. its epoch is not smaller, and one epoch has one writer (invariant I4);
-//! - d. what it applied starts where the other ended (invariant I3), in the same change stream;
-//! - e. it names no segment twice, none that reaches past its position, and each segment that it
-//!   adds was uploaded in its own epoch (the collector may have removed any earlier upload);
-//! - f. it begins, advances or activates a rebuild as [`rebuild`] says; an activation is exempt from rule d;
-//! - g. it resumes elsewhere as [`resumption`] says, where the stream lost records; this, too, is exempt from rule d.
+//! - a. it belongs to the same shard and generation, and has the next version;
+//! - b. it contains the hash of the previous manifest's stored bytes;
+//! - c. its epoch is not lower, and each epoch has only one writer (invariant I4);
+//! - d. its applied range starts where the previous one ended (invariant I3), in the same change
+//!   stream;
+//! - e. it lists no segment twice and none that extends past its position, and every segment that
+//!   it adds was uploaded in its own epoch (the collector may have removed earlier uploads);
+//! - f. any rebuild is started, advanced or activated as described in [`rebuild`] (an activation is
+//!   exempt from rule d);
+//! - g. any jump in position after the stream lost records follows [`resumption`] (this is also
+//!   exempt from rule d).
 
 use crate::{layout::epoch_of_segment, manifest};
 use ax_model::{
@@ -23,56 +26,57 @@ use std::collections::BTreeSet;
 pub mod rebuild;
 pub mod resumption;
 
-/// A manifest together with the hash of its stored bytes, which its successor must name.
+/// A manifest and the hash of its stored bytes, which its successor must reference.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Link {
     /// The manifest.
     pub manifest: Manifest,
-    /// BLAKE3 of its bytes as stored.
+    /// The BLAKE3 hash of the stored bytes.
     pub hash: ContentHash,
 }
 
 impl Link {
-    /// The link that `manifest` becomes, and the bytes to store.
+    /// Encodes `manifest`, and returns its link and the bytes to store.
     pub(crate) fn seal(manifest: Manifest) -> (Self, Bytes) {
         let bytes = manifest::encode(&manifest);
         (Self { hash: ContentHash::of(&bytes), manifest }, bytes)
     }
 
-    /// Its place in the chain.
+    /// Returns the manifest's version.
     pub fn version(&self) -> ManifestVersion {
         self.manifest.version
     }
 
-    /// The next manifest, with the same content and nothing applied. The caller changes it before it publishes it.
+    /// Returns the next manifest, with the same content and an empty applied range. The caller
+    /// modifies it before publishing it.
     pub fn next(&self, now_ms: i64) -> Manifest {
         fence(self, self.manifest.epoch, &self.manifest.writer, now_ms)
     }
 }
 
-/// Why a manifest may not follow a link. The letters are those of the module's rules.
+/// The reason why a manifest cannot follow a link. The letters refer to the module's rules.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum BrokenChain {
-    /// Rule a: another shard or generation.
+    /// Rule a: wrong shard or generation.
     #[error("it belongs to another shard or generation")]
     Place,
-    /// Rule a: not the next version.
-    #[error("its version should be {expected}, is {found}")]
+    /// Rule a: wrong version.
+    #[error("expected version {expected}, found {found}")]
     Version {
-        /// The next version.
+        /// The expected version.
         expected: ManifestVersion,
         /// The version found.
         found: ManifestVersion,
     },
     /// Rule b.
-    #[error("it names another previous link")]
+    #[error("its hash of the previous manifest does not match")]
     Previous,
-    /// Rule c: the epoch went back, or is zero.
-    #[error("its epoch {found} comes after epoch {previous}")]
+    /// Rule c: the epoch decreased, or is zero.
+    #[error("epoch {found} cannot follow epoch {previous}")]
     Epoch {
-        /// Epoch of the previous link.
+        /// The epoch of the previous manifest.
         previous: Epoch,
-        /// Epoch found.
+        /// The epoch found.
         found: Epoch,
     },
     /// Rule c: a second writer in one epoch.
@@ -80,28 +84,31 @@ pub enum BrokenChain {
     Writer {
         /// The epoch.
         epoch: Epoch,
-        /// Who owns it.
+        /// The writer that owns the epoch.
         owner: String,
     },
     /// Rule d: a gap or an overlap.
-    #[error("it applies {found} after {previous}")]
+    #[error("its applied range {found} is not contiguous with {previous}")]
     Applied {
-        /// What the previous link applied.
+        /// The applied range of the previous manifest.
         previous: OffsetRange,
-        /// What this one applied.
+        /// The applied range of this manifest.
         found: OffsetRange,
     },
-    /// Rule d: positions of another change stream.
+    /// Rule d: positions from a different change stream.
     #[error("its positions belong to another change stream")]
     Log,
     /// Rule e.
-    #[error("its segment `{0}` is named twice, reaches too far, or was uploaded in another epoch")]
+    #[error(
+        "segment `{0}` is listed twice, extends past the manifest's position, or was uploaded in \
+         another epoch"
+    )]
     Segment(SegmentId),
     /// Rule f.
-    #[error("its rebuild does not follow: {0}")]
+    #[error("invalid rebuild transition: {0}")]
     Rebuild(&'static str),
     /// Rule g.
-    #[error("its positions do not go on: {0}")]
+    #[error("invalid resumption: {0}")]
     Resumption(&'static str),
 }
 
@@ -120,7 +127,7 @@ pub fn check(previous: &Link, next: &Manifest) -> Result<(), BrokenChain> {
     check_segments(&before.all_segments().map(|s| &s.id).collect(), next)
 }
 
-/// Checks that `manifest` may be a shard's first.
+/// Checks that `manifest` is valid as a shard's first manifest.
 pub fn check_first(manifest: &Manifest) -> Result<(), BrokenChain> {
     check_version(ManifestVersion(1), manifest)?;
     if manifest.epoch == Epoch(0) {
@@ -132,7 +139,7 @@ pub fn check_first(manifest: &Manifest) -> Result<(), BrokenChain> {
     check_segments(&BTreeSet::new(), manifest)
 }
 
-/// Checks each link of `links` against the one before it; oldest first.
+/// Checks each link against its predecessor. `links` must be ordered oldest first.
 pub fn check_all(links: &[Link]) -> Result<(), BrokenChain> {
     links.windows(2).try_for_each(|pair| check(&pair[0], &pair[1].manifest))
 }
@@ -167,7 +174,7 @@ fn check_segments(before: &BTreeSet<&SegmentId>, next: &Manifest) -> Result<(), 
     Ok(())
 }
 
-/// Each segment, with the position up to which its list is applied.
+/// Returns each segment with the position of its list (served or rebuilding).
 fn placed(manifest: &Manifest) -> impl Iterator<Item = (&SegmentEntry, Offset)> {
     let served = manifest.segments.iter().map(|entry| (entry, manifest.position()));
     let building = manifest
@@ -177,7 +184,7 @@ fn placed(manifest: &Manifest) -> impl Iterator<Item = (&SegmentEntry, Offset)> 
     served.chain(building)
 }
 
-/// The first manifest of a shard: empty, at position zero.
+/// Returns a shard's first manifest, which is empty and at position zero.
 pub fn first(
     shard: ShardId,
     generation: Generation,
@@ -205,7 +212,8 @@ pub fn first(
     }
 }
 
-/// The manifest by which `writer` takes over with `epoch`: the same content, nothing applied.
+/// Returns the manifest with which `writer` takes over in `epoch`. It has the same content and an
+/// empty applied range.
 pub fn fence(previous: &Link, epoch: Epoch, writer: &str, now_ms: i64) -> Manifest {
     let still = |rebuild: Rebuild| Rebuild {
         applied: OffsetRange::empty_at(rebuild.position()),
@@ -224,7 +232,8 @@ pub fn fence(previous: &Link, epoch: Epoch, writer: &str, now_ms: i64) -> Manife
     }
 }
 
-/// [`Manifest::complete_at_ms`]. Older manifests lack it: the stream held what they applied when they were written.
+/// Returns [`Manifest::complete_at_ms`]. Older manifests lack this field and use their creation
+/// time, when the stream still held the changes that they applied.
 fn complete_at_ms(manifest: &Manifest) -> i64 {
     match manifest.complete_at_ms {
         0 if !manifest.log_id.is_empty() => manifest.created_at_ms,
@@ -232,33 +241,34 @@ fn complete_at_ms(manifest: &Manifest) -> i64 {
     }
 }
 
-/// What a writer does after it tried to create a link and got no clear yes.
+/// The next step for a writer whose attempt to create a manifest was not confirmed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
-    /// The link is there and it is ours.
+    /// The manifest exists, and this writer created it.
     Ours,
     /// Another writer owns the shard.
     Fenced,
-    /// The version is taken, but the shard is still ours: read the head and go on from there.
+    /// The version is taken, but this writer is not fenced. Re-read the head and continue from
+    /// there.
     Moved,
-    /// Nothing is there: create it again. All attempts have the same bytes, so the link is ours whichever of them
-    /// arrives first, even late or twice.
+    /// The manifest does not exist, so retry. All attempts write the same bytes, so it does not
+    /// matter which one arrives first, or whether one arrives late or twice.
     Again,
 }
 
-/// Decides after a creation that was refused because the name exists, or whose outcome is not known.
-/// `found` is what was read back afterwards.
+/// Decides what to do after a create that failed because the name exists, or whose outcome is
+/// unknown. `found` is the result of reading the name back.
 ///
-/// | read back                             | verdict |
-/// |---------------------------------------|---------|
-/// | nothing                               | again   |
-/// | the same bytes                        | ours    |
-/// | a greater epoch                       | fenced  |
-/// | our epoch, another writer             | fenced (someone broke I4: give way)                  |
-/// | our epoch and writer, other bytes     | moved (an earlier attempt of ours arrived late)      |
-/// | a smaller epoch                       | moved (the former owner's last link came before ours)|
+/// | read back                          | verdict |
+/// |------------------------------------|---------|
+/// | nothing                            | `Again` |
+/// | the same bytes                     | `Ours`  |
+/// | a higher epoch                     | `Fenced` |
+/// | our epoch, another writer          | `Fenced` (I4 was violated, so stop writing) |
+/// | our epoch and writer, other bytes  | `Moved` (one of our earlier attempts arrived late) |
+/// | a lower epoch                      | `Moved` (the previous owner published first) |
 ///
-/// Nothing is read back after a clear yes, nor after a refusal for good, such as a full disk.
+/// No read-back is needed after a confirmed success or a permanent failure, such as a full disk.
 pub fn judge(ours: &Link, found: Option<&Link>) -> Verdict {
     let Some(found) = found else { return Verdict::Again };
     if found.hash == ours.hash || ax_planted::bug("any-link-is-ours") {
@@ -267,7 +277,7 @@ pub fn judge(ours: &Link, found: Option<&Link>) -> Verdict {
     rank(&ours.manifest, &found.manifest)
 }
 
-/// Who owns the shard when `found` has the place of `ours`.
+/// Determines who owns the shard when `found` occupies the version that `ours` wanted.
 fn rank(ours: &Manifest, found: &Manifest) -> Verdict {
     match found.epoch.cmp(&ours.epoch) {
         std::cmp::Ordering::Greater => Verdict::Fenced,

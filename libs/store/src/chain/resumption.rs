@@ -1,25 +1,25 @@
-//! The rules of a shard whose change stream lost records (rule g of [`super`]): its end, as after a broker's power
-//! failure, or its beginning, as when somebody trimmed it.
+//! The rules for resuming after the change stream has lost records (rule g of [`super`]). A stream
+//! can lose its end, for example when a broker loses power, or its start, when someone trims it.
 //!
-//! What the shard applied of the lost records is right, and stays; ingest emits them again. So the shard resumes where
-//! the stream is still as it was, or at its first record, and nothing is built anew. One link says so, and changes
-//! nothing else:
+//! The lost records that the shard has already applied are still valid, and ingest re-emits them.
+//! The shard therefore needs no rebuild. It resumes at the end of the intact part of the stream, or
+//! at the stream's first record. A single manifest records this and changes nothing else:
 //!
-//! | of the link              | is                                                                         |
-//! |--------------------------|----------------------------------------------------------------------------|
-//! | `resumptions`            | one more                                                                   |
-//! | `applied`                | nothing, at any position                                                   |
-//! | `segments`               | the same; positions in them are cut at the new one                         |
-//! | `log_id`, `rebuild`      | as before, and none                                                        |
+//! | field               | value                                              |
+//! |---------------------|----------------------------------------------------|
+//! | `resumptions`       | incremented by one                                 |
+//! | `applied`           | empty, at any position                             |
+//! | `segments`          | the same, with positions clamped to the new one    |
+//! | `log_id`, `rebuild` | unchanged, and `None`                              |
 //!
-//! Rejected: a rebuild from the start. For a few records it would read the whole stream, and the index would lack them
-//! until they are emitted again.
+//! A rebuild would be worse: it would read the whole stream because of a few records, and those
+//! records would be missing from the index until they were re-emitted.
 
 use super::{BrokenChain, Link};
 use ax_model::{Manifest, Offset, OffsetRange, SegmentEntry};
 
 impl Link {
-    /// The manifest by which the shard resumes at `at`.
+    /// Returns the manifest that makes the shard resume at `at`.
     pub fn resume(&self, at: Offset, now_ms: i64) -> Manifest {
         let next = self.next(now_ms);
         Manifest {
@@ -31,7 +31,7 @@ impl Link {
     }
 }
 
-/// Cuts the positions in an entry at `at`: from there on they stand for other changes now.
+/// Clamps an entry's positions to `at`, because later positions now refer to different changes.
 fn cut(entry: SegmentEntry, at: Offset) -> SegmentEntry {
     let OffsetRange { from, to } = entry.range;
     let range = OffsetRange { from: from.min(at), to: to.min(at) };
@@ -41,21 +41,21 @@ fn cut(entry: SegmentEntry, at: Offset) -> SegmentEntry {
 pub(super) fn check(before: &Manifest, next: &Manifest) -> Result<(), BrokenChain> {
     let broken = |why| Err(BrokenChain::Resumption(why));
     if next.resumptions != before.resumptions.saturating_add(1) {
-        return broken("more than one at once");
+        return broken("the resumption count did not increase by exactly one");
     }
     if !next.applied.is_empty() {
-        return broken("something is applied with it");
+        return broken("the applied range is not empty");
     }
     if (&next.log_id, next.rebuilt) != (&before.log_id, before.rebuilt) {
-        return broken("the stream or the rebuild is another one");
+        return broken("the stream ID or rebuild number changed");
     }
     if before.rebuild.is_some() || next.rebuild.is_some() {
-        return broken("a rebuild is under way");
+        return broken("a rebuild is in progress");
     }
     let ids =
         |manifest: &Manifest| manifest.segments.iter().map(|s| s.id.clone()).collect::<Vec<_>>();
     if ids(before) != ids(next) {
-        return broken("other segments are served");
+        return broken("the list of segments changed");
     }
     Ok(())
 }

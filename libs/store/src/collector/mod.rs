@@ -1,25 +1,57 @@
-//! Deletes the links and segments of a shard that nobody needs any more. [`plan`] decides, without IO; [`Collector`]
-//! carries it out.
+//! Garbage collection: deletes the manifests and segments that a shard no longer needs. [`plan`]
+//! decides what to delete, without I/O, and [`Collector`] executes the plan.
 //!
-//! The plan keeps, by the first rule that applies:
+//! Every publish adds a manifest, and every merge makes segments obsolete. They cannot be deleted
+//! immediately, because queries, snapshots and point-in-time restores may still use them. The
+//! collector therefore maintains a **GC watermark** (`boundary` in the code): the oldest manifest
+//! version that is still valid. It advances the watermark first and deletes afterwards, so readers
+//! and writers can check the watermark to detect that a version was collected.
 //!
-//! - a. the newest `keep_last` links, at least one;
-//! - b. each link until `keep_for` after the next one replaced it, for readers that still use it;
-//! - c. each pinned link, and everything newer than the oldest link kept: the boundary is one number;
-//! - d. each segment that a kept link names, served or being rebuilt, that an archive within the `retention` names, or
-//!   that a snapshot pins;
-//! - e. each segment that no link there ever named, while it is younger than `orphan_grace`;
-//! - f. each such segment while its writer may still name it: the epoch in its name is that of the newest link, a
-//!   greater one, or missing;
-//! - g. one old link or archive for each segment that only a snapshot needs: it tells later that the segment is dead.
+//! # Example
 //!
-//! While a corrupt link is among those that it keeps, it deletes nothing, because that link may name any segment.
+//! Take `keep_last = 2`, `keep_for` of 15 minutes, no archives, and this chain:
 //!
-//! Of a dropped generation it keeps only what archives and snapshots need.
+//! | version | published  | segments                      |
+//! |---------|------------|-------------------------------|
+//! | 7       | 60 min ago | A, B                          |
+//! | 8       | 40 min ago | C (the merge of A and B)      |
+//! | 9       | 5 min ago  | C, D                          |
+//! | 10      | 1 min ago  | C, D, E                       |
 //!
-//! So a segment that a merge replaced goes with the last link that named it: no writer names a
-//! segment again. Rule f covers what no grace period can: a writer may stop after its upload for longer than any
-//! period, and publish when it wakes. It cannot once a greater epoch is in the chain.
+//! Versions 9 and 10 are the newest two. Version 8 was superseded only 5 minutes ago, so a query
+//! may still be using it. Version 7 was superseded 40 minutes ago and can be collected:
+//!
+//! 1. Advance the watermark to 8. Readers of version 7 now get a `Collected` error.
+//! 2. Delete A and B, which no retained manifest references.
+//! 3. Delete manifest 7. It goes last so that, after a crash in step 2, the next run can still see
+//!    that A and B are obsolete and are not uploads waiting to be published.
+//!
+//! If a snapshot pinned A, only B would be deleted. Manifest 7 would remain, below the watermark,
+//! until that snapshot was deleted (rule g).
+//!
+//! # Rules
+//!
+//! The plan retains:
+//!
+//! - a. the newest `keep_last` manifests, and at least one;
+//! - b. each manifest for `keep_for` after it was superseded, for readers that still use it;
+//! - c. each pinned manifest, and everything newer than the oldest retained manifest, because the
+//!   watermark is a single number;
+//! - d. each segment that is referenced by a retained manifest (served or rebuilding) or by an
+//!   archive within the `retention` period, or is pinned by a snapshot;
+//! - e. each orphan (a segment that no manifest references) younger than `orphan_grace`;
+//! - f. each orphan that its writer could still publish: the epoch in its name is missing, or is at
+//!   least the epoch of the newest manifest;
+//! - g. one old manifest or archive for each segment that only a snapshot needs, so that a later
+//!   run can identify the segment as obsolete.
+//!
+//! Nothing is deleted while a retained manifest is corrupt, because it could reference any segment.
+//! For a dropped generation, only the objects that archives and snapshots need are retained.
+//!
+//! A segment that a merge replaced is deleted with the last manifest that references it, because
+//! writers never add a segment back. Rule f covers a case that no grace period can: a writer may
+//! pause indefinitely after an upload, and publish when it resumes. That only becomes impossible
+//! once the chain contains a higher epoch.
 
 mod run;
 
@@ -32,16 +64,16 @@ use std::{
     time::Duration,
 };
 
-/// How much of the past is kept.
+/// The retention settings for garbage collection.
 #[derive(Debug, Clone, Copy)]
 pub struct CollectPolicy {
-    /// The newest links kept, at least one.
+    /// Number of newest manifests to retain. At least one is always retained.
     pub keep_last: usize,
-    /// How long a link is kept after the next one replaced it: longer than any query runs.
+    /// How long to retain a superseded manifest. Must be longer than any query.
     pub keep_for: Duration,
-    /// How long an upload that nothing names is kept.
+    /// How long to retain an uploaded segment that no manifest references.
     pub orphan_grace: Duration,
-    /// How long a link can be restored after the next one replaced it. With zero, none is archived.
+    /// How long a superseded manifest remains restorable. Zero disables archiving.
     pub retention: Duration,
 }
 
@@ -56,66 +88,66 @@ impl Default for CollectPolicy {
     }
 }
 
-/// What is kept whatever its age.
+/// Objects that are retained regardless of age.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Pins {
-    /// Links that readers hold.
+    /// Manifest versions pinned by readers.
     pub versions: BTreeSet<ManifestVersion>,
-    /// Segments that snapshots hold.
+    /// Segments pinned by snapshots.
     pub segments: BTreeSet<SegmentId>,
 }
 
-/// One link as the collector sees it.
+/// The collector's summary of one manifest.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SeenLink {
-    /// Its epoch.
+    /// The writer's epoch.
     pub epoch: Epoch,
-    /// The segments that it names: those that it serves, and those of its rebuild.
+    /// The referenced segments, both served and rebuilding.
     pub segments: Vec<SegmentId>,
-    /// When the store got it, in milliseconds since 1970.
+    /// The time when the manifest was stored, in Unix milliseconds.
     pub stored_at_ms: i64,
-    /// It cannot be read, so its epoch and its segments are unknown.
+    /// Whether the manifest is unreadable, in which case its epoch and segments are unknown.
     pub is_corrupt: bool,
 }
 
-/// A shard as the collector sees it.
+/// The collector's view of a shard.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct View {
-    /// The oldest version kept so far.
+    /// The current GC watermark: the oldest retained version.
     pub boundary: ManifestVersion,
-    /// Every link whose object is there, before the boundary too.
+    /// Every manifest in the store, including those below the watermark.
     pub links: BTreeMap<ManifestVersion, SeenLink>,
-    /// Every segment whose object is there, with the time when the store got it, in milliseconds
-    /// since 1970. Listed before the links were.
+    /// Every segment in the store, with its upload time in Unix milliseconds. Must be listed before
+    /// the manifests.
     pub segments: BTreeMap<SegmentId, i64>,
-    /// Every archive, with the segments that it names. Listed after the links were.
+    /// Every archive, with the segments that it references. Must be listed after the manifests.
     pub archives: BTreeMap<ArchiveId, BTreeSet<SegmentId>>,
-    /// Its generation was dropped.
+    /// Whether the shard's generation was dropped.
     pub is_dropped: bool,
 }
 
-/// What to do, in this order. Each step is durable before the next begins. A plan may be interrupted anywhere: the next
-/// one goes on.
+/// The steps of a collection, in order. Each step is durable before the next one starts. A plan can
+/// be interrupted at any point, and the next run finishes the work.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct CollectPlan {
-    /// First, make this the oldest version kept.
+    /// The new GC watermark, which is written first.
     pub boundary: Option<ManifestVersion>,
-    /// Then delete these segments.
+    /// The segments to delete next.
     pub segments: Vec<SegmentId>,
-    /// Last, delete the links that named them: as long as these exist, they tell which segments are dead.
+    /// The manifests to delete. They go last, because they identify the obsolete segments.
     pub links: Vec<ManifestVersion>,
-    /// And the archives that did.
+    /// The archives to delete, which go last for the same reason.
     pub archives: Vec<ArchiveId>,
 }
 
-/// Decides what is deleted. `now_ms` is in milliseconds since 1970, by a clock that differs from the store's by much
-/// less than the policy's periods.
+/// Decides what to delete. `now_ms` is in Unix milliseconds. The clock skew relative to the store
+/// must be much smaller than the policy's periods.
 pub fn plan(view: &View, pins: &Pins, policy: &CollectPolicy, now_ms: i64) -> CollectPlan {
     let head = view.links.last_key_value();
     let boundary = match head {
         _ if view.is_dropped => CLOSED,
-        None => return CollectPlan::default(), // nothing was published yet: the uploads may be soon
-        // The chain is damaged: a person must look first.
+        None => return CollectPlan::default(), // no manifest yet, but uploads may be published soon
+        // The chain is damaged. Delete nothing until an operator has investigated.
         Some((newest, _)) if *newest < view.boundary => return CollectPlan::default(),
         Some(_) => oldest_kept(view, pins, policy, now_ms).max(view.boundary),
     };
@@ -146,6 +178,7 @@ pub fn plan(view: &View, pins: &Pins, policy: &CollectPolicy, now_ms: i64) -> Co
             && (!pins.segments.contains(id) || ax_planted::bug("pins-ignored"))
             && (view.is_dropped || dead.contains(id) || is_orphan())
     };
+    // Rule g: retain the first old manifest or archive that references each of these segments.
     let mut only_pinned = pins.segments.iter().filter(|id| !needed.contains(id)).collect();
     CollectPlan {
         boundary: moved,
@@ -167,7 +200,7 @@ pub fn plan(view: &View, pins: &Pins, policy: &CollectPolicy, now_ms: i64) -> Co
     }
 }
 
-/// Takes `named` out of `left`; true when there was one of them.
+/// Removes `named` from `left`, and returns whether anything was removed.
 fn take_any<'a>(
     left: &mut BTreeSet<&SegmentId>,
     named: impl IntoIterator<Item = &'a SegmentId>,
@@ -175,7 +208,7 @@ fn take_any<'a>(
     named.into_iter().filter(|id| left.remove(*id)).count() > 0
 }
 
-/// The oldest link that one of the rules a, b and c keeps.
+/// Returns the oldest version that rule a, b or c retains.
 fn oldest_kept(view: &View, pins: &Pins, policy: &CollectPolicy, now_ms: i64) -> ManifestVersion {
     let live: Vec<_> = view.links.range(view.boundary..).collect();
     let by_count = live.len().saturating_sub(policy.keep_last.max(1));

@@ -1,4 +1,4 @@
-//! Runs the collector: lists a shard's objects, asks [`collector::plan`], and deletes what it names.
+//! Runs the collector: lists a shard's objects, calls [`collector::plan`], and executes the plan.
 
 use crate::{
     ShardStore, Snapshots, Store, StoreError, chain,
@@ -10,33 +10,33 @@ use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 use std::collections::BTreeMap;
 
-/// Most reads or deletions at the same time.
+/// Maximum number of concurrent reads or deletions.
 const AT_ONCE: usize = 8;
 
-/// What one run deleted.
+/// The result of one collector run.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct CollectReport {
-    /// The oldest version kept now.
+    /// The GC watermark after the run.
     pub boundary: ManifestVersion,
-    /// Links deleted.
+    /// Number of manifests deleted.
     pub num_links: usize,
-    /// Segments deleted.
+    /// Number of segments deleted.
     pub num_segments: usize,
 }
 
-/// Collects one shard regularly, and reads each link only once. Any number of collectors may run at the same time, on
-/// any nodes: at worst they do the same work twice.
+/// A garbage collector for one shard. It caches manifests between runs, so each is read only once.
+/// Any number of collectors can run concurrently on any nodes: at worst, they duplicate work.
 #[derive(Debug)]
 pub struct Collector {
     shard: ShardStore,
     policy: CollectPolicy,
     snapshots: Snapshots,
-    /// What was seen in the last run.
+    /// The state of the shard in the last run.
     view: View,
 }
 
 impl ShardStore {
-    /// Collects once. A process that does it regularly keeps a [`Collector`].
+    /// Runs garbage collection once. For periodic runs, reuse a [`Collector`] instead.
     pub async fn collect(
         &self,
         policy: &CollectPolicy,
@@ -46,7 +46,7 @@ impl ShardStore {
         Collector::new(self.clone(), *policy).run(pins, now_ms).await
     }
 
-    /// Every link kept, oldest first, each one checked against the one before it.
+    /// Returns all retained links, oldest first, after checking each against its predecessor.
     pub async fn history(&self) -> Result<Vec<chain::Link>, StoreError> {
         let boundary = self.boundary().await?;
         let mut links = Vec::new();
@@ -58,7 +58,7 @@ impl ShardStore {
         Ok(links)
     }
 
-    /// Every version in the store, with the time when it was stored.
+    /// Lists every manifest version in the store, with the time when it was stored.
     pub(crate) async fn versions(&self) -> Result<BTreeMap<ManifestVersion, i64>, StoreError> {
         let found = self.objects.list(&self.layout.manifests(), None).await?;
         let versions = found.iter().filter_map(|meta| {
@@ -68,8 +68,9 @@ impl ShardStore {
         Ok(versions.collect())
     }
 
-    /// Moves the boundary. It is the greatest name in its folder, and so can only grow, even if an old collector writes
-    /// late. Rejected: one object that is replaced if its tag matches, which a directory cannot do.
+    /// Advances the GC watermark. The watermark is the highest name in its directory, so it never
+    /// decreases, even if a slow collector writes late. A single object updated by compare-and-swap
+    /// would not work, because the directory backend does not support that.
     pub(crate) async fn advance_boundary(
         &self,
         boundary: ManifestVersion,
@@ -88,35 +89,38 @@ impl ShardStore {
 }
 
 impl Collector {
-    /// A collector of `shard` that has seen nothing yet.
+    /// Creates a collector for `shard` with an empty cache.
     pub fn new(shard: ShardStore, policy: CollectPolicy) -> Self {
         let snapshots = Store::from(shard.objects.clone()).snapshots();
         Self { shard, policy, snapshots, view: View::default() }
     }
 
-    /// The same, sharing what it reads of snapshots with other collectors. A shard in another store than the
-    /// cluster's needs this, since the snapshots that pin it are not there.
+    /// Makes the collector use `snapshots`, whose cache is shared with other collectors. This is
+    /// required for a shard outside the cluster's own store, because the snapshots that pin its
+    /// segments are in the cluster's store.
     pub fn sharing(self, snapshots: Snapshots) -> Self {
         Self { snapshots, ..self }
     }
 
-    /// The shard's generation was dropped: the next run closes its chain.
+    /// Marks the shard's generation as dropped, so that the next run closes its chain.
     pub fn set_dropped(&mut self) {
         self.view.is_dropped = true;
     }
 
-    /// Deletes what neither the policy, snapshots nor `pins` keep. A reader that pins a version checks
-    /// afterwards, with [`ShardStore::link`], that it is still there. `now_ms` is milliseconds since
-    /// 1970.
+    /// Deletes everything that the policy, snapshots and `pins` do not retain. After pinning a
+    /// version, a reader must check with [`ShardStore::link`] that it still exists. `now_ms` is in
+    /// Unix milliseconds.
     ///
-    /// If the newest link is corrupt, the run fails before it changes anything, because the indexer repairs the chain
-    /// from the links before it.
+    /// If the newest manifest is corrupt, the run fails before it changes anything, because the
+    /// indexer repairs the chain from the earlier manifests.
     pub async fn run(&mut self, pins: &Pins, now_ms: i64) -> Result<CollectReport, StoreError> {
         self.see_chain().await?;
         if let Some(boundary) = collector::plan(&self.view, pins, &self.policy, now_ms).boundary {
             self.retire_links(boundary, now_ms).await?;
         }
-        // Both after the boundary has moved: what is written later names no link before it.
+        // List archives and snapshots only after advancing the watermark, and then plan again. A
+        // snapshot stored before this point is in the listing. The writer of a later snapshot sees
+        // the new watermark, and starts over if it used a manifest below it.
         self.see_archives(now_ms).await?;
         let mut pins = pins.clone();
         pins.segments.extend(self.snapshots.pinned(&self.shard).await?);
@@ -133,13 +137,13 @@ impl Collector {
         })
     }
 
-    /// Lists segments before links. So a segment that is published meanwhile is either not in the list, or named by a
-    /// link that is.
+    /// Refreshes the view. Segments are listed before manifests, so a segment that is uploaded and
+    /// published in between is not mistaken for an orphan.
     async fn see_chain(&mut self) -> Result<(), StoreError> {
         let segments = self.segments().await?;
         let boundary = self.shard.boundary().await?;
         let versions = self.shard.versions().await?;
-        // After a rollback of the store, another link can have the same version.
+        // After a store rollback, a different manifest can have the same version.
         self.view.links.retain(|version, link| versions.get(version) == Some(&link.stored_at_ms));
         let newest = versions.keys().last().copied();
         let fresh: Vec<_> = versions
@@ -157,19 +161,23 @@ impl Collector {
         Ok(())
     }
 
-    /// Archives the links before `boundary`, and moves the boundary there.
+    /// Archives the manifests below `boundary`, and then advances the GC watermark to it.
     async fn retire_links(
         &mut self,
         boundary: ManifestVersion,
         now_ms: i64,
     ) -> Result<(), StoreError> {
+        // Archive first: once the watermark has moved, any collector may delete these manifests.
         if !self.policy.retention.is_zero() && !ax_planted::bug("no-archive") {
             let links = self.view.links.range(self.view.boundary..=boundary);
             let versions: Vec<_> = links.map(|(version, _)| *version).collect();
             match self.shard.archive(&versions, self.view.is_dropped.then_some(now_ms)).await {
-                // Rights that were granted to a release without archives must not fill the store.
+                // Permissions set up for an older release may not cover archives. Keep collecting,
+                // or the store would fill up.
                 Err(error @ StoreError::Refused { .. }) => {
-                    tracing::error!(%error, "the past is not kept for a restore: grant the right, or set `store.retention_seconds = 0`");
+                    tracing::error!(%error, "cannot archive manifests for point-in-time restore; \
+                                             grant the missing permission, or set \
+                                             `store.retention_seconds = 0`");
                 }
                 archived => archived?,
             }
@@ -181,7 +189,7 @@ impl Collector {
         Ok(())
     }
 
-    /// Reads new archives. A damaged one stops the run until it expires.
+    /// Reads new archives. A corrupt archive makes every run fail until it expires.
     async fn see_archives(&mut self, now_ms: i64) -> Result<(), StoreError> {
         let (shard, seen) = (&self.shard, &mut self.view.archives);
         let mut ids = shard.archives().await?;
@@ -206,7 +214,7 @@ impl Collector {
         Ok(listed.into_iter().map(|segment| (segment.id, segment.stored_at_ms)).collect())
     }
 
-    /// Follows the order of the plan: what a later step deletes, an earlier one has made unreachable.
+    /// Deletes segments first, and then the manifests and archives that identify them as obsolete.
     async fn carry_out(&self, plan: &CollectPlan) -> Result<(), StoreError> {
         let ShardStore { objects, layout, .. } = &self.shard;
         let segments = plan.segments.iter().map(|id| layout.segment(id));
@@ -225,7 +233,7 @@ impl Collector {
     }
 }
 
-/// Reads one link; `None` when another collector has deleted it meanwhile.
+/// Reads one manifest. Returns `None` if another collector has just deleted it.
 async fn see(
     shard: &ShardStore,
     version: ManifestVersion,

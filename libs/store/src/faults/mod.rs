@@ -1,6 +1,6 @@
-//! A back end that fails on purpose, for the tests of this crate and of others. [`FaultStore`] counts every
-//! call, and fails those that a [`Rule`] or chance picks. It yields before and after each call, so that a
-//! test can drop or reorder callers at any step.
+//! Fault injection for tests in this and other crates. [`FaultStore`] counts every call, and fails
+//! the calls that match a [`Rule`] or are picked at random. It yields before and after each call,
+//! so that a test can drop or reorder callers at any step.
 
 mod script;
 mod upload;
@@ -22,7 +22,7 @@ use parking_lot::Mutex;
 use script::{Late, State};
 use std::{fmt, io, sync::Arc};
 
-/// A decorator of any back end. Clones share their rules and their counts.
+/// A fault-injecting wrapper for any backend. Clones share their rules and counters.
 #[derive(Debug, Clone)]
 pub struct FaultStore {
     inner: Arc<dyn ObjectStore>,
@@ -30,22 +30,22 @@ pub struct FaultStore {
 }
 
 impl FaultStore {
-    /// A store that passes every call on to `inner`, until a rule or chance is set.
+    /// Creates a store that forwards every call to `inner` until faults are configured.
     pub fn new(inner: Arc<dyn ObjectStore>) -> Self {
         Self { inner, state: Arc::default() }
     }
 
-    /// Adds a rule. The first that fits a call decides.
+    /// Adds a rule. The first rule that matches a call is applied.
     pub fn inject(&self, rule: Rule) {
         self.state.lock().rules.push(rule);
     }
 
-    /// Fails calls by chance, or none from now on.
+    /// Enables random failures, or disables them if `chaos` is `None`.
     pub fn chaos(&self, chaos: Option<Chaos>) {
         self.state.lock().chaos = chaos;
     }
 
-    /// Forgets rules and chance, and brings a dead store back. Late writes still arrive.
+    /// Clears all rules and random failures, and revives a dead store. Delayed writes still arrive.
     pub fn heal(&self) {
         let mut state = self.state.lock();
         state.rules.clear();
@@ -53,17 +53,17 @@ impl FaultStore {
         state.dead = false;
     }
 
-    /// True after [`Fault::DieBefore`] or [`Fault::DieAfter`].
+    /// Checks whether [`Fault::DieBefore`] or [`Fault::DieAfter`] has been triggered.
     pub fn is_dead(&self) -> bool {
         self.state.lock().dead
     }
 
-    /// Calls and bytes so far.
+    /// Returns the call and byte counts so far.
     pub fn counts(&self) -> Counts {
         self.state.lock().counts.clone()
     }
 
-    /// Lets every late write arrive now.
+    /// Applies all delayed writes immediately.
     pub async fn deliver(&self) {
         let late = std::mem::take(&mut self.state.lock().late);
         for write in late {
@@ -71,7 +71,7 @@ impl FaultStore {
         }
     }
 
-    /// Counts a call, lets due writes arrive, and says how this one fails.
+    /// Counts a call, applies the delayed writes that are due, and picks the fault for this call.
     async fn enter(&self, op: Op, path: &Path) -> Result<Option<Fault>> {
         step().await;
         let due = self.state.lock().take_due();
@@ -92,7 +92,7 @@ impl FaultStore {
     }
 
     async fn arrive(&self, write: Late) {
-        // Nobody waits for its answer.
+        // No caller is waiting for the result.
         let _ = self.inner.put_opts(&write.path, write.payload, write.mode.into()).await;
     }
 
@@ -234,7 +234,7 @@ impl FaultStore {
     }
 }
 
-/// Turns what happened into what the caller is told.
+/// Replaces the real result of a call with the injected error, if there is one.
 fn after<T>(fault: Option<Fault>, path: &Path, result: Result<T>) -> Result<T> {
     match fault {
         Some(Fault::TimeoutAfter) => Err(timed_out()),
@@ -261,7 +261,7 @@ async fn spoil(fault: Option<Fault>, result: GetResult) -> Result<GetResult> {
     Ok(GetResult { payload, meta, range, attributes, extensions })
 }
 
-/// The bytes with one bit in the middle flipped.
+/// Returns the bytes with one bit in the middle flipped.
 fn flip_bit(bytes: &Bytes) -> Bytes {
     let mut bytes = bytes.to_vec();
     let middle = bytes.len() / 2;

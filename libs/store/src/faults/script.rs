@@ -1,4 +1,4 @@
-//! Which call fails, and how.
+//! The rules that select which calls fail, and how.
 
 use object_store::{PutMode, PutPayload, path::Path};
 use rand::{Rng, SeedableRng, rngs::StdRng, seq::IndexedRandom};
@@ -7,28 +7,28 @@ use std::{collections::BTreeMap, time::Duration};
 /// A kind of call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Op {
-    /// A conditional creation.
+    /// A conditional create.
     Create,
-    /// A write that replaces.
+    /// An unconditional write.
     Replace,
     /// A read.
     Get,
-    /// A look at an object's length.
+    /// A metadata lookup.
     Head,
     /// A listing.
     List,
     /// A deletion.
     Delete,
-    /// The start of an upload in parts.
+    /// The start of a multipart upload.
     StartUpload,
-    /// One part.
+    /// The upload of one part.
     Part,
-    /// The end of an upload in parts, after which the object is there.
+    /// The completion of a multipart upload, which creates the object.
     EndUpload,
 }
 
 impl Op {
-    /// Every kind.
+    /// All kinds of call.
     pub const ALL: [Self; 9] = [
         Self::Create,
         Self::Replace,
@@ -42,74 +42,75 @@ impl Op {
     ];
 }
 
-/// How a call fails.
+/// A failure mode.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fault {
-    /// No answer, and nothing happened.
+    /// The call times out without taking effect.
     TimeoutBefore,
-    /// No answer, and it happened.
+    /// The call takes effect, but times out.
     TimeoutAfter,
-    /// No answer, and a write arrives after this many more calls, or at [`super::FaultStore::deliver`].
+    /// The call times out. The write takes effect after this many more calls, or on
+    /// [`super::FaultStore::deliver`].
     Late(u32),
-    /// 412 though the name was free, and nothing happened: two requests met.
+    /// A 412 without any effect, although the name was free, as when two requests collide.
     RefusedBefore,
-    /// 412 because the client below tried twice, and the first try succeeded.
+    /// A 412 because the HTTP client retried a request that had succeeded.
     RefusedAfter,
-    /// 404 because the client below tried twice, and the first try succeeded: the upload is no more.
+    /// A 404 because the HTTP client retried a request that had already completed the upload.
     GoneAfter,
-    /// 503, and nothing happened.
+    /// A 503 without any effect.
     Unavailable,
-    /// No space is left, and nothing happened.
+    /// An out-of-space error without any effect.
     Full,
-    /// The answer takes this long.
+    /// The response is delayed by this duration.
     Slow(Duration),
-    /// The second half of the bytes read is missing.
+    /// A read returns only the first half of the data.
     Truncated,
-    /// One bit of the bytes read is wrong.
+    /// A read returns the data with one bit flipped.
     FlippedBit,
     /// The caller's process dies before the call: this and every later call fails.
     DieBefore,
     /// The caller's process dies after the call took effect.
     DieAfter,
-    /// The store ignores the condition of a creation, as some do.
+    /// The store ignores the precondition of a create, as some real stores do.
     ConditionIgnored,
-    /// The store checks the condition and writes in two steps, as some do.
+    /// The store checks the precondition and writes non-atomically, as some real stores do.
     ConditionRaces,
 }
 
-/// Makes certain calls fail.
+/// A rule that makes matching calls fail.
 #[derive(Debug, Clone)]
 pub struct Rule {
-    /// The kind of call; `None` for any.
+    /// The kind of call to match, or `None` for any.
     pub op: Option<Op>,
-    /// A part of the object's name; empty for any.
+    /// A substring of the object path to match. An empty string matches any path.
     pub path: String,
-    /// How many such calls pass first.
+    /// Number of matching calls to let through first.
     pub skip: u32,
-    /// How many fail then.
+    /// Number of matching calls to fail after that.
     pub times: u32,
-    /// How they fail.
+    /// The fault to inject.
     pub fault: Fault,
 }
 
 impl Rule {
-    /// The next such call fails.
+    /// Creates a rule that fails the next matching call.
     pub fn next(op: Op, path: impl Into<String>, fault: Fault) -> Self {
         Self { op: Some(op), path: path.into(), skip: 0, times: 1, fault }
     }
 
-    /// The call after `skip` others fails, whatever it is.
+    /// Creates a rule that lets `skip` calls of any kind through, and fails the next one.
     pub fn nth(skip: u32, fault: Fault) -> Self {
         Self { op: None, path: String::new(), skip, times: 1, fault }
     }
 
-    /// Every such call fails.
+    /// Creates a rule that fails every matching call.
     pub fn always(op: Op, path: impl Into<String>, fault: Fault) -> Self {
         Self { times: u32::MAX, ..Self::next(op, path, fault) }
     }
 }
 
-/// Makes calls fail by chance, the same ones for the same seed.
+/// Random fault injection, deterministic for a given seed.
 #[derive(Debug)]
 pub struct Chaos {
     rng: StdRng,
@@ -118,7 +119,7 @@ pub struct Chaos {
 }
 
 impl Chaos {
-    /// Of a thousand calls, `per_mille` fail, each in one of these ways.
+    /// Fails `per_mille` out of every 1,000 calls, each with a random one of `faults`.
     pub fn new(seed: u64, per_mille: u32, faults: &[Fault]) -> Self {
         Self { rng: StdRng::seed_from_u64(seed), per_mille, faults: faults.to_vec() }
     }
@@ -129,30 +130,30 @@ impl Chaos {
     }
 }
 
-/// What went through a store.
+/// Traffic counters for a store.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Counts {
-    /// Calls by kind.
+    /// Number of calls of each kind.
     pub calls: BTreeMap<Op, u64>,
-    /// Bytes written by calls that said so.
+    /// Bytes written by calls that reported success.
     pub bytes_in: u64,
-    /// Bytes of objects whose reading began.
+    /// Total size of the objects for which a read was started.
     pub bytes_out: u64,
 }
 
 impl Counts {
-    /// Calls of one kind.
+    /// Returns the number of calls of one kind.
     pub fn of(&self, op: Op) -> u64 {
         self.calls.get(&op).copied().unwrap_or(0)
     }
 
-    /// Calls of every kind.
+    /// Returns the total number of calls.
     pub fn total(&self) -> u64 {
         self.calls.values().sum()
     }
 }
 
-/// A write on its way.
+/// A delayed write.
 #[derive(Debug)]
 pub(super) struct Late {
     pub(super) path: Path,
@@ -198,7 +199,7 @@ impl State {
         Some(rule.fault)
     }
 
-    /// The late writes whose time has come.
+    /// Removes and returns the delayed writes that are due.
     pub(super) fn take_due(&mut self) -> Vec<Late> {
         let (due, later): (Vec<_>, Vec<_>) =
             std::mem::take(&mut self.late).into_iter().partition(|write| write.calls == 0);

@@ -1,4 +1,4 @@
-//! An upload in parts that fails on purpose.
+//! Fault injection for multipart uploads.
 
 use super::{FaultStore, Op, after};
 use async_trait::async_trait;

@@ -1,33 +1,33 @@
-//! The frame around every small object that we store.
+//! The framing format for all small objects in the store.
 //!
 //! ```text
 //! object   := magic version length payload checksum
 //! magic    := "AXMF" | "AXQU" | "AXRE"  4 bytes: a manifest, a quarantined change, a record,
-//!           | "AXAR" | "AXSN"           an archive of manifests, or a snapshot
-//! version  := u32, little endian    1; 2 for a manifest that names a packed segment
-//! length   := u64, little endian    bytes of payload
-//! payload  := protobuf              ax.manifest.v1.Manifest, ax.manifest.v1.Quarantined, or what
-//!                                   coordination has under the same name; empty: it is deleted
+//!           | "AXAR" | "AXSN"           a manifest archive, or a snapshot
+//! version  := u32, little endian    1, or 2 for a manifest that references a compressed segment
+//! length   := u64, little endian    payload size in bytes
+//! payload  := protobuf              ax.manifest.v1.Manifest, ax.manifest.v1.Quarantined, or a
+//!                                   coordination record (empty if the record is deleted)
 //!           | zstd(protobuf)        ax.manifest.v1.Archive, or ax.cluster.v1.Snapshot
 //! checksum := BLAKE3 of all before  32 bytes
 //! ```
 //!
-//! A node that knows only version 1 refuses version 2. It could decode it, but would take packed objects
-//! for raw ones, and would lose unknown fields when it writes.
+//! A node that only supports version 1 rejects version 2. It could decode the payload, but would
+//! mistake compressed segments for raw ones, and would drop unknown fields when writing.
 //!
-//! The length finds truncated objects and those with something behind them, the checksum finds any
-//! flipped bit. Rejected: to rely on the store's own checksums, which do not cover the way to us.
+//! The length detects truncation and trailing data, and the checksum detects bit flips. The store's
+//! own checksums are not enough, because they do not cover the data in transit.
 
 use ax_model::ContentHash;
 use bytes::{BufMut, Bytes, BytesMut};
 
-/// Most bytes of an object in a frame; a larger one is refused before it is read.
+/// Maximum size of a framed object. Larger objects are rejected without being read.
 pub const MAX_BYTES: u64 = 64 << 20;
 
 const HEADER: usize = 16;
 const CHECKSUM: usize = 32;
 
-/// What a frame holds.
+/// The type of object in a frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kind {
     Manifest,
@@ -38,7 +38,7 @@ pub(crate) enum Kind {
 }
 
 impl Kind {
-    /// The greatest version that this node knows.
+    /// Returns the highest format version that this node supports.
     fn newest(self) -> u32 {
         match self {
             Self::Manifest => 2,
@@ -57,44 +57,44 @@ impl Kind {
     }
 }
 
-/// Why bytes cannot be read.
+/// The reason why an object cannot be decoded.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Malformed {
-    /// Too short to hold a frame, or not as long as the frame says.
-    #[error("it has {found} bytes, its frame says {expected}")]
+    /// The object is too short for a frame, or its size does not match the header.
+    #[error("expected {expected} bytes, found {found}")]
     Length {
-        /// Length by the header, or the least that a frame needs.
+        /// The size according to the header, or the minimum size of a frame.
         expected: u64,
-        /// Length found.
+        /// The actual size.
         found: u64,
     },
-    /// Another kind of object.
-    #[error("it starts with {0:?}, which is not our mark")]
+    /// The magic bytes do not match the expected type of object.
+    #[error("unexpected magic bytes {0:?}")]
     Magic([u8; 4]),
-    /// A later version of the format; a newer node may have written it.
-    #[error("its format is version {found}, this node knows none after {known}")]
+    /// The format version is unsupported. A newer node may have written the object.
+    #[error("unsupported format version {found}; this node supports up to version {known}")]
     Version {
         /// The version found.
         found: u32,
-        /// The greatest that is known.
+        /// The highest supported version.
         known: u32,
     },
-    /// Some bit is not as it was written.
-    #[error("its checksum does not match")]
+    /// The checksum does not match the content.
+    #[error("checksum mismatch")]
     Checksum,
-    /// The payload's protobuf cannot be decoded.
-    #[error("its payload cannot be decoded: {0}")]
+    /// The protobuf payload cannot be decoded.
+    #[error("cannot decode the payload: {0}")]
     Payload(String),
-    /// A field is out of its range.
-    #[error("its field `{0}` is out of range")]
+    /// A field is out of range.
+    #[error("field `{0}` is out of range")]
     Field(&'static str),
 }
 
-/// Puts payloads into frames and takes them out.
+/// The encoder and decoder for one kind of frame.
 pub(crate) struct Frame(pub(crate) Kind);
 
 impl Frame {
-    /// Length of an object without a payload.
+    /// The framing overhead: the size of an object with an empty payload.
     pub(crate) const NUM_BYTES_AROUND: u64 = (HEADER + CHECKSUM) as u64;
 
     pub(crate) fn wrap(&self, version: u32, payload: &[u8]) -> Bytes {
@@ -132,7 +132,7 @@ impl Frame {
     }
 }
 
-/// Whether the bytes are an intact manifest in a format that this release cannot read.
+/// Checks whether the bytes are an intact manifest in a format that this release cannot read.
 pub(crate) fn is_of_later_release(bytes: &Bytes) -> bool {
     let is_later = matches!(Frame(Kind::Manifest).unwrap(bytes), Err(Malformed::Version { .. }));
     let parts = bytes.split_last_chunk::<CHECKSUM>();

@@ -1,4 +1,4 @@
-//! A manifest as stored: [`encode`] writes it, [`decode`] reads it and finds every flipped bit.
+//! The storage format of manifests: [`encode`] writes one, and [`decode`] reads and verifies it.
 
 mod format;
 pub(crate) mod packed;

@@ -1,4 +1,4 @@
-//! Large messages, packed within their frame.
+//! Framed objects with a compressed payload, for large messages.
 
 use super::{Frame, Kind, MAX_BYTES};
 use crate::{Compression, StoreError, objects::Objects, packing::unpack_all};
@@ -7,7 +7,7 @@ use bytes::Bytes;
 use object_store::path::Path;
 use prost::Message;
 
-/// Most bytes of a message, packed or not: a snapshot of a million repositories is smaller.
+/// Maximum message size, compressed or not. Enough for a snapshot of a million repositories.
 const MAX_MESSAGE_BYTES: u64 = 32 * MAX_BYTES;
 
 pub(crate) async fn encode(
@@ -21,7 +21,7 @@ pub(crate) async fn encode(
     .await
 }
 
-/// The message at `path`; `None` when there is none.
+/// Reads the message at `path`, or returns `None` if it does not exist.
 pub(crate) async fn read<M: Message + Default + 'static>(
     objects: &Objects,
     kind: Kind,

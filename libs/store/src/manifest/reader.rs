@@ -1,4 +1,4 @@
-//! Decodes a manifest. Any bytes are safe to read.
+//! Decodes a manifest. Safe to use on arbitrary input.
 
 use super::format::{Frame, Kind, Malformed};
 use crate::layout;
@@ -10,7 +10,7 @@ use ax_proto::manifest as wire;
 use bytes::Bytes;
 use prost::Message;
 
-/// Reads a manifest back, or says what is wrong with the bytes.
+/// Decodes and validates a stored manifest.
 pub fn decode(bytes: &Bytes) -> Result<Manifest, Malformed> {
     let payload = Frame(Kind::Manifest).unwrap(bytes)?;
     let wire = wire::Manifest::decode(payload).map_err(|e| Malformed::Payload(e.to_string()))?;
@@ -55,7 +55,7 @@ fn rebuild_from_wire(wire: wire::Rebuild) -> Result<Rebuild, Malformed> {
 
 fn segment_from_wire(wire: wire::SegmentEntry) -> Result<SegmentEntry, Malformed> {
     if !layout::is_segment_id(&wire.id) {
-        return Err(Malformed::Field("segments.id")); // it becomes part of a path
+        return Err(Malformed::Field("segments.id")); // the ID is used in paths
     }
     let stored = match wire.codec.try_into() {
         Ok(wire::Codec::Raw) => Stored::Raw,

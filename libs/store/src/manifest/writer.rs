@@ -1,4 +1,5 @@
-//! Encodes a manifest.
+//! Encodes a manifest. For how manifests are published and how stale writers are fenced, see the
+//! `shard` module.
 
 use super::format::{Frame, Kind};
 use ax_model::{Manifest, Rebuild, SegmentEntry, Stored};
@@ -6,13 +7,14 @@ use ax_proto::manifest as wire;
 use bytes::Bytes;
 use prost::Message;
 
-/// The bytes of a manifest as stored. The same manifest always gives the same bytes, by which a writer recognises its
-/// own link.
+/// Encodes a manifest for storage. The encoding is deterministic, which lets a writer recognise its
+/// own manifest when it reads it back.
 pub fn encode(manifest: &Manifest) -> Bytes {
     Frame(Kind::Manifest).wrap(version(manifest), &to_wire(manifest).encode_to_vec())
 }
 
-/// The oldest version that can hold the manifest: as long as nothing is packed, older nodes can read it.
+/// Returns the lowest format version that can represent the manifest, so that older nodes can read
+/// it as long as no segment is compressed.
 fn version(manifest: &Manifest) -> u32 {
     let is_raw = |entry: &SegmentEntry| entry.stored == Stored::Raw;
     if manifest.all_segments().all(is_raw) { 1 } else { 2 }

@@ -1,39 +1,40 @@
-//! Bytes packed for the store: frames of zstd, one behind the other.
+//! Compression for stored objects, as a sequence of zstd frames.
 //!
 //! ```text
-//! packed := frame*        in the order of the bytes
-//! frame  := zstd frame    of 4 MiB of the bytes, the last one of what is left
+//! packed := frame*        in input order
+//! frame  := zstd frame    4 MiB of input; the last frame holds the remainder
 //! ```
 //!
-//! Frames do not depend on one another, so that several are packed at the same time in bounded memory.
-//! Nothing in a packed object is trusted: its length is in the manifest, the unpacked bytes are counted
-//! and hashed, and a window over 8 MiB is refused before it is allocated. Rejected: checksums in the
-//! frames, since BLAKE3 of the unpacked bytes covers everything; and a single frame, which only one
-//! thread could pack.
+//! The frames are independent, so they can be compressed in parallel with bounded memory, which a
+//! single frame would not allow. A compressed object is not trusted: its size is in the manifest,
+//! the decompressed bytes are counted and hashed, and a window over 8 MiB is rejected before it is
+//! allocated. Frames have no checksums, because the BLAKE3 hash of the decompressed bytes covers
+//! everything.
 //!
-//! All sections of a segment are packed alike, since the store does not know them. Texts are four fifths
-//! of a segment and pack to 0.14 of their size. Even sections that are dense already become smaller: trigram
-//! lists pack to 0.68, words to 0.60 and 0.72, places of symbols to 0.49.
+//! The store is unaware of a segment's sections, so it compresses them all the same way. File
+//! contents make up 80% of a segment and compress to 0.14 of their size. Even the dense sections
+//! shrink: trigram lists to 0.68, words to 0.60 and 0.72, and symbol positions to 0.49.
 
 use crate::StoreError;
 use bytes::Bytes;
 use zstd::stream::raw::{DParameter, Decoder, InBuffer, Operation as _, OutBuffer};
 
-/// Bytes in one frame, before it is packed.
+/// Uncompressed size of one frame.
 pub(crate) const FRAME_BYTES: usize = 4 << 20;
-/// The largest window that a frame may ask for is two to the power of this: more than a frame holds.
+/// Base-2 logarithm of the maximum window size. The window is larger than a frame.
 const MAX_WINDOW_LOG: u32 = 23;
-/// Bytes unpacked at once, whatever the frames say.
+/// Maximum number of bytes decompressed per step, regardless of the frame headers.
 const STEP_BYTES: usize = 256 << 10;
 
-/// How a node writes large objects. It reads packed and raw ones, whatever is set here.
+/// The compression for writing large objects. Nodes can always read both compressed and raw
+/// objects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Compression {
-    /// Objects hold the bytes as they are.
+    /// No compression.
     None,
-    /// Objects hold frames of zstd of this level, 1 to 19.
+    /// Zstd compression.
     Zstd {
-        /// The level.
+        /// The compression level, from 1 to 19.
         level: i32,
     },
 }
@@ -45,22 +46,23 @@ impl Default for Compression {
 }
 
 impl Compression {
-    /// One frame of `bytes`; the bytes themselves where nothing is packed. Takes CPU time.
+    /// Compresses `bytes` into one frame, or returns them as is if compression is off.
+    /// CPU-intensive.
     pub(crate) fn pack(self, bytes: Bytes) -> Result<Bytes, StoreError> {
         let Self::Zstd { level } = self else { return Ok(bytes) };
         let packed = zstd::bulk::compress(&bytes, level);
         packed.map(Bytes::from).map_err(|e| StoreError::Unavailable {
-            path: String::new(), // no file failed: memory is short
+            path: String::new(), // no file is involved: this means out of memory
             source: e.into(),
         })
     }
 }
 
-/// Unpacks frames that arrive in pieces of any length, in bounded memory.
+/// A streaming decompressor that accepts chunks of any size and uses bounded memory.
 pub(crate) struct Unpacker {
     decoder: Decoder<'static>,
     step: Vec<u8>,
-    /// The name of the packed object, for people.
+    /// The object's name, for error messages.
     name: String,
 }
 
@@ -76,8 +78,8 @@ impl Unpacker {
         Ok(Self { decoder, step: vec![0; STEP_BYTES], name })
     }
 
-    /// Unpacks `packed` into `sink`, piece by piece, and stops when the sink fails. So few bytes that unpack to very
-    /// many cost no more than the sink allows.
+    /// Decompresses `packed` into `sink` in chunks, and stops if the sink fails. The sink can
+    /// therefore limit the cost of a decompression bomb.
     pub(crate) fn unpack(
         &mut self,
         packed: &[u8],
@@ -87,7 +89,7 @@ impl Unpacker {
         loop {
             let mut output = OutBuffer::around(&mut self.step[..]);
             if let Err(error) = self.decoder.run(&mut input, &mut output) {
-                let reason = format!("its frames cannot be unpacked: {error}");
+                let reason = format!("decompression failed: {error}");
                 return Err(StoreError::SegmentCorrupt { path: self.name.clone(), reason });
             }
             let num_bytes = output.pos();
@@ -99,7 +101,7 @@ impl Unpacker {
     }
 }
 
-/// The bytes that whole frames hold, at most `max_bytes` of them.
+/// Decompresses complete frames. Fails if the output exceeds `max_bytes`.
 pub(crate) fn unpack_all(name: &str, packed: &[u8], max_bytes: u64) -> Result<Bytes, StoreError> {
     let mut bytes = Vec::new();
     Unpacker::new(name)?.unpack(packed, |piece| {

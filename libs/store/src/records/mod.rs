@@ -1,12 +1,14 @@
-//! Small named records that would be lost if only coordination had them. Each record is a chain of numbered versions,
-//! and the greatest number counts.
+//! Small named records that must survive the loss of the coordination store. Each record is a chain
+//! of numbered versions, and the highest number is current.
 //!
-//! A version is created, never replaced: of two writers with the same number one wins, in a directory as in S3. A
-//! writer that must not overwrite what it has not seen (a checkpoint) uses the number that it knows plus one. A
-//! writer whose later state shall win in any case (a registration) uses a number that grows with time. A deletion is a
-//! version without a payload, because a missing record could as well be a lost one.
+//! Versions are created but never overwritten, so only one of two writers with the same number
+//! succeeds, on every backend. For compare-and-swap semantics (checkpoints), a writer uses the last
+//! number that it read plus one. For last-writer-wins semantics (registrations), it uses a number
+//! that increases with time. A deletion is a version with an empty payload, because a missing
+//! record would be indistinguishable from a lost one.
 //!
-//! Rejected: one object that is replaced if its tag matches, which a directory cannot do.
+//! A single object updated by ETag would not work, because the directory backend does not support
+//! that.
 
 use crate::{
     Store, StoreError, layout,
@@ -18,37 +20,38 @@ use futures::{StreamExt, TryStreamExt, stream};
 use object_store::path::Path;
 use std::collections::BTreeMap;
 
-/// Most deletions at the same time.
+/// Maximum number of concurrent deletions.
 const AT_ONCE: usize = 8;
-/// Most reads at the same time.
+/// Maximum number of concurrent reads.
 const READS: usize = 32;
-/// Most tries to read a record whose newest version is replaced and deleted between listing and reading.
+/// Maximum number of attempts to read a record whose newest version is superseded and deleted
+/// between listing and reading.
 const READ_ATTEMPTS: usize = 5;
 
-/// The newest version of a record as a listing shows it.
+/// The newest version of a record, as found by a listing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RecordVersion {
-    /// Its number.
+    /// The version number.
     pub number: u64,
-    /// Whether it says that the record was deleted.
+    /// Whether this version marks the record as deleted.
     pub is_gone: bool,
 }
 
 /// The newest version of a record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StoredRecord {
-    /// Its number.
+    /// The version number.
     pub number: u64,
-    /// Its content; `None` when it was deleted.
+    /// The content, or `None` if the record was deleted.
     pub value: Option<Bytes>,
 }
 
-/// The id of a record in the store: a hash of its name, which may be too long for a file name.
+/// The ID of a record in the store. It is a hash, because the name may be too long for a file name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RecordId([u8; 16]);
 
 impl RecordId {
-    /// The id of the record with this name.
+    /// Returns the ID of the record with this name.
     pub fn of(name: &str) -> Self {
         let mut id = [0; 16];
         id.copy_from_slice(&blake3::hash(name.as_bytes()).as_bytes()[..16]);
@@ -68,8 +71,9 @@ impl std::fmt::Display for RecordId {
 }
 
 impl Store {
-    /// Creates version `number` of a record; `None` says that the record is deleted. False when the number is taken by
-    /// another content. After an error the version may exist, or appear later.
+    /// Creates version `number` of a record. A `value` of `None` deletes the record. Returns false
+    /// if the version exists with different content. After an error, the version may exist or
+    /// appear later.
     pub async fn create_record_version(
         &self,
         kind: &str,
@@ -82,7 +86,7 @@ impl Store {
         self.create_version(&path, object).await
     }
 
-    /// Creates one link of a chain. False when the name is taken by another content.
+    /// Creates one version in a chain. Returns false if it exists with different content.
     pub(crate) async fn create_version(
         &self,
         path: &Path,
@@ -93,7 +97,7 @@ impl Store {
             match self.objects.create(path, object.clone()).await {
                 Created::Yes => return Ok(true),
                 Created::No(error) => return Err(error),
-                // Perhaps an earlier try of this call created it: the content tells.
+                // An earlier attempt may have created it, so compare the content.
                 Created::Exists => {}
                 Created::Unknown(error) => failure = error,
             }
@@ -106,7 +110,7 @@ impl Store {
         Err(failure)
     }
 
-    /// The newest version of a record; `None` when there never was one.
+    /// Returns the newest version of a record, or `None` if the record never existed.
     pub async fn newest_record(
         &self,
         kind: &str,
@@ -122,7 +126,7 @@ impl Store {
         Err(exists_but_missing(&layout::record_versions(kind, id)))
     }
 
-    /// The number of a record's newest version.
+    /// Returns the number of a record's newest version.
     pub async fn newest_record_number(
         &self,
         kind: &str,
@@ -132,7 +136,7 @@ impl Store {
         Ok(found.iter().filter_map(|meta| layout::number_of(&meta.location, ".pb")).max())
     }
 
-    /// One version's payload; `None` when it is not there.
+    /// Reads the payload of one version, or returns `None` if it does not exist.
     async fn read_record_version(
         &self,
         kind: &str,
@@ -146,7 +150,7 @@ impl Store {
         })
     }
 
-    /// Every record of a kind, each in its newest version whose number is at most `max_number`.
+    /// Returns every record of a kind, each at its newest version up to `max_number`.
     pub async fn records_up_to(
         &self,
         kind: &str,
@@ -169,7 +173,7 @@ impl Store {
         Ok(values.into_iter().filter(|value| !value.is_empty()).collect())
     }
 
-    /// Whether a record has a version of this number. Cheaper than [`Store::newest_record_number`].
+    /// Checks whether a record has this version. Cheaper than [`Store::newest_record_number`].
     pub async fn has_record_version(
         &self,
         kind: &str,
@@ -180,8 +184,8 @@ impl Store {
         Ok(self.objects.stat(&path).await?.is_some())
     }
 
-    /// Lists the newest version of every record of a kind, in one call. Also deletes versions that were replaced before
-    /// `before_ms`, in milliseconds since 1970.
+    /// Lists the newest version of every record of a kind, with a single listing. Also deletes
+    /// versions that were superseded before `before_ms`, in Unix milliseconds.
     pub async fn newest_record_versions(
         &self,
         kind: &str,
@@ -210,7 +214,7 @@ impl Store {
     }
 }
 
-/// A version in a listing, and when it was stored.
+/// A listed version, and the time when it was stored.
 struct ListedVersion {
     version: RecordVersion,
     at_ms: i64,

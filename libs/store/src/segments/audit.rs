@@ -23,8 +23,8 @@ impl ShardStore {
         Ok(missing)
     }
 
-    /// Downloads a segment without keeping it, and compares it with its checksum. A mismatch is confirmed by reading
-    /// again, because the damage may have happened in transit.
+    /// Downloads a segment and verifies its checksum, without saving it. A mismatch is confirmed by
+    /// reading again, because the damage may have happened in transit.
     pub async fn is_intact(&self, entry: &SegmentEntry) -> Result<bool, StoreError> {
         for _ in self.objects.retry_policy.tries() {
             match self.download(&self.layout.segment(&entry.id), entry, None).await {

@@ -1,9 +1,9 @@
-//! Checks raw bytes against a segment's entry.
+//! Verifies uncompressed segment data against its manifest entry.
 
 use crate::StoreError;
 use ax_model::{ContentHash, SegmentEntry};
 
-/// Counts and hashes bytes that pass through, and compares them with an entry.
+/// A streaming check of a segment's size and checksum.
 pub(super) struct Check {
     name: String,
     wanted: (u64, ContentHash),
@@ -17,12 +17,13 @@ impl Check {
         Self { name: name.to_string(), wanted, hasher: blake3::Hasher::new(), num_bytes: 0 }
     }
 
-    /// Bytes that are still to come.
+    /// Returns the number of bytes still expected.
     pub(super) fn left(&self) -> u64 {
         self.wanted.0.saturating_sub(self.num_bytes)
     }
 
-    /// Takes the next bytes. Fails as soon as there are too many, so that a wrong object cannot fill the disk.
+    /// Adds the next chunk. Fails as soon as the expected size is exceeded, so that a bad object
+    /// cannot fill the disk.
     pub(super) fn take(&mut self, bytes: &[u8]) -> Result<(), StoreError> {
         self.num_bytes += bytes.len() as u64;
         if self.num_bytes > self.wanted.0 {
@@ -32,7 +33,7 @@ impl Check {
         Ok(())
     }
 
-    /// Succeeds when all bytes came and were right.
+    /// Checks the final size and checksum.
     pub(super) fn finish(&self) -> Result<(), StoreError> {
         if self.num_bytes != self.wanted.0 {
             return Err(self.wrong_size());

@@ -1,5 +1,5 @@
-//! Copies a segment's object to another generation or store, without a disk. Its bytes are checked on the way, before
-//! the copy appears.
+//! Copies a segment to another generation or store without using the local disk. The data is
+//! verified in transit, before the copy becomes visible.
 
 use super::{
     MAX_PARTS, PART_BYTES, PARTS_IN_FLIGHT,
@@ -16,13 +16,13 @@ use futures::{
 use object_store::ObjectStoreExt;
 
 impl ShardStore {
-    /// Whether the segment's object is here, and has its length.
+    /// Checks whether the segment exists in this shard and has the expected size.
     pub async fn has_segment(&self, entry: &SegmentEntry) -> Result<bool, StoreError> {
         let found = self.objects.stat(&self.layout.segment(&entry.id)).await?;
         Ok(found.is_some_and(|found| found.size == entry.stored_bytes()))
     }
 
-    /// Copies a segment here, unless it is here. True when it was copied.
+    /// Copies a segment into this shard unless it already exists. Returns true if it was copied.
     pub async fn copy_segment(
         &self,
         from: &Self,
@@ -39,7 +39,8 @@ impl ShardStore {
             .await
     }
 
-    /// Reads the segment here, and copies it again if it is damaged or missing. True when it was copied.
+    /// Verifies this shard's copy of a segment, and copies it again if it is damaged or missing.
+    /// Returns true if it was copied.
     pub async fn mend_segment(
         &self,
         from: &Self,
@@ -65,13 +66,14 @@ impl ShardStore {
         let mut upload = self.objects.inner.put_multipart(&path).await.map_err(failed)?;
         let send = |part: Bytes| upload.put_part(part.into()).map_err(failed);
         if let Err(error) = parts.try_for_each_concurrent(PARTS_IN_FLIGHT, send).await {
-            let _ = upload.abort().await; // or the store ends it, by its life-cycle rules
+            let _ = upload.abort().await; // otherwise left to the bucket's lifecycle rules
             return Err(error);
         }
         upload.complete().await.map(drop).map_err(failed)
     }
 
-    /// The parts of the object. They end with an error unless they are the segment.
+    /// Streams the object in parts. The stream ends with an error if the data does not match
+    /// `entry`.
     async fn checked_parts(
         &self,
         entry: &SegmentEntry,

@@ -1,5 +1,5 @@
-//! Downloads a segment to a local file. The object is fetched by ranges. A thread of its own unpacks and checks them
-//! while the next ones are on their way.
+//! Downloads a segment to a local file with range requests. A separate thread decompresses and
+//! verifies each range while the next ones are downloading.
 
 use super::{PART_BYTES, PARTS_IN_FLIGHT, check::Check};
 use crate::{ShardStore, StoreError, packing::Unpacker};
@@ -17,8 +17,9 @@ use std::{
 use tokio::sync::mpsc;
 
 impl ShardStore {
-    /// Checks the object, and writes it to `dest` if there is one. Each range is a request of its own: a single request
-    /// for a large segment would need a time-out that is too long for small ones.
+    /// Downloads and verifies the object, and writes it to `dest` if given. Each range is a
+    /// separate request, because fetching a large segment in one request would need a timeout that
+    /// is too long for small ones.
     pub(super) async fn download(
         &self,
         path: &Path,
@@ -37,7 +38,7 @@ impl ShardStore {
         let (sender, receiver) = mpsc::channel(1);
         let (passed, drained) =
             futures::join!(pass(parts, sender), try_blocking(move || sink.drain(receiver)));
-        // A failed transfer is the reason when the other side misses bytes, so it is reported first.
+        // Report a transfer error first, because it also makes the sink fail with missing data.
         passed.and(drained)?;
         metrics::counter!("ax_store_downloaded_bytes_total").increment(entry.num_bytes);
         metrics::counter!("ax_store_received_bytes_total").increment(found.size);
@@ -57,13 +58,13 @@ impl ShardStore {
     }
 }
 
-/// The parts of an object of `num_bytes`.
+/// Splits an object of `num_bytes` into ranges of at most `part_bytes`.
 pub(super) fn ranges(num_bytes: u64, part_bytes: u64) -> impl Iterator<Item = Range<u64>> {
     let starts = (0..num_bytes.div_ceil(part_bytes)).map(move |part| part * part_bytes);
     starts.map(move |start| start..num_bytes.min(start + part_bytes))
 }
 
-/// Passes parts on until there are no more, or the receiver is gone.
+/// Forwards parts until the stream ends or the receiver is dropped.
 async fn pass(
     parts: impl Stream<Item = Result<Bytes, StoreError>>,
     sender: mpsc::Sender<Bytes>,
@@ -71,13 +72,13 @@ async fn pass(
     let mut parts = std::pin::pin!(parts);
     while let Some(part) = parts.next().await {
         if sender.send(part?).await.is_err() {
-            break; // the other side failed, and says why
+            break; // the receiver has failed, and reports its own error
         }
     }
     Ok(())
 }
 
-/// Unpacks and checks downloaded bytes, and writes them to a file if there is one.
+/// A sink that decompresses and verifies downloaded data, and optionally writes it to a file.
 pub(super) struct Sink {
     unpacker: Option<Unpacker>,
     pub(super) check: Check,
@@ -85,7 +86,8 @@ pub(super) struct Sink {
 }
 
 impl Sink {
-    /// Creates the file before a thread gets it, so that a caller who gives up finds a file to remove.
+    /// Opens the sink. The file is created before the worker thread starts, so that a cancelled
+    /// caller can remove it.
     pub(super) async fn open(
         path: &Path,
         entry: &SegmentEntry,
@@ -106,7 +108,7 @@ impl Sink {
         Ok(Self { unpacker, check: Check::new(path, entry), file })
     }
 
-    /// Takes parts until there are no more. Blocks.
+    /// Consumes parts until the channel is closed. Blocks the thread.
     fn drain(mut self, mut parts: mpsc::Receiver<Bytes>) -> Result<(), StoreError> {
         while let Some(part) = parts.blocking_recv() {
             self.take(&part)?;

@@ -1,4 +1,5 @@
-//! Lists, reads and erases the segments of a shard, whether or not a manifest names them. A purge needs this.
+//! Lists, reads and erases a shard's segments, whether or not a manifest references them. Used for
+//! purges.
 
 use super::{PART_BYTES, download::ranges};
 use crate::{ShardStore, StoreError, layout, packing::Unpacker};
@@ -9,19 +10,19 @@ use std::{fs::File, io::Write as _, path::Path};
 /// The first bytes of a zstd frame. They are not valid UTF-8, and a raw segment starts with text.
 const ZSTD_MAGIC: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];
 
-/// A segment's object, as a listing shows it.
+/// A segment object, as found by a listing.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ListedSegment {
-    /// Its name.
+    /// The segment ID.
     pub id: SegmentId,
     /// The size of the object.
     pub num_bytes: u64,
-    /// When the store received it, in milliseconds since 1970.
+    /// The time when the segment was stored, in Unix milliseconds.
     pub stored_at_ms: i64,
 }
 
 impl ShardStore {
-    /// Lists every segment in the shard's folder.
+    /// Lists every segment in the shard's directory.
     pub async fn list_segments(&self) -> Result<Vec<ListedSegment>, StoreError> {
         let found = self.objects.list(&self.layout.segments(), None).await?;
         let segments = found.iter().filter_map(|meta| {
@@ -32,7 +33,8 @@ impl ShardStore {
         Ok(segments.collect())
     }
 
-    /// Downloads and unpacks a segment. Without a manifest there is no checksum, so the file must never be served.
+    /// Downloads and decompresses a segment. Without a manifest there is no checksum, so the file
+    /// must never be served.
     pub async fn fetch_unchecked(
         &self,
         segment: &ListedSegment,
@@ -61,8 +63,9 @@ impl ShardStore {
         Ok(())
     }
 
-    /// Deletes a segment that the newest manifest does not name, without waiting for the collector. A reader of an older
-    /// manifest then moves on to the newest one, and a restore to a time that needs the segment is refused.
+    /// Deletes a segment that the newest manifest does not reference, without waiting for the
+    /// collector. Readers of older manifests then switch to the newest one, and a restore to a time
+    /// that needs the segment is refused.
     pub async fn erase_segment(&self, id: &SegmentId) -> Result<(), StoreError> {
         self.remove_unpublished(id).await
     }

@@ -1,7 +1,8 @@
-//! Uploads and downloads of segments: streamed with bounded memory, and always checked.
+//! Segment uploads and downloads. Transfers are streamed with bounded memory, and always verified.
 //!
-//! The engine builds and maps raw bytes. The object holds them packed, if the entry in the manifest says
-//! so. Checksums are always of the raw bytes, so that an error in packing is found like any other damage.
+//! The engine builds and maps uncompressed files. The manifest entry records whether the stored
+//! object is compressed. Checksums always cover the uncompressed bytes, so a compression bug is
+//! detected like any other corruption.
 
 mod audit;
 mod check;
@@ -25,17 +26,18 @@ use tokio::time::Instant;
 use upload::{Parts, send};
 use uuid::Uuid;
 
-/// Least bytes per part of an upload, and most per part of a download. S3 takes no part under 5 MiB
-/// but the last, and no more than 10,000 parts.
+/// Minimum part size for uploads, and maximum part size for downloads. S3 requires at least 5 MiB
+/// for all parts but the last, and allows at most 10,000 parts.
 const PART_BYTES: u64 = 8 << 20;
 const MAX_PARTS: u64 = 9_000;
-/// Parts of one transfer that are on their way at the same time. It holds two more in memory.
+/// Number of parts in flight per transfer. A transfer buffers two more parts in memory.
 const PARTS_IN_FLIGHT: usize = 3;
 
 impl ShardStore {
-    /// Uploads the file at `source` as the segment that `entry` describes. Returns the entry to publish, which says how
-    /// the object is stored. The file's bytes are checked against the entry before the segment appears. An object that
-    /// exists already is checked and never overwritten, so that a call may be repeated after any failure.
+    /// Uploads the file at `source` as the segment that `entry` describes. Returns the entry to
+    /// publish, which records how the object is stored. The file is verified against the entry
+    /// before the segment becomes visible. An existing object is verified and never overwritten, so
+    /// the call can be retried after any failure.
     pub async fn put_segment(
         &self,
         source: &FilePath,
@@ -56,9 +58,9 @@ impl ShardStore {
         Ok(SegmentEntry { stored, ..entry.clone() })
     }
 
-    /// Downloads a segment to `dest`, which appears only when its length and checksum are right.
-    /// Damaged bytes are fetched again a few times before this fails with [`StoreError::SegmentCorrupt`].
-    /// The file is not synced, since it is a cache.
+    /// Downloads a segment to `dest`, which is only created once the size and checksum are
+    /// verified. Retries a few times if the data is corrupt, and then fails with
+    /// [`StoreError::SegmentCorrupt`]. The file is only a cache, so it is not synced.
     pub async fn fetch_segment(
         &self,
         entry: &SegmentEntry,
@@ -80,14 +82,15 @@ impl ShardStore {
                 return result;
             }
             metrics::counter!("ax_store_refetch_total", "kind" => "segment").increment(1);
-            tracing::warn!(%path, error = ?result.err(), "fetching a segment again");
+            tracing::warn!(%path, error = ?result.err(), "retrying a segment download");
             self.objects.retry_policy.wait(attempt).await;
             attempt += 1;
         }
     }
 
-    /// Removes a segment that no link names, or ever will: one of a merge that was given up, by the owner of the epoch in
-    /// its name, or one of a shard that has no chain.
+    /// Deletes a segment that no manifest references or ever will. This applies to the output of an
+    /// abandoned merge, if the caller owns the epoch in its ID, and to the segments of a shard that
+    /// has no chain.
     pub async fn remove_unpublished(&self, id: &SegmentId) -> Result<(), StoreError> {
         self.check_id(id)?;
         self.objects.delete(&self.layout.segment(id)).await
@@ -100,11 +103,12 @@ impl ShardStore {
         }
     }
 
-    /// Checks that the stored object is the segment of `entry`. Names are unique, so anything else is damage.
+    /// Checks that the stored object matches `entry`. IDs are unique, so a mismatch means
+    /// corruption.
     async fn check_stored(&self, path: &Path, entry: &SegmentEntry) -> Result<Stored, StoreError> {
         let found = self.objects.stat(path).await?.ok_or_else(|| exists_but_missing(path))?;
-        // Only one process writes this name, and it packs everything or nothing. But its length may differ, since
-        // another version of the library packs differently.
+        // Only one process writes this ID, and its compression setting is fixed. The size may still
+        // differ, because the compressed output depends on the library version.
         let stored = match self.objects.compression {
             Compression::None => Stored::Raw,
             Compression::Zstd { .. } => Stored::Zstd { num_bytes: found.size },
@@ -114,7 +118,7 @@ impl ShardStore {
         Ok(stored)
     }
 
-    /// Creates a small object with one request, and a larger one in parts.
+    /// Uploads a small object in one request, and a larger one as a multipart upload.
     async fn upload(
         &self,
         path: &Path,
@@ -138,20 +142,22 @@ impl ShardStore {
         };
         match sent {
             Ok(stored) => Ok(stored),
-            // The server may still be putting it together: to abort the upload would undo that, each time again.
+            // The server may still be assembling the object. Aborting would undo that work on every
+            // retry.
             Err(UploadError::Unknown(error)) => Err(error),
             Err(UploadError::NotStored(error)) => {
                 if let Err(error) = upload.abort().await {
-                    tracing::debug!(%path, %error, "an unfinished upload stays until the store ends it");
+                    tracing::debug!(%path, %error, "cannot abort the multipart upload; leaving it for the store to clean up");
                 }
                 Err(error)
             }
         }
     }
 
-    /// Makes an object of the parts that were sent. Without a clear answer the object may exist, or appear later: a
-    /// server takes minutes for a large one, and to a repeated request it says that there is no such upload. So the
-    /// object is looked for, for as long as the request took to fail.
+    /// Completes a multipart upload. If the outcome is unknown, the object may exist or appear
+    /// later: a server can take minutes to assemble a large object, and answers a retry with "no
+    /// such upload". In that case, this polls for the object for as long as the request took to
+    /// fail.
     async fn complete(
         &self,
         upload: &mut dyn MultipartUpload,
@@ -167,7 +173,7 @@ impl ShardStore {
         if !failure.is_retryable() {
             return Err(UploadError::NotStored(failure));
         }
-        tracing::debug!(%path, error = %failure, "the end of an upload got no answer; looking for the object");
+        tracing::debug!(%path, error = %failure, "completion of the multipart upload was not confirmed; polling for the object");
         let waited = began.elapsed();
         let until = Instant::now() + waited;
         loop {
@@ -183,15 +189,15 @@ impl ShardStore {
     }
 }
 
-/// Why an upload in parts was not completed.
+/// The reason why a multipart upload did not complete.
 enum UploadError {
-    /// No object will come of it.
+    /// The object was not created, and never will be.
     NotStored(StoreError),
-    /// An object may still come of it.
+    /// The object may still be created.
     Unknown(StoreError),
 }
 
-/// A temporary file, removed when dropped unless it was renamed.
+/// A temporary file that is removed on drop unless it was renamed.
 pub(crate) struct Partial(pub(crate) PathBuf);
 
 impl Partial {
@@ -212,6 +218,6 @@ impl Partial {
 
 impl Drop for Partial {
     fn drop(&mut self) {
-        let _ = std::fs::remove_file(&self.0); // renamed or never made: both are fine
+        let _ = std::fs::remove_file(&self.0); // it may have been renamed or never created
     }
 }

@@ -63,7 +63,7 @@ impl ShardStore {
             (Stored::Zstd { .. }, Compression::None) => Compression::default(),
             (Stored::Zstd { .. }, configured) => configured,
         };
-        // Indexers have the rights to delete and to create segments, but not to overwrite them.
+        // Indexers have permission to delete and create segments, but not to overwrite them.
         self.objects.delete(&self.layout.segment(&entry.id)).await?;
         Ok(self.packing(compression).put_segment(source, entry).await?.stored == entry.stored)
     }

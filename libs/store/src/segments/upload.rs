@@ -1,4 +1,5 @@
-//! Uploads a segment in parts. The file is read and checked in order, and packed on several threads.
+//! Multipart segment uploads. The file is read and verified sequentially, and compressed on several
+//! threads.
 
 use super::{MAX_PARTS, PART_BYTES, PARTS_IN_FLIGHT, check::Check};
 use crate::{Compression, StoreError, packing::FRAME_BYTES};
@@ -18,10 +19,11 @@ use std::{
     thread,
 };
 
-/// Most frames packed at the same time; fewer on a machine with fewer cores. Each takes twice its bytes of memory.
+/// Maximum number of frames compressed in parallel, also limited by the number of cores. Each frame
+/// needs twice its size in memory.
 const MAX_FRAMES_AT_ONCE: usize = 4;
 
-/// An object in parts of the same length, except the last.
+/// The parts of an upload. All parts except the last have the same size.
 pub(super) struct Parts {
     frames: BoxStream<'static, Result<Bytes, StoreError>>,
     waiting: BytesMut,
@@ -38,7 +40,7 @@ impl Parts {
     ) -> Result<Self, StoreError> {
         let (path, check) = (source.to_owned(), Check::new(source.display(), entry));
         let reader = try_blocking(move || Reader::open(path, check)).await?;
-        // Bytes that cannot be packed grow by less than a thousandth; the limit on parts leaves room for that.
+        // Incompressible data grows by less than 0.1%, and `MAX_PARTS` leaves room for that.
         let part = PART_BYTES.max(entry.num_bytes.div_ceil(MAX_PARTS));
         Ok(Self {
             frames: frames(reader, compression),
@@ -49,7 +51,7 @@ impl Parts {
         })
     }
 
-    /// The next part; `None` at the end of a file whose bytes were all right.
+    /// Returns the next part, or `None` once the whole file has been read and verified.
     pub(super) async fn next(&mut self) -> Result<Option<Bytes>, StoreError> {
         while self.waiting.len() < self.part_bytes {
             let Some(frame) = self.frames.try_next().await? else { break };
@@ -60,7 +62,7 @@ impl Parts {
         Ok((num_bytes > 0).then(|| self.waiting.split_to(num_bytes).freeze()))
     }
 
-    /// Counts the object as sent, and returns how it is stored.
+    /// Records the bytes sent in the metrics, and returns how the object is stored.
     pub(super) fn finished(&self) -> Stored {
         metrics::counter!("ax_store_sent_bytes_total").increment(self.num_bytes);
         match self.compression {
@@ -70,7 +72,7 @@ impl Parts {
     }
 }
 
-/// Sends the first parts and the rest, a few at the same time.
+/// Uploads the `first` parts and then the `rest`, a few at a time.
 pub(super) async fn send(
     upload: &mut dyn MultipartUpload,
     path: &Path,
@@ -103,7 +105,7 @@ async fn finish_part(
     }
 }
 
-/// The file's frames in order, several of them being packed at the same time.
+/// Streams the file's frames in order, compressing several in parallel.
 fn frames(
     reader: Reader,
     compression: Compression,
@@ -117,7 +119,7 @@ fn frames_at_once() -> usize {
     thread::available_parallelism().map_or(1, NonZero::get).min(MAX_FRAMES_AT_ONCE)
 }
 
-/// Reads a local file frame by frame, and checks it against its entry.
+/// A reader that splits a local file into frames and verifies it against its entry.
 struct Reader {
     file: File,
     path: PathBuf,
@@ -130,9 +132,9 @@ impl Reader {
         Ok(Self { file, path, check })
     }
 
-    /// The next bytes; `None` at the end of a file that is right.
+    /// Returns the next chunk, or `None` once the whole file has been read and verified.
     fn next(mut self) -> Result<Option<(Bytes, Self)>, StoreError> {
-        // Reads at least one byte, so that a file that is too long is noticed.
+        // Read at least one byte, to detect a file that is too long.
         let room = self.check.left().clamp(1, FRAME_BYTES as u64);
         let mut bytes = Vec::with_capacity(room as usize);
         let read = (&mut self.file).take(room).read_to_end(&mut bytes);

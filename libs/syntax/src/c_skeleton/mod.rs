@@ -1,6 +1,6 @@
-//! Takes out of a text in C what the parser need not see: comments, macros, the bodies of functions and initialisers
-//! that define nothing, and plain statements. They are most of the text, and finding them takes a twentieth of the time of
-//! parsing them.
+//! Strips the parts of a C file that the parser does not need: comments, macros, simple statements,
+//! and function bodies and initialisers that define nothing. These make up most of the text, and
+//! finding them is twenty times faster than parsing them.
 
 mod statement;
 #[cfg(test)]
@@ -10,20 +10,20 @@ use crate::{Kind, comments_and_strings::Mark};
 use statement::{Statement, Token};
 use std::ops::Range;
 
-/// What is left of a text, and what was found on the way.
+/// The stripped text, and the definitions and marks found while stripping it.
 #[derive(Debug, Default)]
 pub(crate) struct Skeleton {
-    /// Has one space for each part that is taken out.
+    /// The remaining text, with one space in place of each removed part.
     pub text: Vec<u8>,
-    /// For each such part the place behind it: here, and in the whole text.
+    /// The offset just after each removed part, in the skeleton and in the original text.
     resumptions: Vec<(usize, usize)>,
-    /// The definitions that are taken out, in bytes of the whole text.
+    /// The removed definitions, with byte ranges in the original text.
     pub plain: Vec<Plain>,
-    /// All comments and strings, likewise.
+    /// All comments and strings, with byte ranges in the original text.
     pub marks: Vec<Mark>,
 }
 
-/// A definition that needs no parser.
+/// A definition simple enough to recognise without the parser.
 #[derive(Debug)]
 pub(crate) struct Plain {
     pub kind: Kind,
@@ -47,7 +47,7 @@ impl Skeleton {
         found
     }
 
-    /// Where bytes of the skeleton are in the whole text.
+    /// Maps a byte range in the skeleton to the original text.
     pub(crate) fn in_whole(&self, bytes: &Range<usize>) -> Range<usize> {
         let place = |at: usize| {
             let before = &self.resumptions[..self.resumptions.partition_point(|it| it.0 <= at)];
@@ -63,32 +63,33 @@ struct Reader<'a> {
     text: &'a [u8],
     at: usize,
     found: Skeleton,
-    /// What is taken out, ascending.
+    /// The ranges to remove, in ascending order.
     cuts: Vec<Range<usize>>,
-    /// What each open brace begins, and the place behind it.
+    /// The scope of each open brace, and the offset just after the brace.
     braces: Vec<(Scope, usize)>,
-    /// So many of them are around something that the parser has to see.
+    /// The number of outermost open braces that enclose code the parser must see.
     num_kept: usize,
-    /// For each open `#if`, the place behind the brace that it stands in; 0 outside of all.
+    /// For each open `#if`, the offset just after its enclosing brace, or 0 at the top level.
     conditions: Vec<usize>,
-    /// The last byte of code.
+    /// The first byte of the most recent token.
     last: u8,
-    /// Behind `struct`, `union` or `enum`, while members may still follow: the open parentheses of attributes.
+    /// Set after `struct`, `union` or `enum`, while a member list may still follow. Holds the depth
+    /// of attribute parentheses.
     of_type: Option<usize>,
     is_of_enum: bool,
     is_after_attribute: bool,
-    /// The statement so far, unless it is known not to be plain, and its open parentheses.
+    /// The tokens of the current statement, while it may still be simple.
     tokens: Vec<Token>,
     may_be_plain: bool,
     num_parentheses: usize,
-    /// The plain head of the open function, up to its brace.
+    /// The header of the current function up to its opening brace, if the header is simple.
     function: Option<Plain>,
 }
 
-/// What stands between two braces.
+/// The kind of content between a pair of braces.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Scope {
-    /// As outside of all: within `extern "C"`.
+    /// The top level, or the inside of an `extern "C"` block.
     File,
     Members,
     Enumerators,
@@ -135,7 +136,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Reads a byte of punctuation. Returns whether it belongs to a statement.
+    /// Consumes a punctuation byte. Returns whether it is part of a statement.
     fn punctuation(&mut self, byte: u8) -> bool {
         self.at += 1;
         let ends = if self.scope() == Scope::Enumerators { b',' } else { b';' };
@@ -182,7 +183,8 @@ impl Reader<'_> {
 
     fn close_brace(&mut self) {
         let (scope, start) = self.braces.pop().unwrap_or((Scope::Other, 0));
-        // A condition that begins within it and is still open has the brace in one branch only.
+        // If an `#if` opened inside the braces is still open, this brace is in only one of its
+        // branches.
         let is_whole = self.conditions.last().is_none_or(|within| *within < start);
         let is_cut = matches!(scope, Scope::Body | Scope::Initialiser)
             && is_whole
@@ -199,7 +201,7 @@ impl Reader<'_> {
         self.may_be_plain &= is_in_file && matches!(scope, Scope::Body | Scope::File);
     }
 
-    /// Takes out the statement that ends here, if it is plain.
+    /// Removes the statement that ends here, if it is simple.
     fn end_statement(&mut self) {
         let scope = self.scope();
         let found = match scope {
@@ -222,7 +224,8 @@ impl Reader<'_> {
         self.begin_statement();
     }
 
-    /// Takes out a macro's call without a semicolon, if `next` begins another statement. The parser would lose that one.
+    /// Removes a macro call that has no semicolon, if `next` starts a new statement. The parser
+    /// would otherwise miss that statement.
     fn end_macro_call(&mut self, next: &Token) {
         if let Some(call) = self.statement().and_then(|it| it.macro_call_before(next)) {
             let behind = self.cuts.split_off(self.cuts.partition_point(|it| it.start < call.end));
@@ -244,7 +247,7 @@ impl Reader<'_> {
         is_plain.then_some(Statement { text: self.text, tokens: &self.tokens })
     }
 
-    /// The statement up to here as a definition, if `name_of` finds a name.
+    /// Converts the current statement to a definition, if `name_of` finds a name in it.
     fn plain<'s>(
         &'s self,
         kind: Kind,
@@ -263,7 +266,7 @@ impl Reader<'_> {
         self.braces.last().map_or(Scope::File, |it| it.0)
     }
 
-    /// Reads up to the end of a directive. Only conditions are left to the parser.
+    /// Consumes a preprocessor directive. Only conditional directives are left for the parser.
     fn directive(&mut self) {
         let start = self.at;
         self.at += 1;
@@ -292,7 +295,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Where a branch of a condition does not end within the braces that it began in, those around it are kept.
+    /// Tracks a conditional directive. If a branch does not end inside the braces it started in,
+    /// the enclosing braces are left for the parser.
     fn condition(&mut self, command: &[u8]) {
         let within = self.braces.last().map_or(0, |it| it.1);
         self.may_be_plain &= self.tokens.is_empty();
@@ -305,7 +309,7 @@ impl Reader<'_> {
         self.conditions.pop_if(|_| command == b"endif");
     }
 
-    /// The word that follows in a directive; empty if something else does.
+    /// Consumes the next word in a directive. Returns an empty range if something else comes next.
     fn next_word(&mut self) -> Range<usize> {
         loop {
             match self.text[self.at..] {
@@ -316,7 +320,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Reads a name, or a number with its separators.
+    /// Consumes an identifier, or a number including its digit separators.
     fn word(&mut self) -> Range<usize> {
         let (start, rest) = (self.at, &self.text[self.at..]);
         let is_number = rest.first().is_some_and(u8::is_ascii_digit);
@@ -325,7 +329,7 @@ impl Reader<'_> {
         start..self.at
     }
 
-    /// Reads a comment, if one begins here.
+    /// Consumes a comment, if one starts here.
     fn comment(&mut self) -> bool {
         let start = self.at;
         match &self.text[start..] {
@@ -347,13 +351,14 @@ impl Reader<'_> {
         true
     }
 
-    /// Reads a string or a character, if one begins here.
+    /// Consumes a string or character literal, if one starts here.
     fn literal(&mut self) -> bool {
         let quote = self.text[self.at];
         matches!(quote, b'"' | b'\'').then(|| self.enclosed(quote)).is_some()
     }
 
-    /// Reads up to `end`. If the line ends before, as in the prose of an `#error`, that ends it.
+    /// Consumes text up to `end`, or to the end of the line if that comes first (as in `#error`
+    /// text).
     fn enclosed(&mut self, end: u8) {
         let start = self.at;
         let prefix =
@@ -370,7 +375,7 @@ impl Reader<'_> {
         self.found.marks.push(Mark { range: start..self.at, is_text: true });
     }
 
-    /// Reads a byte, or a backslash with what it escapes.
+    /// Consumes one byte, or a backslash and the character it escapes.
     fn step(&mut self) {
         self.at += match self.text[self.at..] {
             [b'\\', b'\r', b'\n', ..] => 3,
@@ -379,7 +384,7 @@ impl Reader<'_> {
         };
     }
 
-    /// Takes out bytes, in place of the parts within them.
+    /// Marks `bytes` for removal, replacing any cuts inside that range.
     fn cut(&mut self, bytes: Range<usize>) {
         while self.cuts.pop_if(|inner| inner.start >= bytes.start).is_some() {}
         if !bytes.is_empty() {

@@ -1,15 +1,15 @@
-//! Recognises the plainest statements of C by their tokens. Most are plain, and the parser takes twenty times as long for
-//! them. All that is in doubt is left to it.
+//! Recognises simple C statements from their tokens. Most statements are simple, and the parser is
+//! twenty times slower on them. Anything ambiguous is left to the parser.
 
 use std::ops::Range;
 
-/// How far ahead the end of a function's parameters is looked for.
+/// Maximum number of bytes to scan for the end of a parameter list.
 const MAX_PARAMETER_BYTES: usize = 512;
 
 /// A word, a literal, or a byte of punctuation.
 pub(super) type Token = Range<usize>;
 
-/// The tokens of a statement, without the punctuation that ends it. Its parentheses are balanced.
+/// The tokens of a statement, excluding its terminator. Its parentheses are balanced.
 #[derive(Clone, Copy)]
 pub(super) struct Statement<'a> {
     pub text: &'a [u8],
@@ -17,7 +17,7 @@ pub(super) struct Statement<'a> {
 }
 
 impl<'a> Statement<'a> {
-    /// The name in `static int *name(int a)`.
+    /// Returns the name in `static int *name(int a)`.
     pub(super) fn function(self) -> Option<&'a Token> {
         let (head, parameters) = self.without_group(b'(', b')')?;
         let (name, before) = head.tokens.split_last()?;
@@ -29,7 +29,7 @@ impl<'a> Statement<'a> {
             .then_some(name)
     }
 
-    /// The name in `int *name`, `int name[2]`, `int name : 2` or `int (*name)(int a)`.
+    /// Returns the name in `int *name`, `int name[2]`, `int name : 2` or `int (*name)(int a)`.
     pub(super) fn field(self) -> Option<&'a Token> {
         if let Some((rest, _)) = self.without_group(b'(', b')') {
             let (result, pointer) = rest.without_group(b'(', b')')?;
@@ -45,27 +45,29 @@ impl<'a> Statement<'a> {
             rest = before;
         }
         let (specifiers, name) = rest.declaration()?;
-        // Without a star, a further word may be an attribute behind the name.
+        // Without a star, an extra word could be an attribute that follows the name.
         let has_star = specifiers.tokens.len() + 1 < rest.tokens.len();
         let num_names = specifiers.tokens.iter().filter(|it| self.is_name(it)).count();
         let is_built_in = specifiers.bytes().any(is_built_in_type);
         (has_star || num_names + usize::from(is_built_in) == 1).then_some(name)
     }
 
-    /// The name in `NAME` or `NAME = 1 << 2`.
+    /// Returns the name in `NAME` or `NAME = 1 << 2`.
     pub(super) fn enumerator(self) -> Option<&'a Token> {
         let (name, rest) = self.tokens.split_first()?;
         (self.is_name(name) && rest.first().is_none_or(|it| self.of(it) == b"=")).then_some(name)
     }
 
-    /// Whether it only declares, or calls a macro. `int f(a) int a` is the head of a function in the old style.
+    /// Checks whether this is only a declaration or macro call. `int f(a) int a` is neither: it
+    /// starts a K&R-style function definition.
     pub(super) fn defines_nothing(self) -> bool {
         let is_old = |it: &[Token]| self.of(&it[0]) == b")" && self.is_word(&it[1]);
         !self.bytes().any(|it| matches!(it, b"=" | b"typedef"))
             && !self.tokens.windows(2).any(is_old)
     }
 
-    /// The bytes of `NAME(a)`, if it is not the type of what goes on with the word `next`.
+    /// Returns the range of a macro call `NAME(a)`, unless it is the type in a declaration that
+    /// continues with `next`.
     pub(super) fn macro_call_before(self, next: &Token) -> Option<Range<usize>> {
         let is_in_capitals = |word: &[u8]| !word.iter().any(u8::is_ascii_lowercase);
         let [name, open, .., close] = self.tokens else { return None };
@@ -88,7 +90,8 @@ impl<'a> Statement<'a> {
         (head.tokens.len() == 1).then_some(name.start..close.end)
     }
 
-    /// Words, perhaps stars, and a name: the words and the name.
+    /// Splits a declaration (specifiers, optional stars, and a name) into the specifiers and the
+    /// name.
     fn declaration(self) -> Option<(Self, &'a Token)> {
         let (name, tokens) = self.tokens.split_last()?;
         let specifiers = Self { tokens, ..self }.without_stars();
@@ -96,7 +99,8 @@ impl<'a> Statement<'a> {
         (self.is_name(name) && specifiers.is_words() && !is_tag).then_some((specifiers, name))
     }
 
-    /// What stands before the brackets at its end, and what is within them.
+    /// Splits off a trailing bracketed group. Returns the tokens before it and the tokens inside
+    /// it.
     fn without_group(self, open: u8, close: u8) -> Option<(Self, Self)> {
         let (last, tokens) = self.tokens.split_last()?;
         let mut depth = (self.of(last) == [close]).then_some(1)?;
@@ -133,7 +137,7 @@ impl<'a> Statement<'a> {
     }
 }
 
-/// Whether a text begins as what stands behind a name that is defined: `[`, `=`, or parameters and a body.
+/// Checks whether `text` could follow the name in a definition: `[`, `=`, or parameters and a body.
 fn follows_name(text: &[u8]) -> bool {
     let mut bytes = text.iter().take(MAX_PARAMETER_BYTES).filter(|it| !it.is_ascii_whitespace());
     let first = bytes.next();
@@ -157,7 +161,7 @@ fn is_built_in_type(word: &[u8]) -> bool {
     matches!(word, b"void" | b"char" | b"short" | b"int" | b"long" | b"float" | b"double" | b"signed" | b"unsigned")
 }
 
-/// Those that can stand where a name does.
+/// Checks for the keywords that can appear in the position of a name.
 #[rustfmt::skip]
 fn is_keyword(word: &[u8]) -> bool {
     is_built_in_type(word) || is_tag(word) || matches!(

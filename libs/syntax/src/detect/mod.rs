@@ -7,11 +7,12 @@ use std::sync::LazyLock;
 use crate::Language;
 use crate::language::{Index, by_extension, index, usual};
 
-/// The bytes at the start of a file that [`detect`] uses.
+/// Number of bytes at the start of a file that [`detect`] examines.
 const HEAD: usize = 8 << 10;
 
-/// Detects the language of a file by its whole name, then by its extension, then by its `#!` line. `first_bytes` also
-/// decides between languages that share an extension, by the rules of github-linguist. It may be cut anywhere.
+/// Detects a file's language from its full name, then its extension, then its `#!` line. If
+/// languages share an extension, github-linguist's heuristics are applied to `first_bytes`, which
+/// may be truncated at any byte.
 pub fn detect(path: &str, first_bytes: &[u8]) -> Option<&'static Language> {
     let head = &first_bytes[..first_bytes.len().min(HEAD)];
     let head = head.utf8_chunks().next().map_or("", |chunk| chunk.valid());
@@ -24,7 +25,8 @@ fn by_file_name(name: &str) -> Option<&'static Language> {
     INDEX.get(name)?.first().copied()
 }
 
-/// Finds the language of the longest known extension: `x.blade.php` has `blade.php` and `php`.
+/// Detects the language from the longest known extension: `x.blade.php` tries `blade.php` first,
+/// and then `php`.
 fn by_name_end(name: &str, head: &str) -> Option<&'static Language> {
     let name = name.to_lowercase();
     let mut extensions = name.match_indices('.').map(|(at, _)| &name[at + 1..]);
@@ -35,7 +37,7 @@ fn by_name_end(name: &str, head: &str) -> Option<&'static Language> {
     }
 }
 
-/// Decides by content between languages with the same extension. `None` if it does not tell.
+/// Uses the content to choose among languages that share an extension; `None` if inconclusive.
 fn by_content(
     extension: &str,
     several: &[&'static Language],
@@ -47,7 +49,7 @@ fn by_content(
     several.iter().find(|one| one.name == found.name).copied()
 }
 
-/// Finds the language of the program in the `#!` line, without folder, version and `env`.
+/// Detects the language from the `#!` interpreter, ignoring its directory, version and `env`.
 fn by_shebang(head: &str) -> Option<&'static Language> {
     static INDEX: LazyLock<Index> = LazyLock::new(|| index(|one| one.interpreters.as_slice()));
     let line = head.strip_prefix("#!")?.lines().next()?;

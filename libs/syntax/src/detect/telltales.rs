@@ -1,5 +1,5 @@
-//! Tells quickly that none of the expressions matches by which github-linguist decides between languages. It tries them one
-//! by one with backtracking, which takes a tenth of a build in C; most texts match none.
+//! A fast prefilter for github-linguist's disambiguation regexes. Linguist tries them one at a time
+//! with backtracking, which takes a tenth of the build time for C code, yet most texts match none.
 
 use linguist::definitions::HEURISTICS;
 use regex::Regex;
@@ -8,7 +8,7 @@ use std::{
     sync::{LazyLock, OnceLock},
 };
 
-/// Whether the rules for the extension decide on `head` as on an empty text. False where that is not known.
+/// Checks whether the extension's rules treat `head` like an empty text. Returns false if unsure.
 pub(super) fn says_nothing(extension: &str, head: &str) -> bool {
     static OF_EXTENSION: LazyLock<HashMap<&str, OnceLock<Option<Regex>>>> = LazyLock::new(|| {
         let all = HEURISTICS.disambiguations.iter().flat_map(|it| &it.extensions);
@@ -19,9 +19,10 @@ pub(super) fn says_nothing(extension: &str, head: &str) -> bool {
     any.is_some_and(|any| !any.is_match(head.strip_prefix('\u{feff}').unwrap_or(head)))
 }
 
-/// All expressions for the extension as one; `None` if one needs backtracking, or matches an empty text.
+/// Combines the extension's regexes into one. Returns `None` if any of them needs backtracking or
+/// matches the empty string.
 fn any_of(extension: &str) -> Option<Regex> {
-    // `x.cmake.in` is judged by the rules for `.in`, too.
+    // The rules for `.in` also apply to `x.cmake.in`.
     let name = format!("x.{extension}");
     let concerned = HEURISTICS.disambiguations.iter();
     let concerned = concerned.filter(|it| it.extensions.iter().any(|it| name.ends_with(it)));

@@ -1,8 +1,8 @@
-//! Sends ended spans to the collector. Bounds how many wait, counts those that are sent and lost, and logs when spans
-//! begin to be lost and when that is over.
+//! Exports finished spans to the collector. Limits the backlog, counts sent and lost spans, and
+//! logs when span loss starts and stops.
 //!
-//! The SDK's own processor drops spans that its queue cannot hold, and says nothing in our logs. So the bound is here,
-//! where a loss can be counted, and the SDK's queue is never full.
+//! The SDK's processor silently drops spans when its queue is full. This module enforces the limit
+//! first, so that losses can be counted and the SDK's queue never fills up.
 
 use opentelemetry::Context;
 use opentelemetry_sdk::{
@@ -18,22 +18,22 @@ use std::{
     time::Duration,
 };
 
-/// Spans that ended and are not sent yet.
+/// The count of finished spans that have not been exported yet.
 #[derive(Debug)]
 pub(crate) struct Backlog {
     max: usize,
     waiting: AtomicUsize,
-    /// Spans lost since the last report, because there was no room.
+    /// Number of spans dropped since the last report because the backlog was full.
     overflowed: AtomicU64,
 }
 
 impl Backlog {
-    /// Room for `max` spans.
+    /// Creates a backlog with capacity for `max` spans.
     pub(crate) fn new(max: usize) -> Self {
         Self { max, waiting: AtomicUsize::new(0), overflowed: AtomicU64::new(0) }
     }
 
-    /// Adds a span; false when there is no room.
+    /// Adds a span. Returns false if the backlog is full.
     fn enter(&self) -> bool {
         let more = |waiting: usize| (waiting < self.max).then_some(waiting + 1);
         let entered = self.waiting.fetch_update(Ordering::Relaxed, Ordering::Relaxed, more).is_ok();
@@ -47,14 +47,15 @@ impl Backlog {
         self.waiting.fetch_sub(num_spans, Ordering::Relaxed);
     }
 
-    /// True when it is at most half full, so that the collector keeps up.
+    /// Checks whether the backlog is at most half full, which indicates that the collector is
+    /// keeping up.
     fn is_short(&self) -> bool {
         self.waiting.load(Ordering::Relaxed) <= self.max / 2
     }
 }
 
-/// A processor that passes on no more spans than the backlog has room for. It logs nothing, since spans end within the
-/// code that logs.
+/// A span processor that drops spans when the backlog is full. It must not log, because spans end
+/// inside the logging code.
 #[derive(Debug)]
 pub(crate) struct Bounded<P> {
     next: P,
@@ -62,7 +63,7 @@ pub(crate) struct Bounded<P> {
 }
 
 impl<P> Bounded<P> {
-    /// Bounds what `next` gets.
+    /// Wraps `next` with the backlog limit.
     pub(crate) fn new(next: P, backlog: Arc<Backlog>) -> Self {
         Self { next, backlog }
     }
@@ -92,19 +93,19 @@ impl<P: SpanProcessor> SpanProcessor for Bounded<P> {
     }
 }
 
-/// An exporter that counts spans. It logs once when spans begin to be lost, and once when that is over.
+/// An exporter that counts spans. It logs once when span loss starts, and once when it stops.
 #[derive(Debug)]
 pub(crate) struct Reporting<E> {
     next: E,
     endpoint: String,
     backlog: Arc<Backlog>,
     in_trouble: AtomicBool,
-    /// Spans lost since it logged that.
+    /// Number of spans lost since the last warning.
     lost: AtomicU64,
 }
 
 impl<E> Reporting<E> {
-    /// Reports on `next`, which sends to `endpoint`.
+    /// Wraps `next`, which exports to `endpoint`.
     pub(crate) fn new(next: E, endpoint: &str, backlog: Arc<Backlog>) -> Self {
         let (in_trouble, lost) = (AtomicBool::new(false), AtomicU64::new(0));
         Self { next, endpoint: endpoint.to_owned(), backlog, in_trouble, lost }
@@ -117,7 +118,7 @@ impl<E> Reporting<E> {
             Ok(()) => {
                 metrics::counter!("ax_telemetry_spans_sent_total").increment(num_spans as u64);
                 if overflowed > 0 {
-                    self.note_lost(overflowed, "it takes them too slowly");
+                    self.note_lost(overflowed, "the collector is too slow");
                 } else if self.backlog.is_short() {
                     self.note_well();
                 }
@@ -133,7 +134,8 @@ impl<E> Reporting<E> {
             tracing::warn!(
                 collector = self.endpoint,
                 reason,
-                "the collector does not take spans; they are lost until it does, nothing else is"
+                "the collector is not accepting spans; dropping them until it recovers (only \
+                 tracing is affected)"
             );
         }
     }
@@ -141,7 +143,11 @@ impl<E> Reporting<E> {
     fn note_well(&self) {
         if self.in_trouble.swap(false, Ordering::Relaxed) {
             let lost = self.lost.swap(0, Ordering::Relaxed);
-            tracing::info!(collector = self.endpoint, lost, "the collector takes spans again");
+            tracing::info!(
+                collector = self.endpoint,
+                lost,
+                "the collector is accepting spans again"
+            );
         }
     }
 }

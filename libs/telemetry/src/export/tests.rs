@@ -93,8 +93,11 @@ async fn an_outage_is_said_once_and_its_end_once() {
     }
     let lines = lines.0.lock().unwrap().clone();
     assert_eq!(lines.len(), 2, "{lines:#?}");
-    assert!(lines[0].contains("does not take spans") && lines[0].contains("refused"), "{lines:#?}");
-    assert!(lines[1].contains("takes spans again") && lines[1].contains("lost=9"), "{lines:#?}");
+    assert!(lines[0].contains("not accepting spans") && lines[0].contains("refused"), "{lines:#?}");
+    assert!(
+        lines[1].contains("accepting spans again") && lines[1].contains("lost=9"),
+        "{lines:#?}"
+    );
 }
 
 #[tokio::test]
@@ -113,6 +116,6 @@ async fn what_waits_is_bounded_and_a_slow_collector_is_said_to_be_slow() {
     exporter.export(ended[4..10].to_vec()).await.unwrap();
     assert!(backlog.enter(), "there is room again");
     let lines = lines.0.lock().unwrap().clone();
-    assert!(lines[0].contains("too slowly"), "{lines:#?}");
+    assert!(lines[0].contains("too slow"), "{lines:#?}");
     assert!(lines[1].contains("lost=15"), "{lines:#?}");
 }

@@ -1,24 +1,25 @@
-//! Which indexer gets which shard: a pure function of the members and the current assignments.
+//! Assigns shards to indexers, as a pure function of the members and the current assignments.
 //!
-//! Goals, the more important first:
+//! The goals, in order of priority:
 //!
-//! - **A** every shard has a live indexer, whenever there is one;
-//! - **B** a draining indexer keeps no shard that another one can take;
-//! - **C** loads differ by no more than one shard (per unit of weight);
-//! - **D** as few shards move as A–C allow, and a plan applied to its own result changes nothing.
+//! - **A** every shard has a live indexer, if any exists;
+//! - **B** a draining indexer keeps no shard that another indexer can take;
+//! - **C** loads differ by at most one shard (per unit of weight);
+//! - **D** as few shards move as A–C allow, and planning again on the result changes nothing.
 //!
-//! A shard that gets another indexer gets the next epoch; its term is the leader's. Rejected: rendezvous hashing, as for
-//! the placement of queries. It balances only on average, and moves more shards than necessary.
+//! A shard that moves to another indexer gets the next epoch and the leader's term. Rendezvous
+//! hashing, which query placement uses, was rejected here: it balances only on average, and moves
+//! more shards than necessary.
 
 use ax_cluster::{Assignment, Member};
 use std::collections::BTreeMap;
 
-/// The assignments that have to be written, because they differ from the current ones.
+/// Returns the assignments that differ from the current ones, and so must be written.
 ///
-/// `members` are the live indexers by id, `current` the assignments by shard, `seen` the epochs in the shards' manifest
-/// chains. When coordination lost its data, the epoch in a chain is greater than the assigned one. The shard then gets
-/// one that is greater still. Without a live indexer nothing changes: the old owner may come back, and nobody else
-/// could take over.
+/// `members` maps ids to live indexers, `current` maps shards to assignments, and `seen` holds the
+/// epochs in the shards' manifest chains. If the coordination store has lost its data, a chain's
+/// epoch exceeds the assigned one, so the shard gets an even higher epoch. If no indexer is live,
+/// no shard moves: the old owner may recover, and no other could take over.
 pub fn plan(
     shards: u32,
     members: &BTreeMap<String, Member>,
@@ -40,8 +41,8 @@ pub fn plan(
     wanted.filter(|wanted| current.get(&wanted.shard) != Some(wanted)).collect()
 }
 
-/// Writes a new leader's term into every assignment. So late writes of the leader before find another revision, and
-/// fail.
+/// Stamps a new leader's term on every assignment. This changes their revisions, so late writes
+/// from the previous leader fail.
 fn claim_term(current: &BTreeMap<u32, Assignment>, term: u64) -> Vec<Assignment> {
     let stale = current.values().filter(|assignment| assignment.term != term);
     stale.map(|assignment| Assignment { term, ..assignment.clone() }).collect()
@@ -62,13 +63,14 @@ fn assignment(
     Assignment { shard, indexer, epoch, term }
 }
 
-/// Number of shards and weight of each indexer that can take shards.
+/// The shard count and weight of each eligible indexer.
 struct Load {
     held: BTreeMap<String, (u32, u32)>,
 }
 
 impl Load {
-    /// The members that can take shards: those that do not drain, or all when all drain.
+    /// Collects the eligible members: those that are not draining, or all if every member is
+    /// draining.
     fn of(members: &BTreeMap<String, Member>) -> Self {
         let all_drain = members.values().all(|member| member.draining);
         let takers = members.values().filter(|member| all_drain || !member.draining);
@@ -89,18 +91,19 @@ impl Load {
         }
     }
 
-    /// Load per weight after `extra` more shards, as a fraction to compare by cross-multiplication.
+    /// Returns the load per weight with `extra` more shards, as a fraction for
+    /// cross-multiplication.
     fn ratio(&self, id: &str, extra: u32) -> (u64, u64) {
         let (held, weight) = self.held.get(id).copied().unwrap_or((0, 1));
         (u64::from(held + extra), u64::from(weight))
     }
 
-    /// The indexer with the least load after one more shard; of equal ones, the one with the smaller id.
+    /// Returns the indexer with the lowest load after adding one shard. Ties go to the smaller id.
     fn least(&self) -> Option<String> {
         self.held.keys().min_by(|a, b| less(self.ratio(a, 1), self.ratio(b, 1))).cloned()
     }
 
-    /// The indexer with the greatest load.
+    /// Returns the indexer with the highest load.
     fn most(&self) -> Option<String> {
         self.held.keys().max_by(|a, b| less(self.ratio(a, 0), self.ratio(b, 0))).cloned()
     }
@@ -110,7 +113,7 @@ fn less(a: (u64, u64), b: (u64, u64)) -> std::cmp::Ordering {
     (a.0 * b.1).cmp(&(b.0 * a.1))
 }
 
-/// Goal D: each shard stays with its indexer, if that can take shards.
+/// Goal D: keeps each shard on its indexer, if that indexer is eligible.
 fn keep_assigned(
     shards: u32,
     current: &BTreeMap<u32, Assignment>,
@@ -126,7 +129,7 @@ fn keep_assigned(
     owner
 }
 
-/// Goals A and B: every other shard goes to the indexer with the least load.
+/// Goals A and B: assigns each remaining shard to the least loaded indexer.
 fn assign_rest(shards: u32, owner: &mut BTreeMap<u32, String>, load: &mut Load) {
     for shard in 0..shards {
         if owner.contains_key(&shard) {
@@ -139,7 +142,7 @@ fn assign_rest(shards: u32, owner: &mut BTreeMap<u32, String>, load: &mut Load) 
     }
 }
 
-/// Goal C: one shard after another moves from the greatest to the least load while that helps.
+/// Goal C: moves shards from the most to the least loaded indexer while that improves the balance.
 fn balance(owner: &mut BTreeMap<u32, String>, load: &mut Load) {
     while let (Some(most), Some(least)) = (load.most(), load.least()) {
         let helps = less(load.ratio(&least, 1), load.ratio(&most, 0)).is_lt();

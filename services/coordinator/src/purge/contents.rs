@@ -1,4 +1,4 @@
-//! Downloads a segment, and looks for the purged content in it.
+//! Downloads a segment and searches it for the purged content.
 
 use super::{Run, target::Target};
 use ax_engine::{EngineError, Segment};
@@ -12,12 +12,13 @@ use std::{collections::BTreeSet, path::Path};
 struct Contents {
     /// The path and the blob of each matching version.
     versions: Vec<(String, BlobId)>,
-    /// Other repositories that have one of the purged blobs.
+    /// Other repositories that contain one of the purged blobs.
     others: BTreeSet<String>,
 }
 
 impl Run<'_> {
-    /// Whether a segment has the content. `None` if the collector has deleted it meanwhile.
+    /// Checks whether a segment contains the content. Returns `None` if it has been
+    /// garbage-collected.
     pub(super) async fn has_content(
         &mut self,
         store: &ShardStore,

@@ -1,13 +1,15 @@
-//! Erases content from every place that the cluster controls.
+//! Erases content from every location that the cluster controls.
 //!
-//! 1. [`registration`] tells ingest to leave the content out, or to remove the repository. When ingest has done that,
-//!    searches and the file view no longer show it.
-//! 2. [`stream`] replaces the remaining records that contain it, and has the stream compacted.
-//! 3. [`segments`] has the indexers rewrite the segments in use, and deletes all others that contain it.
+//! 1. [`registration`] makes ingest omit the content or remove the repository. After that, the
+//!    content no longer appears in searches or the file view.
+//! 2. [`stream`] replaces the remaining records that contain the content, and compacts the stream.
+//! 3. [`segments`] makes the indexers rewrite the live segments, and deletes all other segments
+//!    that contain the content.
 //! 4. Quarantined changes and large texts are deleted from the store.
-//! 5. [`processes`] has every process clean its disk.
+//! 5. [`processes`] makes every process clean its disk.
 //!
-//! The purge keeps no state of its own. Each step looks at what is there, so the next leader or the operator can repeat it.
+//! A purge has no state of its own. Each step inspects the current data, so the next leader or the
+//! operator can safely repeat it.
 
 mod contents;
 mod patience;
@@ -43,7 +45,7 @@ struct Run<'a> {
     inventory: Inventory,
 }
 
-/// Carries out a purge or its dry run.
+/// Runs a purge or a dry run.
 pub(crate) async fn run(
     jobs: &Jobs,
     wanted: &Purge,
@@ -68,7 +70,7 @@ pub(crate) async fn run(
     let erased = run.erase(open).await;
     run.close_order().await;
     erased.map_err(|fault| match fault.hint.is_empty() {
-        true => fault.hint("Copies may remain. Run the same purge again when the cause is fixed."),
+        true => fault.hint("Copies may remain. Fix the cause, and then run the same purge again."),
         false => fault,
     })?;
     let outcome = run.report.finish(wanted);
@@ -95,7 +97,7 @@ impl Run<'_> {
         self.target.learn(path, &blob.to_string())
     }
 
-    /// Reports what a purge would erase, and changes nothing.
+    /// Reports what a purge would erase, without changing anything.
     async fn survey(&mut self) -> Result<(), Fault> {
         self.learn_from_segments().await?;
         self.survey_stream().await?;
@@ -105,7 +107,7 @@ impl Run<'_> {
 
     async fn erase(&mut self, open: &OpenLog) -> Result<(), Fault> {
         self.withhold().await?;
-        // This takes long, so the content that is searchable now has been withheld first.
+        // Scanning segments is slow, so the currently searchable content was withheld first.
         if self.learn_from_segments().await? {
             self.withhold().await?;
         }
@@ -115,17 +117,19 @@ impl Run<'_> {
         self.clean_quarantine().await?;
         self.progress.begin("deleting large texts", 0);
         let swept = blobs::sweep_now(self.store(), self.jobs.partitions, open).await?;
-        let detail = "texts over 512 KiB that no change needs any more, in any repository";
+        let detail = "unreferenced texts over 512 KiB, from any repository";
         self.report.place("large-texts", swept.num_copies, detail);
         self.clean_disks(segments).await?;
-        // Last, because until now a query node could have uploaded another copy. They are deleted unread.
+        // Do this last, because until now a query node could upload another copy. The copies are
+        // deleted without being read.
         for shard in self.shards_in_reach(&self.generations().await?) {
             shard.store.remove_offered_copies(i64::MAX).await?;
         }
         Ok(())
     }
 
-    /// Deletes the repository's quarantined changes. They may be unreadable, and ingest has emitted all files again.
+    /// Deletes the repository's quarantined changes. They may be unreadable, and ingest has already
+    /// emitted all files again.
     async fn clean_quarantine(&mut self) -> Result<(), Fault> {
         self.progress.begin("checking quarantined changes", 0);
         let (all, mut count) = (self.generations().await?, 0);
@@ -141,7 +145,7 @@ impl Run<'_> {
                 }
             }
         }
-        self.report.place("quarantine", count, "quarantined changes of the repository");
+        self.report.place("quarantine", count, "quarantined changes from the repository");
         Ok(())
     }
 }

@@ -1,18 +1,19 @@
-//! Bounds the waits of a purge, and tells the operator what it is waiting for.
+//! Limits how long a purge waits, and reports the reason for each wait to the operator.
 
 use ax_model::{Code, Fault};
 use ax_snapshots::Progress;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// Time between two checks.
+/// Polling interval.
 const CHECK_EVERY: Duration = Duration::from_millis(500);
-/// How long to wait for work that is going on.
+/// How long to wait for work that is in progress.
 const FOR_WORK: Duration = Duration::from_secs(2 * 3600);
-/// How long to wait while that work fails. Scheduled snapshots wait for the purge, so it must not go on for ever.
+/// How long to wait while the work is failing. A purge blocks scheduled snapshots, so it must not
+/// wait indefinitely.
 const FOR_FAILURE: Duration = Duration::from_secs(120);
 
-/// One wait.
+/// The state of one wait.
 pub(super) struct Patience<'a> {
     progress: &'a Progress,
     began: Instant,
@@ -24,7 +25,8 @@ impl<'a> Patience<'a> {
         Self { progress, began: Instant::now(), failing_since: None }
     }
 
-    /// Pauses before the next check, or gives up. `failure` says why the work does not advance, and is empty if it does.
+    /// Sleeps until the next check, or fails on timeout. `failure` is the reason why the work is
+    /// stalled, or empty if it is progressing.
     pub async fn wait(&mut self, what: &str, failure: &str) -> Result<(), Fault> {
         let since = self.failing_since.unwrap_or_else(Instant::now);
         self.failing_since = (!failure.is_empty()).then_some(since);

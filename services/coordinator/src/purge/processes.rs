@@ -1,25 +1,28 @@
-//! Tells the other processes their part of a purge, through a [`PurgeOrder`], and collects their receipts.
+//! Sends the other processes their part of a purge as a [`PurgeOrder`], and collects their
+//! receipts.
 
 use super::{Run, patience::Patience};
 use ax_cluster::{Member, PurgeOrder, PurgeReceipt, Role};
 use ax_coordination::Expect;
 use ax_model::{Fault, now_ms};
 
-/// Maximum number of segments in an order, which has to fit into one value of coordination. Indexers get the rest in later rounds.
+/// Maximum number of segments per order, which must fit in one coordination store value. Indexers
+/// get the rest in later rounds.
 const MAX_SEGMENTS: usize = 5000;
 
 impl Run<'_> {
-    /// Has the indexers rewrite these segments without their dead documents.
+    /// Orders the indexers to rewrite these segments without their deleted documents.
     pub(super) async fn order_rewrites(&self, segments: Vec<String>) -> Result<(), Fault> {
         self.update_order(|order| PurgeOrder { segments, ..order }).await
     }
 
-    /// Has every process clean its disk, and waits for all that are running. `segments` are those that were erased.
+    /// Orders every process to clean its disk, and waits for all running ones. `segments` lists the
+    /// erased segments.
     pub(super) async fn clean_disks(&mut self, mut segments: Vec<String>) -> Result<(), Fault> {
         let cluster = self.jobs.cluster();
         let earlier = cluster.list::<PurgeOrder>().await?.into_iter().map(|it| it.value.number);
         let number = earlier.map(|it| it + 1).fold(now_ms().cast_unsigned(), u64::max);
-        segments.sort_by(|a, b| b.cmp(a)); // Names sort by age, and only recent segments are in scratch folders.
+        segments.sort_by(|a, b| b.cmp(a)); // Names sort by age; scratch directories hold only recent segments.
         let (paths, blobs) = (self.wanted.paths.clone(), Vec::from_iter(self.target.blobs.clone()));
         self.update_order(|order| PurgeOrder {
             segments,
@@ -54,16 +57,18 @@ impl Run<'_> {
             match failure.is_empty() {
                 true => count += 1,
                 false => self.report.remains(format!(
-                    "{member} has left before its disk was clean ({failure}). Start it again, or wipe its disk."
+                    "{member} left before its disk was cleaned ({failure}). Restart it, or wipe \
+                     its disk."
                 )),
             }
         }
-        let detail = "running roles cleaned their mirrors, scratch folders and segment caches";
+        let detail = "running roles cleaned their mirrors, scratch directories and segment caches";
         self.report.place("disks", count, detail);
         Ok(())
     }
 
-    /// Tells the processes that the purge is over. After a failure they only write receipts that nobody reads.
+    /// Notifies the processes that the purge is over. If this fails, they merely write receipts
+    /// that are never read.
     pub(super) async fn close_order(&self) {
         let cluster = self.jobs.cluster();
         let closing = async {
@@ -79,7 +84,7 @@ impl Run<'_> {
             Ok::<(), Fault>(())
         };
         if let Err(fault) = closing.await {
-            tracing::warn!(%fault, "cannot close the order of a purge");
+            tracing::warn!(%fault, "cannot close the purge order");
         }
     }
 

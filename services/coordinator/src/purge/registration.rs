@@ -1,4 +1,5 @@
-//! Tells ingest to leave purged content out, through the repository's registration, and waits until it has.
+//! Updates the repository's registration so that ingest omits the purged content, and waits for
+//! that to take effect.
 
 use super::{Run, patience::Patience};
 use crate::jobs::Jobs;
@@ -7,7 +8,8 @@ use ax_cluster::{
 };
 use ax_model::{Code, Fault, now_ms};
 
-/// Refuses a purge that could not last, or that ingest could not carry out. Returns the content that was purged before.
+/// Rejects a purge that would be undone, or that ingest could not perform. Returns the previously
+/// purged content.
 pub(super) async fn check(jobs: &Jobs, wanted: &Purge) -> Result<Option<PurgedContent>, Fault> {
     let name = &wanted.repository;
     let found = jobs.records.find_registration(name).await?.value;
@@ -16,7 +18,8 @@ pub(super) async fn check(jobs: &Jobs, wanted: &Purge) -> Result<Option<PurgedCo
         Some(Registration { connection, .. }) if wanted.everything && !connection.is_empty() => {
             let message = format!("the connection {connection} would import `{name}` again");
             Err(Fault::new(Code::BadRequest, message).hint(
-                "Exclude the repository in the connection's settings, wait until it is removed, and purge it then.",
+                "Exclude the repository in the connection's settings, wait until it is removed, \
+                 and then purge it.",
             ))
         }
         found => Ok(found.and_then(|registration| registration.purged)),
@@ -24,7 +27,8 @@ pub(super) async fn check(jobs: &Jobs, wanted: &Purge) -> Result<Option<PurgedCo
 }
 
 impl Run<'_> {
-    /// Returns when the last record of each file that ingest knows is free of the content.
+    /// Withholds the content, and waits until it is gone from the latest record of every file that
+    /// ingest tracks.
     pub(super) async fn withhold(&mut self) -> Result<(), Fault> {
         let written = self.update_registration().await?;
         let mut patience = Patience::new(self.progress);
@@ -58,7 +62,8 @@ impl Run<'_> {
         loop {
             let found = records.find_registration(name).await?;
             let changed = match found.value.clone() {
-                // A repository without a registration may still be in the index, as after a restore.
+                // An unregistered repository may still be in the index, for example after a
+                // restore.
                 there if self.wanted.everything => {
                     Registration { name: name.clone(), removed: true, ..there.unwrap_or_default() }
                 }
@@ -77,10 +82,11 @@ impl Run<'_> {
         }
     }
 
-    /// Why ingest does not advance with the repository. Empty if nothing is known to be wrong.
+    /// Returns the reason why ingest is stalled on the repository, or an empty string if none is
+    /// known.
     async fn ingest_failure(&self) -> Result<String, Fault> {
         if !self.is_running(Role::Ingest).await? {
-            return Ok("no ingest is running".to_owned());
+            return Ok("no ingest process is running".to_owned());
         }
         let progress = self.jobs.cluster().get::<IngestProgress>(&self.wanted.repository).await?;
         Ok(progress.map(|progress| progress.value.failure).unwrap_or_default())
@@ -97,6 +103,7 @@ fn has_emitted(now: &Registration, checkpoint: &IngestCheckpoint, written: &Regi
 }
 
 fn not_registered(name: &str) -> Fault {
-    Fault::new(Code::UnknownRepository, format!("no repository `{name}` is registered"))
-        .hint("`ax repos` lists the names. To erase a repository that was removed, use --all.")
+    Fault::new(Code::UnknownRepository, format!("repository `{name}` is not registered")).hint(
+        "Run `ax repos` to list repositories. To erase a repository that was removed, use --all.",
+    )
 }

@@ -1,22 +1,23 @@
-//! Collects the report of a purge.
+//! Builds the purge report.
 
 use ax_cluster::jobs::{Outcome, Purge, PurgeReport, PurgedPlace, PurgedVersion};
 use std::collections::BTreeSet;
 
-/// Maximum number of versions, and of remaining copies that are listed. The report has to fit into one value of coordination.
+/// Maximum number of versions, and of remaining copies, to list. The report must fit in one
+/// coordination store value.
 pub(super) const MAX_LISTED: usize = 100;
 
-/// What no purge can check. `docs/purge.md` explains each entry.
+/// Locations that a purge cannot check. `docs/purge.md` explains each entry.
 const OUT_OF_REACH: [&str; 6] = [
     "The code host, its forks, and clones that people have made.",
     "Copies of snapshots in other stores.",
     "Old object versions, unfinished uploads and backups of the bucket.",
     "Backups, mirrors and tiered storage of the Kafka topic, and brokers that are down.",
-    "Disks of processes that are not running. Each is cleaned when its process starts again.",
-    "Query logs, if somebody searched for the secret itself.",
+    "Disks of processes that are not running. Each is cleaned when its process restarts.",
+    "Query logs, if anyone searched for the secret itself.",
 ];
 
-/// The report so far.
+/// The report under construction.
 #[derive(Debug, Default)]
 pub(super) struct Report {
     versions: BTreeSet<(String, String)>,
@@ -36,14 +37,14 @@ impl Report {
         self.places.push(PurgedPlace { place: place.to_owned(), count, detail: detail.into() });
     }
 
-    /// Notes a copy that is known to remain.
+    /// Records a copy that is known to remain.
     pub fn remains(&mut self, message: String) {
         if self.remaining.len() < MAX_LISTED {
             self.remaining.insert(message);
         }
     }
 
-    /// Notes that another repository has one of the purged blobs.
+    /// Records that another repository contains one of the purged blobs.
     pub fn other_repository(&mut self, name: String) {
         self.others.insert(name);
     }
@@ -60,11 +61,12 @@ impl Report {
         let is_empty = self.places.iter().all(|place| place.count == 0);
         let summary = match (wanted.dry_run, self.remaining.len()) {
             (true, _) if is_empty => format!(
-                "Dry run: the change stream and the store have no such content of {repo}. Check the spelling."
+                "Dry run: no matching content from {repo} was found in the change stream or the \
+                 store. Check the spelling."
             ),
             (true, _) => format!("Dry run for {repo}: nothing was changed."),
             (false, 0) => format!("The purge of {repo} is complete."),
-            (false, _) => format!("The purge of {repo} has ended, but some copies remain."),
+            (false, _) => format!("The purge of {repo} has finished, but some copies remain."),
         };
         let versions = self.versions.into_iter().map(|(path, blob)| PurgedVersion { path, blob });
         let report = PurgeReport {
@@ -77,7 +79,7 @@ impl Report {
     }
 }
 
-/// Joins the first names, and counts the others.
+/// Joins the first few names, and appends a count of the rest.
 pub(super) fn list_some(names: &[String]) -> String {
     const NAMED: usize = 20;
     match names.split_at_checked(NAMED) {

@@ -1,7 +1,7 @@
-//! Finds and erases the segments that contain purged text, and the snapshots that need them.
+//! Finds and erases the segments that contain purged text, and the snapshots that reference them.
 //!
-//! Every segment in the store is downloaded and opened. Manifests do not say what a segment contains, and they do not
-//! name the output of merges that were given up.
+//! Every segment in the store is downloaded and opened, because manifests neither describe a
+//! segment's contents nor list the output of abandoned merges.
 
 use super::{Run, patience::Patience, report::list_some};
 use ax_cluster::{GenerationState as State, Generations, Published, shard_key};
@@ -22,25 +22,25 @@ pub(super) struct Shard {
     partition: ShardId,
 }
 
-/// What is known about the segments.
+/// The results of inspecting the segments so far.
 #[derive(Default)]
 pub(super) struct Inventory {
     opened: BTreeSet<Key>,
-    /// The segments with the content, and when each was stored.
+    /// The segments that contain the content, and when each was stored.
     affected: BTreeMap<Key, i64>,
-    /// The newest manifest of each shard. It was read before the shard's segments were listed.
+    /// The newest manifest of each shard, read before the shard's segments were listed.
     heads: Vec<(Shard, Option<Arc<Link>>)>,
 }
 
 impl Inventory {
-    /// The affected segments that the newest manifests of generations in `state` name.
+    /// Returns the affected segments in the newest manifests of the generations in `state`.
     fn in_use(&self, state: State) -> BTreeSet<Key> {
         let heads = self.heads.iter().filter(|(shard, _)| shard.state == state);
         let named = heads.flat_map(|(shard, head)| keys_of(shard, head.as_deref()));
         named.filter(|key| self.affected.contains_key(key)).collect()
     }
 
-    /// A shard that has, or may yet get, a segment with the content in its newest manifest.
+    /// Returns a shard whose newest manifest has, or may still gain, a segment with the content.
     fn unfinished(&self, ends: &[Offset]) -> Option<&Shard> {
         let is_finished = |shard: &Shard, head: Option<&Link>| {
             let manifest = head.map(|head| &head.manifest);
@@ -59,7 +59,8 @@ impl Inventory {
 }
 
 impl Run<'_> {
-    /// Adds the blobs at the purged paths that the stream has already compacted away. Returns whether there were any.
+    /// Finds blobs at the purged paths that have already been compacted out of the stream, and adds
+    /// them to the target. Returns whether it found any.
     pub(super) async fn learn_from_segments(&mut self) -> Result<bool, Fault> {
         if self.wanted.paths.is_empty() {
             return Ok(false);
@@ -68,7 +69,7 @@ impl Run<'_> {
         self.inspect(&self.generations().await?, &mut inventory).await?;
         let has_learned = self.target.blobs.len() > known;
         if !has_learned {
-            self.inventory = inventory; // Otherwise every segment has to be checked for the new blobs.
+            self.inventory = inventory; // Otherwise, all segments must be rechecked for the new blobs.
         }
         Ok(has_learned)
     }
@@ -79,7 +80,8 @@ impl Run<'_> {
         self.delete_affected(&inventory).await
     }
 
-    /// Erases the segments, and returns their names. `ends` are the positions that the shards have to reach first.
+    /// Erases the segments and returns their names. `ends` holds the positions that the shards must
+    /// reach first.
     pub(super) async fn erase_segments(&mut self, ends: &[Offset]) -> Result<Vec<String>, Fault> {
         let (mut inventory, mut patience) =
             (std::mem::take(&mut self.inventory), Patience::new(self.progress));
@@ -89,12 +91,12 @@ impl Run<'_> {
             let Some(shard) = inventory.unfinished(ends) else {
                 self.delete_affected(&inventory).await?;
                 if self.generations().await?.entries().len() != all.entries().len() {
-                    let message = "a restore or a new generation began during the purge";
+                    let message = "a restore or a new generation was started during the purge";
                     return Err(Fault::new(Code::PurgeIncomplete, message));
                 }
                 return Ok(inventory.affected.into_keys().map(|(.., id)| id.0).collect());
             };
-            // A rewrite keeps the documents that are still live, so a shard has to read the deletions first.
+            // A rewrite keeps live documents, so a shard must apply the deletions first.
             let mut due = inventory.in_use(State::Following);
             for (shard, head) in &inventory.heads {
                 let position = head.as_ref().map(|head| head.manifest.position());
@@ -109,7 +111,8 @@ impl Run<'_> {
         }
     }
 
-    /// The shards of all generations, including dropped ones. Reports generations in a store that is no longer configured.
+    /// Returns the shards of all generations, including dropped ones. Reports generations whose
+    /// store is no longer configured.
     pub(super) fn shards_in_reach(&mut self, all: &Generations) -> Vec<Shard> {
         let mut shards = Vec::new();
         for entry in all.entries() {
@@ -135,6 +138,8 @@ impl Run<'_> {
         let mut new = Vec::new();
         inventory.heads.clear();
         for shard in self.shards_in_reach(all) {
+            // Read the manifest before listing, so that the listing covers every segment that it
+            // references.
             let head =
                 if shard.state == State::Dropped { None } else { shard.store.head().await? };
             for listed in shard.store.list_segments().await? {
@@ -155,7 +160,8 @@ impl Run<'_> {
                 Ok(Some(false)) => {}
                 Ok(None) => continue,
                 Err(fault) if fault.code == Code::SegmentCorrupt => self.report.remains(format!(
-                    "Segment {} of shard {} is damaged and cannot be checked. Purge again after its repair, or delete it.",
+                    "Segment {} of shard {} is damaged and cannot be checked. Purge again after \
+                     it is repaired, or delete it.",
                     listed.id, key.1
                 )),
                 Err(fault) => return Err(fault),
@@ -166,13 +172,15 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Deletes the affected snapshots and segments, except those that have to stay. A dry run only reports them.
+    /// Deletes the affected snapshots and segments, except those that must be retained. A dry run
+    /// only reports them.
     async fn delete_affected(&mut self, inventory: &Inventory) -> Result<(), Fault> {
         self.progress.begin("deleting snapshots and segments", 0);
         let mut kept = inventory.in_use(State::Frozen);
         for (generation, ..) in &kept {
             self.report.remains(format!(
-                "Generation {generation} is frozen with the content. Resume or drop it, and purge again."
+                "Generation {generation} is frozen and still contains the content. Resume or \
+                 drop it, and purge again."
             ));
         }
         let snapshots = self.delete_snapshots(inventory, &mut kept).await?;
@@ -183,7 +191,9 @@ impl Run<'_> {
         }
         let detail = going.values().min().map_or("segments".to_owned(), |first_ms| {
             let since = time::show(*first_ms);
-            format!("segments; `ax restore --at` loses the times from {since} until the purge")
+            format!(
+                "segments; `ax restore --at` cannot restore to times between {since} and the purge"
+            )
         });
         self.report.place("segments", going.len() as u64, detail);
         let names = if snapshots.is_empty() { "none".to_owned() } else { list_some(&snapshots) };
@@ -191,7 +201,8 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Returns the names of the deleted snapshots. With `keep_snapshots`, it adds their segments to `kept` instead.
+    /// Deletes the affected snapshots and returns their names. With `keep_snapshots`, adds their
+    /// segments to `kept` instead.
     async fn delete_snapshots(
         &mut self,
         inventory: &Inventory,
@@ -215,13 +226,14 @@ impl Run<'_> {
         if self.wanted.keep_snapshots && !names.is_empty() {
             let names = list_some(&std::mem::take(&mut names));
             self.report.remains(format!(
-                "These snapshots keep the content: {names}. To delete them, purge again without --keep-snapshots."
+                "These snapshots still contain the content: {names}. To delete them, purge again \
+                 without --keep-snapshots."
             ));
         }
         Ok(names)
     }
 
-    /// Why a shard does not advance. Empty if nothing is known to be wrong.
+    /// Returns the reason why a shard is stalled, or an empty string if none is known.
     async fn indexer_failure(&self, of: Generation, shard: ShardId) -> Result<String, Fault> {
         if !self.is_running(ax_cluster::Role::Indexer).await? {
             return Ok("no indexer is running".to_owned());

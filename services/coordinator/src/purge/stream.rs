@@ -1,4 +1,4 @@
-//! Finds and erases the records of the change stream that contain purged text.
+//! Finds and erases the change stream records that contain purged text.
 
 use super::Run;
 use crate::blobs::LIMITS;
@@ -8,21 +8,21 @@ use ax_model::{
 };
 use std::collections::{BTreeMap, HashSet};
 
-/// Tombstones in one append.
+/// Number of tombstones per append.
 const BATCH: usize = 1000;
 
-/// What one pass over the stream has found.
+/// The results of one pass over the stream.
 #[derive(Default)]
 struct Found {
     num_records: u64,
-    /// The last record with the content in each partition.
+    /// The offset of the last record with the content, by partition.
     last: BTreeMap<ShardId, Offset>,
-    /// Keys whose newest record has the content. Compaction would keep these.
+    /// Keys whose newest record contains the content. Compaction would retain these records.
     unreplaced: HashSet<(ShardId, DocKey)>,
 }
 
 impl Run<'_> {
-    /// Adds the blobs that the stream has at the purged paths to the target.
+    /// Finds the blobs at the purged paths in the stream, and adds them to the target.
     pub(super) async fn learn_from_stream(&mut self) -> Result<(), Fault> {
         self.scan("finding the versions of the paths").await.map(drop)
     }
@@ -33,13 +33,15 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Erases the records. Returns the end of each partition, from which on no live document has the content.
+    /// Erases the records. Returns the end offset of each partition, after which no live document
+    /// contains the content.
     pub(super) async fn erase_records(&mut self) -> Result<Vec<Offset>, Fault> {
         let found = self.scan("reading the change stream").await?;
         self.report_stream(&found);
         if !found.unreplaced.is_empty() {
             self.append_tombstones(found.unreplaced).await?;
-            // One of the files may have been pushed again just before its tombstone. Emitting all of them repairs that.
+            // A file may have been pushed again just before its tombstone. Emitting all files again
+            // restores it.
             self.withhold().await?;
         }
         let mut ends = Vec::new();
@@ -52,17 +54,19 @@ impl Run<'_> {
         if left > 0 || failure.is_some() {
             let why = failure.map_or("compaction has not reached them".into(), |e| e.to_string());
             self.report.remains(format!(
-                "The change stream is not clean, with {left} records left: {why}. Fix that, and purge again."
+                "The change stream is not clean ({left} records remain): {why}. Fix the cause, \
+                 and purge again."
             ));
         }
         Ok(ends)
     }
 
     fn report_stream(&mut self, found: &Found) {
-        self.report.place("stream", found.num_records, "records of the change stream");
+        self.report.place("stream", found.num_records, "records in the change stream");
     }
 
-    /// Deletes files that ingest no longer knows, because their trees were gone when it compared the repository.
+    /// Deletes files that ingest no longer tracks, because their trees were gone when it diffed the
+    /// repository.
     async fn append_tombstones(&self, keys: HashSet<(ShardId, DocKey)>) -> Result<(), Fault> {
         let tombstone = |(partition, key)| {
             let body = ChangeBody::Delete;
@@ -76,7 +80,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Reads the whole stream.
+    /// Scans the entire stream.
     async fn scan(&mut self, step: &str) -> Result<Found, Fault> {
         let (log, mut found) = (self.log.clone(), Found::default());
         let log_id = log.log_id().await.map_err(of_log)?;
@@ -89,7 +93,7 @@ impl Run<'_> {
                 let before = reader.position();
                 let batch = reader.next(LIMITS).await.map_err(of_log)?;
                 if batch.next == before {
-                    let message = format!("partition {partition} sends no records at {before}");
+                    let message = format!("partition {partition} returned no records at {before}");
                     return Err(Fault::new(Code::LogUnavailable, message));
                 }
                 batch.records.iter().try_for_each(|it| self.note(partition, it, &mut found))?;

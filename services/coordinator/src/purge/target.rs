@@ -1,4 +1,4 @@
-//! Decides which versions of files a purge erases. Pure.
+//! Determines which file versions a purge erases. This module does no I/O.
 
 use ax_cluster::{MAX_PURGED, PurgedContent, PurgedPath, is_within, jobs::Purge, purged_blobs};
 use ax_model::{BlobId, Code, DocKey, Fault, RepoName};
@@ -9,18 +9,21 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) struct Target {
     pub repo: RepoName,
     wanted: Purge,
-    /// In hex, by the path that was requested: the blobs that were found there.
+    /// Hex ids of the blobs found at each requested path.
     found: BTreeMap<String, BTreeSet<String>>,
-    /// In hex: the requested blobs and the found ones.
+    /// Hex ids of all requested and discovered blobs.
     pub blobs: BTreeSet<String>,
-    /// Versions at the paths count only if their `as_of` is smaller. Later ones were pushed after the purge began.
+    /// A version at a purged path matches only if its `as_of` is below this. Later versions were
+    /// pushed after the purge began.
     pub before: u32,
-    /// No more blobs are added. Ingest would not withhold them, so a segment in use could keep them for ever.
+    /// Once set, no more blobs are added. Ingest would not withhold them, so a live segment could
+    /// retain them indefinitely.
     pub is_final: bool,
 }
 
 impl Target {
-    /// `earlier` has the results of earlier purges, which may have erased the only evidence that a blob was at a path.
+    /// Creates a target. `earlier` holds the results of previous purges, which may have erased the
+    /// only evidence that a blob was at a path.
     pub fn new(wanted: &Purge, earlier: Option<&PurgedContent>) -> Result<Self, Fault> {
         let repo = RepoName::new(wanted.repository.as_str());
         let mut target = Self {
@@ -37,7 +40,8 @@ impl Target {
         Ok(target)
     }
 
-    /// Adds a blob if its path is one of the purged ones. It is then erased at other paths too, and withheld after a revert.
+    /// Adds a blob if it is at a purged path. The blob is then also erased at other paths, and
+    /// withheld after a revert.
     pub fn learn(&mut self, path: &str, blob: &str) -> Result<(), Fault> {
         if !self.is_final
             && let Some((_, found)) = self.found.iter_mut().find(|it| is_within(path, it.0))
@@ -63,12 +67,12 @@ impl Target {
         if size > MAX_PURGED { Err(too_many()) } else { Ok(purged) }
     }
 
-    /// Whether a record with this key belongs to the repository.
+    /// Checks whether a record with this key belongs to the repository.
     pub fn is_of_repository(&self, key: &[u8]) -> bool {
         key.starts_with(&DocKey::prefix_of(&self.repo))
     }
 
-    /// Whether a version in the repository has to be erased.
+    /// Checks whether a file version in the repository must be erased.
     pub fn matches(&self, path: &str, blob: &BlobId, as_of: u32) -> bool {
         self.wanted.everything
             || as_of < self.before && self.found.keys().any(|target| is_within(path, target))
@@ -81,7 +85,7 @@ impl Target {
 }
 
 fn too_many() -> Fault {
-    let message = format!("a repository can have at most {MAX_PURGED} purged paths and blobs");
+    let message = format!("a repository cannot have more than {MAX_PURGED} purged paths and blobs");
     Fault::new(Code::BadRequest, message)
         .hint("Clean the source, purge the whole repository with --all, and add it again.")
 }

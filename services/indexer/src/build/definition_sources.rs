@@ -1,6 +1,6 @@
-//! Finds segments on this machine from which definitions are copied, so that the same text is not parsed again. They
-//! are segments of the manifest, in the worker's folder or in that of a query node beside it. No segment is downloaded
-//! for this, because parsing is often quicker.
+//! Finds local segments to copy symbol definitions from, so that the same content is not parsed
+//! twice. The candidates are the manifest's segments in the directory of the worker or of a query
+//! node on this machine. Segments are never downloaded for this, because parsing is often faster.
 
 use super::text_bytes;
 use crate::fold::Planned;
@@ -13,15 +13,15 @@ use std::{
     sync::Arc,
 };
 
-/// A batch with less text is parsed as it is: it would take longer to open a segment that a merge has just made.
+/// Smaller batches are parsed directly, which is faster than opening a newly merged segment.
 const WORTH_LOOKING_BYTES: u64 = 256 << 10;
 
-/// Whether a batch is large enough to look for known definitions.
+/// Checks whether a batch is large enough to benefit from reusing definitions.
 pub(crate) fn is_worth_looking(ops: &[Planned]) -> bool {
     ops.iter().map(|planned| text_bytes(&planned.op)).sum::<u64>() >= WORTH_LOOKING_BYTES
 }
 
-/// The segments opened so far, kept from batch to batch.
+/// A cache of open segments, reused across batches.
 pub(crate) struct KnownSegments {
     folder: PathBuf,
     local_sources: LocalSegmentSources,
@@ -30,22 +30,22 @@ pub(crate) struct KnownSegments {
 
 struct Opened {
     path: PathBuf,
-    /// `None` when it has nothing to copy, or is damaged.
+    /// `None` if the segment has no definitions to copy, or is damaged.
     segment: Option<Arc<KnownSegment>>,
 }
 
 impl KnownSegments {
-    /// Looks for segments in `folder`, then in `local_sources`.
+    /// Creates a cache that looks for segments in `folder`, and then in `local_sources`.
     pub fn new(folder: PathBuf, local_sources: LocalSegmentSources) -> Self {
         Self { folder, local_sources, opened: HashMap::new() }
     }
 
-    /// The segments of `manifest` that are on this machine, from old to new: first those that are served, then those of
-    /// a rebuild. Blocks, since it opens new ones.
+    /// Returns the segments of `manifest` that are on this machine, oldest first, with the served
+    /// segments before those of a rebuild. Blocks while it opens new ones.
     pub fn of(&mut self, manifest: &Manifest) -> Vec<Arc<KnownSegment>> {
         let mut before = std::mem::take(&mut self.opened);
         for entry in manifest.all_segments() {
-            // a deleted file takes room on the disk for as long as it is mapped
+            // A deleted file uses disk space for as long as it is mapped.
             let opened = before.remove(&entry.id).filter(|opened| opened.path.exists());
             let opened = opened.or_else(|| {
                 let path = self.find(manifest, entry)?;
@@ -58,7 +58,7 @@ impl KnownSegments {
         opened.filter_map(|opened| opened.segment.clone()).collect()
     }
 
-    /// Closes segments that `manifest` does not name any more, and deleted files.
+    /// Closes the segments that are no longer in `manifest`, or whose files were deleted.
     pub fn keep_only(&mut self, manifest: &Manifest) {
         self.opened.retain(|id, opened| {
             manifest.all_segments().any(|entry| entry.id == *id) && opened.path.exists()
@@ -74,10 +74,11 @@ impl KnownSegments {
     }
 }
 
-/// `None` for a file that cannot be read, too: its texts are parsed, and who serves the segment mends it.
+/// Opens a segment, or returns `None` if it has no definitions or is unreadable. The contents are
+/// then parsed again, and a repair is left to the node that serves the segment.
 fn open(path: &Path) -> Option<Arc<KnownSegment>> {
     KnownSegment::open(path).unwrap_or_else(|error| {
-        tracing::warn!(?path, %error, "a local segment cannot be read; its texts are parsed");
+        tracing::warn!(?path, %error, "cannot read a local segment; parsing its files again");
         None
     })
 }

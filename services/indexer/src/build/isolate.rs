@@ -1,9 +1,9 @@
-//! Builds a batch although some of its changes cannot be built.
+//! Builds a batch even if some of its changes fail.
 //!
-//! A change that panics a parser or breaks a limit of the format must not stop its shard. The failure does not tell
-//! which one of thousands it was, so the batch is halved until each culprit stands alone. The culprit is built once
-//! more without its text: its file is listed as unreadable, and no older version of it is shown. Its record is
-//! quarantined.
+//! A change that makes a parser panic or exceeds a format limit must not stall its shard. The error
+//! does not identify which of thousands of changes caused it, so the batch is bisected until each
+//! failing change is isolated. That change is then built without its content, so the file is listed
+//! as unreadable and no older version is shown. Its record is quarantined.
 
 use crate::{
     IndexerError,
@@ -12,20 +12,22 @@ use crate::{
 use ax_model::{Code, Content, SkipReason};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-/// Most culprits in a batch. If there are more, the changes are not to blame, and the batch is tried again later.
+/// Maximum number of failing changes in a batch. Beyond this, the cause is assumed to lie
+/// elsewhere, and the batch is retried later.
 const MAX_CULPRITS: usize = 32;
 
-/// What was built, in order, and the records to quarantine.
+/// The build outputs in order, and the records to quarantine.
 #[derive(Debug)]
 pub(crate) struct Isolated<T> {
     pub built: Vec<T>,
     pub poison: Vec<Poison>,
 }
 
-/// Builds `ops` with `write`, all at once when that works.
+/// Builds `ops` with `write`, in a single call if possible.
 ///
 /// # Errors
-/// Failures that no change is to blame for, such as a full disk; or too many culprits.
+/// Fails if the error is not caused by a change (a full disk, for example), or if too many changes
+/// fail.
 pub(crate) fn build<T>(
     ops: Vec<Planned>,
     write: &dyn Fn(&[Planned]) -> Result<T, IndexerError>,
@@ -43,7 +45,7 @@ pub(crate) fn build<T>(
         };
         if run.len() > 1 {
             let second = run.split_off(run.len() / 2);
-            runs.extend([second, run]); // the first half is the next to be tried
+            runs.extend([second, run]); // try the first half next
             continue;
         }
         let Some(culprit) = run.pop() else { continue };
@@ -62,7 +64,7 @@ pub(crate) fn build<T>(
     Ok(isolated)
 }
 
-/// The file or repository that an op concerns, for people.
+/// Returns the file or repository that an op affects, for use in messages.
 pub(crate) fn subject(op: &Op) -> String {
     match op {
         Op::Put { key, .. } | Op::Delete(key) => key.to_string(),
@@ -71,7 +73,8 @@ pub(crate) fn subject(op: &Op) -> String {
     }
 }
 
-/// One build; a panic becomes an error. What `write` has changed until then is its own, and dropped.
+/// Runs one build, converting a panic into an error. This is unwind-safe because `write` only
+/// modifies its own state, which is dropped.
 fn attempt<T>(
     ops: &[Planned],
     write: &dyn Fn(&[Planned]) -> Result<T, IndexerError>,
@@ -83,7 +86,7 @@ fn attempt<T>(
     })
 }
 
-/// Whether a change may be to blame, so that a build without it may succeed.
+/// Checks whether a change could have caused the error, so that a build without it may succeed.
 fn is_of_a_change(error: &IndexerError) -> bool {
     match error {
         IndexerError::Panicked(_) => true,
@@ -92,7 +95,7 @@ fn is_of_a_change(error: &IndexerError) -> bool {
     }
 }
 
-/// The same files, listed as unreadable.
+/// Returns a copy of the op with all file versions marked as unreadable.
 fn without_text(planned: &Planned) -> Option<Planned> {
     let mut planned = planned.clone();
     let Op::Put { versions, .. } = &mut planned.op else { return None };
@@ -157,7 +160,11 @@ pub(crate) mod tests {
             Ok(paths(run))
         })
         .unwrap();
-        assert_eq!(isolated.built.concat(), all, "the culprits are there, without their texts");
+        assert_eq!(
+            isolated.built.concat(),
+            all,
+            "the failing files are listed, without their contents"
+        );
         let keys: Vec<_> = isolated.poison.iter().map(|poison| &poison.record.key[..]).collect();
         assert_eq!(keys, [b"003", b"070"]);
         assert!(isolated.poison[0].reason.contains("a text that panics"));

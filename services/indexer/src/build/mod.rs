@@ -1,5 +1,5 @@
-//! Builds segment files from ops. An op that cannot be built, since its text is lost or a library panics on it, is
-//! quarantined and never stops its shard: see [`isolate`].
+//! Builds segment files from ops. If an op fails because its content is lost or a library panics,
+//! it is quarantined and never stalls the shard. See [`isolate`].
 
 mod definition_sources;
 mod isolate;
@@ -26,7 +26,7 @@ use std::{
     time::Duration,
 };
 
-/// Where and for whom to build.
+/// The parameters of a segment build.
 #[derive(Clone)]
 pub(crate) struct BuildPlan {
     pub shard: ShardId,
@@ -35,33 +35,35 @@ pub(crate) struct BuildPlan {
     pub range: OffsetRange,
     pub tokenizer: Tokenizer,
     pub symbols: bool,
-    /// If parsing would take longer, the segment is built without definitions.
+    /// The time budget for parsing. If it is too short, the segment is built without definitions.
     pub symbols_within: Duration,
-    /// With the time that they may take.
+    /// The analysers and their time budget.
     pub analysers: Option<(Analysers, Duration)>,
     pub folder: PathBuf,
-    /// Where definitions may be copied from.
+    /// Segments from which definitions can be copied.
     pub known: Vec<Arc<KnownSegment>>,
-    /// Somebody waits for it. Otherwise it gives way to searches and to other changes.
+    /// Whether users are waiting for this build. If not, it runs at a lower priority than searches
+    /// and other changes.
     pub is_urgent: bool,
 }
 
-/// What was built, and what could not be.
+/// The segments that were built, and the changes that failed.
 #[derive(Debug, Default)]
 pub(crate) struct Built {
     pub segments: Vec<BuiltSegment>,
     pub poison: Vec<Poison>,
-    /// For each repository with texts that the object store has lost, the offset of the last such change.
+    /// For each repository with blobs lost from the object store, the offset of the last affected
+    /// change.
     pub lost_texts: BTreeMap<String, Offset>,
 }
 
-/// Texts of the blobs in the object store, by hash; or why a text is lost.
+/// The content of each blob, or the reason why it is lost, keyed by hash.
 type Fetched = HashMap<[u8; 32], Result<Bytes, String>>;
 
-/// Builds the segments that hold `ops`, in order, each of at most about `max_text_bytes`.
+/// Builds segments from `ops`, in order, each with up to about `max_text_bytes` of content.
 ///
-/// Memory is bounded by the text of one segment, not by the bytes of a batch: tiny records may name many large blobs of
-/// the object store.
+/// Memory use is bounded by the content of one segment. The size of the batch is not a useful
+/// bound, because tiny records can reference many large blobs.
 pub(crate) async fn build(
     store: &Store,
     plan: &BuildPlan,
@@ -88,7 +90,7 @@ pub(crate) async fn build(
     Ok(built)
 }
 
-/// Cuts `ops` into runs of at most `max_text_bytes`, but at least one op each.
+/// Splits `ops` into runs of at most `max_text_bytes`, with at least one op in each.
 fn split(ops: Vec<Planned>, max_text_bytes: u64) -> Vec<Vec<Planned>> {
     let mut parts: Vec<Vec<Planned>> = Vec::new();
     let mut part_bytes = 0;
@@ -106,7 +108,7 @@ fn split(ops: Vec<Planned>, max_text_bytes: u64) -> Vec<Vec<Planned>> {
     parts
 }
 
-/// Bytes of the texts in an op.
+/// Returns the total size of the file contents in an op.
 pub(crate) fn text_bytes(op: &Op) -> u64 {
     let Op::Put { versions, .. } = op else { return 0 };
     versions
@@ -119,8 +121,8 @@ pub(crate) fn text_bytes(op: &Op) -> u64 {
         .sum()
 }
 
-/// Reads the blobs that were too large for the stream. Fails when the store does not answer, but not for a blob that is
-/// lost or damaged.
+/// Fetches the blobs that were too large for the stream. Fails if the store is unavailable, but not
+/// if a blob is missing or damaged.
 async fn fetch_stored(store: &Store, ops: &[Planned]) -> Result<Fetched, IndexerError> {
     let mut fetched = Fetched::new();
     for blob in ops.iter().flat_map(|planned| stored_blobs(&planned.op)) {
@@ -137,7 +139,8 @@ async fn fetch_stored(store: &Store, ops: &[Planned]) -> Result<Fetched, Indexer
     Ok(fetched)
 }
 
-/// The record to quarantine when a text of an op is lost. Its file is indexed as unreadable.
+/// Returns the record to quarantine if one of the op's blobs is lost. The file is then indexed as
+/// unreadable.
 fn lost_text(planned: &Planned, fetched: &Fetched) -> Option<Poison> {
     let why = stored_blobs(&planned.op).find_map(|blob| fetched.get(&blob.hash)?.as_ref().err())?;
     let reason = format!("{}: {why}", isolate::subject(&planned.op));

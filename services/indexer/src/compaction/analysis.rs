@@ -1,18 +1,19 @@
-//! Tells which segments have to be shown to the analysers again, after these have changed.
+//! Determines which segments need to be analysed again after the analysers change.
 
 use ax_engine::Analysers;
 use ax_model::SegmentEntry;
 use std::{future::pending, time::Duration};
 use tokio::{sync::watch, time::Instant};
 
-/// Old segments are written anew only once the analysers have stayed the same for this long. Otherwise each save of
-/// an author would leave another copy of the index in the store.
+/// Debounce period: old segments are only rewritten once the analysers have been unchanged for this
+/// long. Otherwise every save by a plugin author would leave another copy of the index in the
+/// store.
 const QUIET: Duration = Duration::from_secs(2);
 
-/// Follows the analysers that are installed.
+/// A watcher for the installed analysers.
 pub(super) struct AnalyserWatch {
     installed: watch::Receiver<Option<Analysers>>,
-    /// `None` once it has passed.
+    /// The end of the debounce period, or `None` once it has passed.
     quiet_at: Option<Instant>,
 }
 
@@ -22,24 +23,24 @@ impl AnalyserWatch {
         Self { installed, quiet_at: None }
     }
 
-    /// The analysers; `None` while they are not known.
+    /// Returns the current analysers, or `None` if they are not known yet.
     pub fn now(&self) -> Option<Analysers> {
         self.installed.borrow().clone()
     }
 
-    /// Tells whether a segment is due.
+    /// Returns a predicate that checks whether a segment needs to be analysed again.
     pub fn is_outdated(&self) -> impl Fn(&SegmentEntry) -> bool + use<> {
         let is_quiet = self.quiet_at.is_none() && !self.installed.has_changed().unwrap_or(false);
         let stamp = self.now().filter(|it| is_quiet && it.are_ready()).map(|it| it.stamp);
         move |entry| entry.num_docs > 0 && stamp.is_some_and(|stamp| stamp != entry.analysed)
     }
 
-    /// Returns once they have changed, and stayed so. Cancel-safe.
+    /// Waits until the analysers have changed and the debounce period has passed. Cancel-safe.
     pub async fn settled(&mut self) {
         loop {
             let changed = async {
                 if self.installed.changed().await.is_err() {
-                    pending::<()>().await; // they stay as they are
+                    pending::<()>().await; // the analysers can no longer change
                 }
             };
             match self.quiet_at {

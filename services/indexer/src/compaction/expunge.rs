@@ -1,9 +1,10 @@
-//! Expunges dead documents, which newer segments replaced or deleted, from segments too large to merge.
+//! Expunges dead documents (those that newer segments replaced or deleted) from segments that are
+//! too large to merge.
 //!
-//! A job opens the oldest segment that is due ([`ax_engine::plan_expunging`]) and all newer ones, and counts the
-//! dead documents of those that are due. It writes one segment anew: the one with the greatest share of dead, if
-//! that is large enough. Those with too few are noted as checked. The rest stay due for the next job, and new
-//! segments are merged first.
+//! A job opens the oldest segment that is due ([`ax_engine::plan_expunging`]) and all newer ones,
+//! and counts the dead documents in each due segment. It rewrites only the segment with the highest
+//! fraction of dead documents, if that reaches the threshold. Segments below the threshold are
+//! marked as checked. The rest remain due for the next job, and new segments are merged first.
 
 use super::merge::{Job, Merged, Rewriter, ids};
 use crate::IndexerError;
@@ -12,7 +13,7 @@ use ax_model::{Manifest, SegmentEntry};
 use ax_telemetry::blocking;
 use std::sync::Arc;
 
-/// Expunges dead documents from the segments at `due`, at least one, of [`Manifest::growing`].
+/// Expunges dead documents. `due` holds at least one index into [`Manifest::growing`].
 pub(crate) async fn expunge(
     rewriter: Rewriter,
     manifest: Manifest,
@@ -21,7 +22,8 @@ pub(crate) async fn expunge(
 ) -> Result<Merged, IndexerError> {
     let all = manifest.growing();
     let (first, last) = (due[0], due[due.len() - 1]);
-    // With the segment before it the engine knows that deletions in the first still concern an older one.
+    // Include the preceding segment, so that the engine preserves tombstones that still apply to
+    // older segments.
     let start = first.saturating_sub(1);
     let mut segments = Vec::with_capacity(all.len() - start);
     for entry in &all[start..] {
@@ -46,17 +48,17 @@ pub(crate) async fn expunge(
     Ok(Merged { parts: ids(&all[first..=last]), entries })
 }
 
-/// How many documents are dead in each segment.
+/// Counts the dead documents in each segment.
 fn dead_docs(segments: Vec<Arc<Segment>>) -> Result<Vec<u64>, IndexerError> {
     Ok(Snapshot::new(segments)?.dead_docs().collect())
 }
 
-/// Which of the segments that are due to write anew.
+/// The decision about which of the due segments to rewrite.
 #[derive(Debug, PartialEq, Eq)]
 struct Found {
-    /// The one with the greatest share of dead documents, if that is large enough.
+    /// The segment with the highest fraction of dead documents, if that reaches the threshold.
     worst: Option<usize>,
-    /// Those with too few.
+    /// The segments below the threshold.
     clean: Vec<usize>,
 }
 

@@ -1,17 +1,17 @@
-//! Entries and manifests for the tests of this crate.
+//! Segment entries and manifests for this crate's tests.
 
 use ax_model::{
     ContentHash, Epoch, Generation, Manifest, ManifestVersion, OffsetRange, RebuildNumber,
     SegmentEntry, SegmentId, ShardId,
 };
 
-/// A segment of one document, and of so many bytes.
+/// Returns an entry for a segment of `num_bytes` with one document.
 pub(crate) fn entry(id: &str, num_bytes: u64) -> SegmentEntry {
     let segment = SegmentEntry::new(SegmentId(id.to_owned()), OffsetRange::default());
     SegmentEntry { num_bytes, num_docs: 1, text_bytes: 1, ..segment }
 }
 
-/// A manifest that serves `segments`.
+/// Returns a manifest that serves `segments`.
 pub(crate) fn manifest(segments: Vec<SegmentEntry>) -> Manifest {
     Manifest {
         shard: ShardId(3),

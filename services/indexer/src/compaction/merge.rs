@@ -1,5 +1,5 @@
-//! Merges adjacent segments, or writes one segment anew with its definitions and findings. The segments are opened in the local
-//! folder, written by the engine, and uploaded.
+//! Merges adjacent segments, or rewrites one segment to add definitions and findings. The inputs
+//! are opened in the scratch directory, and the engine's output is uploaded.
 
 use super::Scratch;
 use crate::{IndexerError, build::KnownSegments};
@@ -11,15 +11,15 @@ use parking_lot::Mutex;
 use std::{io, ops::Range, path::PathBuf, sync::Arc};
 use tokio::sync::OwnedSemaphorePermit;
 
-/// Segments that are written and uploaded, and what they replace; to be published.
+/// The uploaded result of a merge, ready to be published.
 pub(crate) struct Merged {
-    /// The segments that are replaced, adjacent and in order.
+    /// The segments to replace, which are adjacent and in order.
     pub parts: Vec<SegmentId>,
-    /// What replaces them, in order.
+    /// The replacement segments, in order.
     pub entries: Vec<SegmentEntry>,
 }
 
-/// Opens the segments of a shard, and writes new ones of them.
+/// A helper that opens a shard's segments and rewrites them into new ones.
 #[derive(Clone)]
 pub(crate) struct Rewriter {
     store: ShardStore,
@@ -28,19 +28,21 @@ pub(crate) struct Rewriter {
     known: Arc<Mutex<KnownSegments>>,
 }
 
-/// Segments to write as one.
+/// A range of segments to rewrite as one.
 #[derive(Debug, Clone)]
 pub(crate) struct Job {
-    /// Their places in the list; it may be a single one.
+    /// The indices of the segments in the manifest's list. The range may hold just one.
     pub range: Range<usize>,
-    /// Whether unparsed documents are parsed.
+    /// Whether to parse documents that are still unparsed.
     pub parse: bool,
-    /// They see what they have not seen yet. Without them, findings are copied.
+    /// The analysers to run on documents that they have not processed. If `None`, existing findings
+    /// are copied.
     pub analysers: Option<Analysers>,
 }
 
-/// Replaces the parts of `merged` in `manifest`, whether they are served or being rebuilt: a rebuild may have been
-/// activated since the merge began. False when the manifest does not name them any more.
+/// Replaces the inputs of `merged` in `manifest`. Both the served and the rebuilding segments are
+/// searched, because a rebuild may have been activated since the merge started. Returns false if
+/// the manifest no longer contains the inputs.
 pub(crate) fn put_in_place(manifest: &mut Manifest, merged: &Merged) -> bool {
     let building = manifest.rebuild.iter_mut().map(|rebuild| &mut rebuild.segments);
     for segments in std::iter::once(&mut manifest.segments).chain(building) {
@@ -52,7 +54,8 @@ pub(crate) fn put_in_place(manifest: &mut Manifest, merged: &Merged) -> bool {
     false
 }
 
-/// `segments` with `merged` in the place of its parts; `None` when these are not all there, side by side.
+/// Returns `segments` with the inputs of `merged` replaced by its outputs, or `None` if the inputs
+/// are not all present and adjacent.
 fn replace(segments: &[SegmentEntry], merged: &Merged) -> Option<Vec<SegmentEntry>> {
     let first = segments.iter().position(|entry| Some(&entry.id) == merged.parts.first())?;
     let end = first + merged.parts.len();
@@ -72,7 +75,7 @@ pub(crate) fn ids(entries: &[SegmentEntry]) -> Vec<SegmentId> {
     entries.iter().map(|entry| entry.id.clone()).collect()
 }
 
-/// Writes the segments of a job as one, and uploads it. A permit to parse is held until it is written.
+/// Merges a job's segments into one and uploads it. Holds `permit` until the segment is written.
 pub(crate) async fn merge(
     rewriter: Rewriter,
     manifest: Manifest,
@@ -83,8 +86,8 @@ pub(crate) async fn merge(
         return Ok(unchanged);
     }
     let Job { range, parse, analysers } = job;
-    // The engine is given the segment before the range, too: deletions in the range are kept only while there is an
-    // older segment that they may concern.
+    // Also pass the preceding segment to the engine, which only preserves tombstones if there is an
+    // older segment that they could apply to.
     let first = if ax_planted::bug("tombstones-merged") {
         range.start
     } else {
@@ -100,12 +103,13 @@ pub(crate) async fn merge(
     let copied = analysers.is_none().then(|| analysed_together(&entries[range.clone()]));
     let job = Job { range: range.start - first..range.end - first, parse, analysers };
     let entry = rewriter.rewrite(segments, job, permit, &manifest).await?;
-    let expunged_to = expunged_to.max(entry.range.to); // within its own range a merge expunges everything
+    let expunged_to = expunged_to.max(entry.range.to); // a merge expunges its own range fully
     let analysed = copied.unwrap_or(entry.analysed);
     Ok(Merged { parts, entries: vec![SegmentEntry { expunged_to, analysed, ..entry }] })
 }
 
-/// The same segment with a new stamp, if there is nothing to parse and the change of analysers concerns none of its files.
+/// Returns the same segment with a new analyser stamp, if there is nothing to parse and the change
+/// of analysers affects none of its files.
 async fn unchanged(
     rewriter: &Rewriter,
     entries: &[SegmentEntry],
@@ -123,26 +127,26 @@ async fn unchanged(
     Ok(is_analysed.then(|| Merged { parts: ids(&entries), entries }))
 }
 
-/// The stamp of the analysers that have seen all of `parts`.
+/// Returns the stamp of the analysers that have processed all of `parts`.
 fn analysed_together(parts: &[SegmentEntry]) -> u64 {
     let stamps = parts.iter().filter(|part| part.num_docs > 0).map(|part| part.analysed);
     stamps.reduce(|a, b| if a == b { a } else { SegmentEntry::PARTLY_ANALYSED }).unwrap_or(0)
 }
 
-/// How far all of `parts` are expunged.
+/// Returns the position up to which all of `parts` have been expunged.
 fn expunged_together(parts: &[SegmentEntry]) -> Offset {
     parts.iter().map(|part| part.expunged_to).min().unwrap_or(Offset(0))
 }
 
 impl Rewriter {
-    /// For the shard of `store`, with files in `scratch`.
+    /// Creates a rewriter for the shard of `store`, with local files in `scratch`.
     pub fn new(store: ShardStore, scratch: &Scratch, local_sources: LocalSegmentSources) -> Self {
         let (folder, known) = (scratch.folder().to_owned(), scratch.known());
         Self { store, folder, local_sources, known }
     }
 
-    /// Writes the job's part of `segments` as one segment, and uploads it. A permit to parse is held until it is
-    /// written.
+    /// Merges the job's range of `segments` into one segment and uploads it. Holds `permit` until
+    /// the segment is written.
     pub async fn rewrite(
         &self,
         segments: Vec<Arc<Segment>>,
@@ -153,12 +157,12 @@ impl Rewriter {
         let position = manifest.reading_from();
         let (manifest, folder, known) = (manifest.clone(), self.folder.clone(), self.known.clone());
         let work = move || {
-            let _permit = permit; // held to the end, even if the task that waits for this is aborted
+            let _permit = permit; // held until the work ends, even if the awaiting task is aborted
             let known = if job.parse { known.lock().of(&manifest) } else { Vec::new() };
             write(segments, job, known, &manifest, folder)
         };
         let mut built = blocking(work).await??;
-        // Files of before a resumption name positions that may lie beyond today's.
+        // Segments from before a resumption can contain positions beyond the current one.
         let OffsetRange { from, to } = built.entry.range;
         built.entry.range = OffsetRange { from: from.min(position), to: to.min(position) };
         let entry = self.store.put_segment(&built.path, &built.entry).await?;
@@ -167,8 +171,9 @@ impl Rewriter {
         Ok(entry)
     }
 
-    /// Opens a segment from the local folder, and brings it there if need be. Its bytes are checked each time: what
-    /// a merge copies gets a new checksum, by which a flipped bit would look right for ever (I15).
+    /// Opens a segment in the scratch directory, fetching it if necessary. The checksum is verified
+    /// every time: merged data gets a new checksum, which would hide a flipped bit permanently
+    /// (I15).
     pub async fn open(&self, entry: &SegmentEntry) -> Result<Arc<Segment>, IndexerError> {
         let path = self.folder.join(format!("{}.seg", entry.id));
         if !is_intact(path.clone(), entry.clone()).await? {
@@ -178,13 +183,13 @@ impl Rewriter {
     }
 }
 
-/// Whether the file is there with the right bytes. A damaged one is removed.
+/// Checks whether the file exists and matches `entry`. Removes it if it is damaged.
 async fn is_intact(path: PathBuf, entry: SegmentEntry) -> Result<bool, IndexerError> {
     let check = move || match has_bytes_of(&path, &entry) {
         Ok(true) => Ok(true),
         Ok(false) => {
             metrics::counter!("ax_indexer_scratch_corrupt_total").increment(1);
-            tracing::warn!(?path, "a segment to merge is damaged; fetching it again");
+            tracing::warn!(?path, "a merge input is damaged; fetching it again");
             std::fs::remove_file(&path).map(|()| false)
         }
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
@@ -206,7 +211,7 @@ fn write(
         shard: manifest.shard,
         generation: manifest.generation,
         id,
-        symbols: job.parse, // known definitions are copied either way
+        symbols: job.parse, // existing definitions are copied either way
         scratch_dir: folder,
     };
     let snapshot = Snapshot::new(segments)?;

@@ -1,17 +1,18 @@
-//! Rewrites segments beside indexing: merges small ones, expunges dead documents from large ones, and parses files that
-//! were published without their definitions.
+//! Rewrites segments in the background during indexing: merges small ones, expunges dead documents
+//! from large ones, and parses files that were published without their definitions.
 //!
-//! | in this order | |
+//! | module | purpose |
 //! |---|---|
-//! | [`scheduler`] | with each new manifest, starts what is due: a merge or an expunging, and beside it one parsing |
-//! | [`plan`] | decides for it which segments to merge or to parse, without IO |
-//! | [`analysis`] | tells it which segments other analysers than today's have seen |
-//! | [`retry_backoff`] | leaves out segments on which work failed lately |
-//! | [`merge`], [`expunge`] | do the work: open the segments, write new ones, upload them |
-//! | [`scratch`] | the local folder for all that, cleaned after each publication |
+//! | [`scheduler`] | starts due work after each new manifest: one merge or expunge job, and one parse job in parallel |
+//! | [`plan`] | chooses the segments to merge or parse, without I/O |
+//! | [`analysis`] | finds the segments that the current analysers have not processed |
+//! | [`retry_backoff`] | skips segments on which work recently failed |
+//! | [`merge`], [`expunge`] | open the segments, write new ones, and upload them |
+//! | [`scratch`] | manages the local working directory, which is cleaned after each publish |
 //!
-//! Only the worker publishes the outcome ([`put_in_place`]), so that a shard has one writer. After a crash before
-//! that, the uploads are orphans, which the collector removes, and the work is done again.
+//! Only the worker publishes the result ([`put_in_place`]), so each shard has a single writer.
+//! After a crash before that step, the collector removes the orphaned uploads and the work is
+//! repeated.
 
 mod analysis;
 mod expunge;

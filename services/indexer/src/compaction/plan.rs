@@ -1,27 +1,28 @@
-//! Plans which segments to merge or to parse next. Pure.
+//! Chooses the next segments to merge or parse. This module does no I/O.
 //!
-//! A document is *unparsed* until its definitions are extracted. Parsing takes long, and longer still while
-//! searches are answered. So a shard merges and parses side by side, and neither waits for the other:
+//! A document is *unparsed* until its definitions are extracted. Parsing is slow, especially while
+//! searches are running, so a shard merges and parses in parallel, and neither waits for the other:
 //!
-//! | work  | takes                                                  | leaves alone                       |
-//! |-------|--------------------------------------------------------|------------------------------------|
-//! | merge | what the policy wants; what is unparsed in it stays so | the segment that is being parsed   |
-//! | parse | one segment: the smallest, among equals the newest     | what is being merged, or is next   |
+//! | work  | selects                                                   | skips                                  |
+//! |-------|-----------------------------------------------------------|----------------------------------------|
+//! | merge | segments chosen by the policy, without parsing them       | the segment that is being parsed       |
+//! | parse | the segment with the fewest unparsed bytes, newest on ties | segments in a running or upcoming merge |
 //!
-//! A segment that other analysers than today's have seen is due for the same work.
+//! A segment that the current analysers have not processed is also due for a parse job.
 //!
-//! Each also leaves alone the segments on which it failed lately ([`super::retry_backoff`]). A segment that is not
-//! merged for that reason may be parsed meanwhile.
+//! Each kind of work also skips segments on which it recently failed ([`super::retry_backoff`]). A
+//! segment whose merge is backing off can be parsed in the meantime.
 //!
-//! Rejected: merges that parse. They write the text of an import once less. But many segments stay until all is parsed,
-//! and with twenty of them instead of two a search took 40 % more of the cores.
+//! Parsing during merges would save one rewrite of imported content. However, many segments would
+//! remain until everything was parsed, and a search used 40% more CPU with twenty segments than
+//! with two.
 
 use ax_engine::{MergePolicy, plan_merges};
 use ax_model::{SegmentEntry, SegmentId};
 use std::ops::Range;
 
-/// The merge to begin among `entries`, which are ordered from old to new. Segments that are taken are left out: they
-/// are being parsed, or merging them failed lately.
+/// Returns the next merge among `entries`, which are ordered oldest first. Skips segments for which
+/// `is_taken` is true: they are being parsed, or recently failed to merge.
 pub(crate) fn next_merge(
     entries: &[SegmentEntry],
     policy: &MergePolicy,
@@ -33,9 +34,9 @@ pub(crate) fn next_merge(
     merges(entries, policy, is_taken).min_by_key(num_bytes)
 }
 
-/// The place in `entries` of the segment to parse. Segments of a merge that could begin now are left to it, unless
-/// the merge has to wait (`merges_later`). Segments that are taken are left out: they are being merged, or parsing
-/// them failed lately.
+/// Returns the index in `entries` of the next segment to parse. Skips segments in a merge that
+/// could start now, unless that merge has to wait (`merges_later`). Also skips segments for which
+/// `is_taken` is true: they are being merged, or recently failed to parse.
 pub(crate) fn next_to_parse(
     entries: &[SegmentEntry],
     policy: &MergePolicy,
@@ -51,7 +52,7 @@ pub(crate) fn next_to_parse(
     unparsed.filter(is_free).min_by_key(|place| entries[*place].unparsed_bytes)
 }
 
-/// The merges that the policy wants within each run of adjacent segments that are not taken.
+/// Returns the merges that the policy selects within each run of adjacent available segments.
 fn merges(
     entries: &[SegmentEntry],
     policy: &MergePolicy,

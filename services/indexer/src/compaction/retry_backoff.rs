@@ -1,11 +1,11 @@
-//! Leaves segments alone for a while after work on them failed, twice as long after each further failure. Work on all
-//! others goes on. When a merge fails, nobody knows which of its segments was to blame, so all of them wait.
+//! Exponential backoff for segments on which compaction failed. Work on other segments continues. A
+//! failed merge does not identify the responsible segment, so all of its inputs back off.
 
 use ax_model::{SegmentEntry, SegmentId};
 use std::{collections::HashMap, time::Duration};
 use tokio::time::Instant;
 
-/// The first and the longest wait.
+/// The initial and maximum delay.
 const WAIT: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(300));
 
 /// The segments on which one kind of work failed, and when it may be retried.
@@ -19,7 +19,7 @@ struct Backoff {
 }
 
 impl RetryBackoff {
-    /// Notes that work on `parts` failed, and returns how long they are left alone.
+    /// Records that work on `parts` failed, and returns the delay before the next attempt.
     pub fn add_failure(&mut self, parts: &[SegmentId], now: Instant) -> Duration {
         let earlier = parts.iter().filter_map(|part| self.0.get(part));
         let wait = earlier.map(|backoff| backoff.wait * 2).max();
@@ -29,17 +29,17 @@ impl RetryBackoff {
         wait
     }
 
-    /// Whether a segment is still left alone.
+    /// Checks whether a segment is still backing off.
     pub fn is_waiting(&self, part: &SegmentId, now: Instant) -> bool {
         self.0.get(part).is_some_and(|backoff| backoff.until > now)
     }
 
-    /// When the next wait ends; `None` when no segment waits.
+    /// Returns the time when the next delay ends, or `None` if no segment is backing off.
     pub fn next_retry(&self, now: Instant) -> Option<Instant> {
         self.0.values().map(|backoff| backoff.until).filter(|until| *until > now).min()
     }
 
-    /// Forgets all segments but `entries`: the others were replaced.
+    /// Drops the state of all segments except `entries`, because the others have been replaced.
     pub fn keep_only(&mut self, entries: &[SegmentEntry]) {
         self.0.retain(|part, _| entries.iter().any(|entry| entry.id == *part));
     }

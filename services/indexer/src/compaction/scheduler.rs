@@ -1,5 +1,6 @@
-//! Starts the work that is due for a shard, and returns its results. After a failure only the segments of that work
-//! wait. If the worker stopped instead, a damaged segment would stop it again right after each start.
+//! Starts a shard's compaction jobs and returns their results. After a failure, only the affected
+//! segments back off. Restarting the worker would not help, because a damaged segment would make it
+//! fail again immediately.
 
 use super::{
     Scratch,
@@ -21,36 +22,38 @@ use tokio::{
     time::Instant,
 };
 
-/// Without changes for so long, a shard merges what [`ax_engine::plan_settling`] says.
+/// Idle time after which a shard runs the extra merges from [`ax_engine::plan_settling`].
 const QUIET: Duration = Duration::from_secs(10);
 
-/// Runs at most one merge or expunging at a time for a shard, and beside it the parsing of at most one segment.
+/// The compaction scheduler for one shard. It runs at most one merge or expunge job at a time, and
+/// at most one parse job in parallel.
 pub(crate) struct Scheduler {
     rewriter: Rewriter,
     policy: MergePolicy,
     symbols: bool,
     analysers: AnalyserWatch,
     purged: watch::Receiver<BTreeSet<SegmentId>>,
-    /// Permits to parse or to settle, shared by all shards of the process.
+    /// Permits for parse jobs and idle merges, shared by all shards in the process.
     permits: Arc<Semaphore>,
-    /// Our place in the queue for a permit. It is kept while anything is unparsed: a busy shard would else go to the
-    /// end of the queue after each batch. The price: a permit that comes during a batch lies idle until its end.
+    /// This shard's place in the permit queue. It is held while anything is unparsed, or a busy
+    /// shard would go to the back of the queue after each batch. The trade-off is that a permit
+    /// granted during a batch is unused until the batch ends.
     queued: Option<Queued>,
     permit: Option<OwnedSemaphorePermit>,
     merging: Work,
-    /// Its failures count apart from those of merges: it reads all newer segments, and a single one that cannot be
-    /// read would else keep the rest from being merged.
+    /// Expunge jobs have their own backoff. They read all newer segments, so one unreadable segment
+    /// would otherwise block the others from being merged.
     expunging: Work,
     parsing: Work,
-    /// The position of the shard, and since when it has had it.
+    /// The shard's position, and the time when it reached that position.
     quiet: Option<(Offset, Instant)>,
-    /// When the next work that failed may be retried, or the shard will have been quiet for long enough.
+    /// The time of the next retry or idle merge.
     retry_at: Option<Instant>,
 }
 
 type Queued = Pin<Box<dyn Future<Output = Result<OwnedSemaphorePermit, AcquireError>> + Send>>;
 
-/// One kind of work: what is under way, and what failed.
+/// The running job and the backoff state for one kind of work.
 struct Work {
     name: &'static str,
     shard: ShardId,
@@ -58,15 +61,15 @@ struct Work {
     backoff: RetryBackoff,
 }
 
-/// Work under way.
+/// A running job.
 struct Running {
-    /// The segments that are written again.
+    /// The segments that are being rewritten.
     parts: Vec<SegmentId>,
     task: JoinHandle<Result<Merged, IndexerError>>,
 }
 
 impl Scheduler {
-    /// A scheduler for the shard of `store`, with local files in `scratch`.
+    /// Creates a scheduler for the shard of `store`, with local files in `scratch`.
     pub fn new(store: ShardStore, scratch: &Scratch, config: &IndexerConfig) -> Self {
         let shard = store.shard();
         Self {
@@ -86,14 +89,14 @@ impl Scheduler {
         }
     }
 
-    /// True while something reads and writes in the local folder.
+    /// Checks whether any job is using the scratch directory.
     pub fn is_running(&self) -> bool {
         self.works().iter().any(|work| work.running.is_some())
     }
 
-    /// Starts what is due and does not run yet: a purge, the best merge, or else an expunging; and parsing, if we have a permit;
-    /// or else settling.
-    /// While a shard is rebuilt, only the segments of the rebuild are worth it.
+    /// Starts any work that is due: a purge, the best merge or an expunge job, in that order of
+    /// priority, plus a parse job if a permit is available. If there is no other work, starts an
+    /// idle merge. During a rebuild, only the rebuild's segments are compacted.
     pub fn start_due(&mut self, manifest: &Manifest) {
         let now = Instant::now();
         let entries = manifest.growing();
@@ -109,7 +112,7 @@ impl Scheduler {
                 self.expunging.running = self.start_expunging(manifest, now);
             }
         }
-        let permit = self.permit.take(); // for the next shard in the queue, unless we parse now
+        let permit = self.permit.take(); // released to the next shard unless parsing starts now
         if self.parsing.running.is_none() {
             self.start_parsing(manifest, permit, now);
         }
@@ -118,7 +121,8 @@ impl Scheduler {
         self.retry_at = retries.into_iter().flatten().chain(settles_at).min();
     }
 
-    /// Merges further if the shard is quiet and nothing else is to be done. Returns when to look again, if it has to wait.
+    /// Starts an extra merge if the shard is idle and has no other work. If the merge has to wait,
+    /// returns the time to check again.
     fn start_settling(&mut self, manifest: &Manifest, now: Instant) -> Option<Instant> {
         let entries = manifest.growing();
         let position = entries.last()?.range.to;
@@ -134,7 +138,7 @@ impl Scheduler {
         if now < since + QUIET {
             return Some(since + QUIET);
         }
-        // All shards become quiet together, and each merge takes much memory.
+        // All shards become idle at the same time, and each merge needs a lot of memory.
         let Ok(permit) = Arc::clone(&self.permits).try_acquire_owned() else {
             return Some(now + QUIET);
         };
@@ -147,7 +151,7 @@ impl Scheduler {
         [&self.merging, &self.expunging, &self.parsing]
     }
 
-    /// Parses a segment, or queues for a permit if one is to be parsed.
+    /// Starts a parse job if one is due, or queues for a permit first.
     fn start_parsing(
         &mut self,
         manifest: &Manifest,
@@ -202,7 +206,7 @@ impl Scheduler {
         let parts = ids(&entries[first..=last]);
         let is_taken = |id: &SegmentId| self.parsing.has(id) || self.expunging.is_waiting(id, now);
         if parts.iter().any(is_taken) {
-            return None; // it stays due
+            return None; // the segments remain due
         }
         let (rewriter, manifest) = (self.rewriter.clone(), manifest.clone());
         let expunging = expunge(rewriter, manifest, due, self.policy.dead_percent);
@@ -220,12 +224,13 @@ impl Scheduler {
         Running { parts, task: tokio::spawn(merging) }
     }
 
-    /// Waits for work under way, and returns what it wrote. `None` says that [`Scheduler::start_due`] is to be called
-    /// again: work failed, a permit to parse came, a retry or settling is due, or the analysers or the purged
-    /// segments have changed. Never returns while nothing runs and nothing waits. Cancel-safe.
+    /// Waits for a running job and returns its output. `None` means that [`Scheduler::start_due`]
+    /// should be called again: a job failed, a permit was granted, a retry or idle merge is due, or
+    /// the analysers or purged segments changed. Never returns if nothing is running or pending.
+    /// Cancel-safe.
     ///
     /// # Errors
-    /// Only when another writer has the shard.
+    /// Fails only if another writer owns the shard.
     pub async fn next(&mut self) -> Result<Option<Merged>, IndexerError> {
         tokio::select! {
             done = self.merging.ended() => done,
@@ -248,17 +253,18 @@ impl Work {
         Self { name, shard, running: None, backoff: RetryBackoff::default() }
     }
 
-    /// Whether it is at work on the segment.
+    /// Checks whether the running job includes the segment.
     fn has(&self, id: &SegmentId) -> bool {
         self.running.as_ref().is_some_and(|running| running.parts.contains(id))
     }
 
-    /// Whether it failed on the segment lately.
+    /// Checks whether the segment is backing off after a recent failure.
     fn is_waiting(&self, id: &SegmentId, now: Instant) -> bool {
         self.backoff.is_waiting(id, now)
     }
 
-    /// The outcome of what is under way; `None` when it failed. Never returns while nothing runs.
+    /// Waits for the running job, and returns `None` if it failed. Never returns if no job is
+    /// running.
     async fn ended(&mut self) -> Result<Option<Merged>, IndexerError> {
         let Some(running) = &mut self.running else { return pending().await };
         let done = (&mut running.task).await;
@@ -277,7 +283,7 @@ impl Work {
     fn back_off(&mut self, parts: &[SegmentId], error: &IndexerError) {
         let wait = self.backoff.add_failure(parts, Instant::now());
         let (shard, work, code) = (self.shard, self.name, error.code());
-        tracing::warn!(%shard, work, ?parts, %code, %error, ?wait, "failed; it is tried again later");
+        tracing::warn!(%shard, work, ?parts, %code, %error, ?wait, "compaction failed; retrying later");
         metrics::counter!("ax_indexer_setbacks_total", "code" => code.as_str()).increment(1);
     }
 }
@@ -289,18 +295,18 @@ impl Drop for Scheduler {
     }
 }
 
-/// The permit that we queue for. Never returns while we do not.
+/// Waits for the requested permit. Never returns if none was requested.
 async fn next_permit(queued: &mut Option<Queued>) -> OwnedSemaphorePermit {
     let Some(place) = queued else { return pending().await };
     let permit = place.await;
     *queued = None;
     match permit {
         Ok(permit) => permit,
-        Err(_) => pending().await, // the semaphore is closed: nobody parses any more
+        Err(_) => pending().await, // the semaphore is closed, so parsing has stopped
     }
 }
 
-/// Returns at `at`, once other analysers are installed, or once other segments have to be purged.
+/// Waits until `at`, or until the analysers or the set of purged segments change.
 async fn until_due(
     at: Option<Instant>,
     analysers: &mut AnalyserWatch,

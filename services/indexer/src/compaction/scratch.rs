@@ -1,15 +1,15 @@
-//! A worker's folder on the local disk: segments that are being built, and those that a merge may read.
+//! A worker's local scratch directory, for segments that are being built and for merge inputs.
 //!
-//! After each publication files are removed:
+//! The directory is cleaned after each publish:
 //!
-//! | file | no merge runs | a merge runs |
+//! | file | no merge is running | a merge is running |
 //! |---|---|---|
-//! | a small segment of the manifest | stays: it is merged soon | stays |
-//! | a large segment of the manifest | goes, once a query node of this machine had time to link it | stays |
-//! | anything else: parts of a merge, what a failed build left | goes | stays |
+//! | a small segment in the manifest | retained, because it will be merged soon | retained |
+//! | a large segment in the manifest | removed once a local query node has had time to link it | retained |
+//! | anything else, such as old merge inputs or the output of a failed build | removed | retained |
 //!
-//! A merge that needs a removed segment links it from another role of this machine, or fetches it. Between two batches
-//! nothing but merges writes here.
+//! If a merge needs a removed segment, it links it from another role on this machine or downloads
+//! it. Between batches, only merges write to this directory.
 
 use crate::{IndexerError, build::KnownSegments};
 use ax_engine::{KnownSegment, MergePolicy};
@@ -27,20 +27,22 @@ use std::{
     time::Duration,
 };
 
-/// How long a large segment stays, so that a query node of this machine can link it instead of fetching it.
+/// How long to retain a large segment, so that a local query node can link it instead of
+/// downloading it.
 const HANDED_OVER_AFTER: Duration = Duration::from_secs(60);
 
-/// The folder of a worker under one epoch.
+/// The scratch directory of one worker in one epoch.
 pub(crate) struct Scratch {
     folder: PathBuf,
-    /// Segments up to this size are merged again, and so kept.
+    /// Segments up to this size are retained, because they will be merged again.
     small_bytes: u64,
     known: Arc<Mutex<KnownSegments>>,
 }
 
 impl Scratch {
-    /// A new folder below `root`. The epoch does not name it alone: after a loss of coordination, a worker may begin
-    /// under the epoch of one that is still ending, and that will remove its folder.
+    /// Creates a new directory under `root`. The epoch alone is not a unique name: after the
+    /// coordination store is lost, a worker can start with the same epoch as one that is still
+    /// shutting down and about to remove its directory.
     pub async fn fresh(
         root: &Path,
         (generation, shard, epoch): (Generation, ShardId, Epoch),
@@ -51,23 +53,23 @@ impl Scratch {
         let name = format!("e{epoch}-{}", NUMBER.fetch_add(1, Ordering::Relaxed));
         let folder = ax_store::local_folder(root, generation, shard).join(name);
         tokio::fs::create_dir_all(&folder).await?;
-        // A larger segment takes part in few more merges.
+        // Larger segments are rarely merged again.
         let small_bytes = policy.max_bytes / policy.fan_in.max(2) as u64;
         let known = Arc::new(Mutex::new(KnownSegments::new(folder.clone(), local_sources)));
         Ok(Self { folder, small_bytes, known })
     }
 
-    /// Where the files are.
+    /// Returns the path of the directory.
     pub fn folder(&self) -> &Path {
         &self.folder
     }
 
-    /// Segments on this machine whose definitions may be copied.
+    /// Returns the cache of local segments from which definitions can be copied.
     pub fn known(&self) -> Arc<Mutex<KnownSegments>> {
         Arc::clone(&self.known)
     }
 
-    /// Those of them that `manifest` names, opened.
+    /// Opens and returns the segments of `manifest` that are available locally.
     pub async fn known_of(
         &self,
         manifest: &Manifest,
@@ -76,7 +78,8 @@ impl Scratch {
         Ok(blocking(move || known.lock().of(&manifest)).await?)
     }
 
-    /// Removes the files that the module's table says. Not to be called while a segment is built.
+    /// Removes files according to the table in the module documentation. Must not be called while a
+    /// segment is being built.
     pub async fn sweep(&self, manifest: &Manifest, is_merging: bool) -> Result<(), IndexerError> {
         if is_merging {
             return Ok(());
@@ -97,15 +100,15 @@ impl Scratch {
         Ok(())
     }
 
-    /// Removes the folder.
+    /// Removes the directory.
     pub async fn remove(self) {
         if let Err(error) = remove(&self.folder).await {
-            tracing::warn!(folder = ?self.folder, %error, "cannot remove a worker's files");
+            tracing::warn!(folder = ?self.folder, %error, "cannot remove a worker's scratch directory");
         }
     }
 }
 
-/// The size of the segment in this file; `None` when the manifest does not name it.
+/// Returns the size of the segment at `path`, or `None` if it is not in the manifest.
 fn num_bytes_in(manifest: &Manifest, path: &Path) -> Option<u64> {
     let id = path.file_name()?.to_str()?.strip_suffix(".seg")?;
     manifest.all_segments().find(|entry| entry.id.0 == id).map(|entry| entry.num_bytes)
@@ -116,7 +119,7 @@ async fn is_young(file: &tokio::fs::DirEntry) -> bool {
     modified.and_then(|at| at.elapsed().ok()).is_some_and(|age| age < HANDED_OVER_AFTER)
 }
 
-/// Removes a file or a folder, if it is there.
+/// Removes a file or directory if it exists.
 async fn remove(path: &Path) -> io::Result<()> {
     let removed = match tokio::fs::symlink_metadata(path).await {
         Ok(facts) if facts.is_dir() => tokio::fs::remove_dir_all(path).await,

@@ -1,14 +1,14 @@
-//! Reduces a batch of records to what its segment holds: the last change of each key. Records that cannot be applied
-//! are returned to be quarantined.
+//! Reduces a batch of records to the contents of its segment: the last change for each key. Records
+//! that cannot be applied are returned for quarantine.
 //!
-//! | record | becomes |
+//! | record | result |
 //! |---|---|
-//! | decodes, key in this shard | an [`Op`]; replaces an earlier one of the same key |
-//! | deletion of a repository | an [`Op`]; drops every earlier one of the repository |
-//! | key that another shard of the partition keeps | nothing |
-//! | a repository's record | an [`Op`] in each shard of the partition; in all but the first as a copy |
-//! | does not decode | [`Poison`] with `AX-C004`; the shard goes on |
-//! | key that no spread puts in this shard | [`Poison`] with `AX-C005`; the shard goes on |
+//! | valid, with a key in this shard | an [`Op`] that replaces any earlier op for the same key |
+//! | a repository deletion | an [`Op`] that discards all earlier ops for the repository |
+//! | a key that belongs to another shard of the partition | ignored |
+//! | repository metadata | an [`Op`] in each shard of the partition, marked as a copy in all but the first |
+//! | cannot be decoded | [`Poison`] with `AX-C004`; indexing continues |
+//! | a key that no spread routes to this shard | [`Poison`] with `AX-C005`; indexing continues |
 
 use ax_changes::{Batch, Record, codec};
 use ax_model::{
@@ -18,33 +18,33 @@ use ax_model::{
 use ax_telemetry::Causes;
 use std::collections::HashMap;
 
-/// One thing to do to the segment, in stream order.
+/// An operation to apply to the segment, in stream order.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Op {
-    /// These are the live versions of a path.
+    /// Sets the live versions of a path.
     Put {
         /// The path.
         key: DocKey,
-        /// All its versions.
+        /// All live versions of the path.
         versions: Vec<FileVersion>,
-        /// Time of the commit, in milliseconds since 1970.
+        /// The commit time, in Unix milliseconds.
         committed_at_ms: i64,
     },
-    /// A path is gone.
+    /// Deletes a path.
     Delete(DocKey),
-    /// A repository is gone.
+    /// Deletes a repository.
     DeleteRepository(RepoName),
-    /// A repository's record.
+    /// Sets a repository's metadata.
     Repository(RepositoryInfo),
 }
 
-/// An op, and its record, which is quarantined if the op cannot be built. The op's texts are slices of the record's
-/// bytes, so that keeping both costs no memory.
+/// An op and its source record, which is quarantined if the op cannot be built. The op's file
+/// contents are slices of the record's bytes, so holding both needs no extra memory.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Planned {
-    /// What to do.
+    /// The operation.
     pub op: Op,
-    /// The record that it came from, without its headers.
+    /// The source record, without its headers.
     pub record: Record,
 }
 
@@ -53,34 +53,34 @@ pub struct Planned {
 pub struct Poison {
     /// The record.
     pub record: Record,
-    /// Stable code.
+    /// The stable error code.
     pub code: Code,
-    /// What is wrong with it.
+    /// A description of the error.
     pub reason: String,
 }
 
-/// What is left of a batch.
+/// The result of folding a batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Folded {
-    /// What the segment holds, in stream order, each key once.
+    /// The segment's operations in stream order, with one for each key.
     pub ops: Vec<Planned>,
     /// Records to quarantine.
     pub poison: Vec<Poison>,
-    /// Positions consumed, gaps included.
+    /// The range of positions consumed, including gaps.
     pub range: OffsetRange,
-    /// Newest commit time among the ops, in milliseconds since 1970; zero without ops.
+    /// The newest commit time of the ops, in Unix milliseconds. Zero if there are no ops.
     pub committed_at_ms: i64,
-    /// Oldest emission time among the ops, in milliseconds since 1970; zero without ops.
+    /// The oldest emission time of the ops, in Unix milliseconds. Zero if there are no ops.
     pub emitted_at_ms: i64,
-    /// When the last record was appended, in milliseconds since 1970; zero without records.
+    /// The append time of the last record, in Unix milliseconds. Zero if there are no records.
     pub appended_at_ms: i64,
-    /// Records folded.
+    /// Number of records folded.
     pub num_records: usize,
     /// Trace contexts of the records.
     pub causes: Causes,
 }
 
-/// Folds `batches` for `shard`. They follow one another from position `from` on.
+/// Folds `batches` for `shard`. The batches must be contiguous and start at position `from`.
 pub fn fold(shard: ShardId, sharding: Sharding, from: Offset, batches: &[Batch]) -> Folded {
     let (partition, router) = (sharding.partition_of(shard), Router::new(sharding.partitions));
     let to = batches.last().map_or(from, |batch| batch.next);
@@ -125,7 +125,7 @@ impl Folded {
     }
 }
 
-/// Decodes a record and checks that it belongs here.
+/// Decodes a record and checks that it was routed to the right partition.
 fn admit(shard: ShardId, router: Router, record: &Record) -> Result<Change, Box<Poison>> {
     let poison = |code, reason: String| Box::new(Poison { record: record.clone(), code, reason });
     let change =
@@ -133,12 +133,15 @@ fn admit(shard: ShardId, router: Router, record: &Record) -> Result<Change, Box<
     if belongs(shard, router, &change) {
         return Ok(change);
     }
-    let reason =
-        format!("no spread of `{}` puts {} into shard {shard}", change.key.repo, change.key);
+    let reason = format!(
+        "no spread of repository `{}` routes {} to shard {shard}",
+        change.key.repo, change.key
+    );
     Err(poison(Code::ChangeMisrouted, reason))
 }
 
-/// What a shard gets of a change in its partition.
+/// Returns the change as it applies to `shard`, or `None` if it belongs to another shard of the
+/// partition.
 fn share_of(shard: ShardId, sharding: Sharding, mut change: Change) -> Option<Change> {
     match &mut change.body {
         ChangeBody::Put(_) if ax_planted::bug("split-keeps-all") => {}
@@ -151,8 +154,8 @@ fn share_of(shard: ShardId, sharding: Sharding, mut change: Change) -> Option<Ch
     Some(change)
 }
 
-/// True when the key may be in `shard` under some spread. Deletions of repositories and copies of their records go to
-/// every shard.
+/// Checks whether any spread routes the key to `shard`. Repository deletions and copies of
+/// repository metadata go to every shard.
 fn belongs(shard: ShardId, router: Router, change: &Change) -> bool {
     let any_shard = match &change.body {
         ChangeBody::DeleteRepository => true,
@@ -162,7 +165,7 @@ fn belongs(shard: ShardId, router: Router, change: &Change) -> bool {
     any_shard || (1..=router.shards()).any(|spread| router.shard_of(&change.key, spread) == shard)
 }
 
-/// Ops in order, and the place of the last one of each key.
+/// The ops in order, with the index of the last op for each key.
 #[derive(Default)]
 struct LastOfKey {
     ops: Vec<Option<Planned>>,
@@ -181,7 +184,8 @@ impl LastOfKey {
             ChangeBody::DeleteRepository => Op::DeleteRepository(key.repo.clone()),
             ChangeBody::Repository(info) => Op::Repository(info),
         };
-        // The deletion of a repository stays, although the repository's record has the same key and may follow.
+        // A repository deletion is never replaced, although later metadata for the repository has
+        // the same key.
         let replaces = !matches!(op, Op::DeleteRepository(_));
         let record = Record { headers: Vec::new(), ..record.clone() };
         self.ops.push(Some(Planned { op, record }));

@@ -1,73 +1,82 @@
-//! Decides whether a shard is built anew from the start of the stream, resumes at another position, or reads on. Pure.
+//! Decides whether a shard is rebuilt from the start of the stream, resumes at another position, or
+//! continues reading. This module does no I/O.
 //!
-//! | asked, in this order                                    | then     |
-//! |---------------------------------------------------------|----------|
-//! | an operator wants a rebuild that was not begun yet      | begin it once the stream has all that it ever lost |
-//! | deletions after the position to read from are forgotten | begin, with the same condition |
-//! | a rebuild is under way, and the stream lost records     | begin once it holds everything again |
-//! | the stream lost its end before that position            | resume there |
-//! | the stream lost its beginning up to beyond it           | resume at its first record |
-//! | the position is beyond the end, and nobody knows why    | begin once it holds everything again |
-//! | the stream was created again                            | begin once it holds everything again |
-//! | the rebuild under way has reached its target            | activate it |
-//! | anything else                                           | read on  |
+//! | condition, checked in this order                     | action   |
+//! |------------------------------------------------------|----------|
+//! | an operator requested a rebuild that has not started | rebuild once all lost records are re-emitted |
+//! | deletions after the read position have expired       | rebuild, on the same condition |
+//! | the stream lost records during a rebuild             | rebuild once the stream is complete again |
+//! | the stream was truncated before the read position    | resume at the truncation point |
+//! | the stream was trimmed past the read position        | resume at its first record |
+//! | the position is past the end, for an unknown reason  | rebuild once the stream is complete again |
+//! | the stream was recreated                             | rebuild once the stream is complete again |
+//! | the current rebuild has reached its target           | activate it |
+//! | otherwise                                            | continue reading |
 //!
-//! - Forgotten deletions: the rebuild begins by itself, since the stream still holds everything that counts, unless it
-//!   lost records before. A rebuild under way is dropped, because it has missed deletions, too.
-//! - Lost records: ingest emits them again, and what the shard applied of them stays right meanwhile. So there is
-//!   nothing to build anew.
-//! - A position beyond the end: this concerns only manifests written before leader epochs were kept.
-//! - A stream that lost records, or was created again, may lack documents, and a rebuild from it would hide them. So
-//!   the shard stands still until ingest has emitted everything again (`stream_completeness.rs`), or an operator
-//!   requests a rebuild from what there is. A shard that serves nothing has nothing to lose, and begins at once.
-//! - An operator's request: a shard that stands still has said what is missing, so a request after that begins at once.
-//!   Any other shard reads on until the stream lacks nothing that it lost, and says for what it waits.
+//! - Expired deletions: the rebuild starts automatically, because the stream still has all live
+//!   data unless it lost records earlier. A rebuild in progress is discarded, because it has also
+//!   missed deletions.
+//! - Lost records: ingest re-emits them, and those that the shard has already applied remain valid,
+//!   so no rebuild is needed.
+//! - A position past the end: this only affects manifests written before leader epochs were
+//!   recorded.
+//! - A stream that lost records or was recreated may be missing documents, and a rebuild would drop
+//!   them from the index. The shard therefore stalls until ingest has re-emitted everything
+//!   (`stream_completeness.rs`), or an operator requests a rebuild from the available data. An
+//!   empty shard has nothing to lose, and rebuilds immediately.
+//! - An operator's request: a stalled shard has already reported what is missing, so a later
+//!   request starts immediately. Any other shard continues reading until all lost records are
+//!   re-emitted, and reports what it is waiting for.
 //!
-//! While a rebuild runs, only the rebuild gets changes, and what is served stands still. Rejected: to apply changes to
-//! both. That would show documents whose deletions were missed as if they were fresh.
+//! During a rebuild, changes are only applied to the rebuild, and the served index is not updated.
+//! Applying them to both would make documents whose deletions were missed look up to date.
 
 use crate::{fold::Folded, stream_completeness::Needed};
 use ax_changes::LogError;
 use ax_model::{Manifest, Offset, RebuildNumber, SegmentEntry};
 
-/// What to do before reading on.
+/// The action to take before reading from the stream.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Decision {
-    /// Begin a rebuild; one under way is dropped.
+    /// Start a rebuild, discarding any rebuild in progress.
     Begin {
-        /// Its number.
+        /// The rebuild number.
         number: RebuildNumber,
-        /// Why, for people.
+        /// A human-readable reason.
         reason: String,
     },
-    /// Serve what was rebuilt.
+    /// Start serving the rebuilt segments.
     Activate,
-    /// Read on at another position.
+    /// Resume reading at another position.
     Resume {
         /// The first position to read.
         at: Offset,
     },
-    /// Begin a rebuild once the stream holds everything that the shard serves, and stand still until then.
+    /// Stall until the stream contains everything that the shard serves, and then start a rebuild.
     BeginRefilled {
-        /// Its number.
+        /// The rebuild number.
         number: RebuildNumber,
-        /// Identity of the stream.
+        /// The ID of the stream.
         log_id: String,
-        /// What may be missing in it.
+        /// The data that may be missing from the stream.
         needed: Needed,
     },
-    /// Begin the rebuild that an operator requested once the stream holds what it lost, and read on until then.
+    /// Continue reading until all lost records are re-emitted, and then start the requested
+    /// rebuild.
     BeginRequested {
-        /// Its number.
+        /// The rebuild number.
         number: RebuildNumber,
     },
-    /// Read on at the position that the manifest names.
+    /// Continue reading at the manifest's position.
     Read,
 }
 
-/// Decides for a shard at `manifest`. `wanted` is the number of the rebuild that an operator requested last, zero for
-/// none. `before_loss` is what that was when the shard first said that the stream lacks something; `None` until then.
-/// `resumed` is the outcome of opening a reader.
+/// Decides the next action for a shard at `manifest`.
+///
+/// - `wanted` is the number of the last requested rebuild, or zero if there is none.
+/// - `before_loss` is the value of `wanted` when the shard first reported that the stream is
+///   incomplete, or `None` if it has not.
+/// - `resumed` is the result of opening a reader.
 pub fn decide(
     manifest: &Manifest,
     wanted: RebuildNumber,
@@ -84,7 +93,7 @@ pub fn decide(
         {
             Decision::BeginRequested { number: wanted }
         }
-        // Whoever asked did not know yet what would be lost.
+        // The request predates the report of the loss, so the operator has not accepted that loss.
         Decision::BeginRefilled { .. } if before_loss.is_none_or(|before| wanted <= before) => {
             by_itself
         }
@@ -92,12 +101,12 @@ pub fn decide(
     }
 }
 
-/// The reason of a rebuild that an operator requested.
+/// The reason recorded for a rebuild that an operator requested.
 pub const REQUESTED: &str = "an operator asked for it";
 
 fn without_request(manifest: &Manifest, resumed: Result<(), &LogError>) -> Decision {
     let rebuild = manifest.rebuild.as_ref();
-    // Beyond its target a rebuild reads what came meanwhile, so that a loss ends it there, too.
+    // A rebuild also reads newer records past its target, so a loss there still invalidates it.
     let is_complete = rebuild.is_some_and(|rebuild| rebuild.is_complete());
     let go_on = if is_complete { Decision::Activate } else { Decision::Read };
     let Err(error) = resumed else { return go_on };
@@ -127,25 +136,26 @@ fn without_request(manifest: &Manifest, resumed: Result<(), &LogError>) -> Decis
     Decision::BeginRefilled { number, log_id: log_id.clone(), needed }
 }
 
-/// The stream as a reader of it was opened.
+/// The state of the stream when a reader was opened.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Opened {
-    /// Its identity.
+    /// The ID of the stream.
     pub log_id: String,
-    /// When, in milliseconds since 1970.
+    /// The time when the reader was opened, in Unix milliseconds.
     pub at_ms: i64,
-    /// A leader epoch as of which it had reached what was read of it last.
+    /// A leader epoch in which the stream contained the last record read.
     pub leader_epoch: Option<u32>,
 }
 
-/// Adds a batch and its segments to the rebuild under way; without one, to what is served.
+/// Adds a batch and its segments to the current rebuild, or to the served index if there is none.
 pub fn add(
     next: &mut Manifest,
     opened: &Opened,
     folded: &Folded,
     built: impl Iterator<Item = SegmentEntry>,
 ) {
-    // When the last record was appended, the stream held every later deletion. So it did when a first reading began.
+    // The stream still had every later deletion when the last record was appended. The same holds
+    // for the time when a shard first started reading.
     let appended_at_ms = folded.appended_at_ms.min(next.created_at_ms);
     if let Some(rebuild) = &mut next.rebuild {
         rebuild.applied = folded.range;

@@ -1,38 +1,39 @@
-//! The readiness of an indexer: whether any of its shards makes progress.
+//! Indexer readiness. An indexer is ready if any of its shards is making progress.
 //!
-//! | its shards                           | ready |
-//! |--------------------------------------|-------|
-//! | one of them makes progress           | yes   |
-//! | each is blocked, or has just started | no    |
-//! | none yet                             | no: the first one that is assigned may be blocked at once |
-//! | none for longer than an assignment takes | yes: there are more indexers than shards, or nobody leads |
+//! | shards                                   | ready |
+//! |------------------------------------------|-------|
+//! | at least one is making progress          | yes   |
+//! | all are blocked or starting              | no    |
+//! | none assigned yet                        | no: the first shard may be blocked immediately |
+//! | none for longer than an assignment takes | yes: there are more indexers than shards, or there is no leader |
 //!
-//! An indexer serves no requests, so its readiness takes no traffic away. It is meant for rolling updates: an indexer
-//! with a broken configuration, or without a permission, does not become ready, and the next one is not replaced. A
-//! fault that all share, such as a stream that is away, makes all of them unready and ends none, since liveness does
-//! not ask for it. One blocked shard among others is an alert, and no reason to stop an update, which may mend it.
+//! An indexer serves no requests, so its readiness does not affect traffic. Readiness is meant for
+//! rolling updates: an indexer with a bad configuration or a missing permission never becomes
+//! ready, which halts the rollout. A shared failure, such as an unavailable stream, makes all
+//! indexers unready but restarts none, because liveness does not depend on it. One blocked shard
+//! among healthy ones raises an alert but does not halt an update, which may contain the fix.
 
 use ax_cluster::Published;
 use parking_lot::Mutex;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::time::Instant;
 
-/// Longest time until the leader has noticed a new indexer and has assigned shards to it.
+/// Maximum time for the leader to notice a new indexer and assign shards to it.
 const ASSIGNED_WITHIN: Duration = Duration::from_secs(10);
 
-/// How the shards of an indexer are. Cheap to clone.
+/// The health of an indexer's shards. Cheap to clone.
 #[derive(Debug, Clone, Default)]
 pub struct Health(Arc<Mutex<State>>);
 
 #[derive(Debug, Default)]
 struct State {
-    /// When it became a member; before that no shard is assigned to it.
+    /// The time when the indexer joined the cluster. No shards are assigned before that.
     joined_at: Option<Instant>,
-    /// By generation and shard: the epoch of its worker, and its state.
+    /// The epoch and state of each worker, keyed by generation and shard.
     shards: BTreeMap<(u32, u32), (u64, ShardState)>,
 }
 
-/// By which the worker of a shard reports its state.
+/// The handle through which a worker reports its shard's state.
 #[derive(Debug)]
 pub(crate) struct ShardHealth {
     health: Health,
@@ -42,15 +43,15 @@ pub(crate) struct ShardHealth {
 /// The state of one shard.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum ShardState {
-    /// Its worker has not reported yet.
+    /// The worker has not reported yet.
     Starting,
     Progressing,
-    /// With the reason.
+    /// The shard is blocked for the given reason.
     Blocked(String),
 }
 
 impl Health {
-    /// What the indexer waits for; `None` when it is ready.
+    /// Returns the condition that the indexer is waiting for, or `None` if it is ready.
     pub fn why_not(&self) -> Option<String> {
         let state = self.0.lock();
         let shards: Vec<_> =
@@ -58,25 +59,25 @@ impl Health {
         why_not(&shards, state.joined_at.map(|at| at.elapsed()))
     }
 
-    /// It is a member from now on.
+    /// Records that the indexer has joined the cluster.
     pub(crate) fn joined(&self) {
         self.0.lock().joined_at.get_or_insert_with(Instant::now);
     }
 
-    /// Adds a shard whose worker starts.
+    /// Adds a shard whose worker is starting.
     pub(crate) fn add_shard(&self, shard: (u32, u32), epoch: u64) -> ShardHealth {
         self.0.lock().shards.insert(shard, (epoch, ShardState::Starting));
         ShardHealth { health: self.clone(), epoch }
     }
 
-    /// Removes the shards that it does not work on any more.
+    /// Removes the shards that are no longer assigned to this indexer.
     pub(crate) fn retain(&self, is_ours: impl Fn((u32, u32)) -> bool) {
         self.0.lock().shards.retain(|shard, _| is_ours(*shard));
     }
 }
 
 impl ShardHealth {
-    /// Takes the state from a hint of the worker. Hints of an earlier worker are ignored.
+    /// Updates the state from a publish notification. Ignores notifications from an earlier worker.
     pub fn update(&self, hint: &Published) {
         if let Some((epoch, state)) =
             self.health.0.lock().shards.get_mut(&(hint.generation, hint.shard))
@@ -91,20 +92,20 @@ impl ShardHealth {
 }
 
 fn why_not(shards: &[(u32, &ShardState)], member_for: Option<Duration>) -> Option<String> {
-    let Some(member_for) = member_for else { return Some("its place among the members".into()) };
+    let Some(member_for) = member_for else { return Some("cluster membership".into()) };
     if shards.is_empty() {
-        return (member_for < ASSIGNED_WITHIN).then(|| "its first shard".into());
+        return (member_for < ASSIGNED_WITHIN).then(|| "its first shard assignment".into());
     }
     if shards.iter().any(|(_, state)| **state == ShardState::Progressing) {
         return None;
     }
     let blocked = shards.iter().find_map(|(shard, state)| match state {
         ShardState::Blocked(failure) => {
-            Some(format!("a shard that moves; shard {shard}: {failure}"))
+            Some(format!("a shard to make progress; shard {shard}: {failure}"))
         }
         _ => None,
     });
-    blocked.or_else(|| Some("a shard that moves".into()))
+    blocked.or_else(|| Some("a shard to make progress".into()))
 }
 
 #[cfg(test)]
@@ -119,12 +120,12 @@ mod tests {
             let found = why_not(&shards, seconds.map(Duration::from_secs));
             assert_eq!(found.as_deref(), expected, "{states:?} {seconds:?}");
         };
-        check(&[], None, Some("its place among the members"));
-        check(&[], Some(1), Some("its first shard"));
+        check(&[], None, Some("cluster membership"));
+        check(&[], Some(1), Some("its first shard assignment"));
         check(&[], Some(60), None);
-        check(&[ShardState::Starting], Some(60), Some("a shard that moves"));
+        check(&[ShardState::Starting], Some(60), Some("a shard to make progress"));
         check(&[blocked(), ShardState::Progressing], Some(1), None);
-        let why = "a shard that moves; shard 1: AX-C008: no";
+        let why = "a shard to make progress; shard 1: AX-C008: no";
         check(&[ShardState::Starting, blocked()], Some(60), Some(why));
     }
 }

@@ -1,5 +1,6 @@
-//! Writes how far a shard is, as a hint in the coordination store that the other roles read. It writes no more hints
-//! than needed, since the store keeps each earlier one for a while.
+//! Writes a shard's publish notification (`hint` in the code) to the coordination store, so that
+//! other roles can follow its progress. Writes are kept to a minimum, because the store retains old
+//! revisions for a while.
 
 use super::{health::ShardHealth, warnings::Warning};
 use ax_cluster::{Cluster, ClusterError, Published, PutOutcome, shard_key};
@@ -10,20 +11,24 @@ use tokio::{
     time::{Instant, sleep, sleep_until},
 };
 
-/// Least time between two hints of a shard. It is short beside the second within which a push is to be seen, and the
-/// first hint after a pause does not wait.
+/// Minimum interval between a shard's notifications. It is short compared with the one-second
+/// target for making a push searchable, and the first notification after an idle period is not
+/// delayed.
 const PAUSE: Duration = Duration::from_millis(250);
-/// How often to check that the store still has the last hint: it may have been away, or have come back from a backup.
+/// Interval between checks that the coordination store still has the last notification. The store
+/// may have been unavailable or restored from a backup.
 const CHECK_EVERY: Duration = Duration::from_secs(30);
 
-/// Writes the hints of one shard's worker, in the background. A hint that waits when it is dropped is still written.
+/// A background writer for one worker's notifications. A pending notification is still written
+/// after the writer is dropped.
 pub(crate) struct HintWriter {
     hints: watch::Sender<Option<Published>>,
     health: ShardHealth,
 }
 
 impl HintWriter {
-    /// Writes to `cluster`, and keeps `health` up to date. To be made within a tokio runtime.
+    /// Creates a writer for `cluster` that also updates `health`. Must be called within a Tokio
+    /// runtime.
     pub fn new(cluster: Cluster, health: ShardHealth, warning: Warning) -> Self {
         Self::checking(cluster, health, warning, CHECK_EVERY)
     }
@@ -34,7 +39,7 @@ impl HintWriter {
         Self { hints: sender, health }
     }
 
-    /// Writes this hint next. It replaces one that still waits.
+    /// Queues a notification, replacing any pending one.
     pub fn write(&self, hint: Published) {
         self.health.update(&hint);
         self.hints.send_replace(Some(hint));
@@ -51,7 +56,7 @@ async fn write_all(
     let mut checked_at = Instant::now();
     loop {
         let is_new = tokio::select! {
-            () = sleep_until(checked_at + check_every) => false, // also while the same hint comes again and again
+            () = sleep_until(checked_at + check_every) => false, // also fires while duplicates keep arriving
             Ok(()) = warning.changed() => true,
             changed = hints.changed() => match changed {
                 Ok(()) => true,
@@ -74,8 +79,8 @@ async fn write_all(
         written = match write(&cluster, &hint).await {
             Ok(()) => Some(hint),
             Err(error) => {
-                // It costs time only: query nodes look at the object store as well.
-                tracing::debug!(%error, shard = hint.shard, "a hint was not written");
+                // This only adds latency, because query nodes also poll the object store.
+                tracing::debug!(%error, shard = hint.shard, "cannot write the publish notification");
                 None
             }
         };
@@ -83,20 +88,22 @@ async fn write_all(
     }
 }
 
-/// The warning of the shard, and that of the whole stream.
+/// Joins the shard's warning and the stream's warning.
 fn join(warnings: [String; 2]) -> String {
     let [of_shard, of_stream] = &warnings;
     let sign = if of_shard.is_empty() || of_stream.is_empty() { "" } else { "; " };
     [of_shard.as_str(), sign, of_stream].concat()
 }
 
-/// Writes a hint, unless a later owner of the shard has written one: the last hint of a former owner may come late.
+/// Writes a notification, unless a later owner of the shard has written one. A previous owner's
+/// last notification can arrive late.
 async fn write(cluster: &Cluster, hint: &Published) -> Result<(), ClusterError> {
     loop {
         let stored = cluster.get::<Published>(&shard_key(hint.shard)).await?;
         let (expect, hint) = match stored {
             Some(stored) if stored.value.epoch > hint.epoch => return Ok(()),
-            // The worker knows no version yet. The stored one must stay, because it is the evidence of a rollback.
+            // The worker has no version yet. Preserve the stored one, which is the evidence of a
+            // rollback.
             Some(stored) if hint.version == 0 && stored.value.version > 0 => {
                 let Published { failure, indexer, at_ms, .. } = hint.clone();
                 (Expect::At(stored.revision), Published { failure, indexer, at_ms, ..stored.value })
@@ -110,8 +117,8 @@ async fn write(cluster: &Cluster, hint: &Published) -> Result<(), ClusterError> 
     }
 }
 
-/// Whether the store has this hint, or one of a later owner. True also when the store does not answer: it is checked
-/// again.
+/// Checks whether the store has this notification or one from a later owner. Returns true if the
+/// store is unavailable, because the check is repeated later.
 async fn is_stored(cluster: &Cluster, hint: &Published) -> bool {
     match cluster.get::<Published>(&shard_key(hint.shard)).await {
         Ok(Some(stored)) => stored.value.epoch > hint.epoch || is_same(&stored.value, hint),
@@ -120,7 +127,7 @@ async fn is_stored(cluster: &Cluster, hint: &Published) -> bool {
     }
 }
 
-/// Whether two hints differ in nothing but their time.
+/// Checks whether two notifications are equal apart from their timestamps.
 fn is_same(one: &Published, other: &Published) -> bool {
     *one == Published { at_ms: one.at_ms, ..other.clone() }
 }

@@ -1,41 +1,42 @@
-//! How far a shard is behind its stream, in records and in time.
+//! Measures how far a shard is behind its stream, in records and in time.
 
 use ax_model::Offset;
 use parking_lot::Mutex;
 
-/// How far behind a shard is.
+/// The indexing lag of a shard.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) struct Lag {
-    /// Positions between what is applied and the end of the partition.
+    /// Number of offsets between the applied position and the end of the partition.
     pub records: u64,
-    /// For how long, at most, the oldest record that is not applied has waited, in milliseconds.
+    /// Upper bound on the age of the oldest unapplied record, in milliseconds.
     pub ms: i64,
 }
 
-/// Measures for how long a shard has been behind.
+/// A timer for how long a shard has been behind.
 #[derive(Debug, Default)]
 pub(crate) struct LagClock(Mutex<LagMarks>);
 
 #[derive(Debug, Default)]
 struct LagMarks {
-    /// When the newest applied record was appended, in milliseconds since 1970.
+    /// The append time of the newest applied record, in Unix milliseconds.
     applied_at_ms: i64,
-    /// When the shard was first seen to be behind.
+    /// The time when the shard was first seen to be behind.
     behind_since_ms: Option<i64>,
 }
 
 impl LagClock {
-    /// Notes that a record appended at `at_ms` is applied, and all before it.
+    /// Records that all records up to one appended at `at_ms` have been applied.
     pub fn applied(&self, at_ms: i64) {
         let mut marks = self.0.lock();
         marks.applied_at_ms = marks.applied_at_ms.max(at_ms);
     }
 
-    /// The lag of a shard at `position` of a partition that ends at `end`.
+    /// Returns the lag of a shard at `position` in a partition that ends at `end`.
     ///
-    /// A record that waits was appended after the last one applied, and after the shard was last seen at the end. The
-    /// later of these two times counts. The first alone would call a shard a day late at its first record after a quiet
-    /// day; the second alone would grow throughout a long import.
+    /// A pending record was appended after the last applied record, and after the shard was last
+    /// seen to be caught up. The lag is measured from the later of these two times. The first alone
+    /// would report a day of lag for the first record after an idle day. The second alone would
+    /// keep growing throughout a long import.
     pub fn look(&self, position: Offset, end: Offset, now_ms: i64) -> Lag {
         let mut marks = self.0.lock();
         let records = end.0.saturating_sub(position.0);

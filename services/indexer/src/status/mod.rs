@@ -1,4 +1,4 @@
-//! What an indexer tells about its shards: hints in coordination, metrics and readiness.
+//! Status reporting for an indexer's shards: publish notifications, metrics and readiness.
 
 mod health;
 mod hint_writer;

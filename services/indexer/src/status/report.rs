@@ -1,10 +1,10 @@
-//! What a worker publishes of its shard: the hint for the other roles, and metrics.
+//! Builds a shard's publish notification and updates its metrics.
 
 use super::{HintWriter, Lag};
 use ax_cluster::{Published, RebuildProgress};
 use ax_model::{Generation, Manifest, Rebuild, ShardId};
 
-/// The hint of a manifest, and of the lag if it is known.
+/// Builds the publish notification for a manifest, including the lag if it is known.
 pub(crate) fn hint(manifest: &Manifest, lag: Option<Lag>) -> Published {
     Published {
         shard: manifest.shard.0,
@@ -22,8 +22,8 @@ pub(crate) fn hint(manifest: &Manifest, lag: Option<Lag>) -> Published {
     }
 }
 
-/// Sets the gauges of a manifest: its version, its segments, and the files whose definitions are not extracted yet.
-/// Its counter begins at zero here.
+/// Sets the gauges for a manifest's version, segments and unparsed files. Also initialises the
+/// shard's change counter to zero.
 pub(crate) fn set_gauges(manifest: &Manifest) {
     let (shard, (num, bytes)) = (manifest.generation.label(manifest.shard), manifest.unparsed());
     let num_segments = manifest.segments.len() as f64;
@@ -35,7 +35,7 @@ pub(crate) fn set_gauges(manifest: &Manifest) {
     metrics::gauge!("ax_indexer_unparsed_bytes", "shard" => shard).set(bytes as f64);
 }
 
-/// Writes a hint for query nodes and `ax status`, and sets the gauges of the same facts.
+/// Writes a publish notification for query nodes and `ax status`, and sets the matching gauges.
 pub(crate) fn publish_hint(hints: &HintWriter, hint: Published, lag: Option<Lag>) {
     let shard = Generation(hint.generation).label(ShardId(hint.shard));
     if let Some(Lag { records, ms }) = lag {
@@ -59,7 +59,7 @@ fn progress(rebuild: &Rebuild) -> RebuildProgress {
     }
 }
 
-/// Counts a publication and what it holds.
+/// Updates the metrics for a published batch.
 pub(crate) fn count(manifest: &Manifest, num_records: usize, num_segments: usize, now_ms: i64) {
     let shard = manifest.generation.label(manifest.shard);
     metrics::counter!("ax_indexer_changes_total", "shard" => shard).increment(num_records as u64);

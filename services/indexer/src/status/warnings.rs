@@ -1,16 +1,16 @@
-//! Asks regularly whether the change stream has a warning: it may work and still lose records later.
+//! Polls the change stream for warnings. A stream can be working now but at risk of losing records.
 
 use ax_changes::ChangeLog;
 use std::{sync::Arc, time::Duration};
 use tokio::sync::watch;
 
-/// Time between two checks. A check is one question to a broker.
+/// Interval between checks. Each check is one request to a broker.
 const EVERY: Duration = Duration::from_secs(60);
 
-/// The present warning; empty for none.
+/// The current warning, or an empty string if there is none.
 pub(crate) type Warning = watch::Receiver<String>;
 
-/// Checks until every receiver is dropped. While the stream does not answer, the last warning stays.
+/// Polls until all receivers are dropped. Retains the last warning while the stream is unavailable.
 pub(crate) fn follow(log: Arc<dyn ChangeLog>) -> Warning {
     let (tell, warning) = watch::channel(String::new());
     tokio::spawn(async move {

@@ -72,7 +72,7 @@ async fn a_store_that_does_not_answer_is_reported_and_can_be_left() -> Result<()
     faults.inject(Rule::always(Op::Create, "segments", hangs));
     let at = fixture.append(vec![put("y", "two")]).await?;
     let hint = fixture.until_hint("it is reported", |hint| !hint.failure.is_empty()).await?;
-    assert!(hint.failure.starts_with("AX-S004: no answer"), "{hint:?}");
+    assert!(hint.failure.starts_with("AX-S004: no response"), "{hint:?}");
     let _next = fixture.succeed(running, &faults, 2).await?;
     assert_eq!(fixture.paths_at(at).await?, set(&["x", "y"]));
     fixture.until_hint("all is well again", |hint| hint.failure.is_empty()).await?;
@@ -95,7 +95,7 @@ async fn a_worker_that_hangs_is_reported() -> Result<()> {
     // On a busy machine the first change may have been reported, too.
     fixture
         .until_hint("it is reported", |hint| {
-            hint.failure.starts_with("AX-S010: 2 changes wait") && hint.lag == 2
+            hint.failure.starts_with("AX-S010: 2 changes are pending") && hint.lag == 2
         })
         .await?;
     let _next = fixture.succeed(running, &faults, 2).await?;

@@ -75,7 +75,7 @@ async fn a_request_waits_for_what_the_stream_lost() -> Result<()> {
     let lost = IngestCheckpoint { lost: true, ..emitted.clone() };
     let revision = replicator.save_checkpoint(lost, None).await?;
     fixture.request_rebuild(1).await?;
-    let waits = |hint: &Published| hint.warning.contains("among them `r`");
+    let waits = |hint: &Published| hint.warning.contains("including `r`");
     fixture.until_hint("what it waits for", |hint| waits(hint) && hint.failure.is_empty()).await?;
     let at = fixture.append(vec![put("y", "two")]).await?;
     ensure!(fixture.paths_at(at).await? == set(&["x", "y"]), "it reads on");
@@ -105,7 +105,7 @@ async fn repair_of_a_lost_shard_waits_for_a_repository_of_an_earlier_stream() ->
     fixture.assign("a", 1).await?;
     let _indexer = fixture.start("a");
 
-    fixture.until_hint("the repair waits", |hint| hint.failure.contains("among them `r`")).await?;
+    fixture.until_hint("the repair waits", |hint| hint.failure.contains("including `r`")).await?;
     let head = fixture.shard().head().await?.context("a head")?;
     ensure!(head.manifest.last_rebuild() == RebuildNumber(0), "{head:?}");
 
@@ -198,7 +198,7 @@ async fn a_stream_created_again_is_indexed_once_ingest_has_filled_it() -> Result
     fixture.append(vec![put("x", "one")]).await?;
     fixture.assign("b", 2).await?;
     let _second = fixture.start("b");
-    let waits = "1 of 1 repositories are not emitted again yet, among them `r`";
+    let waits = "1 of 1 repositories have not been re-emitted yet, including `r`";
     fixture.until_hint("what it waits for", |hint| hint.failure.ends_with(waits)).await?;
     let head = fixture.shard().head().await?.context("a head")?;
     ensure!(fixture.paths_of(&head).await? == set(&["x", "y"]), "it is served as it was");

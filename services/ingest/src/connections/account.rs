@@ -1,4 +1,4 @@
-//! The link between a fetch and the connection that registered the repository.
+//! Links a fetch to the connection that registered the repository.
 
 use super::Connections;
 use ax_proto::cluster::Registration;
@@ -6,7 +6,7 @@ use gix::sec::identity::Account;
 use std::{fmt, sync::Arc};
 use tokio::runtime::Handle;
 
-/// Gives each fetch the connection's current token, and confirms the repository's identity.
+/// Supplies each fetch with the connection's current token, and verifies the repository's identity.
 #[derive(Clone)]
 pub struct ConnectionAccount {
     connections: Arc<Connections>,
@@ -21,12 +21,12 @@ impl ConnectionAccount {
         Self { connections, name, registration: Box::new(registration), runtime: Handle::current() }
     }
 
-    /// False for Gerrit and for plain lists, which identify a repository only by its name.
+    /// Returns false for Gerrit and plain lists, which identify repositories only by name.
     pub(crate) fn has_host_id(&self) -> bool {
         self.registration.host_id != self.registration.name
     }
 
-    /// Fails with the reason unless the code host confirms the registration. Blocking.
+    /// Verifies the registration with the code host, and returns the reason on failure. Blocking.
     pub(crate) fn confirm(&self, lost_anonymous_access: bool) -> Result<(), String> {
         self.runtime.block_on(self.connections.confirm(&self.registration, lost_anonymous_access))
     }
@@ -38,7 +38,8 @@ impl ConnectionAccount {
         }
     }
 
-    /// The account for `url`; `None` for another server than the connection's. Blocking.
+    /// Returns the account for `url`, or `None` if `url` is not on the connection's server.
+    /// Blocking.
     pub(crate) fn get(&self, url: &gix::Url) -> Result<Option<Account>, String> {
         let Some(client) = self.connections.client(&self.name) else { return Ok(None) };
         let found = self.runtime.block_on(client.git_account(&url.to_bstring().to_string()));

@@ -1,37 +1,39 @@
-//! Confirms with the code host that a registration is still right, before new commits are fetched for it.
+//! Verifies a registration with the code host before new commits are fetched.
 //!
-//! Permissions use the id and the visibility from the last listing, but git fetches by name. Between two listings, another
-//! repository can take over the name, or a public repository can become private. Without this check, the commits of a
-//! private repository would then be shown to the wrong readers.
+//! Permissions use the ID and visibility from the last listing, but git fetches by name. Between
+//! listings, another repository can take over the name, or a public repository can become private.
+//! Without this check, commits from a private repository could be shown to the wrong users.
 //!
-//! Rejected: checking only after a webhook with another id or an unrelated history. Webhooks get lost, and a private fork
-//! shares its history with the public repository that it replaces.
+//! It is not enough to check only after a webhook with a different ID, or after seeing unrelated
+//! history. Webhooks get lost, and a private fork shares its history with the public repository
+//! that it replaces.
 
 use super::{Connections, TICK};
 use ax_hosts::{Client, Event, HostError};
 use ax_proto::cluster::Registration;
 use std::sync::Arc;
 
-/// How many ticks to wait for the connection's client, which a process that has just started may not have yet.
+/// Number of ticks to wait for the connection's client, which may not exist yet just after startup.
 const CLIENT_TICKS: u32 = 5;
 
-/// Why new commits are held back.
+/// The reason for holding back new commits.
 enum Mismatch {
     /// The host could not be queried.
     Unknown(String),
-    /// The name leads to another repository, or to none.
+    /// The name now refers to another repository, or to none.
     Replaced,
     /// The repository is registered as public, but has become private.
     Private,
-    /// The repository is registered as public, but the whole host now requires a sign-in.
+    /// The repository is registered as public, but the whole host now requires authentication.
     HostClosed,
-    /// The API still calls the repository public, but git has started to require credentials.
+    /// The API still reports the repository as public, but git now requires credentials.
     GitClosed,
 }
 
 impl Connections {
-    /// Fails with the reason unless the host confirms the registration's id and visibility. `lost_anonymous_access`
-    /// means that git has just been asked for credentials, which it did not need before.
+    /// Verifies the registration's ID and visibility with the host, and returns the reason on
+    /// failure. `lost_anonymous_access` means that git has just been asked for credentials that it
+    /// did not need before.
     pub(super) async fn confirm(
         &self,
         registration: &Registration,
@@ -53,34 +55,38 @@ impl Connections {
                     true => self.doubt(registration).await,
                     false => self.note(connection, &Event::default(), None).await,
                 },
-                "its name no longer leads to the registered repository at the code host",
+                "the name no longer refers to the registered repository on the code host",
             ),
-            Mismatch::Private => (self.hide(registration).await, "it is no longer public"),
+            Mismatch::Private => {
+                (self.hide(registration).await, "the repository is no longer public")
+            }
             Mismatch::HostClosed => {
-                (self.doubt(registration).await, "the code host now requires a sign-in")
+                (self.doubt(registration).await, "the code host now requires authentication")
             }
             Mismatch::GitClosed => {
                 let closed =
                     Registration { in_doubt: true, is_closed: true, ..registration.clone() };
                 let registered = self.register(&closed, Some(registration)).await;
                 let listed = self.note(connection, &Event::default(), None).await;
-                (registered.and(listed), "git now requires credentials for it")
+                (registered.and(listed), "git now requires credentials for the repository")
             }
         };
         if let Err(fault) = handled {
-            // The commits are held back regardless, and the next attempt repeats this.
+            // The commits are held back either way, and the next attempt retries this.
             tracing::warn!(connection, repo = registration.name, %fault, "cannot request a listing");
         }
         Err(format!(
-            "{reason}; the next listing of the connection {connection} updates the registration"
+            "{reason}; the registration will be updated by the next sync of connection \
+             {connection}"
         ))
     }
 
-    /// Lets the next listing decide again whether a repository is public, because git serves it without credentials again.
+    /// Lets the next listing re-evaluate whether the repository is public, now that git serves it
+    /// without credentials again.
     pub(super) async fn reopen(&self, registration: &Registration) {
         let open = Registration { is_closed: false, ..registration.clone() };
         if let Err(fault) = self.register(&open, Some(registration)).await {
-            tracing::warn!(repo = registration.name, %fault, "cannot mark the repository as open again");
+            tracing::warn!(repo = registration.name, %fault, "cannot record that anonymous access works again");
         }
     }
 
@@ -91,10 +97,13 @@ impl Connections {
     async fn compare_with_host(&self, registration: &Registration) -> Result<(), Mismatch> {
         let connection = &registration.connection;
         let client = self.wait_for_client(connection).await.ok_or_else(|| {
-            Mismatch::Unknown(format!("the connection {connection} does not exist; add it again"))
+            Mismatch::Unknown(format!("connection {connection} does not exist; add it again"))
         })?;
         let unknown = |error: HostError| {
-            Mismatch::Unknown(format!("the code host cannot confirm its identity: {}", error.fault))
+            Mismatch::Unknown(format!(
+                "cannot verify the repository's identity with the code host: {}",
+                error.fault
+            ))
         };
         let found = client.look_up(&registration.name).await.map_err(unknown)?;
         let found = found.filter(|found| found.host_id == registration.host_id);
@@ -120,14 +129,14 @@ impl Connections {
         self.client(connection)
     }
 
-    /// Does the same as a webhook that reports that the repository has become private.
+    /// Hides the repository, as if a webhook had reported that it is now private.
     async fn hide(&self, registration: &Registration) -> Result<(), ax_model::Fault> {
         let event = Event { is_public: Some(false), ..Event::default() };
         self.note(&registration.connection, &event, Some(registration.host_id.clone())).await?;
-        self.remove(registration, "it is no longer public").await
+        self.remove(registration, "the repository is no longer public").await
     }
 
-    /// Stops treating the repository as public until a listing shows that it is, and requests that listing.
+    /// Stops treating the repository as public until a listing confirms it, and requests a listing.
     async fn doubt(&self, registration: &Registration) -> Result<(), ax_model::Fault> {
         if is_listed_as_public(registration) {
             let doubted = Registration { in_doubt: true, ..registration.clone() };

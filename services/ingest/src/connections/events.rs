@@ -1,4 +1,4 @@
-//! What a webhook does to connections, in whichever process gets it.
+//! Applies webhook events to connections, in whichever process receives the webhook.
 
 use super::Connections;
 use crate::IngestHandle;
@@ -12,14 +12,14 @@ use ax_proto::{
     connections::{ConnectionEvents, HiddenRepository},
 };
 
-/// How long a webhook counts more than listings, which may be stale or have begun before it.
+/// How long a webhook takes precedence over listings, which may be stale or may predate it.
 const HIDDEN_MS: i64 = 600_000;
-/// Most notes of a connection; they have to fit one value of coordination.
+/// Maximum number of hidden repositories per connection. They must fit in one coordination value.
 const MAX_HIDDEN: usize = 5000;
 
 impl Connections {
-    /// Hides what a webhook says is deleted or private, notes changed permissions, and has the host listed. A plain push
-    /// writes nothing.
+    /// Hides repositories that a webhook reports as deleted or private, records permission changes,
+    /// and triggers a listing. An ordinary push writes nothing.
     pub(crate) async fn receive(
         &self,
         route: &str,
@@ -44,7 +44,8 @@ impl Connections {
                 self.cluster().put(&change, Expect::Any, None).await?;
             }
             let host_id = event.id.as_ref().map(|id| format!("{server}/{id}"));
-            // Ids repeat among hosts. If the webhook does not name its host, the path has to fit, too.
+            // IDs are only unique per host. If the webhook does not identify its host, the path
+            // must match too.
             let is_sure = |it: &Registration| {
                 event.server.is_some()
                     || event.path.as_ref().is_some_and(|path| it.name == format!("{server}/{path}"))
@@ -61,7 +62,8 @@ impl Connections {
                     && goes(it)
             });
             if event.changes_listing || !going.is_empty() {
-                // First, so that the follower does the rest if this process dies.
+                // Record the event first, so that the follower finishes the job if this process
+                // dies.
                 self.note(
                     name,
                     event,
@@ -70,13 +72,17 @@ impl Connections {
                 .await?;
             }
             for registration in &going {
-                self.remove(registration, "a webhook says it is deleted or private").await?;
+                self.remove(
+                    registration,
+                    "a webhook reported the repository as deleted or private",
+                )
+                .await?;
             }
         }
         Ok(())
     }
 
-    /// Records an event, which causes a listing.
+    /// Records an event, which triggers a listing.
     pub(super) async fn note(
         &self,
         name: &str,

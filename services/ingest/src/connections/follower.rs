@@ -1,4 +1,5 @@
-//! Follows one connection: lists its host when that is due, after a webhook, with a new token, and on request.
+//! Syncs one connection. Lists the host's repositories on schedule, after a webhook, after a token
+//! change, and on request.
 
 use super::{Connections, LastFailure, TICK, lock_name, registrations::Pending, tasks};
 use crate::IngestHandle;
@@ -22,7 +23,7 @@ use std::{
 };
 use tokio::time::{Instant, sleep};
 
-/// Longest wait after a listing that failed for a reason that may pass by itself.
+/// Maximum retry delay after a listing fails with a transient error.
 const RETRY_AFTER: Duration = Duration::from_secs(60);
 
 pub(super) struct Follower {
@@ -30,23 +31,23 @@ pub(super) struct Follower {
     pub client: Arc<Client>,
     name: String,
     state: ConnectionState,
-    /// What the last complete listing missed.
+    /// Registered repositories that were absent from the last complete listing.
     missed: BTreeSet<String>,
-    /// The connections whose repositories it adopts, if it lists them, too.
+    /// Abandoned connections. This follower adopts their repositories if it lists them too.
     abandoned: BTreeSet<String>,
     pending: Vec<Pending>,
     secret: Option<ContentHash>,
-    /// The count of webhooks before the last listing.
+    /// Webhook count at the start of the last listing.
     num_events: u64,
     due: Instant,
-    /// Webhooks cause no listing before this: they often come in groups.
+    /// Earliest time for a webhook-triggered listing. Webhooks often arrive in bursts.
     rested: Instant,
 }
 
-/// A plan, and why its listing was not complete.
+/// A plan, and the error if the listing was incomplete.
 pub(super) type Planned = (Vec<Step>, Option<Fault>);
 
-/// Works until dropped.
+/// Runs until dropped.
 pub(super) async fn run(
     connections: Arc<Connections>,
     name: String,
@@ -63,7 +64,7 @@ pub(super) async fn run(
         pending: Vec::new(),
         secret: client.secret_hash().await,
         num_events: 0,
-        due: Instant::now() + TICK, // who has just added it asks for the first listing, and wants to see it
+        due: Instant::now() + TICK, // let the user's request run the first listing
         rested: Instant::now(),
     };
     let following = async {
@@ -76,7 +77,8 @@ pub(super) async fn run(
     tokio::join!(following, retry_with_new_tokens(&name, &client, &ingest));
 }
 
-/// Fetches that failed wait up to minutes. A new token ends that wait, in every process.
+/// Retries failed fetches as soon as the token changes, instead of waiting out a backoff that can
+/// last minutes. Runs in every process.
 async fn retry_with_new_tokens(name: &str, client: &Client, ingest: &IngestHandle) {
     let mut known = None;
     loop {
@@ -89,7 +91,7 @@ async fn retry_with_new_tokens(name: &str, client: &Client, ingest: &IngestHandl
 }
 
 impl Follower {
-    /// Waits for the lock, and works until it is lost.
+    /// Acquires the lock, then syncs the connection until the lock is lost.
     async fn lead(&mut self) -> Result<(), Fault> {
         let connections = self.connections.clone();
         let (cluster, config) = (connections.cluster(), &connections.config);
@@ -103,7 +105,7 @@ impl Follower {
             self.declare(false).await?;
             sleep(TICK).await;
         }
-        // Another process may have listed meanwhile.
+        // Another process may have run a listing in the meantime.
         self.missed.clear();
         self.pending.clear();
         match cluster.get::<ConnectionState>(&self.name).await? {
@@ -112,7 +114,7 @@ impl Follower {
         }
         let changed_at_ms = cluster.get::<Connection>(&self.name).await?.map(|it| it.value.number);
         if changed_at_ms > Some(self.state.tried_at_ms.cast_unsigned()) {
-            self.state.limited_until_ms = 0; // it may have been another token's
+            self.state.limited_until_ms = 0; // the rate limit may have been for another token
         }
         let _held = HeldGauge(self.name.clone());
         tokio::select! {
@@ -175,13 +177,13 @@ impl Follower {
         self.finish_pending().await
     }
 
-    /// After a failure, the next listing finds the rest again.
+    /// Completes the pending steps that are due. On failure, the next listing rediscovers the rest.
     async fn finish_pending(&mut self) -> Result<(), Fault> {
         if self.pending.is_empty() {
             return Ok(());
         }
         let (published, events) = (self.connections.published().await?, self.events().await?);
-        // What a webhook has said since is left to the next listing.
+        // Leave repositories that a webhook has since hidden to the next listing.
         for hidden in events.hidden.iter().filter(|_| events.count != self.num_events) {
             self.pending.retain(|it| !it.registers(&hidden.host_id));
         }
@@ -193,7 +195,8 @@ impl Follower {
         Ok(())
     }
 
-    /// Writes the record of a declared connection. While configurations differ, it shows that of the lock's holder.
+    /// Writes the record of a declared connection. If processes have different configurations, the
+    /// record reflects the lock holder's settings.
     async fn declare(&self, holds_lock: bool) -> Result<(), Fault> {
         if !self.connections.config.declared.contains_key(&self.name) {
             return Ok(());
@@ -210,7 +213,7 @@ impl Follower {
         self.connections.cluster().put_connection(record, is_stale).await
     }
 
-    /// Lists, and changes the registrations.
+    /// Lists the host's repositories and updates the registrations.
     pub async fn sync(&mut self, allow_removals: bool) -> Result<Planned, Fault> {
         if let Err(fault) = self.connections.cluster().require_connections().await {
             self.state.failure = fault.to_string();
@@ -237,7 +240,7 @@ impl Follower {
         Ok((steps, failure))
     }
 
-    /// Lists, and changes nothing.
+    /// Lists the host's repositories and returns a plan without applying it.
     pub async fn plan(&mut self, allow_removals: bool) -> Result<Planned, Fault> {
         let listing = self.list().await?;
         Ok((self.compare(&listing, allow_removals).await?.0, listing.failure.map(|it| it.fault)))
@@ -248,7 +251,7 @@ impl Follower {
             ..=0 => Ok(()),
             left => Err(Fault::new(
                 Code::HostLimited,
-                format!("the host's rate limit allows no request for {} s", left / 1000 + 1),
+                format!("the host's rate limit was exceeded; it resets in {} s", left / 1000 + 1),
             )),
         }
     }
@@ -269,7 +272,8 @@ impl Follower {
         listing: &Listing,
         allow_removals: bool,
     ) -> Result<(Vec<Step>, BTreeMap<String, Registration>), Fault> {
-        // A webhook writes its note first, and so that is read last: no removal is seen without its note.
+        // A webhook records its event before it removes a registration. Read them in the opposite
+        // order, so that a removal is never seen without its event.
         let known = self.connections.cluster().list::<Registration>().await?;
         let known = known.into_iter().map(|it| (it.value.name.clone(), it.value)).collect();
         let mut hidden = self.events().await?.hidden;
@@ -290,11 +294,11 @@ impl Follower {
         Ok((situation.plan(), known))
     }
 
-    /// Keeps what the next listing and operators have to know of this one.
+    /// Records the outcome of this listing, for operators and for the next listing.
     fn note(&mut self, steps: &[Step], listing: &Listing) {
         self.state.tried_at_ms = now_ms();
         if let Some(error) = &listing.failure {
-            tracing::warn!(connection = self.name, fault = %error.fault, "the listing is not complete");
+            tracing::warn!(connection = self.name, fault = %error.fault, "the repository listing is incomplete");
             self.state.failure = error.fault.to_string();
             for seen in listing.repositories.iter().filter(|it| it.excluded_by.is_none()) {
                 self.missed.remove(&seen.name);
@@ -312,7 +316,7 @@ impl Follower {
             tracing::warn!(
                 connection = self.name,
                 held,
-                "more than a tenth would go; see `ax connections plan`"
+                "more than 10% of the repositories would be removed; see `ax connections plan`"
             );
         }
         set_held(&self.name, held);
@@ -335,7 +339,8 @@ impl Follower {
     }
 }
 
-/// A hash of the settings that choose repositories. A change of others explains no removal.
+/// Hashes the settings that select repositories. Changes to other settings cannot explain a
+/// removal.
 fn selection_hash(settings: &ConnectionSettings) -> String {
     let ConnectionSettings { url, orgs, groups, users, repos, topics, urls, exclude, .. } =
         settings.clone();
@@ -353,7 +358,7 @@ fn selection_hash(settings: &ConnectionSettings) -> String {
     ContentHash::of(&prost::Message::encode_to_vec(&chosen)).to_string()
 }
 
-/// Clears the gauge of a connection when this process follows it no more.
+/// Resets a connection's gauge when this process stops following the connection.
 struct HeldGauge(String);
 
 impl Drop for HeldGauge {

@@ -1,12 +1,16 @@
-//! Keeps the registrations as the code hosts of the connections list them.
+//! Keeps registrations in sync with the repositories listed by each connection's code host.
 //!
-//! One process follows a connection, under a lock. It lists, plans with [`ax_hosts::plan`], and writes registrations by
-//! compare-and-set. These are the only state that counts, so that after a crash the next listing does the rest. What
-//! the last listing missed is kept in memory: its loss only delays a removal.
+//! One process follows each connection, under a lock. It lists the repositories, builds a plan with
+//! [`ax_hosts::plan`], and writes registrations with compare-and-set. Registrations are the only
+//! authoritative state, so after a crash the next listing finishes the work. The set of
+//! repositories absent from the last listing is held in memory, because losing it only delays a
+//! removal.
 //!
-//! A declared connection is followed only by processes that declare it, with their own settings. So no record can name
-//! a file to be sent as a token. One whose lock stays free is declared by nobody any more, and goes. Rejected: removing
-//! at the start what a process does not declare, by which one restart during a rollout would empty the index.
+//! A declared connection is followed only by processes that declare it, using their own settings. A
+//! stored record therefore cannot cause a file to be sent as a token. If the lock of a declared
+//! connection stays free, no process declares it any more, and it is removed. Processes do not
+//! remove undeclared connections at startup, because one restart during a rollout could then empty
+//! the index.
 
 mod account;
 mod confirm;
@@ -33,24 +37,24 @@ use std::{
 };
 use tokio_util::sync::CancellationToken;
 
-/// Time between two looks at locks, tokens and renames, and before another try.
+/// Interval for checking locks, tokens and renames, and for retrying.
 const TICK: Duration = Duration::from_secs(1);
 
-/// What a process knows of connections by itself.
+/// This process's local configuration for connections.
 pub struct ConnectionsConfig {
-    /// Those of its configuration, by name.
+    /// Connections declared in the configuration, by name.
     pub declared: BTreeMap<String, ConnectionSettings>,
-    /// PEM file of authorities to trust besides the system's.
+    /// PEM file of CA certificates to trust in addition to the system's.
     pub ca_file: Option<PathBuf>,
-    /// The secret of the webhooks that are set up.
+    /// Secret to use when setting up webhooks.
     pub webhook_secret: String,
-    /// Whether callers read only some repositories, which their names and facts decide.
+    /// Whether access to repositories is restricted, based on their names and metadata.
     pub has_permissions: bool,
     /// The change stream.
     pub log: Arc<dyn ChangeLog>,
     /// The name of this process.
     pub holder: String,
-    /// Its locks end so long after it.
+    /// How long this process's locks outlive it.
     pub lease_ttl: Duration,
 }
 
@@ -58,14 +62,16 @@ pub struct ConnectionsConfig {
 pub struct Connections {
     records: Replicator,
     config: ConnectionsConfig,
-    /// They stay while coordination is away or empty, so that fetches keep their tokens.
+    /// Retained while the coordination store is unavailable or empty, so fetches keep their tokens.
     clients: Mutex<BTreeMap<String, Arc<Client>>>,
-    /// Declared connections that nobody follows. Others may adopt their repositories.
+    /// Declared connections that no process follows. Other connections may adopt their
+    /// repositories.
     abandoned: Mutex<BTreeSet<String>>,
 }
 
 impl Connections {
-    /// Gives `ingest` the tokens and webhooks of connections. Returns the work, which lasts until `shutdown`.
+    /// Attaches the connections to `ingest`, for tokens and webhooks. Returns a future that runs
+    /// until `shutdown`.
     pub fn start(
         records: Replicator,
         config: ConnectionsConfig,
@@ -95,7 +101,7 @@ impl Connections {
         self.clients.lock().get(name).cloned()
     }
 
-    /// Whether the configuration vouches for the host of a client.
+    /// Checks whether the client's host uses HTTPS and is declared in the configuration.
     fn may_get_secret(&self, client: &Client) -> bool {
         let (host, mut declared) = (
             client.settings().base(),
@@ -104,7 +110,7 @@ impl Connections {
         host.starts_with("https://") && declared.any(|it| it.settings().base() == host)
     }
 
-    /// Makes the client of a connection, unless there is one with these settings.
+    /// Creates the client for a connection, unless one with these settings already exists.
     fn open(&self, name: &str, settings: &ConnectionSettings) -> Result<(), Fault> {
         if self.client(name).is_some_and(|known| known.settings().given == *settings) {
             return Ok(());
@@ -124,7 +130,7 @@ fn lock_name(connection: &str) -> String {
     format!("connection/{connection}")
 }
 
-/// Logs a failure once, and not at each try.
+/// Logs a repeated failure once instead of on every retry.
 #[derive(Default)]
 struct LastFailure(Option<Code>);
 
@@ -132,7 +138,7 @@ impl LastFailure {
     fn note(&mut self, connection: &str, result: Result<(), Fault>) {
         let before = std::mem::replace(&mut self.0, result.as_ref().err().map(|it| it.code));
         if let Some(fault) = result.err().filter(|_| before != self.0) {
-            tracing::warn!(connection, %fault, "a connection has to wait");
+            tracing::warn!(connection, %fault, "connection error; will retry");
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Writes the registrations of a plan. One that somebody changed meanwhile is left to the next listing.
+//! Applies a plan to the registrations. Any registration that was modified concurrently is left to
+//! the next listing.
 
 use super::Connections;
 use crate::PublishedOffsets;
@@ -9,25 +10,26 @@ use futures::{StreamExt, stream};
 use std::{collections::BTreeMap, mem::discriminant, time::Duration};
 use tokio::time::Instant;
 
-/// Registrations written at the same time.
+/// Number of registrations written concurrently.
 const AT_ONCE: usize = 16;
-/// Least time between a publication and what waits for it: query nodes have to load it.
+/// Minimum delay after a publish, to give query nodes time to load it.
 const LOADING: Duration = Duration::from_secs(2);
 
-/// The second half of a step, which waits for a publication.
+/// The second half of a step, deferred until some changes are published.
 pub(super) struct Pending {
-    /// The name whose changes have to be published.
+    /// Repository whose changes must be published first.
     name: String,
     then: Then,
-    /// Since when they are known to be.
+    /// When the changes were first seen to be published.
     published_at: Option<Instant>,
 }
 
 enum Then {
-    /// The old name of a renamed repository goes, once it is imported under the new one.
+    /// Removes the old name of a renamed repository, once it has been imported under the new name.
     Remove(Registration),
-    /// A repository takes a name, once the files of the one that had it are gone. Permissions go by names, so that its
-    /// readers would find those.
+    /// Registers a repository under a reused name, once the previous repository's files are gone.
+    /// Permissions are based on names, so users of the new repository could otherwise find those
+    /// files.
     Register(Registration),
 }
 
@@ -36,12 +38,12 @@ impl Pending {
         Self { name: name.to_owned(), then, published_at: None }
     }
 
-    /// Whether it would register the repository with this id.
+    /// Checks whether this step would register the repository with this ID.
     pub(super) fn registers(&self, host_id: &str) -> bool {
         matches!(&self.then, Then::Register(wanted) if wanted.host_id == host_id)
     }
 
-    /// Goes on with the wait for the same among those of an `earlier` plan.
+    /// Carries over the wait of the matching step in an `earlier` plan.
     pub(super) fn continue_from(&mut self, earlier: &[Self]) {
         let is_same =
             |it: &&Self| it.name == self.name && discriminant(&it.then) == discriminant(&self.then);
@@ -50,7 +52,7 @@ impl Pending {
 }
 
 impl Connections {
-    /// Carries out a plan that was made with `known`. Returns what has to wait.
+    /// Applies a plan that was computed from `known`. Returns the deferred steps.
     pub(super) async fn apply(
         &self,
         steps: &[Step],
@@ -96,7 +98,8 @@ impl Connections {
         }
     }
 
-    /// Removes another repository that has the name of `wanted`. True if files of another one may still be found.
+    /// Removes any other repository registered under the name of `wanted`. Returns true if another
+    /// repository's files may still be searchable under that name.
     async fn clear_name(
         &self,
         wanted: &Registration,
@@ -104,7 +107,7 @@ impl Connections {
     ) -> Result<bool, Fault> {
         match there {
             _ if !self.config.has_permissions => Ok(false),
-            // A plain list has names in the place of ids, which tell nothing.
+            // Plain lists use names as IDs, so their IDs cannot distinguish repositories.
             Some(there)
                 if there.host_id == wanted.host_id
                     || there.host_id == there.name
@@ -113,7 +116,7 @@ impl Connections {
                 Ok(false)
             }
             Some(there) => {
-                self.remove(there, "another repository has its name").await.map(|()| true)
+                self.remove(there, "another repository now has this name").await.map(|()| true)
             }
             None => Ok(self
                 .cluster()
@@ -128,7 +131,7 @@ impl Connections {
         wanted: &Registration,
         expected: Option<&Registration>,
     ) -> Result<(), Fault> {
-        // A conflict need not be somebody else's change: a removal that ends deletes its registration.
+        // A conflict is not always a competing edit: a finished removal deletes its registration.
         loop {
             let found = self.records.find_registration(&wanted.name).await?;
             let is_as_expected = found.value.as_ref().filter(|it| !it.removed) == expected;
@@ -141,7 +144,7 @@ impl Connections {
         }
     }
 
-    /// Asks for the removal of a repository, unless its name is another one's by now.
+    /// Requests the removal of a repository, unless its name now belongs to another repository.
     pub(super) async fn remove(&self, known: &Registration, reason: &str) -> Result<(), Fault> {
         let is_it = |it: &Registration| {
             !it.removed && it.connection == known.connection && it.host_id == known.host_id
@@ -166,7 +169,7 @@ impl Connections {
         }
     }
 
-    /// Does what is pending, if its time has come. True when that is done.
+    /// Runs a deferred step if it is due. Returns true once the step is done.
     pub(super) async fn finish(
         &self,
         pending: &mut Pending,
@@ -182,7 +185,7 @@ impl Connections {
                 it.removed_at_ms == 0 && it.at_ms > 0 && it.marks.iter().all(is_published)
             }),
             Then::Register(_) => {
-                // Positions of a stream that was lost are never reached.
+                // Offsets in a lost stream will never be reached.
                 let log_id = self
                     .config
                     .log
@@ -205,7 +208,7 @@ impl Connections {
         Ok(true)
     }
 
-    /// How far all shards of the served generation have published each partition.
+    /// Returns, for each partition, the lowest offset published by the serving generation's shards.
     pub(super) async fn published(&self) -> Result<PublishedOffsets, Fault> {
         let all =
             self.cluster().get::<Generations>("all").await?.map(|it| it.value).unwrap_or_default();

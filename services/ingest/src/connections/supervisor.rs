@@ -1,4 +1,5 @@
-//! What every ingest process does: starts and ends followers, copies the records, and clears away what was removed.
+//! Runs in every ingest process. Starts and stops followers, backs up connection records, and
+//! cleans up removed connections.
 
 use super::{Connections, LastFailure, TICK, follower, lock_name};
 use crate::IngestHandle;
@@ -11,7 +12,8 @@ use std::{collections::BTreeMap, sync::Arc};
 use tokio::time::{Instant, sleep};
 use tokio_util::task::AbortOnDropHandle;
 
-/// A declared connection goes when nobody has followed it for so many leases: a minute, by default.
+/// Number of lease periods after which a declared connection with no follower is removed. This is
+/// one minute by default.
 const UNDECLARED_LEASES: u32 = 20;
 
 struct Supervisor {
@@ -19,9 +21,9 @@ struct Supervisor {
     ingest: IngestHandle,
     started_at_ms: u64,
     followers: BTreeMap<String, (Arc<Client>, AbortOnDropHandle<()>)>,
-    /// The records as of their last comparison with the object store.
+    /// The records at their last comparison with the object store.
     compared: Option<Rows<Connection>>,
-    /// Since when nobody follows a connection that this process does not declare.
+    /// When each connection that is not declared here was first seen without a follower.
     abandoned: BTreeMap<String, Instant>,
     failures: BTreeMap<String, LastFailure>,
 }
@@ -81,13 +83,14 @@ impl Supervisor {
         }
     }
 
-    /// Copies records to the object store, and restores those that coordination lost. The leader deletes old versions.
+    /// Backs up records to the object store, and restores any that the coordination store has lost.
+    /// The leader deletes old versions.
     async fn compare(&self) -> Result<(), Fault> {
         let records = &self.connections.records;
         Ok(records.reconcile(records.differences::<Connection>(false, i64::MIN).await?).await?)
     }
 
-    /// Acts on a connection that this process does not declare.
+    /// Handles a connection that this process does not declare.
     async fn attend(&mut self, record: &Connection) -> Result<(), Fault> {
         if !record.removed && !record.declared {
             let settings = record.settings.clone().unwrap_or_default();
@@ -106,21 +109,25 @@ impl Supervisor {
 
     async fn remove_if_abandoned(&mut self, record: &Connection) -> Result<(), Fault> {
         let (name, cluster) = (&record.name, self.connections.cluster());
-        // Taken out first: while coordination is away nobody can hold the lock, and that time must not count.
+        // Remove the entry first, so that an error resets the timer. No process can hold the lock
+        // while the coordination store is unavailable.
         let since = self.abandoned.remove(name);
         if Lock::is_held(cluster, &lock_name(name)).await? {
             return Ok(());
         }
         if record.number > self.started_at_ms {
-            // The configuration of this process is the older one, and so says nothing against it.
-            let message = "the process that declared it is gone; its repositories stay until it is back, or this one restarts";
+            // This process's configuration predates the record, so it is no evidence of a removal.
+            let message = "the process that declared this connection has exited; its \
+                           repositories are retained until that process returns or this process \
+                           restarts";
             return Err(Fault::new(Code::ConnectionDeclared, message));
         }
         let grace = self.connections.config.lease_ttl * UNDECLARED_LEASES;
         if since.is_none() {
             tracing::warn!(
                 connection = name,
-                "no configuration declares it; it goes with its repositories in {grace:?}"
+                "the connection is no longer in any configuration; it will be removed with its \
+                 repositories in {grace:?}"
             );
         }
         let since =
@@ -135,7 +142,8 @@ impl Supervisor {
     async fn clear_away(&self, record: &Connection) -> Result<(), Fault> {
         let (left, cluster) =
             (self.ingest.registered(|it| it.connection == record.name), self.connections.cluster());
-        // The record may come from an old backup of coordination, until it is compared with the object store.
+        // Until it is compared with the object store, the record could be from an old coordination
+        // backup.
         if left.is_empty() || self.compared.is_none() {
             return Ok(());
         }
@@ -143,7 +151,7 @@ impl Supervisor {
             if cluster.get::<Connection>(&record.name).await?.is_none_or(|now| !now.value.removed) {
                 return Ok(());
             }
-            self.connections.remove(registration, "its connection was removed").await?;
+            self.connections.remove(registration, "the connection was removed").await?;
         }
         cluster.delete::<ConnectionState>(&record.name, Expect::Any).await?;
         cluster.delete::<ConnectionEvents>(&record.name, Expect::Any).await?;

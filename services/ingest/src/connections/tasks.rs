@@ -1,4 +1,5 @@
-//! Does what operators ask of a connection. Each task can be repeated, so that the next follower begins it again.
+//! Runs operator tasks on a connection. Tasks are idempotent, so the next follower can restart
+//! them.
 
 use super::follower::{Follower, Planned};
 use ax_coordination::Expect;
@@ -7,7 +8,7 @@ use ax_model::{Code, Fault, now_ms};
 use ax_proto::connections::{ConnectionTask, PlanEntry};
 use std::collections::BTreeMap;
 
-/// Half of what coordination takes as one value.
+/// Half of the coordination store's maximum value size.
 const MAX_ENTRY_BYTES: usize = 512 << 10;
 
 impl Follower {
@@ -20,14 +21,17 @@ impl Follower {
         };
         let record = cluster.connection(&stored.value.connection).await?;
         if !record.declared && record.settings.as_ref() != Some(&self.client.settings().given) {
-            return Ok(()); // the task is for the follower with the new settings
+            return Ok(()); // leave the task to the follower with the new settings
         }
         let request = stored.value.request.clone().unwrap_or_default();
         let result = match request.action.as_str() {
             "plan" => self.plan(request.allow_removals).await,
             "sync" => self.sync(request.allow_removals).await,
             "webhook" => self.set_up_webhooks(&request.ingest_url).await,
-            other => Err(Fault::new(Code::OlderRelease, format!("this ingest cannot `{other}`"))),
+            other => Err(Fault::new(
+                Code::OlderRelease,
+                format!("this version of ingest does not support `{other}`"),
+            )),
         };
         let (steps, failure) = result.unwrap_or_else(|fault| (Vec::new(), Some(fault)));
         let task = ConnectionTask {
@@ -48,14 +52,15 @@ impl Follower {
         if config.webhook_secret.is_empty() {
             return refused("`ingest.webhook_secret` is not set");
         }
-        // Otherwise a caller could name a server of their own, and be sent the secret.
+        // Otherwise a caller could specify their own server and receive the secret.
         if !self.connections.may_get_secret(&self.client) {
             return refused(
-                "the secret of webhooks goes only to https:// hosts that the configuration declares; set this one up by hand",
+                "the webhook secret is only sent to https:// hosts declared in the \
+                 configuration; set up this webhook manually",
             );
         }
         if given.orgs.is_empty() && given.groups.is_empty() {
-            return refused("only webhooks of `orgs` and `groups` can be set up");
+            return refused("webhooks can only be set up for `orgs` and `groups`");
         }
         self.check_limit()?;
         let mut steps = Vec::new();

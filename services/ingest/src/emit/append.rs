@@ -1,4 +1,4 @@
-//! Appends batches to the change stream, several at a time, and retries while the stream is away.
+//! Appends batches to the change stream concurrently, and retries while the stream is unavailable.
 
 use super::{
     backpressure::{Backpressure, Costs, cost_of},
@@ -19,17 +19,17 @@ use std::{
 };
 use tokio::sync::mpsc;
 
-/// The records of one path, for the appender.
+/// The records for one path, ready to be appended.
 pub struct Outgoing {
-    /// Records.
+    /// The encoded records.
     pub records: Vec<NewRecord>,
-    /// Bytes of text in them or in the object store.
+    /// Total bytes of text, whether inline or in the object store.
     pub text_bytes: u64,
-    /// Their memory.
+    /// Memory reserved for the records.
     pub reservation: Reservation,
 }
 
-/// Appends records, and keeps the watermarks of those that are acknowledged.
+/// Appends records and tracks the watermarks of the acknowledged ones.
 pub struct Appender {
     log: Arc<dyn ChangeLog>,
     holds_claim: ClaimCheck,
@@ -52,7 +52,7 @@ struct Batch {
 }
 
 impl Appender {
-    /// An appender to `log`.
+    /// Creates an appender for `log`.
     pub fn new(
         log: Arc<dyn ChangeLog>,
         holds_claim: ClaimCheck,
@@ -71,27 +71,27 @@ impl Appender {
         }
     }
 
-    /// Appends no faster than the indexers publish, as imports do.
+    /// Limits appends to the rate at which the indexers publish. Used for imports.
     pub fn with_backpressure(self, backpressure: Option<Arc<Backpressure>>) -> Self {
         Self { backpressure, ..self }
     }
 
-    /// Whether appends wait for the indexers.
+    /// Checks whether appends wait for the indexers.
     pub fn has_backpressure(&self) -> bool {
         self.backpressure.is_some()
     }
 
-    /// The version that contains everything acknowledged so far.
+    /// Returns a version token that covers everything acknowledged so far.
     pub fn token(&self) -> VersionToken {
         self.watermarks.token(self.generation)
     }
 
-    /// Watermarks of everything acknowledged so far.
+    /// Returns the watermarks of everything acknowledged so far.
     pub fn watermarks(&self) -> &Watermarks {
         &self.watermarks
     }
 
-    /// Appends a few records and waits for them.
+    /// Appends a few records and waits for the acknowledgement.
     pub async fn append(&mut self, records: Vec<NewRecord>) -> Result<(), IngestError> {
         let batch = Batch { records, ..Batch::default() };
         let (result, _) = self.send(batch).await;
@@ -99,9 +99,9 @@ impl Appender {
         Ok(())
     }
 
-    /// Appends everything from the channel until that is closed. After a failure it closes the channel, so that the
-    /// readers stop, and waits for the batches in flight: once it returns, nothing of this emission can reach the
-    /// stream any more.
+    /// Appends everything from the channel until it closes. On failure, closes the channel to stop
+    /// the readers and waits for the batches in flight, so that nothing from this emission can
+    /// reach the stream after the call returns.
     pub async fn drain(
         &mut self,
         mut outgoing: mpsc::Receiver<Outgoing>,
@@ -133,8 +133,8 @@ impl Appender {
         failure.map_or(Ok(()), Err)
     }
 
-    /// Makes a batch of all records that are ready, up to its greatest size. It does not wait for more, since more
-    /// records get ready while other batches are in flight.
+    /// Builds a batch from the records that are ready, up to the size limit. Does not wait for
+    /// more, because records accumulate while other batches are in flight.
     fn gather(&self, first: Outgoing, outgoing: &mut mpsc::Receiver<Outgoing>) -> Batch {
         let mut batch = Batch::default();
         let mut num_bytes = 0;
@@ -154,7 +154,8 @@ impl Appender {
         batch
     }
 
-    /// Sends a batch, and returns its watermarks. Retries for the configured time while the stream is away.
+    /// Sends a batch and returns its watermarks. If the stream is unavailable, retries for the
+    /// configured time.
     fn send(
         &self,
         mut batch: Batch,
@@ -170,6 +171,8 @@ impl Appender {
             let started = Instant::now();
             let mut wait = Duration::from_millis(50);
             loop {
+                // Check before every attempt: the claim may have been lost while this batch waited,
+                // and a late append could overwrite the new holder's changes.
                 if !holds_claim() {
                     return (Err(IngestError::Superseded), batch);
                 }
@@ -195,8 +198,8 @@ impl Appender {
     }
 }
 
-/// Appends records, and returns their leader epochs. When a shard got another leader meanwhile, nobody knows under
-/// which epoch the records landed: then they have to be appended again, which is harmless.
+/// Appends records and returns their leader epochs. If a shard's leader changed during the append,
+/// the epoch of the records is unknown, so they must be appended again. Duplicates are harmless.
 async fn append(
     log: &dyn ChangeLog,
     records: &[NewRecord],
@@ -205,7 +208,9 @@ async fn append(
     let appended = log.append(records.to_vec()).await?;
     match watermarks::epochs_of(log, records).await? == epochs {
         true => Ok((appended, epochs)),
-        false => Err(LogError::Unavailable("a leadership moved during an append".to_owned())),
+        false => {
+            Err(LogError::Unavailable("a partition leader changed during the append".to_owned()))
+        }
     }
 }
 
@@ -218,5 +223,5 @@ fn acknowledge(progress: &Progress, batch: &Batch) {
 
 fn note_retry(error: &LogError) {
     metrics::counter!("ax_ingest_append_retries_total").increment(1);
-    tracing::debug!(%error, "append refused; trying again");
+    tracing::debug!(%error, "append failed; retrying");
 }

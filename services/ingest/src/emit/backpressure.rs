@@ -1,12 +1,13 @@
-//! Delays imports while the indexers are behind, so that pushes need not wait for them.
+//! Throttles imports while the indexers are behind, so that imports do not delay pushes.
 //!
-//! An indexer applies a shard's records in order, so that a push waits for all records before it. So imports append
-//! only while few of their records wait in the shard. The limit, in bytes, is adapted until the indexer publishes
-//! records within [`TARGET`] after they were appended, however fast it is and whatever else it does. All imports of
-//! this process share the limit, and pushes ignore it.
+//! An indexer applies a shard's records in order, so a push waits for every record before it.
+//! Imports therefore append only while their backlog in the shard is small. The limit, in bytes,
+//! adapts until the indexer publishes records within [`TARGET`] of their being appended, whatever
+//! its speed and load. All imports in this process share the limit, and pushes ignore it.
 //!
-//! When an indexer publishes nothing, or coordination does not report it, its shard gets a batch now and then. So no
-//! import waits for ever, and few records wait when the indexer is back.
+//! If an indexer publishes nothing, or the coordination store does not report its progress, the
+//! shard still receives an occasional batch. Imports therefore never block forever, and the backlog
+//! is small when the indexer recovers.
 
 use crate::ports::{ClaimCheck, PublishedOffsets};
 use ax_changes::Appended;
@@ -22,31 +23,31 @@ use tokio::{
     time::Instant,
 };
 
-/// How long an import's records may wait for their indexer. A push waits less than twice that: for the running
-/// publication, and for the next one, which has it.
+/// Target delay between appending and publishing an import's records. A push waits less than twice
+/// this long: for the publish in progress, and then for the one that includes the push.
 const TARGET: Duration = Duration::from_millis(400);
-/// Least limit of a shard, in bytes. With less, the fixed costs of a publication would outweigh the work.
+/// Minimum backlog limit per shard, in bytes. Below this, the fixed cost of publishing dominates.
 const MIN_LIMIT: usize = 3 << 19;
-/// Greatest limit of a shard, in bytes.
+/// Maximum backlog limit per shard, in bytes.
 const MAX_LIMIT: usize = 32 << 20;
-/// Cost of a record for its indexer besides its text, in bytes of text.
+/// Fixed indexing overhead per record, expressed in bytes of text.
 const RECORD_COST: usize = 1 << 10;
-/// A shard is stalled when records wait and none was published for this long.
+/// A shard is considered stalled if it has a backlog and has published nothing for this long.
 const STALLED: Duration = Duration::from_secs(10);
-/// Time between two batches for a stalled shard.
+/// Interval between batches for a stalled shard.
 const TRICKLE: Duration = Duration::from_secs(1);
-/// How often a waiting import checks whether it is still wanted.
+/// How often a waiting import checks whether it has been cancelled.
 const CHECK_EVERY: Duration = Duration::from_millis(500);
 
 /// Bytes of work per shard.
 pub type Costs = BTreeMap<ShardId, usize>;
 
-/// Cost of a path's records, whose text may be in the object store.
+/// Returns the cost of a path's records, including any text in the object store.
 pub fn cost_of(num_bytes: usize, text_bytes: u64) -> usize {
     num_bytes.max(usize::try_from(text_bytes).unwrap_or(usize::MAX)).saturating_add(RECORD_COST)
 }
 
-/// Counts the records of imports that wait in each shard.
+/// Tracks the backlog of import records in each shard.
 pub struct Backpressure {
     published: watch::Receiver<PublishedOffsets>,
     backlogs: Mutex<BTreeMap<ShardId, Backlog>>,
@@ -54,12 +55,12 @@ pub struct Backpressure {
 }
 
 impl Backpressure {
-    /// Backpressure that follows the published offsets.
+    /// Creates a throttle driven by the published offsets.
     pub fn new(published: watch::Receiver<PublishedOffsets>) -> Self {
         Self { published, backlogs: Mutex::default(), freed: Notify::new() }
     }
 
-    /// Waits until a batch of these costs may be appended, or is not wanted any more.
+    /// Waits until a batch with these costs may be appended, or until the claim is lost.
     pub async fn admit(self: &Arc<Self>, costs: Costs, holds_claim: &ClaimCheck) -> Admitted {
         let mut published = self.published.clone();
         loop {
@@ -77,7 +78,8 @@ impl Backpressure {
         }
     }
 
-    /// Admits the batch if all its shards have room. Returns when to try again: `now` or earlier if it was admitted.
+    /// Admits the batch if all its shards have room. Returns the time to retry, which is `now` or
+    /// earlier if the batch was admitted.
     fn try_admit(
         &self,
         costs: &Costs,
@@ -106,15 +108,15 @@ impl Backpressure {
     }
 }
 
-/// Permission to append a batch. The batch counts as waiting until the indexers have published it. One that is not
-/// appended counts until this is dropped.
+/// A permit to append a batch. The batch counts towards the backlog until it is published or, if it
+/// is never appended, until the permit is dropped.
 pub struct Admitted {
     to: Arc<Backpressure>,
     costs: Costs,
 }
 
 impl Admitted {
-    /// Records that the batch is in the stream.
+    /// Records that the batch has been appended.
     pub fn appended(mut self, places: &[Appended]) {
         let now = Instant::now();
         let mut backlogs = self.to.backlogs.lock();
@@ -140,26 +142,26 @@ impl Drop for Admitted {
     }
 }
 
-/// The records of imports that wait in one shard. Pure: time is an argument.
+/// The backlog of import records in one shard. The caller supplies the current time.
 #[derive(Debug)]
 struct Backlog {
-    /// Bytes that may wait.
+    /// Maximum backlog, in bytes.
     limit: usize,
-    /// Bytes admitted and not yet acknowledged.
+    /// Bytes admitted but not yet acknowledged.
     sending: usize,
-    /// Batches that are appended and not yet published.
+    /// Batches appended but not yet published.
     waiting: VecDeque<Waiting>,
     waiting_bytes: usize,
     position: u64,
-    /// When the indexer last published, or got the first record that waits.
+    /// When the indexer last published, or when the backlog became non-empty.
     last_progress: Instant,
-    /// An import had to wait for the limit since then.
+    /// Whether the limit has delayed an import since it was last adjusted.
     is_short: bool,
-    /// The log has a warning that the shard is stalled.
+    /// Whether a stall warning has been logged.
     is_reported: bool,
 }
 
-/// The part of a batch in this shard.
+/// The part of a batch that belongs to this shard.
 #[derive(Debug, Clone, Copy)]
 struct Waiting {
     end: u64,
@@ -185,7 +187,7 @@ impl Backlog {
         self.sending + self.waiting_bytes < self.limit
     }
 
-    /// When another batch may be appended; `None` for now.
+    /// Returns when another batch may be appended, or `None` if there is room now.
     fn opens_at(&mut self) -> Option<Instant> {
         self.is_short |= !self.has_room();
         (!self.has_room()).then(|| self.last_progress + STALLED)
@@ -193,7 +195,7 @@ impl Backlog {
 
     fn admit(&mut self, cost: usize, now: Instant) {
         if !self.has_room() {
-            self.last_progress = now + TRICKLE - STALLED; // so that the next batch has to wait for `TRICKLE`
+            self.last_progress = now + TRICKLE - STALLED; // delays the next batch by `TRICKLE`
         } else if self.sending + self.waiting_bytes == 0 {
             self.last_progress = now;
         }
@@ -203,7 +205,7 @@ impl Backlog {
     fn report_stall(&mut self, shard: ShardId) {
         metrics::counter!("ax_ingest_stalled_appends_total").increment(1);
         if !std::mem::replace(&mut self.is_reported, true) {
-            tracing::warn!(%shard, "nothing is published; imports go on slowly until something is");
+            tracing::warn!(%shard, "the shard is not publishing; imports are throttled until it resumes");
         }
     }
 
@@ -221,7 +223,7 @@ impl Backlog {
             return;
         }
         if position < self.position {
-            // The stream lost records. Those that wait have other positions now, or are gone.
+            // The stream lost records, so the waiting batches are gone or have different offsets.
             self.waiting.clear();
             self.waiting_bytes = 0;
         }
@@ -236,7 +238,8 @@ impl Backlog {
         }
     }
 
-    /// Adapts the limit to the time that a batch waited. The limit grows only if an import had to wait for it.
+    /// Adjusts the limit based on how long a batch waited. The limit only grows if it has delayed
+    /// an import.
     fn adapt(&mut self, waited: Duration) {
         let fits = TARGET.as_secs_f64() / waited.as_secs_f64().max(1e-3);
         let most = if std::mem::take(&mut self.is_short) { 2.0 } else { 1.0 };

@@ -1,4 +1,4 @@
-//! A memory budget, from which readers reserve before they allocate.
+//! A memory budget that readers reserve from before they allocate.
 
 use crate::IngestError;
 use std::sync::Arc;
@@ -7,10 +7,10 @@ use tokio::{
     sync::{OwnedSemaphorePermit, Semaphore, TryAcquireError},
 };
 
-/// Bytes per permit: semaphores count in 32 bits.
+/// Bytes per permit. Permit counts are 32-bit, which is too small to count single bytes.
 const UNIT_BYTES: usize = 1024;
 
-/// Memory for texts that are read, encoded or in flight.
+/// Memory budget for text that is being read, encoded or sent.
 #[derive(Clone)]
 pub struct Budget {
     permits: Arc<Semaphore>,
@@ -18,21 +18,22 @@ pub struct Budget {
     runtime: Handle,
 }
 
-/// A reservation. A drop frees it.
+/// Reserved memory, released on drop.
 pub struct Reservation(OwnedSemaphorePermit);
 
 impl Budget {
-    /// A budget of about `num_bytes`. Has to be made within a runtime.
+    /// Creates a budget of about `num_bytes`. Must be called within a Tokio runtime.
     pub fn new(num_bytes: usize) -> Self {
         let total = units(num_bytes).max(1);
         let permits = Arc::new(Semaphore::new(total as usize));
         Self { permits, total, runtime: Handle::current() }
     }
 
-    /// Waits until `num_bytes` are free. A request for more than the whole budget takes all of it.
+    /// Blocks until `num_bytes` are available. A request larger than the budget takes the whole
+    /// budget.
     ///
-    /// Call it on a thread that may block, and once for each piece of work: two callers that each hold a reservation
-    /// and wait for another one could wait for ever.
+    /// Call this on a thread that may block, and only once per unit of work. Two callers that each
+    /// hold a reservation while waiting for another could deadlock.
     pub fn reserve(&self, num_bytes: usize) -> Result<Reservation, IngestError> {
         let wanted = units(num_bytes).clamp(1, self.total);
         match self.permits.clone().try_acquire_many_owned(wanted) {
@@ -47,15 +48,15 @@ impl Budget {
 }
 
 impl Reservation {
-    /// Takes `num_bytes` out of it, or what is left.
+    /// Splits off `num_bytes` of the reservation, or the remainder if that is smaller.
     pub fn take(&mut self, num_bytes: usize) -> Self {
         let wanted = self.0.num_permits().min(units(num_bytes).max(1) as usize);
-        Self(self.0.split(wanted).expect("no more than it has"))
+        Self(self.0.split(wanted).expect("the split is capped at the number of permits held"))
     }
 }
 
 fn closed() -> IngestError {
-    IngestError::Internal("the memory budget was closed".to_owned()) // nobody does that
+    IngestError::Internal("the memory budget was closed".to_owned()) // never happens
 }
 
 fn units(num_bytes: usize) -> u32 {

@@ -1,4 +1,4 @@
-//! Reads the content of paths from git or from a plain directory.
+//! Reads file contents from git or from a plain directory.
 
 use crate::{
     snapshot::{Item, read_verified},
@@ -12,27 +12,27 @@ use std::{path::PathBuf, sync::Arc};
 pub enum Raw {
     /// Bytes to classify.
     Bytes {
-        /// Id of these bytes.
+        /// Object ID of the bytes.
         id: ObjectId,
         /// The bytes as stored.
         bytes: Vec<u8>,
     },
-    /// The entry is left out without being read.
+    /// The entry was skipped without being read.
     Skipped {
-        /// Id of the entry.
+        /// Object ID of the entry.
         id: ObjectId,
-        /// Why.
+        /// Reason for skipping the entry.
         reason: SkipReason,
-        /// Size in bytes; zero when it is unknown.
+        /// Size in bytes, or zero if unknown.
         num_bytes: u64,
     },
-    /// The file vanished from its directory after the scan.
+    /// The file was deleted from its directory after the scan.
     Gone,
-    /// The whole repository is gone, so that the blob may be fine.
+    /// The whole repository has disappeared, so the blob itself may be intact.
     Vanished,
 }
 
-/// Reads entries. Each thread has one.
+/// A per-thread reader of tree entries.
 pub struct Contents {
     repo: gix::Repository,
     git_dir: PathBuf,
@@ -41,7 +41,8 @@ pub struct Contents {
 }
 
 impl Contents {
-    /// Reads from the object database of `repo` or, if given, from `files`. While `git_dir` is there, the repository is.
+    /// Creates a reader for `files` if given, or else for the object database of `repo`. `git_dir`
+    /// is used to check whether the repository still exists.
     pub fn new(
         repo: gix::Repository,
         git_dir: PathBuf,
@@ -51,17 +52,17 @@ impl Contents {
         Self { repo, git_dir, files, max_file_bytes }
     }
 
-    /// Path of the repository.
+    /// Returns the path of the repository.
     pub fn place(&self) -> String {
         self.git_dir.display().to_string()
     }
 
-    /// True when the contents of old states can still be read.
+    /// Checks whether the contents of old states can still be read.
     pub fn has_history(&self) -> bool {
         self.files.is_none()
     }
 
-    /// Memory needed to read the entry, as far as it is known beforehand, in bytes.
+    /// Estimates the memory needed to read the entry, in bytes.
     pub fn size(&self, path: &BStr, item: &Item) -> u64 {
         if matches!(item.kind, FileKind::Symlink | FileKind::Submodule) {
             return 0;
@@ -78,7 +79,7 @@ impl Contents {
         self.read_up_to(path, item, self.max_file_bytes)
     }
 
-    /// Reads the entry under another limit, in bytes.
+    /// Reads the entry with a different size limit, in bytes.
     pub fn read_up_to(&self, path: &BStr, item: &Item, max_file_bytes: u64) -> Raw {
         let skipped = |reason| Raw::Skipped { id: item.id, reason, num_bytes: 0 };
         match item.kind {
@@ -96,7 +97,7 @@ impl Contents {
             if !self.git_dir.join("HEAD").exists() {
                 return Raw::Vanished;
             }
-            tracing::warn!(%id, why, "blob cannot be read");
+            tracing::warn!(%id, why, "cannot read blob");
             Raw::Skipped { id, reason: SkipReason::Unreadable, num_bytes: 0 }
         };
         match self.repo.find_header(id) {

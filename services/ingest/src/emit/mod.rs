@@ -5,9 +5,10 @@
 //!                                    └── large texts ──▶ object store
 //! ```
 //!
-//! The memory for a path is reserved before its files are read, and freed after the stream has acknowledged its change.
-//! So a slow stream slows down the reading. The order of the paths does not matter, since each has one change. A
-//! deletion of the repository has to come first and its record last, so that these are appended separately.
+//! Memory for a path is reserved before its files are read, and released once the stream
+//! acknowledges its change, so a slow stream slows down the readers. Paths can be emitted in any
+//! order, because each has only one change. A repository deletion must come first and the
+//! repository record last, so those are appended separately.
 
 mod append;
 mod backpressure;

@@ -1,4 +1,4 @@
-//! The threads and channels of one emission.
+//! The threads and channels that run one emission.
 
 use super::{
     append::{Appender, Outgoing},
@@ -31,52 +31,53 @@ use std::{
 };
 use tokio::sync::mpsc;
 
-/// Deepest directory. A path that deep would be far over the limit of a key.
+/// Maximum directory depth. A path this deep would far exceed the key length limit.
 const MAX_DEPTH: usize = 4096;
-/// Paths that a reader takes at a time: a lock for each path would cost more than small files do.
+/// Number of paths that a reader takes at once. Locking per path would cost more than reading a
+/// small file.
 const CHUNK: usize = 32;
-/// Most memory of the paths that filters get in one call.
+/// Maximum memory for the paths passed to the filters in one call.
 const GROUP_BYTES: usize = 768 << 10;
-/// From this number of paths on, new content is walked first.
+/// Minimum number of paths for which new content is emitted first, in a separate walk.
 const WORTH_TWO_WALKS: u64 = 200;
 
-/// One emission: the trees to walk, and how to emit what differs.
+/// The inputs of one emission: the trees to walk, and how to emit their differences.
 pub struct Job {
-    /// The repository with the trees, and with the blobs unless `files` has them.
+    /// Repository that contains the trees, and also the blobs unless `files` is set.
     pub trees: gix::ThreadSafeRepository,
-    /// The git folder of the repository itself. Without it, nothing can be said of a blob that is missing.
+    /// The source's git directory, used to tell a missing blob from a missing repository.
     pub git_dir: PathBuf,
     /// Contents of a plain directory.
     pub files: Option<Arc<LiveFiles>>,
     /// States to compare.
     pub roots: Roots,
-    /// Branch names, as numbered in `roots`.
+    /// Branch names, indexed as in `roots`.
     pub branches: Vec<String>,
-    /// The count of branch additions as of which versions name their branches.
+    /// Branch addition count that the branch names in the emitted versions refer to.
     pub as_of: u32,
-    /// Emit unchanged paths, too.
+    /// Whether to emit unchanged paths too.
     pub everything: bool,
-    /// Also emit unchanged files above the first size, up to the second; in bytes.
+    /// Size range `(exclusive, inclusive)`, in bytes, of unchanged files to emit as well.
     pub sizes: Option<(u64, u64)>,
-    /// Count the new state, and not the difference from the old one.
+    /// Whether to count the totals of the new state instead of the difference from the old one.
     pub recount: bool,
-    /// Largest file that counted as text in the first old state, in bytes.
+    /// File size limit that applied to the first old state, in bytes.
     pub old_max_file_bytes: u64,
-    /// Files of the first old state that counted as unreadable.
+    /// Files that were unreadable in the first old state.
     pub unreadable: BTreeSet<Unreadable>,
-    /// Blobs whose text is left out.
+    /// Purged blobs, whose text is omitted.
     pub purged: BTreeSet<ObjectId>,
-    /// Makes the records.
+    /// Builder for the stream records.
     pub records: RecordMaker,
-    /// The store of large texts.
+    /// Store for large texts.
     pub blobs: Arc<dyn BlobSink>,
-    /// Limits.
+    /// Ingest settings.
     pub config: IngestConfig,
-    /// Set to end it early.
+    /// Flag that cancels the emission.
     pub stop: Arc<AtomicBool>,
 }
 
-/// Changes of the repository's totals by an emission.
+/// The changes that an emission made to the repository's totals.
 #[derive(Debug, Default)]
 pub struct Counted {
     files: AtomicI64,
@@ -86,28 +87,28 @@ pub struct Counted {
     unreadable: Mutex<UnreadableFiles>,
 }
 
-/// How many paths an emission has.
+/// Path counts for an emission.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct NumPaths {
-    /// All of them.
+    /// Total number of paths.
     pub all: u64,
-    /// Paths with new content, or without some old content. In the others only the branches differ.
+    /// Paths where content was added or removed. The other paths differ only in their branches.
     pub news: u64,
 }
 
 impl Counted {
-    /// Changes of files, text bytes and skipped versions.
+    /// Returns the change in the number of files, text bytes and skipped versions.
     pub fn deltas(&self) -> (i64, i64, i64) {
         let load = |value: &AtomicI64| value.load(Ordering::Relaxed);
         (load(&self.files), load(&self.bytes), load(&self.skipped))
     }
 
-    /// Paths emitted.
+    /// Returns the number of paths emitted.
     pub fn emitted(&self) -> u64 {
         self.emitted.load(Ordering::Relaxed)
     }
 
-    /// Files emitted that could not be read.
+    /// Returns the emitted files that could not be read.
     pub fn unreadable(&self) -> UnreadableFiles {
         self.unreadable.lock().clone()
     }
@@ -145,12 +146,13 @@ impl Job {
         })
     }
 
-    /// Whether a path has to be emitted. The walk also returns paths that do not differ.
+    /// Checks whether a path must be emitted. The walk can also return unchanged paths.
     fn is_wanted(&self, repo: &gix::Repository, change: &PathChange) -> bool {
         if change.differs || self.everything || self.roots.also.contains(&change.path) {
             return true;
         }
-        // The trees of a directory show for each file whether it is too large, so that it differs by itself.
+        // Trees of a plain directory encode whether a file is too large, so such files already
+        // differ.
         let Some((least, most)) = self.sizes.filter(|_| self.files.is_none()) else { return false };
         change.new.iter().any(|(_, item)| {
             let size = repo.find_header(item.id).map(|header| header.size());
@@ -158,7 +160,7 @@ impl Job {
         })
     }
 
-    /// Counts the paths to emit, and finds unreadable trees before anything is emitted. Blocking.
+    /// Counts the paths to emit, and detects unreadable trees before anything is emitted. Blocking.
     pub fn count(&self) -> Result<NumPaths, WalkError> {
         let mut num_paths = NumPaths::default();
         self.walk(&mut |change| {
@@ -170,13 +172,13 @@ impl Job {
     }
 }
 
-/// Limits of a walk.
+/// Returns the limits for a walk.
 pub fn walk_limits(config: &IngestConfig, everything: bool) -> WalkLimits {
     WalkLimits { max_entries: config.max_entries, max_depth: MAX_DEPTH, everything }
 }
 
-/// Emits everything and waits until it is acknowledged or has failed for good. New content comes first when many other
-/// paths are emitted as well, for example after a change of the spread.
+/// Emits all paths and waits until they are acknowledged or have failed permanently. New content
+/// goes first if many other paths are emitted too, for example after the spread changes.
 pub async fn run(
     job: Arc<Job>,
     num_paths: NumPaths,
@@ -187,13 +189,14 @@ pub async fn run(
     let counted = Arc::new(Counted::default());
     let (paths_tx, paths) = sync_mpsc::sync_channel(4 * job.config.readers.max(1));
     let paths = Arc::new(Mutex::new(paths));
-    // The memory budget is the bound. This length only limits the number of empty files.
+    // The memory budget is the real bound. The channel capacity only limits the number of empty
+    // files.
     let (records_tx, records) = mpsc::channel(1024);
     let walker = try_blocking({
         let job = job.clone();
         move || feed(&job, num_paths, &paths_tx)
     });
-    let is_import = appender.has_backpressure(); // it leaves the cores to pushes and searches
+    let is_import = appender.has_backpressure(); // imports run at lower priority
     let readers: Vec<_> = (0..job.config.readers.max(1))
         .map(|_| {
             let (job, paths, counted) = (job.clone(), paths.clone(), counted.clone());
@@ -205,7 +208,7 @@ pub async fn run(
             }
         })
         .collect();
-    drop((paths, records_tx)); // so that each side notices the end of the other
+    drop((paths, records_tx)); // lets each side detect when the other finishes
     let appended = appender.drain(records, progress).await;
     let mut outcome = appended;
     for reader in readers {
@@ -250,15 +253,15 @@ fn feed_those(
     });
     match walked {
         Ok(()) => {
-            let _ = paths.send(chunk); // fails when the readers have ended, and they return the error
+            let _ = paths.send(chunk); // on failure, the readers report the error
             Ok(())
         }
-        Err(WalkError::Stopped) => Ok(()), // the readers or the caller know the reason
+        Err(WalkError::Stopped) => Ok(()), // reported by the readers or the caller
         Err(error) => Err(IngestError::Corrupt(error.to_string())),
     }
 }
 
-/// Reads, decodes and encodes until there are no more paths.
+/// Reads, decodes and encodes paths until none are left.
 fn read(
     job: &Job,
     paths: &Mutex<sync_mpsc::Receiver<Vec<PathChange>>>,
@@ -291,14 +294,15 @@ fn read(
         for (group, num_bytes) in groups(&maker, chunk) {
             for outgoing in emit_paths(job, &maker, budget.reserve(num_bytes)?, counted, group)? {
                 if out.blocking_send(outgoing).is_err() {
-                    return Ok(()); // the appender has failed, and returns the error
+                    return Ok(()); // the appender failed and reports the error
                 }
             }
         }
     }
 }
 
-/// The paths that are read together, with the memory that they need. Without filters each is alone.
+/// Groups the paths to read together, with the memory that each group needs. Without filters, each
+/// path is its own group.
 fn groups(maker: &VersionMaker<'_>, chunk: Vec<PathChange>) -> Vec<(Vec<PathChange>, usize)> {
     let mut groups: Vec<(Vec<PathChange>, usize)> = Vec::new();
     for change in chunk {
@@ -325,7 +329,7 @@ fn emit_paths(
     for PathChange { path, old, new, .. } in changes {
         let was = match maker.contents.has_history() && !job.recount {
             true => maker.weigh_old(path.as_ref(), &old)?,
-            false => Weight::default(), // a directory's scan has the totals
+            false => Weight::default(), // totals come from the directory scan
         };
         before.push((!old.is_empty() && !job.recount, was));
         let versions = maker.make(path.as_ref(), &new)?;

@@ -1,4 +1,4 @@
-//! Makes the records of changes for the right shards.
+//! Builds change records and routes them to shards.
 
 use ax_changes::{NewRecord, codec};
 use ax_model::{
@@ -8,32 +8,33 @@ use bytes::Bytes;
 use gix::bstr::BStr;
 use std::collections::BTreeSet;
 
-/// Makes the records of one emission.
+/// Builds the records for one emission.
 #[derive(Debug, Clone)]
 pub struct RecordMaker {
-    /// The repository.
+    /// Repository name.
     pub repo: RepoName,
-    /// From keys to shards.
+    /// Maps keys to shards.
     pub router: Router,
-    /// Number of shards that paths are spread over now.
+    /// Number of shards that paths are currently spread over.
     pub spread: u32,
-    /// Other spreads under which the stream may hold paths.
+    /// Other spreads under which the stream may still contain paths.
     pub old_spreads: BTreeSet<u32>,
     /// Time of the newest commit among the changed branches, in milliseconds since 1970.
     pub committed_at_ms: i64,
-    /// Now, in milliseconds since 1970.
+    /// Current time, in milliseconds since 1970.
     pub emitted_at_ms: i64,
     /// Takeover number of this process; see [`codec::TAKEOVER`].
     pub takeover: u64,
-    /// Trace contexts of the emission, its own first, and of its causes. Empty when spans are not recorded.
+    /// Trace contexts of the emission (first) and of its causes. Empty if tracing is disabled.
     pub traceparents: Vec<String>,
 }
 
 impl RecordMaker {
-    /// The change of a path, after deletions in the shards where it was under other spreads. Without versions, the path
-    /// is deleted.
+    /// Builds the change for a path, preceded by deletions for the shards that held the path under
+    /// other spreads. If `versions` is empty, the path is deleted.
     ///
-    /// No path is refused here, since [`crate::snapshot::key_path`] makes a key of each.
+    /// No path is rejected here, because [`crate::snapshot::key_path`] turns any path into a valid
+    /// key.
     pub fn path(&self, path: &BStr, versions: Vec<FileVersion>) -> Vec<NewRecord> {
         let Ok(key) = DocKey::new(self.repo.clone(), crate::snapshot::key_path(path)) else {
             return Vec::new();
@@ -57,13 +58,13 @@ impl RecordMaker {
         records
     }
 
-    /// Deletes the whole repository in the shards of its current spread.
+    /// Builds records that delete the whole repository from the shards of its current spread.
     pub fn wipe(&self) -> Vec<NewRecord> {
         self.deletions(self.router.shards_of_repo(&self.repo, self.spread))
     }
 
-    /// Deletes the whole repository in all other shards. It may have been there under a spread that nobody knows any
-    /// more.
+    /// Builds records that delete the repository from all other shards, which may hold it under a
+    /// spread that is no longer recorded.
     pub fn leave(&self) -> Vec<NewRecord> {
         let here = self.router.shards_of_repo(&self.repo, self.spread);
         self.deletions(self.router.all().filter(|shard| !here.contains(shard)).collect())
@@ -75,7 +76,8 @@ impl RecordMaker {
         shards.into_iter().map(delete).collect()
     }
 
-    /// The repository's own record for its home shard and, with `copies`, for the other shards of its spread.
+    /// Builds the repository record for the home shard and, if `copies` is set, for the other
+    /// shards of the spread.
     pub fn repository_record(&self, info: &RepositoryInfo, copies: bool) -> Vec<NewRecord> {
         let key = DocKey::of_repo(self.repo.clone());
         let mut shards = self.router.shards_of_repo(&self.repo, self.spread);

@@ -1,4 +1,4 @@
-//! Makes the versions of a path: its different contents in the branches.
+//! Builds the versions of a path: one for each distinct content across the branches.
 
 use super::contents::{Contents, Raw};
 use crate::{
@@ -14,45 +14,45 @@ use gix::{
 };
 use std::collections::BTreeSet;
 
-/// Stores a text that is too large for the stream, and waits for it.
+/// Blocking callback that stores a text that is too large for the stream.
 pub type PutBlob<'a> = &'a dyn Fn(Bytes) -> Result<StoredBlob, IngestError>;
 
 /// Text bytes and skipped versions at one path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Weight {
-    /// Bytes of text over all versions.
+    /// Bytes of text across all versions.
     pub text_bytes: u64,
-    /// Versions whose text is left out.
+    /// Number of versions whose text is omitted.
     pub num_skipped: u64,
 }
 
-/// Makes versions. Each thread has one.
+/// A per-thread builder of file versions.
 pub struct VersionMaker<'a> {
-    /// Reads the contents.
+    /// Reader for file contents.
     pub contents: Contents,
-    /// Branch names, as numbered in the walk.
+    /// Branch names, indexed as in the walk.
     pub branches: &'a [String],
-    /// The number of branch additions as of which versions name their branches.
+    /// Branch addition count that the branch names in the versions refer to.
     pub as_of: u32,
-    /// Largest file that counted as text in the old state, in bytes.
+    /// File size limit that applied to the old state, in bytes.
     pub old_max_file_bytes: u64,
-    /// Files that counted as unreadable in the old state.
+    /// Files that were unreadable in the old state.
     pub unreadable: &'a BTreeSet<Unreadable>,
-    /// Blobs whose text is left out.
+    /// Purged blobs, whose text is omitted.
     pub purged: &'a BTreeSet<ObjectId>,
-    /// Most bytes of text in one change.
+    /// Maximum inline text per change, in bytes.
     pub inline_limit_bytes: usize,
-    /// Stores the texts that do not fit.
+    /// Callback that stores texts that do not fit inline.
     pub put_blob: PutBlob<'a>,
-    /// The repository's name.
+    /// Repository name.
     pub repo: &'a str,
-    /// What texts go through.
+    /// Content filters applied to every text.
     pub filter: &'a Filter,
 }
 
 impl VersionMaker<'_> {
-    /// Memory that [`VersionMaker::make`] needs, in bytes: the largest file as stored and as converted, and the texts
-    /// in the change.
+    /// Returns the memory that [`VersionMaker::make`] needs, in bytes: the largest file, both raw
+    /// and converted, plus the inline texts.
     pub fn num_bytes_needed(&self, path: &BStr, items: &[(usize, Item)]) -> usize {
         let sizes = distinct(items).into_iter().map(|(item, _)| self.contents.size(path, &item));
         let (largest, sum) = sizes
@@ -62,9 +62,9 @@ impl VersionMaker<'_> {
         largest.saturating_mul(2).saturating_add(carried)
     }
 
-    /// One version for each distinct blob, in the branches' order of preference. Empty when the file is gone meanwhile.
-    /// The first texts are in the change itself, as long as they fit; these have yet to go through
-    /// [`VersionMaker::filter_inline`].
+    /// Builds one version per distinct blob, in branch priority order. Returns none if the file has
+    /// since been deleted. Texts are inlined for as long as they fit. The caller must still pass
+    /// inline texts through [`VersionMaker::filter_inline`].
     pub fn make(
         &self,
         path: &BStr,
@@ -78,7 +78,7 @@ impl VersionMaker<'_> {
         Ok(versions)
     }
 
-    /// Filters the texts within the changes of several paths, in one call.
+    /// Filters the inline texts of several paths in one call.
     pub fn filter_inline(
         &self,
         paths: &mut [(BString, Vec<FileVersion>)],
@@ -89,7 +89,7 @@ impl VersionMaker<'_> {
             for content in versions.iter_mut().map(|it| &mut it.content) {
                 let Content::Inline(text) = &*content else { continue };
                 files.push((key_path(path.as_ref()), text.clone()));
-                *content = Content::Skipped(SkipReason::FilterFailed); // unless the filter says otherwise
+                *content = Content::Skipped(SkipReason::FilterFailed); // until the filter returns a result
                 contents.push(content);
             }
         }
@@ -104,12 +104,12 @@ impl VersionMaker<'_> {
         self.filter.apply_to(self.repo, &key_path(path), text).map_err(IngestError::Filter)
     }
 
-    /// The weight that this path had in an old state.
+    /// Computes the weight that this path had in an old state.
     pub fn weigh_old(&self, path: &BStr, items: &[(usize, Item)]) -> Result<Weight, IngestError> {
         let mut weight = Weight::default();
         for (item, _) in distinct(items) {
             if self.unreadable.contains(&Unreadable { path: path.to_owned(), blob: item.id }) {
-                weight.num_skipped += 1; // it counted as skipped then, even if it can be read now
+                weight.num_skipped += 1; // it was skipped then, even if it is readable now
                 continue;
             }
             match self.contents.read_up_to(path, &item, self.old_max_file_bytes) {
@@ -137,14 +137,15 @@ impl VersionMaker<'_> {
     ) -> Result<Option<FileVersion>, IngestError> {
         let (id, num_bytes, content, encoding) = match self.contents.read(path, item) {
             Raw::Gone => return Ok(None),
-            // Not a skipped file, since the state would then count as emitted.
+            // Fail instead of skipping the file, or the state would be recorded as fully emitted.
             Raw::Vanished => {
                 let place = self.contents.place();
-                let reason = "its HEAD is gone".to_owned();
+                let reason = "HEAD is missing".to_owned();
                 return Err(IngestError::Vanished { place, reason });
             }
             Raw::Skipped { id, reason, num_bytes } => (id, num_bytes, Content::Skipped(reason), ""),
-            // It has no reason of its own, because earlier releases could not open a segment with one.
+            // Purges reuse `Filtered`, because older releases cannot open a segment with a new skip
+            // reason.
             Raw::Bytes { id, bytes } if self.purged.contains(&id) => {
                 (id, bytes.len() as u64, Content::Skipped(SkipReason::Filtered), "")
             }
@@ -169,7 +170,7 @@ impl VersionMaker<'_> {
         }))
     }
 
-    /// Puts a text into the change if there is room, and else into the object store.
+    /// Inlines a text in the change if it fits, or else writes it to the object store.
     fn place(
         &self,
         path: &BStr,
@@ -190,7 +191,7 @@ impl VersionMaker<'_> {
         })
     }
 
-    /// The sorted names of branches; none for a plain directory.
+    /// Returns the sorted branch names. A plain directory has none.
     fn names(&self, branches: Vec<usize>) -> Vec<String> {
         let mut names: Vec<String> = branches
             .into_iter()
@@ -203,7 +204,7 @@ impl VersionMaker<'_> {
     }
 }
 
-/// Weight of emitted versions.
+/// Computes the weight of the emitted versions.
 pub fn weigh(versions: &[FileVersion]) -> Weight {
     let mut weight = Weight::default();
     for version in versions {
@@ -216,8 +217,9 @@ pub fn weigh(versions: &[FileVersion]) -> Weight {
     weight
 }
 
-/// Distinct contents, each with its branches. A link and a file with the same blob are distinct. An executable and an
-/// ordinary file are not: the first branch decides which of the two is shown, and with which attributes.
+/// Returns the distinct contents, each with its branches. A symlink and a file with the same blob
+/// are distinct. An executable and a regular file are not: the first branch determines the mode and
+/// attributes that are shown.
 fn distinct(items: &[(usize, Item)]) -> Vec<(Item, Vec<usize>)> {
     let mut found: Vec<(Item, Vec<usize>)> = Vec::new();
     for (branch, item) in items {

@@ -1,7 +1,8 @@
-//! Reads the past of a file from the repository or its mirror: an earlier text, the log, the blame.
+//! Reads a file's history (earlier versions, log and blame) from the repository or its mirror.
 //!
-//! Objects are named by their whole ids only, so that nobody reaches branches that are not indexed by a name or by
-//! guessing. An object that a force push has dropped is not served, although git still stores it.
+//! Objects must be specified by their full IDs, so that users cannot reach unindexed branches by
+//! name or by guessing. Objects dropped by a force push are not served, even though git still
+//! stores them.
 
 mod reachable;
 
@@ -23,23 +24,23 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Most time for a blame.
+/// Time limit for a blame.
 const BLAME_TIME: Duration = Duration::from_secs(8);
-/// Most time for a page of the log; the next one goes on from there.
+/// Time limit for one page of the log. The next page resumes where it stopped.
 const LOG_TIME: Duration = Duration::from_secs(2);
-/// Commits of a page of the log.
+/// Number of commits per log page.
 const LOG_PAGE: usize = 50;
-/// Largest file that is read.
+/// Maximum size of a file that can be read.
 const MAX_BYTES: u64 = 4 << 20;
-/// Memory for trees, which neighbouring commits share.
+/// Size of the cache for trees, which neighbouring commits share.
 const OBJECT_CACHE_BYTES: usize = 16 << 20;
 
-/// Answers a question about a registered repository. Blocking.
+/// Handles a history request for a registered repository. Blocking.
 ///
 /// # Errors
 ///
-/// AX-A015 when the repository or an object is not on this machine, is on no branch or tag, is over a limit, was
-/// purged, or is left out by a filter.
+/// Returns AX-A015 if the repository or an object is not on this machine, is not on any branch or
+/// tag, exceeds a limit, was purged, or is excluded by a filter.
 pub fn read(
     data_dir: &Path,
     registration: &Registration,
@@ -47,18 +48,18 @@ pub fn read(
     filter: &Filter,
 ) -> Result<HistoryResponse, Fault> {
     let repo = open(data_dir, &request.repo, &registration.source)
-        .ok_or_else(|| lacks("there is no git repository at hand"))?;
+        .ok_or_else(|| lacks("no git repository is available on this node"))?;
     let id = |hex: &str| {
         ObjectId::from_hex(hex.as_bytes()).ok().filter(|id| id.kind() == repo.object_hash())
     };
     let commits = || request.commit.split('.').filter_map(id);
     let (commit, path) = (commits().next(), request.path.as_str());
     if commit.or(id(&request.blob)).is_none() {
-        return Err(lacks("a version is named by its whole id"));
+        return Err(lacks("the version must be given as a full object ID"));
     }
     let within_limit = |blob: ObjectId| match repo.find_header(blob).map_err(|_| gone())?.size() {
         ..=MAX_BYTES => Ok(blob),
-        _ => Err(lacks("the file is over 4 MiB")),
+        _ => Err(lacks("the file is larger than 4 MiB")),
     };
     let commit = || reachable::require_commits(&repo, commits()).and(commit.ok_or_else(gone));
     Ok(match request.part() {
@@ -79,11 +80,12 @@ pub fn read(
             }
             let mut blob = repo.find_blob(within_limit(blob)?).map_err(|_| gone())?;
             let text = content::classify(blob.take_data(), None)
-                .map_err(|_| lacks("that version is no text"))?;
+                .map_err(|_| lacks("that version of the file is not text"))?;
             let filtered = filter
                 .apply_to(&request.repo, path, text.bytes)
                 .map_err(|it| lacks(&it.message))?;
-            let text = filtered.map_err(|_| lacks("a filter leaves that version out"))?;
+            let text =
+                filtered.map_err(|_| lacks("that version of the file is excluded by a filter"))?;
             HistoryResponse { text, blob: blob.id.to_string(), ..Default::default() }
         }
     })
@@ -106,7 +108,8 @@ pub(crate) fn open(data_dir: &Path, name: &str, source: &str) -> Option<Reposito
     Some(repo)
 }
 
-/// As `git log -- PATH`: of a merge only the parent that has the same file, if one has. Deletions are left out.
+/// Returns one page of the log, like `git log -- PATH`. At a merge, follows only a parent with an
+/// identical file, if there is one. Deletions are omitted.
 fn log(repo: &Repository, from: impl Iterator<Item = ObjectId>, path: &str) -> HistoryResponse {
     let (began, mut commits, mut seen) = (Instant::now(), Vec::new(), HashSet::new());
     let version = |id| {
@@ -134,13 +137,13 @@ fn log(repo: &Repository, from: impl Iterator<Item = ObjectId>, path: &str) -> H
 fn blame(repo: &Repository, commit: ObjectId, path: &str) -> Result<HistoryResponse, Fault> {
     let deadline = Instant::now() + BLAME_TIME;
     let failed = |_| match Instant::now() < deadline {
-        true => lacks("earlier commits are missing, as in a shallow clone"),
-        false => lacks("the file's history is too long for a blame within 8 s"),
+        true => lacks("earlier commits are missing, for example because the clone is shallow"),
+        false => lacks("blame timed out after 8 s because the file's history is too long"),
     };
     let mut diffs = repo.diff_resource_cache_for_tree_diff().map_err(failed)?;
     let graph = repo.commit_graph_if_enabled().ok().flatten();
     let options = gix::blame::Options {
-        diff_algorithm: gix::diff::blob::Algorithm::Myers, // as git
+        diff_algorithm: gix::diff::blob::Algorithm::Myers, // git's default
         rewrites: Some(Default::default()),
         ..Default::default()
     };
@@ -156,7 +159,8 @@ fn blame(repo: &Repository, commit: ObjectId, path: &str) -> Result<HistoryRespo
     Ok(HistoryResponse { commits: commits.collect(), ..Default::default() })
 }
 
-/// The objects of a repository, none of which is found after the deadline: the library has no other way to end a blame.
+/// An object database that returns nothing after a deadline. gix has no other way to cancel a
+/// blame.
 struct Until<'a> {
     repo: &'a Repository,
     deadline: Instant,
@@ -182,14 +186,16 @@ impl objs::FindHeader for Until<'_> {
     }
 }
 
-/// A file has one path only, since filters go by it: `a//b` and `b/` name nothing.
+/// Returns the blob at `path` in a commit. Filters match on paths, so only the canonical path is
+/// accepted: `a//b` and `b/` match nothing.
 fn blob_at(repo: &Repository, commit: ObjectId, path: &str) -> Option<ObjectId> {
     let names = path.split('/').map(str::as_bytes);
     let entry = repo.find_commit(commit).ok()?.tree().ok()?.lookup_entry(names).ok()??;
     entry.mode().is_blob_or_symlink().then(|| entry.object_id())
 }
 
-/// What cannot be read stays empty: old tools wrote names and times that no parser accepts.
+/// Describes a commit. Unreadable fields are left empty, because old tools wrote names and times
+/// that cannot be parsed.
 fn described(repo: &Repository, id: ObjectId, path: &str) -> Commit {
     let mut told = Commit { id: id.to_string(), path: path.to_owned(), ..Default::default() };
     let Ok(commit) = repo.find_commit(id) else { return told };
@@ -204,7 +210,7 @@ fn described(repo: &Repository, id: ObjectId, path: &str) -> Commit {
 }
 
 fn gone() -> Fault {
-    lacks("that version of the file is not kept")
+    lacks("that version of the file is not available")
 }
 
 fn lacks(why: &str) -> Fault {

@@ -1,4 +1,4 @@
-//! Checks that an object is still part of the history of a branch or a tag.
+//! Checks that an object is still reachable from a branch or tag.
 
 use super::{blob_at, gone, lacks};
 use ax_model::Fault;
@@ -10,11 +10,12 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Time limit of one walk. It starts with the newest commits, so only very old or dropped objects take long.
+/// Time limit for one walk. Walks start at the newest commits, so only very old or unreachable
+/// objects are slow.
 const WALK_TIME: Duration = Duration::from_secs(5);
-/// Time limit of the search for a purged path, which has to see the whole history.
+/// Time limit for finding a purged path, which requires walking the whole history.
 const PURGE_TIME: Duration = Duration::from_secs(20 * 60);
-/// The references that count, besides `HEAD`. Stashes and reflogs do not.
+/// References to start from, in addition to `HEAD`. Stashes and reflogs are excluded.
 const PREFIXES: [&str; 3] = ["refs/heads/", "refs/remotes/", "refs/tags/"];
 
 /// Fails unless all `commits` are reachable.
@@ -30,7 +31,8 @@ pub(super) fn require_commits(
     Ok(())
 }
 
-/// Fails unless a reachable commit has `blob` at `path`. The path matters, because filters and purges go by paths.
+/// Fails unless a reachable commit has `blob` at `path`. The path matters, because filters and
+/// purges match on paths.
 pub(super) fn require_blob(
     repo: &Repository,
     blob: ObjectId,
@@ -43,7 +45,7 @@ pub(super) fn require_blob(
     found.map(|_| blob).ok_or_else(gone)
 }
 
-/// Finds a reachable commit that has a file or folder at one of `paths`.
+/// Finds a reachable commit that has a file or directory at one of `paths`.
 pub(crate) fn find_path(repo: &Repository, paths: &[String]) -> Result<Option<ObjectId>, Fault> {
     let has = |commit, path: &String| {
         let tree = repo.find_commit(commit).ok()?.tree().ok()?;
@@ -64,7 +66,7 @@ fn find(
     let began = Instant::now();
     let newest_first = Sorting::ByCommitTime(CommitTimeOrder::NewestFirst);
     let walk = repo.rev_walk(tips(repo)).sorting(newest_first).all();
-    for commit in walk.map_err(|_| lacks("the history cannot be read"))? {
+    for commit in walk.map_err(|_| lacks("cannot read the commit history"))? {
         if let Some(found) = commit.ok().filter(|commit| is_found(commit.id)) {
             return Ok(Some(found.id));
         }

@@ -1,121 +1,122 @@
-//! Plans an emission from what the stream may hold and what the repository shows. Pure.
+//! Plans an emission by comparing the repository with the states that the stream may contain. Does
+//! no I/O.
 //!
-//! The stream holds the last *complete* state, and possibly parts of each *pending* one: a state whose emission
-//! began and did not end. So the new state is compared with all of them, and a path is emitted when it differs from
-//! any. A comparison with the complete one alone would miss a path that an unfinished emission changed, and that was
-//! changed back since.
+//! The stream contains the last *complete* state, and possibly parts of each *pending* state, whose
+//! emission started but did not finish. The new state is compared with all of them, and a path is
+//! emitted if it differs from any. Comparing with only the complete state would miss a path that an
+//! unfinished emission changed and that has since been reverted.
 //!
-//! | known | the step |
+//! | known state | emitted |
 //! |---|---|
 //! | complete = target, nothing pending | nothing |
 //! | complete and pending states | their differences from the target |
-//! | the same, with other facts of the repository | the repository's record |
-//! | the same, with another limit on sizes | also the files of sizes between the limits |
-//! | the same, with another spread, by other rules, through other filters or after a purge | all paths |
-//! | a branch that the complete state does not show | its differences from another one (`branches.rs`) |
-//! | complete = target, and an unreadable file can be read | the unreadable files |
-//! | nothing, no complete state, or what the stream holds is not known | all paths, and that older ones are gone |
-//! | a tree of a known state is gone | the same |
+//! | as above, with different repository metadata | the repository record |
+//! | as above, with a different size limit | also the files with sizes between the limits |
+//! | as above, with a different spread, rules or filters, or after a purge | all paths |
+//! | a branch is not in the complete state | its differences from another branch (`branches.rs`) |
+//! | complete = target, and an unreadable file is now readable | the unreadable files |
+//! | no checkpoint, no complete state, or unknown stream contents | all paths, then a deletion of older ones |
+//! | a tree of a known state is missing | all paths, then a deletion of older ones |
 //!
-//! Older paths are deleted by the repository's record at the end of such an emission, so that none is missing
-//! meanwhile.
+//! Older paths are deleted by the repository record at the end of the emission, so no path is
+//! missing in the meantime.
 
 use ax_model::{BranchHistory, RepositoryFacts};
 use gix::{ObjectId, bstr::BString};
 use std::collections::BTreeSet;
 
-/// Most unreadable files that are listed. A partial clone may lack every blob, and such a list would not fit into a
-/// checkpoint.
+/// Maximum number of unreadable files to list. A partial clone may lack every blob, and the full
+/// list would not fit in a checkpoint.
 pub const MAX_UNREADABLE: usize = 500;
 
-/// Most branch additions in a history. With more, all paths are emitted again and the history begins anew, since it is
-/// part of the repository's record.
+/// Maximum number of branch additions in a history, which is stored in the repository record.
+/// Beyond this, all paths are re-emitted and the history is reset.
 pub const MAX_ORIGINS: usize = 200;
 
-/// A branch and what it shows.
+/// A branch with its commit and tree.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BranchAt {
-    /// Name without `refs/heads/`; empty for a plain directory.
+    /// Name without `refs/heads/`. Empty for a plain directory.
     pub name: String,
-    /// Commit in hex; empty for a plain directory.
+    /// Commit ID in hex. Empty for a plain directory.
     pub commit: String,
     /// Root tree.
     pub tree: ObjectId,
 }
 
-/// Version of the rules by which bytes become text or are left out. Raise it with any change of them: then everything
-/// is emitted again.
+/// Version of the rules for converting or skipping file contents. Increment it whenever the rules
+/// change, so that everything is re-emitted.
 pub const RULES: u32 = 2;
 
-/// Limits on what is emitted of the branches.
+/// Settings that determine which file contents are emitted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Limits {
-    /// Largest file whose text is emitted, in bytes.
+    /// Maximum size of a file whose text is emitted, in bytes.
     pub max_file_bytes: u64,
-    /// [`RULES`] of that time; 0 when unknown.
+    /// The [`RULES`] version in effect, or 0 if unknown.
     pub rules: u32,
-    /// The stamp of the filters; 0 for none.
+    /// Stamp of the filters, or 0 if there are none.
     pub filters: u64,
-    /// When content was last purged, in milliseconds since 1970; 0 for never.
+    /// Time of the last purge, in milliseconds since 1970, or 0 if there was none.
     pub purged_at_ms: i64,
 }
 
 impl Limits {
-    /// Limits with the current rules.
+    /// Creates limits with the current rules version.
     pub fn new(max_file_bytes: u64) -> Self {
         Self { max_file_bytes, rules: RULES, filters: 0, purged_at_ms: 0 }
     }
 }
 
-/// A state of a repository. Its branches are in order of preference.
+/// The state of a repository at one point in time.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct RepositoryState {
-    /// Branches.
+    /// Branches, in priority order.
     pub branches: Vec<BranchAt>,
-    /// Number of shards that its paths are spread over.
+    /// Number of shards that the paths are spread over.
     pub spread: u32,
-    /// Limits by which texts are left out.
+    /// Settings that determine which texts are omitted.
     pub limits: Limits,
-    /// Facts of the repository. When only they differ, its record is emitted without any path.
+    /// Repository metadata. If nothing else changes, only the repository record is emitted.
     pub facts: RepositoryFacts,
 }
 
 impl RepositoryState {
-    /// Names of its branches.
+    /// Returns the branch names.
     pub fn names(&self) -> impl Iterator<Item = &str> {
         self.branches.iter().map(|branch| branch.name.as_str())
     }
 }
 
-/// A state that the stream may hold, at least in part.
+/// A state that the stream may contain, at least in part.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Written {
-    /// The state.
+    /// The repository state.
     pub state: RepositoryState,
-    /// The number of branch additions when it was emitted.
+    /// Branch addition count when the state was emitted.
     pub as_of: u32,
 }
 
-/// A file that is in a tree and could not be read.
+/// A file that appears in a tree but could not be read.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Unreadable {
-    /// Path from the root.
+    /// Path relative to the repository root.
     pub path: BString,
-    /// Its blob.
+    /// Blob ID.
     pub blob: ObjectId,
 }
 
-/// Unreadable files of a repository. They are tried again.
+/// The unreadable files of a repository, which are retried later.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct UnreadableFiles {
-    /// The first ones, at most [`MAX_UNREADABLE`].
+    /// The first [`MAX_UNREADABLE`] files.
     pub listed: BTreeSet<Unreadable>,
-    /// There are more.
+    /// Whether there are more files than are listed.
     pub more: bool,
 }
 
 impl UnreadableFiles {
-    /// Adds a file while there is room.
+    /// Adds a file, or sets `more` if the list is full.
     pub fn add(&mut self, file: Unreadable) {
         if self.listed.len() < MAX_UNREADABLE {
             self.listed.insert(file);
@@ -125,45 +126,45 @@ impl UnreadableFiles {
     }
 }
 
-/// Counts over all branches of a repository.
+/// Totals across all branches of a repository.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Totals {
-    /// Distinct paths.
+    /// Number of distinct paths.
     pub num_files: u64,
-    /// Bytes of text over all versions.
+    /// Bytes of text across all versions.
     pub num_bytes: u64,
-    /// Versions whose text is left out.
+    /// Number of versions whose text is omitted.
     pub num_skipped: u64,
 }
 
-/// What is known about a repository's changes in the stream.
+/// The known state of a repository in the change stream.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Known {
-    /// The state whose changes are all in the stream.
+    /// The last state that was fully emitted.
     pub complete: Option<(RepositoryState, Totals)>,
-    /// History of the branches of the complete state, as of its emission.
+    /// Branch history at the time that the complete state was emitted.
     pub history: BranchHistory,
-    /// States whose changes may be partly in the stream.
+    /// States that may have been partly emitted.
     pub pending: Vec<Written>,
-    /// Files of the complete state that could not be read.
+    /// Files in the complete state that could not be read.
     pub unreadable: UnreadableFiles,
-    /// The stream may hold less, or also something else.
+    /// Whether the stream may be missing changes, or may contain unknown ones.
     pub lost: bool,
 }
 
 impl Known {
-    /// Every state that the stream may hold, the complete one first.
+    /// Returns every state that the stream may contain, starting with the complete one.
     pub fn states(&self) -> impl Iterator<Item = &RepositoryState> {
         let complete = self.complete.iter().map(|(state, _)| state);
         complete.chain(self.pending.iter().map(|pending| &pending.state))
     }
 
-    /// The spreads with which the stream may hold paths.
+    /// Returns the spreads under which the stream may contain paths.
     pub fn spreads(&self) -> BTreeSet<u32> {
         self.states().map(|state| state.spread).collect()
     }
 
-    /// The largest count of branch additions that the stream may hold.
+    /// Returns the highest branch addition count that the stream may contain.
     pub fn most_additions(&self) -> u32 {
         let pending = self.pending.iter().map(|pending| pending.as_of);
         pending.chain([self.history.number]).max().unwrap_or_default()
@@ -174,37 +175,37 @@ impl Known {
     }
 }
 
-/// The next step.
+/// The action to take next.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Step {
-    /// The stream holds the target.
+    /// The stream already contains the target state.
     Nothing,
-    /// Emit this.
+    /// Changes must be emitted.
     Emit(Emission),
 }
 
-/// What to emit.
+/// The plan for one emission.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Emission {
-    /// States to compare with, the complete one first. An empty one when none can be compared.
+    /// States to compare with, complete state first. One empty state if none can be compared.
     pub olds: Vec<Written>,
-    /// The number of branch additions for the emitted documents: at least the greatest that the stream may hold, and
-    /// greater when branches are added.
+    /// Branch addition count for the emitted documents. It is at least the highest count that the
+    /// stream may contain, and is higher if branches are added.
     pub as_of: u32,
-    /// Branches that the complete state does not have.
+    /// Branches that are not in the complete state.
     pub added: Vec<String>,
-    /// At the end, delete all documents with a smaller number of additions.
+    /// Whether to finish by deleting all documents with a lower branch addition count.
     pub rewrites: bool,
-    /// Also emit unchanged paths.
+    /// Whether to emit unchanged paths too.
     pub everything: bool,
-    /// Also emit unchanged files with a size in this range: above the smallest limit under which the stream may have
-    /// got files, and up to the largest.
+    /// Size range of unchanged files to emit as well: above the smallest size limit that applies to
+    /// any state in the stream, and up to the largest.
     pub sizes: Option<(u64, u64)>,
-    /// Count everything again, and do not add to `base`. Only with `everything`.
+    /// Whether to recompute the totals instead of adding to `base`. Requires `everything`.
     pub recount: bool,
-    /// The target is not yet recorded as pending.
+    /// Whether the target still has to be recorded as pending.
     pub needs_intent: bool,
-    /// Counts that the differences are added to.
+    /// Totals to add the differences to.
     pub base: Totals,
 }
 
@@ -212,7 +213,8 @@ pub struct Emission {
 pub fn plan(known: &Known, target: &RepositoryState, now_ms: i64) -> Step {
     let (complete, totals) = match &known.complete {
         Some(complete) if !known.lost => complete,
-        // The checkpoint may be lost, and the index have it: nothing is deleted before its successor is there.
+        // The checkpoint may have been lost while the index still has the repository, so delete
+        // nothing until its replacement is emitted.
         None if known.pending.is_empty() => {
             return Step::Emit(emit_everything(known, target, now_ms));
         }
@@ -223,7 +225,7 @@ pub fn plan(known: &Known, target: &RepositoryState, now_ms: i64) -> Step {
     }
     let olds = written(known);
     let states = || olds.iter().map(|old| &old.state);
-    // Under other rules nobody knows any more how a file was counted.
+    // If the rules have changed, there is no way to tell how a file was counted before.
     let rules = |state: &RepositoryState| Limits { max_file_bytes: 0, ..state.limits };
     let recount = states().any(|old| rules(old) != rules(target));
     let everything = recount
@@ -245,7 +247,7 @@ pub fn plan(known: &Known, target: &RepositoryState, now_ms: i64) -> Step {
     })
 }
 
-/// All that the stream may hold, the complete state first.
+/// Returns all states that the stream may contain, starting with the complete one.
 fn written(known: &Known) -> Vec<Written> {
     let complete = known
         .complete
@@ -254,21 +256,21 @@ fn written(known: &Known) -> Vec<Written> {
     complete.chain(known.pending.iter().cloned()).collect()
 }
 
-/// The branches that `target` has and `complete` has not. None for a plain directory.
+/// Returns the branches that are in `target` but not in `complete`. Empty for a plain directory.
 fn added(complete: &RepositoryState, target: &RepositoryState) -> Vec<String> {
     let is_known = |name: &&str| name.is_empty() || complete.names().any(|known| known == *name);
     target.names().filter(|name| !is_known(name)).map(str::to_owned).collect()
 }
 
-/// The number of additions for an emission of `target`. An unfinished emission of the same state is continued with
-/// its number. A number that belongs to another state is never used again.
+/// Returns the branch addition count for emitting `target`. Resuming an unfinished emission of the
+/// same state reuses its count. A count allocated to another state is never reused.
 fn as_of(known: &Known, target: &RepositoryState, adds: bool) -> u32 {
     let most = known.most_additions();
     let taken_up = most > known.history.number && known.is_pending(target, most);
     if adds && !taken_up { most.saturating_add(1) } else { most }
 }
 
-/// The range of file sizes that one limit allows and another one does not.
+/// Returns the range of file sizes that some of the limits allow and others do not.
 fn sizes<'a>(
     olds: impl Iterator<Item = &'a RepositoryState>,
     target: &'a RepositoryState,
@@ -279,8 +281,8 @@ fn sizes<'a>(
     (least < most).then_some((least, most))
 }
 
-/// Emits the files that could not be read, since at least one of them can be read now. When there are more of them than
-/// are listed, everything is emitted.
+/// Plans a retry of the unreadable files, once at least one has become readable. If the list was
+/// truncated, everything is emitted.
 pub fn retry_unreadable(known: &Known, target: &RepositoryState) -> Emission {
     let everything = known.unreadable.more;
     let as_of = known.history.number;
@@ -300,16 +302,16 @@ pub fn retry_unreadable(known: &Known, target: &RepositoryState) -> Emission {
     }
 }
 
-/// Compares with all known states and emits everything. Deletes older documents at the end.
+/// Plans a full emission that is compared with all known states and then deletes older documents.
 fn rewrite(known: &Known, target: &RepositoryState, now_ms: i64) -> Emission {
-    // Known paths are also deleted one by one, so that the stream does not keep them for ever.
+    // Also delete known paths individually, so that the stream does not retain them forever.
     Emission { olds: written(known), ..emit_everything(known, target, now_ms) }
 }
 
-/// Emits everything without comparing, and deletes older documents at the end.
+/// Plans a full emission that skips the comparison and then deletes older documents.
 pub fn emit_everything(known: &Known, target: &RepositoryState, now_ms: i64) -> Emission {
-    // Greater than the number of any path in the stream. The repository may have had an earlier checkpoint, which was
-    // lost, and whose numbers nobody knows: so the time has to do.
+    // This must exceed the count on every path in the stream. An earlier checkpoint with unknown
+    // counts may have been lost, so use the current time as a lower bound.
     let now = u32::try_from(now_ms / 1000).unwrap_or(0);
     let as_of = known.most_additions().saturating_add(1).max(now);
     let nothing = RepositoryState { branches: Vec::new(), ..target.clone() };
@@ -326,8 +328,8 @@ pub fn emit_everything(known: &Known, target: &RepositoryState, now_ms: i64) -> 
     }
 }
 
-/// Time of the newest commit among the changed branches, in milliseconds since 1970. Freshness is measured from it.
-/// `now_ms` when branches were only deleted.
+/// Returns the time of the newest commit on the changed branches, in milliseconds since 1970.
+/// Freshness is measured from this time. Returns `now_ms` if branches were only deleted.
 pub fn moved_at_ms(
     target: &RepositoryState,
     committed_at_ms: &[i64],

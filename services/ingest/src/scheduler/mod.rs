@@ -1,91 +1,92 @@
-//! Decides which repository is checked next, and when. Pure: time and chance are arguments.
+//! Decides which repository to check next, and when. The caller supplies time and randomness.
 //!
-//! - G1 A repository is checked once per interval, and never by two steps at the same time.
-//! - G2 Checks of one repository take at most a tenth of the time, so that a large directory is scanned less often. The
-//!   quicker of its last two checks counts: the other one may have met a busy machine, and the next push must not wait
-//!   for that. The checks of all repositories on this machine share a 25th of a core. A repository without changes for
-//!   a long time is checked less often. It waits at most a minute longer for the sake of the others. Fetches of
-//!   a remote take at most half of the time.
-//! - G3 After failures the waits double, up to a limit. They are random within a range, so that not all repositories of
-//!   a code host come at once when it is back.
-//! - G4 Remotes that hang do not delay repositories on this machine: each kind has its lane. First imports have lanes
-//!   of their own, so that they never delay a push.
-//! - G5 A kick starts a step at once. A kick during a step starts another step after it.
-//! - G6 Where the system reports changes, a change starts a check. The system may miss some, and other processes may
-//!   write the checkpoint. So each repository is checked thoroughly every minute or, with more than a thousand of them,
-//!   less often, but at least every ten minutes.
+//! - G1 A repository is checked once per interval, and never by two steps at once.
+//! - G2 Checking one repository takes at most 10% of the time, so large directories are scanned
+//!   less often. The faster of the last two checks is used, because the other may have run on a
+//!   busy machine and must not delay the next push. Checks of all local repositories share 4% of a
+//!   core. Repositories that have been idle for a long time are checked less often. Sharing the
+//!   budget adds at most a minute to the delay. Fetching a remote takes at most half of the time.
+//! - G3 Retry delays double after each failure, up to a limit. They are jittered, so that the
+//!   repositories of a code host do not all retry at once when it recovers.
+//! - G4 Hung remotes do not delay local repositories, because each kind has its own lane. Initial
+//!   imports also have their own lanes, so they never delay a push.
+//! - G5 A kick starts a step immediately. A kick during a step queues another step after it.
+//! - G6 Where the OS reports file changes, a change triggers a check. The OS may miss changes, and
+//!   other processes may write the checkpoint, so each repository also gets a full check every
+//!   minute. With more than 1,000 repositories, the interval grows to at most ten minutes.
 
 use std::{
     collections::{BTreeSet, HashMap},
     time::Duration,
 };
 
-/// Time since the scheduler's beginning.
+/// Time since the scheduler started.
 pub type Moment = Duration;
 
-/// Share of the time that the checks of one repository may take: one part in this many.
+/// Checks of one repository may take at most `1 / DUTY` of the time.
 const DUTY: u32 = 10;
-/// The same for all repositories on this machine together.
+/// Checks of all local repositories together may take at most `1 / DUTY_OF_ALL` of the time.
 const DUTY_OF_ALL: u32 = 25;
-/// Longest wait of a repository for the sake of the others.
+/// Maximum delay imposed on a repository by the shared budget.
 const MAX_SHARED_WAIT: Duration = Duration::from_secs(60);
-/// Time between two thorough checks of a repository, at least and at most.
+/// Minimum and maximum interval between full checks of a repository.
 const THOROUGH: [Duration; 2] = [Duration::from_secs(60), Duration::from_secs(600)];
-/// Average time between two thorough checks of any repositories.
+/// Average interval between full checks, across all repositories.
 const THOROUGH_EACH: Duration = Duration::from_millis(60);
-/// Time between two attempts to claim a repository that another process has.
+/// Interval between attempts to claim a repository that another process holds.
 const CLAIM_EVERY: Duration = Duration::from_secs(1);
-/// Duration of such an attempt.
+/// Assumed duration of one claim attempt.
 const CLAIMING: Duration = Duration::from_micros(200);
-/// A longer time without a change does not make checks rarer.
+/// Idle time beyond which the check interval stops growing.
 const IDLE: Duration = Duration::from_secs(3600);
 
-/// Waits after failures.
+/// Retry delays.
 #[derive(Debug, Clone, Copy)]
 pub struct Backoff {
-    /// After the first failure.
+    /// Delay after the first failure.
     pub first: Duration,
-    /// At most.
+    /// Maximum delay.
     pub max: Duration,
 }
 
-/// Repositories of one lane wait for one another.
+/// A scheduling lane. Repositories only wait for others in the same lane.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Lane {
-    /// On this machine.
+    /// Repositories on this machine.
     Local,
-    /// Fetched from another one.
+    /// Repositories fetched from another machine.
     Remote,
 }
 
-/// Most steps at the same time in each lane. First imports have as many again.
+/// Maximum number of concurrent steps per lane. Initial imports get separate lanes of the same
+/// size.
 #[derive(Debug, Clone, Copy)]
 pub struct Lanes {
-    /// On this machine.
+    /// Limit for local repositories.
     pub local: usize,
-    /// Fetched.
+    /// Limit for remote repositories.
     pub remote: usize,
 }
 
-/// How a step ended.
+/// The outcome of a step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Ended {
-    /// It succeeded.
+    /// The step succeeded.
     Succeeded(Check),
     /// Another process has claimed the repository.
     ClaimedElsewhere,
-    /// It failed, and has to be repeated after a wait.
+    /// The step failed and will be retried after a delay.
     Failed,
 }
 
-/// The check of a step, from which the time of the next one follows.
+/// The result of a step's check, which determines when the next check is due.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Check {
-    /// How long it took.
+    /// Duration of the check.
     pub took: Duration,
-    /// It found changes.
+    /// Whether the check found changes.
     pub found_changes: bool,
-    /// The system reports every change since it began.
+    /// Whether the OS reports every change made since the check started.
     pub is_watched: bool,
 }
 
@@ -101,44 +102,44 @@ pub struct Scheduler {
 #[derive(Debug)]
 struct Entry {
     lane: Lane,
-    /// It still needs its first import, as far as is known.
+    /// Whether the repository is believed to still need its initial import.
     is_new: bool,
     every: Duration,
     due: Moment,
-    /// Earliest time of the next step, unless there is a kick.
+    /// Earliest time for the next step, unless the repository is kicked.
     not_before: Moment,
     running: bool,
     kicked: bool,
-    /// There was a change during the step.
+    /// Whether a change was reported while the step was running.
     has_changed: bool,
     failures: u32,
     changed_at: Moment,
-    /// How long the last check took.
+    /// Duration of the last check.
     took: Duration,
-    /// Its share in the cost of all checks.
+    /// This repository's share of the total cost of checks.
     weight: f64,
 }
 
-/// The repositories of one lane.
+/// The repositories in one lane.
 #[derive(Debug)]
 struct Queue {
     limit: usize,
     running: usize,
-    /// Repositories without a running step, by due time.
+    /// Repositories with no running step, ordered by due time.
     waiting: BTreeSet<(Moment, String)>,
-    /// Sum of the weights of its repositories.
+    /// Total weight of the repositories in the lane.
     weight: f64,
 }
 
 impl Scheduler {
-    /// An empty schedule.
+    /// Creates an empty schedule.
     pub fn new(backoff: Backoff, lanes: Lanes) -> Self {
         let queue = |limit| Queue { limit, running: 0, waiting: BTreeSet::new(), weight: 0.0 };
         let queues = [lanes.local, lanes.remote, lanes.local, lanes.remote].map(queue);
         Self { backoff, repos: HashMap::new(), queues }
     }
 
-    /// Adds a new repository, which is due at once, or changes the interval of a known one.
+    /// Adds a repository, which is due immediately, or updates the interval of an existing one.
     pub fn set(&mut self, name: &str, lane: Lane, every: Duration, now: Moment) {
         let mut entry = self.remove(name).unwrap_or(Entry {
             lane,
@@ -161,7 +162,7 @@ impl Scheduler {
         self.insert(name, entry);
     }
 
-    /// Sets whether a repository still needs its first import. The first step that succeeds clears it.
+    /// Sets whether a repository still needs its initial import. A successful step clears the flag.
     pub fn set_new(&mut self, name: &str, is_new: bool) {
         let Some(mut entry) = self.remove(name) else { return };
         entry.is_new = is_new;
@@ -176,7 +177,7 @@ impl Scheduler {
         }
     }
 
-    /// Makes a repository due at once. False when it is not known.
+    /// Makes a repository due immediately. Returns false if the repository is unknown.
     pub fn kick(&mut self, name: &str, now: Moment) -> bool {
         let Some(mut entry) = self.remove(name) else { return false };
         entry.due = entry.due.min(now);
@@ -185,7 +186,7 @@ impl Scheduler {
         true
     }
 
-    /// Makes a repository due after a change, though not before goal G2 allows another check.
+    /// Makes a repository due after a change, but no earlier than goal G2 allows.
     pub fn changed(&mut self, name: &str, now: Moment) {
         let Some(mut entry) = self.remove(name) else { return };
         entry.has_changed |= entry.running;
@@ -193,8 +194,8 @@ impl Scheduler {
         self.insert(name, entry);
     }
 
-    /// The repositories that are due and whose lane has room, the longest overdue first. They count as running from now
-    /// on.
+    /// Returns the repositories that are due and have room in their lane, most overdue first, and
+    /// marks them as running.
     pub fn take_due(&mut self, now: Moment) -> Vec<String> {
         let mut taken = Vec::new();
         for queue in &mut self.queues {
@@ -215,7 +216,7 @@ impl Scheduler {
         taken.into_iter().map(|(_, name)| name).collect()
     }
 
-    /// Schedules the next step after one that ended. `chance` is random, from `0.0..1.0`.
+    /// Schedules the next step after one finishes. `chance` is a random number in `0.0..1.0`.
     pub fn finished(&mut self, name: &str, ended: Ended, now: Moment, chance: f64) {
         let Some(mut entry) = self.remove(name) else { return };
         entry.running = false;
@@ -228,7 +229,7 @@ impl Scheduler {
                 let took = took.min(std::mem::replace(&mut entry.took, took));
                 let alone = entry.every.max(match entry.lane {
                     Lane::Local => took * (DUTY - 1),
-                    Lane::Remote => took, // a fetch mostly waits for the other machine
+                    Lane::Remote => took, // a fetch mostly waits for the server
                 });
                 if is_watched { alone } else { alone.max(self.shared_wait(&mut entry, took, now)) }
             }
@@ -249,9 +250,9 @@ impl Scheduler {
         self.insert(name, entry);
     }
 
-    /// The wait by which all repositories on this machine together keep to [`DUTY_OF_ALL`]. It is proportional to the
-    /// square root of the duration of a check, and to that of the time since the last change. Of all ways to share the
-    /// budget, this one leaves the least staleness.
+    /// Returns the delay that keeps all local repositories within [`DUTY_OF_ALL`]. It is
+    /// proportional to the square root of the check duration times the idle time. This way of
+    /// dividing the budget minimises staleness.
     fn shared_wait(&self, entry: &mut Entry, took: Duration, now: Moment) -> Duration {
         if entry.lane == Lane::Remote {
             return Duration::ZERO;
@@ -264,13 +265,13 @@ impl Scheduler {
         Duration::from_secs_f64(seconds.min(MAX_SHARED_WAIT.as_secs_f64()))
     }
 
-    /// Time between two thorough checks of a repository.
+    /// Returns the interval between full checks of a repository.
     pub fn thorough_every(&self) -> Duration {
         let num_repos = u32::try_from(self.repos.len()).unwrap_or(u32::MAX);
         THOROUGH_EACH.saturating_mul(num_repos).clamp(THOROUGH[0], THOROUGH[1])
     }
 
-    /// When the next repository is due in a lane that has room.
+    /// Returns the next due time among the lanes that have room.
     pub fn next_due(&self) -> Option<Moment> {
         let has_room = |queue: &&Queue| queue.running < queue.limit;
         let first = |queue: &Queue| queue.waiting.first().map(|(due, _)| *due);
@@ -308,15 +309,15 @@ impl Entry {
 }
 
 impl Backoff {
-    /// The wait after the `failures`-th failure in a row: doubled each time up to the limit, then a random part of it
-    /// between half and all.
+    /// Returns the delay after `failures` consecutive failures. It doubles each time, up to the
+    /// limit, and is then jittered to between 50% and 100%.
     fn wait(&self, failures: u32, chance: f64) -> Duration {
         let doubled = self.first.saturating_mul(1 << failures.saturating_sub(1).min(20));
         scattered(doubled.min(self.max), chance)
     }
 }
 
-/// Between half and all of a wait.
+/// Jitters a delay to between 50% and 100% of its length.
 fn scattered(wait: Duration, chance: f64) -> Duration {
     wait.mul_f64(0.5 + chance.clamp(0.0, 1.0) / 2.0)
 }

@@ -1,4 +1,4 @@
-//! What connections to code hosts need of the service.
+//! Service operations used by code host connections.
 
 use super::{CheckRequest, IngestHandle, Shared};
 use crate::connections::{ConnectionAccount, Connections};
@@ -14,7 +14,7 @@ impl IngestHandle {
         self.shared.connections.get()
     }
 
-    /// Some of the registrations that are not being removed.
+    /// Returns the registrations that match `is_wanted` and are not being removed.
     pub(crate) fn registered(
         &self,
         is_wanted: impl Fn(&Registration) -> bool,
@@ -28,7 +28,7 @@ impl IngestHandle {
             .collect()
     }
 
-    /// Has the repositories of a connection checked now whose last step failed.
+    /// Triggers an immediate check of the connection's repositories whose last step failed.
     pub(crate) async fn retry_failed(&self, connection: &str) {
         for Registration { name, .. } in self.registered(|it| it.connection == connection) {
             let has_failed =
@@ -36,14 +36,14 @@ impl IngestHandle {
             if has_failed
                 && self.kicks.send(CheckRequest { name, cause: None, discard: None }).await.is_err()
             {
-                return; // the service has ended
+                return; // the service has stopped
             }
         }
     }
 }
 
 impl Shared {
-    /// Only the repositories that a connection registered get its token.
+    /// Returns the connection's account, but only for repositories that the connection registered.
     pub(super) fn account_of(&self, registration: &Registration) -> Option<ConnectionAccount> {
         let connections = self.connections.get().filter(|_| !registration.connection.is_empty())?;
         Some(ConnectionAccount::new(connections.clone(), registration.clone()))

@@ -1,4 +1,4 @@
-//! Handles the end of a step: schedules the next one, and reports the outcome.
+//! Handles a finished step: schedules the next one and reports the outcome.
 
 use super::{
     IngestService, Slot, chance,
@@ -30,11 +30,11 @@ impl IngestService {
         }
     }
 
-    /// Handles a panic in a step. The worker and the claim are lost, so that the repository gets new ones after a wait.
-    /// The other repositories go on.
+    /// Handles a panic in a step. The worker and the claim are lost, so the repository gets new
+    /// ones after a delay. Other repositories are unaffected.
     async fn panicked(&mut self, name: &str, panic: JoinError) {
-        let error = IngestError::Internal(format!("a step of ingest panicked: {panic}"));
-        tracing::error!(repo = name, %error, "a fault of ours");
+        let error = IngestError::Internal(format!("an ingest step panicked: {panic}"));
+        tracing::error!(repo = name, %error, "internal error");
         self.scheduler.finished(name, Ended::Failed, self.begun.elapsed(), chance());
         let Some(slot) = self.slots.get_mut(name) else { return };
         let Ok(worker) = Worker::new(slot.registration.clone()) else { return };
@@ -65,13 +65,13 @@ impl IngestService {
             Ok(report) => {
                 slot.last_emission = report.traceparent.clone().or(slot.last_emission.take())
             }
-            // The step is repeated with the same causes.
+            // The retry keeps the same causes.
             Err(_) => causes.contexts().iter().for_each(|cause| slot.causes.note(cause)),
         }
         if superseded {
             let is_new = self.slots.get(&name).is_some_and(|slot| self.is_new(&slot.registration));
             self.scheduler.set_new(&name, is_new);
-            return; // no failure: it was stopped because its registration changed, and the next step is due
+            return; // not a failure: cancelled by a registration change, and already due again
         }
         let was_failed = std::mem::replace(&mut slot.failed, result.is_err());
         log_outcome(&name, &result, was_failed);
@@ -80,7 +80,7 @@ impl IngestService {
             self.orphans.retain(|known| *known != name);
             self.scheduler.retain(|known| known != name);
             self.shared.progress.send_modify(|all| drop(all.remove(&name)));
-            self.shared.registrations.lock().remove(&name); // so that a new registration counts as a change
+            self.shared.registrations.lock().remove(&name); // so re-registering is seen as a change
             return self.refresh().await;
         }
         if matches!(&result, Ok(report) if report.outcome == Outcome::UpToDate) {
@@ -100,7 +100,7 @@ impl IngestService {
 }
 
 impl Slot {
-    /// Takes back the worker of an ended step, or makes a new one when the registration changed meanwhile.
+    /// Reuses the worker of a finished step, or creates a new one if the registration has changed.
     fn take_back(&mut self, worker: Worker) {
         self.worker = match *worker.registration() == self.registration {
             true => Some(worker),

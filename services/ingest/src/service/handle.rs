@@ -1,4 +1,4 @@
-//! How the rest of the process reaches the ingest role.
+//! The handle through which the rest of the process calls the ingest role.
 
 use super::{CheckRequest, RECORDS_TIMEOUT, Shared};
 use crate::{HostReport, IngestError, ports::Records};
@@ -6,7 +6,7 @@ use ax_proto::cluster::{IngestProgress, Registration};
 use std::{collections::BTreeMap, sync::Arc};
 use tokio::sync::{mpsc, oneshot, watch};
 
-/// A client of the ingest role in the same process. Cheap to clone.
+/// An in-process client for the ingest role. Cheap to clone.
 #[derive(Clone)]
 pub struct IngestHandle {
     pub(super) kicks: mpsc::Sender<CheckRequest>,
@@ -15,16 +15,17 @@ pub struct IngestHandle {
 }
 
 impl IngestHandle {
-    /// Has a repository checked now. `cause` is the `traceparent` of the reason. False when the repository is not
-    /// registered.
+    /// Triggers an immediate check of a repository. `cause` is the `traceparent` of the trigger.
+    /// Returns false if the repository is not registered or the queue is full.
     pub fn kick(&self, name: &str, cause: Option<String>) -> bool {
         let known = self.shared.registrations.lock().contains_key(name);
         let request = CheckRequest { name: name.to_owned(), cause, discard: None };
-        // When the queue is full, the next poll finds the change.
+        // If the queue is full, the next poll finds the change.
         known && self.kicks.try_send(request).is_ok()
     }
 
-    /// Deletes this process's mirror of a repository. If the process holds the repository, it waits for the new clone.
+    /// Deletes this process's mirror of a repository. If the process holds the repository, waits
+    /// for the new clone.
     pub(crate) async fn discard_copies(&self, name: &str) -> Result<(), IngestError> {
         let (reply, result) = oneshot::channel();
         let request = CheckRequest { name: name.to_owned(), cause: None, discard: Some(reply) };
@@ -32,46 +33,49 @@ impl IngestHandle {
         result.await.map_err(|_| IngestError::Stopped)?
     }
 
-    /// Reads the registrations. Unlike [`Self::registrations`], it fails while they are unknown.
+    /// Reads the registrations. Unlike [`Self::registrations`], fails if they have not loaded yet.
     pub(crate) async fn read_registrations(
         &self,
     ) -> Result<BTreeMap<String, Registration>, IngestError> {
         self.records.registrations().await
     }
 
-    /// Whether this process works on a repository.
+    /// Checks whether this process is responsible for a repository.
     pub(crate) fn holds(&self, name: &str) -> bool {
         self.shared.progress.borrow().contains_key(name)
     }
 
-    /// Passes a push on to the process that holds the repository, unless that is this process.
+    /// Forwards a push to the process that holds the repository, unless this process holds it.
     pub(crate) async fn forward(&self, name: &str, cause: Option<String>) {
         if self.holds(name) {
             return;
         }
         let forwarding = self.records.forward_check(name, cause);
         if !matches!(tokio::time::timeout(RECORDS_TIMEOUT, forwarding).await, Ok(Ok(()))) {
-            tracing::warn!(repo = name, "cannot forward a webhook; the next poll finds the push");
+            tracing::warn!(
+                repo = name,
+                "cannot forward a webhook; the next poll will find the push"
+            );
         }
     }
 
-    /// Saves facts that a code host sent with a push. While coordination is away they are lost, and come again
-    /// with the next push.
+    /// Saves the repository metadata that a code host sent with a push. If the coordination store
+    /// is unavailable, the metadata is dropped, and arrives again with the next push.
     pub async fn save_host_facts(&self, name: &str, report: &HostReport) {
         let saving = self.records.save_host_facts(name, report);
         match tokio::time::timeout(RECORDS_TIMEOUT, saving).await {
             Ok(Ok(())) => {}
-            Ok(Err(error)) => tracing::warn!(repo = name, %error, "facts of a webhook are lost"),
-            Err(_) => tracing::warn!(repo = name, "facts of a webhook are lost: not kept in time"),
+            Ok(Err(error)) => tracing::warn!(repo = name, %error, "cannot save webhook metadata"),
+            Err(_) => tracing::warn!(repo = name, "timed out saving webhook metadata"),
         }
     }
 
-    /// The registrations as ingest knows them.
+    /// Returns ingest's cached registrations.
     pub fn registrations(&self) -> BTreeMap<String, Registration> {
         self.shared.registrations.lock().clone()
     }
 
-    /// The last progress of each repository that this process works on.
+    /// Subscribes to the latest progress of each repository that this process holds.
     pub fn progress(&self) -> watch::Receiver<BTreeMap<String, IngestProgress>> {
         self.shared.progress.subscribe()
     }

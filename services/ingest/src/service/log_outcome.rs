@@ -1,14 +1,14 @@
-//! Logs the end of a step, and counts it in the metrics.
+//! Records the outcome of a step in the log and in metrics.
 
 use crate::{IngestError, Outcome, SyncReport};
 use ax_model::now_ms;
 
-/// Logs the end of a step. One that found nothing is logged only after a failure.
+/// Logs the outcome of a step. A step that found no changes is logged only if it follows a failure.
 pub(super) fn log_outcome(name: &str, result: &Result<SyncReport, IngestError>, was_failed: bool) {
     match result {
         Ok(report) if report.outcome == Outcome::UpToDate => {
             if was_failed {
-                tracing::info!(repo = name, "well again");
+                tracing::info!(repo = name, "sync recovered");
             }
         }
         Ok(report) => {
@@ -28,7 +28,7 @@ pub(super) fn log_outcome(name: &str, result: &Result<SyncReport, IngestError>, 
         Err(error) => {
             metrics::counter!("ax_ingest_errors_total", "code" => error.code().as_str())
                 .increment(1);
-            tracing::warn!(repo = name, code = %error.code(), %error, "to be repeated");
+            tracing::warn!(repo = name, code = %error.code(), %error, "sync failed; will retry");
         }
     }
 }

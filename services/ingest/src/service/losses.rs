@@ -1,11 +1,12 @@
-//! Finds repositories whose changes the stream lost, or holds in the wrong order, and has them emitted again.
+//! Finds repositories whose changes were lost or reordered in the stream, and has them re-emitted.
 //!
-//! Records are lost only when a shard gets another leader epoch, or begins later. After such a change, the watermarks
-//! of each checkpoint are checked, and a checkpoint whose changes are lost is marked. The mark is durable, so that
-//! another process goes on when this one is killed. A second mark does no harm.
+//! Records can only be lost when a shard's leader epoch changes or its start offset advances. After
+//! either event, the watermarks of every checkpoint are verified, and checkpoints with lost changes
+//! are marked. The mark is durable, so another process can continue if this one is killed. Marking
+//! twice is harmless.
 //!
-//! The first release (9d89c25) wrote checkpoints without watermarks. They get those of the present ends of all shards,
-//! which cover what they emitted.
+//! Checkpoints from the first release have no watermarks. They are given the current end offsets of
+//! all shards, which cover everything that they emitted.
 
 use crate::{
     Deps, IngestError,
@@ -18,29 +19,30 @@ use futures::{StreamExt, stream};
 use std::{collections::BTreeSet, time::Duration};
 use tokio::sync::mpsc;
 
-/// Time between two checks of the leader epochs.
+/// Interval between checks of the leader epochs.
 const CHECK_EVERY: Duration = Duration::from_secs(5);
-/// Checkpoints read at the same time.
+/// Number of checkpoints read concurrently.
 const CONCURRENCY: usize = 32;
 
-/// State between two checks.
+/// State carried from one check to the next.
 #[derive(Default)]
 struct Checks {
-    /// The stream that was checked. One that is created again counts its epochs anew.
+    /// ID of the stream that was checked. A recreated stream restarts its epochs.
     log_id: String,
-    /// The leader epochs for which all checkpoints were checked, and the starts of the shards.
+    /// Leader epochs and shard start offsets against which all checkpoints were checked.
     epochs: LeaderEpochs,
     starts: Vec<Offset>,
-    /// Repositories that have to be checked again: an emission is under way, or the checkpoint could not be read or
-    /// marked. Changes from before the new epochs may get into such a checkpoint after a check.
+    /// Repositories to check again, because an emission is in progress or the checkpoint could not
+    /// be read or marked. Changes from older epochs can still reach such a checkpoint after a
+    /// check.
     unchecked: BTreeSet<String>,
-    /// Repositories that were returned since the epochs changed.
+    /// Repositories already reported since the epochs changed.
     returned: BTreeSet<String>,
-    /// Why the last check could not tell of every repository; empty when it could.
+    /// The error that left the last check incomplete, or empty if there was none.
     failure: String,
 }
 
-/// Checks until the receiver is dropped, and sends the names of repositories that have to be emitted again.
+/// Runs until the receiver is dropped, and sends the names of repositories that must be re-emitted.
 pub(super) async fn watch(deps: Deps, lost: mpsc::Sender<String>) {
     let mut checks = Checks::default();
     let mut every = tokio::time::interval(CHECK_EVERY);
@@ -57,7 +59,7 @@ pub(super) async fn watch(deps: Deps, lost: mpsc::Sender<String>) {
         });
         if !checks.failure.is_empty() && checks.failure != before {
             let error = &checks.failure;
-            tracing::warn!(error, "whether the change stream lost records is not known");
+            tracing::warn!(error, "cannot determine whether the change stream lost records");
         }
         for name in found.into_iter().chain(mark_overtaken(&deps).await) {
             if lost.send(name).await.is_err() {
@@ -67,7 +69,7 @@ pub(super) async fn watch(deps: Deps, lost: mpsc::Sender<String>) {
     }
 }
 
-/// The repositories of which the stream lost changes since the last check.
+/// Returns the repositories whose changes the stream has lost since the last check.
 async fn find_lost(deps: &Deps, checks: &mut Checks) -> Result<Vec<String>, IngestError> {
     let shards = (0..deps.log.partitions()).map(ShardId).collect();
     let epochs = watermarks::epochs(&*deps.log, shards).await?;
@@ -83,7 +85,7 @@ async fn find_lost(deps: &Deps, checks: &mut Checks) -> Result<Vec<String>, Inge
     let load = |name: String| async move {
         let found = match RepoName::new(name.as_str()) {
             Ok(of) => deps.records.load_as_saved(&of).await,
-            Err(_) => Ok(None), // no step is possible with such a name
+            Err(_) => Ok(None), // an invalid name can never be synced
         };
         (name, found)
     };
@@ -92,7 +94,7 @@ async fn find_lost(deps: &Deps, checks: &mut Checks) -> Result<Vec<String>, Inge
     while let Some((name, found)) = checkpoints.next().await {
         let found = match found {
             Ok(found) => found.filter(|found| found.value.log_id == log_id),
-            Err(_) => continue, // the next check tries again
+            Err(_) => continue, // the next check retries
         };
         let Some(found) = found else {
             checks.unchecked.remove(&name);
@@ -104,7 +106,7 @@ async fn find_lost(deps: &Deps, checks: &mut Checks) -> Result<Vec<String>, Inge
             Ok(is_lost) => is_lost,
             Err(error) => {
                 checks.failure = error.to_string();
-                break; // the stream would say the same of the others, each after a wait; the next check tries again
+                break; // the rest would also fail, slowly; the next check retries
             }
         };
         if found.value.lost || is_lost && !ax_planted::bug("loss-unseen") {
@@ -115,7 +117,7 @@ async fn find_lost(deps: &Deps, checks: &mut Checks) -> Result<Vec<String>, Inge
                 lost.push(name.clone());
             }
         } else if found.value.marks.is_empty() && found.value.at_ms != 0 && !is_under_way {
-            unmarked.push(found); // checked again, once it has watermarks
+            unmarked.push(found); // checked again once it has watermarks
             continue;
         }
         if !is_under_way {
@@ -129,14 +131,14 @@ async fn find_lost(deps: &Deps, checks: &mut Checks) -> Result<Vec<String>, Inge
         metrics::counter!("ax_ingest_lost_repositories_total").increment(lost.len() as u64);
         tracing::warn!(
             repositories = lost.len(),
-            "the change stream lost records that it had acknowledged; they are emitted again"
+            "the change stream lost acknowledged records; re-emitting them"
         );
     }
     Ok(lost)
 }
 
-/// Gives complete checkpoints the present ends of all shards as watermarks. Other processes may write the same ones
-/// meanwhile; then the next check finds out.
+/// Sets the watermarks of complete checkpoints to the current end offsets of all shards. If another
+/// process writes a checkpoint concurrently, the next check detects it.
 async fn add_watermarks(
     deps: &Deps,
     epochs: &LeaderEpochs,
@@ -151,7 +153,7 @@ async fn add_watermarks(
         let value = IngestCheckpoint { marks: marks.clone(), ..value };
         async move {
             if let Err(error) = deps.records.save(value, Some(revision)).await {
-                tracing::debug!(%error, "a checkpoint gets its watermarks at the next check");
+                tracing::debug!(%error, "cannot add watermarks to a checkpoint; will retry");
             }
         }
     };
@@ -159,27 +161,27 @@ async fn add_watermarks(
     Ok(())
 }
 
-/// Marks the repositories for which the stream holds changes of an earlier process after those of a later one.
+/// Marks repositories where changes from an earlier process landed after those of its successor.
 async fn mark_overtaken(deps: &Deps) -> Vec<String> {
     let mut names = Vec::new();
     for found in deps.records.overtaken().await.unwrap_or_default() {
         match emit_again(deps, &found).await {
             Ok(()) => names.push(found.name),
             Err(error) => {
-                tracing::debug!(repo = found.name, %error, "it is marked at the next look")
+                tracing::debug!(repo = found.name, %error, "cannot mark the checkpoint; will retry")
             }
         }
     }
     names
 }
 
-/// Marks the checkpoint, and then deletes the note. The next emission gets a takeover number that is greater than any
-/// in the stream.
+/// Marks the checkpoint as lost, then deletes the `Overtaken` record. The next emission gets a
+/// takeover number higher than any in the stream.
 async fn emit_again(deps: &Deps, found: &Overtaken) -> Result<(), IngestError> {
     let name = RepoName::new(found.name.as_str())
         .map_err(|error| IngestError::BadRegistration(error.to_string()))?;
     if let Some(StoredCheckpoint { value, revision }) = deps.records.load(&name).await? {
-        tracing::warn!(repo = %name, "an indexer found late changes or a lost text; the repository is emitted again");
+        tracing::warn!(repo = %name, "an indexer found out-of-order changes or a missing text; re-emitting the repository");
         let takeover = value.takeover.max(found.takeover);
         let value = IngestCheckpoint { lost: true, holder: String::new(), takeover, ..value };
         deps.records.save(value, Some(revision)).await?;

@@ -1,4 +1,5 @@
-//! Follows the registered repositories: the [`Scheduler`] says when, and a [`Worker`] for each makes the steps.
+//! Keeps the registered repositories in sync. The [`Scheduler`] decides when each step runs, and
+//! one [`Worker`] per repository runs it.
 
 mod connected;
 mod ended;
@@ -43,12 +44,13 @@ use tokio_util::sync::CancellationToken;
 use trace::StepTrace;
 use tracing::Instrument;
 
-/// Most steps at the same time. Most of them find nothing, or wait for a permit: [`Capacity`] limits the large
-/// emissions. Fetches are few, since each keeps an index of the received objects in memory.
+/// Maximum number of concurrent steps. Most steps find no changes or wait for a permit, because
+/// [`Capacity`] limits large emissions. The limit for fetches is low, because each fetch holds an
+/// index of the received objects in memory.
 const LANES: Lanes = Lanes { local: 64, remote: 8 };
-/// Longest wait for the records while somebody waits for us, such as a code host for the answer to its webhook.
+/// Timeout for record operations while a caller is waiting, such as a code host sending a webhook.
 const RECORDS_TIMEOUT: Duration = Duration::from_secs(2);
-/// Least time between two searches for checkpoints without a registration.
+/// Minimum interval between searches for checkpoints that have no registration.
 const ORPHANS_EVERY: Duration = Duration::from_secs(30);
 
 /// The ingest role.
@@ -60,17 +62,17 @@ pub struct IngestService {
     scheduler: Scheduler,
     slots: BTreeMap<String, Slot>,
     steps: JoinSet<Finished>,
-    /// Repository of each running task. After a panic nothing else names it.
+    /// Repository of each running task. This is the only way to identify it after a panic.
     running: HashMap<Id, String>,
     capacity: Arc<Capacity>,
     watcher: Option<Arc<Watcher>>,
-    /// Repositories with a checkpoint and without a registration. They have to be removed.
+    /// Repositories that have a checkpoint but no registration, and must be removed.
     orphans: Vec<String>,
     /// Time of the last search for orphans.
     searched_at: Option<Instant>,
-    /// Repositories that were imported before this process began; `None` until that is known.
+    /// Repositories imported before this process started, or `None` until they are loaded.
     imported: Option<BTreeSet<String>>,
-    /// The filters in force; `None` until they are known.
+    /// The active filters, or `None` until they are loaded.
     filters: watch::Receiver<Option<Filter>>,
     begun: Instant,
 }
@@ -82,35 +84,35 @@ struct Shared {
     progress: watch::Sender<BTreeMap<String, IngestProgress>>,
 }
 
-/// A request to check a repository now.
+/// A request to check a repository immediately.
 struct CheckRequest {
     name: String,
     /// Trace context of the cause.
     cause: Option<String>,
-    /// Set if the mirror has to be deleted first.
+    /// Set if the mirror must be deleted first.
     discard: Option<Discard>,
 }
 
-/// Tells a purge whether the mirror was deleted, once the step after that has ended.
+/// Channel that reports to a purge whether the mirror was deleted, once the next step finishes.
 type Discard = oneshot::Sender<Result<(), IngestError>>;
 
-/// A repository. During a step `worker` is `None`, since the step has it.
+/// Per-repository state. `worker` is `None` while a running step owns it.
 struct Slot {
     registration: Registration,
     worker: Option<Worker>,
     claim: Option<Arc<dyn Claim>>,
     stop: Arc<AtomicBool>,
     failed: bool,
-    /// Causes of the next step other than polls.
+    /// Triggers for the next step, other than polling.
     causes: Causes,
     /// Trace context of the last emission.
     last_emission: Option<String>,
-    /// Set if the next step has to delete the mirror first.
+    /// Set if the next step must delete the mirror first.
     discard: Option<Discard>,
 }
 
 impl IngestService {
-    /// A service and its handle. Has to be made within a runtime.
+    /// Creates the service and its handle. Must be called within a Tokio runtime.
     pub fn new(deps: Deps, config: IngestConfig) -> (Self, IngestHandle) {
         let (kicks_tx, kicks) = mpsc::channel(256);
         let shared = Arc::new(Shared::default());
@@ -138,12 +140,12 @@ impl IngestService {
         (service, handle)
     }
 
-    /// The same with filters that change. Nothing is emitted before they are known.
+    /// Uses filters that can change at runtime. Nothing is emitted until they are loaded.
     pub fn with_filters(self, filters: watch::Receiver<Option<Filter>>) -> Self {
         Self { filters, ..self }
     }
 
-    /// Runs until `shutdown`, and returns after all running steps have ended.
+    /// Runs until `shutdown`, and returns once all running steps have finished.
     pub async fn run(mut self, shutdown: CancellationToken) {
         let mut filters = self.filters.clone();
         let known = async { filters.wait_for(Option::is_some).await.ok()?.clone() };
@@ -185,7 +187,7 @@ impl IngestService {
         self.stop().await;
     }
 
-    /// Stops what is emitted through the filters before, and has every repository checked.
+    /// Cancels emissions that use the old filters, and triggers a check of every repository.
     fn set_filter(&mut self, filter: Filter) {
         self.config.filter = filter;
         for (name, slot) in &self.slots {
@@ -194,7 +196,8 @@ impl IngestService {
         }
     }
 
-    /// Replaces the worker of a repository of which the stream lost changes. The old one still counts them as emitted.
+    /// Replaces a repository's worker after the stream lost its changes. The old worker still
+    /// treats them as emitted.
     fn restart_worker(&mut self, name: &str) {
         let Some(slot) = self.slots.get_mut(name) else { return };
         slot.worker = slot.worker.take().and_then(|_| Worker::new(slot.registration.clone()).ok());
@@ -217,12 +220,12 @@ impl IngestService {
         while self.steps.join_next().await.is_some() {}
     }
 
-    /// Reads the registrations again. While coordination is away, the known ones stay.
+    /// Reloads the registrations. Uses the cached ones while the coordination store is unavailable.
     async fn refresh(&mut self) {
         let registrations = match self.wanted().await {
             Ok(registrations) => registrations,
             Err(error) => {
-                return tracing::warn!(%error, "registrations not read; going on with the known ones");
+                return tracing::warn!(%error, "cannot read the registrations; using the cached ones");
             }
         };
         metrics::gauge!("ax_ingest_repositories").set(registrations.len() as f64);
@@ -255,7 +258,7 @@ impl IngestService {
         *self.shared.registrations.lock() = registrations;
     }
 
-    /// The registrations, and a removal for each orphan.
+    /// Returns the registrations, plus a removal for each orphan.
     async fn wanted(&self) -> Result<BTreeMap<String, Registration>, IngestError> {
         let mut registrations = self.deps.records.registrations().await?;
         for name in &self.orphans {
@@ -266,23 +269,23 @@ impl IngestService {
         Ok(registrations)
     }
 
-    /// Searches for checkpoints without a registration. That lists all checkpoints, so that thousands are listed as
-    /// rarely as each repository is checked thoroughly.
+    /// Searches for checkpoints that have no registration. This lists every checkpoint, so with
+    /// thousands of repositories its interval grows with the interval between full checks.
     async fn find_orphans(&mut self) {
         let every = self.scheduler.thorough_every() / 2;
         if self.searched_at.is_some_and(|at| at.elapsed() + ORPHANS_EVERY / 2 < every) {
-            return; // the next tick is nearer to the due time
+            return; // the next tick is closer to the due time
         }
         match orphans::find(&*self.deps.records).await {
             Ok(names) => {
                 self.orphans = names;
                 self.searched_at = Some(Instant::now());
             }
-            Err(error) => tracing::debug!(%error, "checkpoints not listed"),
+            Err(error) => tracing::debug!(%error, "cannot list checkpoints"),
         }
     }
 
-    /// Whether a repository still needs its first import, as far as that is known without reading it.
+    /// Checks, without reading the repository, whether it still needs its initial import.
     fn is_new(&self, registration: &Registration) -> bool {
         let Registration { name, source, removed, .. } = registration;
         let is_remote = matches!(SourceLocation::parse(source), Ok(SourceLocation::Remote(_)));
@@ -291,19 +294,19 @@ impl IngestService {
                 .is_ok_and(|name| !Mirror::is_fresh(&self.config.data_dir, &name, source));
         let is_imported = match &self.imported {
             Some(imported) => imported.contains(name),
-            None => is_remote, // the mirror decides
+            None => is_remote, // depends only on the mirror
         };
         !removed && (!is_cloned || !is_imported)
     }
 
-    /// The repositories with a complete checkpoint; `None` when the records do not answer in time.
+    /// Returns the repositories that have a complete checkpoint, or `None` on error or timeout.
     async fn imported_before(&self) -> Option<BTreeSet<String>> {
         let emitted =
             tokio::time::timeout(RECORDS_TIMEOUT, self.deps.records.emitted()).await.ok()?.ok()?;
         Some(emitted.into_iter().filter(|(_, is_whole)| *is_whole).map(|(name, _)| name).collect())
     }
 
-    /// Makes a slot for a new registration, or updates that of a changed one.
+    /// Creates a slot for a new registration, or updates the slot of a changed one.
     fn update_slot(&mut self, registration: &Registration, now: Duration) {
         let before = self.slots.get(&registration.name).map(|slot| &slot.registration);
         let place = |of: &Registration| (of.source.clone(), of.removed);
@@ -312,7 +315,8 @@ impl IngestService {
         }
         if let Some(slot) = self.slots.get_mut(&registration.name) {
             if slot.registration != *registration {
-                // A running step works for the old registration: it is stopped, and the next one follows at once.
+                // A running step uses the old registration. Cancel it and start the next one
+                // immediately.
                 slot.stop.store(true, Ordering::Relaxed);
                 slot.registration = registration.clone();
                 slot.worker =
@@ -335,14 +339,16 @@ impl IngestService {
                 };
                 self.slots.insert(registration.name.clone(), slot);
             }
-            Err(error) => tracing::warn!(name = registration.name, %error, "registration left out"),
+            Err(error) => {
+                tracing::warn!(name = registration.name, %error, "ignoring an invalid registration")
+            }
         }
     }
 
     fn lane_and_interval(&self, registration: &Registration) -> (Lane, Duration) {
         let remote =
             matches!(SourceLocation::parse(&registration.source), Ok(SourceLocation::Remote(_)));
-        // What a connection hides must not wait behind fetches.
+        // When a connection hides a repository, the removal must not queue behind fetches.
         let is_hidden = registration.removed && !registration.connection.is_empty();
         let (lane, usual) = match remote && !is_hidden {
             true => (Lane::Remote, self.config.remote_poll),
@@ -361,10 +367,10 @@ impl IngestService {
         }
     }
 
-    /// Starts a step. False when there is no worker, because the registration is not valid.
+    /// Starts a step. Returns false if there is no worker because the registration is invalid.
     fn start(&mut self, name: &str) -> bool {
-        // The repository was removed and registered again, and a step for the old registration is still running. That step
-        // may be deleting the mirror, so this one follows it.
+        // The repository was removed and re-registered, and a step for the old registration is
+        // still running. That step may be deleting the mirror, so queue this one after it.
         if self.running.values().any(|running| running == name) {
             return self.scheduler.kick(name, self.begun.elapsed());
         }
@@ -379,7 +385,7 @@ impl IngestService {
             config: self.config.clone(),
             shared: self.shared.clone(),
             capacity: self.capacity.clone(),
-            trust_for: self.scheduler.thorough_every() / 2, // so that each scheduled check is a thorough one
+            trust_for: self.scheduler.thorough_every() / 2, // makes every scheduled check a full one
             watcher: self.watcher.clone(),
             stop: slot.stop.clone(),
             claim: slot.claim.take(),
@@ -393,7 +399,7 @@ impl IngestService {
     }
 }
 
-/// Waits for repositories that the system reports as changed. Never returns without a watcher.
+/// Waits for the OS to report changed repositories. Never returns if there is no watcher.
 async fn changed(watcher: &Option<Arc<Watcher>>) -> BTreeSet<Arc<str>> {
     match watcher {
         Some(watcher) => watcher.changed().await,
@@ -401,13 +407,13 @@ async fn changed(watcher: &Option<Arc<Watcher>>) -> BTreeSet<Arc<str>> {
     }
 }
 
-/// A random number from `0.0..1.0`. The standard library's hash seeds are random enough for waits.
+/// Returns a random number in `0.0..1.0`. The standard library's hash seeds suffice for jitter.
 fn chance() -> f64 {
     let draw = RandomState::new().build_hasher().finish();
     draw as f64 / u64::MAX as f64
 }
 
-/// Waits for other filters, or for a change of the registrations (`None`).
+/// Waits for new filters, or for a change to the registrations (returned as `None`).
 async fn next_change(
     registrations: impl Future<Output = ()>,
     filters: &mut watch::Receiver<Option<Filter>>,

@@ -1,8 +1,9 @@
-//! Finds checkpoints without a registration.
+//! Finds checkpoints that have no registration.
 //!
-//! Somebody may delete a registration directly, and a process that woke late may write a checkpoint for a repository
-//! that is gone. The changes of such repositories are deleted from the stream, too. The checkpoint of a removal stays
-//! for a while, since the stream may lose the deletions.
+//! A registration can be deleted directly, and a process that resumes after a pause can write a
+//! checkpoint for a repository that was removed. The changes of such repositories are also deleted
+//! from the stream. The checkpoint of a removed repository is retained for a while, because the
+//! stream could lose the deletions.
 
 use crate::{
     IngestError,
@@ -11,11 +12,11 @@ use crate::{
 use ax_model::{RepoName, now_ms};
 use std::time::Duration;
 
-/// How long the checkpoint of a removal stays. Kafka may lose what it had not flushed. Ingest notices that within
-/// seconds, unless it is down.
+/// How long to retain the checkpoint of a removed repository. Kafka can lose unflushed records.
+/// Ingest detects that within seconds, unless it is down.
 const KEEP_REMOVAL_FOR: Duration = Duration::from_secs(7 * 24 * 3600);
 
-/// The names of repositories that have to be removed. Deletes the checkpoints of old removals.
+/// Returns the names of the repositories to remove, and deletes the checkpoints of old removals.
 pub(super) async fn find(records: &dyn Records) -> Result<Vec<String>, IngestError> {
     let mut orphans = Vec::new();
     for Orphan { name, removed_at_ms } in records.orphans().await? {
@@ -32,7 +33,7 @@ fn is_old(at_ms: i64) -> bool {
     u128::from(now_ms().abs_diff(at_ms)) > KEEP_REMOVAL_FOR.as_millis()
 }
 
-/// Deletes the checkpoint of a removal, unless the repository was registered again meanwhile.
+/// Deletes the checkpoint of a removed repository, unless it has since been registered again.
 async fn forget(records: &dyn Records, name: &str) -> Result<(), IngestError> {
     let Ok(name) = RepoName::new(name) else { return Ok(()) };
     let Some(stored) = records.load(&name).await? else { return Ok(()) };

@@ -1,9 +1,10 @@
-//! Publishes what `ax status` says of a repository.
+//! Publishes the per-repository progress that `ax status` displays.
 //!
-//! Only the coordination store keeps it, which may lose it, come back from a backup, or not answer. So this process
-//! remembers what it said of each repository that it works on. Where the store says something else, the repository is
-//! looked at again, and each look ends by writing what the store does not say. The look comes first, since another
-//! process may have claimed the repository meanwhile.
+//! Progress is stored only in the coordination store, which can lose it, be restored from a backup,
+//! or be unavailable. This process therefore remembers what it last reported for each of its
+//! repositories. If the stored value differs, the repository is checked again, and each check ends
+//! by correcting the stored value. The check comes first, because another process may have claimed
+//! the repository in the meantime.
 
 use super::Shared;
 use crate::{
@@ -13,7 +14,7 @@ use crate::{
 use ax_proto::cluster::IngestProgress;
 use std::time::Duration;
 
-/// Longest wait until progress is published.
+/// Timeout for publishing progress.
 const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Publishes progress in this process and in the coordination store.
@@ -23,24 +24,24 @@ pub(super) async fn show(deps: &Deps, shared: &Shared, progress: &Progress) {
     write(deps, now).await;
 }
 
-/// The same for the end of a step. Most steps find nothing, and then there is nothing to write.
+/// Publishes progress at the end of a step. Most steps find no changes and need no write.
 pub(super) async fn show_end(deps: &Deps, shared: &Shared, progress: &Progress) {
     let now = with_failing_since(deps, shared, progress.publish());
     let before = remember(shared, now.clone());
-    // The store's answer may be older than what this process wrote during the step.
+    // The cached row may predate what this process wrote during the step.
     if before.is_some_and(|before| !is_same(&before, &now)) || !is_shown(deps, &now) {
         write(deps, now).await;
     }
 }
 
-/// The repositories of which the store does not say what this process said last.
+/// Returns the repositories whose stored progress differs from this process's last report.
 pub(super) fn not_shown(deps: &Deps, shared: &Shared) -> Vec<String> {
     let said = shared.progress.borrow();
     let missing = said.iter().filter(|(_, said)| !is_shown(deps, said));
     missing.map(|(name, _)| name.clone()).collect()
 }
 
-/// Carries the start of a series of failures from one attempt to the next, and from one process to the next.
+/// Carries the start time of a run of failures over to later attempts and other processes.
 fn with_failing_since(deps: &Deps, shared: &Shared, now: IngestProgress) -> IngestProgress {
     if now.phase == Phase::Done.as_str() {
         return now;
@@ -61,8 +62,8 @@ fn remember(shared: &Shared, now: IngestProgress) -> Option<IngestProgress> {
 async fn write(deps: &Deps, now: IngestProgress) {
     match tokio::time::timeout(TIMEOUT, deps.records.show(now)).await {
         Ok(Ok(())) => {}
-        Ok(Err(error)) => tracing::debug!(%error, "progress not shown"),
-        Err(_) => tracing::debug!("progress not shown in time"),
+        Ok(Err(error)) => tracing::debug!(%error, "cannot publish progress"),
+        Err(_) => tracing::debug!("timed out publishing progress"),
     }
 }
 
@@ -70,7 +71,7 @@ fn is_shown(deps: &Deps, said: &IngestProgress) -> bool {
     deps.records.shown(&said.name).is_some_and(|shown| is_same(&shown, said))
 }
 
-/// Whether two rows differ in nothing but times and counts.
+/// Checks whether two rows are equal, ignoring times and counts.
 fn is_same(one: &IngestProgress, other: &IngestProgress) -> bool {
     let said = |row: &IngestProgress| (row.phase.clone(), row.failure.clone(), row.version.clone());
     said(one) == said(other)

@@ -1,4 +1,4 @@
-//! One step in a task of its own: claims the repository, and publishes progress meanwhile.
+//! Runs one step in its own task: claims the repository, and publishes progress while it runs.
 
 use super::{Discard, Shared, show::show, trace::StepTrace};
 use crate::{
@@ -20,10 +20,10 @@ use std::{
 
 /// How often progress is published.
 const PUBLISH_EVERY: Duration = Duration::from_millis(500);
-/// The progress of a step that takes longer is published even if it finds nothing.
+/// Duration after which a step publishes progress even if it has found no changes.
 const LONG: Duration = Duration::from_secs(10);
 
-/// One step.
+/// The inputs for one step.
 pub(super) struct Step {
     pub(super) deps: Deps,
     pub(super) config: IngestConfig,
@@ -38,21 +38,21 @@ pub(super) struct Step {
     pub(super) trace: StepTrace,
 }
 
-/// A step that ended.
+/// A finished step.
 pub(super) struct Finished {
     pub(super) name: String,
     pub(super) worker: Worker,
     pub(super) claim: Option<Arc<dyn Claim>>,
-    /// `None` when another process has claimed the repository.
+    /// Result of the step, or `None` if another process has claimed the repository.
     pub(super) result: Option<Result<SyncReport, IngestError>>,
     pub(super) progress: Arc<Progress>,
     pub(super) took: Duration,
-    /// Trace contexts of its causes.
+    /// Trace contexts of the step's triggers.
     pub(super) causes: Causes,
 }
 
 impl Step {
-    /// Claims the repository and makes the step.
+    /// Claims the repository and runs the step.
     pub(super) async fn run(mut self) -> Finished {
         let started = Instant::now();
         let name = self.worker.name().clone();
@@ -82,7 +82,8 @@ impl Step {
         Finished { name, worker, claim, result, progress, took, causes }
     }
 
-    /// The claim of the last step, or a new one; `None` when another process has claimed the repository.
+    /// Reuses the previous step's claim or acquires a new one. Returns `None` if another process
+    /// has claimed or requested the repository.
     async fn claim(&mut self) -> Result<Option<Arc<dyn Claim>>, IngestError> {
         if let Some(held) = self.claim.take().filter(|claim| !claim.is_lost()) {
             if held.is_requested() {
@@ -122,7 +123,7 @@ impl Step {
                 result = &mut work => return result,
                 _ = tick.tick() => {
                     if !progress.is_import() && started.elapsed() < LONG {
-                        continue; // most steps find nothing
+                        continue; // most steps find no changes
                     }
                     let shown = show(&self.deps, &self.shared, progress);
                     tokio::select! {

@@ -1,25 +1,25 @@
-//! The spans of a step. A push causes a step within its own trace. A poll that finds nothing needs no trace; one that
-//! finds changes begins a trace when it appends them.
+//! Tracing spans for a step. A step triggered by a push joins the trace of that push. A poll is not
+//! traced unless it finds changes, in which case a trace starts when they are appended.
 
 use crate::{IngestError, Outcome, SyncReport};
 use ax_telemetry::{Causes, propagation};
 use tracing::{Span, field::Empty};
 
-/// Further trace contexts on a change, of about 60 bytes each.
+/// Maximum number of additional trace contexts per change. Each takes about 60 bytes.
 const MAX_ALSO: usize = 7;
 
-/// The spans of one step.
+/// The spans for one step.
 pub(super) struct StepTrace {
     causes: Causes,
     span: Span,
-    /// Spans for the other pushes that this step answers, since a span has one parent.
+    /// Spans for the other pushes that this step handles. A span can only have one parent.
     others: Vec<Span>,
-    /// Trace context of the emission before this step.
+    /// Trace context of the previous emission.
     last_emission: Option<String>,
 }
 
 impl StepTrace {
-    /// Begins the spans of a step of repository `repo`.
+    /// Starts the spans for a step of `repo`.
     pub(super) fn begin(repo: &str, causes: Causes, last_emission: Option<String>) -> Self {
         let [first, others @ ..] = causes.contexts() else {
             let span = tracing::info_span!(target: "ax_ingest::untraced", "sync", repo);
@@ -38,17 +38,18 @@ impl StepTrace {
         Self { span, others, last_emission, causes }
     }
 
-    /// The span for the work of the step.
+    /// Returns the span that the step runs in.
     pub(super) fn span(&self) -> Span {
         self.span.clone()
     }
 
-    /// Trace contexts of the other pushes. Only a few, since every change that the step appends has them.
+    /// Returns the trace contexts of the other pushes. The number is capped, because they are
+    /// attached to every change.
     pub(super) fn also(&self) -> Vec<String> {
         self.others.iter().take(MAX_ALSO).filter_map(propagation::of).collect()
     }
 
-    /// Ends the spans, and returns the causes of the step.
+    /// Ends the spans and returns the step's triggers.
     pub(super) fn ended(self, result: Option<&Result<SyncReport, IngestError>>) -> Causes {
         let outcome = match result {
             None => "another process has the repository",
@@ -61,7 +62,8 @@ impl StepTrace {
         };
         for span in self.others.iter().chain([&self.span]) {
             span.record("outcome", outcome);
-            // An earlier step emitted the push before its webhook came, so that the changes are in its trace.
+            // An earlier step emitted the push before its webhook arrived, so link to that step's
+            // trace.
             if let (Some(earlier), "up to date") = (&self.last_emission, outcome) {
                 propagation::follows(span, earlier);
             }

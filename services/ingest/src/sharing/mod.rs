@@ -1,8 +1,9 @@
-//! Shares the work between ingest processes: forwards pushes to the process that holds a repository, and moves repositories
-//! to a process that has too few.
+//! Shares work between ingest processes: forwards pushes to the process that holds a repository,
+//! and moves repositories to processes that have too few.
 //!
-//! Processes send each other requests through the coordination store, so they need no network path to each other. A lost
-//! request is harmless: the next poll finds the push, and the next round requests the repository again.
+//! Processes exchange requests through the coordination store, so they do not need to reach each
+//! other directly. A lost request is harmless: the next poll finds the push, and the next
+//! rebalancing round requests the repository again.
 
 mod rebalance;
 
@@ -11,19 +12,20 @@ use ax_cluster::{IngestRequest, Rows};
 use ax_coordination::Expect;
 use std::sync::Arc;
 
-/// Works until it is dropped.
+/// Runs until dropped.
 pub async fn run(records: Arc<ClusterRecords>, ingest: IngestHandle) {
     tokio::join!(handle_requests(&records, &ingest), rebalance::run(&records, &ingest));
 }
 
-/// Checks each repository for which there is a new request. The check also hands a requested repository over.
+/// Triggers a check for each repository with a new request. The check also performs any handover.
 async fn handle_requests(records: &ClusterRecords, ingest: &IngestHandle) {
     let mut table = records.follow_requests();
     let mut handled = Rows::<IngestRequest>::default();
     loop {
         let requests = table.loaded().await;
         for (id, request) in requests.iter().filter(|(id, it)| handled.get(*id) != Some(it)) {
-            // The deletion comes before the check, so that the check also covers a request that the deletion overwrites.
+            // Delete before checking, so that the check also covers any newer request lost by the
+            // deletion.
             if request.taker.is_empty()
                 && ingest.holds(&request.name)
                 && let Err(error) = records.cluster().delete::<IngestRequest>(id, Expect::Any).await

@@ -1,7 +1,8 @@
-//! Takes repositories over from busier processes, a few at a time.
+//! Takes over repositories from busier processes, a few at a time.
 //!
-//! The process that has too few repositories asks for them, because only it can tell whether a local path exists on its
-//! machine. The holder releases its claim between two checks. While the request exists, no third process claims the repository.
+//! The underloaded process makes the request, because only it can check whether a local path exists
+//! on its machine. The holder releases its claim between checks. While the request exists, no third
+//! process claims the repository.
 
 use crate::{
     IngestError, IngestHandle, Phase,
@@ -16,21 +17,21 @@ use ax_telemetry::try_blocking;
 use std::{collections::BTreeMap, time::Duration};
 use tokio::time::sleep;
 
-/// Time between two rounds.
+/// Interval between rebalancing rounds.
 const ROUND_EVERY: Duration = Duration::from_secs(10);
-/// Maximum number of repositories that move in one round. Each has to be cloned again.
+/// Maximum number of repositories moved per round. Each one must be cloned again.
 const MOVES_PER_ROUND: usize = 8;
-/// Time between two attempts to claim the requested repositories.
+/// Interval between attempts to claim the requested repositories.
 const CLAIM_EVERY: Duration = Duration::from_millis(500);
-/// Number of such attempts before the requests are withdrawn.
+/// Number of claim attempts before the requests are withdrawn.
 const CLAIM_ATTEMPTS: u32 = 30;
-/// How long a process takes no repositories after it has had to hand some back.
+/// How long a process stops taking repositories after it has had to hand some back.
 const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(1800);
 
-/// Repositories with their former holders.
+/// Moved repositories, mapped to their previous holders.
 type Moves = BTreeMap<String, String>;
 
-/// Works until it is dropped.
+/// Runs until dropped.
 pub(super) async fn run(records: &ClusterRecords, ingest: &IngestHandle) {
     let members = records.cluster().table::<Member>();
     let mut moved = Moves::new();
@@ -42,8 +43,9 @@ pub(super) async fn run(records: &ClusterRecords, ingest: &IngestHandle) {
             continue; // They are still being cloned.
         }
         if !moved.is_empty() {
-            // They worked for their former holders. This process may lack a key, a route or disk space.
-            tracing::warn!(repos = ?moved.keys(), "cannot read repositories that it took over; handing them back");
+            // They synced on their previous holders. This process may lack a key, a route or disk
+            // space.
+            tracing::warn!(repos = ?moved.keys(), "cannot read the repositories taken over from other processes; handing them back");
             if let Err(error) = transfer(records, ingest, &std::mem::take(&mut moved)).await {
                 tracing::debug!(%error, "cannot hand repositories back");
             }
@@ -53,12 +55,12 @@ pub(super) async fn run(records: &ClusterRecords, ingest: &IngestHandle) {
         let num_processes = rows.values().filter(|member| member.role() == Role::Ingest).count();
         match run_round(records, ingest, num_processes).await {
             Ok(moves) => moved = moves,
-            Err(error) => tracing::debug!(%error, "cannot rebalance; the next round tries again"),
+            Err(error) => tracing::debug!(%error, "cannot rebalance; will retry in the next round"),
         }
     }
 }
 
-/// Returns the repositories that it has requested.
+/// Runs one rebalancing round, and returns the requested repositories.
 async fn run_round(
     records: &ClusterRecords,
     ingest: &IngestHandle,
@@ -87,7 +89,7 @@ async fn run_round(
     Ok(moves)
 }
 
-/// False for a local path that is missing or empty on this machine. Blocking.
+/// Returns false for a local path that is missing or empty on this machine. Blocking.
 fn is_reachable(source: &str) -> bool {
     match SourceLocation::parse(source) {
         Ok(SourceLocation::Local(path)) => path.read_dir().is_ok_and(|mut it| it.next().is_some()),
@@ -117,8 +119,8 @@ fn choose(
     from_busy.take(missing.min(MOVES_PER_ROUND)).collect()
 }
 
-/// Moves each repository to its taker, which may be this process. It always withdraws the requests, because they keep all other
-/// processes out.
+/// Moves each repository to its new holder, which may be this process. Always withdraws the
+/// requests afterwards, because they lock out all other processes.
 async fn transfer(
     records: &ClusterRecords,
     ingest: &IngestHandle,

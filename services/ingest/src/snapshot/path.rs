@@ -1,19 +1,19 @@
-//! Converts git's paths to the paths of document keys. Git's are bytes without a limit, and those of keys are text of
-//! at most 4,096 bytes.
+//! Converts git paths to document key paths. Git paths are byte strings of any length, whereas key
+//! paths are UTF-8 of at most 4,096 bytes.
 
 use ax_model::ContentHash;
 use gix::bstr::BStr;
 use std::fmt::Write as _;
 
-/// Longest path of a document key, as `ax_model::DocKey` has it.
+/// Maximum path length in a document key. Matches the limit in `ax_model::DocKey`.
 const MAX_BYTES: usize = 4096;
-/// The first bytes of a longer path that stay, before its hash.
+/// Number of leading bytes of an overlong path that are preserved before the hash.
 const KEPT_BYTES: usize = 4000;
 
-/// The path in a document key. Distinct paths stay distinct, so that no two files get the same key:
+/// Converts a git path to a key path. Distinct paths stay distinct, so no two files share a key:
 ///
-/// - A byte that is not UTF-8 becomes U+FFFD and two hex digits. So does each byte of a real U+FFFD.
-/// - A path over the limit is cut, and ends with `…` and a hash of the whole path.
+/// - An invalid UTF-8 byte becomes U+FFFD plus two hex digits, as does each byte of a real U+FFFD.
+/// - An overlong path is truncated, and ends with `…` and a hash of the whole path.
 pub fn key_path(raw: &BStr) -> String {
     let text = match std::str::from_utf8(raw) {
         Ok(text) if !text.contains(char::REPLACEMENT_CHARACTER) => text.to_owned(),

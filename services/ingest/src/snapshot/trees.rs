@@ -1,4 +1,4 @@
-//! Reads trees from an object database, and checks each against its id.
+//! Reads trees from an object database, and verifies each against its ID.
 
 use crate::error::explain;
 use gix::{
@@ -12,7 +12,7 @@ use gix::{
 pub enum TreeMode {
     /// A directory.
     Directory,
-    /// A file, link or submodule.
+    /// A file, symlink or submodule.
     File(ax_model::FileKind),
 }
 
@@ -21,33 +21,33 @@ pub enum TreeMode {
 pub struct TreeEntry {
     /// Name, without a slash.
     pub name: BString,
-    /// Its kind.
+    /// Kind of entry.
     pub mode: TreeMode,
-    /// Tree, blob, or commit of a submodule.
+    /// ID of the tree, blob or submodule commit.
     pub id: ObjectId,
 }
 
-/// An object that is missing, damaged or of another kind.
+/// An error for an object that is missing, corrupt or of the wrong type.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("object {id}: {reason}")]
 pub struct TreeError {
-    /// The object.
+    /// ID of the object.
     pub id: ObjectId,
-    /// What is wrong.
+    /// Description of the problem.
     pub reason: String,
 }
 
 /// A source of trees: an object database, or a map in tests.
 pub trait Trees {
-    /// The entries of a tree.
+    /// Returns the entries of a tree.
     fn tree(&self, id: ObjectId) -> Result<Vec<TreeEntry>, TreeError>;
 
-    /// The blob of a `.gitattributes` file. `None` when it cannot be read: then it sets no attributes, and the file
-    /// itself is listed as unreadable.
+    /// Returns the contents of a `.gitattributes` blob, or `None` if it cannot be read. An
+    /// unreadable file sets no attributes, and is itself listed as unreadable.
     fn attributes(&self, id: ObjectId) -> Option<Vec<u8>>;
 }
 
-/// Trees of a git object database.
+/// Trees read from a git object database.
 pub struct OdbTrees<'a>(pub &'a gix::Repository);
 
 impl Trees for OdbTrees<'_> {
@@ -56,7 +56,7 @@ impl Trees for OdbTrees<'_> {
         TreeRefIter::from_bytes(&data, self.0.object_hash())
             .map(|entry| {
                 let entry = entry
-                    .map_err(|error| TreeError { id, reason: format!("not a tree: {error}") })?;
+                    .map_err(|error| TreeError { id, reason: format!("invalid tree: {error}") })?;
                 check_name(id, entry.filename)?;
                 Ok(TreeEntry {
                     name: entry.filename.to_owned(),
@@ -70,15 +70,15 @@ impl Trees for OdbTrees<'_> {
     fn attributes(&self, id: ObjectId) -> Option<Vec<u8>> {
         let header = self.0.try_find_header(id).ok().flatten()?;
         if header.size() > crate::attributes::MAX_ATTRIBUTE_BYTES as u64 {
-            tracing::warn!(%id, num_bytes = header.size(), "attribute file ignored: over 1 MiB");
+            tracing::warn!(%id, num_bytes = header.size(), "ignoring an attributes file larger than 1 MiB");
             return None;
         }
         read_verified(self.0, id, Kind::Blob).ok()
     }
 }
 
-/// Reads an object and checks it against its id. Git's packs have no checksum for each object, so that a flipped bit in
-/// a delta would make a wrong file that looks right.
+/// Reads an object and verifies it against its ID. Git packs have no per-object checksum, so a
+/// flipped bit in a delta could otherwise yield a plausible but wrong file.
 pub fn read_verified(
     repo: &gix::Repository,
     id: ObjectId,
@@ -86,24 +86,24 @@ pub fn read_verified(
 ) -> Result<Vec<u8>, TreeError> {
     let fail = |reason: String| TreeError { id, reason };
     if id.kind() != repo.object_hash() {
-        return Err(fail("its name is of another kind than the repository's".to_owned()));
+        return Err(fail("the ID uses a different hash algorithm from the repository".to_owned()));
     }
     let mut object = repo.find_object(id).map_err(|error| fail(explain(&error)))?;
     if object.kind != kind {
-        return Err(fail(format!("is a {}, not a {kind}", object.kind)));
+        return Err(fail(format!("expected a {kind}, found a {}", object.kind)));
     }
     let found = gix::objs::compute_hash(repo.object_hash(), kind, &object.data)
         .map_err(|error| fail(explain(&error)))?;
     if found != id {
-        return Err(fail(format!("its bytes hash to {found}")));
+        return Err(fail(format!("hash mismatch: the content hashes to {found}")));
     }
     Ok(std::mem::take(&mut object.data))
 }
 
-/// Refuses names that git would not check out, since two files could then have the same path.
+/// Rejects names that git would not check out, because they could give two files the same path.
 fn check_name(id: ObjectId, name: &gix::bstr::BStr) -> Result<(), TreeError> {
     if name.is_empty() || name.find_byteset(b"/\0").is_some() {
-        return Err(TreeError { id, reason: format!("has an entry named {name:?}") });
+        return Err(TreeError { id, reason: format!("invalid entry name {name:?}") });
     }
     Ok(())
 }

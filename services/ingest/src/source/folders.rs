@@ -1,5 +1,6 @@
-//! Finds out whether a git repository has changed, without opening it: from the folders and files with its branches.
-//! With thousands of repositories without changes, most of the cost was to open them.
+//! Detects changes to a git repository without opening it, by checking the files and directories
+//! that store its branches. With thousands of idle repositories, opening them would dominate the
+//! cost.
 
 use crate::watcher::{Interest, Renewal};
 use std::{
@@ -11,29 +12,29 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-/// Two writes within one tick of a file system's clock leave the same time. This is longer than the longest tick.
+/// Upper bound on file system timestamp resolution. Two writes in one tick get the same timestamp.
 const COARSEST: Duration = Duration::from_secs(3);
 
-/// The folders of one repository on this machine.
+/// The git directories of a local repository.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GitFolders {
     /// The registered path.
     place: PathBuf,
-    /// Folder of its HEAD.
+    /// Directory that contains `HEAD`.
     git_dir: PathBuf,
-    /// Folder of its branches, which work trees share.
+    /// Directory that contains the branches, shared by all worktrees.
     common_dir: PathBuf,
 }
 
 impl GitFolders {
-    /// The folders of an open repository.
+    /// Collects the directories of an open repository.
     pub fn new(place: &Path, repo: &gix::Repository) -> Self {
         let (git_dir, common_dir) = (repo.git_dir().to_owned(), repo.common_dir().to_owned());
         Self { place: place.to_owned(), git_dir, common_dir }
     }
 
-    /// Watches the files and folders in which branches change. Links to other places are not followed, so that a
-    /// repository with such links cannot be watched.
+    /// Watches the files and directories that store branches. Symlinks are not followed, so a
+    /// repository that uses them here cannot be watched.
     pub fn watch(&self, renewal: &mut Renewal<'_>) {
         renewal.add_way_to(&self.place);
         for folder in [&self.git_dir, &self.common_dir] {
@@ -45,7 +46,7 @@ impl GitFolders {
         }
         let mut folders = vec![self.heads()];
         while let Some(folder) = folders.pop().filter(|_| renewal.is_whole()) {
-            renewal.add(&folder, Interest::Refs); // before it is read
+            renewal.add(&folder, Interest::Refs); // watch before reading
             let Ok(entries) = std::fs::read_dir(&folder) else { return renewal.give_up() };
             for entry in entries.flatten() {
                 match entry.file_type() {
@@ -57,8 +58,9 @@ impl GitFolders {
         }
     }
 
-    /// A number that changes with each change of a branch, of HEAD, or of the configuration. `None` when one of their
-    /// files was written just now, since another write may leave the same times, or when one is a link. Blocking.
+    /// Returns a hash that changes whenever a branch, `HEAD` or the configuration changes. Returns
+    /// `None` if one of the files is a symlink, or is so recent that another write could leave its
+    /// times unchanged. Blocking.
     pub fn fingerprint(&self) -> Option<u64> {
         let mut files = Files::default();
         files.read(self).ok()?;
@@ -71,21 +73,22 @@ impl GitFolders {
     }
 }
 
-/// Collects the times and sizes of files.
+/// Accumulates a hash of file times and sizes.
 #[derive(Default)]
 struct Files {
-    /// Sum of a hash for each file, so that the order in which a folder lists them does not matter.
+    /// Sum of the per-file hashes, which is independent of directory listing order.
     sum: u64,
     newest: Option<SystemTime>,
 }
 
 impl Files {
     fn read(&mut self, folders: &GitFolders) -> io::Result<()> {
-        // Only the identity of these folders counts, since other work changes them, too.
+        // Hash only the identity of these directories, because unrelated activity also modifies
+        // them.
         for folder in [&folders.place, &folders.place.join(".git"), &folders.common_dir] {
             match std::fs::metadata(folder) {
                 Ok(found) if found.is_dir() => self.add(folder, [found.dev(), found.ino()]),
-                Ok(_) => self.file(folder)?, // the `.git` file of a work tree, which names its folder
+                Ok(_) => self.file(folder)?, // a worktree's `.git` file, which points to its git dir
                 Err(error) if error.kind() == ErrorKind::NotFound => {} // a bare repository
                 Err(error) => return Err(error),
             }
@@ -113,7 +116,8 @@ impl Files {
         Ok(())
     }
 
-    /// Adds what each write changes: the times or the size, or the inode when the file is replaced.
+    /// Hashes the metadata that a write changes: the times, the size, and the inode of a replaced
+    /// file.
     fn file(&mut self, path: &Path) -> io::Result<()> {
         let found = std::fs::metadata(path)?;
         let (written, changed) = (found.mtime_nsec(), found.ctime_nsec());
@@ -130,7 +134,7 @@ impl Files {
     }
 }
 
-/// When a file or its metadata changed last. Nobody can set that time back.
+/// Returns a file's status change time (ctime), which users cannot backdate.
 fn changed_at(found: &Metadata) -> SystemTime {
     let seconds = u64::try_from(found.ctime()).unwrap_or_default();
     let nanos = u32::try_from(found.ctime_nsec()).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! Reads a git repository on this machine from its refs and its object database.
+//! Reads the refs and object database of a local git repository.
 
 use super::{BranchTip, GitFolders, SourceLocation};
 use crate::{IngestError, error::explain};
@@ -14,14 +14,15 @@ use std::{
     time::SystemTime,
 };
 
-/// Memory of each reading thread for the bases of deltas, in bytes.
+/// Size of each reader thread's delta base cache, in bytes.
 const DELTA_CACHE_BYTES: usize = 16 << 20;
-/// Branch name for a detached HEAD in a repository without branches. Continuous integration makes such clones, and
-/// their index must not be empty.
+/// Branch name used for a detached `HEAD` in a repository with no branches. CI systems create such
+/// clones, and their index must not be empty.
 const DETACHED: &str = "HEAD";
 
-/// Most packs of an open repository: the present ones and some more. The library's own limit for repositories that are
-/// not trusted is 32 packs. Each repository that is not repacked for a while has more.
+/// Maximum number of packs in an open repository: the current number plus headroom. gix limits
+/// untrusted repositories to 32 packs, which any repository exceeds unless it is repacked
+/// regularly.
 pub(super) const SLOTS: Slots = Slots::AsNeededByDiskState { multiplier: 2.0, minimum: 512 };
 
 /// An open repository.
@@ -31,28 +32,28 @@ pub struct GitRepo {
     folders: GitFolders,
 }
 
-/// The branches with their commits, and the time of the configuration, which has facts of the repository. Equal values
-/// mean that nothing has changed.
+/// The branches and their commits, plus the modification time of the configuration, which holds
+/// repository metadata. If two values are equal, nothing has changed.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Refs {
-    /// The branch that HEAD names, even before its first commit; empty when HEAD is detached.
+    /// The branch that `HEAD` points to, even if it has no commits. Empty if `HEAD` is detached.
     pub default_branch: String,
-    /// Branch and commit, sorted by name.
+    /// Branch names and commits, sorted by name.
     pub heads: Vec<(String, ObjectId)>,
-    /// When its configuration was written.
+    /// Modification time of the git configuration.
     pub configured_at: Option<SystemTime>,
-    /// A branch is a symbolic ref. Its target need not be a branch.
+    /// Whether any branch is a symbolic ref, whose target may not be a branch.
     pub has_aliases: bool,
 }
 
 impl GitRepo {
-    /// True when `path` looks like a repository, bare or with a work tree.
+    /// Checks whether `path` looks like a git repository, either bare or with a worktree.
     pub fn looks_like_one(path: &Path) -> bool {
         path.join(".git").exists() || (path.join("HEAD").is_file() && path.join("objects").is_dir())
     }
 
-    /// Opens a repository. Only its own configuration is read. Replacement objects are ignored: they are for people who
-    /// rewrite history, and would not match their ids.
+    /// Opens a repository, reading only its own configuration. Replacement objects are ignored,
+    /// because they rewrite history and would not match their IDs.
     pub fn open(path: &Path, place: &str) -> Result<Self, IngestError> {
         let options = gix::open::Options::isolated()
             .config_overrides(["core.useReplaceRefs=false"])
@@ -68,12 +69,13 @@ impl GitRepo {
         Ok(Self { repo, place: place.to_owned(), folders })
     }
 
-    /// The path or URL that it stands for, without secrets.
+    /// Returns the path or URL of the source, without secrets.
     pub fn place(&self) -> &str {
         &self.place
     }
 
-    /// Where a bare clone comes from. It has no folder for its submodules, which are found from there.
+    /// Returns the origin URL of a bare clone. A bare clone has no submodule checkouts, so its
+    /// submodules are resolved from this URL.
     pub fn origin(&self) -> Option<gix::Url> {
         let repo = self.repo.to_thread_local();
         let url = repo.config_snapshot().string("remote.origin.url")?.to_string();
@@ -83,33 +85,33 @@ impl GitRepo {
         }
     }
 
-    /// The folders with its branches.
+    /// Returns the directories that store the branches.
     pub fn folders(&self) -> &GitFolders {
         &self.folders
     }
 
-    /// A handle for another thread.
+    /// Returns a handle that can be sent to another thread.
     pub fn handle(&self) -> gix::ThreadSafeRepository {
         self.repo.clone()
     }
 
-    /// The file of its own configuration.
+    /// Returns the path of the repository's configuration file.
     pub fn config_path(&self) -> PathBuf {
         self.repo.to_thread_local().common_dir().join("config")
     }
 
-    /// The branches now.
+    /// Reads the current branches.
     pub fn refs(&self) -> Result<Refs, IngestError> {
         let repo = self.repo.to_thread_local();
-        // While a repository is being deleted, it must not pass for one without branches.
+        // A repository that is being deleted must not be mistaken for one with no branches.
         let needed = [(repo.git_dir(), "HEAD"), (repo.common_dir(), "refs")];
         if let Some((_, name)) = needed.iter().find(|(folder, name)| !folder.join(name).exists()) {
-            let reason = format!("its {name} is gone");
+            let reason = format!("`{name}` is missing");
             return Err(IngestError::Vanished { place: self.place.clone(), reason });
         }
         let corrupt = |error: gix::Error| IngestError::Corrupt(explain(&error));
-        // Without this, the library reads packed refs again only when their file has a later time. A second write
-        // within the same tick of the clock does not change the time.
+        // Otherwise gix only reloads packed refs when the file's timestamp advances, and would miss
+        // a second write in the same clock tick.
         let is_packed = repo.common_dir().join("packed-refs").exists();
         let refreshed = repo.refs.force_refresh_packed_buffer();
         if is_packed {
@@ -128,8 +130,12 @@ impl GitRepo {
                 TargetRef::Symbolic(_) => match reference.into_fully_peeled_id() {
                     Ok(id) => id.detach(),
                     Err(error) => {
-                        // In git, too, a symbolic ref without a target is no branch.
-                        tracing::debug!(name, reason = explain(&error), "a dangling branch");
+                        // git does not treat a dangling symbolic ref as a branch either.
+                        tracing::debug!(
+                            name,
+                            reason = explain(&error),
+                            "ignoring a dangling branch"
+                        );
                         continue;
                     }
                 },
@@ -145,8 +151,8 @@ impl GitRepo {
         Ok(Refs { default_branch, heads, configured_at, has_aliases })
     }
 
-    /// The tree and the time of each branch's commit, and the names of branches that refer to something else than a
-    /// commit.
+    /// Returns the tree and commit time of each branch, and the names of branches that do not point
+    /// to a commit.
     pub fn tips(&self, refs: &Refs) -> Result<(Vec<BranchTip>, Vec<String>), IngestError> {
         let repo = self.repo.to_thread_local();
         let (mut tips, mut others) = (Vec::new(), Vec::new());
@@ -160,7 +166,8 @@ impl GitRepo {
     }
 }
 
-/// A handle for one thread, with a cache for delta bases, since neighbours in a pack share them.
+/// Returns a thread-local handle with a delta base cache. Neighbouring objects in a pack share
+/// bases.
 pub(crate) fn thread_handle(repo: &gix::ThreadSafeRepository) -> gix::Repository {
     let mut repo = repo.to_thread_local();
     repo.objects.set_pack_cache(|| {
@@ -169,7 +176,7 @@ pub(crate) fn thread_handle(repo: &gix::ThreadSafeRepository) -> gix::Repository
     repo
 }
 
-/// The tree of a commit, if both are there.
+/// Returns the tree of a commit, if both objects exist.
 pub(super) fn tree_of(repo: &gix::Repository, commit: ObjectId) -> Option<ObjectId> {
     let data = crate::snapshot::read_verified(repo, commit, Kind::Commit).ok()?;
     let tree = CommitRefIter::from_bytes(&data, repo.object_hash()).tree_id().ok()?;
@@ -179,14 +186,15 @@ pub(super) fn tree_of(repo: &gix::Repository, commit: ObjectId) -> Option<Object
 fn short_name(name: &gix::refs::FullNameRef) -> String {
     let full = name.as_bstr();
     let short = full.strip_prefix(b"refs/heads/").unwrap_or(full);
-    crate::snapshot::key_path(short.as_bstr()) // branch names are bytes, too
+    crate::snapshot::key_path(short.as_bstr()) // branch names are also arbitrary bytes
 }
 
 fn tip(repo: &gix::Repository, name: &str, commit: ObjectId) -> Result<BranchTip, IngestError> {
     let corrupt = |reason: String| IngestError::Corrupt(format!("branch {name}: {reason}"));
     let data = crate::snapshot::read_verified(repo, commit, Kind::Commit)
         .map_err(|error| corrupt(error.to_string()))?;
-    // Parses only the needed fields, since old tools wrote names and times that no parser accepts.
+    // Parse only the required fields, because old tools wrote names and times that cannot be
+    // parsed.
     let parsed = || CommitRefIter::from_bytes(&data, repo.object_hash());
     let tree = parsed().tree_id().map_err(|error| corrupt(format!("commit {commit}: {error}")))?;
     let seconds = parsed().committer().map(|by| by.seconds()).unwrap_or_default();

@@ -1,26 +1,27 @@
-//! Reads facts of a git repository on this machine from its own configuration.
+//! Reads repository metadata from the git configuration of a local repository.
 //!
-//! The keys are those of Zoekt's mirroring tools and indexer, so that clones made for Zoekt work here, too:
-//! `zoekt.archived`, `zoekt.fork`, `zoekt.public`, and for the rank `zoekt.priority` or, without it,
-//! `zoekt.github-stars`. The file is read for each snapshot, and not when the repository is opened.
+//! The keys match those of Zoekt's mirroring tools and indexer, so clones made for Zoekt also work
+//! here: `zoekt.archived`, `zoekt.fork`, `zoekt.public` and, for the rank, `zoekt.priority` or else
+//! `zoekt.github-stars`. The file is read for every snapshot, not when the repository is opened.
 
 use ax_model::PartialFacts;
 use gix::config::{File, Source};
 use std::path::Path;
 
-/// The facts in a configuration file. None when it cannot be read, since the repository must not stop because of that.
+/// Reads the metadata from a configuration file. An unreadable file yields no metadata, because it
+/// must not stall the repository.
 pub(super) fn from_git_config(path: &Path) -> PartialFacts {
     match File::from_path_no_includes(path.to_owned(), Source::Local) {
         Ok(config) => from_config(&config),
         Err(error) => {
-            tracing::debug!(path = %path.display(), %error, "no facts read from git's configuration");
+            tracing::debug!(path = %path.display(), %error, "cannot read repository metadata from the git configuration");
             PartialFacts::default()
         }
     }
 }
 
 fn from_config(config: &File) -> PartialFacts {
-    // A value that cannot be parsed counts as unknown.
+    // Values that cannot be parsed are treated as unknown.
     let flag = |key: &str| config.boolean(key).ok().flatten();
     let priority = config.string("zoekt.priority").and_then(|text| rank(&text.to_string()));
     let stars = || config.string("zoekt.github-stars").and_then(|text| rank(&text.to_string()));
@@ -31,7 +32,7 @@ fn from_config(config: &File) -> PartialFacts {
     facts
 }
 
-/// Parses a rank, without the fraction that Zoekt allows.
+/// Parses a rank, dropping the fractional part that Zoekt allows.
 fn rank(text: &str) -> Option<u32> {
     let number: f64 = text.trim().parse().ok()?;
     (number >= 0.0).then_some(number as u32) // saturates

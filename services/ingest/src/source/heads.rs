@@ -1,4 +1,4 @@
-//! Chooses the branches that are indexed. Pure.
+//! Selects the branches to index. Does no I/O.
 
 use super::SnapshotOptions;
 use crate::IngestError;
@@ -11,25 +11,25 @@ use std::cmp::Reverse;
 pub struct BranchTip {
     /// Name without `refs/heads/`.
     pub name: String,
-    /// Commit.
+    /// Commit ID.
     pub commit: ObjectId,
-    /// Its tree.
+    /// Root tree of the commit.
     pub tree: ObjectId,
-    /// Committer's time, in milliseconds since 1970.
+    /// Committer time, in milliseconds since 1970.
     pub committed_at_ms: i64,
 }
 
-/// The branches to index, and those that are left out.
+/// The branches to index and the branches to omit.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Chosen {
-    /// The branch of HEAD first, then those with the newest commits.
+    /// Selected branches: the default branch first, then by most recent commit.
     pub taken: Vec<BranchTip>,
-    /// Names of the others, sorted.
+    /// Sorted names of the omitted branches.
     pub left_out: Vec<String>,
 }
 
-/// Takes branches up to the limit: that of HEAD first, then those with the newest commits. With patterns, only branches
-/// that match one.
+/// Selects branches up to the limit: the default branch first, then by most recent commit. If there
+/// are patterns, only matching branches are considered.
 pub fn choose(
     mut tips: Vec<BranchTip>,
     default_branch: &str,
@@ -48,7 +48,7 @@ pub fn choose(
     Ok(Chosen { taken, left_out })
 }
 
-/// Compiles the patterns of branches, which are globs.
+/// Compiles the branch glob patterns.
 pub(crate) fn compile(patterns: &[String]) -> Result<GlobSet, IngestError> {
     let bad = |error: globset::Error| IngestError::BadRegistration(format!("branches: {error}"));
     let mut set = GlobSetBuilder::new();

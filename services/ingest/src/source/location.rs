@@ -1,4 +1,4 @@
-//! Parses the source of a registration: a path on this machine, or a URL.
+//! Parses a registration's source, which is a local path or a URL.
 
 use crate::IngestError;
 use ax_model::without_secrets;
@@ -15,8 +15,8 @@ pub enum SourceLocation {
 }
 
 impl SourceLocation {
-    /// Parses `https://…`, `http://…`, `ssh://…`, `git://…`, `file://…`, `user@host:path`, or a path. Other schemes are
-    /// refused, since git's remote helpers run commands.
+    /// Parses `https://…`, `http://…`, `ssh://…`, `git://…`, `file://…`, `user@host:path`, or a
+    /// path. Other schemes are rejected, because git's remote helpers run commands.
     pub fn parse(source: &str) -> Result<Self, IngestError> {
         let refuse = |why: String| IngestError::BadRegistration(format!("source: {why}"));
         if source.is_empty() || source.contains('\0') {
@@ -26,18 +26,20 @@ impl SourceLocation {
             return Ok(Self::Local(PathBuf::from(source)));
         }
         let url = gix::url::parse(source).map_err(|error| {
-            refuse(format!("not a URL: {}", without_secrets(&error.to_string())))
+            refuse(format!("invalid URL: {}", without_secrets(&error.to_string())))
         })?;
         match url.scheme {
             Scheme::Https | Scheme::Http | Scheme::Ssh | Scheme::Git | Scheme::File => {
                 Ok(Self::Remote(Box::new(url)))
             }
-            _ => Err(refuse("expected https, http, ssh, git or file".into())),
+            _ => {
+                Err(refuse("unsupported URL scheme; expected https, http, ssh, git or file".into()))
+            }
         }
     }
 }
 
-/// Whether it is `host:path` or `user@host:path`, which have a colon before any slash.
+/// Checks for the scp-style forms `host:path` and `user@host:path`, with a colon before any slash.
 fn is_scp_like(source: &str) -> bool {
     source.split_once(':').is_some_and(|(host, path)| {
         !host.is_empty() && !path.is_empty() && !host.contains('/') && !host.starts_with('.')

@@ -1,4 +1,4 @@
-//! Sources of repositories: git on this machine, git on other machines, and plain directories.
+//! Repository sources: local git repositories, git remotes and plain directories.
 
 pub mod directory;
 mod folders;
@@ -34,48 +34,48 @@ use std::{
 };
 use submodules::MergedTrees;
 
-/// An open source of a repository.
+/// An open repository source.
 pub enum Source {
-    /// A git repository on this machine, or a mirror of one.
+    /// A local git repository, or the mirror of a remote.
     Git(GitSource),
-    /// A directory without git.
+    /// A plain directory that is not a git repository.
     Directory(DirectorySource),
 }
 
 /// A git repository.
 pub struct GitSource {
     repo: GitRepo,
-    /// For a remote: its mirror, and how to reach it.
+    /// The mirror and connection settings, if the source is a remote.
     mirror: Option<Box<(Mirror, Access)>>,
     submodules: Box<Submodules>,
 }
 
-/// A consistent state of a source, to be emitted.
+/// A consistent state of a source, ready to be emitted.
 pub struct Snapshot {
-    /// What the stream shall hold.
+    /// The state that the stream should contain.
     pub target: RepositoryState,
-    /// The branch that HEAD names; empty for a plain directory.
+    /// The branch that `HEAD` points to. Empty for a plain directory.
     pub default_branch: String,
-    /// Branches that are left out.
+    /// Branches that are not indexed.
     pub left_out: Vec<String>,
-    /// Time of the newest commit of each branch of `target`, in milliseconds since 1970.
+    /// Time of the newest commit on each branch of `target`, in milliseconds since 1970.
     pub committed_at_ms: Vec<i64>,
-    /// Totals of a plain directory. Those of git are counted during the emission.
+    /// Totals for a plain directory. For git, the totals are computed during the emission.
     pub totals: Option<Totals>,
-    /// The repository with the trees.
+    /// Repository that contains the trees.
     pub trees: gix::ThreadSafeRepository,
-    /// The repository itself. It is another one than `trees` when that also has the trees of submodules.
+    /// The source repository. Differs from `trees` if that also contains submodule trees.
     pub repo: gix::ThreadSafeRepository,
-    /// Submodules that could not be fetched, and why; empty when there are none.
+    /// Description of the submodules that could not be fetched, or empty if there are none.
     pub lack: String,
-    /// Folders on this machine in which a missing submodule may appear.
+    /// Local directories where a missing submodule may appear.
     pub missing: Vec<MissingSubmodule>,
-    /// The files of a plain directory. Git's are in `trees`.
+    /// The files of a plain directory. For git, the contents are in `trees`.
     pub files: Option<Arc<directory::LiveFiles>>,
 }
 
 impl Source {
-    /// Opens a source. A remote is not contacted yet. Blocking.
+    /// Opens a source, without contacting the remote. Blocking.
     pub fn open(config: &IngestConfig, name: &RepoName, source: &str) -> Result<Self, IngestError> {
         match SourceLocation::parse(source)? {
             SourceLocation::Remote(url) => {
@@ -124,7 +124,7 @@ impl Source {
         }
     }
 
-    /// The repository with its trees, as of the last snapshot.
+    /// Returns the repository that contains the trees of the last snapshot.
     pub fn trees(&self) -> gix::ThreadSafeRepository {
         match self {
             Self::Git(git) => git.submodules.trees().unwrap_or_else(|| git.repo.handle()),
@@ -132,7 +132,7 @@ impl Source {
         }
     }
 
-    /// Deletes trees of ours that none of `roots` needs, and returns their number. Blocking.
+    /// Deletes generated trees that are unreachable from `roots`, and returns the count. Blocking.
     pub fn collect(&self, roots: &[gix::ObjectId]) -> Result<u64, IngestError> {
         match self {
             Self::Git(git) => git.submodules.collect(roots),
@@ -140,8 +140,8 @@ impl Source {
         }
     }
 
-    /// The current refs, without a fetch. Equal refs mean that nothing has changed. `None` when only a snapshot can
-    /// tell. Blocking, and cheap.
+    /// Reads the current refs without fetching. If they are unchanged, so is the source. Returns
+    /// `None` if only a snapshot can detect changes. Blocking, but cheap.
     pub fn refs(&self) -> Result<Option<Refs>, IngestError> {
         match self {
             Self::Git(GitSource { repo, mirror: None, .. }) => repo.refs().map(Some),
@@ -149,7 +149,7 @@ impl Source {
         }
     }
 
-    /// Watches the files that a change would touch. A remote cannot be watched.
+    /// Watches the files that a change would modify. Remotes cannot be watched.
     pub fn watch(&self, renewal: &mut Renewal<'_>) {
         match self {
             Self::Git(GitSource { repo, mirror: None, .. }) => repo.folders().watch(renewal),
@@ -158,7 +158,8 @@ impl Source {
         }
     }
 
-    /// The folders that show with the source closed whether it has changed. `None` when only the open source can tell.
+    /// Returns the directories that reveal changes while the source is closed, or `None` if the
+    /// source must be open to detect changes.
     pub fn folders(&self) -> Option<&GitFolders> {
         match self {
             Self::Git(GitSource { repo, mirror: None, .. }) => Some(repo.folders()),
@@ -170,15 +171,15 @@ impl Source {
 /// Settings for a snapshot.
 #[derive(Debug, Clone, Copy)]
 pub struct SnapshotOptions<'a> {
-    /// Globs of branches; empty for all branches.
+    /// Branch glob patterns. Empty selects all branches.
     pub patterns: &'a [String],
-    /// Most branches.
+    /// Maximum number of branches.
     pub max_branches: usize,
-    /// Spread of the repository.
+    /// Number of shards to spread the repository over.
     pub spread: u32,
-    /// Limits by which texts are left out.
+    /// Settings that determine which texts are omitted.
     pub limits: Limits,
-    /// Facts from the registration. They override those in the repository's own configuration.
+    /// Metadata from the registration, which overrides the repository's git configuration.
     pub facts: PartialFacts,
 }
 
@@ -194,7 +195,7 @@ impl GitSource {
             self.repo = GitRepo::open(mirror.path(), self.repo.place())?;
         }
         let own = match self.mirror {
-            Some(_) => PartialFacts::default(), // the configuration of a mirror is ours
+            Some(_) => PartialFacts::default(), // ingest owns a mirror's configuration
             None => git_config_facts::from_git_config(&self.repo.config_path()),
         };
         let refs = self.repo.refs()?;
@@ -205,7 +206,7 @@ impl GitSource {
         let mut branches = Vec::with_capacity(taken.len());
         let mut committed_at_ms = Vec::with_capacity(taken.len());
         for tip in taken {
-            committed_at_ms.push(tip.committed_at_ms.min(now_ms)); // some clocks are ahead
+            committed_at_ms.push(tip.committed_at_ms.min(now_ms)); // some clocks run ahead
             branches.push(BranchAt {
                 name: tip.name,
                 commit: tip.commit.to_string(),

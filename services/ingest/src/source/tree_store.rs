@@ -1,5 +1,5 @@
-//! Stores trees that no repository has as loose objects of a small bare repository: those of a plain directory's scans,
-//! and those that join a repository with its submodules.
+//! Stores generated trees as loose objects in a small bare repository. They come from scanning
+//! plain directories, and from joining a repository with its submodules.
 
 use super::git::SLOTS;
 use crate::{
@@ -22,13 +22,13 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The bare repository with the trees.
+/// A bare repository of generated trees.
 pub struct TreeStore {
     repo: gix::ThreadSafeRepository,
 }
 
 impl TreeStore {
-    /// Opens it, or makes an empty one with object names of this kind.
+    /// Opens the store, or creates an empty one with the given hash algorithm.
     pub fn open(path: &Path, hash: gix::hash::Kind) -> Result<Self, IngestError> {
         if path.join("HEAD").is_file() {
             let options =
@@ -41,24 +41,24 @@ impl TreeStore {
         }
         let disk = |error: std::io::Error| IngestError::Disk(error.to_string());
         if path.exists() {
-            std::fs::remove_dir_all(path).map_err(disk)?; // half made, or of another kind
+            std::fs::remove_dir_all(path).map_err(disk)?; // incomplete, or uses another hash
         }
         std::fs::create_dir_all(path).map_err(disk)?;
         Ok(Self { repo: init_bare(path, hash)? })
     }
 
-    /// A handle for another thread.
+    /// Returns a handle that can be sent to another thread.
     pub fn handle(&self) -> gix::ThreadSafeRepository {
         self.repo.clone()
     }
 
-    /// The kind of its object names.
+    /// Returns the store's hash algorithm.
     pub fn hash(&self) -> gix::hash::Kind {
         self.repo.to_thread_local().object_hash()
     }
 
-    /// Names the folders of objects that it borrows from. Handles see them once it is opened again. With `keeps`, those
-    /// before stay.
+    /// Sets the object directories to use as alternates. They take effect when the store is
+    /// reopened. If `keeps` is set, existing alternates are retained.
     pub fn borrow_from(&self, lenders: &BTreeSet<PathBuf>, keeps: bool) -> Result<(), IngestError> {
         let path = self.repo.to_thread_local().objects.store_ref().path().join("info/alternates");
         let before = std::fs::read(&path).unwrap_or_default();
@@ -78,7 +78,7 @@ impl TreeStore {
         std::fs::rename(&fresh, &path).map_err(disk)
     }
 
-    /// Deletes the objects that no tree of `roots` needs, and returns their number.
+    /// Deletes objects that are unreachable from `roots`, and returns the count.
     pub fn collect(&self, roots: &[ObjectId]) -> Result<u64, IngestError> {
         let repo = self.repo.to_thread_local();
         let live = reachable(&repo, roots);
@@ -87,7 +87,7 @@ impl TreeStore {
     }
 }
 
-/// A line of `info/alternates`, in quotes as git writes strange paths.
+/// Formats a line of `info/alternates`, using git's quoting for unusual paths.
 fn quoted(path: &Path) -> Vec<u8> {
     let mut line = vec![b'"'];
     for byte in path.as_os_str().as_bytes() {
@@ -101,7 +101,7 @@ fn quoted(path: &Path) -> Vec<u8> {
     line
 }
 
-/// Makes an empty bare repository with object names of this kind, in an empty folder.
+/// Creates a bare repository with the given hash algorithm, in an empty directory.
 pub fn init_bare(
     path: &Path,
     hash: gix::hash::Kind,
@@ -120,22 +120,23 @@ pub fn write(repo: &gix::Repository, entries: &[TreeEntry]) -> Result<ObjectId, 
         oid: entry.id,
     };
     let mut tree = Tree { entries: entries.iter().map(entry).collect() };
-    tree.entries.sort(); // as git sorts them: a directory as if its name ended with a slash
+    tree.entries.sort(); // git order: directories sort as if they ended with a slash
     let written = repo.write_object(&tree);
     Ok(written.map_err(|error| IngestError::Disk(explain(&error)))?.detach())
 }
 
-/// Writes the blob of an attribute file, which walks read. A failure is logged: then the attributes are missing.
+/// Writes the blob of an attributes file for walks to read. On failure, logs a warning, and the
+/// attributes are not applied.
 pub fn write_blob(repo: &gix::Repository, bytes: &[u8]) {
     if bytes.len() > crate::attributes::MAX_ATTRIBUTE_BYTES {
         return; // walks would ignore it
     }
     if let Err(error) = repo.write_blob(bytes) {
-        tracing::warn!(reason = explain(&error), "attributes of a directory not kept");
+        tracing::warn!(reason = explain(&error), "cannot store a directory's attributes file");
     }
 }
 
-/// Writes the root tree with the `changed` entries as they were emitted: with another id, or deleted.
+/// Writes a root tree in which the `changed` entries match what was emitted: a new ID, or deleted.
 pub fn corrected(
     trees: &gix::ThreadSafeRepository,
     root: ObjectId,
@@ -181,7 +182,7 @@ fn correct(
     if kept.is_empty() { Ok(None) } else { write(repo, &kept).map(Some) }
 }
 
-/// The trees reachable from `roots`, and the `.gitattributes` blobs in them.
+/// Returns the trees reachable from `roots`, and the `.gitattributes` blobs in them.
 fn reachable(repo: &gix::Repository, roots: &[ObjectId]) -> HashSet<ObjectId> {
     let mut live = HashSet::new();
     let mut todo = roots.to_vec();

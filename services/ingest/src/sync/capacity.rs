@@ -1,4 +1,4 @@
-//! Permits and memory that the steps of all repositories share.
+//! Permits and memory shared by the steps of all repositories.
 
 use crate::{
     IngestConfig,
@@ -15,26 +15,26 @@ use std::{
 };
 use tokio::sync::{Semaphore, SemaphorePermit, watch};
 
-/// Emissions of more paths than this need a permit. Smaller ones do not: a push must not wait until the first import of
-/// another repository has ended.
+/// Number of paths above which an emission needs a permit. Smaller emissions are exempt, so that a
+/// push never waits for another repository's initial import.
 const LARGE: u64 = 5_000;
-/// A push of at most this many paths does not wait for the indexers, as imports do.
+/// Maximum number of paths in a push that is exempt from backpressure.
 const SMALL: u64 = 200;
-/// Share of the memory that is reserved for pushes: one part in this many.
+/// Pushes get `1 / FOR_PUSHES` of the memory budget.
 const FOR_PUSHES: usize = 4;
-/// How often a step that waits for a permit checks whether it was asked to stop.
+/// How often a step checks for cancellation while it waits for a permit.
 const CHECK_EVERY: Duration = Duration::from_millis(100);
 
 /// Permits for large emissions, and memory for texts.
 pub struct Capacity {
     imports: Semaphore,
-    /// For imports. They keep their memory while they wait for the indexers.
+    /// Memory for imports, which hold it while they wait for the indexers.
     import_memory: Budget,
     backpressure: Option<Arc<Backpressure>>,
     push_memory: Budget,
 }
 
-/// The resources of one emission.
+/// The resources for one emission.
 pub(crate) struct Share<'a> {
     /// Memory for texts.
     pub memory: &'a Budget,
@@ -43,8 +43,8 @@ pub(crate) struct Share<'a> {
 }
 
 impl Capacity {
-    /// The configured capacity. With `published`, imports append no faster than the indexers publish. Has to be made
-    /// within a runtime.
+    /// Creates the capacity from the configuration. If `published` is set, imports append no faster
+    /// than the indexers publish. Must be called within a Tokio runtime.
     pub fn new(
         config: &IngestConfig,
         published: Option<watch::Receiver<PublishedOffsets>>,
@@ -58,8 +58,8 @@ impl Capacity {
         }
     }
 
-    /// Waits for a permit to emit `num_paths`. `None` when they are few and need no permit, or once `stop` is set: then
-    /// the step ends by itself.
+    /// Waits for a permit to emit `num_paths` paths. Returns `None` if no permit is needed, or once
+    /// `stop` is set, in which case the step exits on its own.
     pub(crate) async fn emission_permit(
         &self,
         num_paths: u64,
@@ -68,12 +68,12 @@ impl Capacity {
         if num_paths <= LARGE { None } else { self.import_permit(stop).await }
     }
 
-    /// Waits for a permit to import a whole repository. `None` once `stop` is set: a removal must not wait until the
-    /// import of another repository has ended.
+    /// Waits for a permit to import a whole repository. Returns `None` once `stop` is set, because
+    /// a removal must not wait for another repository's import.
     pub(crate) async fn import_permit(&self, stop: &AtomicBool) -> Option<SemaphorePermit<'_>> {
         let mut permit = pin!(self.imports.acquire());
         while !stop.load(Ordering::Relaxed) {
-            // The same future each time keeps its place in the queue.
+            // Reuse the same future to keep its place in the queue.
             if let Ok(permit) = tokio::time::timeout(CHECK_EVERY, &mut permit).await {
                 return permit.ok(); // the semaphore is never closed
             }
@@ -81,7 +81,7 @@ impl Capacity {
         None
     }
 
-    /// Resources for an emission of `num_paths`, which may be the first one of its repository.
+    /// Returns the resources for emitting `num_paths` paths. `is_first` marks an initial import.
     pub(crate) fn share(&self, num_paths: u64, is_first: bool) -> Share<'_> {
         match is_first || num_paths > SMALL {
             true => self.import_share(),
@@ -89,7 +89,7 @@ impl Capacity {
         }
     }
 
-    /// Resources for an import or a removal.
+    /// Returns the resources for an import or a removal.
     pub(crate) fn import_share(&self) -> Share<'_> {
         Share { memory: &self.import_memory, backpressure: self.backpressure.clone() }
     }

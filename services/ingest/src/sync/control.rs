@@ -1,4 +1,4 @@
-//! How the caller watches and ends a step.
+//! Lets the caller monitor and cancel a step.
 
 use super::capacity::Capacity;
 use crate::{IngestConfig, ports::ClaimCheck, progress::Progress, watcher::Watcher};
@@ -8,28 +8,30 @@ use std::{
     time::Duration,
 };
 
-/// What the caller of a step can see and change while the step runs.
+/// State shared between a running step and its caller.
 #[derive(Clone)]
 pub struct Control {
-    /// Set to end the step early. It leaves nothing half recorded.
+    /// Flag that cancels the step. Cancellation leaves the recorded state consistent.
     pub stop: Arc<AtomicBool>,
-    /// Whether this process still holds the claim on the repository.
+    /// Checks whether this process still holds its claim on the repository.
     pub holds_claim: ClaimCheck,
     /// Progress of the step.
     pub progress: Arc<Progress>,
-    /// Resources that the steps of all repositories share.
+    /// Resources shared by the steps of all repositories.
     pub capacity: Arc<Capacity>,
-    /// How long the last known state counts before the checkpoint is read again. Only a process that woke late
-    /// changes the checkpoint of a claimed repository.
+    /// How long to trust the cached state before re-reading the checkpoint. The checkpoint of a
+    /// claimed repository is only changed by a former holder that resumes after a pause.
     pub trust_for: Duration,
-    /// Notices changes of files, if the system reports them.
+    /// File system watcher, if one is available.
     pub(crate) watcher: Option<Arc<Watcher>>,
-    /// Trace contexts of further causes of this step; its own is that of the current span.
+    /// Trace contexts of the step's additional triggers. The step's own context is the current
+    /// span.
     pub also: Vec<String>,
 }
 
 impl Control {
-    /// For a single step: nobody stops it, and the claim always holds. Has to be made within a runtime.
+    /// Creates a control for a standalone step, which is never cancelled and never loses its claim.
+    /// Must be called within a Tokio runtime.
     pub fn alone(name: &RepoName, config: &IngestConfig) -> Self {
         Self {
             stop: Arc::default(),
@@ -42,7 +44,7 @@ impl Control {
         }
     }
 
-    /// Trace contexts for the changes of this step.
+    /// Returns the trace contexts to attach to this step's changes.
     pub(super) fn traceparents(&self) -> Vec<String> {
         ax_telemetry::propagation::current().into_iter().chain(self.also.iter().cloned()).collect()
     }

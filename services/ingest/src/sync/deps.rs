@@ -1,4 +1,4 @@
-//! The parts of the cluster that a step works with.
+//! The cluster services that a step depends on.
 
 use crate::{
     IngestConfig,
@@ -9,23 +9,24 @@ use ax_model::{Generation, Router};
 use ax_proto::cluster::Registration;
 use std::sync::Arc;
 
-/// The parts of the cluster that ingest works with. Cheap to clone.
+/// The cluster services that ingest depends on. Cheap to clone.
 #[derive(Clone)]
 pub struct Deps {
     /// The change stream.
     pub log: Arc<dyn ChangeLog>,
-    /// The store of large texts.
+    /// Store for large texts.
     pub blobs: Arc<dyn BlobSink>,
     /// The coordination store.
     pub records: Arc<dyn Records>,
-    /// From keys to shards.
+    /// Maps keys to shards.
     pub router: Router,
-    /// Generation of the version tokens.
+    /// Generation to use in version tokens.
     pub generation: Generation,
 }
 
 impl Deps {
-    /// The spread of a repository: its own or the default, at least one shard and at most all.
+    /// Returns the repository's spread, or the default, clamped to between one shard and all
+    /// shards.
     pub(super) fn spread_of(&self, config: &IngestConfig, registration: &Registration) -> u32 {
         let wanted = match registration.spread {
             0 => config.default_spread,

@@ -1,4 +1,4 @@
-//! Carries out a planned emission, and writes its checkpoint.
+//! Runs a planned emission and writes its checkpoint.
 
 use super::{
     control::Control,
@@ -23,43 +23,43 @@ use ax_proto::cluster::IngestCheckpoint;
 use ax_telemetry::try_blocking;
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-/// Everything that one emission needs.
+/// The inputs for one emission.
 pub struct Emission<'a> {
-    /// The parts of the cluster.
+    /// Cluster services.
     pub deps: &'a Deps,
-    /// Limits.
+    /// Ingest settings.
     pub config: &'a IngestConfig,
-    /// How the caller watches and ends it.
+    /// Progress reporting and cancellation.
     pub control: &'a Control,
-    /// The repository.
+    /// Repository name.
     pub name: &'a RepoName,
     /// URL or path of the repository.
     pub source: &'a str,
-    /// Blobs whose text is left out.
+    /// Purged blobs, whose text is omitted.
     pub purged: BTreeSet<gix::ObjectId>,
     /// The content to emit.
     pub snapshot: Snapshot,
-    /// Identity of the stream.
+    /// ID of the change stream.
     pub log_id: String,
-    /// What the stream may hold already.
+    /// States that the stream may already contain.
     pub known: Known,
     /// The checkpoint that `known` was read from.
     pub stored: Option<StoredCheckpoint>,
-    /// The process that emits.
+    /// This process's takeover of the repository.
     pub takeover: Takeover,
 }
 
 /// The result of an emission.
 pub struct Emitted {
-    /// For the caller of the step.
+    /// Report for the caller of the step.
     pub report: SyncReport,
-    /// The state that the stream holds now.
+    /// The state that the stream now contains.
     pub state: RepositoryState,
-    /// True when every file could be read.
+    /// Whether every file could be read.
     pub is_whole: bool,
 }
 
-/// A planned step with its branch history, its job, and the size of that.
+/// A planned emission with its branch history, job and path counts.
 struct Prepared {
     step: plan::Emission,
     history: BranchHistory,
@@ -68,33 +68,38 @@ struct Prepared {
 }
 
 impl Emission<'_> {
-    /// Emits, and writes the checkpoint.
+    /// Emits the changes and writes the checkpoint.
     pub async fn run(self, step: plan::Emission) -> Result<Emitted, IngestError> {
         let home = self.deps.router.home_of_repo(self.name);
-        self.deps.log.bounds(home).await?; // fails while the stream is away, before the intent is written
+        self.deps.log.bounds(home).await?; // fail before the intent if the stream is down
         self.control.progress.enter(Phase::Diffing, "");
         let Prepared { step, history, job, num_paths } = self.prepare(step).await?;
         self.control.progress.expect(num_paths.all);
         let capacity = &self.control.capacity;
         let _permit = capacity.emission_permit(num_paths.all, &self.control.stop).await;
         let target = Written { state: self.snapshot.target.clone(), as_of: step.as_of };
+        // Save the intent before the first append. After a crash, the next step then also compares
+        // with this target, and repairs paths that were emitted here and have since been reverted.
         let revision = self.save_intent(step.needs_intent || self.takeover.is_new, &target).await?;
         let result = self.emit(&step, history, job, num_paths, revision).await;
         if let Err(error) = &result {
+            // No batch is in flight any more, but some may have landed after a successor replaced
+            // the checkpoint and dropped this intent. Mark the target as pending again.
             let lost = matches!(error, IngestError::Log(error) if error.is_loss());
             mark_pending(self.deps, self.name, &self.log_id, &target, lost).await;
         }
         result
     }
 
-    /// Counts the paths to emit. When a tree that was emitted earlier is gone, everything is emitted again.
+    /// Counts the paths to emit. If a previously emitted tree is missing, falls back to emitting
+    /// everything.
     async fn prepare(&self, step: plan::Emission) -> Result<Prepared, IngestError> {
         let history = self.history(&step).await?;
         let job = Arc::new(self.job(&step, &history));
         match count(&job).await? {
             Ok(num_paths) => Ok(Prepared { step, history, job, num_paths }),
             Err(reason) => {
-                tracing::warn!(repo = %self.name, reason, "the whole repository is emitted anew");
+                tracing::warn!(repo = %self.name, reason, "re-emitting the whole repository");
                 let step = plan::emit_everything(&self.known, &self.snapshot.target, now_ms());
                 let history = BranchHistory::rewritten(step.as_of);
                 let job = Arc::new(self.job(&step, &history));
@@ -104,7 +109,7 @@ impl Emission<'_> {
         }
     }
 
-    /// The history of the branches after this emission. It is empty when everything is written again.
+    /// Returns the branch history after this emission. It is empty if everything is rewritten.
     async fn history(&self, step: &plan::Emission) -> Result<BranchHistory, IngestError> {
         if step.rewrites {
             return Ok(BranchHistory::rewritten(step.as_of));
@@ -135,7 +140,7 @@ impl Emission<'_> {
         }
         let complete = self.known.complete.as_ref().map(|(state, _)| state);
         let times = &self.snapshot.committed_at_ms;
-        // With other filters or after a purge, files get the time of the newest commit, as in an import.
+        // After a filter change or a purge, use the time of the newest commit, as an import does.
         let withheld = |it: &RepositoryState| (it.limits.filters, it.limits.purged_at_ms);
         let moved_from = complete.filter(|it| withheld(it) == withheld(target));
         let now_ms = now_ms();
@@ -184,7 +189,7 @@ impl Emission<'_> {
         self.deps.records.save(self.sign(intent), revision).await.map(Some)
     }
 
-    /// Adds this process's takeover and the filters that it knows.
+    /// Adds this process's takeover and its known filters to a checkpoint.
     fn sign(&self, checkpoint: IngestCheckpoint) -> IngestCheckpoint {
         let known_filters = self.config.filter.ever_installed.iter().cloned().collect();
         self.takeover.sign(IngestCheckpoint { known_filters, ..checkpoint })
@@ -210,9 +215,12 @@ impl Emission<'_> {
         let totals = self.snapshot.totals.unwrap_or_else(|| add(step.base, &counted));
         let record = self.repository_record(&job.records, totals, history.clone());
         if step.rewrites && self.known != Known::default() {
-            // Not at a first import: most repositories were never in other shards, and each shard would have to index it.
+            // Skipped on an initial import: most repositories were never in other shards, and every
+            // shard would have to index the deletion.
             appender.append(job.records.leave()).await?;
         }
+        // Append the repository record only after all paths are acknowledged. In a rewrite it
+        // deletes the older documents, so their replacements must already be in the stream.
         appender.append(job.records.repository_record(&record, self.needs_copies(step))).await?;
         job.blobs.confirm().await?;
         let state = self.emitted_state().await?;
@@ -231,6 +239,8 @@ impl Emission<'_> {
         let target = (&state, &history);
         let reached = (&token, &watermarks);
         let done = checkpoint::complete(name, &self.log_id, target, found, reached, now_ms());
+        // Write the checkpoint last, because later steps skip whatever it records as complete. The
+        // compare-and-set fails if the checkpoint has changed since the intent was saved.
         self.deps.records.save(self.sign(done), revision).await?;
         progress.lacks(incomplete::describe(&self.snapshot, &unreadable));
         progress.enter(Phase::Done, &token.to_string());
@@ -247,8 +257,8 @@ impl Emission<'_> {
         Ok(Emitted { report, state, is_whole })
     }
 
-    /// The files that cannot be read now. All known ones were tried again, except when there are more than the
-    /// checkpoint lists.
+    /// Returns the files that are currently unreadable. All known files were retried, unless the
+    /// list in the checkpoint was truncated.
     fn unreadable(&self, step: &plan::Emission, counted: &Counted) -> UnreadableFiles {
         let mut now = counted.unreadable();
         let known = &self.known.unreadable;
@@ -292,8 +302,9 @@ impl Emission<'_> {
         }
     }
 
-    /// Whether the other shards of the spread need a copy of the record: their documents may be as of other branches,
-    /// of another default branch, or of other facts of the repository.
+    /// Checks whether the other shards of the spread need a copy of the repository record. They do
+    /// if their documents may reflect different branches, a different default branch or different
+    /// metadata.
     fn needs_copies(&self, step: &plan::Emission) -> bool {
         let target = &self.snapshot.target;
         let now: BTreeSet<&str> = target.names().collect();
@@ -305,7 +316,7 @@ impl Emission<'_> {
         step.everything || step.olds.iter().any(differ)
     }
 
-    /// The target state. Files of a directory that changed during the emission are as they were emitted.
+    /// Returns the target state, corrected for directory files that changed during the emission.
     async fn emitted_state(&self) -> Result<RepositoryState, IngestError> {
         let mut state = self.snapshot.target.clone();
         let Some(files) = &self.snapshot.files else { return Ok(state) };
@@ -323,7 +334,7 @@ impl Emission<'_> {
     }
 }
 
-/// Counts a job's paths. The inner error says that a tree of an old state is gone.
+/// Counts a job's paths. The inner error means that a tree of an old state is missing.
 async fn count(job: &Arc<Job>) -> Result<Result<NumPaths, String>, IngestError> {
     let job = job.clone();
     try_blocking(move || match job.count() {

@@ -1,14 +1,17 @@
-//! Holds back a change that looks like a volume that is not mounted, because it would empty the repository's index.
+//! Blocks changes that look like an unmounted volume, because they would empty the repository's
+//! index.
 
 use crate::IngestError;
 use ax_proto::cluster::{IngestCheckpoint, Registration};
 
-/// A folder is held back when fewer than one in this many of its files are left.
+/// A directory is blocked if less than `1 / REMAINING_ONE_IN` of its files remain.
 const REMAINING_ONE_IN: u64 = 10;
-/// How long an operator's confirmation is valid. It must not still apply to an accident on another day.
+/// How long an operator's confirmation is valid. It expires so that it cannot cover a later
+/// accident.
 const CONFIRMATION_MS: i64 = 600_000;
 
-/// Checks the scan of a plain folder that has `num_files` against the last complete emission.
+/// Compares the scan of a plain directory with `num_files` files against the last complete
+/// emission.
 pub(super) fn check_folder(
     registration: &Registration,
     before: &IngestCheckpoint,

@@ -1,8 +1,8 @@
-//! Says what of a repository cannot be read, and what to do.
+//! Describes the unreadable parts of a repository, and how to fix them.
 
 use crate::{IngestError, plan::UnreadableFiles, source::Snapshot};
 
-/// The message for a repository of which the stream lacks `files` or submodules; empty when it lacks nothing.
+/// Describes the `files` and submodules that are missing from the stream. Empty if there are none.
 pub(super) fn describe(snapshot: &Snapshot, files: &UnreadableFiles) -> String {
     let said = [describe_files(&snapshot.repo.to_thread_local(), files), snapshot.lack.clone()];
     said.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("; ")
@@ -13,12 +13,12 @@ fn describe_files(repo: &gix::Repository, files: &UnreadableFiles) -> String {
     let count = files.listed.len();
     let (least, plural) =
         (if files.more { "more than " } else { "" }, if count == 1 { "" } else { "s" });
-    let damaged = || "`git fsck` in it says what is damaged".to_owned();
+    let damaged = || "run `git fsck` in the repository to find the corrupt objects".to_owned();
     let remedy = remedy_of_partial(repo).unwrap_or_else(damaged);
-    format!("{least}{count} file{plural} cannot be read, as {}: {remedy}", first.path)
+    format!("{least}{count} file{plural} cannot be read (first: {}): {remedy}", first.path)
 }
 
-/// The error of a repository, with what to do if it lacks objects because it is a partial clone.
+/// Adds a remedy to the error if objects are missing because the repository is a partial clone.
 pub(super) fn with_remedy(error: IngestError, repo: &gix::ThreadSafeRepository) -> IngestError {
     let IngestError::Corrupt(reason) = error else { return error };
     let remedy = remedy_of_partial(&repo.to_thread_local());
@@ -27,19 +27,20 @@ pub(super) fn with_remedy(error: IngestError, repo: &gix::ThreadSafeRepository) 
     )
 }
 
-/// How to fetch the rest of a repository that was cloned with a filter, and gets what is missing from its remote on demand.
+/// Returns instructions for fetching the missing objects, if the repository is a partial clone.
 fn remedy_of_partial(repo: &gix::Repository) -> Option<String> {
     let config = repo.config_snapshot();
     let promises =
         |name: &_| config.boolean(format!("remote.{name}.promisor").as_str()) == Some(true);
     let remote = repo.remote_names().into_iter().find(promises)?;
-    // A bare clone has no refspec, and would fetch one branch.
+    // A bare clone has no refspec, and would fetch only one branch.
     let of_bare = match repo.is_bare() {
         true => format!(" {remote} '+refs/heads/*:refs/heads/*'"),
         false => String::new(),
     };
     Some(format!(
-        "it is a partial clone, and `git fetch --refetch --no-filter{of_bare}` in it fetches the rest"
+        "the repository is a partial clone; run `git fetch --refetch --no-filter{of_bare}` in it \
+         to fetch the missing objects"
     ))
 }
 
@@ -61,7 +62,10 @@ mod tests {
             blob: ObjectId::null(gix::hash::Kind::Sha1),
         });
         let damaged = describe_files(&open(), &files);
-        assert!(damaged.starts_with("1 file cannot be read, as src/a.c: `git fsck`"), "{damaged}");
+        assert!(
+            damaged.starts_with("1 file cannot be read (first: src/a.c): run `git fsck`"),
+            "{damaged}"
+        );
         let config = folder.path().join("config");
         let text = std::fs::read_to_string(&config).unwrap();
         let remote = "[remote \"origin\"]\n\turl = /x\n\tpromisor = true\n";
@@ -70,6 +74,6 @@ mod tests {
         assert!(partial.contains("--no-filter origin '+refs/heads/*:refs/heads/*'"), "{partial}");
         let without_trees = IngestError::Corrupt("no tree".to_owned());
         let error = with_remedy(without_trees, &open().into_sync()).to_string();
-        assert!(error.contains("no tree; it is a partial clone"), "{error}");
+        assert!(error.contains("no tree; the repository is a partial clone"), "{error}");
     }
 }

@@ -1,10 +1,10 @@
-//! The last state in which the stream had everything, and cheap checks that nothing has changed since.
+//! The last fully emitted state, and cheap checks that nothing has changed since.
 //!
-//! | what the fingerprint has | the check reads | when the state is older than `trust_for` |
+//! | fingerprint contains | the check reads | if the state is older than `trust_for` |
 //! |---|---|---|
-//! | its files | those, with the source closed | also the checkpoint |
-//! | its refs | the refs, in the open source | everything |
-//! | neither: a remote, a plain directory | everything | everything |
+//! | file metadata | the metadata, with the source closed | also the checkpoint |
+//! | refs | the refs, from the open source | everything |
+//! | neither (remote or plain directory) | everything | everything |
 
 use super::deps::Deps;
 use crate::{
@@ -17,37 +17,38 @@ use ax_model::RepoName;
 use parking_lot::Mutex;
 use std::{sync::Arc, time::Instant};
 
-/// A state of the repository that the stream has completely.
+/// A repository state that has been fully emitted.
 pub(super) struct LastSync {
     pub(super) state: RepositoryState,
     /// Version token of the last change.
     pub(super) version: String,
-    /// Revision of the checkpoint with this state; `None` after an emission, until the checkpoint was read again.
+    /// Revision of the checkpoint for this state. `None` after an emission, until it is read again.
     pub(super) revision: Option<u64>,
     pub(super) fingerprint: Arc<Fingerprint>,
-    /// When it was last confirmed.
+    /// When the state was last confirmed.
     pub(super) at: Instant,
 }
 
-/// Shows that a source is unchanged, without reading everything.
+/// A summary of a source, used to detect changes without reading everything.
 #[derive(Default)]
 pub(super) struct Fingerprint {
     refs: Option<Refs>,
-    /// The folders in which its branches are written, and a hash of them.
+    /// The directories that store the branches, and a hash of their file metadata.
     files: Option<(GitFolders, u64)>,
-    /// Folders in which a missing submodule may appear.
+    /// Directories where a missing submodule may appear.
     missing: Vec<MissingSubmodule>,
 }
 
 /// Result of a check that found no change.
 pub(super) struct Unchanged {
-    /// The system reports every change from now on.
+    /// Whether the OS reports every change from now on.
     pub(super) is_watched: bool,
     pub(super) fingerprint: Arc<Fingerprint>,
 }
 
 impl LastSync {
-    /// Whether the checkpoint is still the one that was read, and is about the current stream.
+    /// Checks that the checkpoint is unchanged since it was read, and belongs to the current
+    /// stream.
     pub(super) async fn is_in_checkpoint(
         &self,
         name: &RepoName,
@@ -61,28 +62,31 @@ impl LastSync {
 }
 
 impl Fingerprint {
-    /// The fingerprint of a source now. It has to be taken before the content that it stands for is read. Blocking.
+    /// Takes the fingerprint of a source. Must be called before reading the content that it covers.
+    /// Blocking.
     pub(super) fn of(source: &Source) -> Result<Self, IngestError> {
         let hashed = source.folders().and_then(|folders| Some((folders, folders.fingerprint()?)));
         let refs = source.refs()?;
-        // The target of an alias may be written in another place.
+        // The target of a symbolic ref may be stored elsewhere.
         let is_all = refs.as_ref().is_some_and(|refs| !refs.has_aliases);
         let files = hashed.filter(|_| is_all).map(|(folders, hash)| (folders.clone(), hash));
         Ok(Self { refs, files, missing: Vec::new() })
     }
 
-    /// The same for a source that also changes when a missing submodule appears in one of these folders.
+    /// Extends the fingerprint to detect a missing submodule appearing in one of these directories.
     pub(super) fn awaits(self, missing: Vec<MissingSubmodule>) -> Self {
         Self { missing, ..self }
     }
 
-    /// Whether the next check works with the source closed. Thousands of open sources take much memory.
+    /// Returns true if the next check can run with the source closed. Thousands of open sources
+    /// would use a lot of memory.
     pub(super) fn works_closed(&self) -> bool {
         self.files.is_some()
     }
 
-    /// Checks that the source is unchanged. `None` when it has changed, or when only reading everything can tell. When
-    /// the last state `is_old`, refs do not suffice, since objects may be gone. Blocking.
+    /// Checks that the source is unchanged. Returns `None` if it has changed, or if a full read is
+    /// needed. If `is_old` is set, matching refs are not enough, because objects may have
+    /// disappeared. Blocking.
     pub(super) fn check(
         self: &Arc<Self>,
         name: &RepoName,
@@ -93,7 +97,7 @@ impl Fingerprint {
         if self.missing.iter().any(MissingSubmodule::has_changed) {
             return Ok(None);
         }
-        let is_complete = self.missing.is_empty(); // only the folders of branches are watched
+        let is_complete = self.missing.is_empty(); // only branch directories are watched
         if let Some((folders, before)) = &self.files {
             let is_watched = watcher.is_some_and(|watcher| {
                 watcher.is_watched(name.as_str())
@@ -122,7 +126,7 @@ impl Fingerprint {
     }
 }
 
-/// Watches a source, so that the system reports every change from now on; false when it cannot.
+/// Watches a source, so that the OS reports every change from now on. Returns false if it cannot.
 pub(super) fn watch(watcher: Option<&Watcher>, name: &RepoName, source: &Source) -> bool {
     watcher.is_some_and(|watcher| watcher.watch(name.as_str(), |renewal| source.watch(renewal)))
 }

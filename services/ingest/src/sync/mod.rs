@@ -1,30 +1,34 @@
-//! One step of a repository: scan it, compare with the stream, emit the differences, write the checkpoint.
+//! Runs one step for a repository: scans it, compares it with the stream, emits the differences,
+//! and writes the checkpoint.
 //!
-//! The order of the writes makes sure that after a crash between any two of them changes are repeated, and never
-//! skipped:
+//! Writes happen in this order, so that a crash between any two can repeat changes but never skip
+//! them:
 //!
-//! 1. the *intent*: the state to reach, among the checkpoint's pending ones;
-//! 2. the changes, all acknowledged;
-//! 3. the repository's record;
-//! 4. the checkpoint: that state complete, nothing pending.
+//! 1. the *intent*, which adds the target to the checkpoint's pending states;
+//! 2. the changes, all of which must be acknowledged;
+//! 3. the repository record;
+//! 4. the checkpoint, with the target complete and nothing pending.
 //!
-//! **Two ingest processes.** A claim keeps a second process away. But a process that was stopped while it appended may
-//! wake after its claim has passed to another one, and its last batches may follow newer ones. So each batch is sent
-//! only while the claim holds, and checkpoints are written by compare-and-set. A process that fails after its intent
-//! waits until its last batch has landed or failed, and then makes sure that its state is among the pending ones of
-//! the current checkpoint. The next step compares with that state and emits again what differs.
+//! **Concurrent ingest processes.** A claim excludes other processes. However, a process that was
+//! paused while appending can resume after its claim has passed to another process, and its last
+//! batches can land after newer ones. Each batch is therefore sent only while the claim is held,
+//! and checkpoints are written with compare-and-set. A process that fails after writing its intent
+//! waits until its last batch has landed or failed, and then ensures that its state is pending in
+//! the current checkpoint. The next step compares with that state and re-emits any differences.
 //!
-//! A process may be killed at any of these steps, whether the step landed or not. The next one repairs everything, and
-//! `tests/all/kills.rs` checks each case.
+//! A process can be killed at any of these points, whether or not the write landed. Its successor
+//! repairs everything, and `tests/all/kills.rs` covers each case.
 //!
-//! One case takes more. The first process is stopped, or cut off, after it has checked its claim and before the broker
-//! has its batches. A second process takes over and completes *another* state. Then the batches of the first one land,
-//! and it is killed before it has marked its state. So each record has the takeover number of its process, which grows
-//! with each takeover. An indexer that finds a smaller number after a greater one writes that down before it applies
-//! the records, and ingest emits the repository once more.
+//! One case needs more protection. The first process is paused or partitioned after checking its
+//! claim, but before the broker receives its batches. A second process takes over and completes a
+//! *different* state. The first process's batches then land, and it is killed before it marks its
+//! state as pending. To detect this, each record carries its process's takeover number, which
+//! increases with every takeover. An indexer that sees a lower number after a higher one reports it
+//! before applying the records, and ingest re-emits the repository.
 //!
-//! Rejected: to fence the producer by Kafka's transactions, at the price of one for each batch. Also rejected: to leave
-//! such records out when indexing. Compaction would turn that into a loss, since it may have dropped the right ones.
+//! Fencing the producer with Kafka transactions would cost one transaction per batch. Skipping late
+//! records in the indexer could lose data, because compaction may already have dropped the correct
+//! ones.
 
 mod capacity;
 mod control;
@@ -48,7 +52,7 @@ pub use worker::Worker;
 use crate::{IngestConfig, IngestError};
 use ax_proto::cluster::Registration;
 
-/// Opens the repository, makes one step, and closes it.
+/// Opens the repository, runs one step, and closes it.
 pub async fn sync_once(
     deps: &Deps,
     config: &IngestConfig,

@@ -4,8 +4,8 @@ use super::deps::Deps;
 use crate::{IngestError, checkpoint, plan::Written};
 use ax_model::RepoName;
 
-/// Adds `target` to the pending states of the checkpoint, after an emission towards it failed. With `lost`, the
-/// checkpoint also says that the stream lost changes.
+/// Adds `target` to the checkpoint's pending states after its emission failed. If `lost` is set,
+/// also records that the stream lost changes.
 pub(super) async fn mark_pending(
     deps: &Deps,
     name: &RepoName,
@@ -16,9 +16,9 @@ pub(super) async fn mark_pending(
     for _ in 0..3 {
         match try_mark(deps, name, log_id, target, lost).await {
             Ok(()) => return,
-            Err(IngestError::Superseded) => {} // somebody wrote in between: read again
+            Err(IngestError::Superseded) => {} // concurrent write; read again
             Err(error) => {
-                tracing::warn!(repo = %name, %error, "cannot tell whether the failed emission is noted");
+                tracing::warn!(repo = %name, %error, "cannot confirm that the failed emission was recorded in the checkpoint");
                 return;
             }
         }

@@ -1,15 +1,15 @@
 //! Removes a repository.
 //!
-//! Each known path is deleted by a change of its own, and then the repository as a whole. For a reader that follows the
-//! stream, the deletion of the repository would suffice. But the stream is compacted. When a repository is registered
-//! again under the same name, its new record in the home shard replaces the one that says "everything before is gone".
-//! A shard that is rebuilt from the stream would then show the old paths.
+//! Each known path is deleted by its own change, and then the repository as a whole is deleted. The
+//! repository deletion alone would suffice for a consumer that tails the stream, but the stream is
+//! compacted. If the name is registered again, the new repository record replaces the deletion in
+//! the home shard. A shard rebuilt from the stream would then show the old paths.
 //!
-//! Before the first deletion, the intent is written to the checkpoint: a state without any path. So a repository
-//! that is registered again meanwhile gets back what was deleted of it.
+//! Before the first deletion, an intent with an empty state is written to the checkpoint. If the
+//! repository is registered again during the removal, its deleted paths are therefore re-emitted.
 //!
-//! The checkpoint stays for a while with the watermarks of the deletions. If the stream loses them, they are emitted
-//! again.
+//! The checkpoint is retained for a while, with the watermarks of the deletions. If the stream
+//! loses the deletions, they are re-emitted.
 
 use super::{
     control::Control,
@@ -29,7 +29,8 @@ use ax_proto::cluster::Registration;
 use ax_telemetry::blocking;
 use std::{path::PathBuf, sync::Arc};
 
-/// Emits the deletion, writes the checkpoint, and deletes the registration and the mirror, in this order.
+/// Emits the deletions, writes the checkpoint, and deletes the registration and the mirror, in that
+/// order.
 pub async fn remove(
     deps: &Deps,
     config: &IngestConfig,
@@ -40,7 +41,7 @@ pub async fn remove(
     let mut stored = deps.records.load(name).await?;
     let log_id = deps.log.log_id().await?;
     let known = checkpoint::read(stored.as_ref().map(|stored| &stored.value), &log_id);
-    // Each spread holds the shards of all smaller ones.
+    // A larger spread includes the shards of all smaller ones.
     let own_spread = deps.spread_of(config, registration);
     let spread = known.spreads().into_iter().fold(own_spread, u32::max);
     let nowhere = RepositoryState { spread, ..RepositoryState::default() };
@@ -56,7 +57,7 @@ pub async fn remove(
     let mut appender = Appender::new(deps.log.clone(), holds_claim, deps.generation, config);
     let records = record_maker(deps, control, name, &known, (spread, takeover.number));
     if !registration.connection.is_empty() {
-        // It may have become private: hide it now, however long the deletion of its paths takes.
+        // The repository may now be private. Hide it first, because deleting its paths can be slow.
         appender.append(records.wipe()).await?;
     }
     let mut appender = appender.with_backpressure(control.capacity.import_share().backpressure);
@@ -70,6 +71,7 @@ pub async fn remove(
             checkpoint::removed(name, &log_id, target, (&appender.token(), &watermarks), now_ms());
         deps.records.save(takeover.sign(done), Some(stored.revision)).await?;
     }
+    // Delete the registration after the checkpoint is saved, so that a crash retries the removal.
     deps.records.forget(name).await?;
     _ = drop_folders(config, name, &registration.source).await; // The removal is complete regardless.
     let token = appender.token();
@@ -98,7 +100,7 @@ fn record_maker(
     }
 }
 
-/// Deletes every path of all known states, as far as their trees can still be read.
+/// Deletes every path in all known states, provided that their trees are still readable.
 async fn delete_paths(
     deps: &Deps,
     config: &IngestConfig,
@@ -125,10 +127,10 @@ async fn delete_paths(
         files: None,
         roots,
         branches,
-        as_of: 0, // only written documents have such a number
+        as_of: 0, // unused, because deletions have no branch addition count
         everything: false,
         sizes: None,
-        recount: true, // nobody needs the totals
+        recount: true, // the totals are not needed
         old_max_file_bytes: 0,
         unreadable: Default::default(),
         purged: Default::default(),
@@ -139,7 +141,7 @@ async fn delete_paths(
     });
     let counting = job.clone();
     let num_paths = blocking(move || counting.count().ok()).await?;
-    let Some(num_paths) = num_paths else { return Ok(0) }; // the trees are gone
+    let Some(num_paths) = num_paths else { return Ok(0) }; // the trees are missing
     control.progress.expect(num_paths.all);
     let Control { capacity, progress, .. } = control;
     Ok(emit::run(job, num_paths, appender, capacity.import_share().memory, progress)
@@ -147,7 +149,7 @@ async fn delete_paths(
         .emitted())
 }
 
-/// Deletes the mirror or the listing, and what is kept for submodules. Logs failures, and returns the last one.
+/// Deletes the mirror or listing, and any submodule data. Logs failures and returns the last one.
 pub(super) async fn drop_folders(
     config: &IngestConfig,
     name: &RepoName,

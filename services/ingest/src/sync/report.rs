@@ -4,35 +4,36 @@ use crate::plan::Totals;
 use ax_model::VersionToken;
 use std::time::Duration;
 
-/// How a step ended.
+/// The outcome of a step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Outcome {
     /// Nothing had changed.
     UpToDate,
     /// Changes were emitted and acknowledged.
     Emitted,
-    /// The repository's deletion was emitted, and its registration deleted.
+    /// The repository's deletion was emitted, and its registration was deleted.
     Removed,
 }
 
 /// The result of a step.
 #[derive(Debug, Clone)]
 pub struct SyncReport {
-    /// How it ended.
+    /// Outcome of the step.
     pub outcome: Outcome,
-    /// The version that contains what was emitted; empty when nothing was.
+    /// Version token that covers the emitted changes. Empty if nothing was emitted.
     pub token: VersionToken,
-    /// Paths emitted.
+    /// Number of paths emitted.
     pub files_emitted: u64,
     /// Bytes of text emitted.
     pub bytes_emitted: u64,
-    /// Counts over the whole repository.
+    /// Totals for the whole repository.
     pub totals: Totals,
     /// Time of the newest commit emitted, in milliseconds since 1970.
     pub committed_at_ms: i64,
     /// Duration of the step.
     pub took: Duration,
-    /// Trace context in the changes; `None` when there are none or spans are not recorded.
+    /// Trace context attached to the changes. `None` if there were no changes or tracing is
+    /// disabled.
     pub traceparent: Option<String>,
 }
 

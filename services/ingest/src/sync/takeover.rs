@@ -1,21 +1,21 @@
-//! Numbers the processes that work on a repository one after another.
+//! Assigns increasing numbers to the successive processes that hold a repository.
 
 use ax_proto::cluster::IngestCheckpoint;
 
-/// The takeover of a repository by a process.
+/// A process's takeover of a repository.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Takeover {
     holder: String,
-    /// Greater than that of every process before it. It is a time, so that it also grows when a repository was removed
-    /// with its checkpoint and is registered again.
+    /// Takeover number, higher than that of any earlier process. It is based on the time, so it
+    /// increases even if the repository and its checkpoint are removed and it is registered again.
     pub number: u64,
     at_ms: i64,
-    /// The checkpoint does not have it yet. It has to be written there before the first change.
+    /// Whether the takeover is not yet in the checkpoint. It must be saved before the first change.
     pub is_new: bool,
 }
 
 impl Takeover {
-    /// The takeover by `holder`: the one in the checkpoint if that is by the same process, else a new one.
+    /// Returns the checkpoint's takeover if it belongs to `holder`, or else a new one.
     pub fn of(holder: &str, checkpoint: Option<&IngestCheckpoint>, now_ms: i64) -> Self {
         let (known, number, at_ms) = checkpoint.map_or(("", 0, 0), |known| {
             (known.holder.as_str(), known.takeover, known.taken_over_at_ms)
@@ -27,7 +27,7 @@ impl Takeover {
         }
     }
 
-    /// The checkpoint with this takeover.
+    /// Returns the checkpoint with this takeover recorded in it.
     pub fn sign(&self, checkpoint: IngestCheckpoint) -> IngestCheckpoint {
         IngestCheckpoint {
             holder: self.holder.clone(),

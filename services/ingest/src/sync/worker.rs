@@ -1,4 +1,4 @@
-//! Keeps one repository up to date: its open source, and the last state that the stream has.
+//! Keeps one repository in sync, and holds its open source and last emitted state.
 
 use super::{
     control::Control,
@@ -32,17 +32,17 @@ use std::{
 };
 use tracing::Instrument;
 
-/// Keeps one repository up to date, step by step.
+/// Runs the sync steps for one repository.
 pub struct Worker {
     name: RepoName,
     registration: Registration,
-    /// Shared with the blocking thread that works on it; empty until opened.
+    /// The source, shared with the blocking thread that reads it. `None` while it is closed.
     source: Arc<Mutex<Option<Source>>>,
     last_sync: Option<LastSync>,
     num_emissions: u32,
     has_scanned: bool,
     scan_duration: Duration,
-    /// The system reports every change since the last check or scan began.
+    /// Whether the OS reports every change made since the last check or scan started.
     is_watched: bool,
 }
 
@@ -55,7 +55,7 @@ struct Scan {
 }
 
 impl Worker {
-    /// A worker for a registration.
+    /// Creates a worker for a registration.
     pub fn new(registration: Registration) -> Result<Self, IngestError> {
         let name = RepoName::new(registration.name.clone())
             .map_err(|error| IngestError::BadRegistration(error.to_string()))?;
@@ -71,30 +71,31 @@ impl Worker {
         })
     }
 
-    /// The repository's name.
+    /// Returns the repository name.
     pub fn name(&self) -> &RepoName {
         &self.name
     }
 
-    /// The registration that it follows.
+    /// Returns the worker's registration.
     pub fn registration(&self) -> &Registration {
         &self.registration
     }
 
-    /// How long the last step read the repository, from which the wait until the next one follows. Zero after a first
-    /// clone and after the first scan of a git repository, which has nothing in memory yet: a push right after an
-    /// import must not wait for that. Excludes the emission and the waits for a back end, since the next step need not
-    /// have them.
+    /// Returns how long the last step spent reading the repository, which determines the delay
+    /// before the next step. It is zero after an initial clone, and after the first scan of a git
+    /// repository, which runs with cold caches: neither should delay a push that follows an import.
+    /// It excludes the emission and time spent waiting for backends, which the next step may not
+    /// need.
     pub fn scan_duration(&self) -> Duration {
         self.scan_duration
     }
 
-    /// Whether nothing is left to do until the system reports a change.
+    /// Checks whether the worker can stay idle until the OS reports a change.
     pub fn is_watched(&self) -> bool {
         self.is_watched && self.last_sync.is_some()
     }
 
-    /// Reads the repository and emits what has changed.
+    /// Reads the repository and emits any changes.
     pub async fn step(
         &mut self,
         deps: &Deps,
@@ -109,7 +110,7 @@ impl Worker {
             Err(error) => {
                 self.last_sync = None;
                 if let Some(mut source) = self.source.try_lock() {
-                    *source = None; // it may have been replaced: the next step opens it again
+                    *source = None; // it may have been replaced, so reopen it in the next step
                 }
                 control.progress.fail(&error.fault());
             }
@@ -144,12 +145,12 @@ impl Worker {
         if (self.is_watched() || (works_closed && self.last_sync.is_some()))
             && let Some(mut source) = self.source.try_lock()
         {
-            *source = None; // thousands of open sources would take much memory
+            *source = None; // thousands of open sources would use a lot of memory
         }
         Ok(report)
     }
 
-    /// The cheap check: is everything as it was when the stream had all of it?
+    /// Cheaply checks whether the source is unchanged since it was last fully emitted.
     async fn is_unchanged(&mut self, deps: &Deps, control: &Control) -> Result<bool, IngestError> {
         let Some(last_sync) = &mut self.last_sync else { return Ok(false) };
         let is_old = last_sync.at.elapsed() > control.trust_for;
@@ -169,11 +170,11 @@ impl Worker {
             last_sync.at = Instant::now();
         }
         last_sync.fingerprint = fingerprint;
-        control.progress.stands_at(&last_sync.version); // and nothing is missing, or it would have read everything
+        control.progress.stands_at(&last_sync.version); // nothing is missing, or a full read would run
         Ok(true)
     }
 
-    /// The thorough check: fetches a remote, and reads refs or scans a directory.
+    /// Runs a full check: fetches the remote, if any, and reads the refs or scans the directory.
     async fn scan(
         &self,
         deps: &Deps,
@@ -199,16 +200,17 @@ impl Worker {
         let progress = control.progress.clone();
         let scanning = try_blocking(move || {
             let started = Instant::now();
-            // A fetch that hangs past its timeout keeps the lock: then this step fails at once.
+            // A fetch that hangs past its timeout still holds the lock, so fail immediately.
             let Some(mut shared) = shared.try_lock() else {
-                return Err(unreachable(&registration, "the previous fetch still hangs"));
+                return Err(unreachable(&registration, "the previous fetch is still running"));
             };
             let source = match &mut *shared {
                 Some(source) => source,
                 none => none.insert(Source::open(&config, &name, &registration.source)?),
             };
             let is_watched = watch(watcher.as_deref(), &name, source);
-            // Before the snapshot, so that a change in between is found by the next check.
+            // Take the fingerprint before the snapshot, so that the next check finds any change in
+            // between.
             let fingerprint = Fingerprint::of(source)?;
             let max_branches = config.max_branches;
             let limits = plan::Limits {
@@ -222,7 +224,7 @@ impl Worker {
             let mut snapshot = source.snapshot(&options, &stop, &progress)?;
             let is_whole = snapshot.missing.is_empty() && snapshot.lack.is_empty();
             let is_watched = is_watched && is_whole;
-            // What could not be fetched may be there the next time, though nothing here has changed.
+            // A failed submodule fetch may succeed next time, even if nothing changes locally.
             let known = if snapshot.lack.is_empty() { fingerprint } else { Fingerprint::default() };
             let fingerprint = known.awaits(std::mem::take(&mut snapshot.missing));
             let took = if is_timed { started.elapsed() } else { Duration::ZERO };
@@ -231,8 +233,8 @@ impl Worker {
         match tokio::time::timeout(limit, scanning).await {
             Ok(scanned) => scanned,
             Err(_) => {
-                control.stop.store(true, Ordering::Relaxed); // the thread ends as soon as it can
-                let reason = format!("it took longer than {} s", limit.as_secs());
+                control.stop.store(true, Ordering::Relaxed); // the thread exits when it can
+                let reason = format!("timed out after {} s", limit.as_secs());
                 Err(unreachable(&self.registration, &reason))
             }
         }
@@ -300,13 +302,14 @@ impl Worker {
         self.collect_trees(&state).await;
         match is_whole {
             true => self.remember(state, report.token.to_string(), None),
-            false => self.last_sync = None, // the next step tries the unreadable files again
+            false => self.last_sync = None, // the next step retries the unreadable files
         }
         Ok(report)
     }
 
-    /// Fails if a filter was lost, or if the source looks like an empty mount point. It uses the checkpoint even if that
-    /// belongs to an earlier change stream, because the index still has that content.
+    /// Fails if a filter was lost, or if the source looks like an empty mount point. Uses the
+    /// checkpoint even if it belongs to an earlier change stream, because the index still has that
+    /// content.
     async fn check_safe_to_emit(
         &self,
         deps: &Deps,
@@ -315,7 +318,7 @@ impl Worker {
         before: Option<&IngestCheckpoint>,
     ) -> Result<(), IngestError> {
         let filter = &config.filter;
-        // A new repository has no checkpoint, but it needs the filters that the others went through.
+        // A new repository has no checkpoint, but needs the same filters as the other repositories.
         for used in [crate::UsedFilters::of(before), deps.records.used_filters().await?] {
             filter.require_none_lost(&used).map_err(IngestError::Filter)?;
         }
@@ -327,7 +330,8 @@ impl Worker {
         }
     }
 
-    /// Forgets the repository's state and deletes its mirror, for a purge or because another process takes it over.
+    /// Clears the cached state and deletes the mirror, for a purge or a handover to another
+    /// process.
     pub(crate) async fn discard_copies(
         &mut self,
         config: &IngestConfig,
@@ -336,8 +340,8 @@ impl Worker {
         drop_folders(config, &self.name, &self.registration.source).await
     }
 
-    /// Whether any file that could not be read can be read now. Objects come back: a repository that was being deleted
-    /// is restored, an alternate is mounted, a pack is repaired.
+    /// Checks whether any unreadable file has become readable. Objects can reappear when a partly
+    /// deleted repository is restored, an alternate is mounted, or a pack is repaired.
     async fn is_any_readable_now(
         &self,
         snapshot: &Snapshot,
@@ -352,13 +356,13 @@ impl Worker {
         .await
     }
 
-    /// Remembers that the stream has all of `state`.
+    /// Records that `state` has been fully emitted.
     fn remember(&mut self, state: RepositoryState, version: String, revision: Option<u64>) {
         let (fingerprint, at) = (Arc::default(), Instant::now());
         self.last_sync = Some(LastSync { state, version, revision, fingerprint, at });
     }
 
-    /// After each 64th emission, deletes old trees of a directory's scans, or with submodules.
+    /// Every 64 emissions, deletes old trees generated by directory scans or submodule joins.
     async fn collect_trees(&self, state: &RepositoryState) {
         const EVERY: u32 = 64;
         if !self.num_emissions.is_multiple_of(EVERY) {
@@ -371,12 +375,12 @@ impl Worker {
             None => Ok(0),
         });
         if let Err(error) = collected.await {
-            tracing::warn!(repo = %self.name, %error, "old trees not deleted");
+            tracing::warn!(repo = %self.name, %error, "cannot delete old trees");
         }
     }
 }
 
-/// The first phase of a scan.
+/// Returns the first phase of a scan.
 fn phase(source: &str, remote: bool, clones: bool) -> Phase {
     match remote {
         true if clones => Phase::Cloning,

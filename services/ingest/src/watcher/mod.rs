@@ -1,13 +1,15 @@
-//! Watches files by inotify, so that repositories without changes need no checks.
+//! Watches files with inotify, so that idle repositories do not need polling.
 //!
-//! Linux' inotify reports each entry of a watched folder that is created, deleted or written. That is only a hint. It
-//! misses changes by other machines on a shared file system and writes through mapped memory. Its queue may overflow,
-//! and the number of watches is limited. So a repository counts as watched only as a whole, and only on file systems of
-//! this machine. After an overflow all repositories are checked, and each one is checked now and then all the same
-//! ([`crate::scheduler`]). Watches are renewed before each check and not after it, so that a change in between is
-//! reported.
+//! inotify reports each entry that is created, deleted or written in a watched directory, but it is
+//! not fully reliable. It misses changes made by other machines on a shared file system, and writes
+//! through memory mappings. Its queue can overflow, and the number of watches is limited. A
+//! repository is therefore treated as watched only if all of it is watched and it is on a local
+//! file system. After an overflow, all repositories are checked, and each is checked periodically
+//! in any case ([`crate::scheduler`]). Watches are renewed before each check rather than after it,
+//! so that changes in between are reported.
 //!
-//! Rejected: the `notify` crate. It follows folders on threads of its own, and hides when a watch was refused.
+//! The `notify` crate is not used, because it traverses directories on its own threads and hides
+//! failures to add a watch.
 
 use nix::{
     errno::Errno,
@@ -26,15 +28,15 @@ use std::{
 };
 use tokio::io::unix::AsyncFd;
 
-/// Most folders of one repository that are watched. A repository with more is polled.
+/// Maximum number of watched directories per repository. Larger repositories are polled.
 const MAX_PER_REPOSITORY: usize = 16_384;
-/// The system's limit on the watches of a user. Half of them are left to other programs.
+/// File that contains the per-user watch limit. Half of the watches are left for other programs.
 const LIMIT: &str = "/proc/sys/fs/inotify/max_user_watches";
-/// The limit when that file cannot be read: the smallest default that Linux ever had.
+/// Fallback if the limit cannot be read. This is the lowest default that Linux has used.
 const DEFAULT_LIMIT: usize = 8192;
 /// File systems that only this machine writes to.
 const LOCAL: [FsType; 7] = [
-    statfs::EXT4_SUPER_MAGIC, // ext2 and ext3 have the same
+    statfs::EXT4_SUPER_MAGIC, // also ext2 and ext3
     statfs::XFS_SUPER_MAGIC,
     statfs::BTRFS_SUPER_MAGIC,
     statfs::F2FS_SUPER_MAGIC,
@@ -42,23 +44,23 @@ const LOCAL: [FsType; 7] = [
     statfs::OVERLAYFS_SUPER_MAGIC,
     FsType(0x2fc1_2fc1), // ZFS
 ];
-/// Adds events to an existing watch of the same place, instead of replacing them.
+/// Flag that adds events to an existing watch on the same path, instead of replacing them.
 const IN_MASK_ADD: u32 = 0x2000_0000;
 
-/// The changes of a place that matter.
+/// The changes to watch for at a path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Interest {
-    /// It is moved or deleted. A link is not followed.
+    /// The path itself being moved or deleted. Symlinks are not followed.
     Itself,
-    /// Files of a git folder with branches, and its configuration.
+    /// Changes to `HEAD`, `packed-refs` or `config` in a git directory.
     Git,
-    /// Files and folders of branches.
+    /// Changes to branch ref files and directories.
     Refs,
-    /// Everything in the folder.
+    /// Any change in the directory.
     Files,
 }
 
-/// Reports repositories that changed.
+/// Reports which repositories have changed.
 pub struct Watcher {
     system: AsyncFd<System>,
     watches: Mutex<Watches>,
@@ -71,11 +73,11 @@ struct System(Inotify);
 struct Watches {
     by_id: HashMap<WatchDescriptor, BTreeMap<Arc<str>, Interest>>,
     by_repo: HashMap<Arc<str>, BTreeSet<WatchDescriptor>>,
-    /// Repositories that are watched completely and had no event since.
+    /// Repositories that are fully watched and have had no events since their last renewal.
     watched: HashSet<Arc<str>>,
 }
 
-/// The watches of one repository while they are renewed.
+/// An in-progress renewal of one repository's watches.
 pub struct Renewal<'a> {
     watcher: &'a Watcher,
     repo: Arc<str>,
@@ -84,33 +86,34 @@ pub struct Renewal<'a> {
 }
 
 impl Watcher {
-    /// A watcher; `None` when the system refuses one. Has to be made within a runtime.
+    /// Creates a watcher, or returns `None` if inotify is unavailable. Must be called within a
+    /// Tokio runtime.
     pub fn new() -> Option<Self> {
         let system = System::open().inspect_err(
-            |error| tracing::warn!(%error, "repositories are polled, since none can be watched"),
+            |error| tracing::warn!(%error, "cannot watch repositories for changes; falling back to polling"),
         );
         let limit = std::fs::read_to_string(LIMIT).ok().and_then(|text| text.trim().parse().ok());
         let max_watches = limit.unwrap_or(DEFAULT_LIMIT) / 2;
         Some(Self { system: system.ok()?, watches: Mutex::default(), max_watches })
     }
 
-    /// Whether the system reports every change of a repository: all of it is watched, and there was no event since. An
-    /// event may have ended a watch.
+    /// Checks whether the OS reports every change to a repository. It must be fully watched and
+    /// have had no events since, because an event may have removed a watch.
     pub fn is_watched(&self, repo: &str) -> bool {
         self.watches.lock().watched.contains(repo)
     }
 
-    /// Watches a repository in the places that `add_places` adds; false when the system cannot watch all of them.
+    /// Watches the paths added by `add_places`. Returns false if any of them cannot be watched.
     pub fn watch(&self, repo: &str, add_places: impl FnOnce(&mut Renewal<'_>)) -> bool {
         let mut renewal = self.renew(repo);
         add_places(&mut renewal);
         renewal.finish()
     }
 
-    /// Begins to renew the watches of a repository.
+    /// Starts renewing the watches of a repository.
     pub fn renew(&self, repo: &str) -> Renewal<'_> {
         let repo: Arc<str> = Arc::from(repo);
-        self.watches.lock().watched.insert(repo.clone()); // until an event comes, be it during the renewal
+        self.watches.lock().watched.insert(repo.clone()); // until an event, even mid-renewal
         Renewal { watcher: self, repo, found: BTreeSet::new(), is_whole: true }
     }
 
@@ -118,7 +121,7 @@ impl Watcher {
     pub async fn changed(&self) -> BTreeSet<Arc<str>> {
         loop {
             let Ok(mut ready) = self.system.readable().await else {
-                return std::future::pending().await; // the runtime ends
+                return std::future::pending().await; // the runtime is shutting down
             };
             let events = ready.try_io(|system| Ok(system.get_ref().0.read_events()?));
             let Ok(Ok(events)) = events else { continue };
@@ -129,7 +132,7 @@ impl Watcher {
         }
     }
 
-    /// Ends the watches of repositories for which `keep` is false.
+    /// Removes the watches of repositories for which `keep` returns false.
     pub fn retain(&self, keep: impl Fn(&str) -> bool) {
         let mut watches = self.watches.lock();
         let gone: Vec<_> = watches.by_repo.keys().filter(|repo| !keep(repo)).cloned().collect();
@@ -148,8 +151,8 @@ impl Renewal<'_> {
         }
     }
 
-    /// Watches what `path` refers to: the path itself, and each folder and link on the way to it. They may be moved,
-    /// deleted or replaced.
+    /// Watches `path` and every directory and symlink that leads to it, because any of them could
+    /// be moved, deleted or replaced.
     pub fn add_way_to(&mut self, path: &Path) {
         if !self.is_whole {
             return;
@@ -165,18 +168,18 @@ impl Renewal<'_> {
         }
     }
 
-    /// Whether everything so far is watched.
+    /// Checks whether every path added so far is watched.
     pub fn is_whole(&self) -> bool {
         self.is_whole
     }
 
-    /// Records that not everything can be watched.
+    /// Records that the repository cannot be fully watched.
     pub fn give_up(&mut self) {
         self.is_whole = false;
         self.found.clear();
     }
 
-    /// Ends the watches that were not renewed. True when the system reports every change from now on.
+    /// Removes the watches that were not renewed. Returns true if the OS will report every change.
     pub fn finish(self) -> bool {
         let system = &self.watcher.system.get_ref().0;
         let mut watches = self.watcher.watches.lock();
@@ -196,7 +199,7 @@ impl Renewal<'_> {
         {
             return false;
         }
-        // The lock prevents that somebody ends the same watch meanwhile.
+        // Hold the lock, so that no other thread removes the same watch concurrently.
         match self.watcher.system.get_ref().0.add_watch(path, interest.events()) {
             Ok(id) => {
                 let owners = watches.by_id.entry(id).or_default();
@@ -209,7 +212,7 @@ impl Renewal<'_> {
                 true
             }
             Err(error) => {
-                tracing::debug!(repo = %self.repo, path = %path.display(), %error, "not watched");
+                tracing::debug!(repo = %self.repo, path = %path.display(), %error, "cannot watch path");
                 false
             }
         }
@@ -217,7 +220,7 @@ impl Renewal<'_> {
 }
 
 impl Watches {
-    /// The repositories that events are about.
+    /// Returns the repositories affected by the events.
     fn concerned(&mut self, events: &[InotifyEvent]) -> BTreeSet<Arc<str>> {
         let mut changed = BTreeSet::new();
         for event in events {
@@ -229,7 +232,7 @@ impl Watches {
             let concerned = owners.filter(|(_, interest)| interest.concerns(event));
             changed.extend(concerned.map(|(repo, _)| repo.clone()));
             if event.mask.contains(AddWatchFlags::IN_IGNORED) {
-                self.by_id.remove(&event.wd); // the system has ended it
+                self.by_id.remove(&event.wd); // the kernel removed the watch
             }
         }
         self.watched.retain(|repo| !changed.contains(repo));
@@ -243,7 +246,7 @@ impl Watches {
             owners.remove(repo);
             if owners.is_empty() {
                 self.by_id.remove(id);
-                let _ = system.rm_watch(*id); // fails when the system has ended it already
+                let _ = system.rm_watch(*id); // fails if the kernel already removed it
             }
         }
         if !keep.is_empty() {
@@ -258,7 +261,7 @@ impl Interest {
         let itself = On::from_bits_retain(IN_MASK_ADD) | On::IN_DELETE_SELF | On::IN_MOVE_SELF;
         let entries = On::IN_CREATE | On::IN_DELETE | On::IN_MOVE | On::IN_CLOSE_WRITE;
         match self {
-            // A replaced link loses a name, which is a change of its attributes.
+            // Replacing a symlink lowers its link count, which is reported as an attribute change.
             Self::Itself => itself | On::IN_ATTRIB | On::IN_DONT_FOLLOW,
             Self::Git | Self::Refs => itself | entries,
             Self::Files => itself | entries | On::IN_MODIFY | On::IN_ATTRIB,
@@ -273,7 +276,7 @@ impl Interest {
         match self {
             Self::Itself => false,
             Self::Git => [&b"HEAD"[..], b"packed-refs", b"config"].contains(&name),
-            Self::Refs => !name.ends_with(b".lock"), // no branch can have such a name
+            Self::Refs => !name.ends_with(b".lock"), // not a valid branch name
             Self::Files => name != b".git",
         }
     }
@@ -282,7 +285,7 @@ impl Interest {
 impl System {
     #[allow(
         deprecated,
-        reason = "what replaces it is unsafe to call for any type; ours keeps its descriptor"
+        reason = "the replacement is unsafe for every type, and `System` keeps its descriptor open"
     )]
     fn open() -> io::Result<AsyncFd<Self>> {
         let system = Inotify::init(InitFlags::IN_NONBLOCK | InitFlags::IN_CLOEXEC)?;

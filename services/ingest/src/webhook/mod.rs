@@ -1,11 +1,13 @@
-//! Push webhooks of GitHub, GitLab, Gitea and Bitbucket: `POST /webhooks/{github|gitlab|gitea|bitbucket}`.
+//! Push webhooks for GitHub, GitLab, Gitea and Bitbucket:
+//! `POST /webhooks/{github|gitlab|gitea|bitbucket}`.
 //!
-//! A push only says *that* something changed, and starts at once the check that a poll would make later. So a
-//! forged or repeated push costs one check, and a lost one costs one polling interval. Requests are
-//! authenticated all the same, since anybody could otherwise make a cluster fetch without end. The facts in a
-//! push (archived, a fork, public, its stars) are saved with the registration.
+//! A push only signals *that* something changed, and triggers the check that a poll would otherwise
+//! run later. A forged or replayed push therefore costs one check, and a lost push costs one
+//! polling interval. Requests are still authenticated, because anyone could otherwise make the
+//! cluster fetch endlessly. Repository metadata in a push (archived, fork, public, stars) is saved
+//! in the registration.
 //!
-//! Connections hear of every event, too, and hide what was deleted or made private.
+//! Connections also receive every event, and hide repositories that were deleted or made private.
 
 mod payload;
 mod signature;
@@ -25,13 +27,13 @@ use serde_json::json;
 use std::{sync::Arc, time::Duration};
 use tracing::{Instrument, Span, field::Empty};
 
-/// Largest accepted body, in bytes. Code hosts send up to 25 MB, but a push of 2,048 commits, the most that they list,
-/// is well below this.
+/// Maximum body size, in bytes. Code hosts allow up to 25 MB, but they list at most 2,048 commits
+/// per push, which is well below this limit.
 pub const MAX_BODY_BYTES: usize = 8 << 20;
-/// Longest wait for coordination. GitHub gives up after 10 s.
+/// Timeout for the coordination store. GitHub gives up after 10 s.
 const HIDE_WITHIN: Duration = Duration::from_secs(7);
 
-/// Kinds of code hosts.
+/// The kind of code host.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Host {
     GitHub,
@@ -46,7 +48,7 @@ struct Webhooks {
     secrets: Arc<WebhookSecrets>,
 }
 
-/// The routes of the webhooks.
+/// Returns the router for the webhook endpoints.
 pub fn router(ingest: IngestHandle, secrets: WebhookSecrets) -> Router {
     Router::new()
         .route("/webhooks/{host}", post(push))
@@ -76,7 +78,8 @@ async fn push(
     }
 }
 
-/// Checks the signature, saves the facts, and wakes the repositories that the push is about; returns their names.
+/// Verifies the signature, saves the metadata, and triggers a check of the matching repositories.
+/// Returns their names.
 async fn receive(
     webhooks: &Webhooks,
     route: &str,
@@ -84,7 +87,7 @@ async fn receive(
     body: Result<Bytes, BytesRejection>,
 ) -> Result<Vec<String>, Fault> {
     let host = Host::named(route).ok_or_else(|| {
-        Fault::new(Code::NotFound, format!("no webhook for `{route}`"))
+        Fault::new(Code::NotFound, format!("unknown webhook type `{route}`"))
             .hint("use /webhooks/github, /webhooks/gitlab, /webhooks/gitea or /webhooks/bitbucket")
     })?;
     let body = body.map_err(|error| {
@@ -92,11 +95,12 @@ async fn receive(
             StatusCode::PAYLOAD_TOO_LARGE => Code::TooLarge,
             _ => Code::BadRequest,
         };
-        Fault::new(code, format!("the body cannot be read: {error}"))
+        Fault::new(code, format!("cannot read the request body: {error}"))
     })?;
     signature::check(host, &webhooks.secrets, headers, &body)?;
     tell_connections(&webhooks.ingest, route, headers, &body).await?;
-    // Pings and events of a group name none. To refuse them would have the host switch the webhook off.
+    // Pings and group events have no repository. Rejecting them would make the host disable the
+    // webhook.
     let Some(repository) = payload::repository(host, &body)? else { return Ok(Vec::new()) };
     let registrations = webhooks.ingest.registrations();
     let matching = registrations.values().filter(|registration| repository.is(registration));
@@ -112,7 +116,8 @@ async fn receive(
     Ok(kicked)
 }
 
-/// Fails when the event cannot be saved, so that the host shows the delivery as failed.
+/// Passes the event to the connections. Fails if it cannot be saved, so that the host reports a
+/// failed delivery.
 async fn tell_connections(
     ingest: &IngestHandle,
     route: &str,
@@ -125,7 +130,7 @@ async fn tell_connections(
         headers,
         &serde_json::from_slice(&payload::json_of(body)).unwrap_or_default(),
     );
-    let late = |_| Fault::new(Code::CoordinationUnavailable, "the event was not saved in time");
+    let late = |_| Fault::new(Code::CoordinationUnavailable, "timed out saving the event");
     tokio::time::timeout(HIDE_WITHIN, connections.receive(route, &event, ingest))
         .await
         .map_err(late)?

@@ -1,4 +1,4 @@
-//! Reads from a webhook which repository a push is about, and its facts.
+//! Extracts the repository and its metadata from a webhook payload.
 
 use super::Host;
 use crate::HostReport;
@@ -8,18 +8,18 @@ use serde::Deserialize;
 use serde_json::Value;
 use std::borrow::Cow;
 
-/// The names and addresses that a push gives for its repository, normalised.
+/// The normalised names and URLs of the repository in a push.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Pushed {
-    /// Names without a host.
+    /// Repository names, without the host.
     full_names: Vec<String>,
     addresses: Vec<String>,
-    /// What the host says of it.
+    /// Metadata reported by the host.
     pub report: HostReport,
 }
 
 impl Pushed {
-    /// True when a registration is of that repository, also after it was renamed at its host.
+    /// Checks whether a registration refers to this repository, even if it was renamed on the host.
     pub fn is(&self, registration: &Registration) -> bool {
         let is_known = !self.report.id.is_empty() && registration.host_id == self.report.id;
         is_known || self.is_named(&registration.name, &registration.source)
@@ -42,13 +42,13 @@ impl Pushed {
 struct Push {
     repository: Option<Repository>,
     project: Option<Repository>,
-    /// GitLab: the number of the project, in the events of a whole server.
+    /// GitLab: the project ID, in system hook events.
     #[serde(default)]
     project_id: Value,
-    /// GitHub and Bitbucket: what was changed in the repository itself.
+    /// GitHub and Bitbucket: changes to the repository itself.
     #[serde(default)]
     changes: Value,
-    /// GitLab: the name now, and that from before.
+    /// GitLab: the current and previous names.
     path_with_namespace: Option<String>,
     old_path_with_namespace: Option<String>,
     /// Bitbucket Data Center: the repository before and after a change.
@@ -58,13 +58,13 @@ struct Push {
     new: Value,
 }
 
-/// The fields of all hosts; each fills its own.
+/// The union of all hosts' repository fields. Each host sets only its own.
 #[derive(Deserialize, Default)]
 #[serde(default)]
 struct Repository {
-    /// A number that stays when the repository is renamed.
+    /// Numeric ID, which is stable across renames.
     id: Value,
-    /// The same at Bitbucket Cloud.
+    /// Bitbucket Cloud's equivalent of `id`.
     uuid: Option<String>,
     links: Links,
     full_name: Option<String>,
@@ -80,12 +80,12 @@ struct Repository {
     facts: HostFacts,
 }
 
-/// Addresses as Bitbucket writes them.
+/// Repository URLs in Bitbucket's format.
 #[derive(Deserialize, Default)]
 #[serde(default)]
 struct Links {
     html: Value,
-    /// A list at Bitbucket Data Center.
+    /// Bitbucket Data Center: a list of clone URLs.
     clone: Value,
 }
 
@@ -96,26 +96,26 @@ impl Links {
     }
 }
 
-/// Facts as the hosts write them. One of an unexpected type counts as unknown: a push must not be refused for
-/// it.
+/// Repository metadata in the hosts' formats. A field of an unexpected type is treated as unknown,
+/// so that it cannot cause a push to be rejected.
 #[derive(Deserialize, Default)]
 #[serde(default)]
 struct HostFacts {
     archived: Value,
     fork: Value,
     private: Value,
-    /// Gitea: for everybody who is signed in.
+    /// Gitea: whether the repository is visible to all signed-in users.
     internal: Value,
-    /// Gitea: its `visibility` narrows that of the repository.
+    /// Gitea: the owner, whose `visibility` restricts the repository's visibility.
     owner: Value,
     has_code: Value,
-    /// GitLab: 20 is for everybody.
+    /// GitLab: the visibility level, where 20 means public.
     visibility_level: Value,
     stargazers_count: Value,
     stars_count: Value,
 }
 
-/// GitLab's visibility level of a repository that everybody may read.
+/// GitLab's visibility level for public repositories.
 const PUBLIC_LEVEL: u64 = 20;
 
 impl From<HostFacts> for PartialFacts {
@@ -135,10 +135,10 @@ impl From<HostFacts> for PartialFacts {
     }
 }
 
-/// Reads the body of a push. `None` for an event that is about no repository, such as a ping.
+/// Parses a push payload. Returns `None` for events that have no repository, such as pings.
 pub fn repository(host: Host, body: &[u8]) -> Result<Option<Pushed>, Fault> {
     let push: Push = serde_json::from_slice(&json_of(body)).map_err(|error| {
-        Fault::new(Code::BadRequest, format!("the body is not the JSON of a push: {error}"))
+        Fault::new(Code::BadRequest, format!("the body is not a valid JSON push payload: {error}"))
             .hint("set the webhook's content type to application/json")
     })?;
     let named = match host {
@@ -167,7 +167,8 @@ pub fn repository(host: Host, body: &[u8]) -> Result<Option<Pushed>, Fault> {
     Ok((!pushed.full_names.is_empty()).then_some(pushed))
 }
 
-/// The JSON of a body, which is the field `payload` of a form when the webhook has GitHub's default content type.
+/// Extracts the JSON from a body. With GitHub's default content type, it is in the form field
+/// `payload`.
 pub fn json_of(body: &[u8]) -> Cow<'_, [u8]> {
     let Some(field) = body.strip_prefix(b"payload=") else { return body.into() };
     let field = field.split(|byte| *byte == b'&').next().unwrap_or_default();
@@ -177,7 +178,7 @@ pub fn json_of(body: &[u8]) -> Cow<'_, [u8]> {
 }
 
 impl Pushed {
-    /// Adds the addresses from before the repository was renamed, or given to another owner.
+    /// Adds the URLs that the repository had before it was renamed or transferred.
     fn before(mut self, changes: &Value) -> Self {
         if let Some(full_name) = changes["full_name"]["old"].as_str() {
             let hosts = self.addresses.iter().filter_map(|address| address.split('/').next());
@@ -228,8 +229,8 @@ impl From<Repository> for Pushed {
     }
 }
 
-/// The host that counts the repositories, with its port: there may be several on one machine. That of ssh is another
-/// one.
+/// Returns the host that assigns repository IDs, including its port, because one machine can run
+/// several servers. Prefers web URLs, because ssh uses a different port.
 fn host_of(urls: &[&str]) -> Option<String> {
     let web = |url: &&str| {
         let url = gix::url::parse(url).ok()?;
@@ -245,8 +246,8 @@ fn host_of(urls: &[&str]) -> Option<String> {
     urls.iter().find_map(web).or_else(first)
 }
 
-/// `host/path` in lower case, the same for `https://user@host:443/path.git/`, `ssh://git@host/path` and
-/// `git@host:path`: one repository has many addresses.
+/// Normalises a URL to lower-case `host/path`, so that `https://user@host:443/path.git/`,
+/// `ssh://git@host/path` and `git@host:path` all compare equal.
 fn normalise(url: &str) -> String {
     let (address, is_url) = match url.split_once("://") {
         Some((_, rest)) => (rest.to_owned(), true),

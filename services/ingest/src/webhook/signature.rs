@@ -1,4 +1,4 @@
-//! Checks that a push is from somebody who knows the secret.
+//! Verifies that the sender of a webhook has the shared secret.
 
 use super::Host;
 use crate::WebhookSecrets;
@@ -8,10 +8,10 @@ use base64::{Engine as _, engine::general_purpose::STANDARD as BASE64};
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 
-/// The header that comes instead of the token when the webhook has a signing token.
+/// Header that GitLab sends instead of the token if the webhook has a signing token.
 const SIGNED_BY_GITLAB: &str = "webhook-signature";
 
-/// Checks the body's signature, or GitLab's token, against any of the secrets of that host.
+/// Verifies the body's signature, or GitLab's token, against each of the host's secrets.
 pub fn check(
     host: Host,
     secrets: &WebhookSecrets,
@@ -30,7 +30,7 @@ pub fn check(
     let invalid = |message: &str| Fault::new(Code::SignatureInvalid, message).in_field(header);
     if secrets.is_empty() {
         return Err(invalid("no secret is configured for this kind of webhook")
-            .hint("configure a secret here and the same one at the code host"));
+            .hint("configure the same secret in ingest and on the code host"));
     }
     let given = headers.get(header).ok_or_else(|| invalid("the header is missing"))?.as_bytes();
     let matches = secrets.iter().any(|secret| match host {
@@ -38,7 +38,7 @@ pub fn check(
             given.strip_prefix(b"sha256=").is_some_and(|given| signed(secret, body, given))
         }
         Host::Gitea => signed(secret, body, given),
-        // While a webhook changes from a token to a signing token, it sends both.
+        // While a webhook migrates from a token to a signing token, GitLab sends both.
         Host::GitLab => {
             let token = headers.get("X-Gitlab-Token").map(|token| token.as_bytes());
             token.is_some_and(|token| same(secret.as_bytes(), token))
@@ -48,14 +48,15 @@ pub fn check(
     if matches { Ok(()) } else { Err(invalid("the signature does not match the secret")) }
 }
 
-/// True when `given` is the HMAC-SHA256 of `body` in hex. Compares in constant time.
+/// Checks, in constant time, whether `given` is the hex HMAC-SHA256 of `body`.
 fn signed(secret: &str, body: &[u8], given: &[u8]) -> bool {
     let Ok(given) = hex::decode(given) else { return false };
     mac(secret.as_bytes(), body).verify_slice(&given).is_ok()
 }
 
-/// Checks a signature as Standard Webhooks define it: `v1,` and the HMAC-SHA256 of id, time and body in base64. There may
-/// be several, with spaces between them. The age does not matter, since a repeated push does no harm.
+/// Verifies a Standard Webhooks signature: `v1,` followed by the base64 HMAC-SHA256 of the ID,
+/// timestamp and body. The header may contain several signatures, separated by spaces. The age is
+/// not checked, because a replayed push is harmless.
 fn signed_by_gitlab(secret: &str, headers: &HeaderMap, body: &[u8]) -> bool {
     let text = |name| headers.get(name).map_or(&b""[..], |value| value.as_bytes());
     let message = [text("webhook-id"), b".", text("webhook-timestamp"), b".", body].concat();
@@ -67,14 +68,14 @@ fn signed_by_gitlab(secret: &str, headers: &HeaderMap, body: &[u8]) -> bool {
         .any(|signature| mac(&key, &message).verify_slice(&signature).is_ok())
 }
 
-/// Compares texts in constant time. They may differ in length, so that their MACs are compared.
+/// Compares two strings in constant time. Their lengths may differ, so this compares their MACs.
 fn same(secret: &[u8], given: &[u8]) -> bool {
     let expected = mac(b"token", secret).finalize().into_bytes();
     mac(b"token", given).verify_slice(&expected).is_ok()
 }
 
 fn mac(key: &[u8], message: &[u8]) -> Hmac<Sha256> {
-    let mut mac = Hmac::<Sha256>::new_from_slice(key).expect("HMAC takes keys of any length");
+    let mut mac = Hmac::<Sha256>::new_from_slice(key).expect("HMAC accepts keys of any length");
     mac.update(message);
     mac
 }

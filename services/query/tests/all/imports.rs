@@ -54,6 +54,6 @@ async fn a_file_of_another_owner_is_not_taken_for_that_of_an_address() {
     corpus.write(0, &[("other/web", "a.rs", "x\n"), ("acme/web", "b.rs", "x\n")]).await;
     let node = corpus.node().await;
     let told = advice(&node, "https://github.com/acme/web/blob/main/a.rs").await;
-    assert!(told.contains("of github.com/acme/web is found at that address; this is other/web"));
+    assert!(told.contains("not found in github.com/acme/web; showing other/web instead"));
     assert_eq!(advice(&node, "https://github.com/acme/web/blob/main/b.rs").await, "null");
 }

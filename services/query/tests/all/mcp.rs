@@ -97,7 +97,7 @@ search_code {"query": "total", "repo": "sho"} → there is no repository `sho`|g
 search_code {"query": "total", "repo": "shop", "branch": "old"} → is there, but not indexed|indexed: main
 search_code {"query": "total", "branch": "old"} → is there, but not indexed
 search_code {"query": "INSERT", "repo": "https://git.x/acme/shop.git"} → dump.sql (too-large)
-search_code {"query": "TOTAL", "case_sensitive": true} → In any case, 2 files: mode=query
+search_code {"query": "TOTAL", "case_sensitive": true} → Ignoring case, 2 files: mode=query
 search_code {"query": "(", "mode": "regex"} → AX-Q002
 search_code {"pattern": "x"} → unknown field `pattern`, expected one of `query`
 search_code {"query": "needle", "cursor": "20:000000"} → have changed since the last page

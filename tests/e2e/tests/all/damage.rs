@@ -136,7 +136,7 @@ async fn a_damaged_cache_is_fetched_again(rehearsal: &mut Rehearsal) -> anyhow::
     let line = rehearsal
         .cluster
         .process(node)?
-        .wait_for_log("a cached segment is damaged", NOTICED_WITHIN)
+        .wait_for_log("a cached segment is corrupt", NOTICED_WITHIN)
         .await?;
     ensure!(line.contains("WARN"), "{line}");
     rehearsal.wait_until_consistent().await

@@ -131,7 +131,7 @@ async fn says_fenced(rehearsal: &mut Rehearsal, shard: u32) -> anyhow::Result<()
             async || {
                 let log = String::from_utf8_lossy(&std::fs::read(&log)?).into_owned();
                 let mut lines =
-                    log.lines().filter(|line| line.contains("fenced: this writer halts"));
+                    log.lines().filter(|line| line.contains("fenced by another writer"));
                 ensure!(lines.any(|line| line.contains(&said)), "not yet");
                 Ok(())
             },

@@ -68,8 +68,9 @@ async fn what_kafka_lost_is_emitted_and_indexed_again() {
     })
     .await
     .unwrap();
-    let said = cluster.logged("lost records").unwrap();
+    let said = cluster.logged("lost acknowledged records").unwrap();
     assert!(said.iter().any(|line| line.starts_with("ingest")), "{said:?}");
+    let said = cluster.logged("lost records").unwrap();
     assert!(said.iter().any(|line| line.starts_with("indexer")), "{said:?}");
     assert_eq!(cluster.logged(" ERROR ").unwrap(), Vec::<String>::new());
 }

@@ -419,7 +419,7 @@ async fn a_collector_that_is_away_or_slow_costs_spans_and_nothing_else() {
     let address = format!("http://127.0.0.1:{port}");
     let (mut server, _) = standalone(folder.path(), &address).await.unwrap();
     lose_spans(&server).await.unwrap();
-    assert_eq!(count_lines(&mut server, "does not take spans").unwrap(), 1);
+    assert_eq!(count_lines(&mut server, "is not accepting spans").unwrap(), 1);
 
     let collector = Collector::start(port).await.unwrap();
     eventually(SHOWN_WITHIN, "spans come", async || {
@@ -429,13 +429,17 @@ async fn a_collector_that_is_away_or_slow_costs_spans_and_nothing_else() {
     })
     .await
     .unwrap();
-    let said = server.process().wait_for_log("takes spans again", SHOWN_WITHIN).await;
+    let said = server.process().wait_for_log("is accepting spans again", SHOWN_WITHIN).await;
     said.unwrap();
-    assert_eq!(count_lines(&mut server, "takes spans again").unwrap(), 1);
+    assert_eq!(count_lines(&mut server, "is accepting spans again").unwrap(), 1);
 
     collector.hold(true);
     lose_spans(&server).await.unwrap();
-    assert_eq!(count_lines(&mut server, "does not take spans").unwrap(), 2, "once for each outage");
+    assert_eq!(
+        count_lines(&mut server, "is not accepting spans").unwrap(),
+        2,
+        "once for each outage"
+    );
     // Neither does it hold up the end.
     let status = server.process().terminate(ENDED_WITHIN).await.unwrap();
     assert!(status.success(), "{status}");

@@ -186,14 +186,14 @@ async fn compared(setup: &Setup) -> anyhow::Result<()> {
     }
     let same = ["compare", "quick.json", "quick.json", "--noise", "1000%", "--html", "c.html"];
     let table = ended(&setup.perf(&same).await?, 0);
-    ensure!(table.contains("the same") && !table.contains("slower"), "{table}");
+    ensure!(table.contains("no change") && !table.contains("slower"), "{table}");
     ensure!(fs::read_to_string(setup.path("c.html"))?.contains("before and after"));
     let table = ended(&setup.perf(&["compare", "quick.json", "slow.json"]).await?, 1);
     ensure!(table.contains("slower"), "{table}");
     let unlike = setup.perf(&["compare", "a.json", "open.json"]).await?;
     ended(&unlike, 2);
     let errors = String::from_utf8_lossy(&unlike.stderr).into_owned();
-    ensure!(errors.contains("not alike") && errors.contains("--force"), "{errors}");
+    ensure!(errors.contains("not comparable") && errors.contains("--force"), "{errors}");
     Ok(())
 }
 
@@ -256,7 +256,7 @@ async fn shadowed(setup: &Setup) -> anyhow::Result<()> {
     let second = server.api().base().to_owned();
     let differ = ["replay", "one.jsonl", "--server", &base, "--shadow", &second];
     let text = ended(&setup.perf(&differ).await?, 1);
-    ensure!(text.contains("only the first has project:src/file_0.rs"), "{text}");
+    ensure!(text.contains("only the first server returned project:src/file_0.rs"), "{text}");
     ensure!(
         shadowed_live(setup, &base.replace("127.0.0.1", "localhost"), 0)
             .await?
@@ -319,7 +319,7 @@ async fn inspected(setup: &Setup) -> anyhow::Result<()> {
         stacks.lines().map(|line| line.rsplit(' ').next()?.parse::<u64>().ok()).sum();
     let ours = |text: &str| text.contains("ax_") && text.contains("start");
     ensure!(held >= Some(128 << 10) && ours(&stacks), "held {held:?}: {stacks:.2000}");
-    ensure!(picture.contains("memory held") && ours(&picture), "{picture:.2000}");
+    ensure!(picture.contains("memory in use") && ours(&picture), "{picture:.2000}");
     // No page of another site may set a profiler on the node.
     let request = reqwest::Client::new().post(format!("{base}/debug/profile"));
     let request = request.header("content-type", "application/json").body("{\"seconds\":1}");
@@ -337,8 +337,8 @@ async fn refused(setup: &Setup) -> anyhow::Result<()> {
     for (args, says) in [
         (&["run", "bad.toml"][..], "unknown field `ratte`"),
         (&["run", "none.toml"], "AX-F003"),
-        (&["run", "w.toml"], "corpus.path: expected the text"),
-        (&["compare", "w.toml", "a.json"], "no result of a run"),
+        (&["run", "w.toml"], "corpus.path: expected a directory"),
+        (&["compare", "w.toml", "a.json"], "not a benchmark result"),
         (&["replay", "bad.jsonl"], "line 1"),
         (&["record", "--server", "http://127.0.0.1:1", "-o", "x"], "cannot reach"),
     ] {

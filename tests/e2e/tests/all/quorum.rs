@@ -56,7 +56,7 @@ async fn a_cluster_without_etcd_outlives_its_leader_and_the_leaders_disk() -> Re
     index(&server, folder, "afterwards").await?;
     eventually(WITHIN, "the second of three voters does not drain", async || {
         let ran = ax::client(server.api().base(), &["drain", &node_at(&lost)]).await?;
-        ensure!(String::from_utf8_lossy(&ran.stderr).contains("no majority"), "{ran:?}");
+        ensure!(String::from_utf8_lossy(&ran.stderr).contains("without a majority"), "{ran:?}");
         Ok(())
     })
     .await?;

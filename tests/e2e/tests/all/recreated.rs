@@ -136,7 +136,7 @@ async fn answers_say_so(node: &Api) -> anyhow::Result<()> {
 /// What an alert sees, and whoever reads the log: also after a while.
 async fn alerts_and_logs_say_so(cluster: &Cluster) -> anyhow::Result<()> {
     eventually(WITHIN, "it is said again", async || {
-        let blocked = cluster.logged("the shard stands still")?.len();
+        let blocked = cluster.logged("the shard is stalled")?.len();
         ensure!(blocked > 2 * cluster.shards() as usize, "{blocked} lines");
         Ok(())
     })

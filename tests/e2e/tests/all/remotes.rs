@@ -237,7 +237,7 @@ async fn submodules_are_searched() {
         ensure!(repo["failing"] == true, "{repo}");
         let shown = server.client(&["repos", "show", "app"]).await?;
         let shown = String::from_utf8_lossy(&shown.stdout);
-        let reason = format!("failing: the submodule libs/lib is missing: `{away}` cannot be");
+        let reason = format!("failing: the submodule libs/lib is missing: cannot fetch `{away}`");
         ensure!(shown.contains(&reason), "{shown}");
         let skipped = server.skipped("app").await?;
         let expected = ("libs/lib".to_owned(), "submodule".to_owned());

@@ -204,7 +204,8 @@ async fn large_file_that_a_rollback_loses_is_indexed_again() {
         let _ = fs::remove_dir_all(site.path(folder)); // The text is in one of the last two.
     }
     site.server.kill_and_restart().await.unwrap();
-    site.wait_for_repair("asking ingest for lost texts", &["large", "one", "two"]).await;
+    site.wait_for_repair("requesting that ingest store lost large files", &["large", "one", "two"])
+        .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -70,7 +70,7 @@ const TYPED: &[(&str, &str, &str)] = &[
     ("GitHub", "filename:main.rs", "src/main.rs"),
     ("GitHub", "cart extension:.tsx", "error → app/(shop)/cart.tsx"),
     ("GitHub", "symbol:Notes.notes", " → latest/notes.go"),
-    ("GitHub", "total meta.license:MIT", " ! no filters meta."),
+    ("GitHub", "total meta.license:MIT", " ! meta.* filters are not supported"),
     ("Zoekt", "file:libstdc++/src/list.cc", "libstdc++/src/list.cc"),
     ("Zoekt", "file:libstdc++/*", " → libstdc++/src/list.cc"),
     ("Zoekt", "f:routes/users.$id.tsx", "routes/users.$id.tsx"),
@@ -97,7 +97,7 @@ const TYPED: &[(&str, &str, &str)] = &[
     ("git", "plusword branch:origin/fix+a#1@2(b)", "plus.txt"),
     ("Sourcegraph", "needle repo:shop@*refs/heads/*", "error → only.txt"),
     ("git", "needle branch:main", " → only.txt"),
-    ("git", "needle branch:nowhere", " ! No repository has such a branch."),
+    ("git", "needle branch:nowhere", " ! No repository has a matching branch."),
     // languages
     ("GitHub", "useThing lang:typescript", "app/(shop)/cart.tsx app/[id]/page.tsx ui/old.ts"),
     ("GitHub", "useThing language:tsx", "app/(shop)/cart.tsx app/[id]/page.tsx"),
@@ -229,7 +229,7 @@ const TYPED: &[(&str, &str, &str)] = &[
     ("Sourcegraph", "foobar lang:rust", " → run.sh"),
     ("Sourcegraph", "foobar yyyy zzzz", " ! Nothing matches yyyy."),
     ("Sourcegraph", "foobar yyyy zzzz", " ! Nothing matches zzzz."),
-    ("Sourcegraph", "zzzz)", " ! No variant of it"),
+    ("Sourcegraph", "zzzz)", " ! Similar queries have no matches"),
 ];
 
 /// What is typed after `ax symbols`, and the definition that an offer finds.
@@ -359,7 +359,7 @@ async fn names(server: &Standalone) -> anyhow::Result<()> {
         ensure!(page.contains("<a href=\"/symbols?q=") && page.contains("box advice"), "{page}");
     }
     let nothing = server.client(&["symbols", "zzzz"]).await?;
-    ensure!(String::from_utf8(nothing.stderr)?.contains("No variant of it"), "zzzz");
+    ensure!(String::from_utf8(nothing.stderr)?.contains("Similar queries have no matches"), "zzzz");
     Ok(())
 }
 
@@ -373,12 +373,12 @@ async fn branches_left_out(server: &Standalone) -> anyhow::Result<()> {
         anyhow::Ok((paths(&answer), answer["summary"]["advice"].to_string()))
     };
     let (found, advice) = told("topicword branch:topic/").await?;
-    ensure!(!found.is_empty() && advice.contains("more are there, but not indexed"), "{advice}");
+    ensure!(!found.is_empty() && advice.contains("more are present but not indexed"), "{advice}");
     let (found, advice) = told(&format!("topicword repo:many branch:{branch}")).await?;
-    let sentence = format!("The branch {branch} of many is there, but not indexed");
+    let sentence = format!("The branch {branch} of many is present but not indexed");
     ensure!(found.is_empty() && advice.contains(&sentence), "{advice}");
     let (_, advice) = told(&format!("repo:shop docker branch:{branch}")).await?;
-    ensure!(advice.contains("No repository has such a branch."), "{advice}");
+    ensure!(advice.contains("No repository has a matching branch."), "{advice}");
     let (_, advice) = told("docker branch:main").await?;
     ensure!(advice == "null", "an ordinary query: {advice}");
     Ok(())

@@ -1,17 +1,19 @@
-//! Gives a client its bootstrap servers again.
+//! Re-adds the bootstrap servers to a client.
 //!
-//! While all brokers are fenced, as after a stall of their controller, they answer with metadata that lists none.
-//! librdkafka 2.12 then removes every broker that it knows, reports no error, and never connects again
-//! (<https://github.com/confluentinc/librdkafka/issues/5301>). Rejected: a new client. A new producer has another id,
-//! so brokers would take a late record of the old one behind its own.
+//! While all brokers are fenced, for example after a controller stall, they return metadata with an
+//! empty broker list. librdkafka 2.12 then forgets all brokers, reports no error, and never
+//! reconnects (<https://github.com/confluentinc/librdkafka/issues/5301>). Replacing the client is
+//! unsafe: a new producer has a different ID, so a delayed record from the old producer could be
+//! appended after newer ones.
 
 use super::c;
 use rdkafka::client::{Client, ClientContext};
 use std::ffi::CString;
 
-/// Harmless for a client that has brokers. The library keeps a copy of `servers` for each call, so calls must be rare.
+/// Adds `servers` to the client. This is harmless if the client still has brokers. Call it
+/// sparingly, because librdkafka retains a copy of `servers` for every call.
 pub fn add_servers<C: ClientContext>(client: &Client<C>, servers: &str) {
     let Ok(servers) = CString::new(servers) else { return };
-    // SAFETY: the client is alive, as is the text, which the library copies.
+    // SAFETY: the client and the string are both alive, and librdkafka copies the string.
     unsafe { c::rd_kafka_brokers_add(client.native_ptr(), servers.as_ptr()) };
 }

@@ -1,7 +1,7 @@
-//! Leader epochs tell whether a partition lost its end, even if it has grown again since (KIP-320).
+//! Detects log truncation using leader epochs, even if the partition has since regrown (KIP-320).
 //!
-//! Each record is written under the epoch of the leader of its time. Given a position, and an epoch in which the
-//! partition reached it, the broker knows whether the records before that position are still the same.
+//! Each record carries the epoch of the leader that wrote it. Given a position and the epoch in
+//! which it was reached, the broker can determine whether the preceding records are unchanged.
 
 use super::{Owned, check, millis, next_event};
 use crate::kafka::client::{Context, authorize};
@@ -16,24 +16,24 @@ use rdkafka::{ClientContext, config::FromClientConfigAndContext as _};
 use std::ffi::CStr;
 use std::time::{Duration, Instant};
 
-/// Longest wait for a partition to be fetched before it is tried again.
+/// Maximum delay between seek attempts while the partition is not yet being fetched.
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// A place in a partition.
+/// A position in a topic partition.
 #[derive(Debug, Clone, Copy)]
 pub struct PartitionPosition<'a> {
-    /// The topic.
+    /// Topic name.
     pub topic: &'a str,
-    /// The partition.
+    /// Partition number.
     pub partition: i32,
-    /// The position.
+    /// Offset within the partition.
     pub position: i64,
-    /// An epoch as of which the partition reached it.
+    /// A leader epoch in which the partition had reached this offset.
     pub leader_epoch: Option<u32>,
 }
 
 impl PartitionPosition<'_> {
-    /// As the library wants it.
+    /// Converts the position to a single-element `TopicPartitionList`.
     pub fn list(&self) -> KafkaResult<TopicPartitionList> {
         let mut list = TopicPartitionList::with_capacity(1);
         let offset = Offset::Offset(self.position);
@@ -46,33 +46,33 @@ impl PartitionPosition<'_> {
     }
 }
 
-/// The epoch under which a message was written; `None` from brokers that do not say.
+/// Returns a message's leader epoch, or `None` if the broker does not report it.
 pub fn of_message(message: &BorrowedMessage<'_>) -> Option<u32> {
     // SAFETY: the message is alive while it is borrowed.
     u32::try_from(unsafe { c::rd_kafka_message_leader_epoch(message.ptr()) }).ok()
 }
 
-/// The partition's end and the epoch of its leader now. Waits for the network, `timeout` at most.
+/// Fetches the partition's end offset and current leader epoch. Blocks for up to `timeout`.
 pub fn current<C: ClientContext>(
     client: &Client<C>,
     (topic, partition): (&str, i32),
     timeout: Duration,
 ) -> KafkaResult<(i64, Option<u32>)> {
     let handle = client.native_ptr();
-    // SAFETY: see the module above; `handle` is alive as long as `client` is.
+    // SAFETY: see the parent module; `handle` is valid as long as `client` is alive.
     let queue = Owned::new(unsafe { c::rd_kafka_queue_new(handle) }, c::rd_kafka_queue_destroy)?;
     let operation = c::rd_kafka_admin_op_t::RD_KAFKA_ADMIN_OP_LISTOFFSETS;
-    // SAFETY: see the module above.
+    // SAFETY: see the parent module.
     let options = unsafe { c::rd_kafka_AdminOptions_new(handle, operation) };
     let options = Owned::new(options, c::rd_kafka_AdminOptions_destroy)?;
-    // SAFETY: the options are alive; a null buffer of length zero asks for no text of the error.
+    // SAFETY: the options are alive; a null, zero-length buffer suppresses the error message.
     check(unsafe {
         let (text, size) = (std::ptr::null_mut(), 0);
         c::rd_kafka_AdminOptions_set_request_timeout(options.get(), millis(timeout), text, size)
     })?;
     let mut wanted = TopicPartitionList::with_capacity(1);
-    wanted.add_partition_offset(topic, partition, Offset::End)?; // the same number as "latest"
-    // SAFETY: all four are alive; the call copies what it needs beyond its return.
+    wanted.add_partition_offset(topic, partition, Offset::End)?; // same value as "latest"
+    // SAFETY: all four arguments are alive; the call copies anything it needs after returning.
     unsafe { c::rd_kafka_ListOffsets(handle, wanted.ptr(), options.get(), queue.get()) };
     read_offsets(&next_event(&queue, timeout)?)
 }
@@ -81,44 +81,45 @@ fn read_offsets(event: &Owned<c::rd_kafka_event_t>) -> KafkaResult<(i64, Option<
     let malformed = KafkaError::MetadataFetch(RDKafkaErrorCode::BadMessage);
     // SAFETY: the event is alive.
     check(unsafe { c::rd_kafka_event_error(event.get()) })?;
-    // SAFETY: the event is alive; another type of event gives null.
+    // SAFETY: the event is alive; the call returns null for other event types.
     let result = unsafe { c::rd_kafka_event_ListOffsets_result(event.get()) };
     if result.is_null() {
         return Err(malformed);
     }
     let mut count = 0;
-    // SAFETY: `result` lives as long as the event; `count` is written before the return.
+    // SAFETY: `result` lives as long as the event; `count` is written before the call returns.
     let infos = unsafe { c::rd_kafka_ListOffsets_result_infos(result, &raw mut count) };
     if infos.is_null() || count != 1 {
         return Err(malformed);
     }
-    // SAFETY: the array has one element, which lives as long as the event, and so does its place.
+    // SAFETY: the array has one element; it and its partition live as long as the event.
     let place = unsafe { c::rd_kafka_ListOffsetsResultInfo_topic_partition(*infos) };
     if place.is_null() {
         return Err(malformed);
     }
-    // SAFETY: not null, see above.
+    // SAFETY: `place` was checked for null above.
     let (error, end) = unsafe { ((*place).err, (*place).offset) };
     check(error)?;
-    // SAFETY: not null, see above.
+    // SAFETY: `place` was checked for null above.
     let epoch = unsafe { c::rd_kafka_topic_partition_get_leader_epoch(place) };
     Ok((end, u32::try_from(epoch).ok()))
 }
 
-/// Whether a partition lost records that were before a place.
+/// The result of checking whether a partition lost records before a given position.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Truncation {
-    /// It still holds all of them.
+    /// No records were lost.
     None,
-    /// It lost its end from this position on. What is there now was written later.
+    /// The partition was truncated at this offset. Any records from there on were written later.
     At(i64),
 }
 
-/// Asks the broker whether the partition still holds what was before `place` in the epoch of `place`. Waits for the
-/// network, `timeout` at most.
+/// Checks with the broker whether the records that preceded `place` in its epoch still exist.
+/// Blocks for up to `timeout`.
 ///
-/// The library has no call for this question, but it asks the broker when a consumer seeks. A reader's consumer reports
-/// errors and the end of the partition, and is not moved to another position.
+/// librdkafka has no API for this, but performs the check when a consumer seeks. This function uses
+/// a temporary consumer with a reader's settings, which reports errors and end-of-partition and
+/// never resets its offset.
 pub fn check_truncation(
     config: &KafkaConfig,
     place: PartitionPosition<'_>,
@@ -130,22 +131,22 @@ pub fn check_truncation(
     authorize(config, consumer.client())?;
     consumer.assign(&place.list()?)?;
     let handle = consumer.client().native_ptr();
-    // SAFETY: see the module above; the handle is alive as long as the consumer is.
+    // SAFETY: see the parent module; the handle is valid as long as the consumer is alive.
     let queue = unsafe { c::rd_kafka_queue_get_consumer(handle) };
     let queue = Owned::new(queue, c::rd_kafka_queue_destroy)?;
-    // The assignment takes effect after a moment, and without the question. Until then a seek fails, and events say
-    // nothing about the place.
+    // The assignment takes effect asynchronously and does not trigger the check. Until then, seeks
+    // fail and events are irrelevant.
     while !seek(&consumer, &place, timeout)? {
         if Instant::now() >= deadline {
             return Err(timed_out());
         }
-        // SAFETY: the queue is alive; null is "nothing came", and refused by `Owned::new`.
+        // SAFETY: the queue is alive; null means no event, and `Owned::new` rejects it.
         let event = unsafe { c::rd_kafka_queue_poll(queue.get(), millis(PAUSE)) };
         drop(Owned::new(event, c::rd_kafka_event_destroy));
     }
     loop {
         let left = deadline.saturating_duration_since(Instant::now());
-        // SAFETY: the queue is alive; null is "nothing came".
+        // SAFETY: the queue is alive; null means no event.
         let event = unsafe { c::rd_kafka_queue_poll(queue.get(), millis(left)) };
         let event = Owned::new(event, c::rd_kafka_event_destroy).map_err(|_| timed_out())?;
         if let Some(truncation) = read_answer(&event)? {
@@ -167,7 +168,7 @@ fn seek(
     Ok(sought.elements().iter().all(|element| element.error().is_ok()))
 }
 
-/// The answer in an event; `None` when the event is about something else.
+/// Extracts the result of the check from an event. Returns `None` for unrelated events.
 fn read_answer(event: &Owned<c::rd_kafka_event_t>) -> KafkaResult<Option<Truncation>> {
     // SAFETY: the event is alive.
     let (kind, error) =
@@ -178,19 +179,21 @@ fn read_answer(event: &Owned<c::rd_kafka_event_t>) -> KafkaResult<Option<Truncat
     match RDKafkaErrorCode::from(error) {
         RDKafkaErrorCode::PartitionEOF => Ok(Some(Truncation::None)),
         RDKafkaErrorCode::AutoOffsetReset => {
-            // SAFETY: the event is alive, and its text with it.
+            // SAFETY: the event is alive, and owns the string.
             let text = unsafe { CStr::from_ptr(c::rd_kafka_event_error_string(event.get())) };
-            // If the text names no cut, the position is out of range for another reason. A reader will report it.
+            // If the message mentions no truncation, the offset is out of range for another reason,
+            // which a reader will report.
             Ok(Some(cut_at(&text.to_string_lossy()).map_or(Truncation::None, Truncation::At)))
         }
         code @ (RDKafkaErrorCode::TopicAuthorizationFailed
         | RDKafkaErrorCode::UnknownTopicOrPartition) => Err(KafkaError::MessageConsumption(code)),
-        _ => Ok(None), // about connections, which the library mends
+        _ => Ok(None), // a connection error, which librdkafka retries
     }
 }
 
-/// Where the partition was cut. The library says so only in a text; a test with a real broker notices when the text
-/// changes. If the partition does not know the epoch any more, it was cut at its beginning.
+/// Parses the truncation offset from librdkafka's error message, its only source. A test against a
+/// real broker detects changes to the wording. If the partition no longer has the epoch, the offset
+/// is zero.
 fn cut_at(text: &str) -> Option<i64> {
     const BEFORE: &str = "broker end offset is ";
     let (_, rest) = text.split_once(BEFORE)?;

@@ -1,17 +1,18 @@
-//! Calls of the C library that its safe wrapper does not offer: for a topic's id, leader epochs, tokens and brokers.
+//! librdkafka calls that the safe wrapper lacks: topic IDs, leader epochs, tokens and brokers.
 //!
 //! # Safety argument
 //!
-//! Every `unsafe` block in this module calls a function of the C library:
+//! Every `unsafe` block in this module calls a librdkafka function:
 //!
-//! - The client handle comes from a borrowed [`Client`](rdkafka::client::Client), so it is alive for the
-//!   whole call, and the library allows any thread to use it.
-//! - What a constructor returns is checked for null and put into an [`Owned`] at once, which hands it
-//!   to its destructor exactly once. Owned values are dropped in reverse order of creation, so the
-//!   event goes before the queue it came from, and both before the client.
-//! - Pointers read out of an event (topics, offsets, ids, errors) are used only while the event is alive;
-//!   what is returned is copied.
-//! - Names passed in are a [`CString`](std::ffi::CString) that outlives the call; the library copies them.
+//! - The client handle comes from a borrowed [`Client`](rdkafka::client::Client), so it is valid
+//!   for the whole call. librdkafka allows any thread to use it.
+//! - Every pointer returned by a constructor is checked for null and immediately wrapped in an
+//!   [`Owned`], which calls its destructor exactly once. Values are dropped in reverse order of
+//!   creation: an event before its queue, and both before the client.
+//! - Pointers obtained from an event (topics, offsets, IDs, errors) are only used while the event
+//!   is alive. Returned values are copies.
+//! - Each name is passed as a [`CString`](std::ffi::CString) that outlives the call, and librdkafka
+//!   copies it.
 #![allow(unsafe_code)]
 
 pub mod bootstrap;
@@ -26,15 +27,15 @@ use std::ffi::c_int;
 use std::ptr::NonNull;
 use std::time::Duration;
 
-/// How much longer than the request's time-out to wait for its answer.
+/// Extra time to wait for a response after the request's own timeout.
 const MARGIN: Duration = Duration::from_secs(1);
 
-/// The next event of a queue that the answer to a request of this `timeout` goes to.
+/// Waits on `queue` for the response to a request that was sent with `timeout`.
 fn next_event(
     queue: &Owned<c::rd_kafka_queue_t>,
     timeout: Duration,
 ) -> KafkaResult<Owned<c::rd_kafka_event_t>> {
-    // SAFETY: the queue is alive; null, which is "nothing came", is refused by `Owned::new`.
+    // SAFETY: the queue is alive; null means no event, and `Owned::new` rejects it.
     let event = unsafe { c::rd_kafka_queue_poll(queue.get(), millis(timeout + MARGIN)) };
     Owned::new(event, c::rd_kafka_event_destroy)
         .map_err(|_| KafkaError::MetadataFetch(RDKafkaErrorCode::OperationTimedOut))
@@ -51,7 +52,7 @@ fn millis(duration: Duration) -> c_int {
     c_int::try_from(duration.as_millis()).unwrap_or(c_int::MAX)
 }
 
-/// A value of the C library that is ours to destroy.
+/// An owned librdkafka object, destroyed on drop.
 struct Owned<T> {
     pointer: NonNull<T>,
     destroy: unsafe extern "C" fn(*mut T),
@@ -71,7 +72,7 @@ impl<T> Owned<T> {
 
 impl<T> Drop for Owned<T> {
     fn drop(&mut self) {
-        // SAFETY: the pointer came from the constructor that belongs to `destroy`, and goes only here.
+        // SAFETY: the pointer came from the constructor matching `destroy`, and is only freed here.
         unsafe { (self.destroy)(self.pointer.as_ptr()) }
     }
 }

@@ -1,4 +1,4 @@
-//! Asks the cluster for a topic's id, which the safe wrapper does not offer.
+//! Fetches a topic's ID, which the safe wrapper does not expose.
 
 use super::{Owned, check, millis, next_event};
 use rdkafka::ClientContext;
@@ -9,16 +9,16 @@ use std::ffi::{CStr, CString};
 use std::ptr;
 use std::time::Duration;
 
-/// A topic as the cluster describes it.
+/// Topic metadata reported by the cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Description {
-    /// The topic's id as Kafka's own tools print it; `None` from brokers before 2.8.
+    /// The topic ID, formatted as in Kafka's own tools. `None` for brokers older than 2.8.
     pub id: Option<String>,
     /// Number of partitions.
     pub partitions: usize,
 }
 
-/// Describes `topic`. Waits for the network, `timeout` at most.
+/// Fetches the metadata of `topic`. Blocks for up to `timeout`.
 pub fn describe<C: ClientContext>(
     client: &Client<C>,
     topic: &str,
@@ -26,14 +26,14 @@ pub fn describe<C: ClientContext>(
 ) -> KafkaResult<Description> {
     let name = CString::new(topic)?;
     let handle = client.native_ptr();
-    // SAFETY: see the module; `handle` is alive as long as `client` is.
+    // SAFETY: see the parent module; `handle` is valid as long as `client` is alive.
     let queue = Owned::new(unsafe { c::rd_kafka_queue_new(handle) }, c::rd_kafka_queue_destroy)?;
     let options = options(handle, timeout)?;
     let mut names = [name.as_ptr()];
-    // SAFETY: one name, as the length says, alive until the end of this function.
+    // SAFETY: the array holds exactly one name, which lives until this function returns.
     let topics = unsafe { c::rd_kafka_TopicCollection_of_topic_names(names.as_mut_ptr(), 1) };
     let topics = Owned::new(topics, c::rd_kafka_TopicCollection_destroy)?;
-    // SAFETY: all four are alive; the call copies what it needs beyond its return.
+    // SAFETY: all four arguments are alive; the call copies anything it needs after returning.
     unsafe { c::rd_kafka_DescribeTopics(handle, topics.get(), options.get(), queue.get()) };
     read_answer(&next_event(&queue, timeout)?)
 }
@@ -43,10 +43,10 @@ fn options(
     timeout: Duration,
 ) -> KafkaResult<Owned<c::rd_kafka_AdminOptions_t>> {
     let operation = c::rd_kafka_admin_op_t::RD_KAFKA_ADMIN_OP_DESCRIBETOPICS;
-    // SAFETY: see the module.
+    // SAFETY: see the parent module.
     let options = unsafe { c::rd_kafka_AdminOptions_new(handle, operation) };
     let options = Owned::new(options, c::rd_kafka_AdminOptions_destroy)?;
-    // SAFETY: the options are alive; a null buffer of length zero asks for no text of the error.
+    // SAFETY: the options are alive; a null, zero-length buffer suppresses the error message.
     let set = unsafe {
         let (text, size) = (ptr::null_mut(), 0);
         c::rd_kafka_AdminOptions_set_request_timeout(options.get(), millis(timeout), text, size)
@@ -58,13 +58,13 @@ fn options(
 fn read_answer(event: &Owned<c::rd_kafka_event_t>) -> KafkaResult<Description> {
     // SAFETY: the event is alive.
     check(unsafe { c::rd_kafka_event_error(event.get()) })?;
-    // SAFETY: the event is alive; another type of event gives null.
+    // SAFETY: the event is alive; the call returns null for other event types.
     let result = unsafe { c::rd_kafka_event_DescribeTopics_result(event.get()) };
     if result.is_null() {
         return Err(KafkaError::MetadataFetch(RDKafkaErrorCode::BadMessage));
     }
     let mut count = 0;
-    // SAFETY: `result` lives as long as the event; `count` is written before the return.
+    // SAFETY: `result` lives as long as the event; `count` is written before the call returns.
     let topics = unsafe { c::rd_kafka_DescribeTopics_result_topics(result, &raw mut count) };
     if topics.is_null() || count != 1 {
         return Err(KafkaError::MetadataFetch(RDKafkaErrorCode::BadMessage));
@@ -74,7 +74,7 @@ fn read_answer(event: &Owned<c::rd_kafka_event_t>) -> KafkaResult<Description> {
     // SAFETY: `topic` lives as long as the event.
     let error = unsafe { c::rd_kafka_TopicDescription_error(topic) };
     if !error.is_null() {
-        // SAFETY: not null, and part of the topic.
+        // SAFETY: `error` is not null, and is owned by the topic.
         check(unsafe { c::rd_kafka_error_code(error) })?;
     }
     let mut partitions = 0;
@@ -84,7 +84,7 @@ fn read_answer(event: &Owned<c::rd_kafka_event_t>) -> KafkaResult<Description> {
 }
 
 fn read_id(topic: *const c::rd_kafka_TopicDescription_t) -> Option<String> {
-    // SAFETY: the caller's event keeps `topic` alive, and with it the id and its text.
+    // SAFETY: the caller's event keeps `topic` alive, and `topic` owns the ID and its string.
     unsafe {
         let id = c::rd_kafka_TopicDescription_topic_id(topic);
         if id.is_null() {

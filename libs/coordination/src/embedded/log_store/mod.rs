@@ -1,22 +1,23 @@
-//! The Raft log, hard state and snapshot in one redb file.
+//! The Raft log, hard state and snapshot, stored in one redb file.
 //!
 //! ```text
 //! coordination.redb
-//!   table log:   index (u64)  -> StoredEntry      without a gap; in a quorum also some before the snapshot
+//!   table log:   index (u64)  -> StoredEntry      contiguous; in a quorum, may predate the snapshot
 //!   table meta:  "format"     -> one byte: 1, or 2 with "member"
-//!                "member"     -> identity, 8 bytes big-endian; without it, 1
+//!                "member"     -> member id, 8 bytes big-endian; 1 if absent
 //!                "hard_state" -> StoredHardState
 //!                "snapshot"   -> StoredSnapshot
 //! ```
 //!
-//! Each change is one transaction, on disk (fsync) before the call returns. After a crash the transaction before
-//! it is in force. A transaction commits in two phases: its pages are on disk before the header that refers to
-//! them is written. So a log that is opened again after a failed flush refers to no page that the kernel may have
-//! dropped, and the next commit makes the header itself durable. With one phase the pages of a failed flush would
-//! look whole in the kernel's cache, and be gone after a power failure.
+//! Each change is one transaction, which is fsynced before the call returns. A crash during a
+//! transaction rolls back to the previous one. Commits are two-phase: the pages reach the disk
+//! before the header that refers to them is written. A log that is reopened after a failed flush
+//! therefore refers to no page that the kernel may have dropped, and the next commit makes the
+//! header itself durable. With a one-phase commit, the pages of a failed flush would look intact in
+//! the page cache, but be lost after a power failure.
 //!
-//! The first voter begins with an empty snapshot at index 1. So a voter that is added later with an empty log needs
-//! a snapshot, which brings the list of voters with it.
+//! The first voter starts with an empty snapshot at index 1. A voter that joins later with an empty
+//! log therefore needs a snapshot, which also gives it the list of voters.
 
 use super::{
     LogError,
@@ -41,9 +42,10 @@ const HARD_STATE: &str = "hard_state";
 const SNAPSHOT: &str = "snapshot";
 const MEMBER: &str = "member";
 
-/// The layout of a log that began with one voter.
+/// Format version of a log that started with a single voter.
 const FORMAT_VERSION: u8 = 1;
-/// That of a log that began empty. A release that would take it for that of voter 1 refuses it.
+/// Format version of a log that started empty. Older releases reject it, instead of mistaking it
+/// for the log of voter 1.
 const MEMBER_FORMAT_VERSION: u8 = 2;
 
 /// A durable log.
@@ -54,13 +56,13 @@ pub(super) struct LogStore {
     snapshot: StoredSnapshot,
     /// Index of the last entry, or of the snapshot when there is none.
     last_index: u64,
-    /// First index whose term is known. The entries after it can be sent to others.
+    /// First index whose term is known. Entries after it can be sent to peers.
     floor: u64,
     member: Option<u64>,
 }
 
 impl LogStore {
-    /// Opens the log in `file`, or makes one with `voter` as the only voter.
+    /// Opens the log in `file`, or creates one with `voter` as the sole voter.
     pub(super) fn open(
         file: &mut LogFile,
         voter: u64,
@@ -69,8 +71,9 @@ impl LogStore {
         Self::open_or(file, |db| initialise(db, voter, first_state))
     }
 
-    /// Opens the log in `file`, or makes an empty one with the identity `member`. It commits once: the last
-    /// transaction may be in the kernel's cache only, and a member acknowledges what it finds without writing it again.
+    /// Opens the log in `file`, or creates an empty one with the id `member`. Always commits once,
+    /// because the last transaction may exist only in the page cache, and a member acknowledges
+    /// existing entries without rewriting them.
     pub(super) fn open_member(file: &mut LogFile, member: u64) -> Result<Self, LogError> {
         let mut store = Self::open_or(file, |db| initialise_empty(db, member))?;
         let hard_state = store.hard_state.clone();
@@ -102,7 +105,7 @@ impl LogStore {
         let member = member.map(u64::from_be_bytes);
         let expected = if member.is_some() { MEMBER_FORMAT_VERSION } else { FORMAT_VERSION };
         if version.as_deref() != Some(&[expected]) {
-            return Err(LogError::Unsupported("the log was written by another version"));
+            return Err(LogError::Unsupported("the log was written by a different version"));
         }
         let hard_state = meta.get(HARD_STATE)?.ok_or(LogError::Missing(HARD_STATE))?;
         let hard_state = StoredHardState::decode(hard_state.value())?.into_hard_state();
@@ -118,22 +121,23 @@ impl LogStore {
         Ok(Self { db, hard_state, snapshot, last_index, floor, member })
     }
 
-    /// The identity of a log that began empty.
+    /// Returns the member id, if the log started empty.
     pub(super) fn member(&self) -> Option<u64> {
         self.member
     }
 
-    /// The last term that is on the disk.
+    /// Returns the latest term that is on disk.
     pub(super) fn durable_term(&self) -> u64 {
         self.hard_state.term
     }
 
-    /// Index and data of the snapshot.
+    /// Returns the snapshot's index and data.
     pub(super) fn snapshot_data(&self) -> (u64, &[u8]) {
         (self.snapshot.index, &self.snapshot.data)
     }
 
-    /// Adds entries and sets the hard state. The new entries replace all from the index of the first one on.
+    /// Appends entries and sets the hard state. Replaces all existing entries from the first new
+    /// index onwards.
     pub(super) fn append(
         &mut self,
         entries: &[Entry],
@@ -156,8 +160,9 @@ impl LogStore {
         Ok(())
     }
 
-    /// Replaces the entries up to `index`, which are applied, by the state and the members that they result in. The
-    /// last `num_kept` of them stay, so that a member that is a little behind needs no snapshot.
+    /// Replaces the applied entries up to `index` with a snapshot of the resulting state and
+    /// members. Retains the last `num_kept` entries, so that a slightly lagging member needs no
+    /// snapshot.
     pub(super) fn compact(
         &mut self,
         index: u64,
@@ -176,7 +181,7 @@ impl LogStore {
         )
     }
 
-    /// Replaces the whole log by a snapshot from the leader.
+    /// Replaces the entire log with a snapshot from the leader.
     pub(super) fn install(
         &mut self,
         snapshot: &Snapshot,
@@ -187,8 +192,8 @@ impl LogStore {
         self.replace(snapshot, hard_state, ..)
     }
 
-    /// Sets snapshot and hard state and removes entries, in one transaction: the committed index must
-    /// never stand before the snapshot, or Raft refuses to start.
+    /// Sets the snapshot and hard state and removes entries, in one transaction. The commit index
+    /// must never be behind the snapshot, or Raft refuses to start.
     fn replace(
         &mut self,
         snapshot: StoredSnapshot,
@@ -313,7 +318,7 @@ impl Storage for LogStore {
 
     fn snapshot(&self, request_index: u64, _to: u64) -> raft::Result<Snapshot> {
         if request_index > self.snapshot.index {
-            // Raft asks again, and the next snapshot will be new enough.
+            // Raft will retry, and the next snapshot will be recent enough.
             return Err(StorageError::SnapshotTemporarilyUnavailable.into());
         }
         Ok(self.snapshot.to_snapshot())

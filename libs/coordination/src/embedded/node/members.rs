@@ -1,7 +1,8 @@
-//! Changes of the members, one at a time.
+//! Membership changes, applied one at a time.
 //!
-//! A new member is a learner, and its record says whom it replaces. The rest follows from the records, so any leader
-//! finishes it: a learner that has caught up becomes a voter, and then the member that it replaces is removed.
+//! A new member starts as a learner, and its record names the member that it replaces. The
+//! remaining steps follow from the records, so any leader can finish them: a learner that has
+//! caught up becomes a voter, and then the member that it replaces is removed.
 
 use super::{Applied, ELECTION_TICKS, LogError, Node, State};
 use crate::embedded::wire::{Command, FoundCommand, MemberImage, Op, StoredChange, StoredSnapshot};
@@ -11,26 +12,27 @@ use raft::{
     eraftpb::{ConfChange, ConfChangeType, Entry, Message, MessageType},
 };
 
-/// Most members. Each has its own election timeout.
+/// Maximum number of members. Each needs a distinct election timeout.
 const MAX_MEMBERS: usize = 9;
 
-/// A member that lacks at most so many committed entries has caught up.
+/// A member has caught up if it is at most this many committed entries behind.
 pub(super) const MAX_LAG: u64 = 64;
 
-/// How far a change is. It is asked for again until it is done.
+/// Progress of a membership change. The caller repeats the request until it is done.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Step {
     Done,
-    /// It is on its way, or waits for another change.
+    /// The change is in progress, or is waiting for another change.
     Pending,
-    /// Too few of the voters that would be left have been heard.
+    /// Too few of the remaining voters have responded.
     NoMajority,
     NotLeader,
     Refused(String),
 }
 
 impl Node {
-    /// Begins a quorum: of these members in an empty log, or of the only voter of an existing one.
+    /// Bootstraps a quorum, either of these members in an empty log, or of an existing log's sole
+    /// voter.
     pub(crate) fn found(&mut self, found: FoundCommand) {
         if self.raw.raft.raft_log.last_index() > 0 {
             if self.state.quorum() == 0 && self.is_only_voter() && found.members.len() == 1 {
@@ -41,7 +43,8 @@ impl Node {
         let voters = found.members.iter().map(|member| member.id).collect();
         let mut state = State::new(self.config.history());
         state.found(found);
-        // It gets the first snapshot as the others will, only from nobody.
+        // Install the first snapshot as a Raft message with no sender, the same way that the other
+        // members will receive it.
         let first =
             StoredSnapshot { index: 1, term: 1, voters, learners: vec![], data: state.encode() };
         let message = Message {
@@ -50,7 +53,7 @@ impl Node {
             snapshot: Some(first.to_snapshot()),
             ..Message::default()
         };
-        let _ = self.raw.step(message); // the caller sees whether there is a quorum
+        let _ = self.raw.step(message); // the caller checks whether a quorum now exists
     }
 
     /// Adds a learner.
@@ -64,21 +67,21 @@ impl Node {
             if known.replaces == new.replaces || self.state.member(new.replaces).is_none() {
                 return Step::Done;
             }
-            Step::Refused(format!("{} is a member already, and has its log", new.address))
+            Step::Refused(format!("{} is already a member and still has its log", new.address))
         } else if members.iter().any(in_the_way) {
             Step::Refused(format!(
-                "a member with another log has this address; run `ax quorum replace {}`",
+                "this address belongs to a member with a different log; run `ax quorum replace {}`",
                 new.address
             ))
         } else if members.len() >= MAX_MEMBERS + usize::from(new.replaces != 0) {
-            Step::Refused(format!("a quorum has at most {MAX_MEMBERS} members"))
+            Step::Refused(format!("a quorum cannot have more than {MAX_MEMBERS} members"))
         } else {
             self.propose_change(Op::SetMember(new))
         }
     }
 
-    /// Removes a member, if a majority of the other voters was heard after the tick `since`. A leader leaves its own
-    /// removal to the next one.
+    /// Removes a member, if a majority of the other voters have responded after tick `since`. To
+    /// remove itself, a leader hands over and lets its successor do it.
     pub(crate) fn remove(&mut self, id: u64, since: u64) -> Step {
         if let Some(step) = self.obstacle() {
             return step;
@@ -99,8 +102,8 @@ impl Node {
         }
     }
 
-    /// Asks the voter with the longest log, of those that answer, to lead. True when there is nothing to wait for:
-    /// another one leads, or nobody could.
+    /// Transfers leadership to the responsive voter with the longest log. Returns true if there is
+    /// nothing to wait for, because another member leads or no other voter exists.
     pub(crate) fn hand_over(&mut self) -> bool {
         if self.leads() && self.raw.raft.lead_transferee.is_none() {
             let others = self.voters().filter(|&id| id != self.raw.raft.id);
@@ -112,12 +115,13 @@ impl Node {
         !self.leads() && self.raw.raft.leader_id != INVALID_ID
     }
 
-    /// Takes the next step that the members' records call for.
+    /// Advances any membership change that is in progress.
     pub(super) fn continue_changes(&mut self) {
         if self.obstacle().is_some() {
             return;
         }
         let members = self.state.members();
+        // Require at least index 1, so that a learner without the first snapshot is never promoted.
         let needed = self.raw.raft.raft_log.committed.saturating_sub(MAX_LAG).max(1);
         let has_caught_up = |id| self.matched(id) >= needed && self.has_heard(id, self.lately());
         if let Some(learner) = members.iter().find(|new| !new.is_voter && has_caught_up(new.id)) {
@@ -132,11 +136,11 @@ impl Node {
     pub(super) fn apply_change(&mut self, entry: &Entry) -> Result<Applied, LogError> {
         let command =
             Command::decode(StoredChange::decode(entry.data.as_slice())?.command.as_slice())?;
-        let unknown = LogError::Unsupported("a change of members that this version does not know");
+        let unknown = LogError::Unsupported("a membership change that is unknown to this version");
         self.raw.apply_conf_change(&conf_change(&command).ok_or(unknown)?)?;
         self.members_changed = true;
         if self.leads() && !self.raw.raft.promotable() {
-            // It was elected with its removal in its log. Raft would let it go on leading.
+            // This node was elected with its own removal in its log. Raft would let it stay leader.
             let term = self.raw.raft.term;
             self.raw.raft.become_follower(term, INVALID_ID);
         }
@@ -151,7 +155,7 @@ impl Node {
         self.raw.raft.promotable() && self.raw.raft.prs().is_singleton()
     }
 
-    /// The tick after which a member that is up has been heard by its leader.
+    /// Returns the tick after which the leader should have heard from every live member.
     pub(super) fn lately(&self) -> u64 {
         self.pace.num_ticks.saturating_sub(2 * ELECTION_TICKS as u64 * self.pace.slowdown())
     }
@@ -160,7 +164,8 @@ impl Node {
         self.raw.raft.prs().get(id).map_or(0, |progress| progress.matched)
     }
 
-    /// Why no change can be checked now: the state may not have the members that it would apply to.
+    /// Returns the reason, if any, why a change cannot be validated now: the applied state may not
+    /// yet have the membership that the change would apply to.
     fn obstacle(&self) -> Option<Step> {
         match self.serves() {
             true => self.raw.raft.has_pending_conf().then_some(Step::Pending),
@@ -170,7 +175,7 @@ impl Node {
 
     fn propose_change(&mut self, op: Op) -> Step {
         if let Some(change) = conf_change(&Command { op: Some(op) }) {
-            let _ = self.raw.propose_conf_change(Vec::new(), change); // if dropped, it is asked for again
+            let _ = self.raw.propose_conf_change(Vec::new(), change); // the caller retries if dropped
         }
         Step::Pending
     }

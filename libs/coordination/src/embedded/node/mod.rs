@@ -1,4 +1,4 @@
-//! One voter: Raft, its log, and the state that the log results in. One task owns and drives it.
+//! A single voter: Raft, its log and the resulting state. One task owns and drives it.
 
 mod members;
 mod pace;
@@ -33,28 +33,28 @@ use std::{
 };
 use tokio::sync::oneshot;
 
-/// The identity of a log that began as the only voter.
+/// The member id of a log that started as a sole voter.
 const VOTER: u64 = 1;
 
 /// Election timeout in ticks.
 pub(super) const ELECTION_TICKS: usize = 10;
 
-/// Most entries before a snapshot that stay in the log of a quorum.
+/// Maximum number of entries before the snapshot that a quorum member retains.
 const MAX_KEPT_ENTRIES: u64 = 256;
 
-/// Proposals over this many bytes that are not committed yet are refused.
+/// Proposals are rejected while more than this many bytes are uncommitted.
 const MAX_UNCOMMITTED_BYTES: u64 = 64 << 20;
 
-/// Entries applied in one go, in bytes. Bounds the memory of a restart with a long log.
+/// Maximum bytes of entries applied per batch. Bounds memory use when replaying a long log.
 const MAX_APPLY_BYTES: u64 = 16 << 20;
 
-/// Receives the outcome of a proposal. When it is dropped without one, the outcome is unknown.
+/// Receives the outcome of a proposal. If it is dropped unused, the outcome is unknown.
 pub(super) type Reply = oneshot::Sender<Applied>;
 
-/// A read. It runs on the state once that is known to be current.
+/// A read, which runs once the state is confirmed to be current.
 pub(super) type Query = Box<dyn FnOnce(&mut View<'_>) + Send>;
 
-/// The state that a read may see.
+/// The state that is visible to a read.
 pub(super) struct View<'a> {
     pub(super) state: &'a State,
     pub(super) lessor: &'a mut Lessor,
@@ -74,32 +74,33 @@ pub(super) struct Node {
     num_log_bytes: u64,
     /// Proposals by their index in the log.
     proposals: BTreeMap<u64, Proposal>,
-    /// Reads by number that wait until it is confirmed that this voter still leads.
+    /// Reads that are waiting for leadership to be confirmed, keyed by sequence number.
     unconfirmed: HashMap<u64, Vec<Query>>,
-    /// Reads that wait until an index is applied, in order.
+    /// Reads that are waiting for an index to be applied, in order.
     confirmed: VecDeque<(u64, Vec<Query>)>,
     num_reads: u64,
     peers: Peers,
     pace: Pace,
-    /// Whether the members are others than in the last snapshot.
+    /// Whether the membership has changed since the last snapshot.
     members_changed: bool,
     config: EmbeddedConfig,
 }
 
-/// State of a node that its log does not hold. It survives a failure of the disk.
+/// Node state that is not in the log. It is carried over when recovering from a disk failure.
 pub(super) struct VolatileState {
     lessor: Lessor,
     history: History,
 }
 
 struct Proposal {
-    /// Term of the proposal. An entry of another term at the same index is another proposal.
+    /// Term of the proposal. An entry at the same index with another term is a different proposal.
     term: u64,
     reply: Reply,
 }
 
 impl Node {
-    /// Opens the log and applies all committed entries. An only voter becomes leader; any other needs a `network`.
+    /// Opens the log and applies all committed entries. A sole voter becomes leader. Any other
+    /// member needs a `network`.
     pub(super) fn open(
         config: EmbeddedConfig,
         file: &mut LogFile,
@@ -131,37 +132,37 @@ impl Node {
         };
         node.advance(now)?;
         if node.is_only_voter() {
-            node.raw.campaign()?; // it has nobody to wait for
+            node.raw.campaign()?; // no other votes are needed
             node.advance(now)?;
         }
         node.check_network()?;
         Ok(node)
     }
 
-    /// Closes the log, and returns the state that it does not hold. Proposals are dropped without an answer:
-    /// whether they are in the log shows when it is opened again.
+    /// Closes the log and returns the volatile state. Pending proposals are dropped without a
+    /// reply, because only reopening the log shows whether they were persisted.
     pub(super) fn into_volatile_state(self) -> VolatileState {
         VolatileState { lessor: self.lessor, history: self.state.into_history() }
     }
 
-    /// Takes over the volatile state of the node before, which stopped answering `outage` ago. That node applied
-    /// durable entries only, so its history is the beginning of this one's.
+    /// Adopts the volatile state of the previous node, which stopped responding `outage` ago. That
+    /// node applied only durable entries, so its history is a prefix of this node's.
     pub(super) fn resume(&mut self, volatile: VolatileState, outage: Duration) {
         self.lessor.resume(&volatile.lessor, outage);
         self.state.resume_history(volatile.history);
     }
 
-    /// Revision of the last change applied.
+    /// Returns the revision of the last applied change.
     pub(super) fn revision(&self) -> Revision {
         self.state.revision()
     }
 
-    /// The last changes that are applied here.
+    /// Returns the recent changes applied on this node.
     pub(super) fn history(&self) -> &History {
         self.state.history()
     }
 
-    /// Proposes a command for the log. Its reply is dropped at once when Raft refuses it.
+    /// Proposes a command. If Raft rejects it, `reply` is dropped immediately.
     pub(super) fn propose(&mut self, command: Vec<u8>, reply: Reply) {
         if self.append(command) {
             let index = self.raw.raft.raft_log.last_index();
@@ -170,13 +171,13 @@ impl Node {
         }
     }
 
-    /// False when this voter does not lead, or when too much is uncommitted. A follower would pass the command on
-    /// and never learn the outcome.
+    /// Appends a command. Returns false if too much is uncommitted, or if this voter is not the
+    /// leader, because a follower would forward the command and never see the outcome.
     fn append(&mut self, command: Vec<u8>) -> bool {
         self.leads() && self.raw.propose(Vec::new(), command).is_ok()
     }
 
-    /// Starts reads. One confirmation of the leadership serves all of them.
+    /// Starts a batch of reads, which share one leadership confirmation.
     pub(super) fn read(&mut self, queries: Vec<Query>) {
         if self.serves() && !queries.is_empty() {
             self.num_reads += 1;
@@ -185,7 +186,7 @@ impl Node {
         }
     }
 
-    /// Advances Raft's clock by a tick, and proposes the end of expired leases.
+    /// Advances Raft's clock by one tick, and proposes revoking expired leases.
     pub(super) fn tick(&mut self, now: Duration) {
         self.tick_raft();
         if !self.serves() {
@@ -200,8 +201,8 @@ impl Node {
         }
     }
 
-    /// Handles all that Raft has ready: makes it durable, applies it, answers. After an error the node can only be
-    /// dropped.
+    /// Persists and applies all of Raft's ready work, and sends replies. After an error, the node
+    /// must be dropped.
     pub(super) fn drive(&mut self, now: Duration) -> Result<(), LogError> {
         if self.peers.is_set_back {
             return Err(LogError::SetBack);
@@ -210,21 +211,24 @@ impl Node {
         self.compact_if_due()
     }
 
-    /// As [`drive`](Self::drive), but without snapshots: they need space on the disk, and opening a log must work
-    /// without.
+    /// Like [`drive`](Self::drive), but takes no snapshots, because opening a log must work without
+    /// free disk space.
     fn advance(&mut self, now: Duration) -> Result<(), LogError> {
         while self.raw.has_ready() {
             let mut ready = self.raw.ready();
             self.note_role(&ready, now);
             if self.raw.store().durable_term() == self.raw.raft.term {
-                // A leader's entries are written here and by the others at the same time.
+                // The term is already durable, so a leader can replicate entries while it writes
+                // them.
                 self.send(ready.take_messages());
             }
             self.persist(&ready, now)?;
             self.send(ready.take_messages());
+            // Votes and acknowledgements promise durability, so they must be sent after `persist`.
             self.send(ready.take_persisted_messages());
             self.confirm(ready.take_read_states());
-            // Applied after `advance_append`, which panics in a leader that has applied its own removal.
+            // Apply these after `advance_append`, which panics if a leader has applied its own
+            // removal.
             let committed = ready.take_committed_entries();
             let mut light = self.raw.advance_append(ready);
             self.send(light.take_messages());
@@ -241,7 +245,8 @@ impl Node {
         self.raw.raft.state == StateRole::Leader
     }
 
-    /// Whether it leads and has all that earlier leaders committed. Until then Raft drops reads without a word.
+    /// Checks whether this node is the leader and has applied everything that earlier leaders
+    /// committed. Until then, Raft silently drops reads.
     fn serves(&self) -> bool {
         self.leads() && self.applied_term == self.raw.raft.term
     }
@@ -251,7 +256,7 @@ impl Node {
         if soft_state.raft_state == StateRole::Leader {
             self.refill_leases(now);
         } else {
-            // Dropped without an answer: the next leader decides whether they are committed.
+            // Drop these without a reply. The next leader determines whether they commit.
             self.proposals.clear();
             self.unconfirmed.clear();
             self.confirmed.clear();
@@ -265,15 +270,16 @@ impl Node {
         }
     }
 
-    /// Writes to disk before anything acts on it. A commit index that changed alone needs no fsync, since a restart
-    /// finds it again.
+    /// Writes to disk before anything acts on the data. A change to the commit index alone needs no
+    /// fsync, because it is rediscovered after a restart.
     fn persist(&mut self, ready: &Ready, now: Duration) -> Result<(), LogError> {
         if !ready.snapshot().is_empty() {
             self.install(ready, now)?;
         }
         if ready.must_sync() {
             let began = Instant::now();
-            // Always with the commit index: a log with a change of members must know that the one before is in force.
+            // Always include the commit index. A log that contains a membership change must also
+            // record that the previous change is committed.
             let hard_state = self.raw.raft.hard_state();
             self.raw.mut_store().append(ready.entries(), Some(&hard_state))?;
             metrics::histogram!("ax_coordination_commit_seconds").record(began.elapsed());
@@ -311,7 +317,7 @@ impl Node {
             return self.apply_change(entry).map(Some);
         }
         if entry.data.is_empty() {
-            return Ok(None); // a leader began its term
+            return Ok(None); // marks the start of a leader's term
         }
         let outcome = self.state.apply(Command::decode(entry.data.as_slice())?)?;
         match outcome {
@@ -339,7 +345,8 @@ impl Node {
         }
     }
 
-    /// Replaces the log by a snapshot. Also after a change of members: a new one takes only a snapshot that names it.
+    /// Compacts the log into a snapshot when one is due. A membership change also triggers this,
+    /// because a new member accepts only a snapshot that lists it.
     fn compact_if_due(&mut self) -> Result<(), LogError> {
         let num_entries = self.applied - self.raw.store().snapshot_data().0;
         let is_due = std::mem::take(&mut self.members_changed)
@@ -351,7 +358,11 @@ impl Node {
         self.num_log_bytes = 0;
         let (data, hard_state) = (self.state.encode(), self.raw.raft.hard_state());
         metrics::counter!("ax_coordination_snapshots_total").increment(1);
-        tracing::debug!(index = self.applied, num_bytes = data.len(), "snapshot of the log");
+        tracing::debug!(
+            index = self.applied,
+            num_bytes = data.len(),
+            "compacting the log into a snapshot"
+        );
         let state = RaftState::new(hard_state, self.raw.raft.prs().conf().to_conf_state());
         let is_alone = self.state.members().len() < 2;
         let num_kept = if is_alone { 0 } else { MAX_KEPT_ENTRIES.min(self.config.snapshot_every) };

@@ -1,28 +1,31 @@
-//! How fast Raft's clock runs.
+//! Adaptive tick rate for Raft's clock.
 //!
-//! Timeouts are short, so that a leader is replaced quickly. On a disk or a machine that takes longer for a vote, no
-//! election would ever end. So the clock slows down while one term follows another, and speeds up when a leader lasts.
-//! It stays slow while the own disk is, which stands for the leader's: that sends no heartbeat while it writes.
-//! Ticks that a stalled process missed are not made up for: its own stall is no reason to suspect others.
+//! Timeouts are short, so that a failed leader is replaced quickly. On a disk or machine where a
+//! vote takes longer than the timeout, no election would ever finish. The clock therefore slows
+//! down while terms change in quick succession, and speeds up once a leader is stable. It also
+//! stays slow while the local disk is slow. The local disk is a proxy for the leader's, and a
+//! leader sends no heartbeats while it writes. A stalled process skips its missed ticks, because
+//! its own stall is no reason to suspect other members.
 
 use super::{ELECTION_TICKS, Node};
 use std::time::Duration;
 
-/// Ticks between two heartbeats, however slow the clock is. Five fit into an election timeout.
+/// Ticks between heartbeats, regardless of slowdown. Five heartbeats fit in an election timeout.
 const HEARTBEAT_TICKS: u64 = 2;
-/// New terms in a row that do not slow the clock: a failure, and a split vote.
+/// Number of consecutive new terms that do not slow the clock: one failure and one split vote.
 const FREE_TERMS: u32 = 2;
-/// Each further one doubles the timeouts, so many times at most.
+/// Maximum number of times that the timeouts are doubled. Each further term doubles them once.
 const MAX_DOUBLINGS: u32 = 5;
-/// Ticks under a leader that make up for one. Not slowed themselves, or real failures would lengthen the timeouts
-/// more and more.
+/// Ticks under a stable leader that cancel out one recent term. These ticks are not slowed, or real
+/// failures would keep lengthening the timeouts.
 const CALM_TICKS: u64 = 8 * ELECTION_TICKS as u64;
-/// Ticks between the timeouts of two voters: time for the first to ask for votes. Coprime with `ELECTION_TICKS`.
+/// Ticks between the timeouts of two voters, which gives the first time to request votes. Coprime
+/// with `ELECTION_TICKS`.
 const TURN_TICKS: usize = 3;
 
-/// Commits of the usual duration that fit into an election timeout.
+/// Number of typical commits that must fit in an election timeout.
 const COMMITS_PER_TIMEOUT: f64 = 3.0;
-/// Commits whose median is the usual duration.
+/// Number of recent commits whose median is taken as the typical duration.
 const NUM_COMMITS: usize = 7;
 
 /// Counts ticks and recent terms.
@@ -32,12 +35,12 @@ pub(super) struct Pace {
     term: u64,
     num_recent_terms: u32,
     calm_since: u64,
-    /// The slowdown that each of the last commits calls for.
+    /// The slowdown required by each recent commit.
     commits: [u64; NUM_COMMITS],
 }
 
 impl Pace {
-    /// Ticks for one of Raft's.
+    /// Returns the number of ticks per Raft tick.
     pub(super) fn slowdown(&self) -> u64 {
         let mut commits = self.commits;
         commits.sort_unstable();
@@ -66,7 +69,8 @@ impl Pace {
 }
 
 impl Node {
-    /// A leader's clock ticks with its heartbeats, so it waits twice as long for a majority as they wait for it.
+    /// Ticks Raft's clock. A leader ticks once per heartbeat, so it waits twice as long for a
+    /// majority as followers wait for it.
     pub(super) fn tick_raft(&mut self) {
         self.pace.tick(self.raw.raft.term, self.raw.raft.leader_id != raft::INVALID_ID);
         let period = self.pace.slowdown() * if self.leads() { HEARTBEAT_TICKS } else { 1 };
@@ -78,8 +82,9 @@ impl Node {
         }
     }
 
-    /// Notes that the stream from a member has ended. If it leads, it has most likely died, and the election need not
-    /// wait. If it lives, those who still hear it refuse the pre-vote.
+    /// Records that a member's stream has closed. If that member is the leader, it has probably
+    /// crashed, so the election need not wait. If it is alive, the members that can still reach it
+    /// reject the pre-vote.
     pub(crate) fn suspect(&mut self, id: u64) {
         let raft = &mut self.raw.raft;
         if raft.leader_id == id && raft.id != id {
@@ -87,9 +92,10 @@ impl Node {
         }
     }
 
-    /// Sets the election timeout again after each step that may have changed it. Raft draws it from a thread-local
-    /// random generator whenever it changes role or term, which no simulation could repeat. Followers take turns in
-    /// the order of their identities. The first waits one tick more than the others refuse to vote.
+    /// Resets the election timeout after any step that may have changed it. Raft picks the timeout
+    /// from a thread-local RNG on every role or term change, which simulations cannot reproduce.
+    /// Followers time out in order of their ids. The first waits one tick longer than the period in
+    /// which the others refuse to vote.
     pub(super) fn pin_election_timeout(&mut self) {
         let (own, leader) = (self.raw.raft.id, self.raw.raft.leader_id);
         let spread = match self.is_only_voter() {

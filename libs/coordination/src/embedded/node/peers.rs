@@ -1,4 +1,4 @@
-//! Messages from and to the other members.
+//! Messages to and from other members.
 
 use super::{LogError, Node, standing::accepts};
 use raft::{
@@ -8,32 +8,32 @@ use raft::{
 use std::collections::HashMap;
 use tokio::sync::mpsc;
 
-/// What makes a node a member of a quorum.
+/// The network settings of a node that is a quorum member.
 #[derive(Clone)]
 pub(crate) struct Network {
-    /// The identity that it gets if it has no log yet.
+    /// The member id to use if the node has no log yet.
     pub(crate) new_id: u64,
-    /// Where it is reached.
+    /// The node's advertised address.
     pub(crate) address: String,
     pub(crate) outbox: mpsc::Sender<Outgoing>,
 }
 
-/// A message on its way. It may get lost.
+/// An outgoing message. Delivery is not guaranteed.
 pub(crate) struct Outgoing {
     pub(crate) address: String,
     pub(crate) quorum: u64,
     pub(crate) message: Message,
 }
 
-/// What a node knows of the others, besides its log.
+/// Information about other members that is not in the log.
 pub(super) struct Peers {
     network: Option<Network>,
-    /// Address of each sender, and the tick of its last message. A node that is behind answers members that its log
-    /// does not have yet.
+    /// Each sender's address and the tick of its last message. A lagging node uses this to reply to
+    /// members that are not yet in its log.
     heard: HashMap<u64, (String, u64)>,
-    /// The greatest commit index that a leader has named.
+    /// The highest commit index reported by a leader.
     pub(super) commit: u64,
-    /// Whether the leader knows of entries in this log that it does not have: it came back from a backup.
+    /// Whether this log has lost entries that it acknowledged, as after a restore from backup.
     pub(super) is_set_back: bool,
 }
 
@@ -44,7 +44,7 @@ impl Peers {
 }
 
 impl Node {
-    /// Takes a message from the member at `sender`.
+    /// Handles a message from the member at `sender`.
     pub(crate) fn receive(&mut self, quorum: u64, sender: String, message: Message) {
         if message.to != self.raw.raft.id || !accepts(self.applied, self.state.quorum(), quorum) {
             return;
@@ -63,18 +63,18 @@ impl Node {
         }
     }
 
-    /// Notes that messages to a member were lost.
+    /// Records that messages to a member were lost.
     pub(crate) fn report_unreachable(&mut self, id: u64) {
         self.raw.report_unreachable(id);
     }
 
-    /// Notes how a snapshot's transfer ended. Until then the member gets no entries.
+    /// Records the outcome of a snapshot transfer. The member receives no entries until then.
     pub(crate) fn report_snapshot(&mut self, id: u64, has_arrived: bool) {
         let status = if has_arrived { SnapshotStatus::Finish } else { SnapshotStatus::Failure };
         self.raw.report_snapshot(id, status);
     }
 
-    /// Ticks since the log was opened.
+    /// Returns the number of ticks since the log was opened.
     pub(crate) fn num_ticks(&self) -> u64 {
         self.pace.num_ticks
     }
@@ -83,11 +83,12 @@ impl Node {
         id == self.raw.raft.id || self.peers.heard.get(&id).is_some_and(|(_, at)| *at > after_tick)
     }
 
-    /// Refuses a log that needs others without a network, and a copy of a member's log at another address.
+    /// Rejects a multi-member log opened without a network, or a member's log opened at another
+    /// address.
     pub(super) fn check_network(&self) -> Result<(), LogError> {
         match (&self.peers.network, self.state.member(self.raw.raft.id)) {
             (None, _) if !self.serves() || !self.is_only_voter() => {
-                Err(LogError::Unsupported("the log of a quorum's member without its quorum"))
+                Err(LogError::Unsupported("opening a quorum member's log without its quorum"))
             }
             (Some(network), Some(own)) if own.address != network.address => {
                 Err(LogError::Moved(own.address.clone()))

@@ -1,50 +1,52 @@
-//! How a member stands, for those who must not wait for its disk to learn it.
+//! A member's status, for callers that must not block on its disk.
 
 use super::{Node, members::MAX_LAG};
 use crate::embedded::wire::MemberImage;
 
-/// A member's place in its quorum.
+/// A member's status in its quorum.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Standing {
     pub(crate) id: u64,
-    /// Zero while it has none.
+    /// The quorum id, or zero if the member has no quorum yet.
     pub(crate) quorum: u64,
     pub(crate) term: u64,
-    /// Zero while it knows none.
+    /// The leader's id, or zero if no leader is known.
     pub(crate) leader: u64,
     pub(crate) serves: bool,
     pub(crate) members: Vec<MemberImage>,
-    /// Zero for an empty log.
+    /// The last applied index, or zero if the log is empty.
     pub(crate) applied: u64,
     pub(crate) is_behind: bool,
     pub(crate) num_requests: u64,
-    /// Voters that the leader has not heard lately; zero in the others.
+    /// Number of voters that the leader has not heard from recently. Zero on other members.
     pub(crate) num_silent: usize,
-    /// Factor by which timeouts are longer than configured.
+    /// Multiplier currently applied to the configured timeouts.
     pub(crate) slowdown: u64,
 }
 
 impl Standing {
-    /// Takes over `new`. True when the leader or the members have changed.
+    /// Replaces the status with `new`. Returns true if the leader or the membership changed.
     pub(crate) fn update(&mut self, new: Self) -> bool {
         let old = std::mem::replace(self, new);
         (old.term, old.leader, old.serves) != (self.term, self.leader, self.serves)
             || old.members != self.members
     }
 
-    /// Notes that the node is gone for now.
+    /// Marks the node as temporarily unavailable.
     pub(crate) fn withdraw(&mut self) {
         (self.leader, self.serves) = (0, false);
     }
 
-    /// Whether a message for the identity `to`, from a member of `quorum`, is for this one.
+    /// Checks whether a message for the id `to`, from a member of `quorum`, is meant for this
+    /// member.
     pub(crate) fn accepts(&self, to: u64, quorum: u64) -> bool {
         to == self.id && accepts(self.applied, self.quorum, quorum)
     }
 }
 
-/// An empty log belongs to whoever knows its identity, and answers without naming a quorum. The log of an only voter
-/// that is no quorum yet takes nothing: all such logs have the same identity.
+/// Checks whether a message from `quorum` is acceptable. An empty log accepts any sender that has
+/// its id, and replies without a quorum id. A sole voter that has not formed a quorum accepts
+/// nothing, because all such logs have the same id.
 pub(super) fn accepts(applied: u64, own_quorum: u64, quorum: u64) -> bool {
     applied == 0 || (own_quorum != 0 && (quorum == own_quorum || quorum == 0))
 }

@@ -1,4 +1,4 @@
-//! Connections, and who may do what over them.
+//! Connections to members, and their authentication and authorisation.
 
 use super::{
     MAX_MESSAGE_BYTES, SILENCE,
@@ -17,20 +17,20 @@ use tonic::{
 const PASSWORD: &str = "ax-password-bin";
 const ADMIN_TOKEN: &str = "ax-admin-token-bin";
 
-/// What a process shows to members, and what a member asks of others.
+/// The credentials that a process presents to members, and that a member requires from others.
 #[derive(Clone, Default)]
 pub struct Access {
-    /// Mutual TLS, opened for [`ax_tls::Port::Quorum`].
+    /// Certificates for mutual TLS, loaded for [`ax_tls::Port::Quorum`].
     pub certificates: Option<PeerCertificates>,
-    /// Needed for every request, unless it is empty. Without TLS, whoever can read the traffic can get in.
+    /// Required for every request, unless empty. Without TLS, an eavesdropper can gain access.
     pub password: String,
-    /// Needed to change the members, unless it is empty.
+    /// Required for membership changes, unless empty.
     pub admin_token: String,
-    /// Addresses that are reached through others, as through a tunnel or a proxy that injects faults.
+    /// Address overrides, for example to connect through a tunnel or a fault-injecting proxy.
     pub routes: BTreeMap<String, String>,
 }
 
-/// A connection to a member. It is made when it is needed, and again after it broke. Cheap to clone.
+/// A connection to a member. Connects lazily and reconnects after a failure. Cheap to clone.
 pub(super) type Connection = QuorumClient<Channel>;
 
 impl Access {
@@ -53,12 +53,12 @@ impl Access {
         Ok(QuorumClient::new(channel).max_decoding_message_size(MAX_MESSAGE_BYTES))
     }
 
-    /// A request with the password.
+    /// Builds a request that carries the password.
     pub(super) fn request<T>(&self, message: T) -> Request<T> {
         show(Request::new(message), PASSWORD, &self.password)
     }
 
-    /// A request with the admin token, too.
+    /// Builds a request that carries the password and the admin token.
     pub(super) fn admin_request<T>(&self, message: T) -> Request<T> {
         show(self.request(message), ADMIN_TOKEN, self.admin_token.trim())
     }
@@ -66,29 +66,29 @@ impl Access {
     pub(super) fn admit<T>(&self, request: &Request<T>) -> Result<(), Status> {
         require(
             shows(request, PASSWORD, &self.password),
-            "`coordination.password` is missing or wrong",
+            "`coordination.password` is missing or incorrect",
         )
     }
 
     pub(super) fn admit_admin<T>(&self, request: &Request<T>) -> Result<(), Status> {
         require(
             shows(request, ADMIN_TOKEN, self.admin_token.trim()),
-            "the admin token is missing or wrong",
+            "the admin token is missing or incorrect",
         )
     }
 
-    /// With certificates, only coordinators take part in Raft.
+    /// Checks that the peer may take part in Raft. With TLS, only coordinators may.
     pub(super) fn admit_member<T>(&self, request: &Request<T>) -> Result<(), Status> {
         let chain = request.peer_certs().unwrap_or_default();
         let is_coordinator =
             chain.first().is_some_and(|own| ax_tls::has_name(own, COORDINATOR_NAME));
         require(
             self.certificates.is_none() || is_coordinator,
-            "the certificate is not that of a coordinator",
+            "the certificate is not a coordinator certificate",
         )
     }
 
-    /// What the process at `address` says of itself now.
+    /// Fetches the current status of the process at `address`.
     pub(super) async fn describe(&self, address: &str) -> Result<Description, Status> {
         next(&mut self.descriptions(self.connect(address)?).await?).await
     }
@@ -104,17 +104,17 @@ impl Access {
 
 pub(super) async fn next(descriptions: &mut Streaming<Description>) -> Result<Description, Status> {
     let next = timeout(SILENCE, descriptions.message()).await.map_err(|_| silent())??;
-    next.ok_or_else(|| Status::unavailable("it has stopped"))
+    next.ok_or_else(|| Status::unavailable("the member has stopped"))
 }
 
-/// The deepest cause of a failure: those above it say "transport error".
+/// Returns the root cause of a failure. The outer errors only read "transport error".
 pub(super) fn reason(status: &Status) -> String {
     let causes = std::iter::successors(status.source(), |&error| error.source());
     causes.last().map_or_else(|| status.message().to_owned(), ToString::to_string)
 }
 
 fn silent() -> Status {
-    Status::unavailable(format!("no answer in {SILENCE:?}"))
+    Status::unavailable(format!("no response within {SILENCE:?}"))
 }
 
 async fn connect_securely(
@@ -126,7 +126,7 @@ async fn connect_securely(
     certificates.connect(stream).await.map(TokioIo::new)
 }
 
-/// Sends a hash, which opens no other door that the secret does.
+/// Attaches a hash of the secret, which cannot be used anywhere else that the secret is valid.
 fn show<T>(mut request: Request<T>, header: &'static str, secret: &str) -> Request<T> {
     if !secret.is_empty() {
         let hash = blake3::derive_key(header, secret.as_bytes());
@@ -135,7 +135,7 @@ fn show<T>(mut request: Request<T>, header: &'static str, secret: &str) -> Reque
     request
 }
 
-/// Hashes are compared in constant time.
+/// Checks whether the request carries the secret's hash. Compares in constant time.
 fn shows<T>(request: &Request<T>, header: &'static str, secret: &str) -> bool {
     let shown = request.metadata().get_bin(header).and_then(|value| value.to_bytes().ok());
     let expected = || blake3::Hash::from(blake3::derive_key(header, secret.as_bytes()));

@@ -1,4 +1,4 @@
-//! Between the messages on the wire, and the types of the store and of Raft.
+//! Conversions between wire messages and the store's and Raft's types.
 
 use super::proto::{self, Envelope, call::Op};
 use crate::{
@@ -11,7 +11,7 @@ use crate::{
 use prost::Message as _;
 use raft::eraftpb::{Message, MessageType};
 
-/// The kinds that members send one another. Proposals and reads are never passed on.
+/// The message types that members exchange. Proposals and reads are never forwarded.
 const KINDS: [MessageType; 10] = [
     MessageType::MsgAppend,
     MessageType::MsgAppendResponse,
@@ -53,7 +53,7 @@ impl Envelope {
         }
     }
 
-    /// `None` for what no member sends.
+    /// Converts to a Raft message. Returns `None` for anything that a member would never send.
     pub(super) fn into_message(self) -> Option<Message> {
         let entries = self.entries.into_iter().map(|bytes| StoredEntry::decode(bytes).ok());
         let entries =

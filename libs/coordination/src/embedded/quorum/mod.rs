@@ -1,8 +1,10 @@
-//! The embedded store on several machines. Each runs a [`Member`]; whoever uses the store has a [`QuorumClient`],
-//! which finds the leader. They speak `proto/ax/quorum/v1`, protected as [`Access`] says.
+//! The embedded store, replicated across machines. Each machine runs a [`Member`]. Users of the
+//! store connect with a [`QuorumClient`], which finds the leader. The protocol is
+//! `proto/ax/quorum/v1`, secured according to [`Access`].
 //!
-//! A member's identity is drawn when its log is created, and is kept nowhere else. So a process that lost its disk is
-//! a stranger to the quorum, and cannot take back a vote or an acknowledgement.
+//! A member's id is generated randomly when its log is created, and is stored nowhere else. A
+//! process that has lost its disk is therefore unknown to the quorum, and cannot retract a vote or
+//! an acknowledgement.
 
 mod access;
 mod client;
@@ -19,19 +21,20 @@ mod proto {
     tonic::include_proto!("ax.quorum.v1");
 }
 
-/// A member describes itself at least this often.
+/// Maximum interval between a member's status reports.
 const DESCRIBE_EVERY: Duration = Duration::from_secs(1);
 
-/// Longest time for which the leader holds a call back: a poll without changes, or a change of members.
+/// Maximum time that the leader holds a call open, for an idle poll or a membership change.
 const HOLD: Duration = Duration::from_secs(2);
 
-/// A process that says nothing for this long is taken for unreachable. More than [`DESCRIBE_EVERY`].
+/// A process that is silent for this long is considered unreachable. Longer than
+/// [`DESCRIBE_EVERY`].
 const SILENCE: Duration = Duration::from_secs(3);
 
-/// Largest message, which is a snapshot or a listing of the whole state.
+/// Maximum message size. The largest messages are snapshots and listings of the entire state.
 const MAX_MESSAGE_BYTES: usize = 1 << 30;
 
-/// A new identity. Zero means none, and one is that of every log that began as an only voter.
+/// Generates an id. Zero means none, and 1 is reserved for logs that started as a sole voter.
 fn new_id() -> u64 {
     rand::random_range(2..=u64::MAX)
 }

@@ -1,15 +1,15 @@
-//! The members of a quorum. The leader has checked each change before it proposed it.
+//! Quorum membership. The leader validates each change before proposing it.
 
 use super::{Applied, State};
 use crate::embedded::wire::{FoundCommand, MemberImage};
 
 impl State {
-    /// Identity of the quorum; zero for a store that is none.
+    /// Returns the quorum id, or zero if the store is not part of a quorum.
     pub(crate) fn quorum(&self) -> u64 {
         self.quorum
     }
 
-    /// Voters and learners, in the order of their identities.
+    /// Returns the voters and learners, sorted by id.
     pub(crate) fn members(&self) -> &[MemberImage] {
         &self.members
     }
@@ -18,12 +18,13 @@ impl State {
         self.members.iter().find(|member| member.id == id)
     }
 
-    /// Makes the store a quorum, unless it is one.
+    /// Turns the store into a quorum, unless it already is one.
     pub(crate) fn found(&mut self, found: FoundCommand) -> Applied {
         if self.quorum == 0 {
             (self.quorum, self.members) = (found.quorum, found.members);
             self.members.sort_by_key(|member| member.id);
-            // A client that outlives a lost quorum must not renew somebody else's lease in the next one.
+            // Start lease ids at an offset derived from the quorum id, so that a client that
+            // outlives a lost quorum cannot renew another client's lease in the new one.
             self.last_lease = self.last_lease.max((found.quorum >> 2).cast_signed());
         }
         Applied::Members

@@ -1,5 +1,5 @@
-//! The replicated state: keys, leases, revisions. Pure: the same commands in the same order give the
-//! same state on every replica and in every run.
+//! The replicated state: keys, leases and revisions. It is deterministic: the same commands in the
+//! same order produce the same state on every replica and in every run.
 
 mod members;
 mod requests;
@@ -22,24 +22,24 @@ use std::{
     time::Duration,
 };
 
-/// What a command did.
+/// The result of applying a command.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Applied {
-    /// A write, or what stood in its way.
+    /// A write succeeded or hit a conflict.
     Written(CasOutcome),
-    /// The guard of a write did not stand: nothing done.
+    /// The write's guard did not hold. Nothing changed.
     GuardLost,
-    /// The lease of a write does not exist: nothing done.
+    /// The write's lease does not exist. Nothing changed.
     LeaseGone(LeaseId),
-    /// A lease was made.
+    /// A lease was granted.
     Granted(LeaseId, Duration),
-    /// A lease ended, now or before.
+    /// A lease was revoked, or had already ended.
     Revoked(LeaseId),
-    /// An earlier attempt made this lease, which may have ended since.
+    /// An earlier attempt granted this lease, which may have expired since.
     GrantedBefore(LeaseId),
-    /// The attempt comes too late: nothing done.
+    /// The attempt arrived too late. Nothing changed.
     Forgotten,
-    /// The members are as the command says.
+    /// The membership command was applied.
     Members,
 }
 
@@ -61,7 +61,7 @@ struct Record {
     value: Bytes,
     created: u64,
     modified: u64,
-    /// Zero for none.
+    /// The lease id, or zero for none.
     lease: i64,
 }
 
@@ -72,7 +72,7 @@ struct Lease {
 }
 
 impl State {
-    /// Nothing yet.
+    /// Creates an empty state.
     pub(super) fn new(limits: HistoryLimits) -> Self {
         Self {
             revision: 0,
@@ -86,7 +86,8 @@ impl State {
         }
     }
 
-    /// Applies a command. An error means that the log holds something that this program cannot have written.
+    /// Applies a command. An error means that the log contains data that this version cannot have
+    /// written.
     pub(super) fn apply(&mut self, command: Command) -> Result<Applied, LogError> {
         match command.op {
             Some(Op::Write(write)) => Ok(self.write(write)),
@@ -96,7 +97,7 @@ impl State {
             Some(Op::Found(found)) => Ok(self.found(found)),
             Some(Op::SetMember(member)) => Ok(self.set_member(member)),
             Some(Op::RemoveMember(id)) => Ok(self.remove_member(id)),
-            None => Err(LogError::Unsupported("a command that this version does not know")),
+            None => Err(LogError::Unsupported("a command that is unknown to this version")),
         }
     }
 
@@ -177,17 +178,17 @@ impl State {
         Applied::Revoked(LeaseId(revoke.id))
     }
 
-    /// Revision of the last change.
+    /// Returns the revision of the last change.
     pub(super) fn revision(&self) -> Revision {
         Revision(self.revision)
     }
 
-    /// One key.
+    /// Reads one key.
     pub(super) fn get(&self, key: &str) -> Option<Entry> {
         self.keys.get(key).map(|record| entry(key, record))
     }
 
-    /// Keys under a prefix.
+    /// Lists the keys under a prefix.
     pub(super) fn list(&self, prefix: &str) -> Listing {
         let from = (Bound::Included(prefix), Bound::Unbounded);
         let keys = self.keys.range::<str, _>(from);
@@ -196,27 +197,27 @@ impl State {
         Listing { entries, revision: self.revision() }
     }
 
-    /// The last changes.
+    /// Returns the recent changes.
     pub(super) fn history(&self) -> &History {
         &self.history
     }
 
-    /// The last changes; drops the rest of the state.
+    /// Returns the recent changes, dropping the rest of the state.
     pub(super) fn into_history(self) -> History {
         self.history
     }
 
-    /// Adds older changes, from a state that was read from the same log before.
+    /// Prepends older changes from an earlier state that was built from the same log.
     pub(super) fn resume_history(&mut self, earlier: History) {
         self.history.resume(earlier);
     }
 
-    /// Leases and their ttl.
+    /// Returns the leases and their TTLs.
     pub(super) fn leases(&self) -> impl Iterator<Item = (i64, Duration)> {
         self.leases.iter().map(|(&id, lease)| (id, Duration::from_millis(lease.ttl_ms)))
     }
 
-    /// A snapshot's bytes: a [`StateImage`].
+    /// Encodes the state as a [`StateImage`] for a snapshot.
     pub(super) fn encode(&self) -> Vec<u8> {
         let key = |(key, record): (&String, &Record)| KeyImage {
             key: key.clone(),
@@ -239,7 +240,7 @@ impl State {
         .encode_to_vec()
     }
 
-    /// The state in a snapshot.
+    /// Decodes the state from a snapshot.
     pub(super) fn decode(data: &[u8], limits: HistoryLimits) -> Result<Self, LogError> {
         let image = StateImage::decode(data)?;
         let lease =

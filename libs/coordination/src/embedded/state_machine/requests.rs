@@ -1,14 +1,15 @@
-//! A request takes effect at most once, however often its client sends it. A client waits for its latest attempt only.
+//! Request deduplication. A request takes effect at most once, however often its client sends it. A
+//! client waits only for its latest attempt.
 //!
-//! | the request is | an attempt |
+//! | state of the request | handling of an attempt |
 //! |---|---|
-//! | known, and has taken effect | gets the same answer |
-//! | known without an effect, from an earlier attempt | is applied |
-//! | known without an effect, from this or a later attempt | does nothing: the client may have been told so |
-//! | unknown, and newer than all that are forgotten | is applied |
-//! | unknown, and may be among the forgotten | does nothing |
+//! | known, and has taken effect | gets the same response |
+//! | known without effect, from an earlier attempt | applied |
+//! | known without effect, from this or a later attempt | ignored, because the client may have seen that outcome |
+//! | unknown, and newer than all evicted requests | applied |
+//! | unknown, and possibly evicted | ignored |
 //!
-//! Rejected: a session for each client, which needs a write to open it and a rule for its end.
+//! Per-client sessions were rejected, because they need a write to open and a rule for expiry.
 
 use super::{Applied, State};
 use crate::{
@@ -20,10 +21,11 @@ use crate::{
 };
 use std::collections::{HashMap, VecDeque};
 
-/// Requests that are remembered. Part of the log's format: all members must forget the same ones.
+/// Number of requests retained. Part of the log format, because all members must evict the same
+/// ones.
 const NUM_KEPT: usize = 16_384;
 
-/// The latest requests, by client and sequence number.
+/// Recent requests, keyed by client and sequence number.
 #[derive(Debug, Default)]
 pub(super) struct Requests {
     known: HashMap<(u64, u64), RequestImage>,
@@ -55,9 +57,11 @@ impl Requests {
         }
     }
 
-    /// The answer to an attempt that must not be applied.
+    /// Returns the response for an attempt that must not be applied, or `None` if it may be.
     fn settled(&self, once: &OnceCommand) -> Option<Applied> {
         let Some(known) = self.known.get(&(once.request.client, once.request.sequence)) else {
+            // An earlier attempt would have been recorded after the first `after` requests. If
+            // eviction has passed that point, it may have taken effect and been forgotten.
             return (once.after < self.num_forgotten).then_some(Applied::Forgotten);
         };
         match known.effect {
@@ -71,7 +75,7 @@ impl Requests {
 }
 
 impl State {
-    /// Number of different requests so far.
+    /// Returns the number of distinct requests seen so far.
     pub(crate) fn num_requests(&self) -> u64 {
         self.requests.num_forgotten + self.requests.order.len() as u64
     }
@@ -83,7 +87,7 @@ impl State {
         let applied = match (once.write, once.grant) {
             (Some(write), None) => self.write(write),
             (None, Some(grant)) => self.grant(&grant),
-            _ => return Err(LogError::Unsupported("a request that this version does not know")),
+            _ => return Err(LogError::Unsupported("a request that is unknown to this version")),
         };
         let effect = match applied {
             Applied::Written(CasOutcome::Done(revision)) => Some(revision.0),

@@ -141,7 +141,7 @@ async fn while_the_disk_is_full_callers_are_told_and_watches_wait() {
         assert!(matches!(refused, CoordinationError::Unavailable(_)), "{refused}");
     }
     let unread = faulty.store.get("before").await.unwrap_err();
-    assert!(unread.to_string().contains("opened again"), "{unread}");
+    assert!(unread.to_string().contains("trying to reopen the log"), "{unread}");
     let next = tokio::spawn(async move { watch.next().await });
     faulty.disk.heal();
     faulty.recovered().await;

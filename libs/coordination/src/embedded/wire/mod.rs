@@ -1,7 +1,7 @@
-//! What the embedded store keeps on disk, as protobuf messages: commands, log entries, snapshots.
+//! The embedded store's on-disk protobuf messages: commands, log entries and snapshots.
 //!
-//! Written by derive, not from `proto/`, since only this module reads them. `wire/tests.rs` holds
-//! the bytes of each; a field's number and meaning never change.
+//! They are derived here rather than generated from `proto/`, because only this module reads them.
+//! `wire/tests.rs` pins the bytes of each. Never change a field's number or meaning.
 //!
 //! ```text
 //! log entry  := StoredEntry { data: Command | StoredChange { command: Command } | nothing }
@@ -17,11 +17,11 @@ use bytes::Bytes;
 use prost::Message;
 use raft::eraftpb::{ConfState, Entry, HardState, Snapshot};
 
-/// A change of the state, as the log carries it. Holds all that it depends on; the time is not part of
-/// it, so every replica does the same with it.
+/// A state change, as stored in the log. It is self-contained and does not depend on the time, so
+/// every replica applies it identically.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct Command {
-    /// What to do; a command without it is refused.
+    /// The operation. A command without one is rejected.
     #[prost(oneof = "Op", tags = "1, 2, 3, 4, 5, 6, 7")]
     pub(super) op: Option<Op>,
 }
@@ -32,39 +32,40 @@ pub(super) enum Op {
     /// Sets or deletes one key.
     #[prost(message, tag = "1")]
     Write(WriteCommand),
-    /// Makes a lease.
+    /// Grants a lease.
     #[prost(message, tag = "2")]
     Grant(GrantCommand),
-    /// Ends a lease: asked for by its holder, or by the leader whose clock says so.
+    /// Revokes a lease, either at its holder's request or because it expired on the leader's clock.
     #[prost(message, tag = "3")]
     Revoke(RevokeCommand),
-    /// A write or grant that may be in the log several times.
+    /// A deduplicated write or grant, which may appear in the log more than once.
     #[prost(message, tag = "4")]
     Once(OnceCommand),
-    /// Makes the store a quorum.
+    /// Turns the store into a quorum.
     #[prost(message, tag = "5")]
     Found(FoundCommand),
-    /// Adds a learner, or makes it a voter.
+    /// Adds a learner, or promotes it to voter.
     #[prost(message, tag = "6")]
     SetMember(MemberImage),
-    /// Removes the member with this identity.
+    /// Removes the member with this id.
     #[prost(fixed64, tag = "7")]
     RemoveMember(u64),
 }
 
-/// One write.
+/// A write to one key.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct WriteCommand {
     /// The key.
     #[prost(string, tag = "1")]
     pub(super) key: String,
-    /// The new value; absent to delete.
+    /// The new value, or `None` to delete the key.
     #[prost(message, optional, tag = "2")]
     pub(super) put: Option<PutCommand>,
-    /// Revision that the key must have been modified at; zero: it must not exist; absent: anything.
+    /// The key's required modification revision. Zero means that it must not exist; `None` means
+    /// any.
     #[prost(uint64, optional, tag = "3")]
     pub(super) expect: Option<u64>,
-    /// Another key that must stand.
+    /// A condition on another key.
     #[prost(message, optional, tag = "4")]
     pub(super) guard: Option<GuardCommand>,
 }
@@ -75,21 +76,22 @@ pub(super) struct PutCommand {
     /// The value.
     #[prost(bytes = "bytes", tag = "1")]
     pub(super) value: Bytes,
-    /// Lease to tie the key to; zero for none.
+    /// The lease to attach the key to, or zero for none.
     #[prost(int64, tag = "2")]
     pub(super) lease: i64,
 }
 
-/// A key that must stand as it was created.
+/// A key that must still exist, and must not have been recreated.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct GuardCommand {
     /// The key.
     #[prost(string, tag = "1")]
     pub(super) key: String,
-    /// Revision at which it must have been created.
+    /// The required creation revision.
     #[prost(uint64, tag = "2")]
     pub(super) created: u64,
-    /// The lease that it must be tied to, zero for none. Older logs have no such field, and no lease is required there.
+    /// The required lease, or zero for none. Older logs omit this field, so the lease is not
+    /// checked.
     #[prost(int64, optional, tag = "3")]
     pub(super) lease: Option<i64>,
 }
@@ -97,127 +99,127 @@ pub(super) struct GuardCommand {
 /// A new lease.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct GrantCommand {
-    /// How long it lives without a renewal, in milliseconds.
+    /// The lease's TTL in milliseconds.
     #[prost(uint64, tag = "1")]
     pub(super) ttl_ms: u64,
 }
 
-/// The end of a lease.
+/// A lease revocation.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct RevokeCommand {
-    /// The lease.
+    /// The lease id.
     #[prost(int64, tag = "1")]
     pub(super) id: i64,
 }
 
-/// The whole state at one moment. The event history is left out: see [`super::history`].
+/// A snapshot of the entire state. It omits the event history: see [`super::history`].
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct StateImage {
     /// Revision of the last change.
     #[prost(uint64, tag = "1")]
     pub(super) revision: u64,
-    /// The last lease id given away.
+    /// The most recently granted lease id.
     #[prost(int64, tag = "2")]
     pub(super) last_lease: i64,
-    /// Keys in order.
+    /// All keys, sorted.
     #[prost(message, repeated, tag = "3")]
     pub(super) keys: Vec<KeyImage>,
-    /// Leases in order.
+    /// All leases, sorted by id.
     #[prost(message, repeated, tag = "4")]
     pub(super) leases: Vec<LeaseImage>,
-    /// Identity of the quorum; zero for a store that is none.
+    /// The quorum id, or zero if the store is not part of a quorum.
     #[prost(fixed64, tag = "5")]
     pub(super) quorum: u64,
-    /// Its members, in the order of their identities.
+    /// The quorum's members, sorted by id.
     #[prost(message, repeated, tag = "6")]
     pub(super) members: Vec<MemberImage>,
-    /// The latest requests, oldest first.
+    /// Recent requests, oldest first.
     #[prost(message, repeated, tag = "7")]
     pub(super) requests: Vec<RequestImage>,
-    /// Number of requests before these.
+    /// Number of older requests that have been evicted.
     #[prost(uint64, tag = "8")]
     pub(super) num_forgotten: u64,
 }
 
-/// A key.
+/// A key in a snapshot.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct KeyImage {
     /// The key.
     #[prost(string, tag = "1")]
     pub(super) key: String,
-    /// Its value.
+    /// The value.
     #[prost(bytes = "bytes", tag = "2")]
     pub(super) value: Bytes,
-    /// Revision at which it came to be.
+    /// The creation revision.
     #[prost(uint64, tag = "3")]
     pub(super) created: u64,
-    /// Revision of its last change.
+    /// The revision of the last modification.
     #[prost(uint64, tag = "4")]
     pub(super) modified: u64,
-    /// Lease that it is tied to; zero for none.
+    /// The attached lease, or zero for none.
     #[prost(int64, tag = "5")]
     pub(super) lease: i64,
 }
 
-/// A lease.
+/// A lease in a snapshot.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct LeaseImage {
-    /// Its id.
+    /// The lease id.
     #[prost(int64, tag = "1")]
     pub(super) id: i64,
-    /// How long it lives without a renewal, in milliseconds.
+    /// The lease's TTL in milliseconds.
     #[prost(uint64, tag = "2")]
     pub(super) ttl_ms: u64,
 }
 
-/// An entry of the Raft log. Our own message rather than the `raft` crate's, so that an update of
-/// that crate cannot change what lies on disk.
+/// A Raft log entry. This is our own message rather than the `raft` crate's, so that upgrading that
+/// crate cannot change the on-disk format.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct StoredEntry {
-    /// Term of the leader that wrote it.
+    /// Term of the leader that wrote the entry.
     #[prost(uint64, tag = "1")]
     pub(super) term: u64,
-    /// Its place in the log.
+    /// The entry's index in the log.
     #[prost(uint64, tag = "2")]
     pub(super) index: u64,
-    /// Zero for a command; the others are Raft's own: 1 and 2, changes of the voters.
+    /// Raft's entry type: zero for a command, or 1 or 2 for a membership change.
     #[prost(int32, tag = "3")]
     pub(super) kind: i32,
-    /// The command; empty in the entry by which a leader begins its term.
+    /// The command. Empty in the entry that starts a leader's term.
     #[prost(bytes = "vec", tag = "4")]
     pub(super) data: Vec<u8>,
 }
 
-/// What a voter must never forget.
+/// The Raft state that a voter must persist.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct StoredHardState {
-    /// Its term.
+    /// The current term.
     #[prost(uint64, tag = "1")]
     pub(super) term: u64,
-    /// Whom it voted for in that term; zero for nobody.
+    /// The candidate voted for in this term, or zero for none.
     #[prost(uint64, tag = "2")]
     pub(super) vote: u64,
-    /// Up to where the log is known to be committed; it may be further by now.
+    /// The highest index known to be committed. The true commit index may be higher.
     #[prost(uint64, tag = "3")]
     pub(super) commit: u64,
 }
 
-/// The state that stands for all log entries up to `index`.
+/// The state that replaces all log entries up to `index`.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct StoredSnapshot {
-    /// Last entry it contains.
+    /// Index of the last included entry.
     #[prost(uint64, tag = "1")]
     pub(super) index: u64,
-    /// Term of that entry.
+    /// Term of the last included entry.
     #[prost(uint64, tag = "2")]
     pub(super) term: u64,
-    /// The voters then.
+    /// The voters at that index.
     #[prost(uint64, repeated, tag = "3")]
     pub(super) voters: Vec<u64>,
-    /// The learners then.
+    /// The learners at that index.
     #[prost(uint64, repeated, tag = "4")]
     pub(super) learners: Vec<u64>,
-    /// A [`StateImage`].
+    /// An encoded [`StateImage`].
     #[prost(bytes = "vec", tag = "5")]
     pub(super) data: Vec<u8>,
 }
@@ -249,12 +251,12 @@ impl StoredHardState {
 }
 
 impl StoredSnapshot {
-    /// Fails on a snapshot taken in the middle of a change of voters, which we never make.
+    /// Converts a Raft snapshot. Fails if it was taken during joint consensus, which we never use.
     pub(super) fn from_snapshot(snapshot: &Snapshot) -> Result<Self, LogError> {
         let meta = snapshot.get_metadata();
         let conf = meta.get_conf_state();
         if !conf.voters_outgoing.is_empty() {
-            return Err(LogError::Unsupported("a snapshot in the middle of a change of voters"));
+            return Err(LogError::Unsupported("a snapshot taken during a membership change"));
         }
         Ok(Self {
             index: meta.index,

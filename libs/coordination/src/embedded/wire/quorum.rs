@@ -1,4 +1,4 @@
-//! What only the log of a quorum has.
+//! Messages that appear only in a quorum's log.
 
 use super::{GrantCommand, WriteCommand};
 use prost::Message;
@@ -6,61 +6,61 @@ use prost::Message;
 /// One attempt at a write or a grant.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct OnceCommand {
-    /// Which request and attempt it is.
+    /// The request and attempt identifiers.
     #[prost(message, required, tag = "1")]
     pub(in crate::embedded) request: RequestImage,
-    /// A number of requests that the state had seen before the first attempt.
+    /// A count of the requests that the state had already seen before the first attempt.
     #[prost(uint64, tag = "2")]
     pub(in crate::embedded) after: u64,
-    /// The write, if it is one.
+    /// The write, if this is a write request.
     #[prost(message, optional, tag = "3")]
     pub(in crate::embedded) write: Option<WriteCommand>,
-    /// The grant, if it is one.
+    /// The grant, if this is a grant request.
     #[prost(message, optional, tag = "4")]
     pub(in crate::embedded) grant: Option<GrantCommand>,
 }
 
-/// A request of a client.
+/// A client request.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct RequestImage {
-    /// The client.
+    /// The client id.
     #[prost(fixed64, tag = "1")]
     pub(in crate::embedded) client: u64,
-    /// Its number among the client's requests.
+    /// The client's sequence number for the request.
     #[prost(uint64, tag = "2")]
     pub(in crate::embedded) sequence: u64,
-    /// The latest attempt.
+    /// The number of the latest attempt.
     #[prost(uint32, tag = "3")]
     pub(in crate::embedded) attempt: u32,
-    /// The revision of the write or the id of the lease, once it has taken effect.
+    /// The write's revision or the lease id, once the request has taken effect.
     #[prost(uint64, optional, tag = "4")]
     pub(in crate::embedded) effect: Option<u64>,
 }
 
-/// The beginning of a quorum.
+/// The command that bootstraps a quorum.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct FoundCommand {
-    /// Its identity.
+    /// The quorum id.
     #[prost(fixed64, tag = "1")]
     pub(in crate::embedded) quorum: u64,
-    /// Its first voters.
+    /// The initial voters.
     #[prost(message, repeated, tag = "2")]
     pub(in crate::embedded) members: Vec<MemberImage>,
 }
 
-/// A member.
+/// A quorum member.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct MemberImage {
-    /// Identity of its log.
+    /// The member id, which identifies its log.
     #[prost(fixed64, tag = "1")]
     pub(in crate::embedded) id: u64,
-    /// Where it is reached.
+    /// The advertised address.
     #[prost(string, tag = "2")]
     pub(in crate::embedded) address: String,
     /// False for a learner.
     #[prost(bool, tag = "3")]
     pub(in crate::embedded) is_voter: bool,
-    /// The member to remove once this one votes; zero for none.
+    /// The member to remove once this one becomes a voter, or zero for none.
     #[prost(fixed64, tag = "4")]
     pub(in crate::embedded) replaces: u64,
 }

@@ -72,7 +72,7 @@ async fn a_leader_without_a_majority_answers_nothing_and_leases_begin_again() {
     }
     let (read, renewed) = tokio::join!(impatient.get("k"), impatient.renew(lease));
     assert!(read.unwrap_err().is_retryable() && renewed.unwrap_err().is_retryable());
-    group.waits_for(leader, "a leader").await;
+    group.waits_for(leader, "a quorum leader").await;
     assert!(client.status().await.leader().is_none());
     group.clock.advance(10 * TTL);
     group.start((leader + 1) % 3).await;

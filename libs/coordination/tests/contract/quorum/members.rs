@@ -56,7 +56,7 @@ async fn an_embedded_store_grows_into_three_voters() {
     std::fs::remove_dir_all(group.folder(0)).unwrap();
     group.start(0).await;
     group.waits_for(0, "ax quorum replace").await;
-    assert_refused(client.init().await, "exists already");
+    assert_refused(client.init().await, "already exists");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -90,11 +90,11 @@ async fn the_leader_is_replaced_and_no_removal_takes_the_majority() {
     assert_refused(client.replace(&addresses[old], None).await, "has its log");
     timeout(LONG, client.replace(&addresses[old], Some(&addresses[3]))).await.unwrap().unwrap();
     assert_refused(client.remove(&addresses[old]).await, "not a member");
-    assert_refused(client.add(&addresses[old]).await, "empty folder");
+    assert_refused(client.add(&addresses[old]).await, "empty directory");
     let down = (old + 1) % 3;
     group.take(down).close().await;
     put(&client, "other", "v", None).await;
-    assert_refused(client.remove(&addresses[3]).await, "no majority");
+    assert_refused(client.remove(&addresses[3]).await, "to form a majority");
     remove(&client, &addresses[down]).await;
     assert!(client.get("k").await.unwrap().is_some());
 }

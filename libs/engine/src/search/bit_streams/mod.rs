@@ -1,11 +1,13 @@
-//! Finds the lines that an expression matches on, with a bit for each byte of the text.
+//! Finds the lines that match a regex using bit streams, with one bit per byte of text.
 //!
-//! Each class of characters is a stream of bits, and so are the markers: the places that a match has come to. One step of
-//! the expression moves all markers by a shift, and `*` moves them by an addition. So 256 bytes take a few instructions, where
-//! the automaton takes several for each byte, and matches cost nothing. After R. Cameron et al., Bitwise Data Parallelism in
-//! Regular Expression Matching (2014).
+//! Each character class is a bit stream. So are the markers, which are the positions that partial
+//! matches have reached. One regex step advances all markers with a shift, and `*` advances them
+//! with an addition. This processes 256 bytes in a few instructions regardless of the number of
+//! matches, whereas a DFA needs several instructions per byte. Based on R. Cameron et al., Bitwise
+//! Data Parallelism in Regular Expression Matching (2014).
 //!
-//! The streams know ASCII only. Other lines, and very long ones, are left to the automaton.
+//! Bit streams only handle ASCII. Non-ASCII lines and very long lines fall back to the regex
+//! engine.
 
 mod program;
 mod streams;
@@ -17,14 +19,14 @@ use regex_syntax::hir::Hir;
 use std::{cell::RefCell, ops::Range};
 use streams::{MAX_BYTES, Streams};
 
-/// Where a piece has more lines outside of ASCII, the automaton gets all of it at once.
+/// If a chunk has more non-ASCII lines than this, the whole chunk goes to the regex engine.
 const MAX_DOUBTS: u32 = 16;
 
 thread_local! {
     static STREAMS: RefCell<Streams> = RefCell::default();
 }
 
-/// An expression that stays within a line.
+/// A single-line regex compiled to bit stream operations.
 #[derive(Debug)]
 pub(super) struct BitStreams {
     program: Program,
@@ -32,13 +34,13 @@ pub(super) struct BitStreams {
 }
 
 impl BitStreams {
-    /// `None` for an expression that has no [`Program`], and on a processor without AVX2.
+    /// Compiles a regex. Returns `None` if it cannot be a [`Program`], or if the CPU lacks AVX2.
     pub(super) fn of(hir: &Hir) -> Option<Self> {
         Some(Self { simd: pulp::x86::V3::try_new()?, program: Program::of(hir)? })
     }
 
-    /// Calls `then` with what is found among whole lines, in order, while it returns true and there is time. `following` is
-    /// what the caller reads next, if it knows.
+    /// Scans whole lines and calls `then` with each finding in order, until it returns false or the
+    /// search has to stop. `following` is the text that the caller will read next, if known.
     #[inline]
     pub(super) fn each(
         &self,
@@ -67,8 +69,8 @@ impl BitStreams {
         });
     }
 
-    /// The bound makes the closure one that is called once only. Another would be called through a function that is compiled
-    /// without AVX2, and each instruction would become a call.
+    /// Runs `work` with AVX2 enabled. The `FnOnce` bound matters: other closures would be called
+    /// through a shim compiled without AVX2, which turns every intrinsic into a function call.
     #[inline(always)]
     fn vectorized(&self, work: impl FnOnce() -> bool) -> bool {
         self.simd.vectorize(work)
@@ -111,21 +113,21 @@ impl BitStreams {
     }
 }
 
-/// What the streams know.
+/// A result of a bit stream scan.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Finding {
-    /// The line that ends here has a match.
+    /// The line that ends at this offset matches.
     Line(usize),
-    /// These lines may have some.
+    /// These lines may match and must be checked by the regex engine.
     Doubt(Range<usize>),
 }
 
-/// The line with its line feed.
+/// Returns the range of the line that ends at `end`, including its line feed.
 pub(super) fn line_ending_at(lines: &[u8], end: usize) -> Range<usize> {
     memrchr(b'\n', &lines[..end]).map_or(0, |at| at + 1)..lines.len().min(end + 1)
 }
 
-/// The bytes of as many lines as fit the streams, or of the first one.
+/// Returns the length of as many whole lines as fit in the streams, and at least one line.
 fn piece_len(lines: &[u8]) -> usize {
     if lines.len() <= MAX_BYTES {
         return lines.len();

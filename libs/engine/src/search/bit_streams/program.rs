@@ -1,54 +1,57 @@
-//! Compiles an expression to steps over streams of bits.
+//! Compiles a regex into a sequence of bit stream operations.
 
 use regex_syntax::hir::{Class, Hir, HirKind, Look, Repetition};
 
-/// With more, the automaton is as quick.
+/// Maximum program length. For longer programs, the DFA is just as fast.
 const MAX_STEPS: usize = 128;
 pub(super) const MAX_CLASSES: usize = 20;
 pub(super) const MAX_REGISTERS: usize = 8;
 
-/// The number of the class that has the line feed alone.
+/// Index of the class that contains only the line feed.
 pub(super) const LINE_FEEDS: usize = 0;
 /// Letters, digits and the underscore.
 const WORD: AsciiSet = 0x07ff_fffe_87ff_fffe_03ff_0000_0000_0000;
 
-/// A bit for each character of ASCII.
+/// A set of ASCII characters, with one bit per character.
 pub(super) type AsciiSet = u128;
 
-/// What happens to the markers of a register. Numbers are those of classes and registers.
+/// An operation on the markers in a register. Operands are class or register indexes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Step {
-    /// They move over one byte of the class, or are lost.
+    /// Advances each marker over one byte of the class, and drops markers that do not match.
     Advance(usize),
-    /// They move over any number of them.
+    /// Advances each marker over zero or more bytes of the class.
     Repeat(usize),
-    /// They stay where the bytes around them fit: by whether the one before, and then the one behind is of the class.
+    /// Keeps the markers that satisfy a look-around assertion. The table is indexed by whether the
+    /// previous byte is in the class, and then by whether the next byte is.
     Look(usize, [[bool; 2]; 2]),
-    /// They become those of another register.
+    /// Replaces the markers with those of another register.
     Copy(usize),
-    /// They get those of another one, too.
+    /// Adds the markers of another register.
     Add(usize),
 }
 
-/// An expression as it is in ASCII. Register 0 begins with a marker at each place, and ends with those behind matches.
+/// A regex restricted to ASCII. Register 0 starts with a marker at every position, and ends with a
+/// marker just after each match.
 #[derive(Debug)]
 pub(crate) struct Program {
-    /// Each with its register.
+    /// The steps, each paired with the register that it modifies.
     pub(super) steps: Vec<(usize, Step)>,
     pub(super) classes: Vec<AsciiSet>,
-    /// Bytes outside of ASCII may be in a match, or decide on one.
+    /// True if non-ASCII bytes can be part of a match or affect whether there is one.
     pub(super) is_beyond_ascii: bool,
 }
 
 impl Program {
-    /// `None` for an expression that is long, may span lines, or repeats more than a class without a limit.
+    /// Compiles a regex. Returns `None` if it is too long, can span lines, or has an unbounded
+    /// repetition of anything but a single character class.
     pub(crate) fn of(hir: &Hir) -> Option<Self> {
         let mut this =
             Self { steps: Vec::new(), classes: vec![1 << b'\n'], is_beyond_ascii: false };
         this.add(hir, 0).map(|()| this)
     }
 
-    /// May use the registers above `register`.
+    /// Appends the steps for `hir`. Registers above `register` may be used as scratch space.
     fn add(&mut self, hir: &Hir, register: usize) -> Option<()> {
         match hir.kind() {
             HirKind::Empty => Some(()),
@@ -67,6 +70,8 @@ impl Program {
             HirKind::Alternation(members) => {
                 let ((first, others), kept, own) =
                     (members.split_first()?, register + 1, register + 2);
+                // Every alternative starts from the same markers, saved in `kept`. The first one
+                // runs last, because it overwrites that copy.
                 self.push(kept, Step::Copy(register))?;
                 for (i, other) in others.iter().enumerate() {
                     self.push(own, Step::Copy(kept))?;
@@ -81,7 +86,7 @@ impl Program {
 
     fn repetition(&mut self, repetition: &Repetition, register: usize) -> Option<()> {
         let Repetition { min, max, sub, .. } = repetition;
-        (*min as usize <= MAX_STEPS).then_some(())?; // a copy may take no step
+        (*min as usize <= MAX_STEPS).then_some(())?; // a repeat may add no steps
         (0..*min).try_for_each(|_| self.add(sub, register))?;
         let Some(max) = max else {
             let class = self.one_byte(sub)?;
@@ -115,7 +120,7 @@ impl Program {
         self.push(register, Step::Look(class, table))
     }
 
-    /// The class of an expression that matches one character.
+    /// Returns the class index for a regex that matches exactly one character.
     fn one_byte(&mut self, hir: &Hir) -> Option<usize> {
         match hir.kind() {
             HirKind::Class(Class::Unicode(class)) => {

@@ -1,19 +1,20 @@
-//! Runs the steps of a program over a piece of text, a whole stream at a time.
+//! Runs a program over a chunk of text, applying each step to a whole stream at a time.
 
 use super::program::{AsciiSet, LINE_FEEDS, MAX_CLASSES, MAX_REGISTERS, Program, Step};
 use crate::prefetch::{ReadAhead, prefetch};
 use pulp::x86::V3;
 use std::arch::x86_64::__m256i;
 
-/// The most bytes of a piece: the longest ordinary block. With its streams it fits the processor's nearest cache.
+/// Maximum chunk size, equal to the largest normal block. A chunk and its streams fit in L1 cache.
 pub(super) const MAX_BYTES: usize = 12 << 10;
-/// Bytes of the next piece that are asked for at each step, so that memory delivers while the processor computes.
+/// Bytes of the next chunk to prefetch at each step, so that loading overlaps with computation.
 const ASKED_PER_STEP: usize = 512;
 
-/// Words of 64 bits, each for a byte. The first word stands for what is before the piece, the last for its end.
+/// A stream with one bit per byte of text. The first word represents the text before the chunk, and
+/// the last word covers the end of the chunk.
 type Stream = Vec<u64>;
 
-/// The streams of one piece. They are kept from piece to piece.
+/// The streams for one chunk. The buffers are reused between chunks.
 #[derive(Default)]
 pub(super) struct Streams {
     classes: [Stream; MAX_CLASSES],
@@ -22,16 +23,17 @@ pub(super) struct Streams {
     beyond_ascii: Stream,
 }
 
-/// The bytes of a piece, filled up with line feeds.
+/// The text in groups of 64 bytes, padded with line feeds.
 struct Chunks<'a> {
     whole: &'a [[u8; 64]],
     last: [u8; 64],
 }
 
-/// Sets each word of a stream to the highest bits of an expression in 32 bytes. A closure would not be inlined for sure.
+/// Fills a stream with the top bit of each byte of `$bits`, which is evaluated 32 bytes at a time.
+/// This is a macro because a closure is not guaranteed to be inlined.
 macro_rules! fill {
     ($simd:ident, $stream:expr, $chunks:ident, |$bytes:ident| $bits:expr $(, $ahead:ident)?) => {{
-        let (last, words) = $stream[1..].split_last_mut().expect("it has a word for the end");
+        let (last, words) = $stream[1..].split_last_mut().expect("a stream always has a final word");
         for (_at, (word, chunk)) in words.iter_mut().zip($chunks.whole).enumerate() {
             $($ahead.at(64 * _at);)?
             *word = fill!($simd, *chunk, |$bytes| $bits);
@@ -48,8 +50,9 @@ macro_rules! fill {
 }
 
 impl Streams {
-    /// Finds the lines of a piece that match as far as they are ASCII, and those that only the automaton can judge.
-    /// Returns a bit at the end of each, and behind a piece's last line feed perhaps some more.
+    /// Returns two streams: the lines that match as ASCII, and the lines that the regex engine must
+    /// check. Each line is marked by a bit at its end. There may be spurious bits after the last
+    /// line feed.
     #[inline(always)]
     pub(super) fn run(
         &mut self,
@@ -68,14 +71,16 @@ impl Streams {
         fill!(simd, beyond_ascii, chunks, |bytes| bytes, ahead);
         registers[0].fill(!0);
         registers[0][0] = 0;
-        // A bit for each class that has its stream, and for each register that has a marker.
+        // `known` has a bit for each class already computed; `alive` for each register with
+        // markers.
         let (mut known, mut alive) = (0u32, 1u32);
         for &(register, step) in &program.steps {
             let is_alive = |register: usize| alive >> register & 1 == 1;
             let has_markers = match step {
                 Step::Copy(other) | Step::Add(other) if is_alive(other) => {
-                    let [own, other] =
-                        registers.get_disjoint_mut([register, other]).expect("they differ");
+                    let [own, other] = registers
+                        .get_disjoint_mut([register, other])
+                        .expect("the registers are distinct");
                     match matches!(step, Step::Add(_)) && is_alive(register) {
                         true => own.iter_mut().zip(&*other).for_each(|(own, other)| *own |= other),
                         false => own.clone_from(other),
@@ -109,17 +114,17 @@ impl Streams {
     }
 }
 
-/// Makes the stream of a class.
+/// Computes the stream for a character class.
 #[inline(always)]
 fn classify(simd: V3, set: AsciiSet, chunks: &Chunks<'_>, stream: &mut Stream) {
     let V3 { avx, avx2, .. } = simd;
     stream.resize(chunks.whole.len() + 2, 0);
-    stream[0] = (set >> b'\n' & 1).wrapping_neg() as u64; // a piece begins a line
+    stream[0] = (set >> b'\n' & 1).wrapping_neg() as u64; // a chunk starts on a new line
     if set.is_power_of_two() {
         let only = avx._mm256_set1_epi8(set.trailing_zeros() as i8);
         return fill!(simd, stream, chunks, |it| avx2._mm256_cmpeq_epi8(it, only));
     }
-    // For each lower half of a byte, a bit for each higher half with which it is in the set.
+    // For each low nibble, a bit mask of the high nibbles that form a byte in the set.
     let (mut by_low, mut rest) = ([0u8; 16], set);
     while rest != 0 {
         by_low[rest.trailing_zeros() as usize % 16] |= 1 << (rest.trailing_zeros() / 16);
@@ -131,7 +136,7 @@ fn classify(simd: V3, set: AsciiSet, chunks: &Chunks<'_>, stream: &mut Stream) {
     fill!(simd, stream, chunks, |it| {
         let high = avx2._mm256_and_si256(avx2._mm256_srli_epi16::<4>(it), half);
         let bit = avx2._mm256_shuffle_epi8(by_high, high);
-        // A byte outside of ASCII is shuffled to 0.
+        // The shuffle maps non-ASCII bytes to 0.
         avx2._mm256_cmpeq_epi8(
             avx2._mm256_and_si256(avx2._mm256_shuffle_epi8(by_low, it), bit),
             bit,
@@ -139,7 +144,7 @@ fn classify(simd: V3, set: AsciiSet, chunks: &Chunks<'_>, stream: &mut Stream) {
     });
 }
 
-/// Takes a step that reads a class. Returns whether a marker is left.
+/// Applies a step that reads a class. Returns whether any markers remain.
 #[inline(always)]
 fn apply(step: Step, markers: &mut Stream, class: &[u64], spare: &mut Stream) -> bool {
     let mut any = 0;
@@ -162,7 +167,7 @@ fn apply(step: Step, markers: &mut Stream, class: &[u64], spare: &mut Stream) ->
                 any |= *word;
             }
         }
-        // To add a marker to a run of ones clears the run from there on, and sets the bit behind it.
+        // Adding a marker to a run of ones clears the rest of the run and sets the bit after it.
         _ => {
             let mut carry = false;
             for (word, class) in markers.iter_mut().zip(class) {

@@ -1,40 +1,41 @@
-//! The rules of a shard that is built anew beside what it serves (rule f of [`super`]).
+//! The rules for rebuilding a shard while it still serves its old segments (rule f of [`super`]).
 //!
 //! ```text
-//!   serving ──begin──▶ serving, rebuilding ──advance──▶ … ──activate──▶ serving what was rebuilt
+//!   serving ──begin──▶ serving, rebuilding ──advance──▶ … ──activate──▶ serving the rebuild
 //!                              │      ▲
-//!                              └─begin┘  with a greater number: what was built so far is dropped
+//!                              └─begin┘  with a higher number: discards the partial rebuild
 //! ```
 //!
-//! | link     | `rebuilt`     | `rebuild`                                    | `applied`, `segments` |
-//! |----------|---------------|----------------------------------------------|-----------------------|
-//! | begin    | as before     | a greater number, nothing applied, no segment| nothing applied       |
-//! | advance  | as before     | same number, stream and target; contiguous   | nothing applied       |
-//! | activate | its number    | gone; it had reached its target              | what it had           |
+//! | step     | `rebuilt`      | `rebuild`                                     | `applied`, `segments` |
+//! |----------|----------------|-----------------------------------------------|-----------------------|
+//! | begin    | unchanged      | a higher number, nothing applied, no segments | nothing applied       |
+//! | advance  | unchanged      | same number, stream and target; contiguous    | nothing applied       |
+//! | activate | rebuild number | removed; must have reached its target         | from the rebuild      |
 //!
-//! So positions are contiguous per (stream, rebuild number), and a single link replaces what is served. A rebuild ends
-//! only when it is activated or when a later one begins. So a writer that does not know of it cannot drop it.
+//! Positions are therefore contiguous per (stream, rebuild number), and a single manifest switches
+//! the served data atomically. A rebuild only ends when it is activated or a later one begins, so a
+//! writer that is unaware of it cannot drop it.
 
 use super::{BrokenChain, Link, resumption};
 use ax_model::{Manifest, Offset, OffsetRange, Rebuild, RebuildNumber};
 
-/// What a rebuild starts from.
+/// The parameters of a new rebuild.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RebuildStart {
-    /// Greater than every earlier one of the shard.
+    /// The rebuild number, which must be higher than all of the shard's earlier ones.
     pub number: RebuildNumber,
-    /// Identity of the stream that it reads.
+    /// The ID of the stream to read.
     pub log_id: String,
-    /// First position that the stream holds.
+    /// The first position in the stream.
     pub from: Offset,
-    /// The end of the stream now.
+    /// The current end of the stream.
     pub target: Offset,
-    /// Why, for people: a stable code and a sentence.
+    /// A human-readable reason: a stable error code and a message.
     pub reason: String,
 }
 
 impl Link {
-    /// The manifest that begins a rebuild. One that is under way is dropped.
+    /// Returns the manifest that begins a rebuild, discarding any rebuild in progress.
     pub fn begin_rebuild(&self, start: RebuildStart, now_ms: i64) -> Manifest {
         let rebuild = Rebuild {
             number: start.number,
@@ -51,7 +52,8 @@ impl Link {
         Manifest { rebuild: Some(rebuild), ..self.next(now_ms) }
     }
 
-    /// The manifest that serves what was rebuilt; `None` unless a rebuild has reached its target.
+    /// Returns the manifest that activates the rebuild, or `None` if no rebuild has reached its
+    /// target.
     pub fn activate_rebuild(&self, now_ms: i64) -> Option<Manifest> {
         let rebuild = self.manifest.rebuild.clone().filter(Rebuild::is_complete)?;
         Some(Manifest {
@@ -68,7 +70,7 @@ impl Link {
     }
 }
 
-/// Checks what `next` says of positions, streams and rebuilds, after `before`.
+/// Checks the positions, stream and rebuild state of `next` against `before`.
 pub(super) fn check(before: &Manifest, next: &Manifest) -> Result<(), BrokenChain> {
     if next.resumptions != before.resumptions {
         return resumption::check(before, next);
@@ -79,13 +81,13 @@ pub(super) fn check(before: &Manifest, next: &Manifest) -> Result<(), BrokenChai
     check_served(before, next)?;
     match (&before.rebuild, &next.rebuild) {
         (None, None) => Ok(()),
-        (Some(_), None) => broken("it was dropped"),
+        (Some(_), None) => broken("the rebuild in progress was dropped"),
         (Some(was), Some(is)) if is.number == was.number => check_advance(was, is, next),
         (_, Some(begun)) => check_begin(before, begun, next),
     }
 }
 
-/// Rule d.
+/// Checks rule d.
 fn check_served(before: &Manifest, next: &Manifest) -> Result<(), BrokenChain> {
     if !before.applied.is_followed_by(&next.applied) {
         return Err(BrokenChain::Applied { previous: before.applied, found: next.applied });
@@ -98,10 +100,10 @@ fn check_served(before: &Manifest, next: &Manifest) -> Result<(), BrokenChain> {
 
 fn check_begin(before: &Manifest, begun: &Rebuild, next: &Manifest) -> Result<(), BrokenChain> {
     if begun.number <= before.last_rebuild() {
-        return broken("its number is not new");
+        return broken("the rebuild number did not increase");
     }
     if !begun.applied.is_empty() || !begun.segments.is_empty() {
-        return broken("it begins with something");
+        return broken("the new rebuild is not empty");
     }
     check_still(next)
 }
@@ -114,25 +116,25 @@ fn check_advance(was: &Rebuild, is: &Rebuild, next: &Manifest) -> Result<(), Bro
         return Err(BrokenChain::Log);
     }
     if was.target != is.target {
-        return broken("its target moved");
+        return broken("the target position changed");
     }
     check_still(next)
 }
 
-/// While a shard is rebuilt, what it serves stands still: it has missed deletions.
+/// Checks that the served data, which has missed deletions, does not advance during a rebuild.
 fn check_still(next: &Manifest) -> Result<(), BrokenChain> {
     match next.applied.is_empty() {
         true => Ok(()),
-        false => broken("what is served moved meanwhile"),
+        false => broken("the served position advanced during the rebuild"),
     }
 }
 
 fn check_activation(before: &Manifest, next: &Manifest) -> Result<(), BrokenChain> {
     let Some(built) = before.rebuild.as_ref().filter(|built| built.number == next.rebuilt) else {
-        return broken("it was never built");
+        return broken("the activated rebuild is not in progress");
     };
     if !built.is_complete() || next.rebuild.is_some() || next.segments != built.segments {
-        return broken("it is not what was built");
+        return broken("the activation does not match a completed rebuild");
     }
     if next.applied != OffsetRange::empty_at(built.position()) {
         return Err(BrokenChain::Applied { previous: built.applied, found: next.applied });

@@ -1,14 +1,15 @@
-//! Compares the trees of all branches, before and after, in one walk.
+//! Compares the old and new trees of all branches in a single walk.
 //!
-//! A *state* is one tree for each branch. The walk descends into the new state and all old ones at once,
-//! directory by directory. It reports each path at which the new state differs from what an index shows for an old
-//! one, with its contents in all branches: one change for each path, however many branches changed. It also reports a
-//! path with an old content that no branch has any more. A directory is skipped without being read if it is the same
-//! everywhere, with the same attribute rules. A rename is a deletion and an addition. The memory depends on the width
-//! of the directories along one path, and not on the size of the repository.
+//! A *state* has one tree per branch. The walk descends into the new state and all old states
+//! together, one directory at a time. It reports each path where the new state differs from what an
+//! index shows for an old state, along with its contents in all branches. There is one change per
+//! path, however many branches changed. It also reports paths with old content that is no longer on
+//! any branch. A directory is skipped without being read if it is identical in all states and has
+//! the same attribute rules. A rename is reported as a deletion and an addition. Memory use depends
+//! on the width of the directories along one path, not on the size of the repository.
 //!
-//! Rejected: to compare the trees of each branch, and then to look up each changed path in all others. That reads most
-//! trees several times, and has to keep the set of paths.
+//! Diffing each branch separately, and then looking up every changed path in the other branches,
+//! would read most trees several times and require holding the set of paths in memory.
 
 use super::{TreeEntry, TreeError, TreeMode, Trees};
 use crate::attributes::{Flags, RuleBook, Rules};
@@ -19,100 +20,101 @@ use gix::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The entry of a branch at a path.
+/// One branch's entry at a path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Item {
-    /// Blob, or commit of a submodule.
+    /// ID of the blob or submodule commit.
     pub id: ObjectId,
-    /// Kind of the entry.
+    /// Kind of entry.
     pub kind: FileKind,
-    /// Its attributes.
+    /// Attributes from `.gitattributes`.
     pub flags: Flags,
 }
 
-/// A path that differs. Branches are numbered as in [`Roots`].
+/// A changed path. Branches are indexed as in [`Roots`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PathChange {
-    /// Path from the root.
+    /// Path relative to the repository root.
     pub path: BString,
-    /// The entry in each branch now; empty when the path is gone.
+    /// The current entry in each branch. Empty if the path was deleted.
     pub new: Vec<(usize, Item)>,
-    /// The entry in each branch in the first old state.
+    /// The entry in each branch of the first old state.
     pub old: Vec<(usize, Item)>,
-    /// It differs from an old state. Otherwise it is reported because everything is, or because it was requested.
+    /// Whether the path differs from an old state. False if it is only reported because of
+    /// `everything` or `also`.
     pub differs: bool,
-    /// It has content that an old state did not have at this path, or the other way round. Otherwise only the
-    /// branches differ.
+    /// Whether content was added or removed at this path, compared with any old state. If false,
+    /// only the branches differ.
     pub is_news: bool,
 }
 
-/// The states to compare: a root tree for each branch, `None` for a branch that does not exist.
+/// The states to compare. Each has a root tree per branch, or `None` if the branch does not exist.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Roots {
-    /// The state to reach.
+    /// The target state.
     pub new: Vec<Option<ObjectId>>,
-    /// States that the stream may have. At least one, and each as long as `new`.
+    /// States that the stream may contain. There is at least one, and each is as long as `new`.
     pub olds: Vec<OldRoots>,
-    /// Paths to report even if they do not differ.
+    /// Paths to report even if they are unchanged.
     pub also: BTreeSet<BString>,
 }
 
-/// A state that the stream may have.
+/// A state that the stream may contain.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct OldRoots {
-    /// A tree for each branch.
+    /// Root tree of each branch.
     pub trees: Vec<Option<ObjectId>>,
-    /// For each current branch, the one whose old tree an index shows for it: the branch itself, or the one that it
-    /// began as a copy of. `None` when it shows nothing.
+    /// For each current branch, the branch whose old tree an index shows for it: either the branch
+    /// itself, or the branch that it was copied from. `None` if the index shows nothing.
     pub shows: Vec<Option<usize>>,
 }
 
-/// Limits of a walk, and whether it also reports unchanged paths.
+/// Limits and options for a walk.
 #[derive(Debug, Clone, Copy)]
 pub struct WalkLimits {
-    /// Most entries that are read.
+    /// Maximum number of tree entries to read.
     pub max_entries: u64,
-    /// Deepest directory.
+    /// Maximum directory depth.
     pub max_depth: usize,
-    /// Report every path of every state.
+    /// Whether to report every path of every state.
     pub everything: bool,
 }
 
-/// Why a walk ended early.
+/// The reason that a walk ended early.
 #[derive(Debug, thiserror::Error)]
 pub enum WalkError {
-    /// A tree of an old state is gone, so that nobody can tell what the stream holds.
-    #[error("a tree emitted earlier is gone: {0}")]
+    /// A tree of an old state is missing, so the contents of the stream are unknown.
+    #[error("a previously emitted tree is missing: {0}")]
     OldGone(TreeError),
     /// A tree of the new state cannot be read.
     #[error(transparent)]
     NewUnreadable(TreeError),
-    /// The repository is over the limits: far too large, or made to be expensive.
-    #[error("the repository is over the limit: {0}")]
+    /// The repository exceeds the limits, because it is very large or maliciously constructed.
+    #[error("the repository exceeds a limit: {0}")]
     TooLarge(String),
     /// The visitor stopped the walk.
     #[error("stopped")]
     Stopped,
 }
 
-/// A directory of a tree, with its attribute rules.
+/// A directory in a tree, with its attribute rules.
 #[derive(Clone, PartialEq, Eq)]
 struct Dir {
     id: ObjectId,
     rules: Rules,
 }
 
-/// A directory to visit. It has a column for each branch of each state.
+/// A directory to visit, with one column per branch of each state.
 struct Frame {
     path: BString,
     depth: usize,
-    /// Its distinct trees.
+    /// The distinct trees among the columns.
     dirs: Vec<Dir>,
-    /// Index in `dirs` for each column.
+    /// Index into `dirs` for each column.
     cells: Vec<Option<u16>>,
 }
 
-/// Calls `visit` for each path that differs, until it returns false.
+/// Calls `visit` for each changed path, until `visit` returns false.
 pub fn walk(
     trees: &impl Trees,
     roots: &Roots,
@@ -147,7 +149,7 @@ pub fn walk(
     Ok(())
 }
 
-/// The entry of one name in each distinct directory of a frame.
+/// The entries with a given name, one per distinct directory of a frame.
 type Row<'a> = Vec<Option<(&'a TreeEntry, &'a Rules)>>;
 
 struct Walker<'a, T> {
@@ -159,10 +161,10 @@ struct Walker<'a, T> {
 }
 
 impl<T: Trees> Walker<'_, T> {
-    /// The frame with these columns; `None` when the directory can be skipped.
+    /// Builds a frame from these columns. Returns `None` if the directory can be skipped.
     fn frame(&self, path: BString, depth: usize, columns: Vec<Option<Dir>>) -> Option<Frame> {
         if columns.iter().all(Option::is_none) {
-            return None; // also when there are no branches at all
+            return None; // also covers having no branches
         }
         let mut states = columns.chunks(self.branches);
         let new = states.next().unwrap_or_default();
@@ -178,18 +180,19 @@ impl<T: Trees> Walker<'_, T> {
                     dirs.push(dir);
                     dirs.len() - 1
                 });
-                u16::try_from(at).expect("there are fewer columns than 65,536: see max_branches")
+                u16::try_from(at).expect("max_branches keeps the number of columns below 65,536")
             }));
         }
         Some(Frame { path, depth, dirs, cells })
     }
 
-    /// Whether a path below the directory `prefix` was requested. In the sorted set, such paths follow one another.
+    /// Checks whether any requested path is under `prefix`. Such paths are adjacent in the sorted
+    /// set.
     fn wants_below(&self, prefix: &BString) -> bool {
         self.roots.also.range(prefix.clone()..).next().is_some_and(|path| path.starts_with(prefix))
     }
 
-    /// Reads the directories of a frame, with the rules of their own attribute files.
+    /// Reads the directories of a frame, and applies their own attributes files.
     fn read(&mut self, frame: &Frame) -> Result<Vec<Listing>, WalkError> {
         let mut listings = Vec::with_capacity(frame.dirs.len());
         for (at, dir) in frame.dirs.iter().enumerate() {
@@ -218,12 +221,14 @@ impl<T: Trees> Walker<'_, T> {
         }
         if frame.depth > self.limits.max_depth {
             let most = self.limits.max_depth;
-            return Err(WalkError::TooLarge(format!("directories more than {most} deep")));
+            return Err(WalkError::TooLarge(format!(
+                "directories nested more than {most} levels deep"
+            )));
         }
         Ok(())
     }
 
-    /// The change of the file at `path`, if there is one.
+    /// Returns the change to the file at `path`, if any.
     fn compare(&self, frame: &Frame, row: &Row<'_>, path: &BString) -> Option<PathChange> {
         let items: Vec<Option<Item>> = row.iter().map(|cell| item(cell, path)).collect();
         if items.iter().all(Option::is_none) {
@@ -244,7 +249,7 @@ impl<T: Trees> Walker<'_, T> {
         Some(PathChange { path, new, old, differs, is_news })
     }
 
-    /// The frame of the directory at `path`, if it must be visited.
+    /// Returns the frame for the directory at `path`, if it must be visited.
     fn descend(&self, frame: &Frame, row: &Row<'_>, mut path: BString) -> Option<Frame> {
         let dirs: Vec<Option<Dir>> = row.iter().map(directory).collect();
         if dirs.iter().all(Option::is_none) {
@@ -256,15 +261,15 @@ impl<T: Trees> Walker<'_, T> {
     }
 }
 
-/// A directory that was read.
+/// The entries and attribute rules of a directory.
 struct Listing {
     entries: Vec<TreeEntry>,
     rules: Rules,
 }
 
-/// The rows of a frame in the order of their names, files before directories. A tree that was made by hand may have a
-/// file and a directory with the same name: both get a row. Of two files with the same name the last one counts, as in
-/// git.
+/// Merges a frame's listings into rows, sorted by name with files before directories. A
+/// hand-crafted tree can contain a file and a directory with the same name, and each gets a row. If
+/// two files have the same name, the last one wins, as in git.
 fn merge(listings: &[Listing]) -> BTreeMap<(&[u8], bool), Row<'_>> {
     let mut rows: BTreeMap<(&[u8], bool), Row<'_>> = BTreeMap::new();
     for (at, listing) in listings.iter().enumerate() {
@@ -292,15 +297,15 @@ fn directory(cell: &Option<(&TreeEntry, &Rules)>) -> Option<Dir> {
     (entry.mode == TreeMode::Directory).then(|| Dir { id: entry.id, rules: rules.clone() })
 }
 
-/// Whether a row has to be emitted. It has to when an index of the old state shows something else for a branch, or
-/// keeps something that no branch has any more.
+/// Checks whether a row must be emitted: either an index of the old state shows different content
+/// for a branch, or it contains content that is no longer on any branch.
 fn differs<T: PartialEq>(new: &[Option<T>], old: &[Option<T>], as_now: &OldRoots) -> bool {
     let shown = as_now.shows.iter().map(|place| old[(*place)?].as_ref());
     !shown.eq(new.iter().map(Option::as_ref))
         || old.iter().any(|item| item.is_some() && !new.contains(item))
 }
 
-/// Whether one of the two states has content that the other has in no branch.
+/// Checks whether either state has content that is on no branch of the other.
 fn is_news(new: &[Option<Item>], old: &[Option<Item>]) -> bool {
     let lacks = |state: &[Option<Item>], item: &Item| !state.contains(&Some(*item));
     new.iter().flatten().any(|item| lacks(old, item))

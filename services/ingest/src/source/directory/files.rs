@@ -1,4 +1,4 @@
-//! Reads the files of a plain directory as they are now.
+//! Reads the current contents of files in a plain directory.
 
 use crate::error::explain;
 use gix::{
@@ -15,35 +15,35 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// Id in trees of entries that cannot be read. Git's own null id means "no object".
+/// Placeholder ID for unreadable tree entries. Git's null ID already means "no object".
 pub(crate) const UNREADABLE: [u8; 20] = [0xff; 20];
 
 /// Result of reading a file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Read {
-    /// Its bytes and their id.
+    /// The contents and their blob ID.
     Bytes(Vec<u8>, ObjectId),
-    /// It is over the limit, with this size in bytes.
+    /// The file exceeds the size limit. Contains its size in bytes.
     TooLarge(u64),
-    /// It exists and cannot be read.
+    /// The file exists but cannot be read.
     Unreadable,
-    /// It does not exist any more.
+    /// The file no longer exists.
     Gone,
 }
 
-/// The files of a directory. Collects those that changed after the scan.
+/// Reads the files of a directory, and tracks which have changed since the scan.
 pub struct LiveFiles {
     root: PathBuf,
     changed: Mutex<BTreeMap<BString, Option<ObjectId>>>,
 }
 
 impl LiveFiles {
-    /// Files under `root`.
+    /// Creates a reader for the files under `root`.
     pub fn new(root: PathBuf) -> Self {
         Self { root, changed: Mutex::default() }
     }
 
-    /// Reads a file that had the id `scanned` in the scan, and records a difference.
+    /// Reads a file, and records it as changed if its ID is no longer `scanned`.
     pub fn read(&self, path: &BStr, scanned: ObjectId, max_bytes: u64) -> Read {
         let found = read_file(&self.root.join(OsStr::from_bytes(path)), max_bytes);
         let now = match &found {
@@ -58,20 +58,21 @@ impl LiveFiles {
         found
     }
 
-    /// Size of a file now; `None` when it does not exist.
+    /// Returns the current size of a file, or `None` if it does not exist.
     pub fn size(&self, path: &BStr) -> Option<u64> {
         let path = self.root.join(OsStr::from_bytes(path));
         std::fs::symlink_metadata(path).ok().map(|meta| meta.len())
     }
 
-    /// The files that changed after the scan, with the ids of their emitted contents; `None` for those that are gone.
+    /// Returns the files that changed after the scan, with the IDs of their emitted contents, or
+    /// `None` for deleted files.
     pub fn changed(&self) -> BTreeMap<BString, Option<ObjectId>> {
         self.changed.lock().clone()
     }
 }
 
-/// Reads one file of at most `max_bytes`. A symbolic link is not followed, even if it was a file a moment ago, since it
-/// could lead out of the directory.
+/// Reads a file of at most `max_bytes`. Never follows a symlink, even if the path was a regular
+/// file a moment ago, because the link could point outside the directory.
 pub(super) fn read_file(path: &Path, max_bytes: u64) -> Read {
     let opened = std::fs::OpenOptions::new()
         .read(true)
@@ -90,20 +91,20 @@ pub(super) fn read_file(path: &Path, max_bytes: u64) -> Read {
     }
     let mut bytes = Vec::new();
     match file.take(max_bytes.saturating_add(1)).read_to_end(&mut bytes) {
-        Ok(_) if bytes.len() as u64 > max_bytes => Read::TooLarge(bytes.len() as u64), // it grows
+        Ok(_) if bytes.len() as u64 > max_bytes => Read::TooLarge(bytes.len() as u64), // still growing
         Ok(_) => blob_id(&bytes).map_or(Read::Unreadable, |id| Read::Bytes(bytes, id)),
         Err(_) => Read::Unreadable,
     }
 }
 
-/// The id of these bytes in git.
+/// Computes the git blob ID of `bytes`.
 pub(super) fn blob_id(bytes: &[u8]) -> Option<ObjectId> {
     gix::objs::compute_hash(gix::hash::Kind::Sha1, Kind::Blob, bytes)
         .inspect_err(|error| tracing::warn!(reason = explain(error), "cannot hash a file"))
         .ok()
 }
 
-/// The id for a file that is too large to read. It depends on the size, so that it changes with that.
+/// Returns a placeholder ID for a file that is too large to read. The ID changes with the size.
 pub(crate) fn id_of_size(num_bytes: u64) -> ObjectId {
     blob_id(format!("too large: {num_bytes} bytes").as_bytes())
         .unwrap_or(ObjectId::Sha1(UNREADABLE))

@@ -1,10 +1,10 @@
-//! The listing of the last scan, so that the next one need not read unchanged files. It is a cache: when it is missing
-//! or damaged, all files are read again.
+//! Caches the file listing from the last scan, so that the next scan can skip unchanged files. If
+//! the listing is missing or corrupt, all files are read again.
 //!
 //! ```text
-//! listing = "AXDIR\x01\n" record*                 in the order of paths, as git sorts trees
+//! listing = "AXDIR\x01\n" record*                 sorted by path, in git tree order
 //! record  = path_len:u32 path:bytes id:20 size:u64 mtime:i128 ctime:i128 inode:u64
-//!           text_bytes:u64 skipped:u8 reliable:u8           integers in little endian
+//!           text_bytes:u64 skipped:u8 reliable:u8           integers are little-endian
 //! ```
 
 use gix::{
@@ -20,11 +20,11 @@ use std::{
 };
 
 const MAGIC: &[u8; 7] = b"AXDIR\x01\n";
-/// A file that was written this shortly before the scan may be written again within the same tick of the file system's
-/// clock, with the same size. So the next scan reads it again. The clock of FAT ticks every 2 s.
+/// Files modified this recently are read again by the next scan, because a second write in the same
+/// clock tick could leave the size and times unchanged. FAT timestamps have 2 s resolution.
 const RACY_TIME: Duration = Duration::from_secs(2);
 
-/// Metadata of a file, which differ after each write.
+/// File metadata used to detect writes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Stamp {
     size: u64,
@@ -34,7 +34,7 @@ pub struct Stamp {
 }
 
 impl Stamp {
-    /// The stamp of a file, from its metadata.
+    /// Builds a stamp from a file's metadata.
     pub fn of(meta: &std::fs::Metadata) -> Self {
         let ns = |seconds: i64, ns: i64| i128::from(seconds) * 1_000_000_000 + i128::from(ns);
         Self {
@@ -45,14 +45,14 @@ impl Stamp {
         }
     }
 
-    /// True when the stamp differs after each further write.
+    /// Checks whether any further write is guaranteed to change the stamp.
     pub fn is_reliable(&self, now: SystemTime) -> bool {
         let limit = now.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
         let limit = limit.saturating_sub(RACY_TIME).as_nanos();
         i128::try_from(limit).is_ok_and(|limit| self.mtime_ns.max(self.ctime_ns) < limit)
     }
 
-    /// Time of the last write, in milliseconds since 1970.
+    /// Returns the modification time, in milliseconds since 1970.
     pub fn written_ms(&self) -> i64 {
         i64::try_from(self.mtime_ns / 1_000_000).unwrap_or_default()
     }
@@ -61,26 +61,26 @@ impl Stamp {
 /// A file in a listing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ListedFile {
-    /// Its stamp.
+    /// File metadata at the time of the scan.
     pub stamp: Stamp,
-    /// Id of its content.
+    /// Blob ID of the contents.
     pub id: ObjectId,
-    /// Bytes of text in it.
+    /// Size of the file's text, in bytes.
     pub text_bytes: u64,
-    /// Its text is left out.
+    /// Whether the file's text is omitted.
     pub skipped: bool,
-    /// Its stamp differs after each further write.
+    /// Whether any further write is guaranteed to change the stamp.
     pub reliable: bool,
 }
 
-/// Reads a listing forward, while a scan goes on in the same order.
+/// Reads a listing sequentially, in step with a scan.
 pub struct ListingReader {
     input: Option<BufReader<File>>,
     next: Option<(BString, ListedFile)>,
 }
 
 impl ListingReader {
-    /// Opens a listing. A missing file, or one of another format, counts as an empty listing.
+    /// Opens a listing. A missing file or an unknown format is treated as an empty listing.
     pub fn open(path: &Path) -> Self {
         let mut input = File::open(path).ok().map(BufReader::new);
         let mut magic = [0; MAGIC.len()];
@@ -93,7 +93,7 @@ impl ListingReader {
         reader
     }
 
-    /// Finds the file at `path`. Calls have to be in ascending order of paths.
+    /// Finds the file at `path`. Must be called in ascending path order.
     pub fn find(&mut self, path: &BStr) -> Option<ListedFile> {
         while self.next.as_ref().is_some_and(|(at, _)| **at < *path) {
             self.advance();
@@ -109,7 +109,7 @@ impl ListingReader {
     }
 }
 
-/// Writes a listing to a temporary file. [`ListingWriter::finish`] moves it to its place.
+/// Writes a listing to a temporary file. [`ListingWriter::finish`] moves it into place.
 pub struct ListingWriter {
     output: BufWriter<File>,
     fresh: PathBuf,
@@ -124,7 +124,7 @@ impl ListingWriter {
         Ok(Self { output, fresh })
     }
 
-    /// Adds a file. Calls have to be in ascending order of paths.
+    /// Adds a file. Must be called in ascending path order.
     pub fn add(&mut self, path: &BStr, listed: &ListedFile) -> io::Result<()> {
         let Ok(path_len) = u32::try_from(path.len()) else { return Ok(()) };
         let out = &mut self.output;
@@ -139,7 +139,7 @@ impl ListingWriter {
         out.write_all(&[u8::from(listed.skipped), u8::from(listed.reliable)])
     }
 
-    /// Moves the listing to its place.
+    /// Moves the listing into place.
     pub fn finish(mut self, path: &Path) -> io::Result<()> {
         self.output.flush()?;
         std::fs::rename(&self.fresh, path)
@@ -149,7 +149,7 @@ impl ListingWriter {
 fn read_record(input: &mut impl Read) -> io::Result<(BString, ListedFile)> {
     let path_len = u32::from_le_bytes(take(input)?);
     if path_len > 1 << 16 {
-        return Err(io::Error::other("damaged")); // no path is that long, so allocate nothing
+        return Err(io::Error::other("damaged")); // no path is this long; do not allocate
     }
     let mut path = vec![0; path_len as usize];
     input.read_exact(&mut path)?;

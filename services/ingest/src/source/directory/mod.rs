@@ -1,12 +1,14 @@
-//! Plain directories, which look like git repositories to the rest of ingest. A scan writes trees, but no blobs, into a
-//! small bare repository in the data folder. The contents are read from the directory itself.
+//! Makes plain directories look like git repositories to the rest of ingest. A scan writes trees,
+//! but no blobs, to a small bare repository in the data directory. File contents are read from the
+//! directory itself.
 //!
-//! So a directory has states, trees and differences as any repository. When a file is emitted, its content is
-//! compared with its id in the tree. A file that changed since the scan is emitted as it was read, and the tree is
-//! corrected ([`corrected`]). Everything is indexed but `.git` and the data folders of the configuration. Sockets,
-//! pipes and unreadable files are listed as unreadable.
+//! A directory therefore has states, trees and diffs like any repository. When a file is emitted,
+//! its content is compared with its ID in the tree. If the file has changed since the scan, it is
+//! emitted as read, and the tree is corrected ([`corrected`]). Everything is indexed except `.git`
+//! and the configured data directories. Sockets, pipes and unreadable files are listed as
+//! unreadable.
 //!
-//! Events of the system only say when to scan, since the system loses some under load.
+//! File system events only determine when to scan, because the OS drops events under load.
 
 mod files;
 mod listing;
@@ -37,10 +39,10 @@ use std::{
     },
 };
 
-/// File name of the listing of the last scan.
+/// File name of the cached listing from the last scan.
 const LISTING: &str = "listing";
 
-/// A directory, with the listing and the trees of its last scan.
+/// A plain directory, with the listing and trees from its last scan.
 pub struct DirectorySource {
     root: PathBuf,
     listing: PathBuf,
@@ -50,7 +52,7 @@ pub struct DirectorySource {
 }
 
 impl DirectorySource {
-    /// Opens the directory `root`. Without an earlier scan, it begins with an empty one.
+    /// Opens the directory `root`. If it has never been scanned, starts with an empty listing.
     pub fn open(config: &IngestConfig, name: &RepoName, root: &Path) -> Result<Self, IngestError> {
         let folder = Self::folder(&config.data_dir, name, root);
         let tree_store = TreeStore::open(&folder.join("trees.git"), gix::hash::Kind::Sha1)?;
@@ -61,7 +63,7 @@ impl DirectorySource {
                 *path = real;
                 true
             }
-            Err(_) => false, // it does not exist, so nothing under it does
+            Err(_) => false, // nothing to exclude if it does not exist
         });
         Ok(Self {
             root: root.to_owned(),
@@ -72,13 +74,13 @@ impl DirectorySource {
         })
     }
 
-    /// The folder with a directory's trees and listing.
+    /// Returns the location of a directory's trees and listing.
     pub fn folder(data_dir: &Path, name: &RepoName, root: &Path) -> PathBuf {
         let hash = ContentHash::of(format!("{name}\0{}", root.display()).as_bytes()).to_string();
         data_dir.join("directories").join(&hash[..32])
     }
 
-    /// Watches the folders that a scan reads.
+    /// Watches the directories that a scan reads.
     pub fn watch(&self, renewal: &mut Renewal<'_>) {
         renewal.add_way_to(&self.root);
         let watch = |folder: &Path| {
@@ -88,7 +90,8 @@ impl DirectorySource {
         self.walk(watch, |_| {});
     }
 
-    /// Visits the folders that a scan reads, until `enter` returns false. `found` gets the number of files in each.
+    /// Visits the directories that a scan reads, until `enter` returns false. Calls `found` with
+    /// the number of files in each.
     fn walk(&self, mut enter: impl FnMut(&Path) -> bool, mut found: impl FnMut(u64)) {
         let mut folders = Vec::from_iter(self.root.canonicalize().ok());
         while let Some(folder) = folders.pop().filter(|folder| enter(folder)) {
@@ -106,22 +109,23 @@ impl DirectorySource {
         }
     }
 
-    /// True when no scan has ended yet, so that the next one reads each file.
+    /// Returns true if no scan has finished yet, so the next scan will read every file.
     pub fn is_fresh(data_dir: &Path, name: &RepoName, root: &Path) -> bool {
         !Self::folder(data_dir, name, root).join(LISTING).exists()
     }
 
-    /// The repository with its trees.
+    /// Returns the repository that contains the directory's trees.
     pub fn trees(&self) -> gix::ThreadSafeRepository {
         self.tree_store.handle()
     }
 
-    /// Deletes the trees of old scans that no tree of `roots` needs, and returns the number of deleted objects.
+    /// Deletes old trees that are unreachable from `roots`. Returns the number of deleted objects.
     pub fn collect(&self, roots: &[ObjectId]) -> Result<u64, IngestError> {
         self.tree_store.collect(roots)
     }
 
-    /// Scans the directory. Files with the same size, times and inode as before are not read. Blocking.
+    /// Scans the directory, without reading files whose size, times and inode are unchanged.
+    /// Blocking.
     pub fn snapshot(
         &self,
         options: &SnapshotOptions<'_>,
@@ -135,7 +139,7 @@ impl DirectorySource {
         let root = self.root.canonicalize().map_err(vanished)?;
         std::fs::read_dir(&root).map_err(vanished)?;
         if !self.listing.exists() {
-            // To read all files takes long, so count them first for the progress.
+            // Reading every file is slow, so count the files first in order to report progress.
             self.walk(|_| !stop.load(Ordering::Relaxed), |num_files| progress.found(num_files));
         }
         let scanned = Scanner::new(self, stop, progress)?.scan(&root)?;

@@ -1,4 +1,4 @@
-//! Scans a directory, and writes its trees.
+//! Scans a directory and writes its trees.
 
 use super::{
     DirectorySource,
@@ -29,13 +29,13 @@ use std::{
 pub struct Scanned {
     /// Root tree.
     pub tree: ObjectId,
-    /// Counts over all files.
+    /// Totals across all files.
     pub totals: Totals,
     /// Newest modification time, in milliseconds since 1970.
     pub newest_ms: i64,
 }
 
-/// A running scan.
+/// A scan in progress.
 pub struct Scanner<'a> {
     repo: gix::Repository,
     listing: &'a Path,
@@ -50,7 +50,7 @@ pub struct Scanner<'a> {
 }
 
 impl<'a> Scanner<'a> {
-    /// A scan of `source`.
+    /// Prepares a scan of `source`.
     pub fn new(
         source: &'a DirectorySource,
         stop: &'a AtomicBool,
@@ -70,7 +70,7 @@ impl<'a> Scanner<'a> {
         })
     }
 
-    /// Scans everything below `root`.
+    /// Scans everything under `root`.
     pub fn scan(mut self, root: &Path) -> Result<Scanned, IngestError> {
         let tree = self.directory(root, &BString::default())?;
         let tree = match tree {
@@ -81,8 +81,9 @@ impl<'a> Scanner<'a> {
         Ok(Scanned { tree, totals: self.totals, newest_ms: self.newest_ms })
     }
 
-    /// Scans one directory. `None` when it is empty, since git has no empty trees below the root. `prefix` is its path
-    /// with a final slash. The system's longest path limits the depth.
+    /// Scans one directory. Returns `None` if it is empty, because git has no empty trees below the
+    /// root. `prefix` is its path with a trailing slash. The OS path length limit bounds the
+    /// recursion.
     fn directory(&mut self, dir: &Path, prefix: &BString) -> Result<Option<ObjectId>, IngestError> {
         if self.stop.load(Ordering::Relaxed) {
             return Err(IngestError::Stopped);
@@ -113,7 +114,7 @@ impl<'a> Scanner<'a> {
                 return Ok(None);
             }
             if std::fs::read_dir(path).is_err() {
-                return Ok(Some(self.unreadable())); // so that it is listed, and not silently left out
+                return Ok(Some(self.unreadable())); // list it instead of silently omitting it
             }
             full.push(b'/');
             return Ok(self.directory(path, &full)?.map(|id| (TreeMode::Directory, id)));
@@ -129,7 +130,7 @@ impl<'a> Scanner<'a> {
     }
 
     fn symlink(&mut self, path: &Path) -> Option<(TreeMode, ObjectId)> {
-        let target = std::fs::read_link(path).ok()?; // gone again
+        let target = std::fs::read_link(path).ok()?; // deleted in the meantime
         self.totals.num_files += 1;
         self.totals.num_skipped += 1;
         let id = files::blob_id(target.as_os_str().as_bytes())?;
@@ -164,26 +165,27 @@ impl<'a> Scanner<'a> {
         Ok(Some((TreeMode::File(kind), listed.id)))
     }
 
-    /// True when the limit of that time decided on a file of this size as the current one does.
+    /// Checks whether the previous and current size limits agree on a file of this size.
     fn has_same_limit(&self, listed: &ListedFile, num_bytes: u64) -> bool {
         let was_too_large = listed.skipped && listed.id == files::id_of_size(num_bytes);
         was_too_large == (num_bytes > self.max_file_bytes)
     }
 
-    /// Reads a file that may have changed. `None` when it is gone meanwhile.
+    /// Reads a file that may have changed. Returns `None` if it has since been deleted.
     fn read(&self, path: &Path, full: &BString, stamp: Stamp) -> Option<ListedFile> {
         let reliable = stamp.is_reliable(SystemTime::now());
         let skipped = |id| ListedFile { stamp, id, text_bytes: 0, skipped: true, reliable };
         Some(match files::read_file(path, self.max_file_bytes) {
             Read::Gone => return None,
-            // The next scan reads it again, since it may become readable without a change of its stamp.
+            // Retry on the next scan, because the file may become readable without its stamp
+            // changing.
             Read::Unreadable => {
                 ListedFile { reliable: false, ..skipped(ObjectId::Sha1(UNREADABLE)) }
             }
             Read::TooLarge(num_bytes) => skipped(files::id_of_size(num_bytes)),
             Read::Bytes(bytes, id) => {
                 if full.ends_with_str(".gitattributes") {
-                    tree_store::write_blob(&self.repo, &bytes); // walks read it from there
+                    tree_store::write_blob(&self.repo, &bytes); // walks read it from the store
                 }
                 match content::classify(bytes, None) {
                     Ok(text) => {
@@ -197,8 +199,8 @@ impl<'a> Scanner<'a> {
     }
 }
 
-/// The entries of a directory, sorted as git sorts trees: the name of a directory counts with a final slash. Entries
-/// that vanish meanwhile are left out.
+/// Returns a directory's entries in git tree order, in which directory names sort as if they ended
+/// with a slash. Entries that disappear during the call are omitted.
 fn children(dir: &Path) -> Vec<(BString, PathBuf, Metadata)> {
     let Ok(listed) = std::fs::read_dir(dir) else { return Vec::new() };
     let mut children: Vec<_> = listed

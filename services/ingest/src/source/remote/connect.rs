@@ -1,4 +1,4 @@
-//! Connects to a remote, and fetches its branches and objects into the mirror.
+//! Connects to a remote and fetches its branches and objects into the mirror.
 
 use super::{
     Access, credentials,
@@ -35,43 +35,44 @@ use std::{
     time::Duration,
 };
 
-/// Longest wait until a `git://` server accepts the connection.
+/// Connection timeout for `git://` servers.
 const CONNECT_WITHIN: Duration = Duration::from_secs(20);
-/// Port of git's own protocol.
+/// Default port of the git protocol.
 const GIT_PORT: u16 = 9418;
 
-/// Most moves of a repository that are followed in a row.
+/// Maximum number of consecutive redirects to follow.
 const MAX_MOVES: u32 = 5;
 
-/// What is fetched, besides all branches, and on whose word.
+/// Options for a fetch: any extra commit to request, and where the URL came from.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Wanted {
-    /// A commit that may be on no branch.
+    /// An extra commit to fetch, which may not be on any branch.
     pub commit: Option<ObjectId>,
-    /// The address is not that of the registration, but of a submodule on another server. It gets no header that git's
-    /// configuration has for every server.
+    /// Whether the URL is on a different server from the registration, as a submodule's can be.
+    /// Headers that git configures for all servers are not sent to such URLs.
     pub is_foreign: bool,
-    /// The address is that of the registration itself.
+    /// Whether the URL is the registered source itself.
     pub is_registered: bool,
 }
 
 /// The result of a fetch.
 pub enum Received {
-    /// What the remote shows. Its objects are in the mirror.
+    /// The refs advertised by the remote. Their objects are now in the mirror.
     Refs(Vec<Ref>),
-    /// Nothing, since the remote has object names of this kind, and the mirror others.
+    /// Nothing was fetched, because the remote uses this hash algorithm and the mirror does not.
     OtherNames(gix::hash::Kind),
-    /// Nothing, because the code host did not confirm the registration. Contains the reason.
+    /// Nothing was fetched, because the code host did not confirm the registration. Contains the
+    /// reason.
     Held(String),
 }
 
-/// A fetch that failed.
+/// A failed fetch.
 pub struct Failure {
-    /// What happened.
+    /// Description of the failure.
     pub reason: String,
-    /// True when the server refused our credentials, or the lack of them.
+    /// Whether the server rejected the credentials, or required some when none were sent.
     pub is_refusal: bool,
-    /// Where the repository has moved, if the transport did not follow.
+    /// New URL of the repository, if the transport did not follow a redirect.
     moved_to: Option<Box<gix::Url>>,
 }
 
@@ -104,10 +105,10 @@ pub fn receive(
         }
         url = *moved;
     }
-    Err(Failure { reason: "it moves in circles".to_owned(), is_refusal: false, moved_to: None })
+    Err(Failure { reason: "too many redirects".to_owned(), is_refusal: false, moved_to: None })
 }
 
-/// Fetches from one address.
+/// Fetches from a single URL.
 fn receive_from(
     repo: &gix::Repository,
     url: &gix::Url,
@@ -128,7 +129,7 @@ fn receive_from(
         .remote_at(url.clone())?
         .with_fetch_tags(Tags::None)
         .with_refspecs(["+refs/heads/*:refs/heads/*"], Direction::Fetch)?;
-    // Configuration may rewrite the URL, even its scheme.
+    // The git configuration can rewrite the URL, including its scheme.
     let (real, version) = remote.sanitized_url_and_version(Direction::Fetch)?;
     let connection =
         access.connection.as_deref().filter(|it| wanted.is_registered && it.has_host_id());
@@ -184,7 +185,7 @@ fn fetch<T: Transport>(
     (wanted, guard): (Wanted, Option<&FetchGuard<'_>>),
     stop: &AtomicBool,
 ) -> gix::Result<Received> {
-    let also = ["HEAD".to_owned()].into_iter(); // only to learn where it points there
+    let also = ["HEAD".to_owned()].into_iter(); // only to find the remote's default branch
     let also = also.chain(wanted.commit.map(|commit| commit.to_string()));
     let spec = |name: String| {
         let spec = gix::refspec::parse(name.as_str().into(), gix::refspec::parse::Operation::Fetch);
@@ -209,8 +210,7 @@ fn fetch<T: Transport>(
     Ok(Received::Refs(outcome.ref_map.remote_refs))
 }
 
-/// The failure with what the ssh program wrote to its standard error: the library only sees that the
-/// connection ended.
+/// Adds ssh's standard error output to the failure. gix only sees that the connection closed.
 fn with_stderr(error: gix::Error, stderr: &Stderr) -> Failure {
     let failure = Failure::from(error);
     let text = stderr.last_lines();
@@ -221,16 +221,16 @@ fn with_stderr(error: gix::Error, stderr: &Stderr) -> Failure {
     Failure { reason: format!("{}: {text}", failure.reason), is_refusal, ..failure }
 }
 
-/// A connection of git's own protocol.
+/// Opens a connection that uses the `git://` protocol.
 fn daemon(
     url: &gix::Url,
     version: Protocol,
     access: &Access,
     stop: &Arc<AtomicBool>,
 ) -> io::Result<Connection<IdleTimeout<TcpStream>, IdleTimeout<TcpStream>>> {
-    let host = url.host().ok_or_else(|| io::Error::other("the URL names no host"))?;
+    let host = url.host().ok_or_else(|| io::Error::other("the URL has no host"))?;
     let addresses = (host, url.port.unwrap_or(GIT_PORT)).to_socket_addrs()?;
-    let mut failed = io::Error::other("the host has no address");
+    let mut failed = io::Error::other("the host name did not resolve to any address");
     for address in addresses {
         match TcpStream::connect_timeout(&address, CONNECT_WITHIN) {
             Ok(stream) => {

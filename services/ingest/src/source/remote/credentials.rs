@@ -1,4 +1,4 @@
-//! Credentials for servers: from the source's URL, from a file, or from git's credential helpers.
+//! Looks up server credentials in the source URL, in a file, or through git's credential helpers.
 
 use super::netrc;
 use gix::{
@@ -11,7 +11,8 @@ use gix::{
 };
 use std::{io, path::Path};
 
-/// Removes the user and the password from a URL and returns them, so that no error of a library can show them.
+/// Removes and returns the user name and password of a URL, so that library errors cannot leak
+/// them.
 pub fn take_from(url: &mut gix::Url) -> Option<Account> {
     let (user, password) = (url.user().map(str::to_owned), url.password().map(str::to_owned));
     if !matches!(url.scheme, gix::url::Scheme::Https | gix::url::Scheme::Http) {
@@ -20,15 +21,16 @@ pub fn take_from(url: &mut gix::Url) -> Option<Account> {
     }
     url.set_user(None);
     url.set_password(None);
-    // A token without a user is in the place of the user.
+    // A token on its own appears in the user name position.
     let username = user?;
     Some(Account { username, password: password.unwrap_or_default(), oauth_refresh_token: None })
 }
 
-/// Returns the credentials for a server: those in the source's URL if it is the same server, else those in the file,
-/// else those in `~/.netrc`, else those of git's credential helpers. Where the URL names a user alone, those of this user
-/// count, and the name itself if there are none, since it may be a token. Unlike git, it does not erase refused credentials
-/// from the helpers, since a server may refuse only for a minute.
+/// Returns the credentials for a server. Tries the source URL (if it is for the same server), the
+/// credentials file, `~/.netrc` and git's credential helpers, in that order. If the URL has only a
+/// user name, looks up that user's credentials, and falls back to the name itself, which may be a
+/// token. Unlike git, does not erase rejected credentials from the helpers, because the rejection
+/// may be temporary.
 pub fn answer(
     action: Action,
     own: Option<(&gix::Url, &Account)>,
@@ -58,8 +60,8 @@ pub fn answer(
     }
 }
 
-/// The account for a URL in a file with lines `https://user:password@host[/path]`: of the lines whose path the URL
-/// begins with, that with the longest path. With `user`, only lines of that user count.
+/// Looks up a URL in a file of `https://user:password@host[/path]` lines. The line with the longest
+/// matching path prefix wins. If `user` is set, only that user's lines are considered.
 fn look_up(file: &Path, asked: &gix::Url, user: Option<&str>) -> io::Result<Option<Account>> {
     let unreadable = |kind: io::ErrorKind, reason: String| {
         io::Error::new(kind, format!("credentials file {}: {reason}", file.display()))
@@ -83,17 +85,17 @@ fn look_up(file: &Path, asked: &gix::Url, user: Option<&str>) -> io::Result<Opti
     Ok(best.map(|(_, account)| account))
 }
 
-/// Whether two addresses are of the same server, which may then get the same password.
+/// Checks whether two URLs refer to the same server, and may therefore share a password.
 pub fn is_same_server(a: &gix::Url, b: &gix::Url) -> bool {
     a.host() == b.host() && is_same_port(a, b)
 }
 
-/// Whether two addresses have the same scheme and port.
+/// Checks whether two URLs have the same scheme and port.
 pub fn is_same_port(a: &gix::Url, b: &gix::Url) -> bool {
     a.scheme == b.scheme && a.port_or_default() == b.port_or_default()
 }
 
-/// Whether a path is `folder` or below it.
+/// Checks whether `path` is `folder` or is under it.
 pub fn is_under(path: &[u8], folder: &[u8]) -> bool {
     let folder = folder.strip_suffix(b"/").unwrap_or(folder);
     path.strip_prefix(folder).is_some_and(|rest| rest.is_empty() || rest.starts_with(b"/"))

@@ -1,8 +1,9 @@
-//! Decides when a fetch needs the code host's confirmation: when the branches have changed, and when the host starts to ask
-//! for credentials.
+//! Decides when a fetch needs confirmation from the code host: when the branches have changed, and
+//! when the host starts to require credentials.
 //!
-//! The check runs after the remote has advertised its branches, and before any object is requested. Objects are requested by
-//! their hashes, so the mirror only receives commits that the remote had before the confirmation.
+//! The check runs after the remote has advertised its branches, and before any object is requested.
+//! Objects are requested by hash, so the mirror only receives commits that the remote had before
+//! the confirmation.
 
 use crate::connections::ConnectionAccount;
 use gix::{ObjectId, bstr::BString, protocol::handshake::Ref};
@@ -12,7 +13,7 @@ use std::{
     sync::atomic::{AtomicBool, Ordering},
 };
 
-/// An empty file in the mirror. It exists if the last fetch needed no credentials.
+/// Name of a marker file in the mirror, which exists if the last fetch needed no credentials.
 const ANONYMOUS: &str = "fetched-anonymously";
 
 /// Guards one fetch of a repository that a connection has registered.
@@ -20,7 +21,7 @@ pub(super) struct FetchGuard<'a> {
     connection: &'a ConnectionAccount,
     marker: PathBuf,
     needs_credentials: AtomicBool,
-    /// The connection has no token, and git sends no credentials unless the remote asks for them.
+    /// Whether the connection has no token, so git sends no credentials unless challenged.
     is_anonymous: bool,
 }
 
@@ -30,8 +31,9 @@ impl<'a> FetchGuard<'a> {
         Self { connection, marker, needs_credentials: AtomicBool::new(false), is_anonymous: false }
     }
 
-    /// Skips the confirmation for as long as the remote serves the repository without credentials. Such commits are public
-    /// whichever repository they belong to, and GitHub allows only 60 API requests an hour without a token.
+    /// Skips confirmation while the remote serves the repository without credentials. Such commits
+    /// are public whichever repository they belong to, and GitHub allows only 60 unauthenticated
+    /// API requests an hour.
     pub fn anonymous(self, is_anonymous: bool) -> Self {
         Self { is_anonymous, ..self }
     }
@@ -41,7 +43,7 @@ impl<'a> FetchGuard<'a> {
         self.needs_credentials.store(true, Ordering::Relaxed);
     }
 
-    /// Fails with the reason if the advertised branches must not be fetched.
+    /// Returns an error with the reason if the advertised branches must not be fetched.
     pub fn check(&self, mirror: &gix::Repository, advertised: &[Ref]) -> Result<(), String> {
         let has_changed = local_branches(mirror) != Some(remote_branches(advertised));
         let is_public = self.is_anonymous && !self.needs_credentials.load(Ordering::Relaxed);
@@ -55,7 +57,8 @@ impl<'a> FetchGuard<'a> {
         Ok(())
     }
 
-    /// Checks a fetch that has failed, because a repository that has become private may refuse the token too.
+    /// Runs the check after a failed fetch, because a repository that is now private may reject the
+    /// token too.
     pub fn check_failed(&self) -> Result<(), String> {
         if self.lost_anonymous_access() {
             self.connection.confirm(true)?;
@@ -68,7 +71,8 @@ impl<'a> FetchGuard<'a> {
         self.needs_credentials.load(Ordering::Relaxed) && self.marker.exists()
     }
 
-    /// Errors are ignored. The marker only makes ingest notice a change sooner, and new commits are confirmed without it.
+    /// Creates or deletes the marker, ignoring errors. The marker only helps ingest to detect a
+    /// change sooner, and new commits are confirmed without it.
     fn update_marker(&self) {
         if self.needs_credentials.load(Ordering::Relaxed) {
             let _ = std::fs::remove_file(&self.marker);
@@ -87,7 +91,7 @@ fn remote_branches(advertised: &[Ref]) -> BTreeMap<BString, ObjectId> {
     branches.collect()
 }
 
-/// `None` if the branches cannot be read.
+/// Returns the mirror's branches, or `None` if they cannot be read.
 fn local_branches(mirror: &gix::Repository) -> Option<BTreeMap<BString, ObjectId>> {
     let references = mirror.references().ok()?;
     let branches = references.local_branches().ok()?.map(|branch| {

@@ -1,28 +1,29 @@
-//! Reads `[http]` and `[http "ADDRESS"]` of git's configuration, as git does.
+//! Reads the `[http]` and `[http "ADDRESS"]` sections of the git configuration, as git does.
 
 use super::credentials::{is_same_port, is_under};
 use gix::{Url, bstr::ByteSlice, config::File};
 
-/// The settings for one server that the library does not read.
+/// Per-server settings that gix does not read.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct HttpConfig {
-    /// `http.proxy`; empty for none.
+    /// Value of `http.proxy`. An empty string disables the proxy.
     pub proxy: Option<String>,
-    /// `http.extraHeader`.
+    /// Values of `http.extraHeader`.
     pub headers: Vec<String>,
 }
 
-/// How well a section fits an address; the greater, the better. The section without an address fits least.
+/// How specifically a section matches a URL. Higher is better, and plain `[http]` ranks lowest.
 type Fit = (usize, usize, bool);
 
 impl HttpConfig {
-    /// The settings for `url`. With `is_foreign`, the headers for every server are left out.
+    /// Returns the settings for `url`. If `is_foreign` is set, omits headers configured for all
+    /// servers.
     pub fn of(config: &File, url: &Url, is_foreign: bool) -> Self {
         let proxy = values(config, url, "proxy", false).pop();
         let mut headers = Vec::new();
         for header in values(config, url, "extraHeader", is_foreign) {
             match header.is_empty() {
-                true => headers.clear(), // as git says, an empty one resets the list
+                true => headers.clear(), // as in git, an empty value resets the list
                 false => headers.push(header),
             }
         }
@@ -30,7 +31,8 @@ impl HttpConfig {
     }
 }
 
-/// The values of a key in the sections that fit, in their order. One that fits less than an earlier one is ignored.
+/// Returns the values of a key in the matching sections, in file order. Ignores a section that is
+/// less specific than an earlier one.
 fn values(config: &File, url: &Url, key: &str, only_named: bool) -> Vec<String> {
     let (mut best, mut found) = (Fit::default(), Vec::new());
     for section in config.sections_by_name("http").into_iter().flatten() {
@@ -47,7 +49,8 @@ fn values(config: &File, url: &Url, key: &str, only_named: bool) -> Vec<String> 
     found
 }
 
-/// How well the address of a section fits `url`; `None` when it is for others. Its host may have `*` for a part.
+/// Scores how well a section's URL matches `url`, or returns `None` if it does not match. A `*` in
+/// the host matches one label.
 fn fit(address: &str, url: &Url) -> Option<Fit> {
     let pattern = gix::url::parse(address).ok()?;
     let (wanted, host) = (pattern.host()?, url.host()?);

@@ -1,4 +1,4 @@
-//! How the HTTP client is set up: what it trusts, and how long it waits.
+//! Configures the HTTP client, including trusted certificates and timeouts.
 
 use super::{Access, http_config::HttpConfig};
 use gix::{
@@ -18,11 +18,11 @@ use std::{
     sync::{Arc, Mutex},
 };
 
-/// What a client asks first, behind the address of a repository.
+/// Path and query of a git client's first request, relative to the repository URL.
 const FIRST_REQUEST: &str = "/info/refs?service=git-upload-pack";
 
-/// Options for connecting to `url`: git's own configuration, and `access` on top of it. With `is_foreign`, without the
-/// headers that git's configuration has for every server.
+/// Builds the options for connecting to `url`, from the git configuration and `access`. If
+/// `is_foreign` is set, omits headers configured for all servers.
 pub fn options(
     repo: &gix::Repository,
     url: &gix::Url,
@@ -40,11 +40,13 @@ pub fn options(
         authorities.extend(read_authorities(file).map_err(gix::Error::from_error)?);
     }
     let idle_timeout = access.idle_timeout;
-    // The library leaves it to this client. Without one in git's configuration, that of the environment counts.
+    // gix leaves proxy handling to this client. If git configures no proxy, the environment
+    // applies.
     let proxy = proxy(&options).map_err(gix::Error::from_error)?;
     let is_direct = options.proxy.as_deref() == Some("");
     let configure = move |builder: ClientBuilder| {
-        // It bounds each read and each answer, not the whole fetch: a clone may take an hour.
+        // The timeout applies to each read and response, not to the whole fetch. A clone can take
+        // an hour.
         let builder = builder.timeout(idle_timeout).tls_certs_merge(authorities.iter().cloned());
         Ok(match &proxy {
             Some(proxy) => builder.proxy(proxy.clone()),
@@ -52,7 +54,7 @@ pub fn options(
             None => builder,
         })
     };
-    // A server may first ask for credentials, and only then say where the repository has moved.
+    // A server may require credentials first, and only then redirect to the new location.
     if options.follow_redirects == FollowRedirects::Initial {
         options.follow_redirects = FollowRedirects::All;
     }
@@ -64,8 +66,9 @@ pub fn options(
     Ok(options)
 }
 
-/// Where the repository at `url` has moved, if the server redirects. Asked after a failure with headers of git's
-/// configuration: the library then follows no redirect, as it cannot tell who gets them.
+/// Returns the new location of the repository at `url`, if the server redirects. Called after a
+/// request with configured extra headers fails. gix does not follow redirects for such requests,
+/// because the headers could reach another server.
 pub fn moved(
     url: &gix::Url,
     options: &http::Options,
@@ -90,13 +93,13 @@ pub fn moved(
     is_safe.then_some(moved)
 }
 
-/// A line of `http.extraHeader`.
+/// Parses an `http.extraHeader` value.
 fn header(line: &str) -> Option<(HeaderName, HeaderValue)> {
     let (name, value) = line.split_once(':')?;
     Some((name.trim().parse().ok()?, value.trim().parse().ok()?))
 }
 
-/// The proxy of git's `http.proxy`.
+/// Builds the proxy from git's `http.proxy` setting.
 fn proxy(options: &http::Options) -> io::Result<Option<Proxy>> {
     let Some(address) = options.proxy.as_deref().filter(|address| !address.is_empty()) else {
         return Ok(None);
@@ -104,25 +107,25 @@ fn proxy(options: &http::Options) -> io::Result<Option<Proxy>> {
     let proxy = Proxy::all(address).map_err(|error| {
         let address = ax_model::without_secrets(address);
         io::Error::other(format!(
-            "the proxy {address} of git's configuration cannot be used: {error}"
+            "cannot use the proxy {address} from the git configuration: {error}"
         ))
     })?;
     let direct = options.no_proxy.as_deref().and_then(NoProxy::from_string);
     Ok(Some(proxy.no_proxy(direct)))
 }
 
-/// The certificates of a PEM file.
+/// Reads the CA certificates from a PEM file.
 pub fn read_authorities(file: &Path) -> io::Result<Vec<Certificate>> {
     let wrong = |reason: String| {
-        let reason = format!("certificates of {} cannot be used: {reason}", file.display());
+        let reason = format!("cannot load certificates from {}: {reason}", file.display());
         io::Error::other(reason)
     };
     let pem = std::fs::read(file).map_err(|error| wrong(error.to_string()))?;
-    // Comments between the certificates may be of any encoding.
+    // Comments between the certificates may use any encoding.
     let pem = ax_model::decode_saved_text(pem.clone()).map_or(pem, String::into_bytes);
     let found = Certificate::from_pem_bundle(&pem).map_err(|error| wrong(error.to_string()))?;
     if found.is_empty() {
-        return Err(wrong("there is none in PEM form".to_owned()));
+        return Err(wrong("the file contains no PEM certificates".to_owned()));
     }
     Ok(found)
 }

@@ -14,12 +14,12 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// How often the request to stop is checked while the stream is idle.
+/// How often to check for cancellation while the stream is idle.
 const CHECK_EVERY: Duration = Duration::from_millis(200);
-/// What a pipe that is ready for writing takes without blocking, on Linux and by POSIX at least 512.
+/// Number of bytes that a writable pipe accepts without blocking on Linux. POSIX guarantees 512.
 const PIPE_BUF: usize = 4096;
 
-/// A stream that fails when the other side is idle for too long, or when the caller asks it to stop.
+/// A stream that fails if the peer is idle for too long, or if the caller cancels it.
 pub struct IdleTimeout<S> {
     stream: S,
     timeout: Duration,
@@ -27,7 +27,7 @@ pub struct IdleTimeout<S> {
 }
 
 impl<S: AsFd> IdleTimeout<S> {
-    /// Wraps `stream`, which must be one that `poll` knows: a pipe or a socket.
+    /// Wraps `stream`, which must be a pipe or socket that supports `poll`.
     pub fn new(stream: S, timeout: Duration, stop: Arc<AtomicBool>) -> Self {
         Self { stream, timeout, stop }
     }
@@ -36,17 +36,18 @@ impl<S: AsFd> IdleTimeout<S> {
         let deadline = Instant::now() + self.timeout;
         loop {
             if self.stop.load(Ordering::Relaxed) {
-                return Err(io::Error::other("the fetch was asked to stop"));
+                return Err(io::Error::other("the fetch was cancelled"));
             }
             let left = deadline.saturating_duration_since(Instant::now());
             if left.is_zero() {
-                let reason = format!("the server was silent for {} s", self.timeout.as_secs_f32());
+                let reason =
+                    format!("the server did not respond for {} s", self.timeout.as_secs_f32());
                 return Err(io::Error::new(io::ErrorKind::TimedOut, reason));
             }
             let slice = PollTimeout::try_from(left.min(CHECK_EVERY)).unwrap_or(PollTimeout::ZERO);
             match poll(&mut [PollFd::new(self.stream.as_fd(), event)], slice) {
                 Ok(0) | Err(Errno::EINTR) => {}
-                Ok(_) => return Ok(()), // ready, or closed: the next read or write tells
+                Ok(_) => return Ok(()), // ready or closed; the next read or write shows which
                 Err(error) => return Err(error.into()),
             }
         }

@@ -1,4 +1,4 @@
-//! Mirrors of remotes: one bare repository for each in the data folder.
+//! Mirrors of remotes. Each is a bare repository in the data directory.
 
 use super::{
     Access,
@@ -21,7 +21,8 @@ use std::{
     sync::{Arc, atomic::AtomicBool},
 };
 
-/// A remote and its mirror. After a crash the next fetch goes on, since git writes objects before refs.
+/// A remote and its mirror. The next fetch recovers from a crash, because git writes objects before
+/// refs.
 pub struct Mirror {
     path: PathBuf,
     url: Box<gix::Url>,
@@ -30,9 +31,10 @@ pub struct Mirror {
 }
 
 impl Mirror {
-    /// Opens the mirror of `source`, or makes an empty one. The folder's name is a hash of name and source, so that a
-    /// repository that is registered again with another source never gets the old objects. The hash excludes the
-    /// password, since a new one is no reason to clone again.
+    /// Opens the mirror of `source`, or creates an empty one. The directory name is a hash of the
+    /// name and source, so a repository that is re-registered with another source never sees the
+    /// old objects. The hash excludes the password, so that changing it does not trigger a new
+    /// clone.
     pub fn open(
         data_dir: &Path,
         name: &RepoName,
@@ -41,38 +43,39 @@ impl Mirror {
     ) -> Result<Self, IngestError> {
         let path = Self::folder(data_dir, name, source);
         if !path.join("HEAD").is_file() {
-            init(&path, gix::hash::Kind::Sha1)?; // until the remote says otherwise
+            init(&path, gix::hash::Kind::Sha1)?; // recreated if the remote uses another hash
         }
         let wanted = Wanted { is_registered: true, ..Wanted::default() };
         Ok(Self { path, url, shown: without_secrets(source), wanted })
     }
 
-    /// Marks this as the mirror of a submodule. `is_foreign` means that it is on another server than its parent.
+    /// Marks this as a submodule's mirror. `is_foreign` means that the submodule is on a different
+    /// server from its parent.
     pub fn of_submodule(self, is_foreign: bool) -> Self {
         Self { wanted: Wanted { is_foreign, ..Wanted::default() }, ..self }
     }
 
-    /// The folder with the mirror of a source.
+    /// Returns the directory that contains the mirror of a source.
     pub fn folder(data_dir: &Path, name: &RepoName, source: &str) -> PathBuf {
         let source = without_secrets(source);
         let hash = ContentHash::of(format!("{name}\0{source}").as_bytes()).to_string();
         data_dir.join("mirrors").join(format!("{}.git", &hash[..32]))
     }
 
-    /// True when nothing was fetched yet. Then the next fetch is a clone, whose memory is proportional to the number of
-    /// objects.
+    /// Returns true if nothing has been fetched yet. The next fetch is then a clone, which uses
+    /// memory in proportion to the number of objects.
     pub fn is_fresh(data_dir: &Path, name: &RepoName, source: &str) -> bool {
         !Self::folder(data_dir, name, source).join("packed-refs").exists()
     }
 
-    /// The bare repository.
+    /// Returns the path of the bare repository.
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// Fetches all branches, deletes those that the remote no longer has, and sets HEAD as there. Never asks a question
-    /// on the terminal. Returns whether the mirror was made anew, since the remote has object names of another kind:
-    /// then it has to be opened again. Blocking.
+    /// Fetches all branches, prunes deleted ones, and updates `HEAD` to match the remote. Never
+    /// prompts on the terminal. Returns true if the mirror was recreated because the remote uses a
+    /// different hash algorithm, in which case the caller must reopen it. Blocking.
     pub fn fetch(&self, access: &Access, stop: &Arc<AtomicBool>) -> Result<bool, IngestError> {
         let wanted = self.wanted;
         let mut repo = self.open_for_network()?;
@@ -86,15 +89,15 @@ impl Mirror {
             false
         };
         let Received::Refs(remote_refs) = received else {
-            let reason = "it changes the kind of its object names".to_owned();
+            let reason = "the remote changed its hash algorithm during the fetch".to_owned();
             return Err(IngestError::Unreachable { url: self.shown.clone(), reason });
         };
         follow(&repo, &remote_refs).map_err(|error| IngestError::Disk(explain(&error)))?;
         Ok(is_new)
     }
 
-    /// Fetches until a commit is there. It may be on no branch: then it is asked for by its name, which most servers
-    /// allow. Blocking.
+    /// Fetches a commit. If it is not on any branch, requests it by ID, which most servers allow.
+    /// Blocking.
     pub fn fetch_commit(
         &self,
         access: &Access,
@@ -123,7 +126,8 @@ impl Mirror {
         }
     }
 
-    /// Opens the mirror with the user's configuration, which has credential helpers, proxies and ssh keys.
+    /// Opens the mirror with the user's git configuration, for credential helpers, proxies and ssh
+    /// keys.
     fn open_for_network(&self) -> Result<gix::Repository, IngestError> {
         let options = gix::open::Options::default()
             .open_path_as_is(true)
@@ -140,7 +144,8 @@ impl Mirror {
     }
 }
 
-/// Makes a mirror beside its place and moves it there, so that a crash leaves no half-made mirror.
+/// Creates a mirror in a temporary directory and renames it, so a crash cannot leave a partial
+/// mirror.
 fn init(path: &Path, hash: gix::hash::Kind) -> Result<(), IngestError> {
     let disk = |error: std::io::Error| IngestError::Disk(format!("{}: {error}", path.display()));
     let fresh = path.with_extension("new");
@@ -155,7 +160,7 @@ fn init(path: &Path, hash: gix::hash::Kind) -> Result<(), IngestError> {
     std::fs::rename(&fresh, path).map_err(disk)
 }
 
-/// Deletes branches that the remote no longer has, and sets HEAD as there.
+/// Prunes branches that the remote no longer has, and updates `HEAD` to match the remote.
 fn follow(repo: &gix::Repository, remote_refs: &[Ref]) -> gix::Result<()> {
     let there: BTreeSet<BString> =
         remote_refs.iter().map(|known| known.unpack().0.to_owned()).collect();

@@ -1,8 +1,9 @@
-//! Remotes: mirrors of them ([`Mirror`]), and the transports: ssh, HTTP over TLS, and git's own protocol.
+//! Mirrors of remotes ([`Mirror`]), and their transports: ssh, HTTPS and the git protocol.
 //!
-//! Whatever the other side does, a fetch ends: connecting has a timeout, and a fetch fails when the server
-//! sends nothing for longer than [`Access::idle_timeout`]. The HTTP client has such a timeout. Over ssh and
-//! `git://` we bring a transport of our own (`idle_timeout.rs`), since the library's waits for ever.
+//! A fetch always terminates, whatever the server does. Connecting has a timeout, and a fetch fails
+//! if the server sends nothing for longer than [`Access::idle_timeout`]. The HTTP client has such a
+//! timeout built in. For ssh and `git://` we use our own transport (`idle_timeout.rs`), because the
+//! one in gix waits forever.
 
 mod connect;
 mod credentials;
@@ -22,20 +23,20 @@ pub use mirror::Mirror;
 use crate::connections::ConnectionAccount;
 use std::{path::PathBuf, time::Duration};
 
-/// Settings for fetches, besides git's own configuration on this machine.
+/// Fetch settings, applied on top of this machine's git configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Access {
-    /// Command to run instead of `ssh`, as in `ssh -i /etc/ax/key`; it has to take the options of OpenSSH.
-    /// Empty for git's own settings.
+    /// Command to run instead of `ssh`, such as `ssh -i /etc/ax/key`. It must accept OpenSSH
+    /// options. If empty, git's own settings apply.
     pub ssh_command: String,
-    /// PEM file of authorities to trust besides the system's.
+    /// PEM file of CA certificates to trust in addition to the system's.
     pub ca_file: Option<PathBuf>,
-    /// File of lines `https://user:password@host[/path]`, as `git credential-store` keeps them. Read at
-    /// each fetch, so that a token can be changed at any time.
+    /// File of `https://user:password@host[/path]` lines, in `git credential-store` format. It is
+    /// read on every fetch, so tokens can be rotated at any time.
     pub credentials_file: Option<PathBuf>,
-    /// Longest time without a byte from the server before a fetch fails.
+    /// How long a fetch waits for data from the server before it fails.
     pub idle_timeout: Duration,
-    /// The token of the connection that registered the repository.
+    /// Account of the connection that registered the repository, which supplies the token.
     pub connection: Option<Box<ConnectionAccount>>,
 }
 

@@ -1,21 +1,22 @@
-//! Accounts from `~/.netrc`, which git reads, too.
+//! Reads accounts from `~/.netrc`, as git does.
 
 use gix::sec::identity::Account;
 use std::path::{Path, PathBuf};
 
-/// The file of this user; `NETRC` names another one, as for curl.
+/// Returns the path of the user's netrc file. `NETRC` overrides it, as in curl.
 pub fn file() -> Option<PathBuf> {
     let named = std::env::var_os("NETRC").map(PathBuf::from);
     named.or_else(|| std::env::home_dir().map(|home| home.join(".netrc")))
 }
 
-/// The account for `host`, that of `user` if one is named; `None` as well when the file cannot be read.
+/// Looks up the account for `host`, and for `user` if given. Returns `None` if there is no match or
+/// the file is unreadable.
 pub fn look_up(file: &Path, host: &str, user: Option<&str>) -> Option<Account> {
     let text = ax_model::decode_saved_text(std::fs::read(file).ok()?).ok()?;
     account(&text, host, user)
 }
 
-/// An entry for one host, or for all.
+/// An entry for one host, or the default entry.
 #[derive(Default)]
 struct Entry {
     host: Option<String>,
@@ -23,7 +24,7 @@ struct Entry {
     password: String,
 }
 
-/// The account in the first entry that fits.
+/// Returns the account from the first matching entry.
 fn account(text: &str, host: &str, user: Option<&str>) -> Option<Account> {
     let fits = |entry: &Entry| {
         entry.host.as_ref().is_none_or(|name| name.eq_ignore_ascii_case(host))
@@ -37,7 +38,7 @@ fn account(text: &str, host: &str, user: Option<&str>) -> Option<Account> {
 fn entries(text: &str) -> Vec<Entry> {
     let (mut found, mut in_macro) = (Vec::new(), false);
     let lines = text.lines().filter(|line| {
-        // Behind `macdef` are commands, up to an empty line.
+        // `macdef` starts a macro, which continues until a blank line.
         let is_command = in_macro;
         in_macro = (in_macro && !line.trim().is_empty()) || line.trim_start().starts_with("macdef");
         !is_command && !in_macro && !line.trim_start().starts_with('#')
@@ -56,7 +57,7 @@ fn entries(text: &str) -> Vec<Entry> {
     found
 }
 
-/// The words of a line. One in quotes may have spaces, and quotes after a backslash.
+/// Splits a line into words. Quoted words may contain spaces and backslash-escaped quotes.
 fn words_of(line: &str) -> Vec<String> {
     let (mut words, mut rest) = (Vec::new(), line.trim_start());
     while !rest.is_empty() {

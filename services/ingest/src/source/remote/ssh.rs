@@ -1,8 +1,8 @@
-//! `git-upload-pack` over the ssh program.
+//! Runs `git-upload-pack` over ssh.
 //!
-//! We start the program ourselves, for three reasons: the library waits for ever on a server that stalls; it
-//! sends the program's messages to our standard error instead of into the error that it returns; and it leaves
-//! children of the program running when the command starts more than one.
+//! We spawn ssh ourselves for three reasons. gix waits forever on a stalled server. It sends ssh's
+//! messages to our standard error instead of including them in its error. It also leaves child
+//! processes running if the command starts more than one.
 
 use super::{Access, idle_timeout::IdleTimeout};
 use gix::{
@@ -27,8 +27,8 @@ use std::{
     time::Duration,
 };
 
-/// They forbid questions on the terminal, and bound the time for connecting. They follow the command's own
-/// options, which take precedence: ssh uses the first value of each.
+/// Options that disable prompts and set connection timeouts. They come after the command's own
+/// options, which take precedence because ssh uses the first value given.
 const OPTIONS: [&str; 8] = [
     "-o",
     "SendEnv=GIT_PROTOCOL",
@@ -39,15 +39,15 @@ const OPTIONS: [&str; 8] = [
     "-o",
     "ServerAliveInterval=20",
 ];
-/// Most bytes kept of the program's standard error. A server can make it write more.
+/// Maximum number of bytes captured from ssh's standard error. A server can make it write more.
 const MAX_STDERR_BYTES: u64 = 4096;
-/// Longest wait for the end of its standard error.
+/// How long to wait for ssh's standard error to close.
 const STDERR_WITHIN: Duration = Duration::from_secs(1);
 
-/// A connection through the program.
+/// A connection through an ssh process.
 pub type Ssh = Connection<Output, IdleTimeout<ChildStdin>>;
 
-/// Starts the program, and collects its standard error.
+/// Spawns ssh and captures its standard error.
 pub fn connect(
     repo: &gix::Repository,
     url: &gix::Url,
@@ -58,13 +58,13 @@ pub fn connect(
     let mut command = command(repo, url, version, access)?;
     let mut child = command.spawn().map_err(|error| {
         let reason =
-            format!("remotes over ssh need /bin/sh and ssh, which cannot be started: {error}");
+            format!("cannot start /bin/sh and ssh, which are required for ssh remotes: {error}");
         io::Error::new(error.kind(), reason)
     })?;
     let (stdin, stdout, stderr) = (child.stdin.take(), child.stdout.take(), child.stderr.take());
     let program = Program(child);
     let (Some(stdin), Some(stdout), Some(stderr)) = (stdin, stdout, stderr) else {
-        return Err(io::Error::other("no pipes to ssh")); // they were asked for
+        return Err(io::Error::other("cannot open pipes to ssh")); // all three were requested
     };
     let stdout = IdleTimeout::new(stdout, access.idle_timeout, stop.clone());
     let output = Output { stdout, _program: program };
@@ -82,7 +82,7 @@ fn command(
     version: Protocol,
     access: &Access,
 ) -> io::Result<Command> {
-    // As git does: the command is a line of the shell, and its arguments follow.
+    // As in git, the command is a shell command line, and the arguments are appended to it.
     let mut line = match access.ssh_command.as_str() {
         "" => configured(repo)?,
         own => OsString::from(own),
@@ -96,11 +96,12 @@ fn command(
     command.arg(destination(url)?).arg(upload_pack(url)?);
     command.env("GIT_PROTOCOL", format!("version={}", version as usize)).env("LC_ALL", "C");
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-    command.process_group(0); // so that a signal reaches all that the line starts
+    command.process_group(0); // so a signal reaches every process that the command starts
     Ok(command)
 }
 
-/// What git's own configuration says: `core.sshCommand` and its variable, or the path of a program.
+/// Returns the ssh command configured in git: `core.sshCommand`, its environment variable, or a
+/// program path.
 fn configured(repo: &gix::Repository) -> io::Result<OsString> {
     let options = repo.ssh_connect_options().map_err(io::Error::other)?;
     let command = options.ssh_command();
@@ -110,28 +111,28 @@ fn configured(repo: &gix::Repository) -> io::Result<OsString> {
     })
 }
 
-/// `user@host`; an error when ssh would read one of them as an option.
+/// Returns `user@host`. Fails if ssh would interpret either part as an option.
 fn destination(url: &gix::Url) -> io::Result<String> {
     use ArgumentSafety::{Absent, Usable};
     match (url.user_as_argument(), url.host_as_argument()) {
         (Usable(user), Usable(host)) => Ok(format!("{user}@{host}")),
         (Absent, Usable(host)) => Ok(host.to_owned()),
-        _ => Err(io::Error::other("the host or the user would be read as an option by ssh")),
+        _ => Err(io::Error::other("the host or user name would be interpreted as an ssh option")),
     }
 }
 
-/// The remote command, quoted for the shell there.
+/// Builds the remote command, quoted for the remote shell.
 fn upload_pack(url: &gix::Url) -> io::Result<OsString> {
     let path: BString = gix::url::expand_path::for_shell(url.path.clone());
     if path.trim_start().starts_with(b"-") {
-        return Err(io::Error::other("the path would be read as an option by git"));
+        return Err(io::Error::other("the path would be interpreted as a git option"));
     }
     let mut command = BString::from("git-upload-pack ");
     command.extend_from_slice(&gix::quote::single(path.as_ref()));
     Ok(OsStr::from_bytes(&command).to_owned())
 }
 
-/// The program's standard output. Dropping it ends the program.
+/// Standard output of the ssh process. Dropping it kills the process.
 pub struct Output {
     stdout: IdleTimeout<ChildStdout>,
     _program: Program,
@@ -143,20 +144,20 @@ impl Read for Output {
     }
 }
 
-/// Kills and reaps the program on drop, with all that it started.
+/// Kills the process group and reaps the process on drop.
 struct Program(Child);
 
 impl Drop for Program {
     fn drop(&mut self) {
         if let Ok(group) = i32::try_from(self.0.id()) {
-            // It fails when all have ended already.
+            // This fails if all the processes have already exited.
             let _ = killpg(Pid::from_raw(group), Signal::SIGKILL);
         }
         let _ = self.0.wait();
     }
 }
 
-/// What the program wrote to its standard error.
+/// Captured standard error of the ssh process.
 pub struct Stderr {
     text: Arc<Mutex<Vec<u8>>>,
     ended: mpsc::Receiver<()>,
@@ -171,17 +172,18 @@ impl Stderr {
             move || {
                 let mut stderr = stderr;
                 let mut kept = Vec::new();
-                // As far as it can be read; an error ends it as well as the end does.
+                // Read as much as possible, and treat an error as end of file.
                 let _ = stderr.by_ref().take(MAX_STDERR_BYTES).read_to_end(&mut kept);
                 *text.lock() = kept;
-                let _ = end.send(()); // after a success nobody receives it
-                let _ = io::copy(&mut stderr, &mut io::sink()); // or the program would block
+                let _ = end.send(()); // there is no receiver after a successful fetch
+                let _ = io::copy(&mut stderr, &mut io::sink()); // drain, or ssh would block
             }
         });
         Self { text, ended }
     }
 
-    /// The last lines, once the program has ended. When a child of it keeps running, the lines so far.
+    /// Returns the last few lines once ssh has exited. If one of its children is still running,
+    /// returns the lines captured so far.
     pub fn last_lines(&self) -> String {
         let _ = self.ended.recv_timeout(STDERR_WITHIN);
         let text = self.text.lock();

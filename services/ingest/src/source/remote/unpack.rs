@@ -1,21 +1,24 @@
 //! Unpacks small packs into loose objects.
 //!
-//! Each fetch adds a pack, and nobody repacks a mirror. Each search for an object goes through all packs, and each pack
-//! takes a file handle and a mapping. After some thousand pushes a mirror would be slow, and later fail. So small packs
-//! are unpacked, as git itself does below `fetch.unpackLimit`.
+//! Each fetch adds a pack, and mirrors are never repacked. Every object lookup searches all packs,
+//! and each pack needs a file handle and a memory mapping. After a few thousand pushes, a mirror
+//! would become slow and eventually fail. Small packs are therefore unpacked, as git does below
+//! `fetch.unpackLimit`.
 
 use gix::{
     odb::{loose, pack::bundle},
     prelude::*,
 };
 
-/// Most objects of a pack that is unpacked. A push has a few. The pack of a clone stays.
+/// Maximum number of objects in a pack to unpack. Packs from pushes are small, and those from
+/// clones stay packed.
 const UNPACK_LIMIT: u32 = 1000;
 
-/// Unpacks a small pack. A crash in between leaves the pack and its objects, which does no harm.
+/// Unpacks a small pack. A crash midway leaves both the pack and the loose objects, which is
+/// harmless.
 pub fn unpack(repo: &gix::Repository, received: &bundle::write::Outcome) -> gix::Result<()> {
     let (Some(index), Some(data)) = (&received.index_path, &received.data_path) else {
-        return Ok(()); // the fetch brought nothing
+        return Ok(()); // nothing was fetched
     };
     if received.index.num_objects > UNPACK_LIMIT {
         return Ok(());

@@ -1,4 +1,5 @@
-//! Addresses of submodules. They are written by whoever can push to the parent, so that they are not trusted.
+//! Resolves submodule URLs. They are untrusted, because anyone who can push to the parent controls
+//! them.
 
 use crate::source::{SourceLocation, remote::is_same_server};
 use gix::{
@@ -7,14 +8,15 @@ use gix::{
     url::Scheme,
 };
 
-/// The address of a submodule of the repository at `parent`. An address that begins with `./` or `../` is relative to
-/// that of the parent, as in git. The parent's user and password go to the same server only. `Err` has the reason why
-/// it is not fetched.
+/// Resolves the URL of a submodule of the repository at `parent`. As in git, URLs that start with
+/// `./` or `../` are relative to the parent's URL. The parent's credentials are only sent to the
+/// same server. On failure, returns the reason that the submodule is not fetched.
 pub fn resolve(parent: &Url, written: &str) -> Result<Url, String> {
     if written.starts_with("./") || written.starts_with("../") {
         let mut url = parent.clone();
-        url.path = relative(&parent.path, written)
-            .ok_or_else(|| format!("`{written}` leads out of {}", shown(parent)))?;
+        url.path = relative(&parent.path, written).ok_or_else(|| {
+            format!("`{written}` cannot be resolved relative to {}", shown(parent))
+        })?;
         return Ok(url);
     }
     let mut url = match SourceLocation::parse(written) {
@@ -24,11 +26,11 @@ pub fn resolve(parent: &Url, written: &str) -> Result<Url, String> {
         }
         Err(_) => {
             let written = ax_model::without_secrets(written);
-            return Err(format!("its address `{written}` is neither https, ssh nor git"));
+            return Err(format!("its URL `{written}` does not use https, ssh or git"));
         }
     };
     if url.scheme == Scheme::File && parent.scheme != Scheme::File {
-        return Err("its address is a path on this machine".to_owned()); // which strangers may not read
+        return Err("its URL is a local path".to_owned()); // off limits to untrusted committers
     }
     if url.user().is_none() && is_same_server(parent, &url) {
         url.set_user(parent.user().map(str::to_owned));
@@ -37,18 +39,18 @@ pub fn resolve(parent: &Url, written: &str) -> Result<Url, String> {
     Ok(url)
 }
 
-/// Fails unless `url` is on the server of the registered repository `own`, or on one of `hosts`. Otherwise whoever can push
-/// could have ingest call any server that it reaches.
+/// Fails unless `url` is on the same host as the registered repository `own`, or on one of `hosts`.
+/// Otherwise anyone with push access could make ingest contact any server that it can reach.
 pub fn check_host(own: Option<&Url>, url: &Url, hosts: &[String]) -> Result<(), String> {
     let Some(host) = url.host() else { return Ok(()) };
     let is_own = own.and_then(Url::host).is_some_and(|own| own.eq_ignore_ascii_case(host));
     if is_own || hosts.iter().any(|known| known.eq_ignore_ascii_case(host)) {
         return Ok(());
     }
-    Err(format!("its server `{host}` is not in `ingest.submodule_hosts`"))
+    Err(format!("its host `{host}` is not in `ingest.submodule_hosts`"))
 }
 
-/// A path relative to another one, whose last part is the parent repository. `None` when it would leave the server.
+/// Resolves a path relative to the parent repository's path. Returns `None` if it escapes the root.
 fn relative(parent: &[u8], written: &str) -> Option<BString> {
     let parent = parent.trim_end_with(|c| c == '/');
     let (root, parent) = match parent.strip_prefix(b"/") {

@@ -1,11 +1,11 @@
-//! Notices that a submodule has come to this machine.
+//! Detects when a missing submodule becomes available locally.
 
 use std::{
     os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
 };
 
-/// A folder in which a submodule, or its commit, is missing.
+/// A directory where a submodule, or its commit, is missing.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MissingSubmodule {
     git_dir: PathBuf,
@@ -13,19 +13,19 @@ pub struct MissingSubmodule {
 }
 
 impl MissingSubmodule {
-    /// The folder as it is now.
+    /// Records the current state of the directory.
     pub fn new(git_dir: PathBuf) -> Self {
         let seen = look(&git_dir);
         Self { git_dir, seen }
     }
 
-    /// Whether something was fetched or checked out there since.
+    /// Checks whether anything has since been fetched or checked out in the directory.
     pub fn has_changed(&self) -> bool {
         look(&self.git_dir) != self.seen
     }
 }
 
-/// The times and sizes of the files that git writes when it has fetched, and when it checks out.
+/// Returns the times and sizes of the files that git writes on fetch and on checkout.
 fn look(git_dir: &Path) -> [Option<[i64; 5]>; 2] {
     ["FETCH_HEAD", "HEAD"].map(|name| {
         let found = std::fs::metadata(git_dir.join(name)).ok()?;

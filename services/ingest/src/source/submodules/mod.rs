@@ -1,19 +1,21 @@
-//! Contents of submodules, under the paths where their parent has them.
+//! Makes the contents of submodules appear at their paths in the parent repository.
 //!
-//! A tree only names the commit of a submodule, whose objects are in another repository. So a *joined* tree is written,
-//! which has the submodule's tree in the place of that commit. It goes to a small bare repository in the data folder.
-//! That one borrows all other objects from the parent and its submodules, as `git clone --shared` does. To the rest of
-//! ingest, a repository with submodules is then one without: a submodule that moves, comes or goes is a difference of
-//! trees.
+//! A tree only records a submodule's commit, whose objects are in another repository. Ingest
+//! therefore writes a *joined* tree, in which the submodule's tree replaces that commit. Joined
+//! trees are stored in a small bare repository in the data directory, which borrows all other
+//! objects from the parent and its submodules, like `git clone --shared`. The rest of ingest sees
+//! an ordinary repository, in which adding, updating or removing a submodule is just a tree diff.
 //!
-//! | the parent is | its submodules are read from |
+//! | parent | submodules are read from |
 //! |---|---|
-//! | on this machine | `.git/modules`, or their own `.git` in the work tree |
-//! | a remote, or a bare clone of one | a mirror of their address, fetched when it lacks the commit |
+//! | a local repository | `.git/modules`, or their own `.git` in the worktree |
+//! | a remote, or a bare clone of one | a mirror of their URL, fetched if it lacks the commit |
 //!
-//! The tree keeps the commit of a submodule that cannot be read. Then it is listed as a skipped file, until it can be.
+//! If a submodule cannot be read, its commit stays in the tree, and it is listed as a skipped file
+//! until it becomes readable.
 //!
-//! A crash leaves trees that are written again. Without the folder, everything of the repository is emitted again.
+//! After a crash, the trees are written again. If the directory is lost, the whole repository is
+//! re-emitted.
 
 mod address;
 mod missing;
@@ -44,75 +46,77 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// How deep submodules are read: those of the repository, those of these, and so on.
+/// Maximum nesting depth of submodules.
 const MAX_DEPTH: usize = 8;
-/// The wait after a mirror could not get a commit. It doubles each time, up to [`LONGEST_PAUSE`].
+/// Retry delay after a mirror fails to fetch a commit. It doubles each time, up to
+/// [`LONGEST_PAUSE`].
 const FIRST_PAUSE: Duration = Duration::from_secs(30);
-/// Longest wait between two fetches for a commit that is not there.
+/// Maximum delay between attempts to fetch a missing commit.
 const LONGEST_PAUSE: Duration = Duration::from_secs(3600);
 
-/// How often a fetch is checked for its end.
+/// How often to check whether a fetch should be cancelled.
 const CHECK_EVERY: Duration = Duration::from_millis(200);
 
 /// Reads the submodules of one repository.
 pub struct Submodules {
     folder: PathBuf,
     name: RepoName,
-    /// The address of the parent, and how remotes are reached. `None` when nothing is fetched.
+    /// The parent's URL and the connection settings, or `None` if submodules are not fetched.
     remote: Option<(gix::Url, Access)>,
-    /// For how long submodules may be fetched, so that the parent does not wait for many.
+    /// Total time budget for fetching submodules, so that they cannot hold up the parent for long.
     fetch_for: Duration,
     is_enabled: bool,
-    /// Servers to fetch from, besides that of the parent.
+    /// Hosts to allow in addition to the parent's host.
     hosts: Vec<String>,
-    /// Commits that mirrors lack, by folder. Another commit is fetched at once.
+    /// Backoff state by mirror directory and missing commit. Other commits are fetched immediately.
     pauses: HashMap<(PathBuf, ObjectId), Pause>,
-    /// The object folders that the last joined trees need.
+    /// Object directories that the latest joined trees depend on.
     lenders: BTreeSet<PathBuf>,
 }
 
-/// Why a mirror lacks a commit, and when it is fetched again.
+/// The reason that a mirror lacks a commit, and when to retry.
 struct Pause {
     until: Instant,
     length: Duration,
     reason: String,
 }
 
-/// The trees of a repository together with those of its submodules.
+/// The trees of a repository, joined with those of its submodules.
 pub struct MergedTrees {
-    /// The repository with all of them.
+    /// Repository that contains all the trees.
     pub trees: gix::ThreadSafeRepository,
-    /// The submodules that could not be fetched, and why.
+    /// Submodules that could not be fetched, with the reasons.
     pub failures: BTreeMap<String, String>,
-    /// Folders on this machine in which a submodule may appear.
+    /// Local directories where a missing submodule may appear.
     pub missing: Vec<MissingSubmodule>,
 }
 
 impl MergedTrees {
-    /// The result for a repository without submodules.
+    /// Returns the result for a repository without submodules.
     pub fn nothing(trees: gix::ThreadSafeRepository) -> Self {
         Self { trees, failures: BTreeMap::new(), missing: Vec::new() }
     }
 
-    /// What is missing, for people; empty when nothing is.
+    /// Returns a human-readable description of the missing submodules, or an empty string.
     pub fn lack(&self) -> String {
         let Some((path, reason)) = self.failures.first_key_value() else { return String::new() };
         match self.failures.len() {
             1 => format!("the submodule {path} is missing: {reason}"),
-            count => format!("{count} submodules are missing, as {path}: {reason}"),
+            count => format!("{count} submodules are missing, including {path}: {reason}"),
         }
     }
 }
 
-/// A repository with submodules: the registered one, or a submodule.
+/// A repository that may contain submodules: either the registered one, or a submodule.
 struct Owner {
     repo: gix::Repository,
-    /// Its address when its submodules are fetched.
+    /// The repository's URL, if its submodules are fetched.
     url: Option<gix::Url>,
 }
 
 impl Submodules {
-    /// The submodules of the repository `name`. With the address of their parent, they are fetched.
+    /// Creates a submodule reader for the repository `name`. Submodules are fetched if `remote` is
+    /// set.
     pub fn new(
         config: &crate::IngestConfig,
         name: &RepoName,
@@ -131,7 +135,7 @@ impl Submodules {
         }
     }
 
-    /// The folder with everything that is kept for the submodules of a source.
+    /// Returns the directory that holds all submodule data for a source.
     pub fn folder(data_dir: &Path, name: &RepoName, source: &str) -> PathBuf {
         let source = without_secrets(source);
         let hash = ContentHash::of(format!("{name}\0{source}").as_bytes()).to_string();
@@ -142,14 +146,14 @@ impl Submodules {
         self.folder.join("trees.git")
     }
 
-    /// The repository with the trees that were joined before; `None` when there are none. Blocking.
+    /// Returns the repository of previously joined trees, or `None` if there is none. Blocking.
     pub fn trees(&self) -> Option<gix::ThreadSafeRepository> {
         let path = self.joined();
         path.join("HEAD").is_file().then(|| GitRepo::open(&path, "").ok())?.map(|it| it.handle())
     }
 
-    /// Sets the trees of `branches` to joined ones. `None` when the repository has no submodules and never had any.
-    /// Blocking.
+    /// Replaces the trees of `branches` with joined trees. Returns `None` if the repository has
+    /// never had submodules. Blocking.
     pub fn join(
         &mut self,
         parent: &gix::ThreadSafeRepository,
@@ -183,19 +187,19 @@ impl Submodules {
         } else {
             Default::default()
         };
-        // What earlier trees need stays until they are collected.
+        // Retain the alternates that earlier trees need until those trees are garbage-collected.
         tree_store.borrow_from(&self.lenders, true)?;
         let trees = TreeStore::open(&self.joined(), tree_store.hash())?.handle();
         Ok(Some(MergedTrees { trees, failures, missing }))
     }
 
-    /// Deletes the joined trees that none of `roots` needs, and the mirrors that the last ones did not. Returns the
-    /// number of deleted trees. Blocking.
+    /// Deletes joined trees that are unreachable from `roots`, and mirrors that the latest trees do
+    /// not use. Returns the number of deleted trees. Blocking.
     pub fn collect(&self, roots: &[ObjectId]) -> Result<u64, IngestError> {
         let Some(trees) = self.trees().filter(|_| !self.lenders.is_empty()) else { return Ok(0) };
         let tree_store = TreeStore::open(&self.joined(), trees.to_thread_local().object_hash())?;
         let num_deleted = tree_store.collect(roots)?;
-        let _ = std::fs::remove_dir_all(self.folder.join("whole")); // those in use are noted again
+        let _ = std::fs::remove_dir_all(self.folder.join("whole")); // markers in use are recreated
         tree_store.borrow_from(&self.lenders, false)?;
         for mirror in std::fs::read_dir(self.folder.join("mirrors")).into_iter().flatten().flatten()
         {
@@ -209,8 +213,9 @@ impl Submodules {
         Ok(num_deleted)
     }
 
-    /// Whether all trees of a submodule's commit are there: a damaged one would stop its parent. What was found whole is
-    /// noted, since that takes as long as the walk of an import.
+    /// Checks that all trees of a submodule's commit are readable, because a corrupt submodule
+    /// would stall its parent. Success is cached on disk, because the check is as slow as an
+    /// import's walk.
     fn is_whole(&self, repo: &gix::Repository, commit: ObjectId, tree: ObjectId) -> bool {
         let notes = self.folder.join("whole");
         let note = notes.join(commit.to_string());
@@ -222,12 +227,12 @@ impl Submodules {
             && let Err(error) =
                 std::fs::create_dir_all(&notes).and_then(|()| std::fs::write(&note, ""))
         {
-            tracing::debug!(%error, "not noted that a submodule is whole");
+            tracing::debug!(%error, "cannot cache the submodule's integrity check");
         }
         is_whole
     }
 
-    /// Makes sure that a mirror has a commit. `Err` has the reason why it has not.
+    /// Ensures that a mirror has a commit, and returns the reason on failure.
     fn fetch(
         &mut self,
         mirror: &Mirror,
@@ -252,21 +257,21 @@ impl Submodules {
     }
 }
 
-/// One run over all branches.
+/// State for joining the trees of all branches.
 struct TreeMerger<'a> {
     of: &'a mut Submodules,
-    /// Where the joined trees are written.
+    /// Repository that the joined trees are written to.
     to: gix::Repository,
     stop: &'a Arc<AtomicBool>,
     since: Instant,
-    /// The joined trees of submodules' commits, by folder.
+    /// Cache of joined trees, by submodule directory and commit.
     known: HashMap<(PathBuf, ObjectId), ObjectId>,
     failures: BTreeMap<String, String>,
     missing: Vec<MissingSubmodule>,
 }
 
 impl TreeMerger<'_> {
-    /// The root tree `tree` of `owner` with the trees of its submodules.
+    /// Joins the root tree `tree` of `owner` with the trees of its submodules.
     fn tree(
         &mut self,
         owner: &Owner,
@@ -283,7 +288,7 @@ impl TreeMerger<'_> {
         if grafts.is_empty() { Ok(tree) } else { graft(&owner.repo, &self.to, tree, &grafts) }
     }
 
-    /// The joined tree of a submodule's commit, which is there.
+    /// Returns the joined tree for a submodule commit that is known to exist.
     fn module(
         &mut self,
         found: &Found,
@@ -300,7 +305,7 @@ impl TreeMerger<'_> {
         Ok(joined)
     }
 
-    /// The repository of a submodule, if it has the commit.
+    /// Returns the submodule's repository, if it contains the commit.
     fn find(&mut self, owner: &Owner, module: &Module) -> Option<Found> {
         let Some(url) = &owner.url else { return self.find_here(&owner.repo, module) };
         match self.find_there(url, module) {
@@ -319,13 +324,13 @@ impl TreeMerger<'_> {
         let mut places = vec![below(parent.git_dir()), below(parent.common_dir())];
         places.dedup();
         let path = Path::new(OsStr::from_bytes(&module.path));
-        // Not through a link, which strangers may have committed.
+        // Do not follow symlinks, which an untrusted user could have committed.
         let tree = parent.workdir().and_then(|tree| tree.canonicalize().ok());
         let is_there = |at: &PathBuf| at.canonicalize().is_ok_and(|real| real == *at);
         let own = tree.map(|tree| tree.join(path)).filter(is_there);
         places.extend(own.map(|own| own.join(".git")));
         for place in places {
-            let missing = MissingSubmodule::new(place.clone()); // before it is read
+            let missing = MissingSubmodule::new(place.clone()); // record the state before reading
             let repo = place.join("HEAD").is_file().then(|| GitRepo::open(&place, "").ok());
             let found = repo.flatten().and_then(|repo| self.found(&repo, None, module.commit));
             if found.is_some() {
@@ -351,13 +356,13 @@ impl TreeMerger<'_> {
         }
         let left = self.of.fetch_for.saturating_sub(self.since.elapsed());
         if left.is_zero() {
-            return Err("it is fetched later, since others took long".to_owned());
+            return Err("the fetch was postponed because other submodules took too long".to_owned());
         }
         let access = self.of.remote.as_ref().map(|(_, access)| access.clone()).unwrap_or_default();
         within(left, self.stop, |stop| self.of.fetch(&mirror, &access, module.commit, stop))?;
         let found = self.found(&open()?, Some(&url), module.commit);
         found.ok_or_else(|| {
-            "its object names are of another kind than its parent's, or it is damaged".to_owned()
+            "it is corrupt, or uses a different hash algorithm from its parent".to_owned()
         })
     }
 
@@ -372,8 +377,8 @@ impl TreeMerger<'_> {
     }
 }
 
-/// Runs `fetch` with a flag that is set after `limit`, or with `stop`. A parent must not wait for a submodule whose clone
-/// takes for ever.
+/// Runs `fetch` with a cancellation flag that is set after `limit`, or when `stop` is set. A parent
+/// must not wait indefinitely for a slow submodule clone.
 fn within<T>(limit: Duration, stop: &AtomicBool, fetch: impl FnOnce(&Arc<AtomicBool>) -> T) -> T {
     let (own_stop, deadline) = (Arc::<AtomicBool>::default(), Instant::now() + limit);
     let (running, ended) = mpsc::channel::<()>();
@@ -391,17 +396,17 @@ fn within<T>(limit: Duration, stop: &AtomicBool, fetch: impl FnOnce(&Arc<AtomicB
     })
 }
 
-/// A submodule that has the commit that its parent names.
+/// A submodule repository that contains the commit referenced by its parent.
 struct Found {
     owner: Owner,
-    /// The tree of that commit.
+    /// Root tree of the commit.
     tree: ObjectId,
 }
 
-/// The folders with the objects of a repository: its own, and those that it borrows from.
+/// Returns a repository's object directories: its own and its alternates.
 fn lenders_of(repo: &gix::Repository) -> BTreeSet<PathBuf> {
     let own = absolute(repo.objects.store_ref().path());
-    // An own file of alternates may be relative, and would be resolved from another folder.
+    // Resolve alternates here, because relative paths would otherwise use the wrong base directory.
     let others = gix::odb::alternate::resolve(own.clone(), Path::new("/")).unwrap_or_default();
     others.iter().map(|path| absolute(path)).chain([own]).collect()
 }

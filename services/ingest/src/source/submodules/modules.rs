@@ -1,4 +1,4 @@
-//! What a tree says of its submodules, in `.gitmodules` and in its own entries.
+//! Reads the submodules of a tree from `.gitmodules` and from the tree's entries.
 
 use crate::{
     IngestError,
@@ -16,23 +16,24 @@ use std::{
     path::{Component, Path},
 };
 
-/// Longest `.gitmodules` that is read, in bytes.
+/// Maximum size of a `.gitmodules` file, in bytes.
 const MAX_BYTES: u64 = 4 << 20;
 
 /// A submodule in a tree.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Module {
-    /// Its name, which is also its path below `.git/modules`.
+    /// Submodule name, which is also its path under `.git/modules`.
     pub name: String,
-    /// Where the tree has it.
+    /// Path in the tree.
     pub path: BString,
-    /// Its address as written, which may be relative to that of its parent.
+    /// URL as written, which may be relative to the parent's URL.
     pub url: String,
-    /// The commit that the tree names.
+    /// Commit recorded in the tree.
     pub commit: ObjectId,
 }
 
-/// The submodules of a root tree: those that `.gitmodules` describes and that are there. What cannot be read has none.
+/// Returns the submodules that are both declared in `.gitmodules` and present in a root tree.
+/// Returns none if the tree or the file cannot be read.
 pub fn modules(repo: &gix::Repository, root: ObjectId) -> Vec<Module> {
     let Some(file) = described(repo, root) else { return Vec::new() };
     let module = |name: &BStr| {
@@ -45,7 +46,7 @@ pub fn modules(repo: &gix::Repository, root: ObjectId) -> Vec<Module> {
     file.names().filter_map(module).collect()
 }
 
-/// The parsed `.gitmodules` of a root tree. As in git, a link of that name does not count.
+/// Parses the `.gitmodules` of a root tree. As in git, a symlink with that name is ignored.
 fn described(repo: &gix::Repository, root: ObjectId) -> Option<gix::submodule::File> {
     let is_file = |entry: &TreeEntry| {
         entry.name == ".gitmodules"
@@ -57,7 +58,7 @@ fn described(repo: &gix::Repository, root: ObjectId) -> Option<gix::submodule::F
     gix::submodule::File::from_bytes(&bytes, None, &gix::config::File::default()).ok()
 }
 
-/// Whether a name leads to a folder below another one. A tree is made by strangers.
+/// Checks that a name is a relative path that cannot escape its directory. Trees are untrusted.
 fn is_below(name: &str) -> bool {
     let mut parts = Path::new(name).components().peekable();
     parts.peek().is_some() && parts.all(|part| matches!(part, Component::Normal(_)))
@@ -78,7 +79,7 @@ fn commit_at(repo: &gix::Repository, root: ObjectId, path: &BStr) -> Option<Obje
     None
 }
 
-/// Whether every tree below `root` can be read.
+/// Checks whether every tree under `root` can be read.
 pub fn is_whole(repo: &gix::Repository, root: ObjectId) -> bool {
     let (mut seen, mut todo) = (HashSet::from([root]), vec![root]);
     while let Some(tree) = todo.pop() {
@@ -89,7 +90,7 @@ pub fn is_whole(repo: &gix::Repository, root: ObjectId) -> bool {
     true
 }
 
-/// The tree `root` of `from` with other trees in the place of submodules. What is new is written to `to`.
+/// Replaces submodule entries in the tree `root` of `from` with trees. Writes new trees to `to`.
 pub fn graft(
     from: &gix::Repository,
     to: &gix::Repository,
@@ -100,7 +101,7 @@ pub fn graft(
     graft_below(from, to, root, &grafts)
 }
 
-/// The same for one directory. The paths are relative to it.
+/// Applies grafts within one directory. The paths are relative to that directory.
 fn graft_below(
     from: &gix::Repository,
     to: &gix::Repository,
@@ -123,7 +124,7 @@ fn graft_below(
     tree_store::write(to, &entries)
 }
 
-/// A path relative to the directory `name`; `None` when it is not in there.
+/// Returns `path` relative to the directory `name`, or `None` if it is outside that directory.
 fn rest_of<'a>(path: &&'a [u8], name: &BString) -> Option<&'a [u8]> {
     path.strip_prefix(name.as_slice())?.strip_prefix(b"/")
 }

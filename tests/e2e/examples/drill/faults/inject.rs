@@ -102,7 +102,7 @@ impl Injection<'_> {
         process.wait_for_http(&format!("{}/healthz", self.node.api.base()), PROCESS_WITHIN).await?;
         Ok(match class {
             Class::LostDisk => !files.is_empty(),
-            Class::DamagedCache => process.wait_for_log("damaged", NOTICED_WITHIN).await.is_ok(),
+            Class::DamagedCache => process.wait_for_log("is corrupt", NOTICED_WITHIN).await.is_ok(),
             _ => true,
         })
     }

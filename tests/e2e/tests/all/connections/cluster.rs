@@ -51,7 +51,7 @@ async fn connections_outlive_their_ingest_and_coordination() {
     fails_with(front, "AX-G003").await;
     cluster.kill9("ingest-2").unwrap();
     let unaware = cluster.process("ingest").unwrap();
-    unaware.wait_for_log("its repositories stay", WITHIN).await.unwrap();
+    unaware.wait_for_log("its repositories are retained", WITHIN).await.unwrap();
     cluster.restart("ingest").await.unwrap();
     says(front, &add("lab", gitlab), "AX-G003").await;
     drop(older);

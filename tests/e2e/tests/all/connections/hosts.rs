@@ -187,7 +187,9 @@ async fn links_are_followed_within_the_origin_only() {
     }
     assert_eq!(client.git_account(&other.url).await, Ok(None));
     host.state().script.push_back(Some(reply(200, &[("link", "<>; rel=next")], "[]")));
-    assert!(client.list().await.failure.unwrap().fault.message.contains("no end"));
+    assert!(
+        client.list().await.failure.unwrap().fault.message.contains("loops or has too many pages")
+    );
     host.state().script.push_back(Some(reply(301, &[("location", "/api/v3/user/repos")], "")));
     assert_eq!(wanted(&client).await, "r0");
 }

@@ -64,7 +64,7 @@ async fn says(api: &Api, arguments: &str, expected: &str) -> String {
     let run = async || {
         let output = api.command(&words).await?;
         // On a busy machine ingest may have lost its lease for a moment.
-        ensure!(!String::from_utf8_lossy(&output.stderr).contains("no ingest is running"));
+        ensure!(!String::from_utf8_lossy(&output.stderr).contains("no ingest process is running"));
         Ok(output)
     };
     let output = eventually(WITHIN, arguments, run).await.unwrap();

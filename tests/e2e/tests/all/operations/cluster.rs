@@ -49,7 +49,7 @@ async fn switch_while_processes_die(rehearsal: &mut Rehearsal) {
         front.get_ok("/api/v1/repos", &[]).await.unwrap()["repositories"].as_array().unwrap().len(),
         5
     );
-    says(front, "generation back", "generation 1 is served").await; // refused while it lags
+    says(front, "generation back", "generation 1 is now being served").await; // refused while it lags
     refused(front, "generation back", "no switch to undo").await;
     all_show(rehearsal, 1).await;
     front.search(EVERGREEN, &[("wait_for", of_second)]).await.unwrap();

@@ -58,7 +58,7 @@ async fn a_point_in_time_comes_back_in_place_and_in_another_folder() {
     ax(api, "generation drop 1").await;
     refused(api, "generation back", "is dropped").await;
     api.remove("shop").await.unwrap(); // the restart has registered it
-    assert!(ax(api, "restore then").await.contains("registered again (1): shop"));
+    assert!(ax(api, "restore then").await.contains("removed after the snapshot (1): shop"));
     shows(api, 3, &now).await;
 
     let (from, into) = (data.join("store"), other.join("store"));
@@ -72,7 +72,7 @@ async fn a_point_in_time_comes_back_in_place_and_in_another_folder() {
     refused(
         restored.api(),
         &format!("restore then --from {}", backup.display()),
-        "another cluster",
+        "a different cluster",
     )
     .await;
     server.no_panics().unwrap();
@@ -213,7 +213,7 @@ async fn a_generation_in_another_store_is_restored_and_never_taken_for_empty() {
     let variables = [("AX_CLUSTER__SHARDS", "2"), ("AX_STORE__OTHERS", other.to_str().unwrap())];
     let server = Standalone::spawn(&data, &[], &variables).await.unwrap();
     let api = server.api();
-    says(api, "search get_early", "lost, or not mounted").await;
+    says(api, "search get_early", "lost or is not mounted").await;
     says(api, "status --json", r#""role":"coordinator""#).await;
     ax(api, &format!("restore then --frozen --from {}", other.display())).await;
     shows(api, 4, &then).await;

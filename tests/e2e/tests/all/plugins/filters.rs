@@ -152,7 +152,7 @@ async fn a_lost_catalogue_lets_nothing_through() {
     shop.repo.commit("third").await.unwrap();
     let stands = async || {
         let repo = ann.api.repo("shop").await?.to_string();
-        ensure!(repo.contains("the store has lost"), "{repo}");
+        ensure!(repo.contains("is missing from the store"), "{repo}");
         Ok(())
     };
     eventually(WITHIN, "ingest stands still, and says so", stands).await.unwrap();
@@ -181,7 +181,7 @@ async fn a_filter_whose_host_does_not_answer_drops_nothing() {
     ann.install(asker.with(&manifest), "asker@1.0.0").await;
     let stands = async || {
         let repo = ann.api.repo("shop").await?.to_string();
-        ensure!(repo.contains("no answer"), "{repo}");
+        ensure!(repo.contains("timed out waiting for CPU time or a response"), "{repo}");
         Ok(())
     };
     eventually(WITHIN, "ingest stands still, and says so", stands).await.unwrap();

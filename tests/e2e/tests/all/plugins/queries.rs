@@ -49,10 +49,10 @@ async fn a_ranker_orders_the_best_200_and_one_that_fails_leaves_the_order() {
     ax_harness::eventually(super::WITHIN, "it is switched off", goes_off).await.unwrap();
     assert_eq!(said.iter().filter(|it| *it == "fuel").count(), 9, "three budgets");
     ann.sees("sizes", |it| it["state"] == "off" && it["failures"] == 9).await;
-    assert!(ann.ax("plugin").await.contains("sizes: 3 calls failed in a minute"));
+    assert!(ann.ax("plugin").await.contains("sizes: 3 calls failed in one minute"));
     let log = shop.server.log().unwrap();
     assert!(
-        ["\"warned\"", "\"throttled\"", "is switched off"]
+        ["\"warned\"", "\"throttled\"", "was switched off"]
             .map(|it| log.find(it).unwrap())
             .is_sorted()
     );
@@ -146,7 +146,9 @@ async fn a_command_finds_what_its_caller_may_read() {
     admin.is_refused("x lister (", "AX-W005: lister: AX-Q001").await;
     admin.is_refused("x tagger", "there are: lister").await;
     admin.ax("plugin install lister --grant log").await;
-    admin.is_refused("x lister needle", "the capability `search`, which it is not granted").await;
+    admin
+        .is_refused("x lister needle", "the `search` capability, which it has not been granted")
+        .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -163,12 +165,12 @@ async fn a_plugin_gets_its_settings_and_reaches_its_host_alone() {
     ann.install(guests::fetcher(&host), "fetcher@1.0.0").await;
     assert_eq!(ann.ax(&format!("x fetcher http://{host}/ticket")).await, "open \\u{1b}[2J\n");
     assert_eq!(ann.ax(&format!("x fetcher http://{host}/moved")).await, "");
-    ann.is_refused(&format!("x fetcher http://{host}/large"), "the answer is over 4194304 bytes")
+    ann.is_refused(&format!("x fetcher http://{host}/large"), "the response exceeds 4194304 bytes")
         .await;
     // The same server under another name.
     ann.is_refused(
         &format!("x fetcher http://{}/ticket", host.replace("127.0.0.1", "localhost")),
-        "none of its hosts",
+        "not in its `hosts` list",
     )
     .await;
 
@@ -180,7 +182,7 @@ async fn a_plugin_gets_its_settings_and_reaches_its_host_alone() {
     assert_eq!(ann.ax("x echo").await, "a=b\n");
     ann.ax("plugin review echo@1.0.0 rejected").await;
     ann.sees("echo", |it| it["state"] == "broken").await;
-    ann.is_refused("x echo", "rejected in its review").await;
+    ann.is_refused("x echo", "rejected in review").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

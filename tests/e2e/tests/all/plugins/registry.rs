@@ -38,7 +38,7 @@ async fn the_catalogue_keeps_text_as_text_and_loses_no_change() {
         .await;
     let bob = Person::new(&ann.api);
     bob.write(&guests::by_size(2).named("sizes@2.0.0"));
-    bob.is_refused("plugin publish --in plugin", "another author's").await;
+    bob.is_refused("plugin publish --in plugin", "belongs to another author").await;
     ann.ax("plugin yank sizes@1.0.0").await;
     ann.is_refused("plugin install sizes@1.0.0", "is yanked").await;
     ann.ax("plugin yank sizes@0.9.0").await;
@@ -61,7 +61,7 @@ async fn the_catalogue_keeps_text_as_text_and_loses_no_change() {
     let whole = std::fs::read_to_string(newest.path()).unwrap();
     std::fs::write(newest.path(), whole.replace("\"enabled\":true", "\"enabled\":false")).unwrap();
     shop.server.kill_and_restart().await.unwrap();
-    ann.is_refused("plugin", "is damaged").await;
+    ann.is_refused("plugin", "is corrupt").await;
     // With the right checksum, and a manifest that nobody has signed.
     let body = whole.split_once("\"catalogue\":").unwrap().1.strip_suffix('}').unwrap();
     let body = body.replace("\"description\":\"\"", "\"description\":\"forged\"");
@@ -70,8 +70,10 @@ async fn the_catalogue_keeps_text_as_text_and_loses_no_change() {
     // Before the plugin is loaded, and while it runs.
     for _ in 0..2 {
         std::fs::write(newest.path(), &forged).unwrap();
-        ann.sees("a", |it| it["reason"].as_str().is_some_and(|it| it.contains("another manifest")))
-            .await;
+        ann.sees("a", |it| {
+            it["reason"].as_str().is_some_and(|it| it.contains("differs from the signed manifest"))
+        })
+        .await;
         std::fs::write(newest.path(), &whole).unwrap();
         ann.sees("d", |it| it["state"] == "running").await;
     }
@@ -140,6 +142,9 @@ async fn a_plugin_goes_through_a_registry_of_oci_with_its_signature() {
         .unwrap()
         .replace(anns.trim(), &key);
     stored.lock().unwrap().insert("2.0.0".into(), forged.into());
-    ann.is_refused(&format!("plugin upgrade {address}:2.0.0"), "the signature is not its author's")
-        .await;
+    ann.is_refused(
+        &format!("plugin upgrade {address}:2.0.0"),
+        "the signature does not match this file and author",
+    )
+    .await;
 }

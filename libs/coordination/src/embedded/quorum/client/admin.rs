@@ -1,4 +1,5 @@
-//! Changes of the members. Once the leader has recorded one, it is finished even if its caller gives up.
+//! Membership changes. Once the leader has recorded a change, it completes even if the caller gives
+//! up.
 
 use super::{QuorumClient, call::failure};
 use crate::{
@@ -9,22 +10,22 @@ use ax_model::Code;
 use std::time::Duration;
 use tokio::time::sleep;
 
-/// Time between two looks at whether a new member votes.
+/// Polling interval while waiting for a new member to become a voter.
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// Why the members were not changed.
+/// An error from a membership change.
 #[derive(Debug, thiserror::Error)]
 pub enum ChangeError {
-    /// The change makes no sense, or would stop the quorum.
+    /// The change is invalid, or would make the quorum unavailable.
     #[error("{0}")]
     Refused(String),
-    /// The quorum gave no answer. The change may happen yet.
+    /// The quorum did not respond. The change may still take effect.
     #[error(transparent)]
     Coordination(#[from] CoordinationError),
 }
 
 impl ChangeError {
-    /// The stable code.
+    /// Returns the stable error code.
     pub fn code(&self) -> Code {
         match self {
             Self::Refused(_) => Code::QuorumChangeRefused,
@@ -34,11 +35,13 @@ impl ChangeError {
 }
 
 impl QuorumClient {
-    /// Makes the only endpoint, which has an empty log, a quorum of one.
+    /// Initialises a single-member quorum at the only endpoint, whose log must be empty.
     pub async fn init(&self) -> Result<(), ChangeError> {
         let config = &self.0.config;
         let [address] = config.endpoints.as_slice() else {
-            return Err(ChangeError::Refused("a quorum of one has one endpoint".to_owned()));
+            return Err(ChangeError::Refused(
+                "a single-member quorum must have exactly one endpoint".to_owned(),
+            ));
         };
         let call =
             config.access.admin_request(Call { op: Some(Op::Init(Empty {})), ..Call::default() });
@@ -47,19 +50,20 @@ impl QuorumClient {
         Ok(self.members().await.map(drop)?)
     }
 
-    /// Adds the process at `address`, which has an empty log. Returns when it votes, however long that takes.
+    /// Adds the process at `address`, whose log must be empty. Waits indefinitely until it is a
+    /// voter.
     pub async fn add(&self, address: &str) -> Result<(), ChangeError> {
         self.admit(address, 0).await
     }
 
-    /// Adds the process at `address`, and then removes the member `old`: an address, or an identity in hexadecimal.
-    /// Without `address`, the new one is where the old one was.
+    /// Adds the process at `address`, and then removes the member `old`, given as an address or a
+    /// hexadecimal id. `address` defaults to the old member's address.
     pub async fn replace(&self, old: &str, address: Option<&str>) -> Result<(), ChangeError> {
         let old = self.member(old).await?;
         self.admit(address.unwrap_or(&old.address), old.id).await
     }
 
-    /// Removes a member, given by its address or its identity in hexadecimal.
+    /// Removes a member, given as an address or a hexadecimal id.
     pub async fn remove(&self, member: &str) -> Result<(), ChangeError> {
         let id = self.member(member).await?.id;
         accepted(self.call(Op::Remove(id)).await?).map(drop)
@@ -76,7 +80,7 @@ impl QuorumClient {
         match named.pop() {
             Some(member) if named.is_empty() => Ok(member),
             Some(_) => Err(ChangeError::Refused(format!(
-                "two members have the address {name}; give the id"
+                "two members have the address {name}; specify the member id instead"
             ))),
             None => Err(ChangeError::Refused(format!("{name} is not a member"))),
         }
@@ -94,7 +98,9 @@ impl QuorumClient {
                 members => members?,
             };
             let Some(new) = members.iter().find(|member| Some(member.id) == id) else {
-                return Err(ChangeError::Refused(format!("{address} was removed meanwhile")));
+                return Err(ChangeError::Refused(format!(
+                    "{address} was removed while it was being added"
+                )));
             };
             if new.is_voter && members.iter().all(|member| member.id != replaces) {
                 return Ok(());

@@ -1,4 +1,4 @@
-//! One call, repeated under the same id until a leader answers it.
+//! Retries a call under the same request id until a leader responds.
 
 use super::{QuorumClient, finder::Leader};
 use crate::{
@@ -13,7 +13,7 @@ use std::{sync::atomic::Ordering, time::Duration};
 use tokio::time::{sleep, timeout};
 use tonic::{Code, Status};
 
-/// Pause before the same leader is asked again. A new one is asked at once.
+/// Delay before retrying with the same leader. A new leader is tried immediately.
 const PAUSE: Duration = Duration::from_millis(50);
 
 impl QuorumClient {
@@ -27,10 +27,10 @@ impl QuorumClient {
         self.0.quorum.store(answer.quorum, Ordering::Relaxed);
         match answer.outcome() {
             Outcome::LeaseGone => Err(CoordinationError::LeaseGone(LeaseId(answer.lease))),
-            Outcome::Forgotten => {
-                Err(unavailable("the outcome of the request is not known any more"))
+            Outcome::Forgotten => Err(unavailable("the outcome of the request is no longer known")),
+            Outcome::Unspecified => {
+                Err(unavailable("the leader sent a response from a newer version"))
             }
-            Outcome::Unspecified => Err(unavailable("the leader's answer is of a later version")),
             _ => Ok(answer),
         }
     }
@@ -51,10 +51,10 @@ impl QuorumClient {
             metrics::counter!("ax_quorum_retries_total").increment(1);
             leader = self.leader().await?;
         }
-        Err(unavailable("another quorum was founded meanwhile"))
+        Err(unavailable("a new quorum was formed during the request"))
     }
 
-    /// `None`, after a pause, when another attempt may help.
+    /// Makes one attempt. Returns `None`, after a delay, if a retry may succeed.
     async fn attempt(
         &self,
         leader: &Leader,
@@ -68,7 +68,7 @@ impl QuorumClient {
         match leader.connection.clone().ask(request).await.map_err(|status| failure(&status)) {
             Ok(answer) => Ok(Some(answer.into_inner())),
             Err(error) if error.is_retryable() => {
-                tracing::debug!(%error, leader = leader.address, "asking the quorum again");
+                tracing::debug!(%error, leader = leader.address, "retrying the quorum request");
                 sleep(PAUSE).await;
                 Ok(None)
             }
@@ -79,8 +79,9 @@ impl QuorumClient {
     async fn leader(&self) -> Result<Leader, CoordinationError> {
         let mut reports = self.0.reports.clone();
         let known = reports.wait_for(|now| now.leader().is_some() || now.all_refuse()).await;
-        let known = known
-            .map_err(|_| CoordinationError::Broken("the client's runtime has ended".to_owned()))?;
+        let known = known.map_err(|_| {
+            CoordinationError::Broken("the client's runtime has shut down".to_owned())
+        })?;
         known.leader().ok_or_else(|| known.error())
     }
 
@@ -93,7 +94,10 @@ impl QuorumClient {
 pub(super) fn failure(status: &Status) -> CoordinationError {
     match status.code() {
         Code::Unauthenticated | Code::InvalidArgument | Code::Unimplemented | Code::OutOfRange => {
-            CoordinationError::Broken(format!("the quorum refuses us: {}", reason(status)))
+            CoordinationError::Broken(format!(
+                "the quorum rejected this client: {}",
+                reason(status)
+            ))
         }
         _ => CoordinationError::Unavailable(reason(status)),
     }

@@ -1,5 +1,6 @@
-//! Finds the leader. A client listens to every member, and a new leader announces itself. So a call that hangs on a
-//! leader that is paused or cut off moves on at once, without a timeout of its own.
+//! Leader discovery. A client subscribes to every member's status, and a new leader announces
+//! itself. A call that is stuck on a paused or partitioned leader therefore fails over immediately,
+//! without needing its own timeout.
 
 use super::ClientConfig;
 use crate::{
@@ -22,19 +23,19 @@ use tokio::{
 use tokio_util::task::AbortOnDropHandle;
 use tonic::{Code, Status};
 
-/// Pause before a member is asked again that does not answer.
+/// Delay before reconnecting to an unresponsive member.
 const PAUSE: Duration = Duration::from_millis(200);
 
 type Report = Result<(Description, Connection), Status>;
 
-/// The last word from each address.
+/// The latest report from each address.
 #[derive(Default)]
 pub(super) struct Reports {
     by_address: BTreeMap<String, Report>,
     num_asked: usize,
 }
 
-/// A member that says that it leads.
+/// A member that reports itself as leader.
 pub(super) struct Leader {
     pub(super) address: String,
     pub(super) connection: Connection,
@@ -44,7 +45,8 @@ pub(super) struct Leader {
 }
 
 impl Reports {
-    /// The one with the latest term; at its own address if it answers there, since another may be a load balancer's.
+    /// Returns the leader with the highest term. Prefers its advertised address, because any other
+    /// may be a load balancer.
     pub(super) fn leader(&self) -> Option<Leader> {
         let answers = self
             .by_address
@@ -63,7 +65,8 @@ impl Reports {
         })
     }
 
-    /// Whether all refuse this client, so that waiting cannot help.
+    /// Checks whether every address rejects this client's credentials, so that waiting is
+    /// pointless.
     pub(super) fn all_refuse(&self) -> bool {
         let failures = self.by_address.values().filter_map(|report| report.as_ref().err());
         self.num_asked > 0
@@ -71,26 +74,27 @@ impl Reports {
                 == self.num_asked
     }
 
-    /// Why there is no leader to ask.
+    /// Returns an error that explains why no leader is available.
     pub(super) fn error(&self) -> CoordinationError {
         let reasons = self.by_address.iter().map(|(address, report)| match report {
             Ok((said, _)) if said.waits_for.is_empty() => format!("; {address} is up"),
-            Ok((said, _)) => format!("; {address} waits for {}", said.waits_for),
+            Ok((said, _)) => format!("; {address} is waiting for {}", said.waits_for),
             Err(status) => format!("; {address}: {}", reason(status)),
         });
         let reasons: String = reasons.collect();
         match self.all_refuse() {
-            true => CoordinationError::Broken(format!("the quorum refuses us{reasons}")),
+            true => CoordinationError::Broken(format!("the quorum rejected this client{reasons}")),
             false => {
-                CoordinationError::Unavailable(format!("no leader of the quorum answers{reasons}"))
+                CoordinationError::Unavailable(format!("no quorum leader is responding{reasons}"))
             }
         }
     }
 }
 
-/// Listens to the endpoints and to the members that they name. Only a leader's word drops a member.
+/// Subscribes to the endpoints and the members that they list. Only a leader's report can remove a
+/// member from that set.
 pub(super) async fn run(config: ClientConfig, reports: watch::Sender<Reports>) {
-    let (sender, mut news) = mpsc::channel(1); // this task never keeps a listener waiting
+    let (sender, mut news) = mpsc::channel(1); // this task never blocks a listener for long
     let mut wanted: BTreeSet<String> = config.endpoints.iter().cloned().collect();
     let mut listeners = BTreeMap::new();
     loop {

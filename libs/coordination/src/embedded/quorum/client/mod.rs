@@ -1,4 +1,4 @@
-//! The store as every process sees it, also one that runs a member.
+//! The quorum client. Every process uses it, including those that run a member.
 
 mod admin;
 mod call;
@@ -24,26 +24,26 @@ use std::{
 };
 use tokio_util::task::AbortOnDropHandle;
 
-/// The settings of a client.
+/// Client settings.
 #[derive(Clone)]
 pub struct ClientConfig {
-    /// Addresses of members, as `host:port`. One that answers is enough: it names the others.
+    /// Member addresses, as `host:port`. One reachable member is enough to discover the rest.
     pub endpoints: Vec<String>,
-    /// What it shows.
+    /// The client's credentials.
     pub access: Access,
-    /// A call is repeated for so long; then it is [`CoordinationError::Unavailable`].
+    /// How long a call is retried before it fails with [`CoordinationError::Unavailable`].
     pub timeout: Duration,
 }
 
 impl ClientConfig {
-    /// With the usual timeout.
+    /// Creates a configuration with the default timeout.
     pub fn new(endpoints: Vec<String>, access: Access) -> Self {
         Self { endpoints, access, timeout: Duration::from_secs(5) }
     }
 }
 
-/// A client of a quorum. Calls and watches go on across a change of the leader, and a write takes effect at most once.
-/// Cheap to clone.
+/// A quorum client. Calls and watches survive leader changes, and a write takes effect at most
+/// once. Cheap to clone.
 #[derive(Clone)]
 pub struct QuorumClient(Arc<Inner>);
 
@@ -51,14 +51,14 @@ struct Inner {
     config: ClientConfig,
     id: u64,
     sequence: AtomicU64,
-    /// The quorum that answered last, and so the one whose revisions the caller knows.
+    /// The id of the quorum that responded last, to which the caller's revisions refer.
     quorum: AtomicU64,
     reports: tokio::sync::watch::Receiver<Reports>,
     _finder: AbortOnDropHandle<()>,
 }
 
 impl QuorumClient {
-    /// Begins to look for the leader. Has to be called within a tokio runtime.
+    /// Creates a client and starts leader discovery. Must be called within a tokio runtime.
     pub fn new(config: ClientConfig) -> Self {
         let (sender, reports) = tokio::sync::watch::channel(Reports::default());
         let _finder = AbortOnDropHandle::new(tokio::spawn(finder::run(config.clone(), sender)));
@@ -66,7 +66,8 @@ impl QuorumClient {
         Self(Arc::new(Inner { config, id: new_id(), sequence, quorum, reports, _finder }))
     }
 
-    /// Returns once a leader has answered. [`CoordinationError::Broken`] when all endpoints refuse the password.
+    /// Creates a client and waits for a leader to respond. Fails with [`CoordinationError::Broken`]
+    /// if all endpoints reject the password.
     pub async fn connect(config: ClientConfig) -> Result<Self, CoordinationError> {
         let client = Self::new(config);
         client.members().await?;
@@ -94,7 +95,9 @@ impl Coordination for QuorumClient {
             Outcome::Done => Ok(CasOutcome::Done(Revision(answer.revision))),
             Outcome::Conflict => Ok(CasOutcome::Conflict(answer.entries.pop().map(Into::into))),
             Outcome::GuardLost => Err(CoordinationError::GuardLost { key }),
-            other => Err(CoordinationError::Broken(format!("the leader answered {other:?}"))),
+            other => Err(CoordinationError::Broken(format!(
+                "unexpected response from the leader: {other:?}"
+            ))),
         }
     }
 
@@ -118,7 +121,7 @@ impl Coordination for QuorumClient {
         Ok(Box::new(watch::QuorumWatch::new(self.clone(), prefix, from)))
     }
 
-    /// There is no quota, but callers learn from this whether the store answers.
+    /// Returns no usage, because there is no quota. Callers still use this as a health check.
     async fn usage(&self) -> Result<Option<Usage>, CoordinationError> {
         self.members().await.map(|_| None)
     }

@@ -1,4 +1,5 @@
-//! The quorum as its members describe it. It needs no leader, since it is wanted most when there is none.
+//! Quorum status, as reported by the members. It works without a leader, which is when it is needed
+//! most.
 
 use super::QuorumClient;
 use crate::embedded::quorum::{
@@ -8,52 +9,52 @@ use crate::embedded::quorum::{
 use futures::future::join_all;
 use std::collections::BTreeMap;
 
-/// The members, and the endpoints that are none.
+/// The status of all members, and of endpoints that are not members.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct QuorumStatus {
-    /// Identity of the quorum; `None` when nobody who answers belongs to one.
+    /// The quorum id, or `None` if no reachable process belongs to a quorum.
     pub id: Option<u64>,
     /// The Raft term.
     pub term: u64,
-    /// In the order of their addresses.
+    /// The members and endpoints, sorted by address.
     pub members: Vec<MemberStatus>,
 }
 
-/// A member, or an endpoint.
+/// The status of a member or endpoint.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MemberStatus {
-    /// Its identity in the quorum.
+    /// The member id, or `None` for a non-member.
     pub id: Option<u64>,
-    /// Where it is reached.
+    /// The network address.
     pub address: String,
-    /// What it is to the quorum.
+    /// The role in the quorum.
     pub role: MemberRole,
-    /// Index of the last entry that it has applied, if it answers.
+    /// Index of the last applied entry, if the member is reachable.
     pub applied: Option<u64>,
-    /// What is wrong with it, for people.
+    /// A human-readable description of any problem.
     pub problem: Option<String>,
 }
 
-/// What a process is to the quorum.
+/// A process's role in the quorum.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MemberRole {
-    /// The voter that answers clients.
+    /// The voter that serves clients.
     Leader,
     /// Any other voter.
     Voter,
-    /// It gets the log, and does not vote yet.
+    /// A member that receives the log but does not vote yet.
     Learner,
-    /// An endpoint that is no member.
+    /// An endpoint that is not a member.
     Outside,
 }
 
 impl QuorumStatus {
-    /// The member that leads.
+    /// Returns the leader, if there is one.
     pub fn leader(&self) -> Option<&MemberStatus> {
         self.members.iter().find(|member| member.role == MemberRole::Leader)
     }
 
-    /// Whether there is a leader, and no member has a problem.
+    /// Checks whether there is a leader and no member has a problem.
     pub fn is_healthy(&self) -> bool {
         let is_well =
             |member: &MemberStatus| member.role == MemberRole::Outside || member.problem.is_none();
@@ -64,7 +65,7 @@ impl QuorumStatus {
 type Answers = BTreeMap<String, Result<Description, String>>;
 
 impl QuorumClient {
-    /// Asks the endpoints, and the members that they name.
+    /// Queries the endpoints and the members that they list.
     pub async fn status(&self) -> QuorumStatus {
         let config = &self.0.config;
         let (mut answers, mut unasked) = (Answers::new(), config.endpoints.clone());
@@ -96,14 +97,14 @@ impl QuorumClient {
     }
 }
 
-/// Members can only be changed through a leader.
+/// Extends advice to change the membership with a reminder that this needs a leader.
 fn defer_change_of_members(member: &mut MemberStatus) {
     if let Some(problem) = member.problem.as_mut().filter(|it| it.contains("`ax quorum ")) {
-        *problem += ", but first bring back a majority, because that command needs a leader";
+        *problem += ", but restore a majority first, because that command needs a leader";
     }
 }
 
-/// Whether so many voters have lost their logs that the others can never elect a leader again.
+/// Checks whether so many voters have lost their logs that the rest can never elect a leader.
 fn is_majority_lost(answers: &Answers, best: &Description) -> bool {
     let voters = || best.members.iter().filter(|member| member.is_voter);
     let has_lost_log = |member: &&Member| matches!(answers.get(&member.address), Some(Ok(said)) if said.id != member.id);
@@ -129,8 +130,9 @@ fn inside(
     let mut status = MemberStatus { id: Some(member.id), role, ..outside(&member.address, answer) };
     if answer.as_ref().is_ok_and(|said| said.id != member.id) {
         status.problem = Some(if is_majority_lost {
-            "has lost its log, and too few logs are left for a majority. Stop all coordinators, delete `coordination/` in \
-             the data directory of each, and start them again. The new quorum is filled from the object store"
+            "has lost its log, and too few logs are left for a majority. Stop all coordinators, \
+             delete `coordination/` in each one's data directory, and restart them. The new \
+             quorum is restored from the object store"
                 .to_owned()
         } else {
             format!("has lost its log; run `ax quorum replace {}`", member.address)
@@ -142,7 +144,7 @@ fn inside(
 fn outside(address: &str, answer: &Result<Description, String>) -> MemberStatus {
     let problem = match answer {
         Ok(said) if said.waits_for.is_empty() => None,
-        Ok(said) => Some(format!("waits for {}", said.waits_for)),
+        Ok(said) => Some(format!("waiting for {}", said.waits_for)),
         Err(why) => Some(format!("unreachable: {why}")),
     };
     let applied = answer.as_ref().ok().map(|said| said.applied);

@@ -1,4 +1,5 @@
-//! A watch is a series of long polls. All members have the same revisions, so any leader answers the next one.
+//! Watches, implemented as long polls. All members share the same revisions, so any leader can
+//! serve the next poll.
 
 use super::QuorumClient;
 use crate::{
@@ -11,7 +12,8 @@ use tokio_util::task::AbortOnDropHandle;
 pub(super) struct QuorumWatch {
     client: QuorumClient,
     poll: Poll,
-    /// It outlives a cancelled call, so that an impatient caller gets on, too.
+    /// The poll in flight. It outlives a cancelled call, so callers with short timeouts make
+    /// progress.
     pending: Option<AbortOnDropHandle<Result<Answer, CoordinationError>>>,
 }
 

@@ -1,4 +1,4 @@
-//! The leader's answers to its clients.
+//! The leader's handling of client requests.
 
 use super::Shared;
 use crate::{
@@ -87,8 +87,8 @@ impl Shared {
         })
     }
 
-    /// Changes need no confirmation of the lead, since only committed ones are applied. That a revision does not exist
-    /// needs one.
+    /// Serves a long poll. Returning changes needs no leadership confirmation, because only
+    /// committed changes are applied. Reporting that a revision does not exist does need it.
     async fn poll(&self, poll: Poll) -> Result<Answer, CoordinationError> {
         let (handle, deadline) = (&self.handle, Instant::now() + HOLD);
         let seen = Revision(poll.from.saturating_sub(1));
@@ -120,7 +120,7 @@ impl From<Outcome> for Answer {
     }
 }
 
-/// Whatever is wrong with this member, the next leader may answer.
+/// Maps any error to `Unavailable`, because the next leader may be able to serve the request.
 pub(super) fn unavailable(error: CoordinationError) -> Status {
     match error {
         CoordinationError::Unavailable(why) => Status::unavailable(why),
@@ -149,7 +149,7 @@ fn members(view: &mut View<'_>) -> Answer {
 
 fn once(id: Option<RequestId>) -> Result<OnceCommand, Status> {
     let RequestId { client, sequence, attempt, after } =
-        id.ok_or_else(|| Status::invalid_argument("a write needs an id"))?;
+        id.ok_or_else(|| Status::invalid_argument("a write must have a request id"))?;
     let request = RequestImage { client, sequence, attempt, effect: None };
     Ok(OnceCommand { request, after, write: None, grant: None })
 }

@@ -1,4 +1,4 @@
-//! An operator's changes of the members. Each can be asked for again without harm.
+//! Membership changes requested by an operator. Each is idempotent.
 
 use super::{Shared, calls::unavailable};
 use crate::embedded::{
@@ -14,7 +14,8 @@ use tokio::time::{Instant, sleep};
 use tonic::Status;
 
 impl Shared {
-    /// The leader itself asks for the new member's identity, which shows that it can reach it.
+    /// Adds a member. The leader fetches the new member's id itself, which proves that it is
+    /// reachable.
     pub(super) async fn add(&self, Add { address, replaces }: Add) -> Result<Answer, Status> {
         let new = match self.config.access.describe(&address).await {
             Ok(new) => new,
@@ -32,7 +33,7 @@ impl Shared {
         let is_member = new.quorum == own.quorum && own.members.iter().any(|old| old.id == new.id);
         if new.applied > 0 && !is_member {
             return Ok(refused(format!(
-                "{address} has a log already; start it with an empty folder"
+                "{address} already has a log; start it with an empty directory"
             )));
         }
         let learner = MemberImage { id: new.id, address, is_voter: false, replaces };
@@ -40,7 +41,7 @@ impl Shared {
         Ok(Answer { members, ..self.change(move |node| node.add(learner)).await? })
     }
 
-    /// Only voters count as up that are heard after the request came.
+    /// Removes a member. A voter is considered up only if it responds after this request arrives.
     pub(super) async fn remove(&self, id: u64) -> Result<Answer, Status> {
         let since = self.handle.run(|node| node.num_ticks()).await.map_err(unavailable)?;
         self.change(move |node| node.remove(id, since + 1)).await
@@ -49,11 +50,13 @@ impl Shared {
     pub(super) async fn init(&self) -> Answer {
         let own = self.description();
         if own.applied > 0 || own.is_claimed {
-            return refused("a quorum exists already".to_owned());
+            return refused("a quorum already exists".to_owned());
         }
         if own.endpoints.iter().any(|endpoint| *endpoint != own.address) {
             return refused(
-                "several endpoints found a quorum by themselves, once all of them run".to_owned(),
+                "several endpoints are configured; they form a quorum automatically once all of \
+                 them are running"
+                    .to_owned(),
             );
         }
         self.found(vec![own]).await;
@@ -70,12 +73,18 @@ impl Shared {
             match self.handle.run(step.clone()).await.map_err(unavailable)? {
                 Step::Done => return Ok(Outcome::Done.into()),
                 Step::Refused(why) => return Ok(refused(why)),
-                Step::NotLeader => return Err(Status::unavailable("it does not lead")),
+                Step::NotLeader => {
+                    return Err(Status::unavailable("this member is not the leader"));
+                }
                 Step::Pending | Step::NoMajority if Instant::now() < deadline => sleep(tick).await,
-                Step::Pending => return Err(Status::unavailable("a change is not committed yet")),
+                Step::Pending => {
+                    return Err(Status::unavailable(
+                        "a membership change has not been committed yet",
+                    ));
+                }
                 Step::NoMajority => {
-                    let why =
-                        "no majority of the other voters answers; first remove those that are down";
+                    let why = "too few of the other voters are responding to form a majority; \
+                               remove the unavailable ones first";
                     return Ok(refused(why.to_owned()));
                 }
             }

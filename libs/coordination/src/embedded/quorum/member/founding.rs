@@ -1,13 +1,15 @@
-//! How a quorum begins. It takes an answer of *every* endpoint: whoever is silent may belong to one already.
+//! Quorum bootstrap. *Every* endpoint must respond, because an unreachable one may already belong
+//! to a quorum.
 //!
-//! | own log | the other endpoints | what happens |
+//! | local log | other endpoints | result |
 //! |---|---|---|
-//! | any | one is silent, or has a log; or a quorum sends messages to one | it waits |
-//! | of an only voter | all are empty, or there are none | it becomes a quorum of one, with its data |
-//! | empty | all are empty, and name the same endpoints | the first of them founds a quorum of all |
-//! | empty | there are none | it waits for an operator: it may have lost the disk of a quorum that has grown |
+//! | any | one is unreachable, has a log, or receives messages from a quorum | wait |
+//! | a sole voter's | all are empty, or there are none | become a single-member quorum, keeping the data |
+//! | empty | all are empty and list the same endpoints | the first endpoint forms a quorum of all of them |
+//! | empty | there are none | wait for an operator: this may be a member of a quorum that has since grown, with a lost disk |
 //!
-//! The first snapshot names the identities of all founders, so nothing is committed before a majority has it.
+//! The first snapshot lists the ids of all initial members, so nothing is committed until a
+//! majority has it.
 
 use super::Shared;
 use crate::embedded::{
@@ -18,10 +20,11 @@ use futures::future::join_all;
 use std::{sync::Arc, time::Duration};
 use tokio::time::sleep;
 
-/// Time between two rounds of questions.
+/// Interval between polling rounds.
 const PAUSE: Duration = Duration::from_millis(200);
 
-/// Rounds in a row that must allow it: time for members that are not among the endpoints to make themselves heard.
+/// Number of consecutive rounds that must allow bootstrapping. This gives members that are not
+/// among the endpoints time to make contact.
 const ROUNDS: u32 = 3;
 
 /// Runs until the log belongs to a quorum.
@@ -63,7 +66,7 @@ async fn ask_others(shared: &Shared) -> Result<Vec<Description>, String> {
         config.endpoints.iter().filter(|other| **other != config.address).collect();
     let answers = join_all(others.iter().map(|other| config.access.describe(other))).await;
     if let Some(member) = answers.iter().flatten().find(|other| other.quorum != 0) {
-        return Ok(vec![member.clone()]); // that decides it
+        return Ok(vec![member.clone()]); // a quorum already exists
     }
     let checked = others.into_iter().zip(answers).map(|(address, answer)| match answer {
         Ok(other) if other.address == *address => Ok(other),
@@ -73,7 +76,7 @@ async fn ask_others(shared: &Shared) -> Result<Vec<Description>, String> {
     checked.collect()
 }
 
-/// The first voters, if this process is to found a quorum; or what it waits for.
+/// Returns the initial voters if this process should form a quorum, or else the reason for waiting.
 fn founders(own: Description, mut others: Vec<Description>) -> Result<Vec<Description>, String> {
     let address = &own.address;
     if let Some(other) = others.iter().find(|other| other.applied > 0) {
@@ -81,7 +84,8 @@ fn founders(own: Description, mut others: Vec<Description>) -> Result<Vec<Descri
     }
     if own.is_claimed || others.iter().any(|other| other.is_claimed) {
         return Err(format!(
-            "`ax quorum replace {address}`: a quorum exists that the endpoints do not show"
+            "`ax quorum replace {address}`: a quorum exists, but none of the endpoints belongs \
+             to it"
         ));
     }
     if own.applied > 0 {
@@ -93,23 +97,29 @@ fn founders(own: Description, mut others: Vec<Description>) -> Result<Vec<Descri
         );
     }
     if let Some(other) = others.iter().find(|other| other.endpoints != own.endpoints) {
-        return Err(format!("the same `coordination.endpoints` here and at {}", other.address));
+        return Err(format!(
+            "`coordination.endpoints` to be the same here and at {}",
+            other.address
+        ));
     }
     if let Some(first) = own.endpoints.first().filter(|first| *first != address) {
-        return Err(format!("{first} to found the quorum"));
+        return Err(format!("{first} to form the quorum"));
     }
     others.push(own);
     Ok(others)
 }
 
-/// What it takes to get into the quorum of `other`.
+/// Describes the step needed to join the quorum of `other`.
 fn admission(own: &Description, other: &Description) -> String {
     if own.applied > 0 {
-        format!("an empty folder: it has a log of its own, and so has {}", other.address)
+        format!("an empty directory: both this process and {} already have a log", other.address)
     } else if other.members.iter().any(|member| member.id == own.id) {
         "the quorum's log".to_owned()
     } else if other.members.iter().any(|member| member.address == own.address) {
-        format!("`ax quorum replace {}`: the member at this address had another log", own.address)
+        format!(
+            "`ax quorum replace {}`: the member at this address had a different log",
+            own.address
+        )
     } else {
         format!("`ax quorum add {}`", own.address)
     }

@@ -1,5 +1,6 @@
-//! Sends Raft's messages: one stream to each member, and a connection of its own for each snapshot. A member that is
-//! slow or away loses messages and holds up nobody; Raft sends again what matters.
+//! Sends Raft messages, using one stream per member and a separate connection for each snapshot.
+//! Messages to a slow or unreachable member are dropped, so it blocks no other member. Raft
+//! retransmits as needed.
 
 use super::Shared;
 use crate::embedded::{
@@ -14,14 +15,15 @@ use tokio::{
 use tokio_stream::{Stream, wrappers::ReceiverStream};
 use tonic::Status;
 
-/// Messages that wait for one member: more than Raft has in flight.
+/// Queue capacity per member. Larger than Raft's limit on in-flight messages.
 const QUEUE: usize = 256;
-/// Pause after a stream broke. Less than an election timeout, so that a member that starts hears its leader in time.
+/// Delay after a stream breaks. Shorter than an election timeout, so that a starting member hears
+/// from the leader in time.
 const PAUSE: Duration = Duration::from_millis(50);
-/// Longest transfer of a snapshot. Pings end it sooner when the receiver is gone.
+/// Timeout for a snapshot transfer. Keep-alive pings abort it sooner if the receiver is gone.
 const SNAPSHOT_WITHIN: Duration = Duration::from_secs(300);
 
-/// Sorts messages to their links, until the driver ends.
+/// Routes messages to their links until the driver stops.
 pub(super) async fn route(shared: Arc<Shared>, mut outgoing: mpsc::Receiver<Outgoing>) {
     let mut links: HashMap<u64, Link> = HashMap::new();
     while let Some(next) = outgoing.recv().await {
@@ -36,7 +38,7 @@ pub(super) async fn route(shared: Arc<Shared>, mut outgoing: mpsc::Receiver<Outg
     }
 }
 
-/// One stream, and the pause after its end.
+/// One stream to a member, including the delay after it closes.
 struct Link {
     queue: mpsc::Sender<Envelope>,
     task: tokio::task::JoinHandle<()>,
@@ -47,7 +49,7 @@ impl Link {
         let (queue, envelopes) = mpsc::channel(QUEUE);
         let task = tokio::spawn(async move {
             if let Err(status) = deliver(&shared, &address, ReceiverStream::new(envelopes)).await {
-                tracing::debug!(address, reason = reason(&status), "a member cannot be reached");
+                tracing::debug!(address, reason = reason(&status), "a member is unreachable");
                 metrics::counter!("ax_quorum_link_failures_total", "member" => address)
                     .increment(1);
             }
@@ -62,11 +64,11 @@ async fn send_snapshot(shared: Arc<Shared>, outgoing: Outgoing) {
     let (to, address) = (outgoing.message.to, outgoing.address.clone());
     let envelope = tokio_stream::once(Envelope::new(&shared.config.address, outgoing));
     let sent = timeout(SNAPSHOT_WITHIN, deliver(&shared, &address, envelope)).await;
-    let sent = sent.unwrap_or_else(|_| Err(Status::deadline_exceeded("it takes too long")));
+    let sent = sent.unwrap_or_else(|_| Err(Status::deadline_exceeded("the transfer timed out")));
     match &sent {
         Ok(()) => metrics::counter!("ax_quorum_snapshots_sent_total").increment(1),
         Err(status) => {
-            tracing::warn!(address, reason = reason(status), "a snapshot did not reach its member");
+            tracing::warn!(address, reason = reason(status), "cannot send a snapshot to a member");
             sleep(10 * PAUSE).await;
         }
     }

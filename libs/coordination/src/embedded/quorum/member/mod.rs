@@ -1,4 +1,4 @@
-//! One member: the store's driver, and around it a listener and links to the others.
+//! A quorum member: the store's driver, a listener, and links to the other members.
 
 mod calls;
 mod changes;
@@ -26,31 +26,33 @@ use tokio::{
     time::{Instant, sleep, timeout},
 };
 
-/// Messages that wait to be sorted to their links, which never blocks.
+/// Capacity of the queue of messages waiting to be routed. Routing never blocks.
 const OUTBOX: usize = 4_096;
 
-/// Longest wait for another leader at an orderly end: this time, or so many ticks if they take longer.
+/// How long a graceful shutdown waits for a new leader: this duration or `HAND_OVER_TICKS` ticks,
+/// whichever is longer.
 const HAND_OVER_WITHIN: Duration = Duration::from_secs(2);
 const HAND_OVER_TICKS: u32 = 50;
 
-/// The settings of a member.
+/// Member settings.
 #[derive(Clone)]
 pub struct MemberConfig {
-    /// Its log. That of an [`EmbeddedStore`](crate::embedded::EmbeddedStore) becomes a quorum of one.
+    /// Log settings. The log of an existing [`EmbeddedStore`](crate::embedded::EmbeddedStore)
+    /// becomes a single-member quorum.
     pub store: EmbeddedConfig,
-    /// Where the others reach it, as `host:port`.
+    /// The advertised address, as `host:port`.
     pub address: String,
-    /// Addresses of all that are to found the quorum. Without effect once the log belongs to one.
+    /// Addresses of all initial members. Ignored once the log belongs to a quorum.
     pub endpoints: Vec<String>,
-    /// What it shows and asks for.
+    /// The credentials that the member presents and requires.
     pub access: Access,
 }
 
 impl MemberConfig {
-    /// The usual silence of a leader after which another one is elected.
+    /// Default time without contact from the leader before a new one is elected.
     pub const ELECTION_TIMEOUT: Duration = Duration::from_millis(80);
 
-    /// A member with its log in `dir` that lets everybody in.
+    /// Returns the settings for a member with its log in `dir` and no authentication.
     pub fn new(
         dir: impl Into<PathBuf>,
         address: String,
@@ -65,27 +67,29 @@ impl MemberConfig {
     }
 }
 
-/// A running member. To drop it is like a crash; [`close`](Self::close) is the orderly end.
+/// A running member. Dropping it behaves like a crash. Call [`close`](Self::close) to shut down
+/// gracefully.
 pub struct Member {
     driver: Driver,
     shared: Arc<Shared>,
-    /// Its own, so that other work of the process delays no heartbeat. `None` only while it is dropped.
+    /// A dedicated runtime, so that other work cannot delay heartbeats. `None` only during drop.
     runtime: Option<Runtime>,
 }
 
-/// What the tasks of a member have in common.
+/// State shared by a member's tasks.
 struct Shared {
     handle: Handle,
     config: MemberConfig,
-    /// When a message for another identity last came.
+    /// When a message addressed to a different member id last arrived.
     claimed_at: watch::Sender<Option<Instant>>,
-    /// What it waits for while it has no quorum.
+    /// The reason for waiting, while the member has no quorum.
     founding: watch::Sender<String>,
 }
 
 impl Member {
-    /// Opens the log and serves on `listener`, without waiting for other members. Fails as
-    /// [`EmbeddedStore::open`](crate::embedded::EmbeddedStore::open) does, and for the log of another address.
+    /// Opens the log and serves on `listener`, without waiting for other members. Fails in the same
+    /// cases as [`EmbeddedStore::open`](crate::embedded::EmbeddedStore::open), and if the log
+    /// belongs to another address.
     pub async fn start(
         mut config: MemberConfig,
         listener: TcpListener,
@@ -120,24 +124,25 @@ impl Member {
         Ok(member)
     }
 
-    /// What keeps it from being a voter that has a leader and has caught up, if anything.
+    /// Returns the reason for waiting, or `None` if the member is an up-to-date voter with a
+    /// leader.
     pub fn waits_for(&self) -> Option<String> {
         self.shared.waits_for(&self.shared.standing())
     }
 
-    /// Whether it leads, as far as it knows.
+    /// Checks whether the member considers itself the leader.
     pub fn leads(&self) -> bool {
         self.shared.handle.standing.borrow().serves
     }
 
-    /// Returns when the member has ended, as it does when its log is damaged.
+    /// Waits until the member has stopped, for example because its log is corrupt.
     pub async fn ended(&self) -> CoordinationError {
         let mut health = self.shared.handle.health.clone();
         let _ = health.wait_for(|now| matches!(now, Health::Failed(_) | Health::Closed)).await;
         health.borrow().error()
     }
 
-    /// Hands the lead over if it has it, and closes the log. It stays a member.
+    /// Hands over leadership if necessary, and closes the log. The member stays in the quorum.
     pub async fn close(&self) {
         let hand_over = async {
             while matches!(self.shared.handle.run(Node::hand_over).await, Ok(false)) {
@@ -146,7 +151,7 @@ impl Member {
         };
         let within = HAND_OVER_WITHIN.max(HAND_OVER_TICKS * self.shared.config.store.tick);
         if self.leads() && timeout(within, hand_over).await.is_err() {
-            tracing::warn!("no other member took the lead of the quorum");
+            tracing::warn!("no other member took over as quorum leader");
         }
         self.driver.close().await;
     }
@@ -161,5 +166,5 @@ impl Drop for Member {
 }
 
 fn broken(error: io::Error) -> CoordinationError {
-    CoordinationError::Broken(format!("the member cannot start: {error}"))
+    CoordinationError::Broken(format!("cannot start the quorum member: {error}"))
 }

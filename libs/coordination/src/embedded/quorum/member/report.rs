@@ -1,4 +1,4 @@
-//! What a member says of itself: to clients, in its log, and in metrics.
+//! Reports a member's status to clients, logs and metrics.
 
 use super::Shared;
 use crate::embedded::{
@@ -34,12 +34,12 @@ impl Shared {
 
     pub(super) fn waits_for(&self, standing: &Standing) -> Option<String> {
         if let Health::Recovering(why) | Health::Failed(why) = &*self.handle.health.borrow() {
-            return Some(format!("its disk: {why}"));
+            return Some(format!("its disk to recover: {why}"));
         }
         let what = match standing.members.iter().find(|member| member.id == standing.id) {
             None if standing.quorum == 0 => return Some(self.founding.borrow().clone()),
-            None => "its end: it was removed from the quorum",
-            Some(_) if standing.leader == 0 => "a leader of the quorum",
+            None => "shutdown: it was removed from the quorum",
+            Some(_) if standing.leader == 0 => "a quorum leader",
             Some(own) if !own.is_voter || standing.is_behind => "the rest of the quorum's log",
             Some(_) => return None,
         };
@@ -47,7 +47,7 @@ impl Shared {
     }
 }
 
-/// Logs changes and keeps the gauges, until the driver ends.
+/// Logs changes and updates the gauges until the driver stops.
 pub(super) async fn run(shared: Arc<Shared>) {
     let mut changes = shared.handle.standing.clone();
     let (mut led_term, mut members) = (0, Vec::new());
@@ -70,7 +70,7 @@ pub(super) async fn run(shared: Arc<Shared>) {
             tracing::info!(
                 voters = addresses(true),
                 learners = addresses(false),
-                "the quorum's members"
+                "the quorum's membership has changed"
             );
         }
         if let Ok(Err(_)) = timeout(DESCRIBE_EVERY, changes.changed()).await {

@@ -49,7 +49,7 @@ pub(super) async fn serve(shared: Arc<Shared>, listener: TcpListener) {
 
 struct Service(Arc<Shared>);
 
-/// Reports the end of a member's stream, also when its handler is dropped with the connection.
+/// Reports that a member's stream has closed, even if the handler is dropped with the connection.
 struct StreamGuard<'a> {
     shared: &'a Shared,
     from: u64,
@@ -69,7 +69,7 @@ impl Quorum for Service {
     async fn describe(&self, _: Request<Empty>) -> Result<Response<Self::DescribeStream>, Status> {
         let shared = self.0.clone();
         let mut changes = shared.handle.standing.clone();
-        changes.has_changed().map_err(|_| Status::unavailable("it has stopped"))?;
+        changes.has_changed().map_err(|_| Status::unavailable("the member has stopped"))?;
         changes.mark_changed();
         let moments = stream::unfold(changes, |mut changes| async {
             let has_ended = matches!(timeout(DESCRIBE_EVERY, changes.changed()).await, Ok(Err(_)));
@@ -90,11 +90,13 @@ impl Quorum for Service {
             let (quorum, sender) = (envelope.quorum, std::mem::take(&mut envelope.sender));
             if !handle.standing.borrow().accepts(envelope.to, quorum) {
                 claimed_at.send_replace(Some(Instant::now()));
-                return Err(Status::failed_precondition("another log is at this address"));
+                return Err(Status::failed_precondition(
+                    "the member at this address has a different log",
+                ));
             }
             let message = envelope
                 .into_message()
-                .ok_or_else(|| Status::invalid_argument("no raft message"))?;
+                .ok_or_else(|| Status::invalid_argument("not a valid Raft message"))?;
             if message.snapshot.is_none() {
                 guard.get_or_insert_with(|| StreamGuard { shared: &self.0, from: message.from });
             }
@@ -108,14 +110,15 @@ impl Quorum for Service {
             self.0.config.access.admit_admin(&request)?;
         }
         let Call { quorum, id, op } = request.into_inner();
-        let op =
-            op.ok_or_else(|| Status::unimplemented("a call that this version does not know"))?;
+        let op = op.ok_or_else(|| {
+            Status::unimplemented("this version does not support the requested call")
+        })?;
         let serves = {
             let standing = self.0.handle.standing.borrow();
             standing.serves && standing.quorum == quorum
         };
         if !serves && !matches!(op, Op::Init(_)) {
-            return Err(Status::unavailable("it does not lead"));
+            return Err(Status::unavailable("this member is not the leader"));
         }
         let answer = self.0.answer(quorum, id, op).await?;
         Ok(Response::new(Answer { quorum, ..answer }))
