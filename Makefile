@@ -26,11 +26,11 @@ SEEDS ?= 100
 SIMULATE := cargo build --workspace --test simulation && $(TARGET)/debug/simulate
 # DAMAGE=1 selects the scenario in which the bucket loses data and disks fill up.
 SCENARIO_FLAG := $(if $(DAMAGE),--damage)
-# RELEASE=1 optimises the simulator, shares dependencies with `make dist`, and keeps the planted bugs available.
+# RELEASE=1 optimises the simulator, and shares dependencies with `make dist`.
 ifdef RELEASE
-SIMULATE := cargo build --profile dist -p ax -p ax-simulation --bin simulate \
-  --config profile.dist.package.ax-planted.debug-assertions=true && $(TARGET)/dist/simulate
+SIMULATE := cargo build --profile dist -p ax -p ax-simulation --bin simulate && $(TARGET)/dist/simulate
 endif
+PLANTED := tests/planted/build.sh $(if $(RELEASE),--release) && $(TARGET)/planted/simulate
 
 .DEFAULT_GOAL := help
 .PHONY: help install build dist build-budget run test release-check advisories precheck check fuzz simulate planted faults lint deny installable deployable guides test-plugins image package reproducible test-kubernetes test-alerts test-rights watch watch-down pictures lighthouse bench bench-server bench-quorum loadtest cluster cluster-down cluster-status clean
@@ -79,11 +79,11 @@ fuzz: ## Fuzz the parsers of external input, two targets at a time: SECONDS=60 p
 
 simulate: ## Simulate a cluster with injected faults: SEEDS=100, or SEED=7 [BUG=NAME] to trace one seed
 	@tests/servers/install.sh build
-	@$(SIMULATE) $(SCENARIO_FLAG) $(if $(SEED),trace $(SEED) $(BUG),seeds $(SEEDS))
+	@$(if $(BUG),$(PLANTED),$(SIMULATE)) $(SCENARIO_FLAG) $(if $(SEED),trace $(SEED) $(BUG),seeds $(SEEDS))
 
 planted: ## Plant each bug, or BUG=NAME, and print the first simulation seed that finds it
 	@tests/servers/install.sh build
-	@$(SIMULATE) $(SCENARIO_FLAG) planted $(BUG)
+	@$(PLANTED) $(SCENARIO_FLAG) planted $(BUG)
 
 faults: $(if $(AX_BIN),,build) ## Inject faults into real processes and check every response (needs root): FAULTS=100 SEED=1
 	@AX_BIN=$(or $(AX_BIN),$(AX)) tests/cluster/faults.sh "$(FAULTS)" "$(SEED)"

@@ -7,7 +7,7 @@
 # `skipped:`. The script then reports that check as skipped, and exits with 3 unless another check has failed.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
-all=(fuzz install image packages guides terraform chart kubernetes rollout)
+all=(fuzz planted install image packages guides terraform chart kubernetes rollout)
 [ $# -gt 0 ] || set -- "${all[@]}"
 
 check_fuzz() { CI=true tests/fuzz/fuzz.sh "${FUZZ_SECONDS:-60}"; }
@@ -17,6 +17,9 @@ check_packages() { tests/image/package.sh "$AX_BIN"; }
 check_guides() { tests/plugins/guides.sh "$AX_BIN"; }
 check_terraform() { tests/kubernetes/install.sh chart && tests/terraform/terraform.sh; }
 check_chart() { tests/kubernetes/chart.sh; }
+
+# One bug for each kind of invariant, chosen because most seeds find them. `make planted` runs all.
+check_planted() { make planted BUG='no-boundary resume-at-end token-ignored results-outlive watch-given-up'; }
 
 check_kubernetes() {
   if [ "$(id -u)" = 0 ]; then

@@ -45,7 +45,7 @@ regex-syntax = "=0.8.11"
 
 # Each edit changes a value, so that the compiler has to generate new code.
 ENGINE_EDIT = ("libs/engine/src/search/candidates.rs", "const UNITS_PER_CHECK: usize = ", "const UNITS_PER_CHECK: usize = 1")
-HANDLER_EDIT = ("services/query/src/http/health.rs", "charset=utf-8", "charset=UTF-8")
+HANDLER_EDIT = ("libs/http-api/src/health.rs", "charset=utf-8", "charset=UTF-8")
 HANDLER_TEST = "api::health_metrics_and_status"
 
 FIRST_RESULT_DEADLINE_SECONDS = 2 * 3600

@@ -302,6 +302,6 @@ for (const [width, colorScheme] of [[1280, "light"], [640, "dark"], [320, "light
 }
 
 test("the scripts have at most 60 KB", () => {
-  const scripts = readdirSync("services/query/assets").filter((name) => name.endsWith(".js"));
-  assert.ok(Buffer.concat(scripts.map((name) => readFileSync(`services/query/assets/${name}`))).length <= 60_000);
+  const scripts = readdirSync("libs/web/assets").filter((name) => name.endsWith(".js"));
+  assert.ok(Buffer.concat(scripts.map((name) => readFileSync(`libs/web/assets/${name}`))).length <= 60_000);
 });

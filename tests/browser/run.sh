@@ -13,7 +13,7 @@ npm=(npm --prefix tests/browser --silent --no-audit --no-fund)
 [ tests/browser/node_modules -nt tests/browser/package-lock.json ] || "${npm[@]}" ci
 case ${1:-test} in
   test) node --test --test-reporter=spec --test-concurrency=1 "${@:2}" tests/browser/*.test.js ;;
-  lint) tsc -p tests/browser && oxlint --deny-warnings services/query/assets tests/browser/*.js ;;
+  lint) tsc -p tests/browser && oxlint --deny-warnings libs/web/assets tests/browser/*.js ;;
   pictures) node tests/browser/pictures.js ;;
   lighthouse)
     [ -n "${CHROMIUM:-}" ] || tests/servers/install.sh headless

@@ -1,7 +1,7 @@
 # Puts the tools that build plugins on the path, and installs them into the cache where their packages can be had.
 # To be sourced. Each function fails where they cannot.
 source "$(dirname "${BASH_SOURCE[0]}")/../servers/common.sh"
-templates=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../../services/ax/templates")
+templates=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../../libs/plugin-cli/templates")
 guests=$cache/guests
 # Plugins share what they are built from, and none of this project's settings.
 export CARGO_TARGET_DIR=$guests/target

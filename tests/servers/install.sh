@@ -34,7 +34,7 @@ packages() {
 # distributions carry versions that are too old.
 install_build() {
   has cargo || die "needs Rust: https://rustup.rs"
-  packages '30 s' protobuf-compiler libprotobuf-dev g++ make cmake pkg-config libssl-dev zlib1g-dev libcurl4-openssl-dev
+  packages '30 s' protobuf-compiler libprotobuf-dev g++ make patch cmake pkg-config libssl-dev zlib1g-dev libcurl4-openssl-dev
   packages '5 s' dpkg-dev ca-certificates
 }
 

@@ -209,12 +209,7 @@ impl Cluster {
         guard: Guard,
     ) -> Result<PutOutcome, ClusterError> {
         let op = WriteOp::Put { value: Bytes::from(record.encode_to_vec()), lease: None };
-        let write = Write {
-            key: self.key::<R>(&record.id()),
-            op,
-            expect,
-            guard: (!ax_planted::bug("term-unchecked")).then_some(guard),
-        };
+        let write = Write { key: self.key::<R>(&record.id()), op, expect, guard: Some(guard) };
         Ok(match self.store.write(write).await? {
             CasOutcome::Done(revision) => PutOutcome::Done(revision),
             CasOutcome::Conflict(_) => PutOutcome::Conflict,

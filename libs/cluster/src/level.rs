@@ -31,7 +31,7 @@ impl Cluster {
     /// Returns the members. Fails if a member is too old to support the task.
     pub async fn require_level(&self, task: Option<&Task>) -> Result<Vec<Member>, Fault> {
         let members: Vec<_> = self.list::<Member>().await?.into_iter().map(|it| it.value).collect();
-        let needs_all = !task.is_some_and(is_on_the_way_back);
+        let needs_all = !task.is_some_and(is_downgrade_task);
         let is_old = |name: &str| name.is_empty() || name.parse() == Ok(Tokenizer::Code);
         let level = match task {
             Some(Task::StartGeneration(it)) if it.from_segments || !is_old(&it.tokenizer) => {
@@ -62,7 +62,7 @@ impl Generations {
 
 /// Checks whether a task is one that prepares for a downgrade. Such tasks write nothing in a new
 /// format, and must still work once the downgrade has started.
-fn is_on_the_way_back(task: &Task) -> bool {
+fn is_downgrade_task(task: &Task) -> bool {
     match task {
         Task::SwitchGeneration(switch) => switch.generation == Generation::FIRST.0,
         Task::ScheduleSnapshots(schedule) => schedule.every_seconds == 0,

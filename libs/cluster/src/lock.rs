@@ -31,9 +31,7 @@ impl Lock {
         let taken = match put(Expect::Absent).await? {
             // The key is left over from an attempt whose response was lost, or from a failed
             // release. Rewrite it, so that a release that is still in flight cannot delete it.
-            CasOutcome::Conflict(Some(left))
-                if left.lease == Some(lease.id()) && !ax_planted::bug("own-lock-refused") =>
-            {
+            CasOutcome::Conflict(Some(left)) if left.lease == Some(lease.id()) => {
                 put(Expect::At(left.modified)).await?
             }
             outcome => outcome,

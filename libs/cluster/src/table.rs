@@ -91,9 +91,6 @@ async fn follow<R: Record>(
         if let Err(error) = follow_once(&*store, prefix, &publish, lost_at).await {
             lost_at.lock().get_or_insert_with(Instant::now);
             tracing::debug!(prefix, %error, "restarting the watch");
-            if ax_planted::bug("watch-given-up") {
-                return;
-            }
         }
         tokio::time::sleep(RETRY_AFTER).await;
     }

@@ -9,6 +9,7 @@ use crate::{
     CasOutcome, Coordination, CoordinationError, Entry, Event, Expect, Guard, LeaseId, LeaseKeeper,
     Revision, Watch, Write, WriteOp,
 };
+use ax_common::Backoff;
 use bytes::Bytes;
 use std::{sync::Arc, time::Duration};
 use tokio::time::sleep;
@@ -55,15 +56,14 @@ async fn win(
     candidate: &Bytes,
     lease: LeaseId,
 ) -> Result<Revision, CoordinationError> {
-    let mut pause = MIN_PAUSE;
+    let mut backoff = Backoff::new(MIN_PAUSE, MAX_PAUSE);
     loop {
         match try_once(store, key, candidate, lease).await {
             Ok(Some(term)) => return Ok(term),
-            Ok(None) => pause = MIN_PAUSE,
+            Ok(None) => backoff.reset(),
             Err(error) if error.is_retryable() => {
                 tracing::debug!(%error, key, "the campaign failed; retrying");
-                sleep(pause).await;
-                pause = (pause * 2).min(MAX_PAUSE);
+                sleep(backoff.next_delay()).await;
             }
             Err(error) => return Err(error),
         }

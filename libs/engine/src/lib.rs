@@ -6,71 +6,51 @@
 //! does no network I/O: `ax-changes`, `ax-store` and the services read changes, transfer files and
 //! publish manifests.
 
-mod activity;
-mod analysers;
-mod bit_set;
-mod blocks;
-mod browse;
 mod builder;
-mod cores;
-mod current_repositories;
-mod definitions;
-mod docs;
-mod each_definition;
 mod error;
-mod explain;
-mod findings;
-mod format;
 mod grams;
-mod kept;
-mod keys;
-mod languages;
-mod leb128;
-mod lines;
 mod mask;
 mod merge;
-mod mmap;
 mod navigate;
-mod path;
-mod prefetch;
-mod priority;
 mod rank;
-mod ranking_parameters;
-mod repositories;
-mod reuse;
+mod scheduling;
 mod search;
-mod sections;
 mod segment;
 mod snapshot;
 mod symbols;
-mod syntax_ranges;
 mod types;
+mod util;
 mod words;
 
-pub use analysers::{AnalysedFile, Analyser, Analysers};
-pub use browse::{FolderQuery, FoundPath, Letters};
-pub use builder::SegmentBuilder;
-pub use each_definition::DefinedName;
+pub use builder::{
+    SegmentBuilder,
+    analysers::{AnalysedFile, Analyser, Analysers},
+    languages::check_names,
+    reuse::KnownSegment,
+};
 pub use error::EngineError;
-pub use explain::{ExplainedSegment, Explanation, PlannedPattern, Signal, Step};
-pub use languages::check_names;
-pub use lines::{LineHit, Lines, unpack_lines};
 pub use mask::Mask;
 pub use merge::{
-    MergePolicy, convert, merge, merge_knowing, plan_expunging, plan_merges, plan_settling,
+    MergePolicy, convert, merge, merge_with_reuse, plan_expunging, plan_merges, plan_settling,
 };
 pub use navigate::{
     Distance, FileReferences, FoundSymbols, NameAtPosition, NameClass, Nearby, Occurrence, Origin,
     PlaceQuery, ReferenceQuery, References, Symbol, SymbolName, SymbolQuery,
 };
-pub use prefetch::{announced, prefetch};
-pub use ranking_parameters::{Parameter, ParameterError, RankingParameters};
-pub use repositories::repository_to_proto;
-pub use reuse::KnownSegment;
-pub use search::unindexed::matching_lines;
-pub use segment::{Segment, StoredText};
-pub use snapshot::Snapshot;
+pub use rank::parameters::{Parameter, ParameterError, RankingParameters};
+pub use search::{
+    explain::{ExplainedSegment, Explanation, PlannedPattern, Signal, Step},
+    lines::{LineHit, Lines, unpack_lines},
+    unindexed::matching_lines,
+};
+pub use segment::{Segment, StoredText, repositories::repository_to_proto};
+pub use snapshot::{
+    Snapshot,
+    browse::{FolderQuery, FoundPath, Letters},
+    each_definition::DefinedName,
+};
 pub use types::{
     BuildOptions, BuiltSegment, Doc, Extraction, FileHit, FileView, GroupBy, GroupCount, LiveDoc,
     LongSearchCallback, Result, SearchOptions, SearchOutcome, SkippedDoc, Stats, Stop, Texts,
 };
+pub use util::prefetch::{announced, prefetch};

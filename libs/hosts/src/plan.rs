@@ -25,7 +25,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 /// The inputs to a plan.
 #[derive(Clone, Copy)]
-pub struct Situation<'a> {
+pub struct PlanInput<'a> {
     /// The connection's name.
     pub connection: &'a str,
     /// The connection's settings.
@@ -95,7 +95,7 @@ impl Step {
     }
 }
 
-impl Situation<'_> {
+impl PlanInput<'_> {
     /// Returns one step for each repository that is listed or registered by this connection.
     pub fn plan(&self) -> Vec<Step> {
         let all = &self.listing.repositories;

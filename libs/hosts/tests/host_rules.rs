@@ -4,7 +4,7 @@
 
 use ax_hosts::{
     Event, HostError, Listed, Listing, Settings,
-    plan::{Action, Situation},
+    plan::{Action, PlanInput},
 };
 use ax_model::{Code, Fault, PartialFacts};
 use ax_proto::{cluster::Registration, connections::HiddenRepository};
@@ -34,7 +34,7 @@ impl Case {
         let failure = self
             .is_partial
             .then(|| HostError { fault: Fault::new(Code::HostFailed, ""), wait: None });
-        Situation {
+        PlanInput {
             connection: "c",
             settings: &settings(json!({"orgs": [self.new_org.unwrap_or("o")]})).unwrap(),
             listing: &Listing { repositories: self.listed.clone(), failure },

@@ -9,13 +9,13 @@
 //! 2. Add it to both structs in this file, to [`copy_facts`](crate::copy_facts), and to
 //!    [`RepositoryFacts::names`] if it is a flag.
 //! 3. Add it to the registration request body, `RegisterBody` in
-//!    `services/query/src/http/repos.rs`.
+//!    `libs/api/src/repos.rs`.
 //!
 //! The API then accepts and stores the field, and both the API and `ax repos` show it. You may also
 //! need to:
 //!
-//! - add an option to `ax repos add`, in `services/ax/src/client/repos/mod.rs`;
-//! - detect the value, in `services/ingest/src/source/git_config_facts.rs` and
+//! - add an option to `ax repos add`, in `libs/cli/src/repos/mod.rs`;
+//! - detect the value, in `libs/git/src/source/git_config_facts.rs` and
 //!   `services/ingest/src/webhook/payload.rs`;
 //! - add a query filter, in `libs/query/src/fact_filter.rs` (`libs/query/src/filter.rs` lists the
 //!   other steps for a new filter);

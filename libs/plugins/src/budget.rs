@@ -20,7 +20,7 @@ const MAX_LINES: u64 = 200;
 
 /// The budget state of a plugin.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Standing {
+pub(crate) enum BudgetState {
     Running,
     Warned,
     Throttled,
@@ -31,7 +31,7 @@ pub(crate) enum Standing {
 pub(crate) struct Budget {
     time: Duration,
     num_failures: u64,
-    standing: Standing,
+    standing: BudgetState,
     minute: Minute,
     last_call: Instant,
 }
@@ -45,7 +45,7 @@ struct Minute {
     num_lines: u64,
 }
 
-impl Standing {
+impl BudgetState {
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Running => "running",
@@ -69,19 +69,19 @@ impl Budget {
         Self {
             time,
             num_failures,
-            standing: Standing::Running,
+            standing: BudgetState::Running,
             minute: Minute::from(now),
             last_call: now,
         }
     }
 
-    pub(crate) fn standing(&mut self, now: Instant) -> Standing {
+    pub(crate) fn standing(&mut self, now: Instant) -> BudgetState {
         if now >= self.minute.began + MINUTE {
             self.minute = Minute::from(now);
             self.standing = match self.standing {
-                Standing::Running | Standing::Warned => Standing::Running,
-                Standing::Throttled => Standing::Warned,
-                Standing::Off => Standing::Off,
+                BudgetState::Running | BudgetState::Warned => BudgetState::Running,
+                BudgetState::Throttled => BudgetState::Warned,
+                BudgetState::Off => BudgetState::Off,
             };
         }
         self.standing
@@ -114,7 +114,7 @@ impl Budget {
         minute.num_calls += 1;
         minute.num_failures += u64::from(has_failed);
         let why = match minute.num_failures {
-            _ if standing == Standing::Off => return None,
+            _ if standing == BudgetState::Off => return None,
             _ if minute.time > self.time => {
                 format!("the plugin used more than {:?} of CPU time in one minute", self.time)
             }
@@ -125,9 +125,9 @@ impl Budget {
         };
         self.minute = Minute::from(now);
         self.standing = match standing {
-            Standing::Running => Standing::Warned,
-            Standing::Warned => Standing::Throttled,
-            Standing::Throttled | Standing::Off => Standing::Off,
+            BudgetState::Running => BudgetState::Warned,
+            BudgetState::Warned => BudgetState::Throttled,
+            BudgetState::Throttled | BudgetState::Off => BudgetState::Off,
         };
         Some(why)
     }
@@ -135,7 +135,7 @@ impl Budget {
 
 #[cfg(test)]
 mod tests {
-    use super::{Standing::*, *};
+    use super::{BudgetState::*, *};
 
     fn budget(now: Instant) -> Budget {
         Budget::new(&Policy { budget_seconds: 2, budget_failures: 3, ..Policy::default() }, now)

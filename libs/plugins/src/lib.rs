@@ -3,6 +3,7 @@
 //! the file for one version. The roles decide when to call plugins, and the authoring tools are in
 //! `ax`.
 
+pub mod api;
 mod budget;
 mod bundled;
 mod catalogue;

@@ -2,7 +2,7 @@
 
 use crate::{
     Capability, Limits, Manifest, Policy,
-    budget::{Budget, Standing},
+    budget::{Budget, BudgetState},
     http,
     interface::{Answer, Input, Output},
     printable,
@@ -92,8 +92,10 @@ impl Plugin {
         let is_of_queries = self.manifest.world.is_of_queries();
         let standing = self.standing();
         let is_refused = match standing {
-            Standing::Throttled => is_of_queries && !self.budget.lock().take_turn(Instant::now()),
-            other => other == Standing::Off,
+            BudgetState::Throttled => {
+                is_of_queries && !self.budget.lock().take_turn(Instant::now())
+            }
+            other => other == BudgetState::Off,
         };
         if is_refused {
             let failure =
@@ -101,7 +103,8 @@ impl Plugin {
             self.count_failure(&failure);
             return (Err(failure), false);
         }
-        let _turn = (standing == Standing::Throttled && !is_of_queries).then(|| self.turn.lock());
+        let _turn =
+            (standing == BudgetState::Throttled && !is_of_queries).then(|| self.turn.lock());
         let (outside, is_recorded) = (self.outside(searcher), self.calls.is_some());
         let before = processor_time();
         let run = self
@@ -149,7 +152,7 @@ impl Plugin {
 
     /// Returns the reason why the plugin is switched off, or `None` if it is not.
     pub(crate) fn why_off(&self) -> Option<String> {
-        (self.standing() == Standing::Off).then(|| self.why_not(Standing::Off))
+        (self.standing() == BudgetState::Off).then(|| self.why_not(BudgetState::Off))
     }
 
     /// Returns the plugin's state and usage statistics.
@@ -163,14 +166,14 @@ impl Plugin {
         Some(self.calls.as_ref()?.lock().iter().cloned().collect())
     }
 
-    fn standing(&self) -> Standing {
+    fn standing(&self) -> BudgetState {
         self.budget.lock().standing(Instant::now())
     }
 
-    fn why_not(&self, standing: Standing) -> String {
+    fn why_not(&self, standing: BudgetState) -> String {
         format!(
             "{} because it exceeded its budget",
-            if standing == Standing::Off { "switched off" } else { "throttled" }
+            if standing == BudgetState::Off { "switched off" } else { "throttled" }
         )
     }
 
@@ -225,7 +228,7 @@ impl Plugin {
         let time = if is_free { Duration::ZERO } else { time };
         let Some(why) = self.budget.lock().spend(time, has_failed, Instant::now()) else { return };
         let (plugin, state) = (&self.manifest.name, self.standing().name());
-        if self.standing() == Standing::Off {
+        if self.standing() == BudgetState::Off {
             tracing::error!(
                 plugin,
                 why,

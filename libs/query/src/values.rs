@@ -96,16 +96,7 @@ fn num_bytes(text: &str) -> Option<u64> {
 
 /// Parses a non-zero duration with a unit, such as `500ms`, `2s` or `1m`.
 pub(crate) fn time(text: &str) -> Option<Duration> {
-    let text = text.to_ascii_lowercase();
-    let digits = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
-    let unit_ms = match &text[digits.len()..] {
-        "ms" => 1,
-        "s" => 1_000,
-        "m" => 60_000,
-        _ => return None,
-    };
-    let ms = number(digits)?.checked_mul(unit_ms)?;
-    (ms > 0).then(|| Duration::from_millis(ms))
+    ax_common::parse_timeout(&text.to_ascii_lowercase(), None)
 }
 
 /// Parses `all` or a positive number.

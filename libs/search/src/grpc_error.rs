@@ -122,12 +122,12 @@ impl From<Fault> for LeafError {
 
 /// Checks whether an error is caused by the request itself, and so fails the whole search instead
 /// of one shard.
-pub fn is_of_request(code: Code) -> bool {
+pub fn is_request_error(code: Code) -> bool {
     matches!(code.http_status(), 400 | 404 | 413) || code == Code::WaitTimedOut
 }
 
 fn is_final(code: Code) -> bool {
-    is_of_request(code) || code == Code::QueryDeadline
+    is_request_error(code) || code == Code::QueryDeadline
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@
 //! `ax_query_node=debug` covers both.
 
 pub mod cluster_view;
+pub mod excerpt;
 pub mod grpc_error;
 pub mod hedge;
 pub mod json;

@@ -12,9 +12,9 @@ const SALT_BYTES: usize = 24;
 
 /// An encryption key shared by all nodes of a cluster.
 #[derive(Clone, Copy)]
-pub struct Sealer([u8; 32]);
+pub struct Encryptor([u8; 32]);
 
-impl Sealer {
+impl Encryptor {
     /// Uses `key` as the master secret from which per-message keys are derived.
     pub fn new(key: [u8; 32]) -> Self {
         Self(key)
@@ -58,12 +58,12 @@ mod tests {
 
     #[test]
     fn only_the_same_key_and_purpose_open_it() {
-        let sealer = Sealer::new([1; 32]);
+        let sealer = Encryptor::new([1; 32]);
         let sealed = sealer.seal("a", b"text");
         assert_ne!(sealed, sealer.seal("a", b"text"));
         assert_eq!(sealer.open("a", &sealed).unwrap(), b"text");
         assert_eq!(
-            (sealer.open("b", &sealed), Sealer::new([2; 32]).open("a", &sealed)),
+            (sealer.open("b", &sealed), Encryptor::new([2; 32]).open("a", &sealed)),
             (None, None)
         );
         assert!((0..sealed.len()).all(|end| sealer.open("a", &sealed[..end]).is_none()));

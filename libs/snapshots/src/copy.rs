@@ -31,7 +31,8 @@ pub(crate) async fn copy(
         let [from, to] = [from, to].map(|store| store.shard(place.1, shard));
         let lot = ContentHash::of(format!("{} {}", snapshot.name, entry.id).as_bytes()).0[0];
         Ok(to.copy_segment(&from, &entry).await?
-            || lot.is_multiple_of(read_one_in) && to.mend_segment(&from, &entry).await?)
+            || lot.is_multiple_of(read_one_in)
+                && to.verify_or_recopy_segment(&from, &entry).await?)
     };
     let copied = progress
         .each_segment(snapshot, COPIES, copy)

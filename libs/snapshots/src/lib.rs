@@ -13,7 +13,6 @@ pub mod schedule;
 mod settings;
 mod take;
 mod tasks;
-pub mod time;
 mod verify;
 
 pub use progress::Progress;

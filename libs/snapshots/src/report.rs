@@ -1,51 +1,9 @@
 //! The representation of snapshots in the API and in `--json` output.
 
 use crate::{named, schedule};
-use ax_cluster::jobs::Schedule;
+use ax_api::snapshots::{SnapshotDetails, SnapshotList, SnapshotShard, SnapshotSummary};
 use ax_model::Fault;
 use ax_store::{Snapshot, Snapshots, Store};
-use schemars::JsonSchema;
-use serde::Serialize;
-
-/// The snapshots in a store.
-#[derive(Debug, Serialize, JsonSchema)]
-pub struct SnapshotList {
-    /// The snapshots, oldest first.
-    snapshots: Vec<SnapshotSummary>,
-    /// Errors for unreadable snapshots. Garbage collection is blocked until they are deleted.
-    damaged: Vec<String>,
-    schedule: Option<Schedule>,
-}
-
-/// A snapshot and its contents.
-#[derive(Debug, Serialize, JsonSchema)]
-pub struct SnapshotDetails {
-    snapshot: SnapshotSummary,
-    shards: Vec<SnapshotShard>,
-    /// The repository names.
-    repositories: Vec<String>,
-}
-
-#[derive(Debug, Serialize, JsonSchema)]
-struct SnapshotSummary {
-    name: String,
-    at_ms: i64,
-    /// Whether the snapshot was created without a name. Such snapshots expire.
-    automatic: bool,
-    generation: u32,
-    num_shards: u32,
-    num_segments: usize,
-    /// Total size of the segments, which are shared with the index and with other snapshots.
-    stored_bytes: u64,
-}
-
-#[derive(Debug, Serialize, JsonSchema)]
-struct SnapshotShard {
-    shard: u32,
-    manifest_version: u64,
-    position: u64,
-    num_segments: usize,
-}
 
 /// Lists the `snapshots` of `store`.
 pub async fn list(store: &Store, snapshots: &Snapshots) -> Result<SnapshotList, Fault> {

@@ -9,7 +9,6 @@ use crate::{
     Backups, Progress, at_time, copy, named,
     settings::{self, write_all},
     take::{not_kept, shape_of},
-    time,
 };
 use ax_cluster::{
     Connection, GenerationEntry, GenerationState as State, Generations, IngestCheckpoint,
@@ -17,6 +16,7 @@ use ax_cluster::{
     jobs::{Outcome, Restore},
     replication::{Replicator, read_all},
 };
+use ax_common::time;
 use ax_model::{Code, Fault, Generation, ShardId, Sharding, now_ms};
 use ax_store::{Snapshot, Store};
 use std::collections::BTreeMap;
@@ -64,7 +64,7 @@ impl Backups {
         }
         let mut summary = format!(
             "restored the index as of {} into generation {generation}",
-            time::show(snapshot.at_ms)
+            time::format(snapshot.at_ms)
         );
         let again = register_again(
             records,
@@ -115,7 +115,7 @@ impl Backups {
         let summary = format!(
             "restored the index as of {} into {url}: start a cluster with this `store.url`, \
              `cluster.shards = {partitions}` and an empty coordination store",
-            time::show(snapshot.at_ms)
+            time::format(snapshot.at_ms)
         );
         let summary = [summary].into_iter().chain(notes).collect::<Vec<_>>().join("\n");
         Ok(Outcome { summary, snapshot: snapshot.name, generation: generation.0, purge: None })

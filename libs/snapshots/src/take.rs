@@ -3,8 +3,8 @@
 //! Each shard contributes one manifest. A key belongs to exactly one shard, so every file is
 //! captured as it was at that moment.
 
-use crate::time;
 use ax_cluster::{Generations, Registration, Shape, replication::read_all};
+use ax_common::time;
 use ax_model::{Code, Fault, Generation, Manifest, now_ms};
 use ax_store::{ShardStore, Snapshot, Store, StoreError, is_snapshot_name};
 use futures::{StreamExt, TryStreamExt, stream};
@@ -31,7 +31,7 @@ pub async fn at_time(store: &Store, at_ms: i64) -> Result<Snapshot, Fault> {
     if at_ms > now_ms() {
         return Err(Fault::new(
             Code::BadRequest,
-            format!("{} is in the future", time::show(at_ms)),
+            format!("{} is in the future", time::format(at_ms)),
         ));
     }
     gather(store, Some(at_ms)).await
@@ -185,7 +185,7 @@ pub(crate) fn exists(name: &str) -> Fault {
 pub(crate) fn not_kept(at_ms: i64) -> Fault {
     Fault::new(
         Code::UnknownSnapshot,
-        format!("no index data is available for {}", time::show(at_ms)),
+        format!("no index data is available for {}", time::format(at_ms)),
     )
     .hint(
         "the time is before the cluster was created, is older than `store.retention_seconds`, or \

@@ -6,13 +6,13 @@ use crate::{
     expire::{delete, expire},
     named, schedule,
     take::{check_name, take},
-    time,
     verify::verify,
 };
-use ax_cluster::Generations;
-use ax_cluster::jobs::{
-    CopySnapshot, CreateSnapshot, Job, NamedSnapshot, Outcome, Schedule, job::Task,
+use ax_cluster::{
+    Generations,
+    jobs::{CopySnapshot, CreateSnapshot, Job, NamedSnapshot, Outcome, Schedule, job::Task},
 };
+use ax_common::time;
 use ax_model::{Code, Fault};
 use ax_store::{Snapshot, Store};
 use std::path::PathBuf;
@@ -93,7 +93,7 @@ impl Backups {
         let other = self.open_if_named(&wanted.to)?;
         let is_automatic = wanted.name.is_empty();
         let name = if is_automatic {
-            time::show(job.asked_at_ms).replace(':', "-")
+            time::format(job.asked_at_ms).replace(':', "-")
         } else {
             wanted.name.clone()
         };

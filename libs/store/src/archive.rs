@@ -75,9 +75,7 @@ impl ShardStore {
                 Err(StoreError::ManifestCorrupt { .. }) if *stored_at_ms > at_ms => None,
                 link => link?,
             };
-            match link.filter(|link| {
-                link.manifest.created_at_ms <= at_ms || ax_planted::bug("restore-newest")
-            }) {
+            match link.filter(|link| link.manifest.created_at_ms <= at_ms) {
                 Some(link) => (rest, found) = (&rest[rest.len() / 2 + 1..], Some(link.manifest)),
                 None => rest = &rest[..rest.len() / 2],
             }

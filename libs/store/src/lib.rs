@@ -11,6 +11,7 @@ pub mod chain;
 pub mod collector;
 mod config;
 mod error;
+#[cfg(feature = "test-support")]
 pub mod faults;
 mod head_repair;
 mod layout;
@@ -37,7 +38,7 @@ pub use config::{Secret, StoreConfig};
 pub use error::StoreError;
 pub use head_repair::HeadState;
 pub use layout::{epoch_of_segment, segment_id};
-pub use local_sources::{LocalSegmentSources, has_bytes_of, local_folder};
+pub use local_sources::{LocalSegmentSources, local_folder, matches_entry};
 pub use objects::RetryPolicy;
 pub use other_stores::OpenStore;
 pub use packing::Compression;

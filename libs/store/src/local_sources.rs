@@ -23,7 +23,7 @@ pub fn local_folder(root: &Path, generation: Generation, shard: ShardId) -> Path
 
 /// Checks whether the file matches the size and checksum in `entry`. Blocks while it reads the
 /// whole file.
-pub fn has_bytes_of(path: &Path, entry: &SegmentEntry) -> io::Result<bool> {
+pub fn matches_entry(path: &Path, entry: &SegmentEntry) -> io::Result<bool> {
     let mut file = fs::File::open(path)?;
     if file.metadata()?.len() != entry.num_bytes {
         return Ok(false);
@@ -121,7 +121,7 @@ fn link(source: &Path, entry: &SegmentEntry, dest: &Path) -> io::Result<bool> {
         Err(_) => fs::copy(source, &partial.0).map(drop)?,
         Ok(()) => {}
     }
-    if !has_bytes_of(&partial.0, entry)? {
+    if !matches_entry(&partial.0, entry)? {
         return Ok(false);
     }
     // If both paths already link to the same file, this is a no-op, and `partial` is removed on

@@ -43,7 +43,7 @@ impl RetryPolicy {
     }
 
     fn wait_after(&self, attempt: u32) -> Duration {
-        self.first_wait.saturating_mul(1 << attempt.min(16)).min(self.longest_wait)
+        ax_common::Backoff::new(self.first_wait, self.longest_wait).delay(attempt)
     }
 
     /// Waits before the retry that follows `attempt`. Returns immediately after the last attempt.
@@ -134,9 +134,7 @@ impl Objects {
     /// Attempts one conditional create. Does not retry, because an unknown outcome has to be
     /// handled by the caller.
     pub(crate) async fn create(&self, path: &Path, bytes: Bytes) -> Created {
-        let mode =
-            if ax_planted::bug("unconditional-put") { PutMode::Overwrite } else { PutMode::Create };
-        match self.inner.put_opts(path, bytes.into(), mode.into()).await {
+        match self.inner.put_opts(path, bytes.into(), PutMode::Create.into()).await {
             Ok(_) => Created::Yes,
             // Either a stale 412, or S3's 409 for concurrent requests. Both mean that the name may
             // be taken, but neither proves that the object exists.
@@ -158,7 +156,6 @@ impl Objects {
                 Created::Exists if self.stat(path).await?.is_some() => {
                     self.make_durable(path).await.map(|()| false)
                 }
-                Created::Exists if ax_planted::bug("conflict-trusted") => Ok(true),
                 Created::Exists => Err(exists_but_missing(path)),
                 Created::Unknown(error) | Created::No(error) => Err(error),
             }

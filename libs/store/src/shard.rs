@@ -260,7 +260,6 @@ impl ShardStore {
                 Created::Yes => return Ok(()),
                 Created::No(error) => return Err(error),
                 Created::Exists => {}
-                Created::Unknown(_) if ax_planted::bug("timeout-trusted") => return Ok(()),
                 Created::Unknown(error) => failure = Some(error),
             }
             let found = match self.read_link(link.version()).await {
@@ -287,7 +286,7 @@ impl ShardStore {
     /// after a long pause. The collector advances the watermark before it deletes, so reading the
     /// watermark after the create always detects this.
     async fn check_not_collected(&self, link: &Link) -> Result<(), StoreError> {
-        if link.version() >= self.boundary().await? || ax_planted::bug("boundary-unread") {
+        if link.version() >= self.boundary().await? {
             return Ok(());
         }
         // Readers ignore versions below the watermark, so a failed delete is harmless.
@@ -400,7 +399,6 @@ impl ShardStore {
     fn check_owner(&self, head: &Link, epoch: Epoch, writer: &str) -> Result<(), StoreError> {
         match head.manifest.epoch == epoch && head.manifest.writer == writer {
             true => Ok(()),
-            false if ax_planted::bug("shared-epoch") => Ok(()),
             false => Err(self.fenced_by(head)),
         }
     }

@@ -28,12 +28,26 @@ pub(crate) fn filter(directives: &str) -> Result<EnvFilter, TelemetryError> {
         })
 }
 
-/// Duplicates each `ax_query_node::` directive for the search crate, in case the module lives
-/// there. Filters such as `ax_query_node::root=warn` from earlier releases must keep working.
+/// Modules that were released under another log target: the old prefix, and the current one.
+const MOVED_MODULES: [(&str, &str); 9] = [
+    ("ax_query_node::", "ax_query_node_search::"),
+    ("ax_query_node::access", "ax_query_node_auth"),
+    ("ax_query_node::http", "ax_query_node_http"),
+    ("ax_query_node::page", "ax_query_node_web"),
+    ("ax_query_node::mcp", "ax_query_node_mcp"),
+    ("ax_ingest::", "ax_ingest_git::"),
+    ("ax::config", "ax_config"),
+    ("ax::roles", "ax_server::roles"),
+    ("ax::serve", "ax_server::serve"),
+];
+
+/// Repeats each directive for a module that has moved, so that filters such as
+/// `ax_query_node::root=warn` keep working.
 fn with_moved_modules(directives: &str) -> String {
-    let aliases = directives.split(',').filter_map(|directive| {
-        let rest = directive.trim().strip_prefix("ax_query_node::")?;
-        Some(format!(",ax_query_node_search::{rest}"))
+    let aliases = directives.split(',').flat_map(|directive| {
+        MOVED_MODULES
+            .iter()
+            .filter_map(|(old, new)| Some(format!(",{new}{}", directive.trim().strip_prefix(old)?)))
     });
     std::iter::once(directives.to_owned()).chain(aliases).collect()
 }
@@ -76,6 +90,18 @@ mod tests {
             assert!(
                 !tracing::enabled!(target: "ax_query_node_search::leaf", tracing::Level::DEBUG)
             );
+        });
+    }
+
+    #[test]
+    fn directives_for_released_targets_apply_to_the_moved_modules() {
+        use tracing::{Level, enabled};
+        use tracing_subscriber::layer::SubscriberExt as _;
+        let filter = filter("warn,ax_query_node::http=debug,ax::roles::query=debug").unwrap();
+        tracing::subscriber::with_default(tracing_subscriber::registry().with(filter), || {
+            assert!(enabled!(target: "ax_query_node_http::trace", Level::DEBUG));
+            assert!(enabled!(target: "ax_server::roles::query", Level::DEBUG));
+            assert!(!enabled!(target: "ax_server::roles::ingest", Level::DEBUG));
         });
     }
 }

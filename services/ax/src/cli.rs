@@ -1,21 +1,18 @@
 //! The commands of `ax`. The arguments of each are in its module.
 
-use crate::{
-    client::{
-        ServerArgs, connections::ConnectionsArgs, drain::DrainArgs, drill::DrillArgs,
-        generation::GenerationArgs, grants::GrantsArgs, keys::KeysArgs, login::WhoamiArgs,
-        people::PeopleArgs, purge::PurgeArgs, replay::ReplayArgs, repos::ReposArgs,
-        restore::RestoreCommand, search::SearchArgs, shards::ShardsArgs, snapshot::SnapshotArgs,
-        status::StatusArgs, symbols::SymbolsArgs,
-    },
-    config_command::ConfigArgs,
-    perf::{PerfArgs, shadow::ShadowArgs},
-    plugin::{PluginArgs, command::CommandArgs},
-    quorum_command::QuorumArgs,
-    roles::{RoleArgs, query::QueryArgs},
-    serve::ServeArgs,
+use ax_bench::commands::{PerfArgs, shadow::ShadowArgs};
+use ax_cli::{
+    ServerArgs, connections::ConnectionsArgs, drain::DrainArgs, drill::DrillArgs,
+    explain::ExplainArgs, generation::GenerationArgs, grants::GrantsArgs, keys::KeysArgs,
+    login::WhoamiArgs, people::PeopleArgs, purge::PurgeArgs, replay::ReplayArgs, repos::ReposArgs,
+    search::SearchArgs, shards::ShardsArgs, status::StatusArgs, symbols::SymbolsArgs,
 };
-use clap::{Parser, Subcommand};
+use ax_plugin_cli::{PluginArgs, command::CommandArgs};
+use ax_server::{roles::RoleArgs, serve::ServeArgs};
+use ax_server_cli::{
+    config::ConfigArgs, quorum::QuorumArgs, restore::RestoreCommand, snapshot::SnapshotArgs,
+};
+use clap::{Args, Parser, Subcommand};
 
 /// Code search over all your repositories: one binary for every role, the standalone server and the
 /// client.
@@ -100,4 +97,24 @@ pub enum Command {
     Replay(ReplayArgs),
     /// Print the version.
     Version,
+}
+
+/// Arguments of `ax query`.
+#[derive(Debug, Args)]
+#[command(args_conflicts_with_subcommands = true)]
+pub struct QueryArgs {
+    /// Of the role.
+    #[command(flatten)]
+    pub role: RoleArgs,
+    /// What to ask instead of running the role.
+    #[command(subcommand)]
+    pub action: Option<QueryAction>,
+}
+
+/// What can be asked of a query.
+#[derive(Debug, Subcommand)]
+pub enum QueryAction {
+    /// Say how an answer comes about: trigrams, what each condition leaves, what is verified, and what the
+    /// scores of the best files are the sums of.
+    Explain(ExplainArgs),
 }

@@ -79,7 +79,7 @@ impl Assigner {
             (value.shard, value.epoch.saturating_add(is_taken.into()))
         };
         let restored = self.sharding.all().filter(|_| self.is_restored).map(|shard| (shard.0, 1));
-        let seen = hints.into_iter().map(seen).filter(|_| !ax_planted::bug("epochs-forgotten"));
+        let seen = hints.into_iter().map(seen);
         Ok(restored.chain(seen).collect())
     }
 }

@@ -47,7 +47,7 @@ impl Worker {
         &self,
         lost: &BTreeMap<String, Offset>,
     ) -> Result<(), IndexerError> {
-        if self.config.check_store_every.is_zero() || ax_planted::bug("texts-stay-lost") {
+        if self.config.check_store_every.is_zero() {
             return Ok(());
         }
         let names = self.unfinished_requests(lost).await?;

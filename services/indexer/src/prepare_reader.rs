@@ -32,14 +32,14 @@ pub(crate) struct PositionedReader {
 }
 
 /// A requested rebuild that is postponed while the shard continues indexing.
-pub(crate) struct PutOff {
+pub(crate) struct PostponedRebuild {
     /// The time of the next check.
     until: Instant,
     /// The reason, for `ax status`.
     pub warning: String,
 }
 
-impl PutOff {
+impl PostponedRebuild {
     fn new(why_not: &str) -> Self {
         let warning = format!(
             "the requested rebuild is postponed because it would lose data that exists only in \
@@ -88,9 +88,9 @@ impl Worker {
                 }
                 Decision::BeginRequested { number } => {
                     let log_id = self.deps.log.log_id().await?;
-                    if let Some(why_not) = self.why_not((&log_id, Needed::WhatWasLost)).await {
+                    if let Some(why_not) = self.why_not((&log_id, Needed::LostRecords)).await {
                         tracing::warn!(shard = %self.shard, %number, why_not, "postponing a requested rebuild");
-                        *self.put_off.lock() = Some(PutOff::new(&why_not));
+                        *self.put_off.lock() = Some(PostponedRebuild::new(&why_not));
                         continue;
                     }
                     let reason = self.reason_of_request(number);
@@ -310,16 +310,10 @@ impl Worker {
             // its offset.
             from = from.max(log.bounds(self.partition()).await?.start);
         }
-        if !is_first && ax_planted::bug("resume-at-end") {
-            from = log.bounds(self.partition()).await?.end;
-        }
         let epoch = manifest.reading_epoch();
         self.check_kept(&log_id, from, epoch).await?;
         let reader = log.read(self.partition(), from, &log_id).await?;
-        if epoch.is_some()
-            && reader.leader_epoch() != epoch
-            && !ax_planted::bug("loss-while-opening")
-        {
+        if epoch.is_some() && reader.leader_epoch() != epoch {
             // The reader only detects losses after it was opened, so check for one since the first
             // check.
             self.check_kept(&log_id, from, epoch).await?;
@@ -327,7 +321,7 @@ impl Worker {
         if let Some(rebuild) = &manifest.rebuild {
             let (partition, position) = (self.partition(), rebuild.target);
             let end = log.bounds(partition).await?.end;
-            if end < position && !ax_planted::bug("target-lost") {
+            if end < position {
                 return Err(LogError::Truncated { partition, position, end });
             }
         }
@@ -349,7 +343,6 @@ impl Worker {
     ) -> Result<(), LogError> {
         let (log, Some(epoch)) = (&self.deps.log, epoch) else { return Ok(()) };
         match log.check_kept(self.partition(), position, epoch).await {
-            Err(LogError::Truncated { .. }) if ax_planted::bug("lost-end-unseen") => Ok(()),
             // A recreated stream has different leader epochs, which looks like truncation.
             Err(lost @ LogError::Truncated { .. }) => Err(match log.log_id().await? {
                 found if found == log_id => lost,

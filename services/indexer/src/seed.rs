@@ -12,9 +12,7 @@ use crate::{
     worker::Worker,
 };
 use ax_engine::{BuildOptions, Snapshot};
-use ax_model::{
-    Manifest, Offset, OffsetRange, RebuildNumber, SegmentEntry, SegmentId, Sharding, now_ms,
-};
+use ax_model::{Manifest, Offset, OffsetRange, RebuildNumber, SegmentEntry, SegmentId, now_ms};
 use ax_store::{Link, ShardStore, StoreError};
 use ax_telemetry::blocking;
 use parking_lot::Mutex;
@@ -114,11 +112,7 @@ impl Worker {
             opened.push(reader.open(entry).await?);
         }
         let snapshot = blocking(move || Snapshot::new(opened)).await??;
-        let sharding = match ax_planted::bug("seed-keeps-all") {
-            true => Sharding { shards: self.sharding.partitions, ..self.sharding },
-            false => self.sharding,
-        };
-        let to = (sharding, self.tokenizer()?);
+        let to = (self.sharding, self.tokenizer()?);
         let mut entries = Vec::with_capacity(old.segments.len());
         for (place, was) in old.segments.iter().enumerate() {
             // Use the manifest's range, because the range in the file may predate a resumption.

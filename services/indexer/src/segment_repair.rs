@@ -5,7 +5,7 @@
 
 use crate::{IndexerError, store_check::lasting_segments, worker::Worker};
 use ax_model::{Code, Manifest, SegmentEntry, SegmentId};
-use ax_store::{LocalSegmentSources, ShardStore, has_bytes_of, local_folder};
+use ax_store::{LocalSegmentSources, ShardStore, local_folder, matches_entry};
 use ax_telemetry::blocking;
 use parking_lot::Mutex;
 use std::{path::Path, time::Duration};
@@ -114,7 +114,7 @@ impl Worker {
         {
             let Some(file) = sources.find(store.generation(), self.shard, entry) else { continue };
             let (path, wanted) = (file.clone(), entry.clone());
-            if blocking(move || has_bytes_of(&path, &wanted)).await?.unwrap_or(false) {
+            if blocking(move || matches_entry(&path, &wanted)).await?.unwrap_or(false) {
                 return replace(store, &file, entry).await.map(Some);
             }
         }

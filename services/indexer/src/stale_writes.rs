@@ -115,7 +115,7 @@ impl StaleWriteDetector {
 
     async fn write_notes(&self, replicator: &Replicator) -> Result<(), IndexerError> {
         let late = self.0.lock().late.clone();
-        for (name, takeover) in late.into_iter().filter(|_| !ax_planted::bug("late-write-unseen")) {
+        for (name, takeover) in late {
             replicator.note_overtaken(&name, takeover).await?;
             tracing::warn!(
                 repo = name,

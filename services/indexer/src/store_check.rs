@@ -135,9 +135,6 @@ impl Worker {
         mut base: Option<Arc<Link>>,
     ) -> Result<(), IndexerError> {
         let why = IndexerError::HeadUnreadable(version);
-        if ax_planted::bug("head-unrepaired") {
-            return Err(why);
-        }
         // The unreadable manifest may belong to a later owner, in which case it can no longer fence
         // this worker. Check the notification's epoch instead.
         if let Some(later) = self.stored_hint().await.filter(|hint| hint.epoch > self.epoch.0) {

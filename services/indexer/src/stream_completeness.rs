@@ -43,7 +43,7 @@ pub enum Needed {
     /// All repositories, because the stream was recreated or the extent of the loss is unknown.
     Everything,
     /// The records that the stream is known to have lost.
-    WhatWasLost,
+    LostRecords,
     /// The lost records, and all repositories that were emitted into an earlier stream.
     WhatWasEmitted,
 }
@@ -158,7 +158,7 @@ impl EmissionSummary {
                 return Some("ingest has no repositories to re-emit".to_owned());
             }
             Needed::Everything => &self.missing,
-            Needed::WhatWasLost => &self.lost,
+            Needed::LostRecords => &self.lost,
             Needed::WhatWasEmitted => &self.lost_or_elsewhere,
         };
         let (first, missing) = (missing.first()?, missing.len());
@@ -222,7 +222,7 @@ mod tests {
     fn a_stream_that_stayed_lacks_only_what_it_lost() {
         let lost = || IngestCheckpoint { lost: true, ..checkpoint("a", "log") };
         let new = IngestCheckpoint { at_ms: 0, ..checkpoint("b", "log") };
-        let missing = |all: &[_]| EmissionSummary::of("log", all).missing(Needed::WhatWasLost);
+        let missing = |all: &[_]| EmissionSummary::of("log", all).missing(Needed::LostRecords);
         let a_is_missing = "1 of 2 repositories have not been re-emitted yet, including `a`";
         assert_eq!(missing(&[lost(), new.clone()]).as_deref(), Some(a_is_missing));
         assert_eq!(missing(&[new, checkpoint("c", "given up with an older stream")]), None);

@@ -18,7 +18,7 @@ use crate::{
     fold::{self, Folded, Poison},
     grace_period::grace_ends,
     lost_texts::LostTexts,
-    prepare_reader::PutOff,
+    prepare_reader::PostponedRebuild,
     rebuild::{self, Opened},
     seed::Seeding,
     segment_repair::DamagedSegments,
@@ -30,6 +30,7 @@ use crate::{
 };
 use ax_changes::{Batch, LogError};
 use ax_cluster::{GenerationWatch, Published, RebuildRequest, Table};
+use ax_common::Backoff;
 use ax_model::{
     Epoch, Offset, RebuildNumber, SEGMENT_FORMAT, ShardId, Sharding, Tokenizer, now_ms,
 };
@@ -69,7 +70,7 @@ pub(crate) struct Worker {
     pub completeness: StreamCompleteness,
     /// The last publish notification, for use when the store is unavailable.
     pub last_hint: Mutex<Option<Published>>,
-    pub put_off: Mutex<Option<PutOff>>,
+    pub put_off: Mutex<Option<PostponedRebuild>>,
     /// The last requested rebuild at the time when the shard first reported an incomplete stream.
     /// Only a later request accepts that loss.
     pub request_before_loss: Mutex<Option<RebuildNumber>>,
@@ -86,7 +87,7 @@ impl Worker {
     /// error.
     pub async fn run(self, stop: CancellationToken) -> End {
         let store = self.deps.store.shard(self.sharding.generation, self.shard);
-        let mut wait = BACKOFF.0;
+        let mut backoff = Backoff::new(BACKOFF.0, BACKOFF.1);
         let mut rebuild_requests = self.rebuild_requests.clone();
         loop {
             let started = tokio::time::Instant::now();
@@ -97,21 +98,19 @@ impl Worker {
                     // The coordinator only assigns a higher epoch when it sees this worker's
                     // notification. Keep running, so that the notification is rewritten if it is
                     // lost.
-                    if !ax_planted::bug("fence-said-once") {
-                        stop.cancelled().await;
-                    }
+                    stop.cancelled().await;
                     return End::Fenced;
                 }
-                Err(IndexerError::TextsLost(_)) => wait = BACKOFF.0, // already waited and reported
+                Err(IndexerError::TextsLost(_)) => backoff.reset(), // already waited and reported
                 Err(error) => self.report_blocked(&store, &error).await,
             }
             if started.elapsed() > BACKOFF.1 {
-                wait = BACKOFF.0; // it ran for a while, so treat this as a new failure
+                backoff.reset(); // it ran for a while, so treat this as a new failure
             }
             tokio::select! {
                 () = stop.cancelled() => return End::Stopped,
                 () = rebuild_requests.changed() => {} // a rebuild request may resolve the failure
-                () = tokio::time::sleep(wait) => wait = (wait * 2).min(BACKOFF.1),
+                () = tokio::time::sleep(backoff.delay(backoff.failures())) => { backoff.next_delay(); }
             }
         }
     }
@@ -286,10 +285,7 @@ impl Worker {
         let mut entries = Vec::with_capacity(built.len());
         for segment in &built {
             let upload = store.put_segment(&segment.path, &segment.entry);
-            entries.push(match self.wait_for_store(&link, upload).await {
-                Err(_) if ax_planted::bug("upload-ignored") => segment.entry.clone(),
-                uploaded => uploaded?,
-            });
+            entries.push(self.wait_for_store(&link, upload).await?);
         }
         let is_replay = link.manifest.rebuild.is_some() || !self.is_served();
         let mut next = link.next(now_ms());

@@ -6,9 +6,10 @@
 //! the file versions unique to it are deleted too. Other documents that refer to the branch are
 //! left unchanged, because the repository record no longer lists it.
 
-use crate::{
-    plan::{RepositoryState, Written},
-    snapshot::{OldRoots, Roots, Trees, WalkError, WalkLimits, walk},
+use crate::plan::Written;
+use ax_ingest_git::{
+    state::RepositoryState,
+    tree_diff::{OldRoots, Roots, Trees, WalkError, WalkLimits, walk},
 };
 use ax_model::BranchHistory;
 use gix::ObjectId;
@@ -111,7 +112,7 @@ pub fn roots(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::plan::{BranchAt, Limits};
+    use ax_ingest_git::state::{BranchAt, Limits};
 
     fn at(branches: &[(&str, u8)]) -> RepositoryState {
         let branch = |(name, tree): &(&str, u8)| BranchAt {

@@ -1,10 +1,11 @@
 //! Converts [`Known`] and [`RepositoryState`] to and from checkpoints.
 
-use crate::plan::{
-    BranchAt, Known, Limits, RepositoryState, Totals, Unreadable, UnreadableFiles, Written,
+use crate::{
+    plan::{Known, Unreadable, UnreadableFiles, Written},
+    watermarks::Watermarks,
 };
-use crate::watermarks::Watermarks;
 use ax_cluster::{facts_from_proto, facts_to_proto};
+use ax_ingest_git::state::{BranchAt, Limits, RepositoryState, Totals};
 use ax_model::{BranchHistory, BranchOrigin, RepoName, VersionToken};
 use ax_proto::cluster::{
     BranchAddition, BranchPosition, EmissionLimits, IngestCheckpoint, PendingEmission,

@@ -1,6 +1,7 @@
 //! Resolved ingest settings. Configuration files and environment variables are read elsewhere.
 
-use crate::{Filter, source::Access};
+use crate::Filter;
+use ax_ingest_git::source::Access;
 use std::{path::PathBuf, time::Duration};
 
 /// Limits and intervals for the ingest role.
@@ -53,6 +54,21 @@ pub struct IngestConfig {
     pub webhooks: WebhookSecrets,
     /// Content filters applied to every text.
     pub filter: Filter,
+}
+
+impl IngestConfig {
+    /// Returns the settings that the git reader needs.
+    pub fn source_config(&self) -> ax_ingest_git::SourceConfig {
+        ax_ingest_git::SourceConfig {
+            data_dir: self.data_dir.clone(),
+            exclude: self.exclude.clone(),
+            max_file_bytes: self.max_file_bytes,
+            submodules: self.submodules,
+            submodule_hosts: self.submodule_hosts.clone(),
+            fetch_timeout: self.fetch_timeout,
+            access: self.access.clone(),
+        }
+    }
 }
 
 impl Default for IngestConfig {

@@ -1,6 +1,7 @@
 //! Errors from reading a repository or emitting its changes.
 
 use ax_changes::LogError;
+use ax_ingest_git::SourceError;
 use ax_model::{Code, Fault};
 use ax_telemetry::Panicked;
 
@@ -8,36 +9,9 @@ use ax_telemetry::Panicked;
 /// retried.
 #[derive(Debug, thiserror::Error)]
 pub enum IngestError {
-    /// The registered repository does not exist, or no longer exists.
-    #[error("`{place}` was not found: {reason}")]
-    Vanished {
-        /// Path or URL, without credentials.
-        place: String,
-        /// The underlying file system error.
-        reason: String,
-    },
-    /// A commit or tree that a branch needs cannot be read. The last good state stays searchable.
-    #[error("the repository has an unreadable object: {0}")]
-    Corrupt(String),
-    /// A remote is unreachable or timed out.
-    #[error("cannot fetch `{url}`: {reason}")]
-    Unreachable {
-        /// URL without credentials.
-        url: String,
-        /// The underlying transport error.
-        reason: String,
-    },
-    /// A remote requires credentials, or rejected the ones supplied.
-    #[error("access to `{url}` was denied: {reason}")]
-    Refused {
-        /// URL without credentials.
-        url: String,
-        /// The underlying transport error.
-        reason: String,
-    },
-    /// The code host did not confirm the identity of the repository, so nothing was fetched.
-    #[error("new commits are being held back: {0}")]
-    Unconfirmed(String),
+    /// The repository cannot be read.
+    #[error(transparent)]
+    Source(#[from] SourceError),
     /// The source looks like an empty mount point. The last good state stays searchable.
     #[error(
         "`{place}` {change}, so the index keeps its last state. Check that the volume is mounted. If the change is \
@@ -49,12 +23,6 @@ pub enum IngestError {
         /// Description of the change.
         change: String,
     },
-    /// The path is neither a repository nor a directory.
-    #[error("`{0}` is neither a git repository nor a directory")]
-    NotARepository(String),
-    /// The registration has an invalid name or pattern.
-    #[error("invalid registration: {0}")]
-    BadRegistration(String),
     /// The change stream failed.
     #[error(transparent)]
     Log(#[from] LogError),
@@ -85,9 +53,6 @@ pub enum IngestError {
     /// The step was cancelled.
     #[error("the operation was cancelled")]
     Stopped,
-    /// An I/O error on the local disk that holds mirrors and listings.
-    #[error("local storage error: {0}")]
-    Disk(String),
     /// An internal error, which indicates a bug.
     #[error("internal error: {0}")]
     Internal(String),
@@ -103,19 +68,12 @@ impl IngestError {
     /// Returns the stable error code.
     pub fn code(&self) -> Code {
         match self {
-            Self::Vanished { .. } => Code::RepositoryVanished,
-            Self::Corrupt(_) => Code::RepositoryCorrupt,
-            Self::Unreachable { .. } => Code::RepositoryUnreachable,
-            Self::Refused { .. } => Code::RepositoryRefused,
-            Self::Unconfirmed(_) => Code::RepositoryUnconfirmed,
+            Self::Source(error) => error.code(),
             Self::Emptied { .. } => Code::RepositoryEmptied,
-            Self::NotARepository(_) => Code::RepositoryNotGit,
-            Self::BadRegistration(_) => Code::BadRequest,
             Self::Log(error) => error.code(),
             Self::Blobs { code, .. } | Self::Coordination { code, .. } => *code,
             Self::Filter(fault) => fault.code,
             Self::Superseded => Code::LeaseLost,
-            Self::Disk(_) => Code::StoreFull,
             Self::Stopped => Code::NotReady,
             Self::Internal(_) => Code::Internal,
         }
@@ -127,7 +85,8 @@ impl IngestError {
         match self {
             Self::Log(error) => error.is_retryable(),
             Self::Blobs { retryable, .. } => *retryable,
-            Self::NotARepository(_) | Self::BadRegistration(_) | Self::Internal(_) => false,
+            Self::Source(SourceError::NotARepository(_) | SourceError::BadRegistration(_))
+            | Self::Internal(_) => false,
             _ => true,
         }
     }
@@ -136,15 +95,4 @@ impl IngestError {
     pub fn fault(&self) -> Fault {
         Fault::new(self.code(), self.to_string())
     }
-}
-
-/// Formats a gix error tree. The first errors describe the operation, and the last ones the root
-/// cause.
-pub(crate) fn explain(error: &gix::Error) -> String {
-    let mut parts: Vec<String> = error.iter_errors().map(|part| part.to_string()).collect();
-    parts.dedup();
-    if parts.len() > 5 {
-        parts.drain(2..parts.len() - 3);
-    }
-    parts.join(": ")
 }

@@ -7,43 +7,39 @@
 //! is emitted with a skip reason. [`ports`] defines the traits for the coordination store and the
 //! object store.
 
-pub mod attributes;
 mod branches;
-mod charset;
 mod checkpoint;
 pub mod cluster;
 mod config;
 pub mod connections;
-pub mod content;
 mod emit;
 mod error;
 mod filter;
 pub mod history;
+#[cfg(feature = "test-support")]
 pub mod memory;
 mod merge_host_facts;
 pub mod plan;
 pub mod ports;
-mod progress;
 mod published_offsets;
 pub mod purge;
 mod registration;
 mod scheduler;
 mod service;
 pub mod sharing;
-pub mod snapshot;
-pub mod source;
 mod sync;
-mod watcher;
 mod watermarks;
 pub mod webhook;
 
+pub use ax_ingest_git::{
+    progress::{Phase, Progress},
+    source::Access,
+};
 pub use config::{IngestConfig, WebhookSecrets};
 pub use error::IngestError;
 pub use filter::{Filter, Filtered, TextFilter, UsedFilters};
 pub use merge_host_facts::HostReport;
 pub use ports::PublishedOffsets;
-pub use progress::{Phase, Progress};
 pub use registration::check_registration;
 pub use service::{IngestHandle, IngestService};
-pub use source::Access;
 pub use sync::{Control, Deps, Outcome, SyncReport, Worker, sync_once};

@@ -1,8 +1,9 @@
 //! Ingest's part of a purge: deletes local copies of the repository, and checks whether the source
 //! still has the content.
 
-use crate::{
-    IngestError, IngestHandle, history,
+use crate::{IngestError, IngestHandle, history};
+use ax_ingest_git::{
+    SourceError,
     source::{Mirror, Submodules},
 };
 use ax_model::{Fault, RepoName, without_secrets};
@@ -111,5 +112,5 @@ fn check_source(
 }
 
 fn disk_error(path: &Path, error: &io::Error) -> IngestError {
-    IngestError::Disk(format!("{}: {error}", path.display()))
+    IngestError::Source(SourceError::Disk(format!("{}: {error}", path.display())))
 }

@@ -1,10 +1,12 @@
 //! The configuration of a query node, as resolved values: no files and no environment.
 
-use crate::{
-    access::AccessSettings, hedge::HedgeRule, http::KeepAlive, placement::PlacementRules,
-    query_log::QueryLogRules, result_cache::ResultRules, root::RequestLimits, scrub::ScrubRules,
-};
 use ax_plugins::Plugins;
+use ax_query_node_auth::AccessSettings;
+use ax_query_node_http::KeepAlive;
+use ax_query_node_search::{
+    hedge::HedgeRule, placement::PlacementRules, query_log::QueryLogRules,
+    result_cache::ResultRules, root::RequestLimits, scrub::ScrubRules,
+};
 use ax_store::LocalSegmentSources;
 use std::{net::SocketAddr, path::PathBuf, time::Duration};
 

@@ -2,14 +2,13 @@
 
 use crate::{
     Deps, QueryConfig,
-    http::HttpFault,
-    peers::GENERATION_HEADER,
-    quarantine,
     serving::{Serving, Shared},
 };
 use arc_swap::ArcSwap;
+use ax_api::GENERATION_HEADER;
 use ax_cluster::{GenerationWatch, Generations};
 use ax_model::{Code, Fault, Generation};
+use ax_query_node_http::{HttpFault, NotServed, quarantine};
 use axum::{
     Router,
     extract::Request,
@@ -22,10 +21,6 @@ use tower::ServiceExt as _;
 
 /// How long a start waits to hear of the generations. Any that is not dropped gives right answers meanwhile.
 const HEAR_WITHIN: Duration = Duration::from_millis(500);
-
-/// The extension of a request that names another generation than the one that is served.
-#[derive(Clone)]
-pub(crate) struct NotServed;
 
 /// The generations that are open here. Cheap to clone.
 #[derive(Clone)]
@@ -64,9 +59,7 @@ impl Servings {
             .load()
             .all
             .iter()
-            .find(|it| {
-                Some(it.root.sharding().generation) == wanted || ax_planted::bug("any-generation")
-            })
+            .find(|it| Some(it.root.sharding().generation) == wanted)
             .cloned();
         found.ok_or_else(|| {
             Fault::new(
@@ -92,7 +85,7 @@ impl Servings {
             return Err(Fault::new(Code::NotReady, "the node is still loading its shards"));
         }
         let shards: Vec<_> = all.iter().map(|serving| serving.shards.clone()).collect();
-        match crate::shards::erase_old_segments(&shards).await {
+        match ax_query_node_search::shards::erase_old_segments(&shards).await {
             Ok(true) => Ok(()),
             Ok(false) => Err(Fault::new(Code::NotReady, "a search still uses an older segment")),
             Err(error) => Err(Fault::new(error.code(), error.to_string())),

@@ -1,15 +1,10 @@
 //! The `Search` service: what HTTP offers, over gRPC.
 
-use crate::{
-    Root,
-    access::{AuditEntry, Gate},
-    generations::Servings,
-    grpc_error::to_status,
-    leaf_service::span_of,
-    response_budget::Reader,
-};
+use crate::{generations::Servings, leaf_service::span_of};
 use ax_model::Code;
 use ax_proto::search::{SearchEvent, SearchRequest, SearchResponse, search_server};
+use ax_query_node_auth::{AuditEntry, Gate};
+use ax_query_node_search::{grpc_error::to_status, response_budget::Reader, root::Root};
 use futures::{Stream, StreamExt};
 use std::{pin::Pin, sync::Arc};
 use tonic::{Request, Response, Status};
@@ -48,7 +43,7 @@ impl SearchService {
             .rates
             .check(caller.bucket(), &mut http::HeaderMap::new())
             .map_err(|fault| to_status(&fault))?;
-        Ok(self.0.served().root.with_sight(caller.sight))
+        Ok(self.0.served().root.with_visibility(caller.visibility))
     }
 }
 

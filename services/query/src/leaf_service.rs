@@ -1,15 +1,16 @@
 //! The leaf over gRPC.
 
-use crate::{
-    access::Gate,
-    generations::Servings,
-    grpc_error::to_status,
-    leaf::Leaf,
-    peers::{GENERATION_HEADER, PEER_TOKEN, REQUEST_ID, ShardQuestion, ShardReply},
-};
+use crate::generations::Servings;
+use ax_api::GENERATION_HEADER;
 use ax_proto::search::{
     FileRequest, FileResponse, LeafEvent, LeafRequest, ListRequest, ListResponse, NavigateRequest,
     NavigateResponse, Readable, leaf_event::Event, leaf_server,
+};
+use ax_query_node_auth::Gate;
+use ax_query_node_search::{
+    grpc_error::to_status,
+    leaf::Leaf,
+    peers::{PEER_TOKEN, REQUEST_ID, ShardQuestion, ShardReply},
 };
 use futures::{Stream, StreamExt, stream};
 use std::{pin::Pin, sync::Arc};

@@ -1,13 +1,9 @@
 //! Registers this node with coordination, and follows the other query nodes. No query needs any of it.
 
-use crate::{
-    config::QueryConfig,
-    generations::Servings,
-    node::Certificates,
-    peers::{GrpcLeaves, Peer, Peers},
-};
+use crate::{config::QueryConfig, generations::Servings, node::Certificates};
 use ax_cluster::{Cluster, Member, Membership, Role, Table};
 use ax_model::{Generation, now_ms};
+use ax_query_node_search::peers::{GrpcLeaves, Peer, Peers};
 use std::{net::SocketAddr, sync::Arc, time::Duration};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -130,7 +126,7 @@ pub(crate) async fn follow(
             if !all.iter().any(|peer| peers.is_me(peer)) {
                 warming.push(peers.me().clone()); // or it would be ready, with nothing loaded
             }
-            peers.set_members_beside(warm, warming);
+            peers.set_members_with_warming(warm, warming);
         }
         members.changed().await;
     }

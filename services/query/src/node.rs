@@ -1,30 +1,31 @@
 //! Starts the parts of a query node, and ends them in the right order.
 
 use crate::{
-    access::Gate,
-    admin::Admin,
-    cluster_view::ClusterView,
     config::QueryConfig,
     generations::{self, Servings},
     grpc::SearchService,
-    grpc_error::add_missing_fault,
-    history::History,
-    http::{AdminToken, RenderMetrics, Shutdown, Timeouts, serve},
-    leaf::{Admission, Leaf},
     leaf_service::LeafService,
     membership,
-    peers::{MAX_MESSAGE_BYTES, Peers, RemoteLeaves},
-    query_log::QueryLog,
-    ranking::{Ranking, RankingFile},
-    readiness::Readiness,
-    root::{Root, Sight},
-    segment_cache::{CacheError, SegmentCache},
     serving::Shared,
-    shards::Shards,
 };
 use ax_cluster::Cluster;
 use ax_model::{Code, Fault, Generation};
 use ax_proto::search::{leaf_server::LeafServer, search_server::SearchServer};
+use ax_query_node_auth::{AdminToken, Gate};
+use ax_query_node_http::{
+    RenderMetrics, Shutdown, Timeouts, admin::Admin, history::History, readiness::Readiness, serve,
+};
+use ax_query_node_search::{
+    cluster_view::ClusterView,
+    grpc_error::add_missing_fault,
+    leaf::{Admission, Leaf},
+    peers::{MAX_MESSAGE_BYTES, Peers, RemoteLeaves},
+    query_log::QueryLog,
+    ranking::{Ranking, RankingFile},
+    root::{Root, Visibility},
+    segment_cache::{CacheError, SegmentCache},
+    shards::Shards,
+};
 use ax_store::Store;
 use ax_telemetry::blocking;
 use ax_tls::{PeerCertificates, ServerCertificates};
@@ -222,7 +223,7 @@ impl QueryNode {
 
     /// Searches everything, within the process.
     pub fn root(&self) -> Root {
-        self.servings.served().root.with_sight(Sight::everything())
+        self.servings.served().root.with_visibility(Visibility::everything())
     }
 
     /// What answers the roots of other nodes for a generation.

@@ -1,26 +1,25 @@
 //! All that a query node has of one generation: its shards, their placement, a leaf, a root and the routes.
 
-use crate::{
-    Deps, QueryConfig,
-    access::Gate,
+use crate::{Deps, QueryConfig, membership};
+use ax_cluster::GenerationWatch;
+use ax_model::Sharding;
+use ax_query_node_auth::Gate;
+use ax_query_node_http::{
+    HttpState, metrics_router, quarantine::QuarantineCache, readiness::Readiness, router,
+    status_report::Status,
+};
+use ax_query_node_search::{
     cluster_view::ClusterView,
-    http::{HttpState, metrics_router, router},
     leaf::{Admission, Leaf},
-    mcp, membership, page,
     peers::{GrpcLeaves, Peers, RemoteLeaves},
-    quarantine::QuarantineCache,
     query_log::QueryLog,
     ranking::Ranking,
-    readiness::Readiness,
     result_cache::{self, ResultCache},
     root::{Root, RootParts},
     scrub,
     segment_cache::SegmentCache,
     shards::{RefreshRules, ShardRefresher, Shards},
-    status::Status,
 };
-use ax_cluster::GenerationWatch;
-use ax_model::Sharding;
 use axum::Router;
 use std::sync::Arc;
 use tokio::task::JoinSet;
@@ -129,7 +128,8 @@ impl Shared {
             gate: self.gate.clone(),
             render_metrics: deps.render_metrics.clone(),
         };
-        let fronts = page::routes().merge(mcp::routes(state.clone(), &self.config.mcp_origins));
+        let fronts = ax_query_node_web::routes()
+            .merge(ax_query_node_mcp::routes(state.clone(), &self.config.mcp_origins));
         (router(state.clone(), fronts, deps.operations.clone()), metrics_router(state))
     }
 
@@ -147,7 +147,7 @@ impl Shared {
         let rules = RefreshRules { generation, poll, stale_after, idle };
         let mut tasks = JoinSet::new();
         if let Some(view) = cluster.clone().filter(|_| self.config.ingest_grace.is_some()) {
-            let root = root.with_sight(crate::root::Sight::everything());
+            let root = root.with_visibility(ax_query_node_search::root::Visibility::everything());
             tasks.spawn(crate::unregistered::watch(root, view));
         }
         let refresher = ShardRefresher::new(shards.clone(), peers.clone(), cluster, rules);

@@ -3,9 +3,9 @@
 //! A restored index catches up with the change stream, which can contain repositories that were added after the snapshot. Their
 //! registrations were lost with the old bucket, so ingest never updates them.
 
-use crate::{cluster_view::ClusterView, root::Root};
 use ax_cluster::IngestCheckpoint;
 use ax_model::Fault;
+use ax_query_node_search::{cluster_view::ClusterView, root::Root};
 use std::{sync::Arc, time::Duration};
 
 /// The first and the longest time between two searches. Such repositories appear soon after a restore.

@@ -1,4 +1,4 @@
-//! What every change has to pass: fixed seeds, their repeatability, and the planted bugs.
+//! The simulation tests that every change must pass.
 
 use std::process::Command;
 
@@ -25,9 +25,18 @@ fn a_seed_gives_the_same_trace_again() {
     simulate("--damage seeds 2 --twice");
 }
 
-/// One for each kind of check, of those that most seeds find. `make planted` has all.
+/// The release checks build and run the planted bugs. This test only keeps their patches current.
 #[test]
-#[cfg_attr(not(debug_assertions), ignore = "only debug builds contain the planted bugs")]
-fn planted_bugs_are_found() {
-    simulate("planted no-boundary resume-at-end token-ignored results-outlive watch-given-up");
+fn patches_of_planted_bugs_still_apply() {
+    let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    let patches: Vec<_> = root.join("tests/planted/patches").read_dir().unwrap().collect();
+    assert!(!patches.is_empty());
+    for patch in patches {
+        let patch = patch.unwrap().path();
+        let mut command = Command::new("patch");
+        command.args(["--dry-run", "--force", "--strip=1", "--fuzz=0", "--input"]).arg(&patch);
+        let output = command.current_dir(&root).output().unwrap();
+        let printed = String::from_utf8_lossy(&output.stdout);
+        assert!(output.status.success(), "update {}:\n{printed}", patch.display());
+    }
 }

@@ -4,7 +4,7 @@
 //! this module temporarily lowers `max.compaction.lag.ms`. The broker then rolls the active segment
 //! at the next append, and its log cleaner compacts the partition regardless of the dirty ratio.
 
-use super::{KafkaLog, copies, topic};
+use super::{KafkaLog, replication_check, topic};
 use crate::{ChangeLog as _, LogError, NewRecord, ReadLimits, codec};
 use ax_model::{Change, ChangeBody, DocKey, Offset, RepoName, ShardId, now_ms};
 use std::{collections::BTreeMap, time::Duration};
@@ -77,7 +77,8 @@ impl KafkaLog {
                 self.append(left.keys().map(|partition| marker(*partition)).collect()).await?;
             }
         }
-        let (copies, _) = copies::check(&self.shared.config, &self.shared.asking).await?;
+        let (copies, _) =
+            replication_check::check(&self.shared.config, &self.shared.asking).await?;
         sleep(if copies > 1 { FOLLOWERS } else { CHECK_EVERY }).await;
         Ok(())
     }

@@ -15,13 +15,13 @@
 mod client;
 mod config;
 mod connection_errors;
-mod copies;
 mod erase;
 mod errors;
 mod identity;
 mod native;
 mod producer;
 mod reader;
+mod replication_check;
 mod retention;
 mod tokens;
 mod topic;
@@ -35,10 +35,11 @@ use parking_lot::Mutex;
 use producer::Producer;
 use rdkafka::error::KafkaResult;
 use reader::{KafkaReader, Opening};
-use std::collections::BTreeMap;
-use std::sync::Arc;
-use std::sync::mpsc::RecvTimeoutError;
-use std::time::{Duration, Instant};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, mpsc::RecvTimeoutError},
+    time::{Duration, Instant},
+};
 
 pub use config::{KafkaConfig, reserved_key};
 pub use tokens::{TokenConfig, TokenSource};
@@ -79,7 +80,7 @@ impl KafkaLog {
         }
         let asking = Arc::new(Client::asking(&config)?);
         topic::ensure(&config, &asking).await?;
-        if let Ok((_, Some(warning))) = copies::check(&config, &asking).await {
+        if let Ok((_, Some(warning))) = replication_check::check(&config, &asking).await {
             tracing::warn!("{warning}");
         }
         let identity = Identity::new(config.clone(), asking.clone());
@@ -158,7 +159,8 @@ impl ChangeLog for KafkaLog {
     }
 
     async fn warning(&self) -> Result<Option<String>, LogError> {
-        let (copies, warning) = copies::check(&self.shared.config, &self.shared.asking).await?;
+        let (copies, warning) =
+            replication_check::check(&self.shared.config, &self.shared.asking).await?;
         if copies > 0 {
             metrics::gauge!("ax_changes_copies").set(copies as f64); // the topic exists
         }

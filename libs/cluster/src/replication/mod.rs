@@ -46,9 +46,9 @@
 mod checkpoints;
 mod gaps;
 mod generations;
-mod overtaken;
 mod reconcile;
 mod registrations;
+mod stale_writer;
 
 pub use reconcile::Differences;
 pub use registrations::Found;
@@ -221,7 +221,6 @@ pub fn decide(current: Option<u64>, backup: Option<RecordVersion>, is_older: boo
         (Some(0), backup) if backup.is_none() || !is_older => Action::AssignNumber,
         (Some(_), None) => Action::BackUp,
         (None, Some(backup)) if backup.is_gone => Action::None,
-        (None, Some(_)) if ax_planted::bug("nothing-restored") => Action::None,
         (None, Some(_)) => Action::Restore,
         (Some(current), Some(backup)) if current > backup.number => Action::BackUp,
         (Some(_), Some(backup)) if backup.is_gone => Action::Delete,

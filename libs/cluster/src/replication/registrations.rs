@@ -97,7 +97,6 @@ impl Replicator {
                 .await?
                 .and_then(|it| it.1)
                 .is_some_and(|it| !it.removed)
-            && !ax_planted::bug("renewal-removed")
         {
             return Ok(()); // stale removal from a coordination backup; the leader restores the renewal
         }
@@ -118,7 +117,7 @@ impl Replicator {
     ) -> Result<bool, ReplicationError> {
         let id = registration.object_id();
         let number = self.deletion_number(id).await?;
-        if number <= registration.number || ax_planted::bug("removal-rolled-back") {
+        if number <= registration.number {
             return Ok(false);
         }
         self.store.create_record_version(Registration::KIND, id, number, None).await?;

@@ -12,9 +12,9 @@
 use super::{
     EmbeddedConfig, LogError,
     handle::{Handle, Request},
-    health::{Backoff, Health},
+    health::{Health, ReopenBackoff},
     log_file::LogFile,
-    node::{Network, Node, Standing, VolatileState},
+    node::{MemberState, Network, Node, VolatileState},
 };
 use crate::{CoordinationError, Revision};
 use std::{sync::Arc, thread, time::Duration};
@@ -65,7 +65,7 @@ impl Driver {
         let (requests_tx, requests) = mpsc::channel(QUEUE);
         let (revision_tx, revision) = watch::channel(Revision::default());
         let (health_tx, health) = watch::channel(Health::Healthy);
-        let (standing_tx, standing) = watch::channel(Standing::default());
+        let (standing_tx, standing) = watch::channel(MemberState::default());
         let (ended_tx, ended) = watch::channel(());
         let (opened_tx, opened) = oneshot::channel();
         let stop = CancellationToken::new();
@@ -79,7 +79,7 @@ impl Driver {
             stop: stop.clone(),
             answered_at: config.clock.now(),
             file: disk.file,
-            backoff: Backoff::new(disk.pauses),
+            backoff: ReopenBackoff::new(disk.pauses),
             config,
         };
         spawn(move || {
@@ -118,13 +118,13 @@ fn spawn(run: impl FnOnce() + Send + 'static) -> Result<(), CoordinationError> {
 struct DriverThread {
     requests: mpsc::Receiver<Request>,
     revision: watch::Sender<Revision>,
-    standing: watch::Sender<Standing>,
+    standing: watch::Sender<MemberState>,
     network: Option<Network>,
     health: Arc<watch::Sender<Health>>,
     stop: CancellationToken,
     config: EmbeddedConfig,
     file: LogFile,
-    backoff: Backoff,
+    backoff: ReopenBackoff,
     /// When the node last started handling requests. Later downtime is not charged to leases.
     answered_at: Duration,
 }
@@ -161,8 +161,8 @@ impl DriverThread {
         // dropped.
         let _end = EndGuard(self.health.clone());
         while let Err(error) = self.serve(&mut node).await {
-            self.standing.send_modify(Standing::withdraw);
-            if !error.is_of_disk() {
+            self.standing.send_modify(MemberState::withdraw);
+            if !error.is_disk_failure() {
                 return self.give_up(&error);
             }
             let failure = self.failure(&error);
@@ -235,7 +235,7 @@ impl DriverThread {
             }
             match self.open() {
                 Ok(node) => return Some(self.resume(node, volatile)),
-                Err(error) if error.is_of_disk() => {
+                Err(error) if error.is_disk_failure() => {
                     let failure = self.failure(&error);
                     tracing::warn!(%failure, ?pause, "the disk is still failing");
                     self.health.send_replace(Health::Recovering(failure));

@@ -41,10 +41,10 @@ pub(super) enum LogError {
 
 impl LogError {
     /// Checks whether this is a disk failure rather than corruption, so that reopening may help.
-    pub(super) fn is_of_disk(&self) -> bool {
+    pub(super) fn is_disk_failure(&self) -> bool {
         match self {
             Self::Locked => true, // by one of our child processes, between fork and exec
-            _ => self.io().is_some() || self.is_aftermath(),
+            _ => self.io().is_some() || self.follows_io_error(),
         }
     }
 
@@ -86,13 +86,13 @@ impl LogError {
     }
 
     /// Checks whether the error was caused by an earlier failure on the same file.
-    fn is_aftermath(&self) -> bool {
+    fn follows_io_error(&self) -> bool {
         match self {
             Self::File(error) => {
                 matches!(**error, redb::Error::PreviousIo | redb::Error::DatabaseClosed)
             }
             Self::Raft(raft::Error::Store(StorageError::Other(error))) => {
-                error.downcast_ref::<Self>().is_some_and(Self::is_aftermath)
+                error.downcast_ref::<Self>().is_some_and(Self::follows_io_error)
             }
             _ => false,
         }

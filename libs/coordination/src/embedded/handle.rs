@@ -2,7 +2,7 @@
 
 use super::{
     health::Health,
-    node::{Node, Query, Reply, Standing, View},
+    node::{MemberState, Node, Query, Reply, View},
     state_machine::Applied,
     wire::{Command, Op},
 };
@@ -28,7 +28,7 @@ pub(super) struct Handle {
     pub(super) requests: mpsc::Sender<Request>,
     pub(super) revision: watch::Receiver<Revision>,
     pub(super) health: watch::Receiver<Health>,
-    pub(super) standing: watch::Receiver<Standing>,
+    pub(super) standing: watch::Receiver<MemberState>,
     pub(super) timeout: Duration,
 }
 

@@ -1,6 +1,7 @@
 //! The store's health and its recovery backoff.
 
 use crate::CoordinationError;
+use ax_common::Backoff;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -34,26 +35,29 @@ impl Health {
 /// Exponential backoff for reopening the log. It resets only after the store has been healthy for a
 /// while, so a disk that accepts small writes but not large ones does not cause constant reopening.
 #[derive(Debug)]
-pub(super) struct Backoff {
-    pauses: (Duration, Duration),
-    next: Duration,
+pub(super) struct ReopenBackoff {
+    backoff: Backoff,
+    reset_after: Duration,
     ended: Instant,
 }
 
-impl Backoff {
+impl ReopenBackoff {
     /// Creates a backoff from an (initial, maximum) pair of delays.
     pub(super) fn new(pauses: (Duration, Duration)) -> Self {
-        Self { pauses, next: pauses.0, ended: Instant::now() }
+        Self {
+            backoff: Backoff::new(pauses.0, pauses.1),
+            reset_after: pauses.1,
+            ended: Instant::now(),
+        }
     }
 
     /// Returns the next delay, which starts now.
     pub(super) fn next(&mut self) -> Duration {
         let now = Instant::now();
-        if now.saturating_duration_since(self.ended) > self.pauses.1 {
-            self.next = self.pauses.0;
+        if now.saturating_duration_since(self.ended) > self.reset_after {
+            self.backoff.reset();
         }
-        let pause = self.next;
-        self.next = (pause * 2).min(self.pauses.1);
+        let pause = self.backoff.next_delay();
         self.ended = now + pause;
         pause
     }

@@ -1,29 +1,16 @@
 //! Wraps calls to etcd with timeouts, safe retries and error translation.
 
 use crate::CoordinationError;
+use ax_common::Backoff;
 use etcd_client::Error;
 use std::{error::Error as _, time::Duration};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 use tonic::Code;
 
-/// Initial retry delay, which doubles up to [`MAX_PAUSE`]. It is short because a dead endpoint
-/// refuses connections immediately, and the next attempt may use another endpoint.
-const MIN_PAUSE: Duration = Duration::from_millis(1);
-const MAX_PAUSE: Duration = Duration::from_millis(400);
-
-/// Exponential backoff.
-pub(super) struct Backoff(Duration);
-
-impl Backoff {
-    pub(super) fn new() -> Self {
-        Self(MIN_PAUSE)
-    }
-
-    pub(super) async fn pause(&mut self) {
-        sleep(self.0).await;
-        self.0 = (self.0 * 2).min(MAX_PAUSE);
-    }
-}
+/// The delays between retries. The first is short because a dead endpoint refuses connections
+/// immediately, and the next attempt may use another endpoint.
+pub(super) const BACKOFF: Backoff =
+    Backoff::new(Duration::from_millis(1), Duration::from_millis(400));
 
 /// Runs a call with a timeout.
 pub(super) async fn bounded<T>(
@@ -63,7 +50,7 @@ where
     F: Future<Output = Result<T, Error>>,
 {
     let deadline = Instant::now() + limit;
-    let mut backoff = Backoff::new();
+    let mut backoff = BACKOFF;
     loop {
         let outcome = timeout_at(deadline, call()).await;
         let error = match outcome {
@@ -71,7 +58,7 @@ where
             Ok(Err(error)) => error,
             Err(_) => return Err(timed_out(limit)),
         };
-        if !again(&error) || timeout_at(deadline, backoff.pause()).await.is_err() {
+        if !again(&error) || timeout_at(deadline, sleep(backoff.next_delay())).await.is_err() {
             return Err(error);
         }
     }

@@ -5,13 +5,10 @@
 //! that etcd still has that event ([`history`]). If no event has been delivered yet, the caller
 //! must list again, because the store that responds after the failure may have a different history.
 
-use super::{
-    EtcdStore, MAX_MESSAGE_BYTES,
-    call::{self, Backoff},
-    history, read,
-};
+use super::{EtcdStore, MAX_MESSAGE_BYTES, call, history, read};
 use crate::{CoordinationError, Event, Revision, Watch};
 use async_trait::async_trait;
+use ax_common::Backoff;
 use etcd_client::{Error, EventType, WatchOptions, WatchResponse, WatchStream};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -44,7 +41,7 @@ impl EtcdWatch {
             last: None,
             since: Instant::now(),
             stream: None,
-            backoff: Backoff::new(),
+            backoff: call::BACKOFF,
         }
     }
 
@@ -167,14 +164,14 @@ impl Watch for EtcdWatch {
                     self.check_cancelled(&message)?;
                     let events = self.take(&message)?;
                     if !events.is_empty() {
-                        self.backoff = Backoff::new();
+                        self.backoff.reset();
                         return Ok(events);
                     }
                 }
                 Err(error) => self.check_error(error)?,
             }
             if self.stream.is_none() {
-                self.backoff.pause().await;
+                tokio::time::sleep(self.backoff.next_delay()).await;
             }
         }
     }

@@ -9,7 +9,7 @@
 use super::{SegmentBuilder, pending::PendingDoc};
 use crate::{
     AnalysedFile, Analyser, Analysers,
-    definitions::Definitions,
+    builder::definitions::Definitions,
     symbols::{NewSymbol, SymbolWithKind},
 };
 use ax_model::SegmentEntry;

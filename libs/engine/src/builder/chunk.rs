@@ -10,12 +10,17 @@ use super::{
     pending::PendingDoc,
 };
 use crate::{
-    Extraction, Result, blocks,
-    definitions::{Definitions, SourceText},
-    docs::{Interner, flag},
+    Extraction, Result,
+    builder::{
+        definitions::{Definitions, SourceText},
+        languages,
+    },
     grams::GramSorter,
-    languages,
-    sections::SectionWriter,
+    segment::{
+        blocks,
+        docs::{Interner, flag},
+        sections::SectionWriter,
+    },
     symbols::{NewSymbol, SymbolWithKind, SymbolsBuilder},
     words::{Digest, Digester, MAX_WHOLE, spaced},
 };

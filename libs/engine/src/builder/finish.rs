@@ -3,11 +3,13 @@
 use super::{SegmentBuilder, chunk::add_names};
 use crate::{
     BuiltSegment, EngineError, Result,
-    docs::{Interner, Strings, flag, write_docs},
-    format::{FORMAT, manifest_entry},
     grams::GramBuilder,
-    keys::KeyKind,
-    repositories,
+    segment::{
+        docs::{Interner, Strings, flag, write_docs},
+        format::{FORMAT, manifest_entry},
+        keys::KeyKind,
+        repositories,
+    },
 };
 use ax_model::{OffsetRange, SegmentEntry, Tokenizer};
 use ax_proto::manifest::SegmentFooter;

@@ -5,25 +5,31 @@
 //! chunks, and `finish` writes the file.
 
 mod analyse;
+pub(crate) mod analysers;
 mod chunk;
+pub(crate) mod definitions;
 mod finish;
+pub(crate) mod languages;
 mod parse_plan;
 mod pending;
 mod pool;
 mod put;
+pub(crate) mod reuse;
 
 use crate::{
     BuildOptions, EngineError, Extraction, Result,
-    blocks::BlocksBuilder,
-    docs::{DocRecord, Interner},
-    findings::FindingsBuilder,
-    format::section,
+    builder::reuse::KnownSegment,
     grams::{GramBuilder, GramSorter},
-    keys::KeysBuilder,
-    reuse::KnownSegment,
-    sections::SectionWriter,
+    segment::{
+        blocks::BlocksBuilder,
+        docs::{DocRecord, Interner},
+        findings::FindingsBuilder,
+        format::section,
+        keys::KeysBuilder,
+        sections::SectionWriter,
+        syntax_ranges::SyntaxRangesBuilder,
+    },
     symbols::{SymbolWithKind, SymbolsBuilder},
-    syntax_ranges::SyntaxRangesBuilder,
     words::{Digest, WordIndexWriter},
 };
 use ax_model::{DocKey, RepoName, RepositoryInfo, Tokenizer};

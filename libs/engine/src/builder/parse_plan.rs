@@ -15,8 +15,10 @@
 use super::pending::PendingDoc;
 use crate::{
     Extraction, Result,
-    definitions::{Definitions, SourceText},
-    reuse::KnownSegment,
+    builder::{
+        definitions::{Definitions, SourceText},
+        reuse::KnownSegment,
+    },
 };
 use ax_model::BlobId;
 use rustc_hash::FxHashMap;

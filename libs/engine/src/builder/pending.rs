@@ -1,6 +1,6 @@
 //! Documents waiting to be indexed.
 
-use crate::definitions::Definitions;
+use crate::builder::definitions::Definitions;
 use ax_proto::manifest::Finding;
 use ax_syntax::Language;
 use bytes::Bytes;

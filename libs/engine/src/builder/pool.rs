@@ -10,7 +10,7 @@
 //! because a busy core slows down its sibling. The wait is capped at [`MAX_WAIT`], so that a
 //! constantly busy machine still gets through its deferred parsing.
 
-use crate::{
+use crate::scheduling::{
     activity::{ActivityCounter, SEARCHES},
     priority::{set_lowest, set_reduced},
 };
@@ -80,7 +80,7 @@ fn start(builder: ThreadPoolBuilder) -> Option<ThreadPool> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::priority::tests::niceness;
+    use crate::scheduling::priority::tests::niceness;
 
     #[test]
     #[cfg(target_os = "linux")] // elsewhere the system may have no such thing

@@ -6,9 +6,12 @@ use super::{
 };
 use crate::{
     Doc, EngineError, Result,
-    docs::{DocRecord, flag, is_storable},
-    keys::KeyKind,
-    languages, path,
+    builder::languages,
+    rank::file_role,
+    segment::{
+        docs::{DocRecord, flag, is_storable},
+        keys::KeyKind,
+    },
 };
 use ax_model::DocKey;
 use bytes::Bytes;
@@ -94,7 +97,7 @@ impl SegmentBuilder {
         };
         let language = languages::named(&version.language);
         let end = self.text_bytes + text.len() as u64;
-        let mut flags = path::flags(&key.path);
+        let mut flags = file_role::flags(&key.path);
         flags |= if version.generated { flag::GENERATED } else { 0 };
         flags |= if version.vendored { flag::VENDORED } else { 0 };
         let id = self.docs.len() as u32;
@@ -110,7 +113,7 @@ impl SegmentBuilder {
             kind: version.kind,
             skip,
             flags,
-            depth: path::depth(&key.path),
+            depth: file_role::depth(&key.path),
             blob: version.blob,
             num_bytes: version.num_bytes,
             committed_at_ms,

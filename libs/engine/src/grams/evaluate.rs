@@ -8,7 +8,7 @@ use super::{
     GramIndex, MAX_ANNOUNCED,
     posting_list::{PostingList, intersection},
 };
-use crate::{Result, bit_set::BitSet};
+use crate::{Result, util::bit_set::BitSet};
 use ax_query::grams::GramQuery;
 
 /// The candidate units, which may contain a match.

@@ -38,10 +38,11 @@ pub(crate) use evaluate::Units;
 
 use crate::{
     EngineError, Result,
-    bit_set::BitSet,
-    format::u32_at,
-    prefetch::prefetch,
-    sections::{SectionWriter, Sections},
+    segment::{
+        format::u32_at,
+        sections::{SectionWriter, Sections},
+    },
+    util::{bit_set::BitSet, prefetch::prefetch},
 };
 use ax_query::grams::{Gram, GramQuery};
 use posting_list::PostingList;
@@ -227,7 +228,7 @@ impl<'a> GramWriter<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::format::FORMAT;
+    use crate::segment::format::FORMAT;
     use ax_proto::manifest::SegmentFooter;
 
     #[test]
@@ -239,7 +240,8 @@ mod tests {
             (0..num).for_each(|unit| writer.push(2 * unit + 1, &[unit]).unwrap());
             writer.finish("path").unwrap();
             out.finish(SegmentFooter { format: FORMAT, ..Default::default() }).unwrap();
-            let sections = Sections::open(crate::mmap::map_file(file.path()).unwrap()).unwrap();
+            let sections =
+                Sections::open(crate::util::mmap::map_file(file.path()).unwrap()).unwrap();
             let index = GramIndex::open(&sections, "path", num).unwrap();
             for gram in (0..2 * num + 3).chain([0xff_ffff]) {
                 let [_, bytes @ ..] = gram.to_be_bytes();

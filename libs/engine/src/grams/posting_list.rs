@@ -20,7 +20,7 @@
 //! the group ends at 508, skips `16 * width` bytes, and decodes only the tail.
 
 use super::BITMAP;
-use crate::{bit_set::BitSet, leb128, prefetch::prefetch};
+use crate::util::{bit_set::BitSet, leb128, prefetch::prefetch};
 use bitpacking::{BitPacker, BitPacker4x};
 
 /// Units per packed group.

@@ -8,7 +8,12 @@
 //! | runs of symbol names | skip runs that have no visible definition |
 
 use super::Mask;
-use crate::{Result, Segment, bit_set::BitSet, grams::Units, kept::Kept, snapshot::LiveSegment};
+use crate::{
+    Result, Segment,
+    grams::Units,
+    snapshot::LiveSegment,
+    util::{bit_set::BitSet, memo_cache::Memoised},
+};
 use ax_query::grams::GramQuery;
 use std::{
     ops::Range,
@@ -34,7 +39,7 @@ const RUNS_PER_SEARCH: u32 = 1024;
 /// so it starts only after searches have read that many runs anyway. Each later search then builds
 /// part of the set.
 #[derive(Debug)]
-pub(super) struct SeenRuns {
+pub(super) struct VisibleRuns {
     pub(super) num_all: u32,
     num_read: AtomicU64,
     /// The next run to check, and the visible runs found so far.
@@ -42,7 +47,7 @@ pub(super) struct SeenRuns {
     seen: OnceLock<BitSet>,
 }
 
-impl SeenRuns {
+impl VisibleRuns {
     pub(super) fn new(num_all: u32) -> Self {
         let so_far = Mutex::new((0, BitSet::none(num_all)));
         Self { num_all, num_read: AtomicU64::new(0), so_far, seen: OnceLock::new() }
@@ -76,7 +81,7 @@ impl Mask {
         info: &TermInfo,
     ) -> std::io::Result<u32> {
         let key = [&[term.field().field_id() as u8], term.serialized_value_bytes()].concat();
-        if let Some(Kept::Frequency(known)) = self.kept.get(&key) {
+        if let Some(Memoised::Frequency(known)) = self.kept.get(&key) {
             return Ok(known);
         }
         let mut blocks = index.read_block_postings_from_terminfo(info, IndexRecordOption::Basic)?;
@@ -93,7 +98,7 @@ impl Mask {
             blocks.advance();
         }
         if num_all >= WORTH_KEEPING {
-            self.kept.insert(&key, Kept::Frequency(num));
+            self.kept.insert(&key, Memoised::Frequency(num));
         }
         Ok(num)
     }
@@ -138,7 +143,7 @@ impl LiveSegment {
     pub(crate) fn visible_runs(&self, mut runs: Vec<u32>) -> Result<Vec<u32>> {
         let is_narrow = |mask: &&Mask| mask.num_docs * NARROW <= self.segment.num_docs();
         let Some(mask) = self.mask.as_deref().filter(is_narrow) else { return Ok(runs) };
-        let SeenRuns { num_all, num_read, seen, .. } = &mask.runs;
+        let VisibleRuns { num_all, num_read, seen, .. } = &mask.runs;
         let before = num_read.fetch_add(runs.len() as u64, Ordering::Relaxed);
         if seen.get().is_none() && before + runs.len() as u64 > u64::from(*num_all) {
             self.find_more_runs(mask)?;

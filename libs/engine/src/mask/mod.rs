@@ -27,10 +27,12 @@
 mod lists;
 
 use crate::{
-    Result, Segment, Snapshot, bit_set::BitSet, docs::flag, kept::KeptResults,
+    Result, Segment, Snapshot,
+    segment::docs::flag,
     snapshot::LiveSegment,
+    util::{bit_set::BitSet, memo_cache::MemoCache},
 };
-use lists::SeenRuns;
+use lists::VisibleRuns;
 use std::{ops::Range, sync::Arc};
 use tantivy::{TantivyError, Term, postings::TermInfo, schema::Field};
 
@@ -48,11 +50,11 @@ pub struct Mask {
     /// `docs` as ranges. The documents of a repository are contiguous.
     ranges: Vec<Range<u32>>,
     num_blocks: u64,
-    runs: SeenRuns,
+    runs: VisibleRuns,
     /// Total length of each field over the visible documents, from the stored (rounded) lengths.
     lengths: Vec<(Field, u64)>,
     unparsed: (u64, u64),
-    pub(crate) kept: KeptResults,
+    pub(crate) kept: MemoCache,
 }
 
 impl Segment {
@@ -82,8 +84,8 @@ impl Segment {
             num_docs: docs.count(),
             num_blocks: ranges.iter().map(|it| self.blocks_of_range(it).len() as u64).sum(),
             ranges,
-            runs: SeenRuns::new(self.symbols.num_units()),
-            kept: KeptResults::for_docs(docs.len()),
+            runs: VisibleRuns::new(self.symbols.num_units()),
+            kept: MemoCache::for_docs(docs.len()),
             docs,
             records,
             repos,

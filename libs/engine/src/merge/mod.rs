@@ -10,12 +10,10 @@ pub use policy::{MergePolicy, plan_merges, plan_settling};
 use crate::{
     Analysers, BuildOptions, BuiltSegment, Doc, EngineError, KnownSegment, Result, SegmentBuilder,
     Snapshot,
-    builder::{BuildPool, Known},
-    definitions::Definitions,
-    docs::flag,
-    keys::KeyKind,
+    builder::{BuildPool, Known, definitions::Definitions},
+    segment::{docs::flag, keys::KeyKind},
     snapshot::LiveSegment,
-    symbols::{DefinitionPlace, SymbolWithKind},
+    symbols::{DefinitionLocation, SymbolWithKind},
 };
 use ax_model::{
     Content, FileVersion, Offset, OffsetRange, RepositoryInfo, ShardId, Sharding, Tokenizer,
@@ -42,13 +40,13 @@ pub fn merge(
     options: BuildOptions,
     dest: &Path,
 ) -> Result<BuiltSegment> {
-    merge_knowing(snapshot, range, options, (Vec::new(), None), dest)
+    merge_with_reuse(snapshot, range, options, (Vec::new(), None), dest)
 }
 
 /// Like [`merge`], but copies definitions from the `known` segments where that is cheaper than
 /// parsing, and runs `analysers` on documents that they have not processed yet. Without analysers,
 /// existing findings are copied.
-pub fn merge_knowing(
+pub fn merge_with_reuse(
     snapshot: &Snapshot,
     range: Range<usize>,
     options: BuildOptions,
@@ -173,7 +171,7 @@ fn read(
     part: &LiveSegment,
     doc: u32,
     reparse: Reparse,
-    symbols: &[(u32, DefinitionPlace)],
+    symbols: &[(u32, DefinitionLocation)],
 ) -> Result<(Doc, Known)> {
     let segment = &part.segment;
     let record = segment.docs.record(doc)?;
@@ -209,7 +207,7 @@ fn read(
 fn symbols_of(
     part: &LiveSegment,
     doc: u32,
-    symbols: &[(u32, DefinitionPlace)],
+    symbols: &[(u32, DefinitionLocation)],
 ) -> Result<Vec<SymbolWithKind>> {
     let start = symbols.partition_point(|(_, place)| place.doc < doc);
     let of_doc = symbols[start..].iter().take_while(|(_, place)| place.doc == doc);

@@ -2,14 +2,16 @@
 //! branches and sizes. They are checked for each definition that passes the other filters.
 
 use super::facts;
-use crate::{EngineError, Result, languages, snapshot::LiveSegment, symbols::DefinitionPlace};
+use crate::{
+    EngineError, Result, builder::languages, snapshot::LiveSegment, symbols::DefinitionLocation,
+};
 use ax_query::{Atom, Expr};
 use regex_automata::meta::Regex;
 
 /// A symbol definition and its name.
 pub(super) struct Defined<'a> {
     pub(super) part: &'a LiveSegment,
-    pub(super) place: &'a DefinitionPlace,
+    pub(super) place: &'a DefinitionLocation,
     pub(super) name: &'a [u8],
 }
 

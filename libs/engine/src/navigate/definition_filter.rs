@@ -3,11 +3,11 @@
 use super::{SymbolName, SymbolQuery};
 use crate::{
     Result, Stop,
-    bit_set::BitSet,
-    languages,
+    builder::languages,
     search::{finder::FinderCache, path_filter::PathFilter, stop_poller::StopPoller},
     snapshot::LiveSegment,
-    symbols::{DefinitionPlace, StoredName},
+    symbols::{DefinitionLocation, StoredName},
+    util::bit_set::BitSet,
 };
 use std::{cell::Cell, sync::Arc};
 
@@ -116,7 +116,7 @@ pub(super) struct DefinitionChecker<'w, 'a, 'q> {
 
 impl DefinitionChecker<'_, '_, '_> {
     /// Checks whether a definition passes. Returns false if the search has to stop.
-    pub(super) fn is_wanted(&mut self, place: &DefinitionPlace) -> bool {
+    pub(super) fn is_wanted(&mut self, place: &DefinitionLocation) -> bool {
         let Self { filter, poller, late, caches } = self;
         let DefinitionFilter { part, kinds, repos, languages, docs, paths, .. } = filter;
         let of = |all: &Option<Vec<bool>>, number: u32| {

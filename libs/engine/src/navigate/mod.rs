@@ -32,7 +32,7 @@ pub use references::{FileReferences, Occurrence, ReferenceQuery, References};
 pub use symbol_query::{SymbolName, SymbolQuery};
 pub use symbols::{FoundSymbols, Symbol};
 
-use crate::{docs::flag, snapshot::LiveSegment};
+use crate::{segment::docs::flag, snapshot::LiveSegment};
 
 /// Maximum length of a symbol name that can be looked up.
 pub const MAX_NAME_BYTES: usize = 512;

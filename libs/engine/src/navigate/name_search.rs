@@ -14,8 +14,8 @@ use super::{
 };
 use crate::{
     Result, Stop,
-    cores::CORES,
     grams::Units,
+    scheduling::cores::CORES,
     symbols::{NameRun, StoredName, Symbols},
 };
 use std::ops::ControlFlow;
@@ -213,6 +213,8 @@ impl NameScan<'_> {
 /// ```
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct PackedRank(u64);
+
+const _: () = assert!(NameClass::ALL.len() <= 4, "`PackedRank` has two bits for the class");
 
 impl PackedRank {
     fn new(class: NameClass, len: usize, other_case: bool, number: u32) -> Self {

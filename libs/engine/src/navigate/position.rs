@@ -36,7 +36,7 @@ pub(super) fn line_at(segment: &Segment, doc: u32, at: usize) -> LineAt {
         true => (0, 0),
         false => (segment.blocks.range(low).start - text_start, segment.blocks.line(low)),
     };
-    let within = crate::blocks::count_lines(&text[block_start.min(start)..start]);
+    let within = crate::segment::blocks::count_lines(&text[block_start.min(start)..start]);
     LineAt { number: u64::from(before) + u64::from(within) + 1, range: start..end }
 }
 

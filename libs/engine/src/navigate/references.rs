@@ -7,8 +7,12 @@ use super::{
     proximity::{ProximityScorer, family},
 };
 use crate::{
-    Result, Segment, Snapshot, Stop, activity::SEARCHES, cores::CORES, grams::Units, languages,
-    snapshot::LiveSegment, syntax_ranges::DocSyntaxRanges,
+    Result, Segment, Snapshot, Stop,
+    builder::languages,
+    grams::Units,
+    scheduling::{activity::SEARCHES, cores::CORES},
+    segment::syntax_ranges::DocSyntaxRanges,
+    snapshot::LiveSegment,
 };
 use ax_query::grams::{GramLimits, plan};
 use memchr::memmem;

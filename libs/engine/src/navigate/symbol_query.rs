@@ -1,6 +1,6 @@
 //! Queries for symbol definitions.
 
-use crate::languages;
+use crate::builder::languages;
 use ax_model::RepositoryFacts;
 use ax_query::{Atom, Expr, FactFilter, Matcher, Pattern, Query};
 use ax_syntax::Kind;

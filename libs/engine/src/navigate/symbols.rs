@@ -10,8 +10,11 @@ use super::{
     proximity::{Distance, ProximityScorer},
 };
 use crate::{
-    Result, Snapshot, Stop, activity::SEARCHES, cores::CORES, search::path_filter::PathFilter,
-    snapshot::LiveSegment, symbols::DefinitionPlace,
+    Result, Snapshot, Stop,
+    scheduling::{activity::SEARCHES, cores::CORES},
+    search::path_filter::PathFilter,
+    snapshot::LiveSegment,
+    symbols::DefinitionLocation,
 };
 use std::ops::ControlFlow;
 
@@ -135,7 +138,7 @@ impl Snapshot {
             let filter = DefinitionFilter::new(part, query, &files, stop)?;
             let mut collector = DefinitionCollector::new(&filter, &scorer);
             names.each(&part.segment.symbols, &filter, stop, |number, name| {
-                let passes = |place: &DefinitionPlace| {
+                let passes = |place: &DefinitionLocation| {
                     let defined = Defined { part, place, name: &name.name };
                     rest.iter().all(|holds| holds(&defined) && !stop.is_due())
                 };
@@ -162,7 +165,7 @@ impl Snapshot {
 /// A definition whose source text has not been read yet.
 struct Candidate<'a> {
     part: &'a LiveSegment,
-    place: DefinitionPlace,
+    place: DefinitionLocation,
     /// Index into the list of matching names.
     name: usize,
     rank: PlaceRank<'a>,
@@ -188,7 +191,7 @@ impl<'a, 'q> DefinitionCollector<'a, 'q> {
         &mut self,
         number: u32,
         name: usize,
-        passes: impl Fn(&DefinitionPlace) -> bool,
+        passes: impl Fn(&DefinitionLocation) -> bool,
     ) -> Result<bool> {
         let part = self.filter.part();
         let mut places = part.segment.symbols.places(number)?;
@@ -203,7 +206,7 @@ impl<'a, 'q> DefinitionCollector<'a, 'q> {
     }
 
     /// Returns the sort key of a definition.
-    fn rank(&mut self, place: &DefinitionPlace) -> Result<PlaceRank<'a>> {
+    fn rank(&mut self, place: &DefinitionLocation) -> Result<PlaceRank<'a>> {
         let part = self.filter.part();
         let kinds = &part.segment.docs.strings.symbol_kinds;
         let kind = kinds.get(place.kind as usize).map_or("", String::as_str);
@@ -226,7 +229,7 @@ impl<'a, 'q> DefinitionCollector<'a, 'q> {
     }
 }
 
-fn container(part: &LiveSegment, place: &DefinitionPlace) -> Result<Option<String>> {
+fn container(part: &LiveSegment, place: &DefinitionLocation) -> Result<Option<String>> {
     let name = place.container.map(|name| part.segment.symbols.name(name)).transpose()?;
     Ok(name.map(|name| String::from_utf8_lossy(&name).into_owned()))
 }

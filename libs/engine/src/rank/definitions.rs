@@ -6,14 +6,16 @@
 //! about 0.5 for `spin`. The score is then reduced if the spelling or word order differs, or if the
 //! symbol is not a type.
 
-use super::{asked::Asked, cover::Identifiers, prior::RepositoryPriors};
+use super::{name_match::Identifiers, prior::RepositoryPriors, query_terms::QueryTerms};
 use crate::{
     Mask, RankingParameters, Result,
-    bit_set::BitSet,
     grams::Units,
-    kept::{Kept, KeptResults, MAX_KEPT_RUNS},
     snapshot::LiveSegment,
-    symbols::DefinitionPlace,
+    symbols::DefinitionLocation,
+    util::{
+        bit_set::BitSet,
+        memo_cache::{MAX_KEPT_RUNS, MemoCache, Memoised},
+    },
 };
 use ax_query::grams::{GramQuery, fold};
 use ax_syntax::Kind;
@@ -62,18 +64,18 @@ pub(super) struct DefinitionSearch<'a> {
     pub(super) part: &'a LiveSegment,
     /// The candidate documents. Definitions in other documents are ignored.
     pub(super) docs: &'a BitSet,
-    pub(super) asked: &'a Asked<'a>,
+    pub(super) asked: &'a QueryTerms<'a>,
     pub(super) parameters: &'a RankingParameters,
     pub(super) repositories: &'a RepositoryPriors,
     /// Maximum number of runs to scan for each spelling of an identifier.
     pub(super) max_runs: usize,
     /// Cache of earlier unmasked lookups; `None` if caching is disabled.
-    pub(super) kept: Option<&'a KeptResults>,
+    pub(super) kept: Option<&'a MemoCache>,
 }
 
 /// The score of a symbol name, independent of where it is defined.
 #[derive(Clone, Copy)]
-struct Worth {
+struct NameScore {
     strength: f32,
     identifiers: Identifiers,
 }
@@ -156,8 +158,8 @@ impl DefinitionSearch<'_> {
     fn in_whole(&self, words: &[&str], max_runs: usize, found: &mut Found) -> Result<bool> {
         let (symbols, key) = (&self.part.segment.symbols, words.join(" "));
         match self.kept.and_then(|kept| kept.get(key.as_bytes())) {
-            Some(Kept::Candidates(num, _)) if num > max_runs => return Ok(false),
-            Some(Kept::Candidates(_, Some(runs))) => {
+            Some(Memoised::Candidates(num, _)) if num > max_runs => return Ok(false),
+            Some(Memoised::Candidates(_, Some(runs))) => {
                 return Ok(self.scan(&runs, words, usize::MAX, found)?.is_some());
             }
             _ => {}
@@ -168,7 +170,7 @@ impl DefinitionSearch<'_> {
         let with_names = if is_few { self.scan(&runs, words, usize::MAX, found)? } else { None };
         if let Some(kept) = self.kept {
             let with_names = with_names.filter(|it| it.len() <= MAX_KEPT_RUNS).map(Box::from);
-            kept.insert(key.as_bytes(), Kept::Candidates(runs.len(), with_names));
+            kept.insert(key.as_bytes(), Memoised::Candidates(runs.len(), with_names));
         }
         Ok(is_few)
     }
@@ -184,19 +186,19 @@ impl DefinitionSearch<'_> {
     ) -> Result<bool> {
         let key = format!(" {}", words.join(" "));
         let runs = match mask.kept.get(key.as_bytes()) {
-            Some(Kept::MoreNames(than)) if than >= max_names => return Ok(false),
-            Some(Kept::Runs(runs)) => runs.into(),
+            Some(Memoised::MoreNames(than)) if than >= max_names => return Ok(false),
+            Some(Memoised::Runs(runs)) => runs.into(),
             _ => match self.part.segment.symbols.grams.evaluate(&formula(words))? {
                 Units::Some(runs) => self.part.visible_runs(runs)?,
                 Units::All => return Ok(false), // the words have no trigram
             },
         };
         let Some(with_names) = self.scan(&runs, words, max_names, found)? else {
-            mask.kept.insert(key.as_bytes(), Kept::MoreNames(max_names));
+            mask.kept.insert(key.as_bytes(), Memoised::MoreNames(max_names));
             return Ok(false);
         };
         if runs.len() > MAX_KEPT_RUNS && with_names.len() <= MAX_KEPT_RUNS {
-            mask.kept.insert(key.as_bytes(), Kept::Runs(with_names.into()));
+            mask.kept.insert(key.as_bytes(), Memoised::Runs(with_names.into()));
         }
         Ok(true)
     }
@@ -246,13 +248,13 @@ impl DefinitionSearch<'_> {
         Ok(())
     }
 
-    fn worth(&self, name: &[u8]) -> Option<Worth> {
+    fn worth(&self, name: &[u8]) -> Option<NameScore> {
         let cover = self.asked.words.cover(name);
         let identifiers = &self.asked.terms.identifiers;
         let is_typed = identifiers.iter().any(|it| it.identifier.typed.as_bytes() == name);
         let spelling = if is_typed { 1.0 } else { OTHER_SPELLING };
         let order = if cover.is_in_order || is_typed { 1.0 } else { OTHER_ORDER };
-        (cover.identifiers != 0).then(|| Worth {
+        (cover.identifiers != 0).then(|| NameScore {
             strength: cover.parts.powi(2) * spelling * order,
             identifiers: cover.identifiers,
         })
@@ -275,8 +277,8 @@ impl DefinitionSearch<'_> {
         self.part.mask.as_ref().map_or(self.docs, |mask| &mask.docs).has(doc)
     }
 
-    fn push(&self, place: DefinitionPlace, worth: Worth, found: &mut Found) {
-        let DefinitionPlace { doc, start, kind, .. } = place;
+    fn push(&self, place: DefinitionLocation, worth: NameScore, found: &mut Found) {
+        let DefinitionLocation { doc, start, kind, .. } = place;
         if found.places.len() < found.num_before + MAX_PLACES && self.counts(doc) {
             let own = self.repositories.own(&self.part.segment, doc);
             let of_query = self.asked.share(worth.identifiers, own);

@@ -1,7 +1,7 @@
 //! Second-phase ranking signals: file name and proximity, each from 0 to 1. They are added only to
 //! verified documents, and reorder the best candidates from the first phase.
 
-use super::{asked::Asked, cover::Identifiers};
+use super::{name_match::Identifiers, query_terms::QueryTerms};
 use crate::{RankingParameters, Signal};
 
 /// Maximum number of matches per pattern, and of patterns, used to compute proximity.
@@ -32,7 +32,7 @@ pub(crate) struct Matched<'a> {
 /// document's repository.
 pub(super) fn signals(
     parameters: &RankingParameters,
-    asked: &Asked<'_>,
+    asked: &QueryTerms<'_>,
     matched: &Matched<'_>,
     own: Identifiers,
 ) -> [Signal; 2] {
@@ -48,7 +48,7 @@ pub(super) fn signals(
 
 /// Returns the fraction of the file name, up to its first dot, that the query matches. The result
 /// is reduced if the name covers only part of the query.
-pub(super) fn file_name(path: &[u8], asked: &Asked<'_>, own: Identifiers) -> f32 {
+pub(super) fn file_name(path: &[u8], asked: &QueryTerms<'_>, own: Identifiers) -> f32 {
     fn stem(name: &[u8]) -> &[u8] {
         name.split(|byte| *byte == b'.').find(|part| !part.is_empty()).unwrap_or(name)
     }
@@ -62,7 +62,7 @@ pub(super) fn file_name(path: &[u8], asked: &Asked<'_>, own: Identifiers) -> f32
 
 /// Returns the proximity of the patterns, ignoring any that name the repository. Returns 1 if only
 /// one pattern is left because the others match the repository name or the path.
-fn nearness_beside(matched: &Matched<'_>, asked: &Asked<'_>, own: Identifiers) -> f32 {
+fn nearness_beside(matched: &Matched<'_>, asked: &QueryTerms<'_>, own: Identifiers) -> f32 {
     if matched.patterns.len() < 2 {
         return f32::from(matched.num_required > 1);
     }
@@ -128,7 +128,7 @@ mod tests {
             ("", "aa", 0.0),
         ] {
             let terms = crate::rank::Terms::of(query);
-            let asked = Asked::new(&terms, &vec![1.0; terms.identifiers.len()]);
+            let asked = QueryTerms::new(&terms, &vec![1.0; terms.identifiers.len()]);
             assert_eq!(file_name(path.as_bytes(), &asked, 0), expected, "{path}");
         }
     }

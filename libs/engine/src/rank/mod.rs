@@ -38,16 +38,18 @@
 //! 4. Include it in the explain output. First-phase signals are listed separately from scoring, in
 //!    `Ranking::signals` and `Prior::signals`. Everything that `matches::signals` returns is
 //!    already included. The listed signals must add up to the score.
-//! 5. For a second-phase signal, add its maximum to `Ranking::most_of_matches`. `search/page.rs`
+//! 5. For a second-phase signal, add its maximum to `Ranking::second_phase_bound`. `search/page.rs`
 //!    prunes candidates with this bound, so a bound that is too low silently drops good results.
 
-mod asked;
 mod bm25;
-mod cover;
 mod definitions;
 mod doc_facts;
+pub(crate) mod file_role;
 mod matches;
+mod name_match;
+pub(crate) mod parameters;
 mod prior;
+mod query_terms;
 mod terms;
 
 pub(crate) use definitions::Definition;
@@ -56,19 +58,19 @@ pub(crate) use matches::{Matched, Spans};
 pub(crate) use terms::Terms;
 
 use crate::{
-    RankingParameters, Result, SearchOptions, Segment, Signal, Snapshot, Stop, bit_set::BitSet,
-    snapshot::LiveSegment,
+    RankingParameters, Result, SearchOptions, Segment, Signal, Snapshot, Stop,
+    snapshot::LiveSegment, util::bit_set::BitSet,
 };
-use asked::Asked;
 use bm25::Bm25Scorer;
-use cover::Identifiers;
 use definitions::DefinitionSearch;
+use name_match::Identifiers;
 use prior::{Prior, RepositoryPriors};
+use query_terms::QueryTerms;
 
 /// Scores documents for one query.
 pub(crate) struct Ranking<'a> {
     parameters: &'a RankingParameters,
-    asked: Asked<'a>,
+    asked: QueryTerms<'a>,
     bm25: Bm25Scorer,
     /// Sum of [`definitions::size_of`] over all segments.
     size: u64,
@@ -97,7 +99,7 @@ impl<'a> Ranking<'a> {
         let (parameters, SearchOptions { today, no_cache, .. }) = (&*options.ranking, options);
         let size = snapshot.parts.iter().map(definitions::size_of).sum();
         let bm25 = Bm25Scorer::new(snapshot, terms, parameters)?;
-        let asked = Asked::new(terms, bm25.shares());
+        let asked = QueryTerms::new(terms, bm25.shares());
         Ok(Self { parameters, asked, bm25, size, today: *today, no_cache: *no_cache })
     }
 
@@ -155,7 +157,7 @@ impl<'a> Ranking<'a> {
 
     /// Returns an upper bound on the second-phase signals, for a query with `num_patterns`
     /// patterns.
-    pub(crate) fn most_of_matches(
+    pub(crate) fn second_phase_bound(
         &self,
         segment: &Segment,
         doc: u32,

@@ -1,13 +1,13 @@
 //! The part of a file's score that depends on its metadata: role, repository, age, size and depth.
 
 use super::{
-    asked::Asked,
-    cover::Identifiers,
     doc_facts::{DocFacts, LARGEST},
+    name_match::Identifiers,
+    query_terms::QueryTerms,
 };
 use crate::{
-    RankingParameters, Segment, Signal, bit_set::BitSet, docs::flag, path::role,
-    snapshot::LiveSegment,
+    RankingParameters, Segment, Signal, rank::file_role::role, segment::docs::flag,
+    snapshot::LiveSegment, util::bit_set::BitSet,
 };
 use ax_model::RepositoryFacts;
 
@@ -45,7 +45,7 @@ pub(super) struct RepositoryPriors {
 }
 
 impl RepositoryPriors {
-    pub(super) fn new(part: &LiveSegment, docs: &BitSet, asked: &Asked<'_>) -> Self {
+    pub(super) fn new(part: &LiveSegment, docs: &BitSet, asked: &QueryTerms<'_>) -> Self {
         let (all, mut priors) = (&part.segment.docs, Vec::new());
         let (most, mut last) = (if all.strings.repos.len() == 1 { 1 } else { usize::MAX }, None);
         let repos =

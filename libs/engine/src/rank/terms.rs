@@ -1,6 +1,6 @@
 //! The identifiers of a query, and their parts.
 
-use super::cover::Identifiers;
+use super::name_match::Identifiers;
 use crate::words::{Identifier, identifiers_of};
 use ax_query::{Pattern, PatternSyntax};
 

@@ -2,7 +2,7 @@
 //! that match every pattern, and then the earliest lines.
 
 use super::{
-    collect::{CollectLimits, Collected, RANKED_LINES, Stretch, collect_lines},
+    collect::{CollectLimits, Collected, LineRange, RANKED_LINES, collect_lines},
     evaluate::Document,
     finder::FinderCache,
     stop_poller::StopPoller,
@@ -109,7 +109,7 @@ impl Document<'_, '_> {
         collect_lines(
             &atom.finder,
             &mut caches[pattern],
-            Stretch { text: self.text, range: line, following: &[] },
+            LineRange { text: self.text, range: line, following: &[] },
             limits,
             &poller,
             &mut found,

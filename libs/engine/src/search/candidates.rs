@@ -7,11 +7,11 @@ use super::{
 };
 use crate::{
     EngineError, Result, Step, Stop,
-    bit_set::BitSet,
+    builder::languages,
     grams::{GramIndex, Units},
-    languages,
     rank::RankingInputs,
     snapshot::LiveSegment,
+    util::bit_set::BitSet,
 };
 use ax_query::{Matcher, grams::GramQuery};
 use std::ops::Range;
@@ -279,7 +279,7 @@ impl CandidateSelector<'_> {
 
     fn choose_text(&mut self, i: usize, within: &BitSet) -> Result<Found> {
         let atom = &self.plan.texts[i];
-        if self.is_read_sooner(within, &atom.grams)? {
+        if self.is_scan_cheaper(within, &atom.grams)? {
             self.this.texts[i] = TextCandidates::default();
             return Ok(Found { docs: within.clone(), exact: false });
         }
@@ -323,7 +323,7 @@ impl CandidateSelector<'_> {
     }
 
     /// Checks whether scanning all of `within` is cheaper than reading the posting lists.
-    fn is_read_sooner(&self, within: &BitSet, grams: &GramQuery) -> Result<bool> {
+    fn is_scan_cheaper(&self, within: &BitSet, grams: &GramQuery) -> Result<bool> {
         let segment = &self.part.segment;
         if within.count() > u64::from(segment.blocks.num()) / UNITS_PER_BLOCK {
             return Ok(false); // regardless of the length of the lists

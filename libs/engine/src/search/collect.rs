@@ -8,7 +8,7 @@ use super::{
     literal::Match,
     stop_poller::StopPoller,
 };
-use crate::prefetch::prefetch;
+use crate::util::prefetch::prefetch;
 use memchr::{memchr, memrchr};
 use std::ops::Range;
 
@@ -118,7 +118,7 @@ pub(super) struct CollectLimits {
 }
 
 /// A range of whole lines in a text.
-pub(super) struct Stretch<'a> {
+pub(super) struct LineRange<'a> {
     pub(super) text: &'a [u8],
     pub(super) range: Range<usize>,
     /// The text that will be read next, for prefetching; empty if unknown.
@@ -129,7 +129,7 @@ pub(super) struct Stretch<'a> {
 pub(super) fn collect_lines(
     finder: &Finder,
     cache: &mut FinderCache,
-    Stretch { text, range, following }: Stretch<'_>,
+    LineRange { text, range, following }: LineRange<'_>,
     limits: CollectLimits,
     poller: &StopPoller<'_>,
     found: &mut Collected,

@@ -1,7 +1,7 @@
 //! Compiles a query's patterns and their required trigrams, once for all segments.
 
 use super::{finder::Finder, path_filter::PathFilter};
-use crate::{EngineError, PlannedPattern, Result, Stop, languages, rank::Terms};
+use crate::{EngineError, PlannedPattern, Result, Stop, builder::languages, rank::Terms};
 use ax_query::{
     Atom, Expr, FactFilter, Field, LabelFilter, Matcher, Pattern, Query, SizeRange,
     grams::{GramLimits, GramQuery, plan, plan_in_either_case},

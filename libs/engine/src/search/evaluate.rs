@@ -3,7 +3,7 @@
 use super::{
     Candidate, Search,
     candidates::SegmentPlan,
-    collect::{CollectLimits, RANKED_LINES, Stretch, collect_lines, collect_text},
+    collect::{CollectLimits, LineRange, RANKED_LINES, collect_lines, collect_text},
     compile::PlanNode,
     hit::Hit,
     scratch::Scratch,
@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     Result, Segment,
-    prefetch::{prefetch, prefetch_pages},
+    util::prefetch::{prefetch, prefetch_pages},
 };
 
 /// One document under evaluation.
@@ -48,7 +48,7 @@ impl Search<'_> {
     }
 
     /// Prefetches the paths of the candidates.
-    pub(super) fn announce_paths(&self, candidates: &[Candidate]) {
+    pub(super) fn prefetch_paths(&self, candidates: &[Candidate]) {
         let docs = || self.in_segments(candidates);
         docs().for_each(|(segment, doc)| segment.docs.announce(doc));
         docs().for_each(|(segment, doc)| segment.keys.announce(segment.docs.key(doc)));
@@ -226,7 +226,7 @@ impl Document<'_, '_> {
             let start_of = |block: u32| self.segment.blocks.start(block) - text_start;
             let range = start_of(run.start)..start_of(run.end);
             scratch.tally.num_bytes += range.len() as u64;
-            let lines = Stretch { text: self.text, range, following };
+            let lines = LineRange { text: self.text, range, following };
             collect_lines(&atom.finder, cache, lines, limits, &poller, found);
         }
     }

@@ -1,7 +1,7 @@
 //! Searches a byte string for one pattern.
 
 #[cfg(target_arch = "x86_64")]
-use super::{bit_streams::BitStreams, inner_literal::has_telling_literal};
+use super::{bit_streams::BitStreams, inner_literal::has_selective_literal};
 use super::{
     inner_literal::inner_literal,
     interruptible_regex::{InterruptibleCache, InterruptibleRegex},
@@ -230,7 +230,9 @@ impl RegexFinder {
         let inner_literal = inner_literal(&hir).and_then(|it| LiteralFinder::in_either_case(&it));
         Self {
             #[cfg(target_arch = "x86_64")]
-            bit_streams: Some(&hir).filter(|it| !has_telling_literal(it)).and_then(BitStreams::of),
+            bit_streams: Some(&hir)
+                .filter(|it| !has_selective_literal(it))
+                .and_then(BitStreams::of),
             regex,
             hir,
             weight,

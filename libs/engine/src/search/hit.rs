@@ -6,8 +6,8 @@ use super::{
 };
 use crate::{
     FileHit, Lines, Result,
-    prefetch::{announced, prefetch},
     rank::{Matched, Spans},
+    util::prefetch::{announced, prefetch},
 };
 use ax_model::{BlobId, DocKey};
 use std::{cmp, slice, sync::atomic::Ordering};

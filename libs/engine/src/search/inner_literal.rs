@@ -21,14 +21,14 @@ pub(super) fn inner_literal(hir: &Hir) -> Option<Vec<u8>> {
 /// Checks whether the regex engine can skip most of a text, because the regex has a literal of at
 /// least two characters, or its first literal character is rare in code.
 #[cfg(target_arch = "x86_64")]
-pub(super) fn has_telling_literal(hir: &Hir) -> bool {
+pub(super) fn has_selective_literal(hir: &Hir) -> bool {
     const FREQUENT: &[u8] = b"acdeinorst _-0";
     let mut bytes = Vec::new();
     spell(hir, &mut bytes);
     let is_below = |it: &Hir| match it.kind() {
         HirKind::Literal(literal) => literal.0.len() > 1,
         HirKind::Class(_) => false,
-        _ => has_telling_literal(it),
+        _ => has_selective_literal(it),
     };
     bytes.iter().flatten().next().is_some_and(|first| !FREQUENT.contains(first))
         || bytes.split(Option::is_none).any(|run| run.len() > 1)
@@ -72,7 +72,7 @@ mod tests {
     #[test]
     #[cfg(target_arch = "x86_64")]
     fn two_characters_or_a_rare_first_one_are_telling() {
-        let is_telling = |regex: &str| has_telling_literal(&regex_syntax::parse(regex).unwrap());
+        let is_telling = |regex: &str| has_selective_literal(&regex_syntax::parse(regex).unwrap());
         for regex in [r"\w+@\w+", "q.*a", "(?i)a.*to", r"\w(8|16)", "err|warn"] {
             assert!(is_telling(regex), "{regex}");
         }

@@ -1,7 +1,7 @@
 //! Shares CPU cores between searches. Every search starts in the quick lane, and slow searches move
 //! to the long lane.
 //!
-//! In the quick lane, each search has its own thread and can borrow [idle cores](crate::cores). A
+//! In the quick lane, each search has its own thread and can borrow [idle cores](crate::scheduling::cores). A
 //! few slow searches could starve all the others, so a search stays there for at most [`QUICK`]. It
 //! then continues in the long lane, which has its own pool of low-priority threads. One search at a
 //! time uses the whole pool, and yields after [`SLICE`] if another is waiting. Waiting searches are
@@ -11,7 +11,7 @@
 //! every core. Nor would a single pool with smaller jobs, because the pool's queues are not fair
 //! between searches, however small the jobs are.
 
-use crate::{Stop, priority::set_low};
+use crate::{Stop, scheduling::priority::set_low};
 use rayon::{ThreadPool, ThreadPoolBuilder};
 use std::{
     collections::VecDeque,

@@ -12,7 +12,7 @@ use super::{
     probes::{LANES, Portable, Probe, Probes, Vectors},
     stop_poller::StopPoller,
 };
-use crate::prefetch::ReadAhead;
+use crate::util::prefetch::ReadAhead;
 
 /// Maximum literal length. Longer literals use other methods, because a text full of near matches
 /// would need an almost complete comparison at every position.

@@ -16,11 +16,13 @@ mod candidates;
 mod collect;
 mod compile;
 mod evaluate;
+pub(crate) mod explain;
 pub(crate) mod finder;
 mod hit;
 mod inner_literal;
 mod interruptible_regex;
 mod lanes;
+pub(crate) mod lines;
 pub(crate) mod literal;
 mod order;
 mod page;
@@ -37,11 +39,13 @@ pub(crate) mod unindexed;
 use crate::{
     ExplainedSegment, Explanation, GroupBy, GroupCount, Result, SearchOptions, SearchOutcome,
     Snapshot, Stop,
-    activity::SEARCHES,
-    cores::{CORES, Counted},
-    prefetch::prefetch,
     rank::Ranking,
+    scheduling::{
+        activity::SEARCHES,
+        cores::{CORES, Counted},
+    },
     snapshot::LiveSegment,
+    util::prefetch::prefetch,
 };
 use ax_query::{Query, Sort};
 use candidates::SegmentPlan;
@@ -308,7 +312,7 @@ impl<'a> Search<'a> {
         let firsts = self.first_blocks(coming);
         firsts.first().inspect(|block| prefetch(block));
         if !self.options.count_only {
-            self.announce_paths(coming);
+            self.prefetch_paths(coming);
         }
         for (i, candidate) in candidates.iter().enumerate() {
             if self.is_full() {

@@ -19,7 +19,7 @@ impl Search<'_> {
         (before, wanted): (&[Hit], usize),
         turn: &mut Option<Turn<'static>>,
     ) -> Result<Vec<JobResult>> {
-        self.announce_paths(candidates);
+        self.prefetch_paths(candidates);
         let bounded = candidates.iter().map(|it| Ok((self.best_score(it)?, *it)));
         let mut bounded = bounded.collect::<Result<Vec<_>>>()?;
         bounded.sort_unstable_by(|a, b| b.0.total_cmp(&a.0).then(Candidate::order(&a.1, &b.1)));
@@ -57,6 +57,6 @@ impl Search<'_> {
         let (segment, inputs) =
             (&self.snapshot.parts[part].segment, &self.parts[part].ranking_inputs);
         let num_patterns = self.plan.texts.len() + self.plan.symbols.len();
-        Ok(candidate.score + self.ranking()?.most_of_matches(segment, doc, inputs, num_patterns))
+        Ok(candidate.score + self.ranking()?.second_phase_bound(segment, doc, inputs, num_patterns))
     }
 }

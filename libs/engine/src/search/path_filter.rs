@@ -4,7 +4,10 @@ use super::{
     finder::{Finder, FinderCache},
     stop_poller::StopPoller,
 };
-use crate::{Result, Stop, bit_set::BitSet, grams::Units, keys::KeyKind, snapshot::LiveSegment};
+use crate::{
+    Result, Stop, grams::Units, segment::keys::KeyKind, snapshot::LiveSegment,
+    util::bit_set::BitSet,
+};
 use ax_query::{
     Matcher,
     grams::{GramLimits, GramQuery, plan},

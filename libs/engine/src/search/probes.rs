@@ -1,6 +1,6 @@
 //! Tests 64 positions of a text at once for a few bytes of a literal, or for line feeds.
 
-use crate::prefetch::ReadAhead;
+use crate::util::prefetch::ReadAhead;
 use std::ops::Range;
 
 /// Number of positions tested at once.

@@ -4,7 +4,7 @@ use super::{
     collect::Collected,
     probes::{Portable, Vectors},
 };
-use crate::{Lines, SearchOptions, Segment, lines::LinesWriter};
+use crate::{Lines, SearchOptions, Segment, search::lines::LinesWriter};
 use memchr::{memchr, memchr_iter, memrchr};
 use std::ops::Range;
 

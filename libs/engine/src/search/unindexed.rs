@@ -1,12 +1,12 @@
 //! Finds a query's patterns in text that is not indexed, such as an earlier version of a file.
 
 use super::{
-    collect::{CollectLimits, Collected, Stretch, collect_lines, collect_text},
+    collect::{CollectLimits, Collected, LineRange, collect_lines, collect_text},
     finder::{Finder, FinderCache},
     snippets::show_all,
     stop_poller::StopPoller,
 };
-use crate::{Lines, Result, SearchOptions, Stop, languages};
+use crate::{Lines, Result, SearchOptions, Stop, builder::languages};
 use ax_query::{Atom, Query};
 use ax_syntax::Definition;
 
@@ -46,7 +46,7 @@ pub fn matching_lines(
             _ => collect_lines(
                 &finder,
                 cache,
-                Stretch { text, range: 0..text.len(), following: &[] },
+                LineRange { text, range: 0..text.len(), following: &[] },
                 limits,
                 &poller,
                 found,

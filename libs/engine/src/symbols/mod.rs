@@ -51,7 +51,7 @@ pub(crate) type SymbolWithKind = (NewSymbol, String);
 
 /// The location of a symbol definition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct DefinitionPlace {
+pub(crate) struct DefinitionLocation {
     /// The document number.
     pub(crate) doc: u32,
     /// The byte offset of the name in the document's text.
@@ -65,7 +65,7 @@ pub(crate) struct DefinitionPlace {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
+    use crate::segment::{
         format::FORMAT,
         sections::{SectionWriter, Sections},
     };
@@ -81,7 +81,8 @@ mod tests {
         builder.write(&mut out, folder.path()).unwrap();
         let footer = SegmentFooter { format: FORMAT, num_docs: 9, ..Default::default() };
         out.finish(footer).unwrap();
-        Symbols::open(&Sections::open(crate::mmap::map_file(&path).unwrap()).unwrap()).unwrap()
+        Symbols::open(&Sections::open(crate::util::mmap::map_file(&path).unwrap()).unwrap())
+            .unwrap()
     }
 
     fn symbol() -> impl Strategy<Value = (u32, NewSymbol)> {
@@ -102,7 +103,7 @@ mod tests {
             for (name, place) in read.by_doc().unwrap() {
                 let name_of = |name| read.name(name).unwrap();
                 let container = place.container.map(name_of);
-                let DefinitionPlace { doc, start, kind, .. } = place;
+                let DefinitionLocation { doc, start, kind, .. } = place;
                 found.push((doc, NewSymbol { name: name_of(name), start, kind, container }));
             }
             let order = |(doc, s): &(u32, NewSymbol)| {

@@ -1,14 +1,18 @@
 //! Reads the symbol table. Corrupt data may yield wrong results or an error, but never a panic.
 
-use super::{DefinitionPlace, FIELD, MAX_NAME_BYTES, NewSymbol, SymbolWithKind, UNIT_BYTES};
+use super::{DefinitionLocation, FIELD, MAX_NAME_BYTES, NewSymbol, SymbolWithKind, UNIT_BYTES};
 use crate::{
     EngineError, Result,
-    format::{NAMES_PER_UNIT, section, u32_at},
     grams::GramIndex,
-    kept::KeptResults,
-    leb128,
-    prefetch::{prefetch, prefetch_start},
-    sections::Sections,
+    segment::{
+        format::{NAMES_PER_UNIT, section, u32_at},
+        sections::Sections,
+    },
+    util::{
+        leb128,
+        memo_cache::MemoCache,
+        prefetch::{prefetch, prefetch_start},
+    },
 };
 use std::ops::Range;
 use tantivy::directory::OwnedBytes;
@@ -27,7 +31,7 @@ pub(crate) struct Symbols {
     /// The trigram index over runs of 32 names.
     pub(crate) grams: GramIndex,
     /// Cached lookups for recently searched words. Searches with a mask use a separate cache.
-    pub(crate) kept: KeptResults,
+    pub(crate) kept: MemoCache,
 }
 
 impl Symbols {
@@ -46,7 +50,7 @@ impl Symbols {
             num_units,
             num_docs: sections.footer().num_docs,
             grams: GramIndex::open(sections, FIELD, num_units)?,
-            kept: KeptResults::for_docs(sections.footer().num_docs.try_into().unwrap_or(u32::MAX)),
+            kept: MemoCache::for_docs(sections.footer().num_docs.try_into().unwrap_or(u32::MAX)),
         };
         let starts = |field| (0..=num_units).map(move |unit| (unit, field));
         let number = |(unit, field)| symbols.start(unit, field);
@@ -115,7 +119,7 @@ impl Symbols {
     }
 
     /// Returns the definitions of the name at sorted index `number`.
-    pub(crate) fn places(&self, number: u32) -> Result<Vec<DefinitionPlace>> {
+    pub(crate) fn places(&self, number: u32) -> Result<Vec<DefinitionLocation>> {
         let mut unit = self.unit_of(number)?;
         while let Some(named) = unit.next_name()? {
             if named.number == number {
@@ -155,7 +159,7 @@ impl Symbols {
     }
 
     /// Returns the sorted index and the definitions of `name`, or `None` if it is not in the table.
-    pub(crate) fn find(&self, name: &[u8]) -> Result<Option<(u32, Vec<DefinitionPlace>)>> {
+    pub(crate) fn find(&self, name: &[u8]) -> Result<Option<(u32, Vec<DefinitionLocation>)>> {
         let low = self.unit_before(name)?;
         if low == self.num_units {
             return Ok(None);
@@ -172,7 +176,7 @@ impl Symbols {
     }
 
     /// Returns every definition with the index of its name, sorted by document and offset.
-    pub(crate) fn by_doc(&self) -> Result<Vec<(u32, DefinitionPlace)>> {
+    pub(crate) fn by_doc(&self) -> Result<Vec<(u32, DefinitionLocation)>> {
         let mut all = Vec::new();
         for unit in 0..self.num_units {
             let mut unit = self.unit(unit);
@@ -189,7 +193,7 @@ impl Symbols {
     pub(crate) fn restore(
         &self,
         name: Vec<u8>,
-        place: DefinitionPlace,
+        place: DefinitionLocation,
         kinds: &[String],
     ) -> Result<SymbolWithKind> {
         let container = place.container.map(|number| self.name(number)).transpose()?;
@@ -288,7 +292,7 @@ impl<'a> Entries<'a> {
 
 impl StoredName<'_> {
     /// Calls `found` with each definition of the name.
-    pub(crate) fn each_place(&self, mut found: impl FnMut(DefinitionPlace)) -> Result<()> {
+    pub(crate) fn each_place(&self, mut found: impl FnMut(DefinitionLocation)) -> Result<()> {
         let (mut rest, mut doc) = (self.places, 0u32);
         while !rest.is_empty() {
             let place = read_place(&mut rest, doc)
@@ -304,11 +308,11 @@ impl StoredName<'_> {
 }
 
 #[inline(always)]
-fn read_place(rest: &mut &[u8], previous: u32) -> Option<DefinitionPlace> {
+fn read_place(rest: &mut &[u8], previous: u32) -> Option<DefinitionLocation> {
     let doc = previous.checked_add(leb128::read(rest)?)?;
     let start = leb128::read(rest)?;
     let container = leb128::read(rest)?.checked_sub(1);
-    Some(DefinitionPlace { doc, start, container, kind: leb128::read(rest)? })
+    Some(DefinitionLocation { doc, start, container, kind: leb128::read(rest)? })
 }
 
 fn corrupt(what: &str) -> EngineError {

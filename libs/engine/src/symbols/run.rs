@@ -3,8 +3,8 @@
 use super::{MAX_NAME_BYTES, StoredName, Symbols, reader::Entry};
 use crate::{
     Result,
-    format::NAMES_PER_UNIT,
     search::{literal::LiteralFinder, stop_poller::StopPoller},
+    segment::format::NAMES_PER_UNIT,
 };
 
 /// Names up to this length are assembled in registers, by blending the previous name with the

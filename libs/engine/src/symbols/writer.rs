@@ -3,10 +3,12 @@
 use super::{FIELD, MAX_NAME_BYTES, NewSymbol};
 use crate::{
     EngineError, Result,
-    format::{NAMES_PER_UNIT, section},
     grams::{GramBuilder, GramSorter},
-    leb128,
-    sections::SectionWriter,
+    segment::{
+        format::{NAMES_PER_UNIT, section},
+        sections::SectionWriter,
+    },
+    util::leb128,
 };
 use rayon::prelude::*;
 use rustc_hash::{FxHashMap, FxHasher};

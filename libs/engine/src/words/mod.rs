@@ -11,8 +11,10 @@ pub(crate) use identifiers::{Digester, Identifier, MAX_WHOLE, identifiers_of, pa
 
 use crate::{
     EngineError, Result,
-    format::INDEX_PREFIX,
-    sections::{SectionWriter, Sections},
+    segment::{
+        format::INDEX_PREFIX,
+        sections::{SectionWriter, Sections},
+    },
 };
 use line_tokenizer::LineTokenizer;
 use section_directory::SectionDirectory;

@@ -3,7 +3,7 @@
 use crate::common::{build, doc, key, options, search, search_with};
 use ax_engine::{
     AnalysedFile, Analyser, Analysers, BuiltSegment, GroupBy, KnownSegment, SearchOptions, Segment,
-    Snapshot, merge_knowing,
+    Snapshot, merge_with_reuse,
 };
 use ax_model::SegmentEntry;
 use ax_proto::manifest::{Finding, FoundDefinition};
@@ -78,8 +78,14 @@ fn open(built: &BuiltSegment) -> Snapshot {
 
 fn rewritten(old: &BuiltSegment, id: &str, analysers: Option<Analysers>) -> BuiltSegment {
     let folder = old.path.parent().unwrap();
-    merge_knowing(&open(old), 0..1, options(folder, id), (Vec::new(), analysers), &folder.join(id))
-        .unwrap()
+    merge_with_reuse(
+        &open(old),
+        0..1,
+        options(folder, id),
+        (Vec::new(), analysers),
+        &folder.join(id),
+    )
+    .unwrap()
 }
 
 /// The numbers of files that each query finds.

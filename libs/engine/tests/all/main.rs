@@ -1,4 +1,4 @@
-//! Tests of the engine's public interface. Only `deaths.rs` is a separate test program, because it
+//! Tests of the engine's public interface. Only `pathological_queries.rs` is separate, because it
 //! needs its own process.
 #![allow(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
 

@@ -3,7 +3,7 @@
 use crate::common::{doc, finish, key, options, search, section_bytes};
 use ax_engine::{
     BuildOptions, BuiltSegment, KnownSegment, Segment, SegmentBuilder, Snapshot, merge,
-    merge_knowing,
+    merge_with_reuse,
 };
 use std::{ops::Range, path::Path, sync::Arc, time::Duration};
 
@@ -102,7 +102,9 @@ fn what_nobody_looked_at_is_not_copied_and_what_somebody_did_is() {
     let fill = |id: &str, known: Vec<Arc<KnownSegment>>| {
         let dest = folder.path().join(format!("{id}.seg"));
         let options = options(folder.path(), id);
-        merge_knowing(&snapshot(&[&left]), 0..1, options, (known, None), &dest).unwrap().extraction
+        merge_with_reuse(&snapshot(&[&left]), 0..1, options, (known, None), &dest)
+            .unwrap()
+            .extraction
     };
     let (alone, beside) = (fill("alone", vec![open(&left)]), fill("beside", vec![open(&parsed)]));
     assert_eq!((alone.parsed.num, alone.reused.num), (2, 0));

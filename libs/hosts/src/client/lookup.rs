@@ -40,9 +40,9 @@ impl Client {
     }
 
     /// Returns false if the host requires a sign-in even for public repositories.
-    pub async fn is_open_to_strangers(&self) -> Result<bool, HostError> {
+    pub async fn allows_anonymous_access(&self) -> Result<bool, HostError> {
         match &self.remote {
-            Some(remote) => remote.is_open_to_strangers().await,
+            Some(remote) => remote.allows_anonymous_access().await,
             None => Ok(true),
         }
     }

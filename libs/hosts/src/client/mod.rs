@@ -220,7 +220,7 @@ impl Client {
 }
 
 impl Remote {
-    async fn is_open_to_strangers(&self) -> Result<bool, HostError> {
+    async fn allows_anonymous_access(&self) -> Result<bool, HostError> {
         let Self { host, http } = self;
         let Some(path) = host.open_path() else { return Ok(true) };
         match http.send(&http.url(path)?, Request::default()).await {
@@ -236,7 +236,7 @@ impl Walk<'_> {
     async fn run(mut self) -> Listing {
         // Treat any error as no anonymous access: a sign-in page may have any status code, or be
         // served from another origin.
-        self.is_closed = self.remote.is_open_to_strangers().await != Ok(true);
+        self.is_closed = self.remote.allows_anonymous_access().await != Ok(true);
         for source in &self.client.settings.rules.sources {
             let Err(error) = self.source(source).await else { continue };
             if self.listing.failure.insert(error).wait.is_some() {

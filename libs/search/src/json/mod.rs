@@ -1,10 +1,7 @@
-//! JSON encoding of search results: the types that define the format, and a faster writer that
-//! produces identical bytes.
+//! Converts search results to JSON. `ax-api` defines the format, and [`encode_response`] is a faster
+//! writer for the same bytes.
 
-mod body;
-mod explain;
+mod file_body;
 mod writer;
 
-pub use body::*;
-pub use explain::*;
 pub use writer::{encode_file, encode_response};

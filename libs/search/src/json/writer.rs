@@ -1,9 +1,10 @@
-//! Writes the JSON for [`AnswerBody`](super::AnswerBody) directly from the protobuf messages.
+//! Writes the JSON for [`AnswerBody`](ax_api::search::AnswerBody) directly from the protobuf messages.
 //!
 //! A response consists almost entirely of lines. Using serde would copy each line into a struct
 //! first, and then escape its text one byte at a time.
 
-use super::{FileBody, SummaryBody};
+use super::file_body::file_body;
+use ax_api::search::SummaryBody;
 use ax_engine::{announced, prefetch, unpack_lines};
 use ax_model::{Code, Fault};
 use ax_proto::search::{FileMatch, PackedLines, SearchResponse};
@@ -121,7 +122,7 @@ fn write_files(files: &[FileMatch], json: &mut Vec<u8>) -> Result<(), Fault> {
     for (i, file) in announced(files.iter(), announce).enumerate() {
         json.extend_from_slice(if i > 0 { b"," } else { b"" });
         if !file.labels.is_empty() || !file.signals.is_empty() || !file.lines.is_empty() {
-            write_value(&FileBody::from(file.clone()), json)?;
+            write_value(&file_body(file.clone()), json)?;
             continue;
         }
         write_text(b"{\"repo\":", &file.repo, json);
@@ -294,13 +295,14 @@ fn write_value(value: &impl Serialize, json: &mut Vec<u8>) -> Result<(), Fault> 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::json::AnswerBody;
+    use ax_api::search::AnswerBody;
     use ax_proto::search::{Line, Span};
     use proptest::{collection::vec, prelude::*};
 
     fn check(files: Vec<FileMatch>) {
         let answer = SearchResponse { files, summary: None };
-        let expected = serde_json::to_string(&AnswerBody::from(answer.clone())).unwrap();
+        let files = answer.files.iter().cloned().map(file_body).collect();
+        let expected = serde_json::to_string(&AnswerBody { files, ..Default::default() }).unwrap();
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
         let packed =
             SearchResponse { files: answer.files.iter().map(packed).collect(), summary: None };

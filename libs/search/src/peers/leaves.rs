@@ -3,6 +3,7 @@
 use super::Peer;
 use crate::grpc_error::LeafError;
 use async_trait::async_trait;
+use ax_api::GENERATION_HEADER;
 use ax_engine::{announced, prefetch};
 use ax_model::{Code, Fault, Generation};
 use ax_proto::search::{
@@ -34,8 +35,6 @@ pub const REQUEST_ID: &str = "x-request-id";
 
 /// Metadata key of the token that authenticates a query node to a leaf.
 pub const PEER_TOKEN: &str = "ax-peer";
-/// The request header that selects a generation, over HTTP and in calls to a leaf.
-pub const GENERATION_HEADER: &str = "ax-generation";
 
 /// Maximum size of a gRPC message from a leaf, which holds one file's matched lines or full text.
 pub const MAX_MESSAGE_BYTES: usize = 128 << 20;

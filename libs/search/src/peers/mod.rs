@@ -5,8 +5,8 @@ mod health;
 mod leaves;
 
 pub use leaves::{
-    GENERATION_HEADER, GrpcLeaves, Leaves, MAX_MESSAGE_BYTES, PEER_TOKEN, REQUEST_ID, ReplyBuilder,
-    ShardQuestion, ShardReply, ShardSearch,
+    GrpcLeaves, Leaves, MAX_MESSAGE_BYTES, PEER_TOKEN, REQUEST_ID, ReplyBuilder, ShardQuestion,
+    ShardReply, ShardSearch,
 };
 
 use crate::placement::{Candidate, Placement, PlacementRules, place};
@@ -94,12 +94,12 @@ impl Peers {
 
     /// Replaces the member list. Draining members are excluded, unless all members are draining.
     pub fn set_members(&self, members: Vec<Peer>) {
-        self.set_members_beside(members, Vec::new());
+        self.set_members_with_warming(members, Vec::new());
     }
 
     /// Like `set_members`, but with additional `warming` members. These preload their future
     /// shards, and receive requests only if there are no warm members.
-    pub fn set_members_beside(&self, warm: Vec<Peer>, warming: Vec<Peer>) {
+    pub fn set_members_with_warming(&self, warm: Vec<Peer>, warming: Vec<Peer>) {
         let soon = self.placed([warm.clone(), warming].concat());
         let mut known = self.placed(if warm.is_empty() { soon.members } else { warm });
         known.here.extend(soon.here);
@@ -242,7 +242,7 @@ mod tests {
         let peer = |id: &str| Peer { id: id.into(), grpc: id.into(), weight: 1, draining: false };
         let seen_from = |id| {
             let peers = Peers::new(id, 1, 12, PlacementRules::default(), Duration::ZERO);
-            peers.set_members_beside(vec![peer("a"), peer("z")], vec![peer("new")]);
+            peers.set_members_with_warming(vec![peer("a"), peer("z")], vec![peer("new")]);
             peers
         };
         let (old, new) = (seen_from("a"), seen_from("new"));

@@ -37,11 +37,6 @@ impl ResultKey {
         options: &SearchOptions,
     ) -> Self {
         let options = SearchOptions { timeout_ms: 0, no_cache: false, ..*options };
-        let view = if ax_planted::bug("results-outlive") {
-            ViewId { version: Default::default(), opening: 0, ..view }
-        } else {
-            view
-        };
         Self {
             view,
             readable,

@@ -125,7 +125,6 @@ impl SummaryBuilder {
     pub(super) fn add(&mut self, shard: ShardId, result: ShardResult) -> Vec<FileMatch> {
         match result {
             Ok(reply) => self.add_reply(shard, reply),
-            Err(_) if ax_planted::bug("error-swallowed") => Vec::new(),
             Err(fault) => {
                 self.miss(shard, fault);
                 Vec::new()
@@ -189,9 +188,7 @@ impl SummaryBuilder {
             self.summary.missing.push(missing(ShardId(answer.shard), Code::AnalysisLag, reason));
         }
         self.version.raise(ShardId(answer.shard), Offset(answer.position));
-        self.summary
-            .missing
-            .extend(answer.stale.clone().filter(|_| !ax_planted::bug("staleness-hidden")));
+        self.summary.missing.extend(answer.stale.clone());
         if self.asks_names && answer.num_unparsed > 0 {
             let ShardAnswer { shard, num_unparsed, unparsed_bytes, .. } = answer;
             let reason = format!(

@@ -1,9 +1,8 @@
 //! The root, which sends a request to one replica of every shard and merges the results.
 
-mod advice;
 mod audit;
 mod branches;
-mod checked;
+mod goto_location;
 mod hedged_call;
 mod imports;
 mod limits;
@@ -11,28 +10,28 @@ mod listing;
 mod merge;
 mod navigate;
 mod paging;
-mod place;
+mod permission_check;
 mod plugins;
 mod request;
-mod sight;
 mod stale;
 mod stream;
+mod suggestions;
 mod unordered;
+mod visibility;
 
 pub use audit::coverage_of;
+pub use goto_location::is_same_file;
 pub use limits::RequestLimits;
-pub use listing::unknown_repository;
-pub use listing::{FoundFile, RepositoryPage, SkippedPage};
+pub use listing::{FoundFile, RepositoryPage, SkippedPage, unknown_repository};
 pub use navigate::{NameSearch, NavigateAnswer, NavigateOptions};
-pub use place::is_same_file;
 pub use request::{request_id, within};
-pub use sight::Sight;
 pub use stale::describe_stale;
 pub use stream::EventStream;
+pub use visibility::Visibility;
 
 use crate::{
     cluster_view::ClusterView,
-    grpc_error::{LeafError, is_of_request},
+    grpc_error::{LeafError, is_request_error},
     hedge::{HedgeRule, RecentTimes},
     leaf::Admission,
     peers::{Leaves, Peer, Peers, ShardReply, ShardSearch},
@@ -82,7 +81,7 @@ pub struct RootParts {
 #[derive(Clone)]
 pub struct Root {
     inner: Arc<Inner>,
-    sight: Sight,
+    visibility: Visibility,
 }
 
 struct Inner {
@@ -100,7 +99,7 @@ struct Inner {
 }
 
 impl Root {
-    /// Creates a root. It cannot read any repository until it is given a [`Sight`].
+    /// Creates a root. It cannot read any repository until it is given a [`Visibility`].
     pub fn new(parts: RootParts) -> Self {
         let RootParts {
             sharding,
@@ -131,7 +130,7 @@ impl Root {
             cluster,
             plugins,
         };
-        Self { inner: Arc::new(inner), sight: Sight::nothing() }
+        Self { inner: Arc::new(inner), visibility: Visibility::nothing() }
     }
 
     /// Returns the request limits.
@@ -173,7 +172,7 @@ impl Root {
 
     /// Runs an auxiliary search, for example to compute totals for another search. It gets no
     /// suggestions, is not logged, and does not count towards the SLOs.
-    pub async fn search_aside(
+    pub async fn search_auxiliary(
         &self,
         query: impl ToString,
         options: SearchOptions,
@@ -197,7 +196,7 @@ impl Root {
     fn finish(&self, builder: SummaryBuilder, resolved: &ResolvedSearch) -> Result<Summary, Fault> {
         let mut summary = builder.finish(resolved.limit())?;
         if resolved.query.shape.select == ax_query::Select::Repo {
-            checked::check_groups(&self.sight.readable, &summary)?;
+            permission_check::check_groups(&self.visibility.readable, &summary)?;
         }
         self.add_stale_sources(&mut summary, Some(&resolved.query));
         let elapsed = resolved.started.elapsed().as_micros();
@@ -277,7 +276,7 @@ impl Root {
         let of_rankers = std::mem::take(&mut summary.advice);
         let mut summary = self.advised(summary, resolved).await;
         summary.advice.extend(of_rankers);
-        summary.advice.splice(..0, place::about_owner(&files, resolved));
+        summary.advice.splice(..0, goto_location::about_owner(&files, resolved));
         Ok(SearchResponse { files, summary: Some(summary) })
     }
 
@@ -375,7 +374,10 @@ impl Root {
     fn leaves_of(&self, peer: &Peer) -> Arc<dyn Leaves> {
         let inner = &self.inner;
         let leaves = if inner.peers.is_me(peer) { &inner.local } else { &inner.remote };
-        Arc::new(checked::Checked { leaves: leaves.clone(), readable: self.sight.readable.clone() })
+        Arc::new(permission_check::Checked {
+            leaves: leaves.clone(),
+            readable: self.visibility.readable.clone(),
+        })
     }
 }
 
@@ -383,7 +385,7 @@ impl Root {
 /// the per-shard result.
 fn check_request_fault(result: ShardResult) -> Result<Result<ShardReply, Fault>, Fault> {
     match result {
-        Err(fault) if is_of_request(fault.code) => Err(fault),
+        Err(fault) if is_request_error(fault.code) => Err(fault),
         other => Ok(other),
     }
 }

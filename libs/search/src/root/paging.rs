@@ -33,7 +33,7 @@ impl Root {
         let (mut files, mut summary) = (first.files, first.summary.unwrap_or_default());
         while summary.more && options.limit < most && (options.limit as usize) < num {
             options.limit = options.limit.saturating_mul(TIMES).min(most);
-            let next = self.search_aside(&query, options).await?;
+            let next = self.search_auxiliary(&query, options).await?;
             let key = |file: &FileMatch| (file.repo.clone(), file.path.clone(), file.blob.clone());
             let known: HashSet<_> = files.iter().map(key).collect();
             files.extend(next.files.into_iter().filter(|file| !known.contains(&key(file))));

@@ -1,10 +1,10 @@
 //! Reports which of the searched repositories are out of date, and since when.
 
 use super::{Root, branches::may_search};
+use ax_common::time;
 use ax_model::Code;
 use ax_proto::search::{Missing, StaleSource, Summary};
 use ax_query::Query;
-use ax_snapshots::time;
 
 /// Maximum number of stale sources in a response.
 const MAX_LISTED: usize = 10;
@@ -22,7 +22,7 @@ impl Root {
             return;
         };
         let reason =
-            format!("no ingest process has been running since {}", time::show(down.since_ms));
+            format!("no ingest process has been running since {}", time::format(down.since_ms));
         let shards = summary.shards.iter().map(|answer| answer.shard);
         summary.missing.extend(shards.map(|shard| Missing {
             shard,
@@ -55,7 +55,7 @@ impl Root {
 /// Returns a notice for users about the stale sources of a response, or `None` if there are none.
 pub fn describe_stale(sources: &[StaleSource]) -> Option<String> {
     let StaleSource { repo, code, since_ms } = sources.first()?;
-    let since = time::show(*since_ms);
+    let since = time::format(*since_ms);
     if repo.is_empty() {
         let is_down = code == Code::IngestDown.as_str();
         let cause = if is_down { "no ingest is running" } else { "coordination is unavailable" };

@@ -136,7 +136,7 @@ fn root(members: &[&str], behaviours: &[(&'static str, Behaviour)]) -> Root {
         local: leaves.clone(),
         remote: leaves,
     })
-    .with_sight(Sight::everything())
+    .with_visibility(Visibility::everything())
 }
 
 /// A stream of every file.

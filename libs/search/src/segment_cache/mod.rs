@@ -4,7 +4,7 @@ mod lru;
 
 use ax_engine::Segment;
 use ax_model::{Code, Fault, Generation, SegmentEntry, SegmentId, ShardId};
-use ax_store::{LocalSegmentSources, ShardStore, StoreError, has_bytes_of, local_folder};
+use ax_store::{LocalSegmentSources, ShardStore, StoreError, local_folder, matches_entry};
 use ax_telemetry::{Panicked, blocking};
 use lru::{CacheEntry, to_evict};
 use parking_lot::Mutex;
@@ -219,9 +219,8 @@ impl SegmentCache {
     /// it is downloaded again and never served.
     async fn is_intact(&self, path: &Path, entry: &SegmentEntry) -> Result<bool, CacheError> {
         let (path, entry) = (path.to_owned(), entry.clone());
-        blocking(move || match has_bytes_of(&path, &entry) {
+        blocking(move || match matches_entry(&path, &entry) {
             Ok(true) => Ok(true),
-            Ok(false) if ax_planted::bug("disk-trusted") => Ok(true),
             Ok(false) => {
                 metrics::counter!("ax_query_cache_corrupt_total").increment(1);
                 tracing::warn!(?path, "a cached segment is corrupt; downloading it again");

@@ -116,7 +116,7 @@ impl Shards {
         let mut positions = self.slot(shard)?.position.subscribe();
         let reached = async {
             let mut view = self.view(shard).await?;
-            while !view.has_reached(position) && !ax_planted::bug("token-ignored") {
+            while !view.has_reached(position) {
                 tokio::select! {
                     _ = positions.changed() => {}
                     () = tokio::time::sleep(WAIT_POLL) => self.refresh_unless_refreshing(shard).await,

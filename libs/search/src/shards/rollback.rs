@@ -113,7 +113,6 @@ impl Shards {
         let is_behind_hint = found < before.hinted_version
             || manifest.is_some_and(|manifest| Progress::of(manifest).is_behind(before.hinted));
         let shown = match served {
-            _ if ax_planted::bug("rollback-unseen") => return Ok((head, is_lost)),
             Some(served) if before.lacks_changes_of(manifest, &served.manifest) => served.version(),
             _ if is_behind_hint => before.hinted_version,
             _ => return Ok((head, is_lost || is_version_reused)),

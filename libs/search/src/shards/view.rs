@@ -265,6 +265,5 @@ fn segments(opened: &[Arc<OpenSegment>]) -> Vec<Arc<Segment>> {
 }
 
 fn starts_with(all: &[Arc<OpenSegment>], first: &[Arc<OpenSegment>]) -> bool {
-    all.len() >= first.len()
-        && all.iter().zip(first).all(|(a, b)| Arc::ptr_eq(a, b) || ax_planted::bug("view-reused"))
+    all.len() >= first.len() && all.iter().zip(first).all(|(a, b)| Arc::ptr_eq(a, b))
 }

@@ -8,9 +8,9 @@
 //! 3. `libs/store/src/backends/mod.rs`: add a [`Backend`] variant and its URL scheme, and fix the
 //!    resulting compiler errors.
 //! 4. `libs/store/src/lib.rs`: export the settings type.
-//! 5. `services/ax/src/config/mod.rs`: add its keys to `StoreSection`, and validate them in
-//!    `services/ax/src/config/check.rs`.
-//! 6. `services/ax/src/roles/backends.rs`: convert the keys to settings in `store_backend`.
+//! 5. `libs/config/src/lib.rs`: add its keys to `StoreSection`, and validate them in
+//!    `libs/config/src/check.rs`.
+//! 6. `services/server/src/roles/backends.rs`: convert the keys to settings in `store_backend`.
 //! 7. `tests/servers/`: add a script like `s3.sh` that runs a test server, and install the server
 //!    in `install.sh`.
 //! 8. `tests/harness/src/`: add a type that starts the server, as in `s3.rs`, with tests in

@@ -100,7 +100,7 @@ impl BlobSweep {
             if let Some(hash) = bytes.strip_prefix(&BEFORE_HASH)
                 && let Some(blob) = self.blobs.get_mut(hash)
             {
-                blob.is_named = !ax_planted::bug("named-text-swept");
+                blob.is_named = true;
             }
         }
     }

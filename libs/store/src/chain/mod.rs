@@ -152,7 +152,7 @@ fn check_version(expected: ManifestVersion, next: &Manifest) -> Result<(), Broke
 }
 
 fn check_owner(before: &Manifest, next: &Manifest) -> Result<(), BrokenChain> {
-    if next.epoch < before.epoch && !ax_planted::bug("older-epoch") {
+    if next.epoch < before.epoch {
         return Err(BrokenChain::Epoch { previous: before.epoch, found: next.epoch });
     }
     if next.epoch == before.epoch && next.writer != before.writer {
@@ -271,7 +271,7 @@ pub enum Verdict {
 /// No read-back is needed after a confirmed success or a permanent failure, such as a full disk.
 pub fn judge(ours: &Link, found: Option<&Link>) -> Verdict {
     let Some(found) = found else { return Verdict::Again };
-    if found.hash == ours.hash || ax_planted::bug("any-link-is-ours") {
+    if found.hash == ours.hash {
         return Verdict::Ours;
     }
     rank(&ours.manifest, &found.manifest)

@@ -170,12 +170,12 @@ pub fn plan(view: &View, pins: &Pins, policy: &CollectPolicy, now_ms: i64) -> Co
     let may_go = |id: &SegmentId, stored_at_ms: i64| {
         let is_orphan = || {
             age(stored_at_ms, now_ms) >= policy.orphan_grace
-                && epoch_of_segment(id).zip(head).is_some_and(|(epoch, (_, head))| {
-                    epoch < head.epoch || ax_planted::bug("upload-collected")
-                })
+                && epoch_of_segment(id)
+                    .zip(head)
+                    .is_some_and(|(epoch, (_, head))| epoch < head.epoch)
         };
-        (!needed.contains(id) || dead.contains(id) && ax_planted::bug("live-collected"))
-            && (!pins.segments.contains(id) || ax_planted::bug("pins-ignored"))
+        !needed.contains(id)
+            && !pins.segments.contains(id)
             && (view.is_dropped || dead.contains(id) || is_orphan())
     };
     // Rule g: retain the first old manifest or archive that references each of these segments.
@@ -213,7 +213,7 @@ fn oldest_kept(view: &View, pins: &Pins, policy: &CollectPolicy, now_ms: i64) ->
     let live: Vec<_> = view.links.range(view.boundary..).collect();
     let by_count = live.len().saturating_sub(policy.keep_last.max(1));
     let is_recent = |pair: &[(&ManifestVersion, &SeenLink)]| {
-        age(pair[1].1.stored_at_ms, now_ms) < policy.keep_for && !ax_planted::bug("readers-ignored")
+        age(pair[1].1.stored_at_ms, now_ms) < policy.keep_for
     };
     let by_age = live.windows(2).position(is_recent).unwrap_or(live.len() - 1);
     let by_pin = live.iter().position(|(version, _)| pins.versions.contains(version));

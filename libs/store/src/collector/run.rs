@@ -168,7 +168,7 @@ impl Collector {
         now_ms: i64,
     ) -> Result<(), StoreError> {
         // Archive first: once the watermark has moved, any collector may delete these manifests.
-        if !self.policy.retention.is_zero() && !ax_planted::bug("no-archive") {
+        if !self.policy.retention.is_zero() {
             let links = self.view.links.range(self.view.boundary..=boundary);
             let versions: Vec<_> = links.map(|(version, _)| *version).collect();
             match self.shard.archive(&versions, self.view.is_dropped.then_some(now_ms)).await {
@@ -182,9 +182,7 @@ impl Collector {
                 archived => archived?,
             }
         }
-        if !ax_planted::bug("no-boundary") {
-            self.shard.advance_boundary(boundary).await?;
-        }
+        self.shard.advance_boundary(boundary).await?;
         self.view.boundary = boundary;
         Ok(())
     }

@@ -39,7 +39,7 @@ impl Check {
             return Err(self.wrong_size());
         }
         let found = ContentHash(*self.hasher.finalize().as_bytes());
-        match found == self.wanted.1 || ax_planted::bug("download-unchecked") {
+        match found == self.wanted.1 {
             true => Ok(()),
             false => Err(StoreError::wrong_hash(&self.name, self.wanted.1, found)),
         }

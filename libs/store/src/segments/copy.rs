@@ -41,7 +41,7 @@ impl ShardStore {
 
     /// Verifies this shard's copy of a segment, and copies it again if it is damaged or missing.
     /// Returns true if it was copied.
-    pub async fn mend_segment(
+    pub async fn verify_or_recopy_segment(
         &self,
         from: &Self,
         entry: &SegmentEntry,

@@ -1,11 +1,13 @@
 //! Detects the language of a file.
 
-mod telltales;
+mod prefilter;
 
 use std::sync::LazyLock;
 
-use crate::Language;
-use crate::language::{Index, by_extension, index, usual};
+use crate::{
+    Language,
+    language::{Index, by_extension, index, usual},
+};
 
 /// Number of bytes at the start of a file that [`detect`] examines.
 const HEAD: usize = 8 << 10;
@@ -43,7 +45,7 @@ fn by_content(
     several: &[&'static Language],
     head: &str,
 ) -> Option<&'static Language> {
-    let head = if telltales::says_nothing(extension, head) { "" } else { head };
+    let head = if prefilter::says_nothing(extension, head) { "" } else { head };
     let found = linguist::disambiguate(format!("x.{extension}"), head).ok()?;
     let [found] = &found[..] else { return None };
     several.iter().find(|one| one.name == found.name).copied()

@@ -5,8 +5,8 @@
 
 use super::{Run, patience::Patience, report::list_some};
 use ax_cluster::{GenerationState as State, Generations, Published, shard_key};
+use ax_common::time;
 use ax_model::{Code, Fault, Generation, Offset, SegmentId, ShardId};
-use ax_snapshots::time;
 use ax_store::{Link, ShardStore};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -190,7 +190,7 @@ impl Run<'_> {
             self.store().shard(*generation, *shard).erase_segment(id).await?;
         }
         let detail = going.values().min().map_or("segments".to_owned(), |first_ms| {
-            let since = time::show(*first_ms);
+            let since = time::format(*first_ms);
             format!(
                 "segments; `ax restore --at` cannot restore to times between {since} and the purge"
             )

@@ -194,7 +194,6 @@ fn apply(builder: &mut SegmentBuilder, op: &Op, fetched: &Fetched) -> Result<(),
             builder.put(key, docs.collect())?;
         }
         Op::Delete(key) => builder.delete(key)?,
-        Op::DeleteRepository(_) if ax_planted::bug("removal-ignored") => {}
         Op::DeleteRepository(repo) => builder.delete_repository(repo),
         Op::Repository(info) => builder.repository(info),
     }

@@ -5,7 +5,7 @@ use super::Scratch;
 use crate::{IndexerError, build::KnownSegments};
 use ax_engine::{Analysers, BuildOptions, BuiltSegment, KnownSegment, Segment, Snapshot};
 use ax_model::{Manifest, Offset, OffsetRange, SegmentEntry, SegmentId};
-use ax_store::{LocalSegmentSources, ShardStore, has_bytes_of};
+use ax_store::{LocalSegmentSources, ShardStore, matches_entry};
 use ax_telemetry::blocking;
 use parking_lot::Mutex;
 use std::{io, ops::Range, path::PathBuf, sync::Arc};
@@ -65,9 +65,6 @@ fn replace(segments: &[SegmentEntry], merged: &Merged) -> Option<Vec<SegmentEntr
     }
     let mut replaced = segments.to_vec();
     replaced.splice(first..end, merged.entries.iter().cloned());
-    if ax_planted::bug("merge-is-newest") {
-        replaced[first..].rotate_left(merged.entries.len());
-    }
     Some(replaced)
 }
 
@@ -88,11 +85,7 @@ pub(crate) async fn merge(
     let Job { range, parse, analysers } = job;
     // Also pass the preceding segment to the engine, which only preserves tombstones if there is an
     // older segment that they could apply to.
-    let first = if ax_planted::bug("tombstones-merged") {
-        range.start
-    } else {
-        range.start.saturating_sub(1)
-    };
+    let first = range.start.saturating_sub(1);
     let entries = manifest.growing();
     let mut segments = Vec::with_capacity(range.len() + 1);
     for entry in &entries[first..range.end] {
@@ -185,7 +178,7 @@ impl Rewriter {
 
 /// Checks whether the file exists and matches `entry`. Removes it if it is damaged.
 async fn is_intact(path: PathBuf, entry: SegmentEntry) -> Result<bool, IndexerError> {
-    let check = move || match has_bytes_of(&path, &entry) {
+    let check = move || match matches_entry(&path, &entry) {
         Ok(true) => Ok(true),
         Ok(false) => {
             metrics::counter!("ax_indexer_scratch_corrupt_total").increment(1);
@@ -215,7 +208,7 @@ fn write(
         scratch_dir: folder,
     };
     let snapshot = Snapshot::new(segments)?;
-    Ok(ax_engine::merge_knowing(&snapshot, job.range, options, (known, job.analysers), &dest)?)
+    Ok(ax_engine::merge_with_reuse(&snapshot, job.range, options, (known, job.analysers), &dest)?)
 }
 
 #[cfg(test)]

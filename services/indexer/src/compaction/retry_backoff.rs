@@ -1,6 +1,7 @@
 //! Exponential backoff for segments on which compaction failed. Work on other segments continues. A
 //! failed merge does not identify the responsible segment, so all of its inputs back off.
 
+use ax_common::Backoff;
 use ax_model::{SegmentEntry, SegmentId};
 use std::{collections::HashMap, time::Duration};
 use tokio::time::Instant;
@@ -10,11 +11,11 @@ const WAIT: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(
 
 /// The segments on which one kind of work failed, and when it may be retried.
 #[derive(Debug, Default)]
-pub(crate) struct RetryBackoff(HashMap<SegmentId, Backoff>);
+pub(crate) struct RetryBackoff(HashMap<SegmentId, Failures>);
 
 #[derive(Debug)]
-struct Backoff {
-    wait: Duration,
+struct Failures {
+    backoff: Backoff,
     until: Instant,
 }
 
@@ -22,21 +23,22 @@ impl RetryBackoff {
     /// Records that work on `parts` failed, and returns the delay before the next attempt.
     pub fn add_failure(&mut self, parts: &[SegmentId], now: Instant) -> Duration {
         let earlier = parts.iter().filter_map(|part| self.0.get(part));
-        let wait = earlier.map(|backoff| backoff.wait * 2).max();
-        let wait = wait.unwrap_or(WAIT.0).min(WAIT.1);
+        let longest = earlier.map(|failures| failures.backoff).max_by_key(Backoff::failures);
+        let mut backoff = longest.unwrap_or(Backoff::new(WAIT.0, WAIT.1));
+        let wait = backoff.next_delay();
         let until = now + wait;
-        self.0.extend(parts.iter().map(|part| (part.clone(), Backoff { wait, until })));
+        self.0.extend(parts.iter().map(|part| (part.clone(), Failures { backoff, until })));
         wait
     }
 
     /// Checks whether a segment is still backing off.
     pub fn is_waiting(&self, part: &SegmentId, now: Instant) -> bool {
-        self.0.get(part).is_some_and(|backoff| backoff.until > now)
+        self.0.get(part).is_some_and(|failures| failures.until > now)
     }
 
     /// Returns the time when the next delay ends, or `None` if no segment is backing off.
     pub fn next_retry(&self, now: Instant) -> Option<Instant> {
-        self.0.values().map(|backoff| backoff.until).filter(|until| *until > now).min()
+        self.0.values().map(|failures| failures.until).filter(|until| *until > now).min()
     }
 
     /// Drops the state of all segments except `entries`, because the others have been replaced.

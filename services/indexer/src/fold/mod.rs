@@ -144,7 +144,6 @@ fn admit(shard: ShardId, router: Router, record: &Record) -> Result<Change, Box<
 /// partition.
 fn share_of(shard: ShardId, sharding: Sharding, mut change: Change) -> Option<Change> {
     match &mut change.body {
-        ChangeBody::Put(_) if ax_planted::bug("split-keeps-all") => {}
         ChangeBody::Put(_) | ChangeBody::Delete if !sharding.keeps(shard, &change.key) => {
             return None;
         }

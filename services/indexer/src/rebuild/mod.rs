@@ -110,9 +110,6 @@ fn without_request(manifest: &Manifest, resumed: Result<(), &LogError>) -> Decis
     let is_complete = rebuild.is_some_and(|rebuild| rebuild.is_complete());
     let go_on = if is_complete { Decision::Activate } else { Decision::Read };
     let Err(error) = resumed else { return go_on };
-    if is_complete && ax_planted::bug("loss-past-target") {
-        return go_on;
-    }
     let needed = match error {
         LogError::Truncated { end, .. } if rebuild.is_none() => {
             return Decision::Resume { at: *end };
@@ -120,7 +117,7 @@ fn without_request(manifest: &Manifest, resumed: Result<(), &LogError>) -> Decis
         LogError::OutOfRange { position, start, .. } if position < start && rebuild.is_none() => {
             return Decision::Resume { at: *start };
         }
-        LogError::Forgotten { .. } => Needed::WhatWasLost,
+        LogError::Forgotten { .. } => Needed::LostRecords,
         LogError::Recreated { .. } => Needed::Everything,
         error if error.is_loss() => Needed::Everything,
         _ => return go_on,

@@ -1,6 +1,7 @@
 //! Links a fetch to the connection that registered the repository.
 
 use super::Connections;
+use ax_ingest_git::source::HostAccount;
 use ax_proto::cluster::Registration;
 use gix::sec::identity::Account;
 use std::{fmt, sync::Arc};
@@ -20,27 +21,28 @@ impl ConnectionAccount {
         let name = registration.connection.clone();
         Self { connections, name, registration: Box::new(registration), runtime: Handle::current() }
     }
+}
 
-    /// Returns false for Gerrit and plain lists, which identify repositories only by name.
-    pub(crate) fn has_host_id(&self) -> bool {
+impl HostAccount for ConnectionAccount {
+    fn name(&self) -> &str {
+        &self.name
+    }
+
+    fn has_host_id(&self) -> bool {
         self.registration.host_id != self.registration.name
     }
 
-    /// Verifies the registration with the code host, and returns the reason on failure. Blocking.
-    pub(crate) fn confirm(&self, lost_anonymous_access: bool) -> Result<(), String> {
+    fn confirm(&self, lost_anonymous_access: bool) -> Result<(), String> {
         self.runtime.block_on(self.connections.confirm(&self.registration, lost_anonymous_access))
     }
 
-    /// Records that git has served the repository without credentials. Blocking.
-    pub(crate) fn note_anonymous_access(&self) {
+    fn note_anonymous_access(&self) {
         if self.registration.is_closed {
             self.runtime.block_on(self.connections.reopen(&self.registration));
         }
     }
 
-    /// Returns the account for `url`, or `None` if `url` is not on the connection's server.
-    /// Blocking.
-    pub(crate) fn get(&self, url: &gix::Url) -> Result<Option<Account>, String> {
+    fn get(&self, url: &gix::Url) -> Result<Option<Account>, String> {
         let Some(client) = self.connections.client(&self.name) else { return Ok(None) };
         let found = self.runtime.block_on(client.git_account(&url.to_bstring().to_string()));
         let found =
@@ -58,11 +60,3 @@ impl fmt::Debug for ConnectionAccount {
         f.debug_tuple("ConnectionAccount").field(&self.name).finish()
     }
 }
-
-impl PartialEq for ConnectionAccount {
-    fn eq(&self, other: &Self) -> bool {
-        self.name == other.name
-    }
-}
-
-impl Eq for ConnectionAccount {}

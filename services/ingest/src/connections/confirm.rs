@@ -110,7 +110,7 @@ impl Connections {
         let is_public = found.ok_or(Mismatch::Replaced)?.is_public;
         if !is_listed_as_public(registration) {
             Ok(())
-        } else if !client.is_open_to_strangers().await.map_err(unknown)? {
+        } else if !client.allows_anonymous_access().await.map_err(unknown)? {
             Err(Mismatch::HostClosed)
         } else if is_public {
             Ok(())

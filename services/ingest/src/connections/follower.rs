@@ -7,7 +7,7 @@ use ax_cluster::{CONNECTION_TASK_MS, ClusterError, Lock};
 use ax_coordination::{Expect, LeaseKeeper};
 use ax_hosts::{
     Client, Listing,
-    plan::{Action, Situation, Step},
+    plan::{Action, PlanInput, Step},
 };
 use ax_model::{Code, ContentHash, Fault, now_ms};
 use ax_proto::{
@@ -279,7 +279,7 @@ impl Follower {
         let mut hidden = self.events().await?.hidden;
         hidden.retain(|it| it.until_ms > now_ms());
         let applied = &self.state.applied_settings;
-        let situation = Situation {
+        let situation = PlanInput {
             connection: &self.name,
             settings: self.client.settings(),
             listing,

@@ -116,7 +116,7 @@ impl Connections {
             return Ok(());
         }
         let authorities =
-            self.config.ca_file.as_deref().map(crate::source::read_authorities).transpose();
+            self.config.ca_file.as_deref().map(ax_ingest_git::source::read_authorities).transpose();
         let authorities =
             authorities.map_err(|error| Fault::new(Code::ConfigUnreadable, error.to_string()))?;
         let client =

@@ -7,10 +7,11 @@ use super::{
 use crate::{
     IngestConfig, IngestError,
     ports::ClaimCheck,
-    progress::Progress,
     watermarks::{self, LeaderEpochs, Watermarks},
 };
 use ax_changes::{Appended, ChangeLog, LogError, NewRecord};
+use ax_common::Backoff;
+use ax_ingest_git::progress::Progress;
 use ax_model::{Generation, VersionToken};
 use futures::{StreamExt, stream::FuturesUnordered};
 use std::{
@@ -169,7 +170,7 @@ impl Appender {
                 None => None,
             };
             let started = Instant::now();
-            let mut wait = Duration::from_millis(50);
+            let mut backoff = Backoff::new(Duration::from_millis(50), Duration::from_secs(2));
             loop {
                 // Check before every attempt: the claim may have been lost while this batch waited,
                 // and a late append could overwrite the new holder's changes.
@@ -183,13 +184,9 @@ impl Appender {
                         }
                         return (Ok(Watermarks::new(&appended, &epochs)), batch);
                     }
-                    Err(_) if ax_planted::bug("append-unchecked") => {
-                        return (Ok(Watermarks::default()), batch);
-                    }
                     Err(error) if error.is_retryable() && started.elapsed() < retry_for => {
                         note_retry(&error);
-                        tokio::time::sleep(wait).await;
-                        wait = (wait * 2).min(Duration::from_secs(2));
+                        tokio::time::sleep(backoff.next_delay()).await;
                     }
                     Err(error) => return (Err(error.into()), batch),
                 }

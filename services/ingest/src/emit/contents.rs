@@ -1,8 +1,8 @@
 //! Reads file contents from git or from a plain directory.
 
-use crate::{
-    snapshot::{Item, read_verified},
+use ax_ingest_git::{
     source::directory::{self, LiveFiles},
+    tree_diff::{Item, read_verified},
 };
 use ax_model::{FileKind, SkipReason};
 use gix::{ObjectId, bstr::BStr, objs::Kind};

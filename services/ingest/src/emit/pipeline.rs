@@ -11,9 +11,12 @@ use crate::{
     IngestConfig, IngestError,
     plan::{Unreadable, UnreadableFiles},
     ports::BlobSink,
+};
+use ax_ingest_git::{
+    SourceError,
     progress::Progress,
-    snapshot::{OdbTrees, PathChange, Roots, WalkError, WalkLimits, walk},
     source::directory::LiveFiles,
+    tree_diff::{OdbTrees, PathChange, Roots, WalkError, WalkLimits, walk},
 };
 use ax_model::{Content, FileVersion, SkipReason};
 use ax_telemetry::{in_background, try_blocking};
@@ -140,7 +143,7 @@ impl Job {
     }
 
     fn walk(&self, visit: &mut dyn FnMut(PathChange) -> bool) -> Result<(), WalkError> {
-        let repo = crate::source::thread_handle(&self.trees);
+        let repo = ax_ingest_git::source::thread_handle(&self.trees);
         walk(&OdbTrees(&repo), &self.roots, self.limits(), &mut |change| {
             !self.is_wanted(&repo, &change) || visit(change)
         })
@@ -257,7 +260,7 @@ fn feed_those(
             Ok(())
         }
         Err(WalkError::Stopped) => Ok(()), // reported by the readers or the caller
-        Err(error) => Err(IngestError::Corrupt(error.to_string())),
+        Err(error) => Err(IngestError::Source(SourceError::Corrupt(error.to_string()))),
     }
 }
 
@@ -269,7 +272,7 @@ fn read(
     counted: &Counted,
     out: &mpsc::Sender<Outgoing>,
 ) -> Result<(), IngestError> {
-    let repo = crate::source::thread_handle(&job.trees);
+    let repo = ax_ingest_git::source::thread_handle(&job.trees);
     let runtime = tokio::runtime::Handle::current();
     let put_blob = |bytes| runtime.block_on(job.blobs.put(bytes));
     let maker = VersionMaker {

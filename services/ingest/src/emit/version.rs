@@ -1,10 +1,10 @@
 //! Builds the versions of a path: one for each distinct content across the branches.
 
 use super::contents::{Contents, Raw};
-use crate::{
-    Filter, Filtered, IngestError, content,
-    plan::Unreadable,
-    snapshot::{Item, key_path},
+use crate::{Filter, Filtered, IngestError, plan::Unreadable};
+use ax_ingest_git::{
+    SourceError, content,
+    tree_diff::{Item, key_path},
 };
 use ax_model::{BlobId, Content, FileKind, FileVersion, SkipReason, StoredBlob};
 use bytes::Bytes;
@@ -141,7 +141,7 @@ impl VersionMaker<'_> {
             Raw::Vanished => {
                 let place = self.contents.place();
                 let reason = "HEAD is missing".to_owned();
-                return Err(IngestError::Vanished { place, reason });
+                return Err(IngestError::Source(SourceError::Vanished { place, reason }));
             }
             Raw::Skipped { id, reason, num_bytes } => (id, num_bytes, Content::Skipped(reason), ""),
             // Purges reuse `Filtered`, because older releases cannot open a segment with a new skip

@@ -8,8 +8,9 @@ mod reachable;
 
 pub(crate) use reachable::find_path;
 
-use crate::{
-    Filter, content, purge,
+use crate::{Filter, purge};
+use ax_ingest_git::{
+    content,
     source::{GitRepo, Mirror, SourceLocation, thread_handle},
 };
 use ax_model::{Code, Fault, RepoName};

@@ -21,7 +21,8 @@
 //! Older paths are deleted by the repository record at the end of the emission, so no path is
 //! missing in the meantime.
 
-use ax_model::{BranchHistory, RepositoryFacts};
+use ax_ingest_git::state::{BranchAt, Limits, RepositoryState, Totals};
+use ax_model::BranchHistory;
 use gix::{ObjectId, bstr::BString};
 use std::collections::BTreeSet;
 
@@ -32,61 +33,6 @@ pub const MAX_UNREADABLE: usize = 500;
 /// Maximum number of branch additions in a history, which is stored in the repository record.
 /// Beyond this, all paths are re-emitted and the history is reset.
 pub const MAX_ORIGINS: usize = 200;
-
-/// A branch with its commit and tree.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct BranchAt {
-    /// Name without `refs/heads/`. Empty for a plain directory.
-    pub name: String,
-    /// Commit ID in hex. Empty for a plain directory.
-    pub commit: String,
-    /// Root tree.
-    pub tree: ObjectId,
-}
-
-/// Version of the rules for converting or skipping file contents. Increment it whenever the rules
-/// change, so that everything is re-emitted.
-pub const RULES: u32 = 2;
-
-/// Settings that determine which file contents are emitted.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub struct Limits {
-    /// Maximum size of a file whose text is emitted, in bytes.
-    pub max_file_bytes: u64,
-    /// The [`RULES`] version in effect, or 0 if unknown.
-    pub rules: u32,
-    /// Stamp of the filters, or 0 if there are none.
-    pub filters: u64,
-    /// Time of the last purge, in milliseconds since 1970, or 0 if there was none.
-    pub purged_at_ms: i64,
-}
-
-impl Limits {
-    /// Creates limits with the current rules version.
-    pub fn new(max_file_bytes: u64) -> Self {
-        Self { max_file_bytes, rules: RULES, filters: 0, purged_at_ms: 0 }
-    }
-}
-
-/// The state of a repository at one point in time.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct RepositoryState {
-    /// Branches, in priority order.
-    pub branches: Vec<BranchAt>,
-    /// Number of shards that the paths are spread over.
-    pub spread: u32,
-    /// Settings that determine which texts are omitted.
-    pub limits: Limits,
-    /// Repository metadata. If nothing else changes, only the repository record is emitted.
-    pub facts: RepositoryFacts,
-}
-
-impl RepositoryState {
-    /// Returns the branch names.
-    pub fn names(&self) -> impl Iterator<Item = &str> {
-        self.branches.iter().map(|branch| branch.name.as_str())
-    }
-}
 
 /// A state that the stream may contain, at least in part.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -124,17 +70,6 @@ impl UnreadableFiles {
             self.more = true;
         }
     }
-}
-
-/// Totals across all branches of a repository.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub struct Totals {
-    /// Number of distinct paths.
-    pub num_files: u64,
-    /// Bytes of text across all versions.
-    pub num_bytes: u64,
-    /// Number of versions whose text is omitted.
-    pub num_skipped: u64,
 }
 
 /// The known state of a repository in the change stream.

@@ -1,4 +1,5 @@
 use super::*;
+use ax_model::RepositoryFacts;
 
 fn at(branches: &[(&str, u8)], spread: u32) -> RepositoryState {
     let branch = |(name, tree): &(&str, u8)| BranchAt {

@@ -15,6 +15,7 @@
 //!   other processes may write the checkpoint, so each repository also gets a full check every
 //!   minute. With more than 1,000 repositories, the interval grows to at most ten minutes.
 
+use ax_common::Backoff;
 use std::{
     collections::{BTreeSet, HashMap},
     time::Duration,
@@ -39,15 +40,6 @@ const CLAIM_EVERY: Duration = Duration::from_secs(1);
 const CLAIMING: Duration = Duration::from_micros(200);
 /// Idle time beyond which the check interval stops growing.
 const IDLE: Duration = Duration::from_secs(3600);
-
-/// Retry delays.
-#[derive(Debug, Clone, Copy)]
-pub struct Backoff {
-    /// Delay after the first failure.
-    pub first: Duration,
-    /// Maximum delay.
-    pub max: Duration,
-}
 
 /// A scheduling lane. Repositories only wait for others in the same lane.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -234,7 +226,10 @@ impl Scheduler {
                 if is_watched { alone } else { alone.max(self.shared_wait(&mut entry, took, now)) }
             }
             Ended::ClaimedElsewhere => CLAIM_EVERY.max(self.shared_wait(&mut entry, CLAIMING, now)),
-            Ended::Failed => self.backoff.wait(entry.failures, chance).max(entry.every),
+            Ended::Failed => {
+                scattered(self.backoff.delay(entry.failures.saturating_sub(1)), chance)
+                    .max(entry.every)
+            }
         };
         entry.not_before = now + rest;
         let thorough = self.thorough_every();
@@ -305,15 +300,6 @@ impl Scheduler {
 impl Entry {
     fn queue(&self) -> usize {
         self.lane as usize + if self.is_new { 2 } else { 0 }
-    }
-}
-
-impl Backoff {
-    /// Returns the delay after `failures` consecutive failures. It doubles each time, up to the
-    /// limit, and is then jittered to between 50% and 100%.
-    fn wait(&self, failures: u32, chance: f64) -> Duration {
-        let doubled = self.first.saturating_mul(1 << failures.saturating_sub(1).min(20));
-        scattered(doubled.min(self.max), chance)
     }
 }
 

@@ -11,7 +11,7 @@ fn well(took: Duration) -> Ended {
 }
 
 fn scheduler(names: &[&str]) -> Scheduler {
-    let backoff = Backoff { first: at(1), max: at(60) };
+    let backoff = Backoff::new(at(1), at(60));
     let mut scheduler = Scheduler::new(backoff, Lanes { local: 2, remote: 1 });
     for name in names {
         scheduler.set(name, Lane::Local, EVERY, at(0));

@@ -2,6 +2,7 @@
 
 use super::{CheckRequest, IngestHandle, Shared};
 use crate::connections::{ConnectionAccount, Connections};
+use ax_ingest_git::source::HostAccount;
 use ax_proto::cluster::Registration;
 use std::sync::Arc;
 
@@ -44,8 +45,8 @@ impl IngestHandle {
 
 impl Shared {
     /// Returns the connection's account, but only for repositories that the connection registered.
-    pub(super) fn account_of(&self, registration: &Registration) -> Option<ConnectionAccount> {
+    pub(super) fn account_of(&self, registration: &Registration) -> Option<Arc<dyn HostAccount>> {
         let connections = self.connections.get().filter(|_| !registration.connection.is_empty())?;
-        Some(ConnectionAccount::new(connections.clone(), registration.clone()))
+        Some(Arc::new(ConnectionAccount::new(connections.clone(), registration.clone())))
     }
 }

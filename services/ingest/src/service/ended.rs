@@ -3,15 +3,15 @@
 use super::{
     IngestService, Slot, chance,
     log_outcome::log_outcome,
-    show::{show, show_end},
+    progress_report::{show, show_end},
     step::Finished,
 };
 use crate::{
     IngestError, Outcome,
-    progress::Progress,
     scheduler::{Check, Ended},
     sync::Worker,
 };
+use ax_ingest_git::progress::Progress;
 use ax_model::now_ms;
 use tokio::task::{Id, JoinError};
 

@@ -13,6 +13,7 @@ use crate::{
     ports::StoredCheckpoint,
     watermarks::{self, Checked, LeaderEpochs, Watermarks},
 };
+use ax_ingest_git::SourceError;
 use ax_model::{Offset, RepoName, ShardId};
 use ax_proto::cluster::{IngestCheckpoint, Overtaken};
 use futures::{StreamExt, stream};
@@ -75,7 +76,7 @@ async fn find_lost(deps: &Deps, checks: &mut Checks) -> Result<Vec<String>, Inge
     let epochs = watermarks::epochs(&*deps.log, shards).await?;
     let starts = watermarks::starts(&*deps.log, &epochs).await?;
     let log_id = deps.log.log_id().await?;
-    let is_another = log_id != checks.log_id && !ax_planted::bug("same-epochs");
+    let is_another = log_id != checks.log_id;
     if is_another || (&epochs, &starts) != (&checks.epochs, &checks.starts) {
         checks.unchecked.extend(deps.records.emitted().await?.into_keys());
         (checks.log_id, checks.epochs, checks.starts) = (log_id.clone(), epochs, starts);
@@ -109,7 +110,7 @@ async fn find_lost(deps: &Deps, checks: &mut Checks) -> Result<Vec<String>, Inge
                 break; // the rest would also fail, slowly; the next check retries
             }
         };
-        if found.value.lost || is_lost && !ax_planted::bug("loss-unseen") {
+        if found.value.lost || is_lost {
             if mark_lost(deps, found).await.is_err() {
                 continue;
             }
@@ -179,7 +180,7 @@ async fn mark_overtaken(deps: &Deps) -> Vec<String> {
 /// takeover number higher than any in the stream.
 async fn emit_again(deps: &Deps, found: &Overtaken) -> Result<(), IngestError> {
     let name = RepoName::new(found.name.as_str())
-        .map_err(|error| IngestError::BadRegistration(error.to_string()))?;
+        .map_err(|error| IngestError::Source(SourceError::BadRegistration(error.to_string())))?;
     if let Some(StoredCheckpoint { value, revision }) = deps.records.load(&name).await? {
         tracing::warn!(repo = %name, "an indexer found out-of-order changes or a missing text; re-emitting the repository");
         let takeover = value.takeover.max(found.takeover);

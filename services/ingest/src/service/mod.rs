@@ -7,7 +7,7 @@ mod handle;
 mod log_outcome;
 mod losses;
 mod orphans;
-mod show;
+mod progress_report;
 mod step;
 mod trace;
 
@@ -16,16 +16,18 @@ pub use handle::IngestHandle;
 use crate::{
     Deps, Filter, IngestConfig, IngestError,
     ports::Claim,
-    scheduler::{Backoff, Ended, Lane, Lanes, Scheduler},
-    source::{Mirror, SourceLocation},
+    scheduler::{Ended, Lane, Lanes, Scheduler},
     sync::{Capacity, Worker},
+};
+use ax_ingest_git::{
+    source::{Mirror, SourceLocation},
     watcher::Watcher,
 };
 use ax_model::RepoName;
 use ax_proto::cluster::{IngestProgress, Registration};
 use ax_telemetry::Causes;
 use parking_lot::Mutex;
-use show::not_shown;
+use progress_report::not_shown;
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     hash::{BuildHasher, Hasher, RandomState},
@@ -116,7 +118,7 @@ impl IngestService {
     pub fn new(deps: Deps, config: IngestConfig) -> (Self, IngestHandle) {
         let (kicks_tx, kicks) = mpsc::channel(256);
         let shared = Arc::new(Shared::default());
-        let backoff = Backoff { first: config.retry_first, max: config.retry_max };
+        let backoff = ax_common::Backoff::new(config.retry_first, config.retry_max);
         let capacity = Arc::new(Capacity::new(&config, deps.records.published_offsets()));
         let records = deps.records.clone();
         let handle = IngestHandle { kicks: kicks_tx, shared: shared.clone(), records };

@@ -1,13 +1,12 @@
 //! Runs one step in its own task: claims the repository, and publishes progress while it runs.
 
-use super::{Discard, Shared, show::show, trace::StepTrace};
+use super::{Discard, Shared, progress_report::show, trace::StepTrace};
 use crate::{
     Deps, IngestConfig, IngestError, SyncReport,
     ports::Claim,
-    progress::Progress,
     sync::{Capacity, Control, Worker},
-    watcher::Watcher,
 };
+use ax_ingest_git::{progress::Progress, watcher::Watcher};
 use ax_model::now_ms;
 use ax_telemetry::Causes;
 use std::{
@@ -111,8 +110,7 @@ impl Step {
             watcher: self.watcher.clone(),
             also: self.trace.also(),
         };
-        self.config.access.connection =
-            self.shared.account_of(self.worker.registration()).map(Box::new);
+        self.config.access.connection = self.shared.account_of(self.worker.registration());
         let work = self.worker.step(&self.deps, &self.config, &control);
         tokio::pin!(work);
         let first = (started + PUBLISH_EVERY).into();

@@ -8,10 +8,10 @@ use crate::{
     IngestError, IngestHandle, Phase,
     cluster::{CLAIMS, ClusterRecords},
     ports::Records as _,
-    source::SourceLocation,
 };
 use ax_cluster::{IngestRequest, Lock, Member, Record as _, Role};
 use ax_coordination::Expect;
+use ax_ingest_git::source::SourceLocation;
 use ax_model::now_ms;
 use ax_telemetry::try_blocking;
 use std::{collections::BTreeMap, time::Duration};

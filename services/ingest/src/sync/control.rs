@@ -1,7 +1,8 @@
 //! Lets the caller monitor and cancel a step.
 
 use super::capacity::Capacity;
-use crate::{IngestConfig, ports::ClaimCheck, progress::Progress, watcher::Watcher};
+use crate::{IngestConfig, ports::ClaimCheck};
+use ax_ingest_git::{progress::Progress, watcher::Watcher};
 use ax_model::{RepoName, now_ms};
 use std::{
     sync::{Arc, atomic::AtomicBool},

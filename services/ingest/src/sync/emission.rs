@@ -11,12 +11,16 @@ use super::{
 use crate::{
     IngestConfig, IngestError, branches, checkpoint,
     emit::{self, Appender, Counted, Job, NumPaths, RecordMaker},
-    plan::{self, Known, RepositoryState, Totals, UnreadableFiles, Written},
+    plan::{self, Known, UnreadableFiles, Written},
     ports::StoredCheckpoint,
-    progress::Phase,
-    snapshot::{OdbTrees, WalkError},
-    source::{Snapshot, directory},
     watermarks::Watermarks,
+};
+use ax_ingest_git::{
+    SourceError,
+    progress::Phase,
+    source::{Snapshot, directory},
+    state::{RepositoryState, Totals},
+    tree_diff::{OdbTrees, WalkError},
 };
 use ax_model::{BranchHead, BranchHistory, RepoName, RepositoryInfo, now_ms, without_secrets};
 use ax_proto::cluster::IngestCheckpoint;
@@ -103,7 +107,7 @@ impl Emission<'_> {
                 let step = plan::emit_everything(&self.known, &self.snapshot.target, now_ms());
                 let history = BranchHistory::rewritten(step.as_of);
                 let job = Arc::new(self.job(&step, &history));
-                let num_paths = count(&job).await?.map_err(IngestError::Corrupt)?;
+                let num_paths = count(&job).await?.map_err(SourceError::Corrupt)?;
                 Ok(Prepared { step, history, job, num_paths })
             }
         }
@@ -123,10 +127,10 @@ impl Emission<'_> {
         let (before, as_of, added) = (self.known.history.clone(), step.as_of, step.added.clone());
         let limits = emit::walk_limits(self.config, false);
         try_blocking(move || {
-            let repo = crate::source::thread_handle(&trees);
+            let repo = ax_ingest_git::source::thread_handle(&trees);
             let (states, additions) = ((&complete, &target), (as_of, added.as_slice()));
             branches::history(&OdbTrees(&repo), limits, &before, states, additions)
-                .map_err(|error| IngestError::Corrupt(error.to_string()))
+                .map_err(|error| IngestError::Source(SourceError::Corrupt(error.to_string())))
         })
         .await
     }
@@ -181,7 +185,7 @@ impl Emission<'_> {
         target: &Written,
     ) -> Result<Option<u64>, IngestError> {
         let revision = self.stored.as_ref().map(|stored| stored.revision);
-        if !needed || ax_planted::bug("no-intent") {
+        if !needed {
             return Ok(revision);
         }
         let before = self.stored.as_ref().map(|stored| stored.value.clone());
@@ -328,7 +332,8 @@ impl Emission<'_> {
             let (trees, root) = (self.snapshot.trees.clone(), branch.tree);
             let changed = changed.clone();
             branch.tree =
-                try_blocking(move || directory::corrected(&trees, root, &changed)).await?;
+                ax_telemetry::blocking(move || directory::corrected(&trees, root, &changed))
+                    .await??;
         }
         Ok(state)
     }
@@ -341,7 +346,7 @@ async fn count(job: &Arc<Job>) -> Result<Result<NumPaths, String>, IngestError> 
         Ok(num_paths) => Ok(Ok(num_paths)),
         Err(WalkError::OldGone(error)) => Ok(Err(error.to_string())),
         Err(WalkError::Stopped) => Err(IngestError::Stopped),
-        Err(error) => Err(IngestError::Corrupt(error.to_string())),
+        Err(error) => Err(IngestError::Source(SourceError::Corrupt(error.to_string()))),
     })
     .await
 }

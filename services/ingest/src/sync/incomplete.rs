@@ -1,6 +1,7 @@
 //! Describes the unreadable parts of a repository, and how to fix them.
 
-use crate::{IngestError, plan::UnreadableFiles, source::Snapshot};
+use crate::{IngestError, plan::UnreadableFiles};
+use ax_ingest_git::{SourceError, source::Snapshot};
 
 /// Describes the `files` and submodules that are missing from the stream. Empty if there are none.
 pub(super) fn describe(snapshot: &Snapshot, files: &UnreadableFiles) -> String {
@@ -20,11 +21,11 @@ fn describe_files(repo: &gix::Repository, files: &UnreadableFiles) -> String {
 
 /// Adds a remedy to the error if objects are missing because the repository is a partial clone.
 pub(super) fn with_remedy(error: IngestError, repo: &gix::ThreadSafeRepository) -> IngestError {
-    let IngestError::Corrupt(reason) = error else { return error };
+    let IngestError::Source(SourceError::Corrupt(reason)) = error else { return error };
     let remedy = remedy_of_partial(&repo.to_thread_local());
-    IngestError::Corrupt(
+    IngestError::Source(SourceError::Corrupt(
         [Some(reason), remedy].into_iter().flatten().collect::<Vec<_>>().join("; "),
-    )
+    ))
 }
 
 /// Returns instructions for fetching the missing objects, if the repository is a partial clone.
@@ -72,7 +73,7 @@ mod tests {
         std::fs::write(&config, format!("{text}{remote}")).unwrap();
         let partial = describe_files(&open(), &files);
         assert!(partial.contains("--no-filter origin '+refs/heads/*:refs/heads/*'"), "{partial}");
-        let without_trees = IngestError::Corrupt("no tree".to_owned());
+        let without_trees = IngestError::Source(SourceError::Corrupt("no tree".to_owned()));
         let error = with_remedy(without_trees, &open().into_sync()).to_string();
         assert!(error.contains("no tree; the repository is a partial clone"), "{error}");
     }

@@ -7,10 +7,10 @@
 //! | neither (remote or plain directory) | everything | everything |
 
 use super::deps::Deps;
-use crate::{
-    IngestError,
-    plan::RepositoryState,
+use crate::IngestError;
+use ax_ingest_git::{
     source::{GitFolders, MissingSubmodule, Refs, Source},
+    state::RepositoryState,
     watcher::Watcher,
 };
 use ax_model::RepoName;

@@ -20,9 +20,12 @@ use super::{
 use crate::{
     IngestConfig, IngestError, branches, checkpoint,
     emit::{self, Appender, Job, RecordMaker},
-    plan::{Known, RepositoryState, Written},
+    plan::{Known, Written},
+};
+use ax_ingest_git::{
     progress::Phase,
     source::{Mirror, Source, SourceLocation, Submodules, directory::DirectorySource},
+    state::RepositoryState,
 };
 use ax_model::{BranchHistory, RepoName, now_ms};
 use ax_proto::cluster::Registration;
@@ -116,7 +119,9 @@ async fn delete_paths(
     let source = registration.source.clone();
     let opened = blocking({
         let config = config.clone();
-        move || Source::open(&config, &name, &source).ok().map(|source| source.trees())
+        move || {
+            Source::open(&config.source_config(), &name, &source).ok().map(|source| source.trees())
+        }
     });
     let Some(trees) = opened.await?.filter(|_| !olds.is_empty()) else { return Ok(0) };
     let nowhere = RepositoryState { spread: records.spread, ..RepositoryState::default() };

@@ -12,14 +12,18 @@ use super::{
 };
 use crate::{
     IngestConfig, IngestError, checkpoint,
-    plan::{self, Known, RepositoryState, Step},
-    progress::Phase,
+    plan::{self, Known, Step},
     purge,
-    snapshot::read_verified,
+};
+use ax_ingest_git::{
+    SourceError,
+    progress::Phase,
     source::{
         GitRepo, Mirror, Snapshot, SnapshotOptions, Source, SourceLocation,
         directory::DirectorySource,
     },
+    state::{Limits, RepositoryState},
+    tree_diff::read_verified,
 };
 use ax_model::{RepoName, VersionToken, now_ms};
 use ax_proto::cluster::{IngestCheckpoint, Registration};
@@ -57,8 +61,9 @@ struct Scan {
 impl Worker {
     /// Creates a worker for a registration.
     pub fn new(registration: Registration) -> Result<Self, IngestError> {
-        let name = RepoName::new(registration.name.clone())
-            .map_err(|error| IngestError::BadRegistration(error.to_string()))?;
+        let name = RepoName::new(registration.name.clone()).map_err(|error| {
+            IngestError::Source(SourceError::BadRegistration(error.to_string()))
+        })?;
         Ok(Self {
             name,
             registration,
@@ -170,7 +175,7 @@ impl Worker {
             last_sync.at = Instant::now();
         }
         last_sync.fingerprint = fingerprint;
-        control.progress.stands_at(&last_sync.version); // nothing is missing, or a full read would run
+        control.progress.set_version(&last_sync.version); // nothing is missing, or a full read would run
         Ok(true)
     }
 
@@ -206,17 +211,19 @@ impl Worker {
             };
             let source = match &mut *shared {
                 Some(source) => source,
-                none => none.insert(Source::open(&config, &name, &registration.source)?),
+                none => {
+                    none.insert(Source::open(&config.source_config(), &name, &registration.source)?)
+                }
             };
             let is_watched = watch(watcher.as_deref(), &name, source);
             // Take the fingerprint before the snapshot, so that the next check finds any change in
             // between.
             let fingerprint = Fingerprint::of(source)?;
             let max_branches = config.max_branches;
-            let limits = plan::Limits {
+            let limits = Limits {
                 filters: config.filter.stamp(),
                 purged_at_ms: registration.purged.as_ref().map_or(0, |purged| purged.at_ms),
-                ..plan::Limits::new(config.max_file_bytes)
+                ..Limits::new(config.max_file_bytes)
             };
             let patterns = &registration.branches;
             let facts = ax_cluster::registered_facts(&registration);
@@ -254,13 +261,13 @@ impl Worker {
         };
         let nothing = SyncReport::new(Outcome::UpToDate, VersionToken::new(deps.generation));
         if let Some(last_sync) = self.last_sync.as_ref().filter(|last_sync| is_current(last_sync)) {
-            control.progress.stands_at(&last_sync.version);
+            control.progress.set_version(&last_sync.version);
             return Ok(nothing);
         }
         let stored = deps.records.load(&self.name).await?;
         let version =
             stored.as_ref().map(|stored| stored.value.version.clone()).unwrap_or_default();
-        control.progress.stands_at(&version);
+        control.progress.set_version(&version);
         let log_id = deps.log.log_id().await?;
         let known = checkpoint::read(stored.as_ref().map(|stored| &stored.value), &log_id);
         let before = stored.as_ref().map(|stored| &stored.value);
@@ -371,7 +378,7 @@ impl Worker {
         let roots = state.branches.iter().map(|branch| branch.tree).collect::<Vec<_>>();
         let source = self.source.clone();
         let collected = try_blocking(move || match source.lock().as_ref() {
-            Some(source) => source.collect(&roots),
+            Some(source) => source.collect(&roots).map_err(IngestError::from),
             None => Ok(0),
         });
         if let Err(error) = collected.await {
@@ -392,5 +399,5 @@ fn phase(source: &str, remote: bool, clones: bool) -> Phase {
 
 fn unreachable(registration: &Registration, reason: &str) -> IngestError {
     let url = ax_model::without_secrets(&registration.source);
-    IngestError::Unreachable { url, reason: reason.to_owned() }
+    IngestError::Source(SourceError::Unreachable { url, reason: reason.to_owned() })
 }

@@ -1,10 +1,8 @@
 //! Repositories in which nothing moves cost next to nothing, and are there at once when something does.
 
 use crate::support::{Fixture, Repo, eventually};
-use ax_ingest::{
-    Control, IngestService, Outcome, Worker,
-    source::{GitRepo, Source},
-};
+use ax_ingest::{Control, IngestService, Outcome, Worker};
+use ax_ingest_git::source::{GitRepo, Source};
 use ax_proto::cluster::{IngestCheckpoint, Registration};
 use std::{path::Path, time::Duration};
 use tokio_util::sync::CancellationToken;
@@ -78,7 +76,14 @@ async fn who_does_not_move_is_not_opened() {
 
     let [objects, hidden] = ["objects", "hidden"].map(|name| repo.path().join(".git").join(name));
     std::fs::rename(&objects, &hidden).unwrap();
-    assert!(Source::open(&fixture.config, &fixture.name(), &fixture.registration.source).is_err());
+    assert!(
+        Source::open(
+            &fixture.config.source_config(),
+            &fixture.name(),
+            &fixture.registration.source
+        )
+        .is_err()
+    );
     for _ in 0..3 {
         assert_eq!(step().await.unwrap(), Outcome::UpToDate);
     }

@@ -3,7 +3,8 @@
 
 use crate::support::*;
 use ax_proto::search::{SearchOptions, SearchRequest, search_client::SearchClient};
-use ax_query_node::{QueryNode, http::KeepAlive};
+use ax_query_node::QueryNode;
+use ax_query_node_http::KeepAlive;
 use std::time::Duration;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},

@@ -1,4 +1,5 @@
-//! Tests of the query node through its public interface. Only `deaths.rs` is a separate test
+//! Tests of the query node through its public interface. Only `pathological_queries.rs`
+//! is a separate test
 //! program, because it needs its own process.
 #![allow(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
 

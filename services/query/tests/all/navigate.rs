@@ -1,7 +1,8 @@
 //! Symbols, definitions and references over HTTP, across repositories, shards and nodes.
 
 use crate::support::*;
-use ax_query_node::{QueryNode, peers::Peer};
+use ax_query_node::QueryNode;
+use ax_query_node_search::peers::Peer;
 use http::StatusCode;
 use serde_json::{Value, json};
 

@@ -59,6 +59,17 @@ impl Site {
         self.server.process().resume().unwrap();
         self.repo.remove("one").unwrap();
         self.push(&["three", "four"], 3).await;
+        // The files can be searchable before the push's last manifest is written. If that manifest arrived
+        // after the rollback, it would restore the newest version, and no rebuild would be needed.
+        let is_published = async || {
+            let status = self.server.api().status().await?;
+            let (shard, import) = (&status["shards"][0], &status["repositories"][0]);
+            let position = &shard["here"]["position"];
+            ensure!(import["version"] == format!("g1.0:{position}"), "{status}");
+            ensure!(shard["published"]["position"] == *position, "{status}");
+            Ok(())
+        };
+        eventually(WITHIN, "the whole push is published", is_published).await.unwrap();
         copy
     }
 
@@ -164,13 +175,6 @@ async fn deleted_shard_is_repaired() {
 async fn rollback_while_the_server_is_stopped_is_repaired() {
     let mut site = Site::start("1").await;
     let (copy, shard) = (site.copy_and_push().await, site.path("data/store/g1/s00000"));
-    let api = site.server.api().clone();
-    let is_hinted = async || {
-        let shard = &api.status().await?["shards"][0];
-        ensure!(shard["published"]["position"] == shard["here"]["position"], "{shard}");
-        Ok(())
-    };
-    eventually(WITHIN, "the hint is written", is_hinted).await.unwrap();
     site.server.process().kill9().unwrap();
     fs::remove_dir_all(&shard).unwrap();
     fs::rename(copy, shard).unwrap();

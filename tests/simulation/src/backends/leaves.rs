@@ -7,7 +7,7 @@ use crate::{
 };
 use ax_model::{Code, Fault, Generation};
 use ax_proto::search::{FileRequest, FileResponse, ListRequest, ListResponse, NavigateResponse};
-use ax_query_node::{
+use ax_query_node_search::{
     grpc_error::LeafError,
     leaf::Leaf,
     peers::{Leaves, Peer, ShardQuestion, ShardReply, ShardSearch},

@@ -88,9 +88,9 @@ fn modules_beside_their_folders() {
 fn the_list_of_commands() {
     let text = "mod cli;\nuse crate::{\n    cli::Cli,\n};\n// cli.rs\nlet client = 1;\n";
     let rule = commands_do_not_know_their_list;
-    assert_eq!(lines(rule, "services/ax/src/serve/mod.rs", text), [1, 3]);
+    assert_eq!(lines(rule, "services/server/src/serve/mod.rs", text), [1, 3]);
     assert!(lines(rule, "services/ax/src/main.rs", text).is_empty());
-    assert!(lines(rule, "services/query/src/http/mod.rs", text).is_empty());
+    assert!(lines(rule, "libs/http-api/src/lib.rs", text).is_empty());
 }
 
 #[test]

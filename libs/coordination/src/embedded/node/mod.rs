@@ -1,13 +1,13 @@
 //! A single voter: Raft, its log and the resulting state. One task owns and drives it.
 
+mod member_status;
 mod members;
-mod pace;
 mod peers;
-mod standing;
+mod tick_rate;
 
+pub(super) use member_status::MemberState;
 pub(super) use members::Step;
 pub(super) use peers::{Network, Outgoing};
-pub(super) use standing::Standing;
 
 use super::{
     EmbeddedConfig, LogError,
@@ -20,7 +20,6 @@ use super::{
     wire::{Command, Op, RevokeCommand},
 };
 use crate::Revision;
-use pace::Pace;
 use peers::Peers;
 use prost::Message;
 use raft::{
@@ -31,6 +30,7 @@ use std::{
     collections::{BTreeMap, HashMap, VecDeque},
     time::{Duration, Instant},
 };
+use tick_rate::TickRate;
 use tokio::sync::oneshot;
 
 /// The member id of a log that started as a sole voter.
@@ -80,7 +80,7 @@ pub(super) struct Node {
     confirmed: VecDeque<(u64, Vec<Query>)>,
     num_reads: u64,
     peers: Peers,
-    pace: Pace,
+    pace: TickRate,
     /// Whether the membership has changed since the last snapshot.
     members_changed: bool,
     config: EmbeddedConfig,
@@ -126,7 +126,7 @@ impl Node {
             confirmed: VecDeque::new(),
             num_reads: 0,
             peers: Peers::new(network),
-            pace: Pace::default(),
+            pace: TickRate::default(),
             members_changed: false,
             config,
         };

@@ -1,6 +1,6 @@
 //! Messages to and from other members.
 
-use super::{LogError, Node, standing::accepts};
+use super::{LogError, Node, member_status::accepts};
 use raft::{
     SnapshotStatus,
     eraftpb::{Message, MessageType},

@@ -1,7 +1,7 @@
 //! Runs a program over a chunk of text, applying each step to a whole stream at a time.
 
 use super::program::{AsciiSet, LINE_FEEDS, MAX_CLASSES, MAX_REGISTERS, Program, Step};
-use crate::prefetch::{ReadAhead, prefetch};
+use crate::util::prefetch::{ReadAhead, prefetch};
 use pulp::x86::V3;
 use std::arch::x86_64::__m256i;
 

@@ -14,7 +14,8 @@ use ax_coordination::{
     embedded::{EmbeddedConfig, EmbeddedStore},
 };
 use ax_proto::access::Grant;
-use ax_query_node::{Deps, QueryConfig, QueryNode, http::AdminToken};
+use ax_query_node::{Deps, QueryConfig, QueryNode};
+use ax_query_node_auth::AdminToken;
 use axum::{body::Body, extract::ConnectInfo};
 use http::{Request, request::Builder};
 use serde_json::Value;

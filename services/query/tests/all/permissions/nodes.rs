@@ -6,7 +6,7 @@ use ax_proto::search::{
     FileRequest, FileResponse, LeafRequest, ListRequest, ListResponse, NavigateResponse,
     SearchRequest, leaf_client::LeafClient, search_client::SearchClient,
 };
-use ax_query_node::{
+use ax_query_node_search::{
     grpc_error::LeafError,
     leaf::Leaf,
     peers::{Leaves, Peer, ShardQuestion, ShardReply, ShardSearch},

@@ -8,7 +8,9 @@ use super::{
 use crate::support::{eventually, text};
 use ax_cluster::Member;
 use ax_proto::access::{ApiKey, HostAccount, Person};
-use ax_query_node::{Deps, QueryNode, access::CodeHostSection, hedge::HedgeRule};
+use ax_query_node::{Deps, QueryNode};
+use ax_query_node_auth::CodeHostSection;
+use ax_query_node_search::hedge::HedgeRule;
 use rand::SeedableRng as _;
 use regex::Regex;
 use serde_json::{Value, json};

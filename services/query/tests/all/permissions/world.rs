@@ -354,7 +354,7 @@ pub async fn site_of(repos: &[&Repo]) -> Site {
 pub struct Past(pub Vec<String>);
 
 #[async_trait::async_trait]
-impl ax_query_node::History for Past {
+impl ax_query_node_http::history::History for Past {
     async fn ask(&self, request: HistoryRequest) -> Result<HistoryResponse, Fault> {
         let answer = HistoryResponse {
             text: request.repo.clone().into(),

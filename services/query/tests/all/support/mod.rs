@@ -8,7 +8,8 @@ use ax_model::{
     BlobId, Content, DocKey, Epoch, FileKind, FileVersion, Generation, Offset, OffsetRange,
     RebuildNumber, RepoName, RepositoryInfo, ShardId, SkipReason, now_ms,
 };
-use ax_query_node::{Certificates, Deps, QueryConfig, QueryNode, http::AdminToken};
+use ax_query_node::{Certificates, Deps, QueryConfig, QueryNode};
+use ax_query_node_auth::AdminToken;
 use ax_store::{Link, RebuildStart, ShardStore, Store, StoreConfig, segment_id};
 use axum::body::Body;
 use http::{Request, StatusCode};

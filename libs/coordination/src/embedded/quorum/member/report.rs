@@ -3,7 +3,7 @@
 use super::Shared;
 use crate::embedded::{
     health::Health,
-    node::Standing,
+    node::MemberState,
     quorum::{DESCRIBE_EVERY, SILENCE, proto::Description},
 };
 use metrics::{counter, gauge};
@@ -11,7 +11,7 @@ use std::sync::Arc;
 use tokio::time::timeout;
 
 impl Shared {
-    pub(super) fn standing(&self) -> Standing {
+    pub(super) fn standing(&self) -> MemberState {
         self.handle.standing.borrow().clone()
     }
 
@@ -32,7 +32,7 @@ impl Shared {
         }
     }
 
-    pub(super) fn waits_for(&self, standing: &Standing) -> Option<String> {
+    pub(super) fn waits_for(&self, standing: &MemberState) -> Option<String> {
         if let Health::Recovering(why) | Health::Failed(why) = &*self.handle.health.borrow() {
             return Some(format!("its disk to recover: {why}"));
         }
@@ -79,7 +79,7 @@ pub(super) async fn run(shared: Arc<Shared>) {
     }
 }
 
-fn set_gauges(standing: &Standing) {
+fn set_gauges(standing: &MemberState) {
     let num_voters = standing.members.iter().filter(|member| member.is_voter).count();
     gauge!("ax_quorum_has_leader").set(u8::from(standing.quorum != 0 && standing.leader != 0));
     gauge!("ax_quorum_is_leader").set(u8::from(standing.serves));

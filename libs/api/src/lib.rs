@@ -1,0 +1,35 @@
+//! The contract of the HTTP API: its [`endpoints`](mod@endpoints), and the types of their requests and
+//! responses. The router, the OpenAPI description and the client all use these types, so renaming
+//! a field is a compile error everywhere.
+//!
+//! Clients also read responses from older servers, so a missing field takes its default value.
+//! That is why response types have `#[serde(default)]`. `#[schemars(!default)]` keeps those
+//! defaults out of the OpenAPI description. The server rejects unknown fields in a request.
+//!
+//! To add a route with a command:
+//!
+//! 1. Add its types to a module of this crate, and the endpoint to `endpoints.rs`.
+//! 2. Write the handler in `libs/http-api/src`, and attach it to the endpoint in `operations.rs`
+//!    there, with its scope and query parameters. Describe new parameters in `openapi.rs`.
+//! 3. Write the command in `libs/cli/src`, and add it to `services/ax/src/cli.rs` and `main.rs`.
+//! 4. Document the route in `docs/api.md`, and call it in
+//!    `tests/e2e/tests/all/clients/openapi.rs`.
+
+pub mod access;
+pub mod cluster;
+pub mod connections;
+mod endpoint;
+pub mod endpoints;
+pub mod error;
+pub mod explain;
+pub mod navigate;
+pub mod params;
+pub mod repos;
+pub mod search;
+pub mod snapshots;
+pub mod status;
+
+pub use endpoint::{Endpoint, Method, count_path_parameters};
+
+/// The request header that selects a generation, over HTTP and in calls to a leaf.
+pub const GENERATION_HEADER: &str = "ax-generation";

@@ -1,0 +1,119 @@
+//! The token without which nothing is changed, and the keys that stand in for it.
+
+use ax_access::{Holder, Key, Keys, Scope};
+use ax_model::{Code, ContentHash, Fault, now_ms};
+use http::{HeaderMap, header};
+use std::sync::Arc;
+
+/// The cluster's admin token, and the keys that the configuration declares. The default lets everybody.
+#[derive(Clone, Default)]
+pub struct AdminToken {
+    hash: Option<ContentHash>,
+    keys: Arc<Keys>,
+}
+
+impl AdminToken {
+    /// The given token, without space around it; an empty one lets everybody.
+    pub fn new(token: &str) -> Self {
+        Self {
+            hash: (!token.is_empty()).then(|| ContentHash::of(token.trim().as_bytes())),
+            ..Self::default()
+        }
+    }
+
+    /// The same, with these keys.
+    pub fn or_keys(self, keys: Keys) -> Self {
+        Self { keys: Arc::new(keys), ..self }
+    }
+
+    pub(crate) fn is_set(&self) -> bool {
+        self.hash.is_some()
+    }
+
+    /// Hashes are compared, so that the time which that takes says nothing about the token.
+    pub(crate) fn is(&self, sent: &[u8]) -> bool {
+        self.hash == Some(ContentHash::of(sent))
+    }
+
+    pub(crate) fn keys(&self) -> &Keys {
+        &self.keys
+    }
+
+    /// A secret for one purpose, which all nodes have and which does not tell the token.
+    pub(crate) fn derive(&self, purpose: &str) -> [u8; 32] {
+        blake3::keyed_hash(&self.hash.map_or([0; 32], |it| it.0), purpose.as_bytes()).into()
+    }
+
+    /// The fault for a change that has neither the token nor a key.
+    pub(crate) fn refusal(headers: &HeaderMap) -> Fault {
+        let message = match bearer_token(headers) {
+            Some(_) => "this is not the admin token",
+            None => "changes need the admin token",
+        };
+        let hint =
+            "set AX_TOKEN to `cluster.admin_token`, or send it as `Authorization: Bearer TOKEN`";
+        Fault::new(Code::TokenNeeded, message).in_field("authorization").hint(hint)
+    }
+
+    /// Lets the token through, and a declared key with the scope `admin`.
+    pub fn check(&self, headers: &HeaderMap) -> Result<(), Fault> {
+        let sent = bearer_token(headers).unwrap_or_default();
+        if !self.is_set() || !sent.is_empty() && self.is(sent) {
+            return Ok(());
+        }
+        let key =
+            Key::parse(&String::from_utf8_lossy(sent)).ok_or_else(|| Self::refusal(headers))?;
+        match self.keys.find(&key, now_ms())? {
+            Some(Holder { name, scope: Scope::Admin, .. }) => {
+                tracing::info!(key = name, "a key asks for a profile");
+                Ok(())
+            }
+            Some(Holder { name, scope, .. }) => Err(Fault::new(
+                Code::OutOfScope,
+                format!("this needs the scope `admin`; the key `{name}` has `{scope}`"),
+            )),
+            None => Err(Key::refused(
+                "only the admin token and the keys of the configuration count here",
+            )),
+        }
+    }
+}
+
+/// The token in `Authorization: Bearer TOKEN`.
+pub fn bearer_token(headers: &HeaderMap) -> Option<&[u8]> {
+    let (scheme, token) = headers.get(header::AUTHORIZATION)?.as_bytes().split_at_checked(7)?;
+    Some(token.trim_ascii()).filter(|it| scheme.eq_ignore_ascii_case(b"bearer ") && !it.is_empty())
+}
+
+impl std::fmt::Debug for AdminToken {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(if self.hash.is_some() { "AdminToken(set)" } else { "AdminToken(none)" })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_token_itself_passes() {
+        let checked = |token: &str, sent: Option<&str>| {
+            let value = sent.map(|sent| (header::AUTHORIZATION, sent.parse().unwrap()));
+            AdminToken::new(token).check(&value.into_iter().collect()).is_ok()
+        };
+        for sent in [None, Some("Bearer x"), Some("Basic eDp5")] {
+            assert!(checked("", sent), "no token is set: {sent:?}");
+        }
+        for sent in ["Bearer s3cret", "bearer s3cret", "BEARER  s3cret "] {
+            assert!(checked("s3cret", Some(sent)), "{sent}");
+        }
+        for sent in
+            ["", "s3cret", "Bearer", "Bearer ", "Bearer s3cre", "Bearer s3cret2", "Basic s3cret"]
+        {
+            assert!(!checked("s3cret", Some(sent)), "{sent}");
+        }
+        assert!(!checked("s3cret", None));
+        assert!(checked(" s3cret ", Some("Bearer s3cret")), "as pasted into a file");
+        assert!(!checked("  ", Some("Bearer ")), "a blank one lets nobody");
+    }
+}

@@ -1,0 +1,174 @@
+//! People and their sessions.
+
+use crate::{Caller, Credential, Gate, authenticate::DAY_MS};
+use ax_access::{Key, Scope, id_of_hash};
+use ax_cluster::{Record as _, replication::next_number};
+use ax_model::{Code, Fault, now_ms};
+use ax_proto::access::{HostAccount, Person, Session};
+
+/// Most sessions of one kind that a person has; the oldest ends for a new one.
+const MAX_SESSIONS: usize = 20;
+const MAX_GROUPS: usize = 5000;
+const MAX_NAME_BYTES: usize = 1024;
+
+/// A person as a provider or a proxy describes them now. The issuer and the subject alone say who it is.
+pub(super) fn person(
+    issuer: &str,
+    subject: &str,
+    email: &str,
+    name: &str,
+    mut groups: Vec<String>,
+) -> Result<Person, Fault> {
+    groups.retain(|it| !it.is_empty());
+    let longest = groups.iter().map(String::len).chain([subject, email, name].map(str::len)).max();
+    if groups.len() > MAX_GROUPS || longest > Some(MAX_NAME_BYTES) {
+        let message = format!(
+            "a person has at most {MAX_GROUPS} groups, and names of {MAX_NAME_BYTES} bytes"
+        );
+        return Err(Fault::new(Code::TooLarge, message));
+    }
+    groups.sort();
+    groups.dedup();
+    let id = blake3::hash(format!("{issuer}\0{subject}").as_bytes()).to_hex()[..32].to_owned();
+    let [subject, email, name] = [subject, email, name].map(str::to_owned);
+    Ok(Person { id, subject, email, name, groups, seen_at_ms: now_ms(), ..Person::default() })
+}
+
+impl Gate {
+    /// Saves what was just said of a person. From then on it counts for all of their sessions and keys.
+    pub(super) async fn note_person(&self, person: &Person) -> Result<(), Fault> {
+        let replace = |there: Option<Person>| {
+            let before = there.as_ref().map_or(0, |it| it.signed_out_at_ms);
+            let signed_out_at_ms = before.max(person.signed_out_at_ms);
+            Ok(Some(Person {
+                number: next_number(there.as_ref()),
+                signed_out_at_ms,
+                ..person.clone()
+            }))
+        };
+        self.update(&person.id, replace).await.map(drop)
+    }
+
+    /// Signs a browser in. Returns the secret for its cookie.
+    pub(super) async fn begin_session(&self, person: &Person) -> Result<Key, Fault> {
+        self.note_person(person).await?;
+        let secret = Key::new(rand::random(), rand::random());
+        let lasts_ms = i64::from(self.settings.access.session_seconds) * 1000;
+        self.add_session(person, &secret.hash(), true, Scope::Admin, lasts_ms).await?;
+        Ok(secret)
+    }
+
+    /// Lets `ax login` in, which has the key of this hash.
+    pub async fn confirm_login(
+        &self,
+        caller: &Caller,
+        hash: &str,
+        scope: Scope,
+    ) -> Result<(), Fault> {
+        let person = self.person_in_browser(caller).await?;
+        self.add_session(
+            person,
+            hash,
+            false,
+            scope,
+            i64::from(self.settings.access.owner_days) * DAY_MS,
+        )
+        .await
+    }
+
+    /// The person, whose record is there afterwards.
+    pub(super) async fn person_in_browser<'a>(
+        &self,
+        caller: &'a Caller,
+    ) -> Result<&'a Person, Fault> {
+        let person = caller.person.as_ref().filter(|_| caller.credential.is_browser_credential());
+        let person = person.ok_or_else(|| {
+            Fault::new(Code::OutOfScope, "this is for people who have signed in with a browser")
+        })?;
+        if caller.credential == Credential::Proxy {
+            self.note_person(person).await?;
+        }
+        Ok(person)
+    }
+
+    async fn add_session(
+        &self,
+        person: &Person,
+        hash: &str,
+        of_browser: bool,
+        scope: Scope,
+        lasts_ms: i64,
+    ) -> Result<(), Fault> {
+        let cut = || {
+            Fault::new(Code::BadRequest, "the address is cut off")
+                .hint("open all of what `ax login` printed")
+        };
+        let session = Session {
+            id: id_of_hash(hash).ok_or_else(cut)?.to_lowercase(),
+            hash: hash.to_lowercase(),
+            person: person.id.clone(),
+            of_browser,
+            scope: scope.to_string(),
+            created_at_ms: now_ms(),
+            expires_at_ms: now_ms() + lasts_ms,
+        };
+        let add = |there: Option<Session>| match there {
+            None => Ok(Some(session.clone())),
+            Some(there) if (&there.hash, &there.person) == (&session.hash, &session.person) => {
+                Ok(None)
+            }
+            Some(_) => Err(Fault::new(Code::AccessConflict, "another session has this id")
+                .hint("sign in again")),
+        };
+        self.update(&session.id, add).await?;
+        let mut older = self.sessions_of(&person.id);
+        older.retain(|it| it.of_browser == of_browser && it.id != session.id);
+        older.sort_by_key(|it| std::cmp::Reverse(it.expires_at_ms));
+        for old in older.iter().skip(MAX_SESSIONS - 1) {
+            self.delete::<Session>(&old.id).await?;
+        }
+        Ok(())
+    }
+
+    /// The sessions of a person that have not ended.
+    pub fn sessions_of(&self, person: &str) -> Vec<Session> {
+        let Some(records) = self.watch().map(|it| it.read()) else { return Vec::new() };
+        let all = records.sessions.values().map(|it| &it.value);
+        all.filter(|it| it.person == person && it.expires_at_ms > now_ms()).cloned().collect()
+    }
+
+    /// Ends one of the caller's sessions.
+    pub async fn end_session(&self, caller: &Caller, id: &str) -> Result<(), Fault> {
+        match self.sessions_of(caller.person_id()).iter().any(|it| it.id == id) {
+            true => self.delete::<Session>(id).await,
+            false => Ok(()),
+        }
+    }
+
+    /// Ends all that a person has. The first write refuses it all; the others tidy up.
+    pub async fn sign_out_everywhere(&self, person: &Person) -> Result<(), Fault> {
+        self.note_person(&Person {
+            seen_at_ms: 0,
+            signed_out_at_ms: now_ms(),
+            groups: Vec::new(),
+            ..person.clone()
+        })
+        .await?;
+        let (keys, accounts): (Vec<_>, Vec<_>) = {
+            let records = self.records()?.watch.read();
+            let keys = records.keys.values().filter(|it| it.value.owner == person.id);
+            let accounts = records.accounts.values().filter(|it| it.value.person == person.id);
+            (keys.map(|it| it.value.id()).collect(), accounts.map(|it| it.value.id()).collect())
+        };
+        for id in keys {
+            self.revoke(&id).await?;
+        }
+        for session in self.sessions_of(&person.id) {
+            self.delete::<Session>(&session.id).await?;
+        }
+        for id in accounts {
+            self.delete::<HostAccount>(&id).await?;
+        }
+        Ok(())
+    }
+}

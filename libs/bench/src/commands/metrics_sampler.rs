@@ -1,0 +1,102 @@
+//! What a measurement costs the server: processor time, memory and reads, by the server's own metrics.
+
+use super::ask::QueryClient;
+use crate::perf::{Cost, CostPoint, prometheus};
+use std::{
+    collections::BTreeSet,
+    time::{Duration, Instant},
+};
+use tokio::{
+    sync::oneshot,
+    task::JoinHandle,
+    time::{MissedTickBehavior, interval_at},
+};
+
+const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Reads a server's metrics once a second, until it is finished.
+pub struct MetricsSampler {
+    end: oneshot::Sender<()>,
+    task: JoinHandle<Samples>,
+}
+
+impl MetricsSampler {
+    /// Starts at `from`.
+    pub fn start(client: QueryClient, from: Instant) -> Self {
+        let (end, mut ended) = oneshot::channel();
+        let task = tokio::spawn(async move {
+            let mut pace = interval_at(from.into(), SAMPLE_INTERVAL);
+            pace.set_missed_tick_behavior(MissedTickBehavior::Skip);
+            let mut samples = Samples::default();
+            loop {
+                let last = tokio::select! {
+                    _ = pace.tick() => false,
+                    _ = &mut ended => true,
+                };
+                let at = from.elapsed().as_secs_f64();
+                if let Some(page) = client.page("/metrics").await {
+                    samples.add(&page, at);
+                }
+                if last {
+                    return samples;
+                }
+            }
+        });
+        Self { end, task }
+    }
+
+    /// Takes a last sample and adds all of them up; `None` when the server has no such metrics, or is not one process.
+    pub async fn finish(self) -> Option<Cost> {
+        let _ = self.end.send(()); // a task that is gone has panicked, which the next line sees
+        self.task.await.ok()?.cost()
+    }
+}
+
+#[derive(Default)]
+struct Samples {
+    points: Vec<CostPoint>,
+    /// The processes that answered, by when they began. Behind a balancer there are several.
+    processes: BTreeSet<String>,
+}
+
+impl Samples {
+    fn add(&mut self, page: &str, at: f64) {
+        let began = page.lines().find_map(|line| line.strip_prefix("process_start_time_seconds "));
+        self.processes.extend(began.map(str::to_owned));
+        self.points.extend(prometheus::cost(page, at));
+    }
+
+    fn cost(self) -> Option<Cost> {
+        let samples = (self.processes.len() <= 1).then_some(self.points)?;
+        let (first, last) = (samples.first().copied()?, samples.last().copied()?);
+        let most = |of: fn(&CostPoint) -> u64| samples.iter().map(of).max().unwrap_or(0);
+        Some(Cost {
+            cpu_seconds: last.cpu_seconds - first.cpu_seconds,
+            peak_resident_bytes: most(|sample| sample.resident_bytes),
+            peak_anonymous_bytes: most(|sample| sample.anonymous_bytes),
+            read_bytes: last.read_bytes.saturating_sub(first.read_bytes),
+            looks: samples,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// What broke: one node's processor time was subtracted from another's, and the report showed less than none.
+    #[test]
+    fn samples_of_several_processes_are_no_cost() {
+        for (second, expected) in [(100, Some(2.0)), (200, None)] {
+            let mut samples = Samples::default();
+            for (began, cpu) in [(100, 1), (second, 3)] {
+                let page = format!(
+                    "process_start_time_seconds {began}\nprocess_cpu_seconds_total {cpu}\n\
+                     process_resident_memory_bytes 1\nprocess_anonymous_memory_bytes 1\n"
+                );
+                samples.add(&page, 0.0);
+            }
+            assert_eq!(samples.cost().map(|cost| cost.cpu_seconds), expected);
+        }
+    }
+}

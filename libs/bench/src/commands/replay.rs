@@ -1,0 +1,135 @@
+//! `ax perf replay`: recorded queries, asked again.
+
+use super::{
+    ask::Query,
+    error::PerfError,
+    files::OutputArgs,
+    load_generator::LoadRules,
+    machine,
+    run::{LoadTest, ResultFacts, digest, searched, show},
+    shadow,
+};
+use crate::perf::{
+    ClassFacts, CorpusFacts, Feed, ServerFacts, WorkloadFacts,
+    workload::{Ask, Kind},
+};
+use ax_cli::query_log::Recorded;
+use clap::Args;
+use std::{
+    path::{Path, PathBuf},
+    process::ExitCode,
+    time::Duration,
+};
+
+/// Arguments of `ax perf replay`.
+#[derive(Debug, Args)]
+pub struct ReplayArgs {
+    /// A query log, or what `record` wrote.
+    pub file: PathBuf,
+    /// Server to ask.
+    #[arg(long, env = "AX_SERVER", default_value = "http://127.0.0.1:7080", value_name = "URL")]
+    pub server: String,
+    /// Ask faster or slower than it was recorded.
+    #[arg(long, value_name = "FACTOR", default_value = "1x", value_parser = factor)]
+    pub speed: f64,
+    /// Ask as fast as the clients can, whatever the times.
+    #[arg(long, conflicts_with = "speed")]
+    pub fast: bool,
+    /// Queries under way at the same time, at most.
+    #[arg(long, value_name = "N", default_value_t = 16, value_parser = clap::value_parser!(u16).range(1..=4096))]
+    pub clients: u16,
+    /// Let the server answer from what it keeps of earlier answers.
+    #[arg(long)]
+    pub cache: bool,
+    /// Ask this server too and compare the answers. Exit status: 0 all alike, 1 differences, 2 error.
+    #[arg(long, value_name = "URL")]
+    pub shadow: Option<String>,
+    /// Where to write the result; not with `--shadow`.
+    #[command(flatten)]
+    pub output: OutputArgs,
+}
+
+/// Deadline of queries that were recorded without one.
+pub(super) const TIMEOUT: Duration = Duration::from_secs(10);
+/// The longest deadline that a server takes.
+pub(super) const LONGEST: Duration = Duration::from_secs(300);
+
+/// Runs the command.
+pub async fn run(args: ReplayArgs) -> Result<ExitCode, PerfError> {
+    let recorded = ax_cli::query_log::read(
+        &args.file.display().to_string(),
+        &ax_terminal::files::read_text(&args.file)?,
+    )?;
+    let queries: Vec<Query> =
+        recorded.iter().map(|query| Query::recorded(query, TIMEOUT, args.cache)).collect();
+    if let Some(shadow) = &args.shadow {
+        let clients = usize::from(args.clients);
+        return shadow::replay(&args.server, shadow, queries, clients).await;
+    }
+    let speed = (!args.fast).then_some(args.speed);
+    let facts = facts(&args, &queries);
+    let (num_files, version) = searched(&args.server).await?;
+    let machine = machine::facts();
+    let asked = LoadTest {
+        feed: Feed::recorded(&recorded.iter().map(|query| query.at_ms).collect::<Vec<_>>(), speed),
+        queries: vec![queries],
+        rules: LoadRules {
+            clients: args.clients.into(),
+            warm_up: Duration::ZERO,
+            total: None,
+            grace: LONGEST,
+        },
+        timeout: LONGEST,
+        stages: Vec::new(),
+    };
+    let what = match speed.and_then(|speed| length(&recorded).map(|length| length / speed)) {
+        Some(seconds) => format!("replaying {} queries over {seconds:.0} s", recorded.len()),
+        None => format!("replaying {} queries", recorded.len()),
+    };
+    let (collected, measured, cost, started_at_ms) = asked.run(&args.server, &facts, &what).await?;
+    let server = ServerFacts { url: args.server.clone(), started_here: false, version };
+    let corpus = CorpusFacts { num_files, ..CorpusFacts::default() };
+    let known = ResultFacts { facts, corpus, server, machine, measured, cost, started_at_ms };
+    show(&known.into_result(collected), &args.output)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Seconds between the first and the last query.
+fn length(recorded: &[Recorded]) -> Option<f64> {
+    let (first, last) = (recorded.first()?, recorded.last()?);
+    Some((last.at_ms - first.at_ms) as f64 / 1e3)
+}
+
+fn facts(args: &ReplayArgs, queries: &[Query]) -> WorkloadFacts {
+    let name = args.file.file_stem().unwrap_or_else(|| Path::new("replay").as_os_str());
+    let class = ClassFacts {
+        name: "recorded".to_owned(),
+        weight: 1.0,
+        kind: Kind::Query,
+        ask: Ask::Page(0), // each query says it itself
+        num_queries: queries.len(),
+        digest: digest(queries),
+    };
+    let pace = match args.fast {
+        true => "closed loop, each recorded query once".to_owned(),
+        false => format!("open loop, as recorded, {}x", args.speed),
+    };
+    WorkloadFacts {
+        name: format!("replay of {}", name.to_string_lossy()),
+        pace,
+        clients: args.clients.into(),
+        warm_up_seconds: 0.0,
+        timeout_ms: 0,
+        cache: args.cache,
+        seed: 0,
+        classes: vec![class],
+    }
+}
+
+fn factor(text: &str) -> Result<f64, String> {
+    let number = text.trim().trim_end_matches('x').parse::<f64>();
+    number
+        .ok()
+        .filter(|number| (0.001..=1000.0).contains(number))
+        .ok_or_else(|| "expected a factor as in `2x` or `0.5x`".to_owned())
+}

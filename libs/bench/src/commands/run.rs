@@ -1,0 +1,324 @@
+//! `ax perf run`.
+
+use super::{
+    ask::{Query, QueryClient},
+    corpus,
+    error::PerfError,
+    files::{self, OutputArgs},
+    load_generator::{LoadRules, generate_load},
+    machine,
+    metrics_sampler::MetricsSampler,
+    places,
+    progress::Progress,
+    ripgrep,
+    target::Server,
+};
+use crate::{
+    perf::{
+        ClassFacts, CorpusFacts, Draw, Feed, MachineFacts, RunResult, Schedule, ServerFacts,
+        WorkloadFacts,
+        collect::{Collected, collect},
+        judge::{self, Judged, Verdict},
+        table,
+        workload::{self, Arrivals, Class, Load, Pace, Stage, Thresholds, Workload},
+    },
+    report,
+};
+use ax_api::endpoints::SEARCH;
+use ax_client::Client;
+use ax_terminal::{
+    out::line,
+    table::{Align, lines},
+};
+use clap::Args;
+use std::{
+    path::{Path, PathBuf},
+    process::ExitCode,
+    time::{Duration, Instant},
+};
+
+/// Arguments of `ax perf run`.
+#[derive(Debug, Args)]
+pub struct RunArgs {
+    /// The workload, as those in tests/bench/workloads. Several files are read as one, as in
+    /// `loadtests/people.toml loadtests/spike.toml`.
+    #[arg(required = true)]
+    pub workload: Vec<PathBuf>,
+    /// Lay a setting over the workload, as in `--set corpus.path=/src/linux`; can be given several times.
+    #[arg(long = "set", value_name = "KEY=VALUE")]
+    pub settings: Vec<crate::perf::workload::Setting>,
+    /// Where to write the result.
+    #[command(flatten)]
+    pub output: OutputArgs,
+}
+
+/// Runs the command.
+pub async fn run(args: RunArgs) -> Result<ExitCode, PerfError> {
+    let texts: Vec<String> = args
+        .workload
+        .iter()
+        .map(|file| ax_terminal::files::read_text(file))
+        .collect::<Result<_, _>>()?;
+    let (text, last) = (texts.join("\n"), args.workload.last());
+    let stem = last.and_then(|file| file.file_stem()).unwrap_or_default().to_string_lossy();
+    let workload = workload::read(&stem, &text, &args.settings)?;
+    let folder = args.workload.first().and_then(|file| file.parent()).unwrap_or(Path::new("."));
+    let mut patterns = corpus::patterns(&workload, folder)?;
+    let machine = machine::facts();
+    let server = Server::of(&workload).await?;
+    places::find(&server.url, &workload, &mut patterns).await?;
+    let classes = || workload.classes.iter().zip(&patterns);
+    let of_class = |(class, patterns): (&Class, &Vec<String>)| {
+        patterns.iter().map(|pattern| Query::of_class(class, pattern, &workload.load)).collect()
+    };
+    let queries: Vec<Vec<Query>> = classes().map(of_class).collect();
+    let facts = workload_facts(&workload, &queries);
+    let searched = searched_corpus(&workload, &server.url).await?;
+    if searched.0.num_files == 0 && workload.thresholds != Thresholds::default() {
+        return Err(PerfError::Other(format!(
+            "{} has no files, and would keep any threshold\nAdd some with `ax repos add SOURCE --wait`.",
+            server.url
+        )));
+    }
+    let mut result =
+        measure(&workload.load, queries.clone(), facts, (&server, searched, machine)).await?;
+    if let Some(baseline) = &workload.baseline {
+        let (classes, results) = (&workload.classes, &result.classes);
+        result.baseline = ripgrep::measure(baseline, classes, results, &patterns, &queries).await?;
+    }
+    result.judged = judge::judge(&workload.thresholds, &result);
+    show(&result, &args.output)?;
+    Ok(decide(&result))
+}
+
+/// Prints the verdict of a run with thresholds. Exit status: 0 kept, 1 not kept, 2 the clients were too slow to tell.
+fn decide(result: &RunResult) -> ExitCode {
+    let late = result.late_p99_us.filter(|late| *late > judge::MOST_LATE_US);
+    if let Some(late) = late {
+        eprintln!(
+            "ax: this machine sent queries up to {} late (p99): the times are partly its own. Run the clients elsewhere, \
+             or ask less",
+            workload::format_micros(late as f64)
+        );
+    }
+    if result.judged.is_empty() {
+        return ExitCode::SUCCESS;
+    }
+    let row = |judged: &Judged| {
+        let verdict = match (judged.is_kept, judged.decides) {
+            (true, _) => "kept",
+            (false, true) => "NOT KEPT",
+            (false, false) => "not kept, and need not be",
+        };
+        let Judged { stage, what, limit, found, .. } = judged;
+        [stage, what, limit, found, verdict].map(ToString::to_string).to_vec()
+    };
+    line("");
+    let header = ["stage", "threshold", "at most", "found", ""].map(|name| (name, Align::Left));
+    lines(&header, &result.judged.iter().map(row).collect::<Vec<_>>()).iter().for_each(line);
+    match judge::verdict(result) {
+        Verdict::Passed => ExitCode::SUCCESS,
+        Verdict::Failed => ExitCode::from(1),
+        Verdict::Invalid => {
+            line("invalid: the clients fell behind");
+            ExitCode::from(2)
+        }
+    }
+}
+
+async fn measure(
+    load: &Load,
+    queries: Vec<Vec<Query>>,
+    facts: WorkloadFacts,
+    (server, searched, machine): (&Server, (CorpusFacts, String), MachineFacts),
+) -> Result<RunResult, PerfError> {
+    let sizes: Vec<(f64, usize)> =
+        facts.classes.iter().map(|class| (class.weight, class.num_queries)).collect();
+    let draw = Draw::new(&sizes, load.seed);
+    let feed = match load.pace {
+        Pace::Closed => Feed::Closed(draw),
+        Pace::Open { rate, arrivals } => {
+            let schedule = Schedule::new(rate, arrivals, load.seed);
+            Feed::Open(draw, Box::new(schedule.with_stages(load.warm_up, &load.stages)))
+        }
+    };
+    let rules = LoadRules {
+        clients: load.clients,
+        warm_up: load.warm_up,
+        total: Some(load.warm_up + load.duration),
+        grace: load.timeout,
+    };
+    let stages = load.stages.clone();
+    let asked = LoadTest { queries, feed, rules, timeout: load.timeout, stages };
+    let what = format!("measuring {}", facts.name);
+    let (collected, measured, cost, started_at_ms) = asked.run(&server.url, &facts, &what).await?;
+    let (corpus, version) = searched;
+    let server =
+        ServerFacts { url: server.url.clone(), started_here: server.is_started_here(), version };
+    let known = ResultFacts { facts, corpus, server, machine, measured, cost, started_at_ms };
+    Ok(known.into_result(collected))
+}
+
+/// Queries, and how they are sent.
+pub struct LoadTest {
+    /// The queries of each class.
+    pub queries: Vec<Vec<Query>>,
+    /// Tells which query is sent when.
+    pub feed: Feed,
+    /// How many clients send them, and for how long.
+    pub rules: LoadRules,
+    /// The longest deadline of a query.
+    pub timeout: Duration,
+    /// Parts with rates of their own.
+    pub stages: Vec<Stage>,
+}
+
+impl LoadTest {
+    /// Sends everything to the server at `url`.
+    pub async fn run(
+        self,
+        url: &str,
+        facts: &WorkloadFacts,
+        what: &str,
+    ) -> Result<(Collected, Duration, Option<crate::perf::Cost>, u64), PerfError> {
+        let client = QueryClient::new(url, self.timeout)?;
+        let began = Instant::now();
+        let started_at_ms = ax_model::now_ms().cast_unsigned();
+        let sampler = MetricsSampler::start(client.clone(), began + self.rules.warm_up);
+        let progress = Progress::start(what, began, self.rules.total);
+        let texts: Vec<Vec<String>> = self
+            .queries
+            .iter()
+            .map(|queries| queries.iter().map(|query| query.text.clone()).collect())
+            .collect();
+        let (samples, measured) =
+            generate_load(self.feed, self.queries, client, self.rules, (began, progress)).await;
+        let cost = sampler.finish().await;
+        let names: Vec<String> = facts.classes.iter().map(|class| class.name.clone()).collect();
+        let text = |class: usize, query: u32| texts[class][query as usize].clone();
+        let collected = collect(samples, &names, text, measured, &self.stages);
+        Ok((collected, measured, cost, started_at_ms))
+    }
+}
+
+/// What a result says beside its figures.
+pub struct ResultFacts {
+    /// What was asked.
+    pub facts: WorkloadFacts,
+    /// The text that was searched.
+    pub corpus: CorpusFacts,
+    /// The server that answered.
+    pub server: ServerFacts,
+    /// The machine that asked.
+    pub machine: MachineFacts,
+    /// How long was measured.
+    pub measured: Duration,
+    /// What it cost the server.
+    pub cost: Option<crate::perf::Cost>,
+    /// When the measurement began.
+    pub started_at_ms: u64,
+}
+
+impl ResultFacts {
+    /// The result with these facts and the figures of `collected`.
+    pub fn into_result(self, collected: Collected) -> RunResult {
+        let Collected { overall, classes, series, slowest, stages, late_p99_us } = collected;
+        RunResult {
+            format: crate::perf::FORMAT,
+            ax: env!("CARGO_PKG_VERSION").to_owned(),
+            started_at_ms: self.started_at_ms,
+            workload: self.facts,
+            corpus: self.corpus,
+            server: self.server,
+            machine: self.machine,
+            seconds: self.measured.as_secs_f64(),
+            overall,
+            classes,
+            cost: self.cost,
+            series,
+            slowest,
+            baseline: Vec::new(),
+            stages,
+            judged: Vec::new(),
+            late_p99_us,
+        }
+    }
+}
+
+/// Writes and prints a result. Files come first, because a reader of the printed result that stops early ends
+/// the process.
+pub fn show(result: &RunResult, output: &OutputArgs) -> Result<(), PerfError> {
+    files::write_outputs(output, result, || report::run(result))?;
+    let side = |name| if name == "class" { Align::Left } else { Align::Right };
+    let header = table::CLASS_COLUMNS.map(|name| (name, side(name)));
+    lines(&header, &table::class_rows(result)).iter().for_each(line);
+    for (code, number) in &result.overall.errors {
+        line(format_args!("{number} × {code}"));
+    }
+    line("");
+    for row in &result.baseline {
+        line(format_args!(
+            "{}: our time over {}'s: median {:.3}x, worst {:.3}x ({})",
+            row.class, row.tool, row.ratio_median, row.ratio_worst, row.worst_query
+        ));
+    }
+    let facts = table::facts(result).into_iter().filter(|(_, value)| !value.is_empty());
+    let facts: Vec<_> = facts.map(|(name, value)| vec![name.to_owned(), value]).collect();
+    lines(&[("", Align::Left), ("", Align::Left)], &facts).iter().skip(1).for_each(line);
+    Ok(())
+}
+
+/// The facts of the corpus, and the version token of what is searched.
+async fn searched_corpus(
+    workload: &Workload,
+    url: &str,
+) -> Result<(CorpusFacts, String), PerfError> {
+    let (num_files, version) = searched(url).await?;
+    let revision = match &workload.corpus.path {
+        Some(path) => machine::revision(path).await,
+        None => String::new(),
+    };
+    let label = workload.corpus.label.clone();
+    Ok((CorpusFacts { label, revision, num_files }, version))
+}
+
+/// The number of files that a server has, and the version token of its answer.
+pub async fn searched(url: &str) -> Result<(u64, String), PerfError> {
+    let api = Client::new(url)?;
+    let counted = api.call(SEARCH, []).query("q", "repo:.").query("count", true).send().await?;
+    Ok((counted.summary.num_files, counted.body.summary.version))
+}
+
+fn workload_facts(workload: &Workload, queries: &[Vec<Query>]) -> WorkloadFacts {
+    let load = &workload.load;
+    let classes = workload.classes.iter().zip(queries).map(|(class, queries)| ClassFacts {
+        name: class.name.clone(),
+        weight: class.weight,
+        kind: class.kind,
+        ask: class.ask,
+        num_queries: queries.len(),
+        digest: digest(queries),
+    });
+    WorkloadFacts {
+        name: workload.name.clone(),
+        pace: match load.pace {
+            Pace::Closed => "closed loop".to_owned(),
+            Pace::Open { rate, arrivals: Arrivals::Even } => format!("open loop, {rate}/s, even"),
+            Pace::Open { rate, arrivals: Arrivals::Poisson } => {
+                format!("open loop, {rate}/s, Poisson")
+            }
+        },
+        clients: load.clients,
+        warm_up_seconds: load.warm_up.as_secs_f64(),
+        timeout_ms: u64::try_from(load.timeout.as_millis()).unwrap_or(u64::MAX),
+        cache: load.cache,
+        seed: load.seed,
+        classes: classes.collect(),
+    }
+}
+
+/// A hash of queries in their order.
+pub fn digest(queries: &[Query]) -> String {
+    let texts: Vec<&str> = queries.iter().map(|query| query.text.as_str()).collect();
+    crate::perf::digest(&texts)
+}

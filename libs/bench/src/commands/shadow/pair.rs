@@ -1,0 +1,73 @@
+//! Two servers that are asked the same.
+
+use crate::{
+    commands::{
+        ask::{Query, QueryClient},
+        error::PerfError,
+        replay::LONGEST,
+    },
+    perf::replay::{Answer, difference},
+};
+use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
+use std::time::Duration;
+
+/// The id of all requests, by which they are told from real ones in a query log.
+pub(super) const REQUEST_ID: &str = "ax-shadow";
+/// Pauses before both are asked again. A push reaches two nodes within a second of each other.
+const PAUSES_MS: [u64; 3] = [50, 250, 1000];
+
+/// The present server, and the one on trial.
+pub(super) struct Pair([QueryClient; 2]);
+
+impl Pair {
+    pub fn new(first: &str, second: &str) -> Result<Self, PerfError> {
+        let id = (HeaderName::from_static("x-request-id"), HeaderValue::from_static(REQUEST_ID));
+        let client =
+            |base| QueryClient::with_headers(base, LONGEST, HeaderMap::from_iter([id.clone()]));
+        Ok(Self([client(first)?, client(second)?]))
+    }
+
+    /// Asks both, and again while a push may be why they differ. An error is never asked again: users would have seen it.
+    pub async fn ask(
+        &self,
+        query: Query,
+        in_one_cluster: bool,
+    ) -> (Query, Result<[Answer; 2], String>) {
+        let mut answers = self.ask_once(&query).await;
+        for pause in PAUSES_MS {
+            if !in_one_cluster || !answers.as_ref().is_ok_and(may_differ_by_a_push) {
+                break;
+            }
+            tokio::time::sleep(Duration::from_millis(pause)).await;
+            answers = self.ask_once(&query).await;
+        }
+        (query, answers)
+    }
+
+    async fn ask_once(&self, query: &Query) -> Result<[Answer; 2], String> {
+        let (a, b) = tokio::join!(self.0[0].answer(query), self.0[1].answer(query));
+        Ok([a?, b?])
+    }
+}
+
+fn may_differ_by_a_push([a, b]: &[Answer; 2]) -> bool {
+    (&a.code, a.partial) == (&b.code, b.partial)
+        && a.versions != b.versions
+        && difference(a, b).is_some()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_other_results_from_other_versions_are_asked_again() {
+        let again = |other| may_differ_by_a_push(&[Answer::default(), other]);
+        let later = || Answer { versions: "0@2".into(), ..Answer::default() };
+        assert!(again(Answer { num_files: 1, ..later() }));
+        assert!(!again(later()));
+        assert!(!again(Answer { num_files: 1, ..Answer::default() }));
+        assert!(!again(Answer { partial: true, ..later() }));
+        assert!(!again(Answer { code: "AX-S004".into(), ..later() }));
+    }
+}

@@ -1,0 +1,119 @@
+//! Counts in how many answers two servers differ.
+
+use crate::{
+    commands::ask::Query,
+    perf::replay::{Answer, difference},
+};
+use ax_terminal::out::{line, visible};
+use serde::Serialize;
+use std::process::ExitCode;
+
+/// Most differences and failures that are shown; the others are counted.
+const SHOWN: u64 = 20;
+
+#[derive(Default, Serialize)]
+pub(super) struct Tally {
+    alike: u64,
+    /// Of those, how many both refused with the same error.
+    refused: u64,
+    different: u64,
+    /// One of the two gave no answer, not even an error.
+    unanswered: u64,
+    /// The first ones.
+    differences: Vec<Difference>,
+    /// The shards of each server with their versions, at the first query.
+    versions: Option<[String; 2]>,
+}
+
+#[derive(Serialize)]
+struct Difference {
+    query: String,
+    what: String,
+}
+
+impl Tally {
+    pub fn add(&mut self, (query, answers): (Query, Result<[Answer; 2], String>)) {
+        match answers {
+            Ok([a, b]) => {
+                match difference(&a, &b) {
+                    None => {
+                        self.alike += 1;
+                        self.refused += u64::from(!a.code.is_empty());
+                    }
+                    Some(what) => {
+                        self.different += 1;
+                        self.differences.extend(
+                            (self.different <= SHOWN)
+                                .then_some(Difference { query: query.text, what }),
+                        );
+                    }
+                }
+                self.versions.get_or_insert([a.versions, b.versions]);
+            }
+            Err(why) => {
+                self.unanswered += 1;
+                if self.unanswered <= SHOWN {
+                    eprintln!("ax: {}: {why}", visible(&query.text));
+                }
+            }
+        }
+    }
+
+    pub fn num_asked(&self) -> u64 {
+        self.alike + self.different + self.unanswered
+    }
+
+    /// Whether nothing but errors came.
+    pub fn has_no_results(&self) -> bool {
+        self.alike == self.refused && self.different == 0
+    }
+
+    pub fn summary(&self) -> String {
+        let Self { alike, different, unanswered, .. } = self;
+        format!("{alike} alike, {different} different, {unanswered} not asked of both")
+    }
+
+    pub fn print(&self) {
+        for Difference { query, what } in &self.differences {
+            line(format_args!("{}\n  {}", visible(query), visible(what)));
+        }
+        if self.different > SHOWN {
+            line(format_args!("… and {} more", self.different - SHOWN));
+        }
+        line(self.summary());
+        if let Some([a, b]) = &self.versions {
+            line(format_args!("shards and their versions: {a} and {b}"));
+        }
+    }
+
+    /// 1 when more than `tolerated` percent differ; 2 when that cannot be told.
+    pub fn status(&self, tolerated: f64) -> ExitCode {
+        let is_too_many = |num: u64| num as f64 * 100.0 > tolerated * self.num_asked() as f64;
+        if is_too_many(self.different) {
+            ExitCode::from(1)
+        } else if self.num_asked() == 0 || is_too_many(self.different + self.unanswered) {
+            ExitCode::from(2)
+        } else {
+            ExitCode::SUCCESS
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn silence_is_no_agreement() {
+        for (alike, different, unanswered, tolerated, status) in [
+            (9, 0, 0, 0.0, 0),
+            (99, 1, 0, 0.0, 1),
+            (99, 1, 0, 1.0, 0),
+            (98, 1, 1, 1.0, 2),
+            (0, 0, 0, 100.0, 2),
+        ] {
+            let tally = Tally { alike, different, unanswered, ..Tally::default() };
+            assert_eq!(tally.status(tolerated), ExitCode::from(status), "{}", tally.summary());
+        }
+    }
+}

@@ -1,0 +1,65 @@
+//! What else could be asked, as commands to copy.
+
+use ax_api::search::{AdviceBody, MissingBody};
+use ax_terminal::out::visible;
+
+/// Prints the advice of a summary on standard error.
+pub fn tell(advice: &[AdviceBody]) {
+    for AdviceBody { text, query } in advice {
+        eprintln!("{}", advise(text, query));
+    }
+}
+
+/// Prints the shards that were not searched. It leaves out entries about ingest being down, because
+/// the advice reports that once.
+pub fn print_missing_shards(missing: &[MissingBody]) {
+    for MissingBody { shard, code, reason } in missing {
+        if code != ax_model::Code::IngestDown.as_str() {
+            eprintln!("ax: not searched: shard {shard}: {code}: {}", visible(reason));
+        }
+    }
+}
+
+/// The same as [`tell`] for `ax symbols`, whose queries have no `sym:`.
+pub fn tell_of_names(advice: &[AdviceBody]) {
+    for AdviceBody { text, query } in advice {
+        match query.strip_prefix("sym:") {
+            Some(name) => eprintln!("{}", with_command(text, "symbols", name)),
+            None => eprintln!("{}", advise(text, query)),
+        }
+    }
+}
+
+/// A sentence for the person who asked, and the command that does what it says.
+pub fn advise(text: &str, query: &str) -> String {
+    with_command(text, "search", query)
+}
+
+fn with_command(text: &str, command: &str, query: &str) -> String {
+    let text = visible(text);
+    if query.is_empty() {
+        return format!("ax: {text}");
+    }
+    let dashes = if query.starts_with('-') { "-- " } else { "" };
+    format!("ax: {text}\n  ax {command} {dashes}{}", visible(&in_shell(query)))
+}
+
+/// One word of a POSIX shell, whatever the text has.
+fn in_shell(text: &str) -> String {
+    format!("'{}'", text.replace('\'', r"'\''"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn advice_has_a_command_to_copy() {
+        assert_eq!(
+            advise("As a regular expression:", "/a|b/"),
+            "ax: As a regular expression:\n  ax search '/a|b/'"
+        );
+        assert_eq!(advise("x", "-it's"), "ax: x\n  ax search -- '-it'\\''s'");
+        assert_eq!(advise("There is no such branch.", ""), "ax: There is no such branch.");
+    }
+}

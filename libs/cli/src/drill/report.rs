@@ -1,0 +1,142 @@
+//! What happened in a drill, as JSON or as Markdown.
+
+use super::{
+    catalogue::Description,
+    probe::{CHECKED, Sample},
+};
+use ax_terminal::out::visible;
+use serde::Serialize;
+use std::{fmt, io::Write as _, process::ExitCode, time::Instant};
+
+#[derive(Debug, Serialize)]
+pub struct Report {
+    drill: Description,
+    member: String,
+    began_at_ms: i64,
+    #[serde(skip)]
+    began: Instant,
+    verdict: Verdict,
+    /// Why it failed or was aborted.
+    reason: String,
+    timeline: Vec<Event>,
+    pub searches_before: Searches,
+    pub searches_during: Searches,
+    /// What is still wrong at the end; empty when the cluster is as before.
+    pub left_over: String,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Verdict {
+    /// Of a dry run.
+    Ready,
+    Passed,
+    Failed,
+    Aborted,
+}
+
+#[derive(Debug, Serialize)]
+struct Event {
+    after_ms: u64,
+    text: String,
+}
+
+#[derive(Debug, Default, Serialize)]
+pub struct Searches {
+    count: u64,
+    pub failed: u64,
+    total_ms: u64,
+    slowest_ms: u64,
+}
+
+impl Report {
+    pub fn new(drill: Description, member: &str) -> Self {
+        Self {
+            drill,
+            member: member.to_owned(),
+            began_at_ms: ax_model::now_ms(),
+            began: Instant::now(),
+            verdict: Verdict::Ready,
+            reason: String::new(),
+            timeline: Vec::new(),
+            searches_before: Searches::default(),
+            searches_during: Searches::default(),
+            left_over: String::new(),
+        }
+    }
+
+    /// Adds to the timeline, and shows it as progress.
+    pub fn note(&mut self, text: &str) {
+        let after = self.began.elapsed();
+        // Not `eprintln!`, which panics once the terminal is gone: the fault still has to be healed.
+        let _ = writeln!(std::io::stderr(), "{:6.1} s  {}", after.as_secs_f64(), one_line(text));
+        self.timeline.push(Event { after_ms: after.as_millis() as u64, text: text.to_owned() });
+    }
+
+    /// The first verdict stays.
+    pub fn decide(&mut self, verdict: Verdict, reason: &str) {
+        if self.verdict == Verdict::Ready {
+            (self.verdict, self.reason) = (verdict, reason.to_owned());
+        }
+    }
+
+    pub fn exit_code(&self) -> ExitCode {
+        ExitCode::from(u8::from(matches!(self.verdict, Verdict::Failed | Verdict::Aborted)))
+    }
+}
+
+impl Searches {
+    pub fn add(&mut self, sample: &Sample) {
+        self.count += 1;
+        self.failed += u64::from(sample.failure.is_some());
+        self.total_ms += sample.took_ms;
+        self.slowest_ms = self.slowest_ms.max(sample.took_ms);
+    }
+}
+
+impl fmt::Display for Report {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let verdict = match self.verdict {
+            Verdict::Ready => "ready, and nothing was changed",
+            Verdict::Passed => "passed",
+            Verdict::Failed => "failed",
+            Verdict::Aborted => "aborted",
+        };
+        writeln!(f, "# Drill `{}`: {verdict}\n", self.drill.name)?;
+        let facts = [
+            ("Began", &*ax_common::time::format(self.began_at_ms)),
+            ("Process", &self.member),
+            ("Expected", self.drill.expects),
+            ("Instead", &self.reason),
+            ("**Still to mend**", &self.left_over),
+        ];
+        for (name, fact) in facts.iter().filter(|(_, fact)| !fact.is_empty()) {
+            writeln!(f, "- {name}: {}", one_line(fact))?;
+        }
+        writeln!(f, "\n## Timeline\n\n| after | event |\n|---|---|")?;
+        for Event { after_ms, text } in &self.timeline {
+            writeln!(
+                f,
+                "| {:.1} s | {} |",
+                *after_ms as f64 / 1e3,
+                one_line(text).replace('|', "\\|")
+            )?;
+        }
+        writeln!(f, "\n## Searches\n\n| when | searches | failed or partial | mean | slowest |")?;
+        writeln!(f, "|---|---|---|---|---|")?;
+        for (when, searches) in
+            [("before", &self.searches_before), ("during", &self.searches_during)]
+        {
+            let Searches { count, failed, total_ms, slowest_ms } = *searches;
+            if let Some(mean_ms) = total_ms.checked_div(count) {
+                writeln!(f, "| {when} | {count} | {failed} | {mean_ms} ms | {slowest_ms} ms |")?;
+            }
+        }
+        writeln!(f, "\nThe summary of each answer was checked against:")?;
+        CHECKED.iter().try_for_each(|it| write!(f, "\n- {}: {}", it.name(), it.text()))
+    }
+}
+
+fn one_line(text: &str) -> String {
+    visible(&text.replace('\n', ". ")).into_owned()
+}

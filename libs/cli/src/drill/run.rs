@@ -1,0 +1,211 @@
+//! The steps of a drill: preconditions, fault, takeover, hold, healing, return. An abort skips to the healing.
+
+use super::{
+    RunArgs,
+    catalogue::{choose, node_of},
+    probe::Probe,
+    report::{Report, Verdict},
+};
+use crate::drain;
+use ax_api::{endpoints::GET_STATUS, status::StatusBody};
+use ax_client::{ApiError, Client};
+use nix::{
+    sys::signal::{Signal, killpg},
+    unistd::Pid,
+};
+use std::{cell::RefCell, convert::Infallible, io, process::Stdio, time::Duration};
+use tokio::{
+    process::Command,
+    signal::unix::{SignalKind, signal},
+    time::{sleep, timeout},
+};
+use tokio_util::sync::CancellationToken;
+
+const SEARCH_EVERY: Duration = Duration::from_millis(200);
+const STATUS_EVERY: Duration = Duration::from_millis(500);
+/// Searches that have to succeed before the fault.
+const SEARCHES_BEFORE: usize = 10;
+
+struct Run<'a> {
+    api: &'a Client,
+    args: &'a RunArgs,
+    member: String,
+    /// Of its role, before the fault.
+    num_members: usize,
+    report: RefCell<Report>,
+    /// Cancelled by a broken expectation or a signal.
+    aborted: CancellationToken,
+    /// Cancelled by a second signal: nobody waits for the process to return.
+    hurried: CancellationToken,
+}
+
+/// An error means that nothing was changed.
+pub async fn run(api: &Client, args: &RunArgs) -> Result<Report, ApiError> {
+    let refused = |why: String| ApiError::GivenUp(format!("the drill was not begun: {why}"));
+    let status = api.call(GET_STATUS, []).send().await?;
+    let member = choose(&status, args).map_err(refused)?;
+    let mut report = Report::new(args.name.description(), &member);
+    let mut probe = Probe::new(api, &args.query, &status);
+    for _ in 0..SEARCHES_BEFORE {
+        let sample = probe.search().await;
+        report.searches_before.add(&sample);
+        sample.failure.map_or(Ok(()), |why| Err(refused(why)))?;
+    }
+    let num_members = args.name.members(&status).len();
+    report.note(&format!("the cluster is well, with {num_members} processes of this role"));
+    if args.dry_run {
+        return Ok(report);
+    }
+    let (aborted, hurried) = Default::default();
+    let run = Run { api, args, member, num_members, report: report.into(), aborted, hurried };
+    let signals = run.watch_signals().map_err(|error| refused(error.to_string()))?;
+    let done = CancellationToken::new();
+    let steps = async { run.steps().await.map(|()| done.cancel()) };
+    tokio::select! {
+        ended = futures::future::try_join(steps, async {
+            run.search_until(probe, &done).await;
+            Ok(())
+        }) => ended?,
+        never = signals => match never {},
+    };
+    let mut report = run.report.into_inner();
+    report.decide(Verdict::Passed, "");
+    Ok(report)
+}
+
+impl Run<'_> {
+    async fn steps(&self) -> Result<(), ApiError> {
+        let (drill, member) = (self.args.name, &self.member);
+        // Never interrupted: the healing must not overtake the fault.
+        self.inject().await?;
+        let outage = async {
+            self.expect("the cluster is well without it", |it| drill.check_taken_over(it, member))
+                .await;
+            sleep(self.args.hold).await;
+        };
+        self.aborted.run_until_cancelled(outage).await;
+        // A drain cannot be taken back: a command that starts the process is of no use until it has ended.
+        if self.aborted.is_cancelled() && self.args.inject.is_none() {
+            let gone = self.expect("it has ended", |status| drill.check_gone(status, member));
+            self.hurried.run_until_cancelled(gone).await;
+        }
+        let is_back = |status: &StatusBody| drill.check_back(status, self.num_members);
+        let is_expected_back = match &self.args.heal {
+            Some(heal) => self.shell("--heal", heal).await,
+            None => true,
+        };
+        if is_expected_back {
+            self.hurried.run_until_cancelled(self.expect("all processes are back", is_back)).await;
+        }
+        let left_over = self.look(is_back).await.err();
+        self.report.borrow_mut().left_over = left_over.unwrap_or_default();
+        Ok(())
+    }
+
+    async fn inject(&self) -> Result<(), ApiError> {
+        if let Some(command) = &self.args.inject {
+            self.shell("--inject", command).await;
+            return Ok(());
+        }
+        match drain::request(self.api, &self.member, false).await {
+            Ok(_) => self.note(&format!("{} is asked to drain", self.member)),
+            Err(error) if drain::REFUSALS.iter().any(|code| error.is(*code)) => return Err(error),
+            Err(error) => self.fail(&format!("the request to drain may not have arrived: {error}")),
+        }
+        Ok(())
+    }
+
+    /// Runs the command of an option, and returns whether it succeeded. The report does not quote it, since it may hold
+    /// a secret.
+    async fn shell(&self, option: &str, command: &str) -> bool {
+        self.note(&format!("{option} runs for {}", self.member));
+        let mut shell = Command::new("sh");
+        shell
+            .args(["-c", command])
+            .env("DRILL_MEMBER", &self.member)
+            .env("DRILL_NODE", node_of(&self.member));
+        // In a group of its own, Ctrl-C does not stop it half-way.
+        shell.stdin(Stdio::null()).stdout(io::stderr()).process_group(0);
+        let ended = run_within(shell, self.args.within).await;
+        ended.inspect_err(|error| self.fail(&format!("{option} failed: {error}"))).is_ok()
+    }
+
+    /// Waits until the status passes `check`, and fails the drill if that takes too long.
+    async fn expect(&self, what: &str, check: impl Fn(&StatusBody) -> Result<(), String>) {
+        let mut last = "the server does not answer".to_owned();
+        let reached = timeout(self.args.within, async {
+            while let Err(why) = self.look(&check).await {
+                last = why;
+                sleep(STATUS_EVERY).await;
+            }
+        });
+        match reached.await {
+            Ok(()) => self.note(what),
+            Err(_) => self.fail(&format!("after {:?}, {last}", self.args.within)),
+        }
+    }
+
+    async fn look(&self, check: impl Fn(&StatusBody) -> Result<(), String>) -> Result<(), String> {
+        check(&self.api.call(GET_STATUS, []).send().await.map_err(|error| error.to_string())?.body)
+    }
+
+    /// The last search is waited for: one that hangs must not pass.
+    async fn search_until(&self, mut probe: Probe<'_>, done: &CancellationToken) {
+        while !done.is_cancelled() {
+            let sample = probe.search().await;
+            self.report.borrow_mut().searches_during.add(&sample);
+            let is_first = self.report.borrow().searches_during.failed == 1;
+            if let Some(why) = sample.failure.filter(|_| is_first) {
+                self.fail(&why);
+            }
+            sleep(SEARCH_EVERY).await;
+        }
+    }
+
+    /// From this call on, Ctrl-C, SIGTERM and a lost terminal abort the drill, and do not end the process.
+    fn watch_signals(&self) -> io::Result<impl Future<Output = Infallible>> {
+        let mut interrupt = signal(SignalKind::interrupt())?;
+        let mut terminate = signal(SignalKind::terminate())?;
+        let mut hangup = signal(SignalKind::hangup())?;
+        Ok(async move {
+            loop {
+                tokio::select! {
+                    _ = interrupt.recv() => {}
+                    _ = terminate.recv() => {}
+                    _ = hangup.recv() => {}
+                }
+                if self.aborted.is_cancelled() {
+                    self.hurried.cancel();
+                }
+                self.abort(Verdict::Aborted, "interrupted by a signal");
+            }
+        })
+    }
+
+    fn fail(&self, reason: &str) {
+        self.abort(Verdict::Failed, reason);
+    }
+
+    fn abort(&self, verdict: Verdict, reason: &str) {
+        self.note(&format!("abort: {reason}"));
+        self.report.borrow_mut().decide(verdict, reason);
+        self.aborted.cancel();
+    }
+
+    fn note(&self, text: &str) {
+        self.report.borrow_mut().note(text);
+    }
+}
+
+/// Kills the command's process group when it takes too long, so that no part of a fault comes after its healing.
+async fn run_within(mut command: Command, within: Duration) -> io::Result<()> {
+    let mut child = command.spawn()?;
+    let Ok(status) = timeout(within, child.wait()).await else {
+        if let Some(group) = child.id() {
+            killpg(Pid::from_raw(group.cast_signed()), Signal::SIGKILL)?;
+        }
+        return Err(io::Error::other(format!("it has not returned within {within:?}")));
+    };
+    let status = status?;
+    if status.success() { Ok(()) } else { Err(io::Error::other(status.to_string())) }
+}

@@ -1,0 +1,144 @@
+//! The generations as a server lists them.
+
+use ax_api::cluster::{GenerationBody, GenerationsBody};
+use ax_client::ApiError;
+use ax_common::{format_bytes, time};
+use ax_model::Tokenizer;
+use ax_terminal::{
+    out::line,
+    table::{
+        Align::{Left, Right},
+        lines,
+    },
+};
+
+/// The generations, with the rules for choosing one that a command has not named.
+pub(super) struct Listing(pub GenerationsBody);
+
+impl Listing {
+    pub fn entry(&self, generation: u32) -> Result<&GenerationBody, ApiError> {
+        let found = self.0.generations.iter().find(|it| it.generation == generation);
+        found.ok_or_else(|| {
+            ApiError::GivenUp(format!(
+                "there is no generation {generation}; `ax generation status` lists them"
+            ))
+        })
+    }
+
+    /// The one that is `named`, or the newest. Nobody goes to a frozen past without naming it.
+    pub fn next(&self, named: Option<u32>) -> Result<u32, ApiError> {
+        let newest = self.0.generations.last().map_or(self.0.served, |it| it.generation);
+        let unnamed = Some(newest).filter(|it| !self.is_frozen(*it));
+        named.or(unnamed).ok_or_else(|| {
+            ApiError::GivenUp(format!(
+                "the newest is frozen: `ax generation switch {newest}` serves it"
+            ))
+        })
+    }
+
+    /// As [`Self::other`]. While the past is served, nobody drops the present without naming it.
+    pub fn to_drop(&self, named: Option<u32>) -> Result<u32, ApiError> {
+        let other = self.other(named)?;
+        if named.is_none() && self.is_frozen(self.0.served) {
+            return Err(ApiError::GivenUp(format!(
+                "what is served is frozen: `ax generation drop {other}` gives up the later pushes"
+            )));
+        }
+        Ok(other)
+    }
+
+    fn is_frozen(&self, generation: u32) -> bool {
+        self.entry(generation).is_ok_and(|it| it.state == "frozen")
+    }
+
+    /// The one that is `named`, or the only one that is not served.
+    pub fn other(&self, named: Option<u32>) -> Result<u32, ApiError> {
+        let others: Vec<_> = self
+            .0
+            .generations
+            .iter()
+            .map(|it| it.generation)
+            .filter(|it| *it != self.0.served)
+            .collect();
+        match (named, &others[..]) {
+            (Some(one), _) if one == self.0.served => {
+                Err(ApiError::GivenUp(format!("generation {one} is served")))
+            }
+            (Some(one), _) | (None, &[one]) => Ok(one),
+            (None, []) => {
+                Err(ApiError::GivenUp("there is only the generation that is served".to_owned()))
+            }
+            (None, _) => Err(ApiError::GivenUp(format!("say which of the generations {others:?}"))),
+        }
+    }
+
+    /// False when this one or the one that is served is frozen: they are meant to differ.
+    pub fn are_in_step(&self, generation: u32) -> bool {
+        !self.is_frozen(self.0.served) && !self.is_frozen(generation)
+    }
+
+    pub fn print(&self) {
+        let header = [
+            ("generation", Right),
+            ("served", Left),
+            ("shards", Right),
+            ("format", Right),
+            ("tokenizer", Left),
+            ("state", Left),
+            ("built from", Left),
+            ("store", Left),
+            ("progress", Left),
+        ];
+        let row = |it: &GenerationBody| {
+            vec![
+                it.generation.to_string(),
+                if it.generation == self.0.served { "yes" } else { "no" }.to_owned(),
+                it.shards.to_string(),
+                // Older servers report neither the format nor the tokenizer.
+                it.format.max(1).to_string(),
+                if it.tokenizer.is_empty() {
+                    Tokenizer::Code.to_string()
+                } else {
+                    it.tokenizer.clone()
+                },
+                it.state.clone(),
+                match (it.restored_as_of_ms, it.source) {
+                    (Some(at_ms), _) => time::format(at_ms),
+                    (None, Some(source)) => format!("generation {source}"),
+                    (None, None) => "the stream".to_owned(),
+                },
+                it.store.clone().unwrap_or_else(|| "own".to_owned()),
+                waits_for(it, 0).unwrap_or_else(|| "ready".to_owned()),
+            ]
+        };
+        lines(&header, &self.0.generations.iter().map(row).collect::<Vec<_>>())
+            .iter()
+            .for_each(line);
+    }
+}
+
+/// What keeps it from being served, but for a lag of `max_lag`.
+pub fn waits_for(entry: &GenerationBody, max_lag: u64) -> Option<String> {
+    match entry.state.as_str() {
+        "restoring" => Some("segments are being copied".to_owned()),
+        "following" if !entry.failures.is_empty() => entry.failures.first().cloned(),
+        "following" if entry.shards_begun < entry.shards as usize => {
+            Some(format!("{} of {} shards have an indexer", entry.shards_begun, entry.shards))
+        }
+        "following" if entry.lag > max_lag => Some(format!(
+            "{} % done, {} changes behind",
+            entry.position * 100 / (entry.position + entry.lag),
+            entry.lag
+        )),
+        "following" if entry.unparsed_bytes > 0 => {
+            Some(format!("{} without symbols yet", format_bytes(entry.unparsed_bytes)))
+        }
+        _ => entry.loading.first().map(|node| format!("{node} is loading it")),
+    }
+}
+
+pub fn is_stalled(entry: &GenerationBody) -> bool {
+    entry.state == "restoring"
+        || entry.state == "following"
+            && (!entry.failures.is_empty() || entry.shards_begun < entry.shards as usize)
+}

@@ -1,0 +1,113 @@
+//! `ax purge`.
+
+use crate::{ServerArgs, jobs};
+use ax_client::{ApiError, Client};
+use ax_cluster::jobs::{Outcome, Purge, PurgeReport, job::Task};
+use ax_model::{Code, Fault};
+use ax_terminal::{
+    out::{line, visible},
+    table::{self, Align},
+};
+use clap::{ArgGroup, Args};
+use serde_json::json;
+use std::{
+    io::{self, IsTerminal as _},
+    process::ExitCode,
+};
+
+/// Arguments of `ax purge`.
+#[derive(Debug, Args)]
+#[command(group(ArgGroup::new("what").required(true).multiple(true)))]
+pub struct PurgeArgs {
+    /// The repository's name, as `ax repos` lists it.
+    repository: String,
+    /// Erase every version of this file or folder, including the current one, and identical files elsewhere.
+    #[arg(long, value_name = "PATH", group = "what")]
+    path: Vec<String>,
+    /// Erase this version of a file, at every path, and keep its other versions. `git rev-parse COMMIT:PATH` prints its id.
+    #[arg(long, value_name = "ID", group = "what")]
+    blob: Vec<String>,
+    /// Remove the repository, and erase all of its files.
+    #[arg(long, group = "what", conflicts_with_all = ["path", "blob"])]
+    all: bool,
+    /// Show what would be erased, and change nothing.
+    #[arg(long)]
+    dry_run: bool,
+    /// Do not delete the snapshots that contain the content.
+    #[arg(long)]
+    keep_snapshots: bool,
+    /// Do not ask for confirmation.
+    #[arg(long)]
+    yes: bool,
+    /// Print the report as JSON.
+    #[arg(long)]
+    json: bool,
+    #[command(flatten)]
+    server: ServerArgs,
+}
+
+/// Runs the command.
+pub async fn run(args: PurgeArgs) -> Result<ExitCode, ApiError> {
+    let PurgeArgs { repository, path, blob, all, dry_run, keep_snapshots, .. } = args;
+    let wanted =
+        Purge { repository, everything: all, paths: path, blobs: blob, dry_run, keep_snapshots };
+    let wanted = ax_cluster::normalize_purge(&wanted)?;
+    let api = Client::new(&args.server.server)?;
+    if !dry_run && !args.yes {
+        confirm(&wanted)?;
+    }
+    let outcome = jobs::ask(&api, Task::Purge(wanted)).await?;
+    let Outcome { summary, purge: Some(report), .. } = &outcome else {
+        let fault = Fault::new(Code::OlderRelease, "this client cannot read the purge's report");
+        return Err(fault.hint("Use the same release as the server, and purge again.").into());
+    };
+    if args.json {
+        line(json!(outcome));
+    } else {
+        print(report, dry_run);
+        line(format!("\n{}", visible(summary)));
+    }
+    Ok(ExitCode::from(u8::from(!dry_run && !report.remaining.is_empty())))
+}
+
+fn confirm(wanted: &Purge) -> Result<(), Fault> {
+    let refused = |message| Fault::new(Code::BadRequest, message);
+    if !io::stdin().is_terminal() {
+        let fault = refused("a purge cannot be undone, and needs confirmation");
+        return Err(fault.hint("Check it with --dry-run, and then add --yes."));
+    }
+    let lost =
+        if wanted.keep_snapshots { "restore points" } else { "snapshots and restore points" };
+    eprint!(
+        "This erases content of {}, and the {lost} that contain it. It cannot be undone.\nContinue? [y/N] ",
+        visible(&wanted.repository)
+    );
+    let mut answer = String::new();
+    match io::stdin().read_line(&mut answer).map(|_| answer.trim().to_lowercase()).as_deref() {
+        Ok("y" | "yes") => Ok(()),
+        _ => Err(refused("the purge was cancelled, and nothing was changed")),
+    }
+}
+
+fn print(report: &PurgeReport, is_dry_run: bool) {
+    let cell = |text: &str| visible(text).into_owned();
+    if !report.versions.is_empty() {
+        let rows = report.versions.iter().map(|it| vec![cell(&it.blob), cell(&it.path)]);
+        let header = [("BLOB", Align::Left), ("PATH", Align::Left)];
+        table::lines(&header, &rows.collect::<Vec<_>>()).into_iter().for_each(line);
+        line("");
+    }
+    let rows = report.places.iter();
+    let rows = rows.map(|it| vec![cell(&it.place), it.count.to_string(), cell(&it.detail)]);
+    let count = if is_dry_run { "TO ERASE" } else { "CLEANED" };
+    let header = [("PLACE", Align::Left), (count, Align::Right), ("WHAT", Align::Left)];
+    table::lines(&header, &rows.collect::<Vec<_>>()).into_iter().for_each(line);
+    let remain = if is_dry_run { "Copies that would remain:" } else { "Copies that remain:" };
+    let unreachable = "A purge cannot reach these places. Check them yourself:";
+    for (heading, entries) in [(unreachable, &report.out_of_reach), (remain, &report.remaining)] {
+        if !entries.is_empty() {
+            line(format!("\n{heading}"));
+            entries.iter().for_each(|entry| line(format!("- {}", visible(entry))));
+        }
+    }
+}

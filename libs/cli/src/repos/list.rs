@@ -1,0 +1,142 @@
+//! The table of `ax repos`, a row for each repository.
+
+use ax_api::{
+    endpoints::{GET_CALLER, LIST_REPOSITORIES},
+    repos::{KnownRepository, ProgressBody},
+};
+use ax_client::{ApiError, Client};
+use ax_common::{format_age, format_bytes};
+use ax_model::now_ms;
+use ax_terminal::{
+    import_progress::describe_files,
+    out::{line, visible},
+    table::{Align, lines},
+};
+use serde_json::json;
+
+/// Asks for all repositories, a page at a time. Says on standard error what is missing.
+pub async fn all(api: &Client) -> Result<Vec<KnownRepository>, ApiError> {
+    let mut repositories: Vec<KnownRepository> = Vec::new();
+    loop {
+        let after = repositories.last().map_or("", |last| &last.name);
+        let page = api.call(LIST_REPOSITORIES, []).query("after", after).send().await?.body;
+        repositories.extend(page.repositories);
+        for missing in &page.missing {
+            eprintln!("ax: not listed: shard {}: {}", missing.shard, visible(&missing.reason));
+        }
+        if !page.more {
+            return Ok(repositories);
+        }
+    }
+}
+
+/// Prints all repositories.
+pub async fn run(api: &Client, as_json: bool) -> Result<(), ApiError> {
+    let repositories = all(api).await?;
+    if as_json {
+        repositories.iter().for_each(|repo| line(json!(repo)));
+        return Ok(());
+    }
+    if repositories.is_empty() {
+        line(match api.call(GET_CALLER, []).send().await {
+            Ok(me) if me.num_repositories == Some(0) => {
+                "no repositories that you may read; `ax whoami` shows your groups and grants"
+            }
+            _ => "no repositories yet; add one with `ax repos add PATH|URL`",
+        });
+        return Ok(());
+    }
+    print_table(&repositories);
+    Ok(())
+}
+
+fn print_table(repositories: &[KnownRepository]) {
+    let header = [
+        ("repository", Align::Left),
+        ("state", Align::Left),
+        ("branches", Align::Right),
+        ("files", Align::Right),
+        ("text", Align::Right),
+        ("left out", Align::Right),
+        ("newest commit", Align::Right),
+        ("is", Align::Left),
+    ];
+    let row = |repo: &KnownRepository| {
+        let committed = repo.committed_at_ms;
+        vec![
+            repo.name.clone(),
+            state(repo),
+            repo.branches.len().to_string(),
+            repo.num_files.to_string(),
+            format_bytes(repo.num_bytes),
+            repo.num_skipped.to_string(),
+            if committed == 0 { "-".to_owned() } else { format_age(now_ms() - committed) },
+            facts(repo),
+        ]
+    };
+    let rows: Vec<_> = repositories.iter().map(row).collect();
+    lines(&header, &rows).iter().for_each(line);
+}
+
+/// The state, with the progress of an import under way. A repository that is being removed is no longer imported.
+pub fn state(repo: &KnownRepository) -> String {
+    let (progress, state) = (&repo.progress.clone().unwrap_or_default(), repo.state.clone());
+    let failure = progress.failure.clone();
+    let state = match progress.phase.as_str() {
+        "" | "done" | "failed" => state,
+        _ if state == "removing" => format!("{state} {}", share(progress)),
+        phase => format!("{phase} {}", share(progress)),
+    };
+    match failure.as_str() {
+        "" => state.trim_end().to_owned(),
+        _ if state == "removing" => format!("{state}, failing: {failure}"),
+        _ => format!("failing: {failure}"),
+    }
+}
+
+/// The facts of a repository that hold, as in `archived, rank 3`.
+pub fn facts(repo: &KnownRepository) -> String {
+    let facts = repo.facts;
+    let mut all: Vec<String> = facts.names().map(str::to_owned).collect();
+    if facts.rank > 0 {
+        all.push(format!("rank {}", facts.rank));
+    }
+    all.join(", ")
+}
+
+fn share(progress: &ProgressBody) -> String {
+    let (done, total) = (progress.files_done, progress.files_total);
+    if progress.phase == "scanning" {
+        return describe_files("scanning", done, total);
+    }
+    let percent = (done * 100).checked_div(total).map(|percent| format!("{percent} %"));
+    let left = Some(progress.remaining_ms).filter(|left| *left > 0);
+    let left = left.map(|left| format!("about {} left", format_age(left)));
+    percent.into_iter().chain(left).collect::<Vec<_>>().join(", ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn repo(state: &str, phase: &str, failure: &str) -> KnownRepository {
+        serde_json::from_value(json!({"state": state, "progress":
+            {"phase": phase, "failure": failure, "files_done": 1, "files_total": 4}}))
+        .unwrap()
+    }
+
+    #[test]
+    fn the_state_says_what_is_being_done() {
+        for (given, shown) in [
+            (repo("registered", "", ""), "registered"),
+            (repo("indexed", "done", ""), "indexed"),
+            (repo("registered", "emitting", ""), "emitting 25 %"),
+            (repo("registered", "scanning", ""), "scanning 1 of 4 files"),
+            (repo("registered", "failed", "AX-R001: x"), "failing: AX-R001: x"),
+            (repo("removing", "emitting", ""), "removing 25 %"),
+            (repo("removing", "failed", "AX-C003: x"), "removing, failing: AX-C003: x"),
+        ] {
+            assert_eq!(state(&given), shown);
+        }
+    }
+}

@@ -1,0 +1,81 @@
+//! `ax repos show`: one repository, and every file whose text is left out.
+
+use super::list::{facts, state};
+use ax_api::{
+    endpoints::{GET_REPOSITORY, LIST_SKIPPED},
+    repos::{KnownRepository, SkippedFileBody},
+};
+use ax_client::{ApiError, Client};
+use ax_common::format_bytes;
+use ax_terminal::{
+    out::{line, visible},
+    table::{Align, lines},
+};
+use serde_json::json;
+
+/// Asks and prints.
+pub async fn run(api: &Client, name: &str, as_json: bool) -> Result<(), ApiError> {
+    let mut repo = api.call(GET_REPOSITORY, [name]).send().await?;
+    let mut skipped: Vec<SkippedFileBody> = Vec::new();
+    loop {
+        let after = skipped.last().map_or("", |last| &last.path);
+        let page = match api.call(LIST_SKIPPED, [name]).query("after", after).send().await {
+            // The repository is registered, but nothing has been indexed yet.
+            Err(error) if error.is(ax_model::Code::UnknownRepository) => break,
+            page => page?.body,
+        };
+        skipped.extend(page.skipped);
+        if !page.more {
+            break;
+        }
+    }
+    if as_json {
+        repo.json["skipped"] = json!(skipped);
+        line(repo.json);
+        return Ok(());
+    }
+    print_facts(&repo);
+    print_skipped(&skipped);
+    Ok(())
+}
+
+fn print_facts(repo: &KnownRepository) {
+    let branches = repo.branches.iter();
+    let branches = branches.map(|branch| {
+        let commit: String = branch.commit.chars().take(12).collect();
+        format!("{} {commit}", branch.name).trim_end().to_owned()
+    });
+
+    let facts = [
+        ("repository", repo.name.clone()),
+        ("source", repo.source.clone()),
+        ("state", state(repo)),
+        ("branches", branches.collect::<Vec<_>>().join(", ")),
+        ("not indexed", repo.branches_left_out.join(", ")),
+        ("files", repo.num_files.to_string()),
+        ("text", format_bytes(repo.num_bytes)),
+        ("left out", repo.num_skipped.to_string()),
+        ("is", facts(repo)),
+    ];
+    for (name, value) in facts.iter().filter(|(_, value)| !value.is_empty()) {
+        line(format!("{name:<12} {}", visible(value)));
+    }
+}
+
+fn print_skipped(skipped: &[SkippedFileBody]) {
+    if skipped.is_empty() {
+        return;
+    }
+    line("\nFiles whose text is left out; their paths are searchable all the same:\n");
+    let header = [("reason", Align::Left), ("size", Align::Right), ("path", Align::Left)];
+    let row = |file: &SkippedFileBody| {
+        vec![file.reason.clone(), format_bytes(file.num_bytes), file.path.clone()]
+    };
+    let rows: Vec<_> = skipped.iter().map(row).collect();
+    lines(&header, &rows).iter().for_each(line);
+    if skipped.iter().any(|file| file.reason == "submodule") {
+        line(
+            "\nIn a repository on this machine, `git submodule update --init --recursive` brings submodules.",
+        );
+    }
+}

@@ -1,0 +1,11 @@
+//! Small utilities that many crates share: retry backoff, and the parsing and formatting of
+//! durations, byte sizes and timestamps. Use these instead of writing another implementation.
+
+mod backoff;
+mod duration;
+mod quantity;
+pub mod time;
+
+pub use backoff::Backoff;
+pub use duration::{format_age, has_unit, parse_duration, parse_timeout};
+pub use quantity::{format_bytes, plural};

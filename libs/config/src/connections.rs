@@ -1,0 +1,26 @@
+//! `[connections.NAME]`. Files with tokens are not read here: only ingest has them, and reads them at each use.
+
+use crate::Config;
+use ax_model::{Code, Fault};
+use ax_proto::connections::{ConnectionSettings, Exclusions};
+use toml::Table;
+
+/// Every key of a connection.
+pub fn known() -> Table {
+    let all = ConnectionSettings { exclude: Some(Exclusions::default()), ..Default::default() };
+    Table::try_from(all).unwrap_or_default()
+}
+
+/// Refuses a connection that cannot work, naming the key.
+pub fn validate(config: &Config) -> Result<(), Fault> {
+    config.connections.iter().try_for_each(|(name, settings)| {
+        let checked =
+            ax_hosts::check_name(name).and_then(|()| ax_hosts::Settings::new(settings.clone()));
+        checked.map(drop).map_err(|fault| Fault {
+            code: Code::ConfigBadValue,
+            message: format!("connections.{name}.{}", fault.message),
+            field: format!("connections.{name}.{}", fault.field),
+            ..fault
+        })
+    })
+}

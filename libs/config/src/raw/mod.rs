@@ -1,0 +1,221 @@
+//! The raw stage: a file, then variables over it, every key checked against the known ones.
+
+use crate::{Config, check, secret_files, secrets};
+use ax_model::{Code, Fault};
+use serde::Serialize;
+use std::{
+    ffi::{OsStr, OsString},
+    path::Path,
+};
+use toml::{Table, Value};
+
+/// What variables that set a key start with: `AX_STORE__URL` sets `store.url`.
+const PREFIX: &str = "AX_";
+
+/// Tables whose keys are free: settings of a library by its own names, and what operators name.
+const FREE_TABLES: &[&str] = &["changes.kafka", "keys"];
+
+/// Loads and validates a configuration. `variables` are the process's; the file comes first.
+pub fn load(
+    file: Option<&Path>,
+    variables: impl Iterator<Item = (String, OsString)>,
+) -> Result<Config, Fault> {
+    load_with_defaults(&Config::default(), file, variables)
+}
+
+/// Does the same with other defaults. A key that is set wins over them, even if it is set to the usual default.
+pub fn load_with_defaults(
+    defaults: &Config,
+    file: Option<&Path>,
+    variables: impl Iterator<Item = (String, OsString)>,
+) -> Result<Config, Fault> {
+    let mut table = match file {
+        Some(path) => read(path)?,
+        None => Table::new(),
+    };
+    for (name, value) in variables {
+        set_variable(&mut table, &name, &value)?;
+    }
+    refuse_unknown(&table, &known(), "")?;
+    let mut whole = to_table(defaults);
+    overlay(&mut whole, table);
+    let mut config: Config = serde_path_to_error::deserialize(Value::Table(whole))
+        .map_err(|error| wrong_type(&error.path().to_string(), error.inner().message()))?;
+    secret_files::read(&mut config)?;
+    check::validate(&config)?;
+    Ok(config)
+}
+
+/// The variables of this process that may set a key. Those of others may hold anything, even what is no text.
+#[allow(clippy::disallowed_methods)] // the one door for variables
+pub fn variables() -> impl Iterator<Item = (String, OsString)> {
+    let named =
+        std::env::vars_os().filter_map(|(name, value)| Some((name.into_string().ok()?, value)));
+    named.filter(|(name, _)| name.starts_with(PREFIX))
+}
+
+fn read(path: &Path) -> Result<Table, Fault> {
+    let unreadable = |reason: String| {
+        Fault::new(Code::ConfigUnreadable, format!("{}: {reason}", path.display()))
+            .in_field("config")
+    };
+    let bytes = std::fs::read(path).map_err(|error| unreadable(error.to_string()))?;
+    let text = ax_model::decode_saved_text(bytes).map_err(|error| unreadable(error.to_string()))?;
+    text.parse().map_err(|error: toml::de::Error| {
+        let fault = unreadable(error.message().to_owned());
+        match error.span() {
+            Some(span) => {
+                let line = text[..span.start.min(text.len())].lines().count().max(1);
+                fault.at(span.start, span.end).hint(format!("look at line {line}"))
+            }
+            None => fault,
+        }
+    })
+}
+
+/// Refuses the value of the key at `path`, and shows one of the right type: the default.
+fn wrong_type(path: &str, message: &str) -> Fault {
+    let message = match message.contains(ax_access::KEY_PREFIX) {
+        true => {
+            "a key itself stands here; declare it by `hashes = [\"…\"]`, as `ax keys generate` prints"
+        }
+        false => message,
+    };
+    // The parser repeats the value.
+    let is_secret = path.rsplit('.').next().is_some_and(secrets::is_secret) && path != "keys";
+    let message =
+        if is_secret { "expected text in quotes" } else { &ax_model::without_secrets(message) };
+    let known = known();
+    let (section, key) = path.split_once('.').unwrap_or((path, ""));
+    let default = known.get(section).and_then(|section| section.get(key));
+    let hint = match default {
+        Some(default) if !default.is_table() => format!("the default is `{key} = {default}`"),
+        _ => "`ax config show` prints every key with its default".to_owned(),
+    };
+    Fault::new(Code::ConfigBadValue, format!("{path}: {message}")).in_field(path).hint(hint)
+}
+
+/// Writes `AX_SECTION__KEY=value` into the table, as a value of the known key's type.
+fn set_variable(table: &mut Table, name: &str, value: &OsStr) -> Result<(), Fault> {
+    let Some(path) = name.strip_prefix(PREFIX) else { return Ok(()) };
+    let path = path.to_lowercase();
+    let Some((section, key)) = path.split_once("__") else {
+        return refuse_lookalike(name, &path);
+    };
+    let value = value.to_str().ok_or_else(|| {
+        Fault::new(Code::ConfigBadValue, format!("the value of {name} is not UTF-8")).in_field(name)
+    })?;
+    let known = known();
+    let kind = known.get(section).and_then(|section| section.get(key));
+    let typed = parse_as(value, kind).ok_or_else(|| {
+        Fault::new(Code::ConfigBadValue, format!("`{value}` is not of the type of {section}.{key}"))
+            .in_field(name)
+    })?;
+    let section = table.entry(section).or_insert_with(|| Value::Table(Table::new()));
+    if let Value::Table(section) = section {
+        section.insert(key.to_owned(), typed);
+    }
+    Ok(())
+}
+
+/// Refuses a variable that has one underscore where two are needed, which would be ignored otherwise. Other
+/// variables without two underscores are not ours: an orchestrator sets some for each service, under its
+/// name.
+fn refuse_lookalike(name: &str, path: &str) -> Result<(), Fault> {
+    let known = known();
+    let sections = known.iter().filter_map(|(name, keys)| Some((name, keys.as_table()?)));
+    let mut keys = sections.flat_map(|(name, keys)| keys.keys().map(move |key| (name, key)));
+    match keys.find(|(section, key)| format!("{section}_{key}") == path) {
+        None => Ok(()),
+        Some((section, key)) => {
+            let right = format!("{PREFIX}{}__{}", section.to_uppercase(), key.to_uppercase());
+            Err(Fault::new(Code::ConfigUnknownKey, format!("`{name}` names no setting"))
+                .in_field(name)
+                .hint(format!("did you mean {right}, with two underscores?")))
+        }
+    }
+}
+
+/// Reads `text` as the type of `kind`; an unknown key stays text, and is refused later by name.
+fn parse_as(text: &str, kind: Option<&Value>) -> Option<Value> {
+    Some(match kind {
+        Some(Value::Integer(_)) => Value::Integer(text.parse().ok()?),
+        Some(Value::Boolean(_)) => Value::Boolean(text.parse().ok()?),
+        Some(Value::Array(_)) => Value::Array(
+            text.split(',')
+                .map(str::trim)
+                .filter(|item| !item.is_empty())
+                .map(Value::from)
+                .collect(),
+        ),
+        _ => Value::String(text.to_owned()),
+    })
+}
+
+/// Every known key, with its default.
+pub(super) fn known() -> Table {
+    to_table(&Config::default())
+}
+
+fn to_table(config: &Config) -> Table {
+    let mut bytes = toml::ser::Buffer::new();
+    let written = config.serialize(toml::Serializer::new(&mut bytes));
+    debug_assert!(written.is_ok(), "a configuration is plain data");
+    bytes.to_string().parse().unwrap_or_default()
+}
+
+/// Replaces the values of `there` by those of `given`, table by table.
+fn overlay(there: &mut Table, given: Table) {
+    for (key, value) in given {
+        match (there.get_mut(&key), value) {
+            (Some(Value::Table(there)), Value::Table(given)) => overlay(there, given),
+            (_, value) => drop(there.insert(key, value)),
+        }
+    }
+}
+
+fn refuse_unknown(given: &Table, known: &Table, at: &str) -> Result<(), Fault> {
+    if FREE_TABLES.contains(&at) {
+        return Ok(());
+    }
+    for (key, value) in given {
+        let path = if at.is_empty() { key.clone() } else { format!("{at}.{key}") };
+        match (value, known.get(key)) {
+            (Value::Table(given), Some(Value::Table(known))) => {
+                refuse_unknown(given, known, &path)?;
+            }
+            (Value::Table(given), None) if let Some(known) = known_of_named(at) => {
+                refuse_unknown(given, &known, &path)?;
+            }
+            (_, Some(_)) => {}
+            (_, None) => return Err(unknown_key(key, known, &path)),
+        }
+    }
+    Ok(())
+}
+
+/// Every key of a table such as `[grants.NAME]`.
+fn known_of_named(section: &str) -> Option<Table> {
+    match section {
+        "connections" => Some(crate::connections::known()),
+        "grants" => Table::try_from(ax_proto::access::Grant::default()).ok(),
+        "code_hosts" => Table::try_from(ax_query_node_auth::CodeHostSection::default()).ok(),
+        _ => None,
+    }
+}
+
+fn unknown_key(key: &str, known: &Table, path: &str) -> Fault {
+    let nearest = known.keys().min_by_key(|known| strsim::damerau_levenshtein(known, key));
+    let fault = Fault::new(Code::ConfigUnknownKey, format!("there is no setting `{path}`"))
+        .in_field(path.to_owned());
+    match nearest {
+        Some(nearest) => {
+            let full = path.strip_suffix(key).unwrap_or_default();
+            fault.hint(format!("did you mean `{full}{nearest}`?"))
+        }
+        None => fault,
+    }
+}
+
+#[cfg(test)]
+mod tests;

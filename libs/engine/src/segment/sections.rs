@@ -1,0 +1,165 @@
+//! Reads and writes the named sections of a segment file.
+
+use crate::{
+    EngineError, Result,
+    segment::format::{decode_tail, encode_tail},
+};
+use ax_model::ContentHash;
+use ax_proto::manifest::{Section, SegmentFooter};
+use std::{
+    fs::File,
+    io::{self, Write},
+    ops::Range,
+    path::{Path, PathBuf},
+};
+use tantivy::directory::OwnedBytes;
+
+/// Size of the write buffer: one huge page. If the page cache supports huge pages, a write that
+/// fills one is backed by one, so searches spend less time on address translation.
+const BUFFER_BYTES: usize = 2 << 20;
+
+/// Writes sections sequentially, and hashes the file.
+pub(crate) struct SectionWriter {
+    file: File,
+    path: PathBuf,
+    buffer: Vec<u8>,
+    written: u64,
+    hasher: blake3::Hasher,
+    open: Option<(Section, crc32fast::Hasher)>,
+    sections: Vec<Section>,
+}
+
+impl SectionWriter {
+    /// Creates a writer that starts at the beginning of `file`. `path` is used in error messages.
+    pub(crate) fn new(file: File, path: &Path) -> Self {
+        Self {
+            file,
+            path: path.to_owned(),
+            buffer: Vec::with_capacity(BUFFER_BYTES),
+            written: 0,
+            hasher: blake3::Hasher::new(),
+            open: None,
+            sections: Vec::new(),
+        }
+    }
+
+    /// Ends the current section and starts a new one.
+    pub(crate) fn begin(&mut self, name: impl Into<String>) {
+        self.end();
+        let section = Section { name: name.into(), start: self.written, ..Default::default() };
+        self.open = Some((section, crc32fast::Hasher::new()));
+    }
+
+    /// Appends to the current section.
+    pub(crate) fn write(&mut self, bytes: &[u8]) -> Result<()> {
+        if let Some((section, crc)) = &mut self.open {
+            section.num_bytes += bytes.len() as u64;
+            crc.update(bytes);
+        }
+        self.append(bytes)
+    }
+
+    /// Writes a whole section.
+    pub(crate) fn section(&mut self, name: impl Into<String>, bytes: &[u8]) -> Result<()> {
+        self.begin(name);
+        self.write(bytes)
+    }
+
+    /// Writes `footer`, with the section list added, and the trailer. Returns the file's length and
+    /// hash.
+    pub(crate) fn finish(mut self, mut footer: SegmentFooter) -> Result<(u64, ContentHash)> {
+        self.end();
+        footer.sections = std::mem::take(&mut self.sections);
+        self.append(&encode_tail(&footer))?;
+        self.flush()?;
+        self.file.sync_data().map_err(EngineError::io(&self.path))?;
+        Ok((self.written, ContentHash(*self.hasher.finalize().as_bytes())))
+    }
+
+    fn end(&mut self) {
+        if let Some((mut section, crc)) = self.open.take() {
+            section.crc32 = crc.finalize();
+            self.sections.push(section);
+        }
+    }
+
+    fn append(&mut self, mut bytes: &[u8]) -> Result<()> {
+        self.written += bytes.len() as u64;
+        while let Some((fitting, rest)) = bytes.split_at_checked(BUFFER_BYTES - self.buffer.len()) {
+            self.buffer.extend_from_slice(fitting);
+            self.flush()?;
+            bytes = rest;
+        }
+        self.buffer.extend_from_slice(bytes);
+        Ok(())
+    }
+
+    fn flush(&mut self) -> Result<()> {
+        self.hasher.update(&self.buffer);
+        self.file.write_all(&self.buffer).map_err(EngineError::io(&self.path))?;
+        self.buffer.clear();
+        Ok(())
+    }
+}
+
+impl Write for SectionWriter {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        SectionWriter::write(self, bytes).map_err(io::Error::other)?;
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// The sections of a memory-mapped segment.
+#[derive(Debug, Clone)]
+pub(crate) struct Sections {
+    bytes: OwnedBytes,
+    footer: SegmentFooter,
+}
+
+impl Sections {
+    /// Reads the footer.
+    pub(crate) fn open(bytes: OwnedBytes) -> Result<Self> {
+        let footer = decode_tail(&bytes)?;
+        Ok(Self { bytes, footer })
+    }
+
+    /// Returns the footer.
+    pub(crate) fn footer(&self) -> &SegmentFooter {
+        &self.footer
+    }
+
+    /// Returns the bytes of the whole file.
+    pub(crate) fn file(&self) -> &[u8] {
+        &self.bytes
+    }
+
+    /// Returns the bytes of a required section, without copying.
+    pub(crate) fn get(&self, name: &str) -> Result<OwnedBytes> {
+        self.find(name).ok_or_else(|| EngineError::corrupt(name, "section is missing"))
+    }
+
+    /// Returns the bytes of an optional section.
+    pub(crate) fn find(&self, name: &str) -> Option<OwnedBytes> {
+        let section = self.footer.sections.iter().find(|section| section.name == name)?;
+        Some(self.bytes.slice(range(section)))
+    }
+
+    /// Verifies the checksums of the sections that `wanted` selects.
+    pub(crate) fn verify(&self, wanted: impl Fn(&str) -> bool) -> Result<()> {
+        for section in self.footer.sections.iter().filter(|section| wanted(&section.name)) {
+            if crc32fast::hash(&self.bytes[range(section)]) != section.crc32 {
+                return Err(EngineError::corrupt(&section.name, "checksum mismatch"));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Returns a section's byte range in the file. `decode_tail` has already checked its bounds.
+fn range(section: &Section) -> Range<usize> {
+    section.start as usize..(section.start + section.num_bytes) as usize
+}

@@ -1,0 +1,324 @@
+//! The segments in one manifest, together with the set of live documents in each.
+//!
+//! A document is live unless a newer segment puts or deletes its key, a newer segment deletes its
+//! repository, or its repository has since been rewritten.
+
+pub(crate) mod browse;
+pub(crate) mod current_repositories;
+pub(crate) mod each_definition;
+
+use crate::{
+    FileView, LiveDoc, Mask, Result, Segment, SkippedDoc, Stats,
+    segment::{docs::DocRecord, keys::KeyKind},
+    snapshot::current_repositories::CurrentRepositories,
+    util::bit_set::BitSet,
+};
+use ax_model::{DocKey, RepoName, RepositoryInfo};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+/// Segments that are searched together, oldest first. Immutable, and cheap to clone.
+#[derive(Debug, Clone, Default)]
+pub struct Snapshot {
+    pub(crate) parts: Vec<LiveSegment>,
+    repositories: CurrentRepositories,
+}
+
+/// A segment and its live documents.
+#[derive(Debug, Clone)]
+pub(crate) struct LiveSegment {
+    pub(crate) segment: Arc<Segment>,
+    pub(crate) live: Arc<BitSet>,
+    pub(crate) repositories: CurrentRepositories,
+    /// The caller's visibility mask. `live` is already restricted to it.
+    pub(crate) mask: Option<Arc<Mask>>,
+}
+
+impl Snapshot {
+    /// Creates a snapshot from `segments`, which must be ordered oldest first.
+    pub fn new(segments: Vec<Arc<Segment>>) -> Result<Self> {
+        segments
+            .into_iter()
+            .try_fold(Self::default(), |snapshot, segment| snapshot.with_newer(segment))
+    }
+
+    /// Returns a snapshot with a newer segment added. Looks up each new key in every older segment.
+    /// Live document sets that do not change are shared with this snapshot.
+    pub fn with_newer(&self, segment: Arc<Segment>) -> Result<Self> {
+        let repositories = self.repositories.with_newer(&segment);
+        let rewritten = self.repositories.rewritten_by(&segment);
+        let superseded =
+            |part: &LiveSegment| part.superseded_by(&segment, &repositories, &rewritten);
+        let mut parts: Vec<LiveSegment> = self.parts.iter().map(superseded).collect();
+        let mut live = BitSet::all(segment.docs.num());
+        segment.dead.iter().for_each(|doc| live.remove(*doc));
+        let rewritten = CurrentRepositories::default().rewritten_by(&segment);
+        segment.older_than(&rewritten).for_each(|doc| live.remove(doc));
+        parts.push(LiveSegment {
+            segment,
+            live: Arc::new(live),
+            repositories: repositories.clone(),
+            mask: None,
+        });
+        Ok(Self { parts, repositories })
+    }
+
+    /// Returns the segments, oldest first.
+    pub fn segments(&self) -> impl ExactSizeIterator<Item = &Arc<Segment>> {
+        self.parts.iter().map(|part| &part.segment)
+    }
+
+    /// Returns the record of every repository that has not been deleted, sorted by name.
+    pub fn repositories(&self) -> Vec<RepositoryInfo> {
+        let mut found = BTreeMap::new();
+        let mut deleted = BTreeSet::new();
+        for part in self.parts.iter().rev() {
+            let is_visible = |at| part.mask.as_ref().is_none_or(|mask| mask.records.has(at));
+            let records = (0..).zip(&part.segment.repositories);
+            for (_, info) in records.filter(|(at, info)| !info.is_copy && is_visible(*at)) {
+                if !deleted.contains(info.name.as_str()) && !found.contains_key(&info.name) {
+                    found.insert(info.name.clone(), info.clone());
+                }
+            }
+            deleted.extend(part.segment.deleted_repositories());
+        }
+        found.into_values().collect()
+    }
+
+    /// Lists up to `limit` files in `repo` that have no indexed text, in path order starting after
+    /// `after`. Also returns whether there are more.
+    pub fn skipped(
+        &self,
+        repo: &RepoName,
+        after: &str,
+        limit: usize,
+    ) -> Result<(Vec<SkippedDoc>, bool)> {
+        let mut found = Vec::new();
+        for part in &self.parts {
+            part.collect_skipped(repo, after, limit.saturating_add(1), &mut found)?;
+        }
+        found.sort_by(|a, b| (&a.path, &a.branches).cmp(&(&b.path, &b.branches)));
+        let more = found.len() > limit;
+        found.truncate(limit);
+        Ok((found, more))
+    }
+
+    /// Returns the version of a file on `branch`. If no branch is given, returns the version on the
+    /// default branch, falling back to the first version.
+    pub fn file(&self, key: &DocKey, branch: Option<&str>) -> Result<Option<FileView>> {
+        let version = self.version(key, branch, None)?;
+        version.map(|(part, doc)| part.view(doc)).transpose()
+    }
+
+    /// Finds the segment and document for a version of a file. If `blob` (in hex) is given, only
+    /// versions with that blob ID are considered.
+    pub(crate) fn version(
+        &self,
+        key: &DocKey,
+        branch: Option<&str>,
+        blob: Option<&str>,
+    ) -> Result<Option<(&LiveSegment, u32)>> {
+        let Some((part, mut docs)) = self.parts.iter().rev().find_map(|part| part.live_docs(key))
+        else {
+            return Ok(None);
+        };
+        if let Some(blob) = blob {
+            let mut with_blob = Vec::new();
+            for doc in docs {
+                if part.segment.docs.record(doc)?.blob.to_string() == blob {
+                    with_blob.push(doc);
+                }
+            }
+            docs = with_blob;
+        }
+        let shows = |doc: &u32, branch: &str| part.branches(*doc).contains(&branch);
+        let doc = match branch {
+            Some(branch) => docs.iter().find(|doc| shows(doc, branch)),
+            None => {
+                let default = self.repositories.default_branch_of(key.repo.as_str());
+                docs.iter().find(|doc| shows(doc, default)).or(docs.first())
+            }
+        };
+        Ok(doc.map(|doc| (part, *doc)))
+    }
+
+    /// Returns size statistics for the snapshot.
+    pub fn stats(&self) -> Stats {
+        self.parts.iter().fold(Stats::default(), |stats, part| {
+            let live = part.live.count();
+            Stats {
+                num_segments: stats.num_segments + 1,
+                live_docs: stats.live_docs + live,
+                dead_docs: stats.dead_docs + part.segment.num_docs() - live,
+                text_bytes: stats.text_bytes + part.segment.text_bytes(),
+                index_bytes: stats.index_bytes + part.segment.num_bytes(),
+            }
+        })
+    }
+
+    /// Returns the number of dead documents in each segment, oldest first.
+    pub fn dead_docs(&self) -> impl ExactSizeIterator<Item = u64> {
+        self.parts.iter().map(|part| part.segment.num_docs() - part.live.count())
+    }
+
+    /// Iterates over all live documents, in no particular order.
+    pub fn documents(&self) -> impl Iterator<Item = Result<LiveDoc>> + '_ {
+        let live = self.parts.iter().flat_map(|part| part.live.iter().map(move |doc| (part, doc)));
+        live.map(|(part, doc)| {
+            let record = part.segment.docs.record(doc)?;
+            Ok(LiveDoc {
+                key: part.segment.keys.decode(record.key)?,
+                branches: part.branch_names(doc),
+                blob: record.blob,
+                skip: record.skip,
+            })
+        })
+    }
+}
+
+impl LiveSegment {
+    /// Returns a copy of this part without the documents that a newer segment supersedes.
+    fn superseded_by(
+        &self,
+        newer: &Segment,
+        repositories: &CurrentRepositories,
+        rewritten: &[(&RepoName, u32)],
+    ) -> Self {
+        let older = &self.segment.keys;
+        let mut killed: Vec<u32> = self.segment.older_than(rewritten).collect();
+        let mut place = 0;
+        for key in 0..newer.keys.num() {
+            let bytes = newer.keys.bytes(key);
+            if newer.keys.kind(key) == KeyKind::RepositoryDeleted {
+                killed.extend(older.with_prefix(bytes).flat_map(|place| older.docs(place)));
+                continue;
+            }
+            match older.seek(bytes, place) {
+                Ok(found) => {
+                    killed.extend(older.docs(found));
+                    place = found;
+                }
+                Err(next) => place = next,
+            }
+        }
+        killed.retain(|doc| self.live.has(*doc));
+        let mut live = Arc::clone(&self.live);
+        if !killed.is_empty() {
+            let live = Arc::make_mut(&mut live);
+            killed.into_iter().for_each(|doc| live.remove(doc));
+        }
+        Self { live, repositories: repositories.clone(), ..self.clone() }
+    }
+
+    /// Returns the key's live documents in this part, if there are any.
+    fn live_docs(&self, key: &DocKey) -> Option<(&Self, Vec<u32>)> {
+        let place = self.segment.keys.seek(&key.encode(), 0).ok()?;
+        let docs: Vec<u32> =
+            self.segment.keys.docs(place).filter(|doc| self.live.has(*doc)).collect();
+        (!docs.is_empty()).then_some((self, docs))
+    }
+
+    /// Returns the branches that contain a document.
+    pub(crate) fn branches(&self, doc: u32) -> Vec<&str> {
+        self.repositories.branches_of(&self.segment.docs, doc)
+    }
+
+    /// Returns a predicate that checks whether a document is on `branch` (the default if empty).
+    pub(crate) fn shows<'a>(&'a self, branch: &'a str) -> impl FnMut(u32) -> bool + 'a {
+        let mut on_head = self.repositories.on_head(&self.segment);
+        let mut on_branch =
+            self.repositories.on_matching_branch(&self.segment.docs, move |name| name == branch);
+        move |doc| if branch.is_empty() { on_head(doc) } else { on_branch(doc) }
+    }
+
+    pub(crate) fn branch_names(&self, doc: u32) -> Vec<String> {
+        self.branches(doc).into_iter().map(str::to_owned).collect()
+    }
+
+    /// Returns a document's branches for a response. The default branch goes first, because the
+    /// first branch represents them all.
+    pub(crate) fn branches_to_show(&self, doc: u32) -> Vec<String> {
+        let docs = &self.segment.docs;
+        let mut branches = self.branch_names(doc);
+        let repo = &docs.strings.repos[docs.repo(doc) as usize];
+        let default = self.repositories.default_branch_of(repo);
+        if let Some(place) = branches.iter().position(|name| name == default) {
+            branches[..=place].rotate_right(1);
+        }
+        branches
+    }
+
+    fn collect_skipped(
+        &self,
+        repo: &RepoName,
+        after: &str,
+        limit: usize,
+        found: &mut Vec<SkippedDoc>,
+    ) -> Result<()> {
+        let keys = &self.segment.keys;
+        let of_repo = keys.with_prefix(&DocKey::prefix_of(repo));
+        let docs = of_repo
+            .filter(|key| keys.path(*key) > after.as_bytes())
+            .flat_map(|key| keys.docs(key))
+            .filter(|doc| self.live.has(*doc));
+        let mut num = 0;
+        for doc in docs {
+            let record = self.segment.docs.record(doc)?;
+            if let Some(reason) = record.skip {
+                found.push(SkippedDoc {
+                    path: keys.decode(record.key)?.path,
+                    branches: self.branch_names(doc),
+                    reason,
+                    num_bytes: record.num_bytes,
+                });
+                num += 1;
+                if num == limit {
+                    break;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn view(&self, doc: u32) -> Result<FileView> {
+        let DocRecord { key, language, encoding, skip, blob, kind, num_bytes, .. } =
+            self.segment.docs.record(doc)?;
+        let strings = &self.segment.docs.strings;
+        let encoding = strings.encodings.get(encoding as usize);
+        Ok(FileView {
+            key: self.segment.keys.decode(key)?,
+            text: skip.map_or_else(|| Ok(self.segment.text(doc).to_vec()), Err),
+            num_bytes,
+            branches: self.branches_to_show(doc),
+            language: strings.language(language).to_owned(),
+            blob,
+            kind,
+            encoding: encoding.cloned().unwrap_or_default(),
+        })
+    }
+}
+
+impl Segment {
+    /// Returns the documents that were written before their repository was rewritten.
+    fn older_than<'a>(
+        &'a self,
+        rewritten: &'a [(&RepoName, u32)],
+    ) -> impl Iterator<Item = u32> + 'a {
+        rewritten.iter().flat_map(|(repo, number)| {
+            let keys = self.keys.with_prefix(&DocKey::prefix_of(repo));
+            let docs = keys.flat_map(|key| self.keys.docs(key));
+            docs.filter(|doc| self.docs.as_of(*doc) < *number)
+        })
+    }
+
+    /// Returns the names of the repositories whose older documents this segment deletes.
+    pub(crate) fn deleted_repositories(&self) -> impl Iterator<Item = String> + '_ {
+        let prefixes = self.deletions.iter().map(|key| self.keys.bytes(*key));
+        prefixes.filter_map(|prefix| {
+            let name = prefix.strip_suffix(&[0])?;
+            String::from_utf8(name.to_vec()).ok()
+        })
+    }
+}

@@ -1,0 +1,111 @@
+//! Reads the current contents of files in a plain directory.
+
+use crate::error::explain;
+use gix::{
+    ObjectId,
+    bstr::{BStr, BString},
+    objs::Kind,
+};
+use parking_lot::Mutex;
+use std::{
+    collections::BTreeMap,
+    ffi::OsStr,
+    io::Read as _,
+    os::unix::{ffi::OsStrExt, fs::OpenOptionsExt},
+    path::{Path, PathBuf},
+};
+
+/// Placeholder ID for unreadable tree entries. Git's null ID already means "no object".
+pub const UNREADABLE: [u8; 20] = [0xff; 20];
+
+/// Result of reading a file.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Read {
+    /// The contents and their blob ID.
+    Bytes(Vec<u8>, ObjectId),
+    /// The file exceeds the size limit. Contains its size in bytes.
+    TooLarge(u64),
+    /// The file exists but cannot be read.
+    Unreadable,
+    /// The file no longer exists.
+    Gone,
+}
+
+/// Reads the files of a directory, and tracks which have changed since the scan.
+pub struct LiveFiles {
+    root: PathBuf,
+    changed: Mutex<BTreeMap<BString, Option<ObjectId>>>,
+}
+
+impl LiveFiles {
+    /// Creates a reader for the files under `root`.
+    pub fn new(root: PathBuf) -> Self {
+        Self { root, changed: Mutex::default() }
+    }
+
+    /// Reads a file, and records it as changed if its ID is no longer `scanned`.
+    pub fn read(&self, path: &BStr, scanned: ObjectId, max_bytes: u64) -> Read {
+        let found = read_file(&self.root.join(OsStr::from_bytes(path)), max_bytes);
+        let now = match &found {
+            Read::Bytes(_, id) => Some(*id),
+            Read::TooLarge(num_bytes) => Some(id_of_size(*num_bytes)),
+            Read::Unreadable => Some(ObjectId::Sha1(UNREADABLE)),
+            Read::Gone => None,
+        };
+        if now != Some(scanned) {
+            self.changed.lock().insert(path.to_owned(), now);
+        }
+        found
+    }
+
+    /// Returns the current size of a file, or `None` if it does not exist.
+    pub fn size(&self, path: &BStr) -> Option<u64> {
+        let path = self.root.join(OsStr::from_bytes(path));
+        std::fs::symlink_metadata(path).ok().map(|meta| meta.len())
+    }
+
+    /// Returns the files that changed after the scan, with the IDs of their emitted contents, or
+    /// `None` for deleted files.
+    pub fn changed(&self) -> BTreeMap<BString, Option<ObjectId>> {
+        self.changed.lock().clone()
+    }
+}
+
+/// Reads a file of at most `max_bytes`. Never follows a symlink, even if the path was a regular
+/// file a moment ago, because the link could point outside the directory.
+pub(super) fn read_file(path: &Path, max_bytes: u64) -> Read {
+    let opened = std::fs::OpenOptions::new()
+        .read(true)
+        .custom_flags(nix::fcntl::OFlag::O_NOFOLLOW.bits() | nix::fcntl::OFlag::O_NONBLOCK.bits())
+        .open(path);
+    let file = match opened {
+        Ok(file) => file,
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Read::Gone,
+        Err(_) => return Read::Unreadable,
+    };
+    match file.metadata() {
+        Ok(meta) if !meta.is_file() => return Read::Unreadable,
+        Ok(meta) if meta.len() > max_bytes => return Read::TooLarge(meta.len()),
+        Ok(_) => {}
+        Err(_) => return Read::Unreadable,
+    }
+    let mut bytes = Vec::new();
+    match file.take(max_bytes.saturating_add(1)).read_to_end(&mut bytes) {
+        Ok(_) if bytes.len() as u64 > max_bytes => Read::TooLarge(bytes.len() as u64), // still growing
+        Ok(_) => blob_id(&bytes).map_or(Read::Unreadable, |id| Read::Bytes(bytes, id)),
+        Err(_) => Read::Unreadable,
+    }
+}
+
+/// Computes the git blob ID of `bytes`.
+pub(super) fn blob_id(bytes: &[u8]) -> Option<ObjectId> {
+    gix::objs::compute_hash(gix::hash::Kind::Sha1, Kind::Blob, bytes)
+        .inspect_err(|error| tracing::warn!(reason = explain(error), "cannot hash a file"))
+        .ok()
+}
+
+/// Returns a placeholder ID for a file that is too large to read. The ID changes with the size.
+pub fn id_of_size(num_bytes: u64) -> ObjectId {
+    blob_id(format!("too large: {num_bytes} bytes").as_bytes())
+        .unwrap_or(ObjectId::Sha1(UNREADABLE))
+}

@@ -1,0 +1,200 @@
+//! Makes plain directories look like git repositories to the rest of ingest. A scan writes trees,
+//! but no blobs, to a small bare repository in the data directory. File contents are read from the
+//! directory itself.
+//!
+//! A directory therefore has states, trees and diffs like any repository. When a file is emitted,
+//! its content is compared with its ID in the tree. If the file has changed since the scan, it is
+//! emitted as read, and the tree is corrected ([`corrected`]). Everything is indexed except `.git`
+//! and the configured data directories. Sockets, pipes and unreadable files are listed as
+//! unreadable.
+//!
+//! File system events only determine when to scan, because the OS drops events under load.
+
+mod files;
+mod listing;
+mod scan;
+
+pub use super::tree_store::corrected;
+pub use files::{LiveFiles, Read, UNREADABLE, id_of_size};
+
+use super::{
+    Snapshot, SnapshotOptions,
+    tree_store::{self, TreeStore},
+};
+use crate::{
+    SourceConfig, SourceError,
+    progress::Progress,
+    state::{BranchAt, RepositoryState},
+    watcher::{Interest, Renewal},
+};
+use ax_model::{ContentHash, RepoName};
+use gix::ObjectId;
+use scan::Scanner;
+use std::{
+    path::{Path, PathBuf},
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+};
+
+/// File name of the cached listing from the last scan.
+const LISTING: &str = "listing";
+
+/// A plain directory, with the listing and trees from its last scan.
+pub struct DirectorySource {
+    root: PathBuf,
+    listing: PathBuf,
+    tree_store: TreeStore,
+    exclude: Vec<PathBuf>,
+    max_file_bytes: u64,
+}
+
+impl DirectorySource {
+    /// Opens the directory `root`. If it has never been scanned, starts with an empty listing.
+    pub fn open(config: &SourceConfig, name: &RepoName, root: &Path) -> Result<Self, SourceError> {
+        let folder = Self::folder(&config.data_dir, name, root);
+        let tree_store = TreeStore::open(&folder.join("trees.git"), gix::hash::Kind::Sha1)?;
+        let mut exclude = config.exclude.clone();
+        exclude.push(config.data_dir.clone());
+        exclude.retain_mut(|path| match path.canonicalize() {
+            Ok(real) => {
+                *path = real;
+                true
+            }
+            Err(_) => false, // nothing to exclude if it does not exist
+        });
+        Ok(Self {
+            root: root.to_owned(),
+            listing: folder.join(LISTING),
+            tree_store,
+            exclude,
+            max_file_bytes: config.max_file_bytes,
+        })
+    }
+
+    /// Returns the location of a directory's trees and listing.
+    pub fn folder(data_dir: &Path, name: &RepoName, root: &Path) -> PathBuf {
+        let hash = ContentHash::of(format!("{name}\0{}", root.display()).as_bytes()).to_string();
+        data_dir.join("directories").join(&hash[..32])
+    }
+
+    /// Watches the directories that a scan reads.
+    pub fn watch(&self, renewal: &mut Renewal<'_>) {
+        renewal.watch_ancestors(&self.root);
+        let watch = |folder: &Path| {
+            renewal.add(folder, Interest::Files);
+            renewal.is_whole()
+        };
+        self.walk(watch, |_| {});
+    }
+
+    /// Visits the directories that a scan reads, until `enter` returns false. Calls `found` with
+    /// the number of files in each.
+    fn walk(&self, mut enter: impl FnMut(&Path) -> bool, mut found: impl FnMut(u64)) {
+        let mut folders = Vec::from_iter(self.root.canonicalize().ok());
+        while let Some(folder) = folders.pop().filter(|folder| enter(folder)) {
+            let mut num_files = 0;
+            for entry in std::fs::read_dir(&folder).into_iter().flatten().flatten() {
+                let (name, path) = (entry.file_name(), entry.path());
+                match entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+                    _ if name == ".git" => {}
+                    true if self.exclude.contains(&path) => {}
+                    true => folders.push(path),
+                    false => num_files += 1,
+                }
+            }
+            found(num_files);
+        }
+    }
+
+    /// Returns true if no scan has finished yet, so the next scan will read every file.
+    pub fn is_fresh(data_dir: &Path, name: &RepoName, root: &Path) -> bool {
+        !Self::folder(data_dir, name, root).join(LISTING).exists()
+    }
+
+    /// Returns the repository that contains the directory's trees.
+    pub fn trees(&self) -> gix::ThreadSafeRepository {
+        self.tree_store.handle()
+    }
+
+    /// Deletes old trees that are unreachable from `roots`. Returns the number of deleted objects.
+    pub fn collect(&self, roots: &[ObjectId]) -> Result<u64, SourceError> {
+        self.tree_store.collect(roots)
+    }
+
+    /// Scans the directory, without reading files whose size, times and inode are unchanged.
+    /// Blocking.
+    pub fn snapshot(
+        &self,
+        options: &SnapshotOptions<'_>,
+        stop: &AtomicBool,
+        progress: &Progress,
+    ) -> Result<Snapshot, SourceError> {
+        let vanished = |error: std::io::Error| SourceError::Vanished {
+            place: self.root.display().to_string(),
+            reason: error.to_string(),
+        };
+        let root = self.root.canonicalize().map_err(vanished)?;
+        std::fs::read_dir(&root).map_err(vanished)?;
+        if !self.listing.exists() {
+            // Reading every file is slow, so count the files first in order to report progress.
+            self.walk(|_| !stop.load(Ordering::Relaxed), |num_files| progress.found(num_files));
+        }
+        let scanned = Scanner::new(self, stop, progress)?.scan(&root)?;
+        let branch = BranchAt { name: String::new(), commit: String::new(), tree: scanned.tree };
+        Ok(Snapshot {
+            target: RepositoryState {
+                branches: vec![branch],
+                spread: options.spread,
+                limits: options.limits,
+                facts: options.facts.with_defaults(),
+            },
+            default_branch: String::new(),
+            left_out: Vec::new(),
+            committed_at_ms: vec![scanned.newest_ms.min(ax_model::now_ms())],
+            totals: Some(scanned.totals),
+            trees: self.tree_store.handle(),
+            repo: self.tree_store.handle(),
+            lack: String::new(),
+            missing: Vec::new(),
+            files: Some(Arc::new(LiveFiles::new(root))),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::state::Limits;
+
+    /// What broke: a folder of 78,000 files said "0 of 0" until all of it was read.
+    #[test]
+    fn a_scan_says_how_far_it_is() {
+        let folder = tempfile::tempdir().unwrap();
+        let root = folder.path().join("root");
+        std::fs::create_dir_all(root.join("deep")).unwrap();
+        for path in ["a", "b", "deep/c"] {
+            std::fs::write(root.join(path), "four").unwrap();
+        }
+        let config = SourceConfig {
+            max_file_bytes: 64 << 20,
+            submodules: true,
+            data_dir: folder.path().join("data"),
+            ..SourceConfig::default()
+        };
+        let name = RepoName::new("r").unwrap();
+        let source = DirectorySource::open(&config, &name, &root).unwrap();
+        let options = SnapshotOptions {
+            patterns: &[],
+            max_branches: 1,
+            spread: 1,
+            limits: Limits::new(100),
+            facts: Default::default(),
+        };
+        let progress = Progress::new(name, 1);
+        source.snapshot(&options, &AtomicBool::new(false), &progress).unwrap();
+        let said = progress.publish();
+        assert_eq!((said.files_done, said.files_total), (3, 3));
+    }
+}

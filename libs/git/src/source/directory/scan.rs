@@ -1,0 +1,222 @@
+//! Scans a directory and writes its trees.
+
+use super::{
+    DirectorySource,
+    files::{self, Read, UNREADABLE},
+    listing::{ListedFile, ListingReader, ListingWriter, Stamp},
+    tree_store,
+};
+use crate::{
+    SourceError, content,
+    progress::Progress,
+    state::Totals,
+    tree_diff::{TreeEntry, TreeMode},
+};
+use ax_model::FileKind;
+use gix::{
+    ObjectId,
+    bstr::{BString, ByteSlice},
+};
+use std::{
+    fs::Metadata,
+    os::unix::{ffi::OsStrExt, fs::MetadataExt},
+    path::{Path, PathBuf},
+    sync::atomic::{AtomicBool, Ordering},
+    time::SystemTime,
+};
+
+/// Result of a scan.
+pub struct Scanned {
+    /// Root tree.
+    pub tree: ObjectId,
+    /// Totals across all files.
+    pub totals: Totals,
+    /// Newest modification time, in milliseconds since 1970.
+    pub newest_ms: i64,
+}
+
+/// A scan in progress.
+pub struct Scanner<'a> {
+    repo: gix::Repository,
+    listing: &'a Path,
+    before: ListingReader,
+    after: ListingWriter,
+    exclude: &'a [PathBuf],
+    max_file_bytes: u64,
+    stop: &'a AtomicBool,
+    progress: &'a Progress,
+    totals: Totals,
+    newest_ms: i64,
+}
+
+impl<'a> Scanner<'a> {
+    /// Prepares a scan of `source`.
+    pub fn new(
+        source: &'a DirectorySource,
+        stop: &'a AtomicBool,
+        progress: &'a Progress,
+    ) -> Result<Self, SourceError> {
+        Ok(Self {
+            repo: source.tree_store.handle().to_thread_local(),
+            listing: &source.listing,
+            before: ListingReader::open(&source.listing),
+            after: ListingWriter::create(&source.listing).map_err(disk)?,
+            exclude: &source.exclude,
+            max_file_bytes: source.max_file_bytes,
+            stop,
+            progress,
+            totals: Totals::default(),
+            newest_ms: 0,
+        })
+    }
+
+    /// Scans everything under `root`.
+    pub fn scan(mut self, root: &Path) -> Result<Scanned, SourceError> {
+        let tree = self.directory(root, &BString::default())?;
+        let tree = match tree {
+            Some(tree) => tree,
+            None => tree_store::write(&self.repo, &[])?,
+        };
+        self.after.finish(self.listing).map_err(disk)?;
+        Ok(Scanned { tree, totals: self.totals, newest_ms: self.newest_ms })
+    }
+
+    /// Scans one directory. Returns `None` if it is empty, because git has no empty trees below the
+    /// root. `prefix` is its path with a trailing slash. The OS path length limit bounds the
+    /// recursion.
+    fn directory(&mut self, dir: &Path, prefix: &BString) -> Result<Option<ObjectId>, SourceError> {
+        if self.stop.load(Ordering::Relaxed) {
+            return Err(SourceError::Stopped);
+        }
+        let mut entries = Vec::new();
+        for (name, path, meta) in children(dir) {
+            let mut full = prefix.clone();
+            full.extend_from_slice(&name);
+            if let Some((mode, id)) = self.entry(&path, full, &meta)? {
+                entries.push(TreeEntry { name, mode, id });
+            }
+        }
+        if entries.is_empty() {
+            Ok(None)
+        } else {
+            tree_store::write(&self.repo, &entries).map(Some)
+        }
+    }
+
+    fn entry(
+        &mut self,
+        path: &Path,
+        mut full: BString,
+        meta: &Metadata,
+    ) -> Result<Option<(TreeMode, ObjectId)>, SourceError> {
+        if meta.is_dir() {
+            if self.exclude.iter().any(|excluded| excluded == path) {
+                return Ok(None);
+            }
+            if std::fs::read_dir(path).is_err() {
+                return Ok(Some(self.unreadable())); // list it instead of silently omitting it
+            }
+            full.push(b'/');
+            return Ok(self.directory(path, &full)?.map(|id| (TreeMode::Directory, id)));
+        }
+        self.progress.add(1, 0);
+        if meta.is_symlink() {
+            return Ok(self.symlink(path));
+        }
+        if !meta.is_file() {
+            return Ok(Some(self.unreadable()));
+        }
+        self.file(path, full, meta)
+    }
+
+    fn symlink(&mut self, path: &Path) -> Option<(TreeMode, ObjectId)> {
+        let target = std::fs::read_link(path).ok()?; // deleted in the meantime
+        self.totals.num_files += 1;
+        self.totals.num_skipped += 1;
+        let id = files::blob_id(target.as_os_str().as_bytes())?;
+        Some((TreeMode::File(FileKind::Symlink), id))
+    }
+
+    fn unreadable(&mut self) -> (TreeMode, ObjectId) {
+        self.totals.num_files += 1;
+        self.totals.num_skipped += 1;
+        (TreeMode::File(FileKind::Regular), ObjectId::Sha1(UNREADABLE))
+    }
+
+    fn file(
+        &mut self,
+        path: &Path,
+        full: BString,
+        meta: &Metadata,
+    ) -> Result<Option<(TreeMode, ObjectId)>, SourceError> {
+        let stamp = Stamp::of(meta);
+        let known = self.before.find(full.as_bstr());
+        let known = known.filter(|listed| {
+            listed.reliable && listed.stamp == stamp && self.has_same_limit(listed, meta.len())
+        });
+        let Some(listed) = known.or_else(|| self.read(path, &full, stamp)) else { return Ok(None) };
+        self.after.add(full.as_bstr(), &listed).map_err(disk)?;
+        self.newest_ms = self.newest_ms.max(stamp.written_ms());
+        self.totals.num_files += 1;
+        self.totals.num_bytes += listed.text_bytes;
+        self.totals.num_skipped += u64::from(listed.skipped);
+        let executable = meta.mode() & 0o111 != 0;
+        let kind = if executable { FileKind::Executable } else { FileKind::Regular };
+        Ok(Some((TreeMode::File(kind), listed.id)))
+    }
+
+    /// Checks whether the previous and current size limits agree on a file of this size.
+    fn has_same_limit(&self, listed: &ListedFile, num_bytes: u64) -> bool {
+        let was_too_large = listed.skipped && listed.id == files::id_of_size(num_bytes);
+        was_too_large == (num_bytes > self.max_file_bytes)
+    }
+
+    /// Reads a file that may have changed. Returns `None` if it has since been deleted.
+    fn read(&self, path: &Path, full: &BString, stamp: Stamp) -> Option<ListedFile> {
+        let reliable = stamp.is_reliable(SystemTime::now());
+        let skipped = |id| ListedFile { stamp, id, text_bytes: 0, skipped: true, reliable };
+        Some(match files::read_file(path, self.max_file_bytes) {
+            Read::Gone => return None,
+            // Retry on the next scan, because the file may become readable without its stamp
+            // changing.
+            Read::Unreadable => {
+                ListedFile { reliable: false, ..skipped(ObjectId::Sha1(UNREADABLE)) }
+            }
+            Read::TooLarge(num_bytes) => skipped(files::id_of_size(num_bytes)),
+            Read::Bytes(bytes, id) => {
+                if full.ends_with_str(".gitattributes") {
+                    tree_store::write_blob(&self.repo, &bytes); // walks read it from the store
+                }
+                match content::classify(bytes, None) {
+                    Ok(text) => {
+                        let text_bytes = text.bytes.len() as u64;
+                        ListedFile { stamp, id, text_bytes, skipped: false, reliable }
+                    }
+                    Err(_) => skipped(id),
+                }
+            }
+        })
+    }
+}
+
+/// Returns a directory's entries in git tree order, in which directory names sort as if they ended
+/// with a slash. Entries that disappear during the call are omitted.
+fn children(dir: &Path) -> Vec<(BString, PathBuf, Metadata)> {
+    let Ok(listed) = std::fs::read_dir(dir) else { return Vec::new() };
+    let mut children: Vec<_> = listed
+        .filter_map(Result::ok)
+        .filter(|child| child.file_name() != ".git")
+        .filter_map(|child| {
+            let name = BString::from(child.file_name().as_bytes());
+            Some((name, child.path(), child.metadata().ok()?))
+        })
+        .collect();
+    children.sort_by(|(a, _, a_meta), (b, _, b_meta)| {
+        gix::objs::tree::name_order(a, a_meta.is_dir(), b, b_meta.is_dir())
+    });
+    children
+}
+
+fn disk(error: std::io::Error) -> SourceError {
+    SourceError::Disk(error.to_string())
+}

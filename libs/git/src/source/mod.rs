@@ -1,0 +1,234 @@
+//! Repository sources: local git repositories, git remotes and plain directories.
+
+pub mod directory;
+mod folders;
+mod git;
+mod git_config_facts;
+mod heads;
+mod location;
+mod remote;
+mod submodules;
+mod tree_store;
+
+pub use folders::GitFolders;
+pub use git::{GitRepo, Refs, thread_handle};
+pub use heads::{BranchTip, Chosen, choose, compile as compile_branches};
+pub use location::SourceLocation;
+pub use remote::{Access, HostAccount, Mirror, read_authorities};
+pub use submodules::{MissingSubmodule, Submodules};
+
+use crate::{
+    SourceConfig, SourceError,
+    progress::Progress,
+    state::{BranchAt, Limits, RepositoryState, Totals},
+    watcher::Renewal,
+};
+use ax_model::{PartialFacts, RepoName, without_secrets};
+use directory::DirectorySource;
+use std::{
+    path::Path,
+    sync::{Arc, atomic::AtomicBool},
+};
+use submodules::MergedTrees;
+
+/// An open repository source.
+pub enum Source {
+    /// A local git repository, or the mirror of a remote.
+    Git(GitSource),
+    /// A plain directory that is not a git repository.
+    Directory(DirectorySource),
+}
+
+/// A git repository.
+pub struct GitSource {
+    repo: GitRepo,
+    /// The mirror and connection settings, if the source is a remote.
+    mirror: Option<Box<(Mirror, Access)>>,
+    submodules: Box<Submodules>,
+}
+
+/// A consistent state of a source, ready to be emitted.
+pub struct Snapshot {
+    /// The state that the stream should contain.
+    pub target: RepositoryState,
+    /// The branch that `HEAD` points to. Empty for a plain directory.
+    pub default_branch: String,
+    /// Branches that are not indexed.
+    pub left_out: Vec<String>,
+    /// Time of the newest commit on each branch of `target`, in milliseconds since 1970.
+    pub committed_at_ms: Vec<i64>,
+    /// Totals for a plain directory. For git, the totals are computed during the emission.
+    pub totals: Option<Totals>,
+    /// Repository that contains the trees.
+    pub trees: gix::ThreadSafeRepository,
+    /// The source repository. Differs from `trees` if that also contains submodule trees.
+    pub repo: gix::ThreadSafeRepository,
+    /// Description of the submodules that could not be fetched, or empty if there are none.
+    pub lack: String,
+    /// Local directories where a missing submodule may appear.
+    pub missing: Vec<MissingSubmodule>,
+    /// The files of a plain directory. For git, the contents are in `trees`.
+    pub files: Option<Arc<directory::LiveFiles>>,
+}
+
+impl Source {
+    /// Opens a source, without contacting the remote. Blocking.
+    pub fn open(config: &SourceConfig, name: &RepoName, source: &str) -> Result<Self, SourceError> {
+        match SourceLocation::parse(source)? {
+            SourceLocation::Remote(url) => {
+                let submodules =
+                    Box::new(Submodules::new(config, name, source, Some(*url.clone())));
+                let mirror = Mirror::open(&config.data_dir, name, source, url)?;
+                let repo = GitRepo::open(mirror.path(), &without_secrets(source))?;
+                let mirror = Some(Box::new((mirror, config.access.clone())));
+                Ok(Self::Git(GitSource { repo, mirror, submodules }))
+            }
+            SourceLocation::Local(path) => Self::open_local(config, name, &path),
+        }
+    }
+
+    fn open_local(
+        config: &SourceConfig,
+        name: &RepoName,
+        path: &Path,
+    ) -> Result<Self, SourceError> {
+        let place = path.display().to_string();
+        let kind = std::fs::metadata(path).map_err(|error| SourceError::Vanished {
+            place: place.clone(),
+            reason: error.to_string(),
+        })?;
+        if GitRepo::looks_like_one(path) {
+            let repo = GitRepo::open(path, &place)?;
+            let submodules = Box::new(Submodules::new(config, name, &place, repo.origin()));
+            return Ok(Self::Git(GitSource { repo, mirror: None, submodules }));
+        }
+        if !kind.is_dir() {
+            return Err(SourceError::NotARepository(place));
+        }
+        Ok(Self::Directory(DirectorySource::open(config, name, path)?))
+    }
+
+    /// Fetches a remote, reads the refs or scans the files, and returns the current state. Blocking.
+    pub fn snapshot(
+        &mut self,
+        options: &SnapshotOptions<'_>,
+        stop: &Arc<AtomicBool>,
+        progress: &Progress,
+    ) -> Result<Snapshot, SourceError> {
+        match self {
+            Self::Git(git) => git.snapshot(options, stop),
+            Self::Directory(directory) => directory.snapshot(options, stop, progress),
+        }
+    }
+
+    /// Returns the repository that contains the trees of the last snapshot.
+    pub fn trees(&self) -> gix::ThreadSafeRepository {
+        match self {
+            Self::Git(git) => git.submodules.trees().unwrap_or_else(|| git.repo.handle()),
+            Self::Directory(directory) => directory.trees(),
+        }
+    }
+
+    /// Deletes generated trees that are unreachable from `roots`, and returns the count. Blocking.
+    pub fn collect(&self, roots: &[gix::ObjectId]) -> Result<u64, SourceError> {
+        match self {
+            Self::Git(git) => git.submodules.collect(roots),
+            Self::Directory(directory) => directory.collect(roots),
+        }
+    }
+
+    /// Reads the current refs without fetching. If they are unchanged, so is the source. Returns
+    /// `None` if only a snapshot can detect changes. Blocking, but cheap.
+    pub fn refs(&self) -> Result<Option<Refs>, SourceError> {
+        match self {
+            Self::Git(GitSource { repo, mirror: None, .. }) => repo.refs().map(Some),
+            _ => Ok(None),
+        }
+    }
+
+    /// Watches the files that a change would modify. Remotes cannot be watched.
+    pub fn watch(&self, renewal: &mut Renewal<'_>) {
+        match self {
+            Self::Git(GitSource { repo, mirror: None, .. }) => repo.folders().watch(renewal),
+            Self::Git(_) => renewal.give_up(),
+            Self::Directory(directory) => directory.watch(renewal),
+        }
+    }
+
+    /// Returns the directories that reveal changes while the source is closed, or `None` if the
+    /// source must be open to detect changes.
+    pub fn folders(&self) -> Option<&GitFolders> {
+        match self {
+            Self::Git(GitSource { repo, mirror: None, .. }) => Some(repo.folders()),
+            _ => None,
+        }
+    }
+}
+
+/// Settings for a snapshot.
+#[derive(Debug, Clone, Copy)]
+pub struct SnapshotOptions<'a> {
+    /// Branch glob patterns. Empty selects all branches.
+    pub patterns: &'a [String],
+    /// Maximum number of branches.
+    pub max_branches: usize,
+    /// Number of shards to spread the repository over.
+    pub spread: u32,
+    /// Settings that determine which texts are omitted.
+    pub limits: Limits,
+    /// Metadata from the registration, which overrides the repository's git configuration.
+    pub facts: PartialFacts,
+}
+
+impl GitSource {
+    fn snapshot(
+        &mut self,
+        options: &SnapshotOptions<'_>,
+        stop: &Arc<AtomicBool>,
+    ) -> Result<Snapshot, SourceError> {
+        if let Some((mirror, access)) = self.mirror.as_deref()
+            && mirror.fetch(access, stop)?
+        {
+            self.repo = GitRepo::open(mirror.path(), self.repo.place())?;
+        }
+        let own = match self.mirror {
+            Some(_) => PartialFacts::default(), // ingest owns a mirror's configuration
+            None => git_config_facts::from_git_config(&self.repo.config_path()),
+        };
+        let refs = self.repo.refs()?;
+        let (tips, others) = self.repo.tips(&refs)?;
+        let Chosen { taken, mut left_out } = choose(tips, &refs.default_branch, options)?;
+        left_out.extend(others);
+        let now_ms = ax_model::now_ms();
+        let mut branches = Vec::with_capacity(taken.len());
+        let mut committed_at_ms = Vec::with_capacity(taken.len());
+        for tip in taken {
+            committed_at_ms.push(tip.committed_at_ms.min(now_ms)); // some clocks run ahead
+            branches.push(BranchAt {
+                name: tip.name,
+                commit: tip.commit.to_string(),
+                tree: tip.tree,
+            });
+        }
+        let repo = self.repo.handle();
+        let joined = self.submodules.join(&repo, &mut branches, stop)?;
+        let joined = joined.unwrap_or_else(|| MergedTrees::nothing(repo.clone()));
+        Ok(Snapshot {
+            target: RepositoryState {
+                branches,
+                spread: options.spread,
+                limits: options.limits,
+                facts: options.facts.or(own).with_defaults(),
+            },
+            default_branch: refs.default_branch,
+            left_out,
+            committed_at_ms,
+            totals: None,
+            lack: joined.lack(),
+            trees: joined.trees,
+            repo,
+            missing: joined.missing,
+            files: None,
+        })
+    }
+}

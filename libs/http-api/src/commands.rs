@@ -1,0 +1,114 @@
+//! `/api/v1/x/NAME`: runs the command of a plugin. Its searches are the caller's, and find what the caller may read.
+
+use crate::{
+    CallerContext, HttpFault, PathParams, path_params::path_param, request_body::parse_json_body,
+};
+use ax_model::{Code, Fault};
+use ax_plugins::{
+    Searcher, Slot, World,
+    api::{CommandRequest, OutputBody},
+    interface::{Answer, Found, Input, Line, Output},
+    sandbox::Cause,
+};
+use ax_proto::search::{FileMatch, SearchOptions};
+use ax_query_node_search::root::Root;
+use ax_telemetry::in_background;
+use axum::{Json, extract::Request};
+use std::time::Instant;
+use tokio::{runtime::Handle, sync::Semaphore};
+
+/// Commands that run at once in a process; each may take all the memory of the policy.
+static TURNS: Semaphore = Semaphore::const_new(4);
+const MAX_FILES: u32 = 1000;
+const LINES_PER_FILE: u32 = 20;
+
+pub(super) async fn run(
+    call: CallerContext,
+    path: PathParams,
+    request: Request,
+) -> Result<Json<OutputBody>, HttpFault> {
+    let CommandRequest { arguments } =
+        parse_json_body(request, r#"{"arguments": ["one", "two"]}"#).await?;
+    let name = path_param(&path, "plugin");
+    let slot = find(&call.root, name)?;
+    let (plugin, searcher) = (slot.plugin()?.clone(), searcher(call.root.clone(), slot));
+    let turns = async { (plugin.turns.clone().acquire_owned().await, TURNS.acquire().await) };
+    let turn = tokio::time::timeout(plugin.limits().time, turns).await;
+    let turn = turn.map_err(|_| Fault::new(Code::Overloaded, "too many commands run now"))?;
+    // It leaves the cores to searches.
+    let called = in_background("ax-command", move || {
+        let _turn = turn;
+        Ok::<_, Fault>(plugin.call(&Input::Run(arguments), Some(searcher)))
+    });
+    let fault = match called.await? {
+        Ok(Output::Printed(output)) => return Ok(Json(OutputBody { output })),
+        Ok(Output::Refused(why)) => {
+            Fault::new(Code::CommandRefused, format!("{name}: {why:.2000}"))
+        }
+        Ok(_) => Fault::new(Code::Internal, Code::Internal.meaning()),
+        Err(failure) => {
+            let code = if failure.cause == Cause::Budget {
+                Code::PluginUnavailable
+            } else {
+                Code::PluginFailed
+            };
+            Fault::new(code, format!("the command `{name}` gave no answer: {failure}"))
+        }
+    };
+    Err(fault.into())
+}
+
+fn find(root: &Root, name: &str) -> Result<Slot, Fault> {
+    let loading = || Fault::new(Code::NotReady, "this node is loading its plugins");
+    let state = root.plugins()?.now().ok_or_else(loading)?;
+    state.catalogue.as_ref().map_err(Fault::clone)?;
+    state.of(World::Command).find(|it| it.manifest.name == name).cloned().ok_or_else(|| {
+        let names: Vec<_> = state.of(World::Command).map(|it| it.manifest.name.as_str()).collect();
+        let hint = if names.is_empty() {
+            "none is installed".to_owned()
+        } else {
+            format!("there are: {}", names.join(", "))
+        };
+        Fault::new(Code::UnknownPlugin, "there is no such command").hint(hint)
+    })
+}
+
+fn searcher(root: Root, slot: Slot) -> Searcher {
+    let runtime = Handle::current();
+    Box::new(move |query, limit, deadline| {
+        if limit > MAX_FILES {
+            return Err(format!("the limit is {limit}; the most is {MAX_FILES}"));
+        }
+        let left =
+            deadline.saturating_duration_since(Instant::now()).min(root.limits().default_timeout);
+        let timeout_ms = (left.as_millis() as u32).max(1);
+        let options = SearchOptions {
+            limit,
+            timeout_ms,
+            max_lines_per_file: LINES_PER_FILE,
+            ..Default::default()
+        };
+        slot.count_search();
+        // The query's own `timeout:` and `count:` come over the options.
+        let searching = async {
+            tokio::time::timeout_at(deadline.into(), root.search_auxiliary(query, options)).await
+        };
+        let answer = runtime
+            .block_on(searching)
+            .map_err(|_| "the time is up")?
+            .map_err(|fault| fault.to_string())?;
+        let is_whole = answer.summary.is_some_and(|it| !it.more && !it.partial);
+        let complete = is_whole && answer.files.len() <= MAX_FILES as usize;
+        Ok(Answer {
+            files: answer.files.into_iter().take(MAX_FILES as usize).map(found).collect(),
+            complete,
+        })
+    })
+}
+
+fn found(file: FileMatch) -> Found {
+    let FileMatch { repo, path, language, labels, lines, num_matched_lines, .. } = file;
+    let matched = lines.into_iter().filter(|line| !line.ranges.is_empty());
+    let lines = matched.map(|line| Line { number: line.number as u32, text: line.text }).collect();
+    Found { repo, path, language, labels, lines, matched_lines: num_matched_lines as u32 }
+}

@@ -1,0 +1,137 @@
+//! `/api/v1/connections`: code hosts whose repositories are indexed. Only ingest asks a host.
+
+use crate::{
+    CallerContext, HttpFault, HttpState, PathParams, coordination::require_cluster,
+    path_params::path_param, request_body::parse_json_body,
+};
+use ax_api::connections::{ConnectionBody, ConnectionsBody, NewConnection};
+use ax_model::{Code, Fault};
+use ax_proto::connections::{Connection, ConnectionRequest, ConnectionSettings, ConnectionTask};
+use ax_query_node_auth::Audited;
+use axum::{Extension, Json, extract::Request};
+use http::StatusCode;
+use serde_json::json;
+
+type Accepted<T> = Result<(StatusCode, Extension<Audited>, Json<T>), HttpFault>;
+
+pub(super) async fn list(state: CallerContext) -> Result<Json<ConnectionsBody>, HttpFault> {
+    let all = require_cluster(&state)?.list::<Connection>().await.map_err(Fault::from)?;
+    let mut connections = Vec::new();
+    for stored in all.into_iter().filter(|it| !it.value.removed) {
+        connections.push(shown(&state, stored.value).await?);
+    }
+    Ok(Json(ConnectionsBody { connections }))
+}
+
+pub(super) async fn show(
+    state: CallerContext,
+    path: PathParams,
+) -> Result<Json<ConnectionBody>, HttpFault> {
+    Ok(Json(shown(&state, named(&state, &path).await?).await?))
+}
+
+pub(super) async fn add(state: CallerContext, request: Request) -> Accepted<ConnectionBody> {
+    let example = r#"{"name": "acme", "settings": {"kind": "github", "orgs": ["acme"]}}"#;
+    let NewConnection { name, settings, replace } = parse_json_body(request, example).await?;
+    ax_hosts::check_name(&name)?;
+    if !settings.token_file.is_empty() {
+        let fault =
+            Fault::new(Code::BadRequest, "only the configuration may name a file of the server");
+        return Err(fault.in_field("token_file").hint("send the token itself as `token`").into());
+    }
+    let settings = Some(ax_hosts::Settings::new(settings)?.given);
+    let (cluster, wanted) =
+        (require_cluster(&state)?, Connection { name, settings, ..Connection::default() });
+    cluster.require_connections().await?;
+    let may_replace = |there: &Connection| {
+        refuse_declared(there)?;
+        if replace || there.removed || there.settings == wanted.settings {
+            return Ok(true);
+        }
+        let fault = Fault::new(
+            Code::ConnectionExists,
+            format!("there is a connection `{}` already", there.name),
+        );
+        Err(fault
+            .in_field("name")
+            .hint("choose another name, or replace all its settings with --replace"))
+    };
+    cluster.put_connection(wanted.clone(), may_replace).await?;
+    Ok(accepted(shown(&state, wanted).await?))
+}
+
+pub(super) async fn remove(state: CallerContext, path: PathParams) -> Accepted<ConnectionBody> {
+    let before = shown(&state, named(&state, &path).await?).await?;
+    let removed = Connection { name: before.name.clone(), removed: true, ..Connection::default() };
+    require_cluster(&state)?
+        .put_connection(removed, |there| refuse_declared(there).map(|()| true))
+        .await?;
+    Ok(accepted(before))
+}
+
+pub(super) async fn submit(
+    state: CallerContext,
+    path: PathParams,
+    request: Request,
+) -> Accepted<ConnectionTask> {
+    let request: ConnectionRequest = parse_json_body(request, r#"{"action": "plan"}"#).await?;
+    if !matches!(request.action.as_str(), "plan" | "sync" | "webhook") {
+        return Err(Fault::new(Code::BadRequest, "expected `plan`, `sync` or `webhook`")
+            .in_field("action")
+            .into());
+    }
+    let name = named(&state, &path).await?.name;
+    Ok((
+        StatusCode::ACCEPTED,
+        Audited::with(
+            json!({"name": name, "action": request.action, "allow_removals": request.allow_removals}),
+        ),
+        Json(require_cluster(&state)?.submit_connection_task(name, request).await?),
+    ))
+}
+
+pub(super) async fn task(
+    state: CallerContext,
+    path: PathParams,
+) -> Result<Json<ConnectionTask>, HttpFault> {
+    let (name, id) = (named(&state, &path).await?.name, path_param(&path, "task"));
+    let found = require_cluster(&state)?.get::<ConnectionTask>(id).await.map_err(Fault::from)?;
+    let unknown =
+        || Fault::new(Code::NotFound, format!("there is no task `{id}`")).hint("ask again");
+    Ok(Json(found.map(|it| it.value).filter(|it| it.connection == name).ok_or_else(unknown)?))
+}
+
+fn accepted(body: ConnectionBody) -> (StatusCode, Extension<Audited>, Json<ConnectionBody>) {
+    (
+        StatusCode::ACCEPTED,
+        Audited::with(json!({"name": body.name, "settings": body.settings})),
+        Json(body),
+    )
+}
+
+async fn named(state: &HttpState, path: &PathParams) -> Result<Connection, Fault> {
+    let name = path_param(path, "connection");
+    ax_hosts::check_name(name)?;
+    require_cluster(state)?.connection(name).await
+}
+
+async fn shown(state: &HttpState, connection: Connection) -> Result<ConnectionBody, Fault> {
+    let Connection { name, settings, declared, .. } = connection;
+    let all = state.cluster.as_ref().map(|view| view.registrations.rows()).unwrap_or_default();
+    Ok(ConnectionBody {
+        declared,
+        settings: ConnectionSettings { token: String::new(), ..settings.unwrap_or_default() },
+        num_repositories: all.values().filter(|it| it.connection == name && !it.removed).count(),
+        state: require_cluster(state)?.get(&name).await?.map(|it| it.value).unwrap_or_default(),
+        name,
+    })
+}
+
+fn refuse_declared(there: &Connection) -> Result<(), Fault> {
+    if !there.declared {
+        return Ok(());
+    }
+    let message = format!("the configuration of ingest declares `{}`", there.name);
+    Err(Fault::new(Code::ConnectionDeclared, message)
+        .hint("change it there, or in the chart's values"))
+}

@@ -1,0 +1,60 @@
+//! Converts faults to HTTP responses.
+
+use ax_api::error::FaultBody;
+use ax_model::{Code, Fault};
+use axum::{
+    Json,
+    response::{IntoResponse, Response},
+};
+use http::{HeaderValue, StatusCode, header};
+
+/// A fault as an HTTP response.
+#[derive(Debug, Clone)]
+pub struct HttpFault(pub Fault);
+
+impl From<Fault> for HttpFault {
+    fn from(fault: Fault) -> Self {
+        Self(fault)
+    }
+}
+
+impl IntoResponse for HttpFault {
+    fn into_response(self) -> Response {
+        let Self(fault) = self;
+        let mut response = (status_of(fault.code), Json(FaultBody::from(&fault))).into_response();
+        if let Some(pause) = retry_after(fault.code) {
+            response.headers_mut().insert(header::RETRY_AFTER, pause);
+        }
+        if fault.code == Code::TokenNeeded {
+            response
+                .headers_mut()
+                .insert(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
+        }
+        response.extensions_mut().insert(fault.code); // for the metrics
+        response
+    }
+}
+
+/// How long to wait before a retry; `None` when a retry does not help.
+pub fn retry_after(code: Code) -> Option<HeaderValue> {
+    matches!(code, Code::Overloaded | Code::NotReady | Code::PermissionsStale)
+        .then(|| HeaderValue::from_static("1"))
+}
+
+/// The status of a code.
+pub fn status_of(code: Code) -> StatusCode {
+    StatusCode::from_u16(code.http_status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_code_has_a_status_of_its_own_kind() {
+        for code in Code::ALL {
+            assert_eq!(status_of(*code).as_u16(), code.http_status());
+            assert!(status_of(*code).is_client_error() || status_of(*code).is_server_error());
+        }
+    }
+}

@@ -1,0 +1,70 @@
+//! `/api/v1/file`: the text of one file.
+
+use crate::{CallerContext, error::HttpFault, trace::RequestId};
+use ax_api::{
+    params::Params,
+    repos::FileTextBody,
+    search::{ShardBody, StaleBody},
+};
+use ax_model::{Code, Fault, RepoName};
+use ax_query_node_search::root::FoundFile;
+use axum::{
+    Extension, Json,
+    extract::RawQuery,
+    response::{IntoResponse, Response},
+};
+use http::header;
+
+pub(super) const PARAMETERS: &[&str] = &["repo", "path", "branch", "raw"];
+
+/// The text as JSON, or with `raw` alone, as it is searched: in UTF-8, with line feeds.
+pub(super) async fn file(
+    state: CallerContext,
+    Extension(request_id): Extension<RequestId>,
+    RawQuery(raw): RawQuery,
+) -> Result<Response, HttpFault> {
+    let params = Params::strict(raw.as_deref(), PARAMETERS)?;
+    let repo = repo_of(params.required("repo")?)?;
+    let path = params.required("path")?;
+    let file = state.root.file(&repo, path, params.text("branch"), &request_id.0).await?;
+    if params.switch("raw")? {
+        return raw_text(file);
+    }
+    let stale = state.root.stale_sources_of(repo.as_str()).into_iter().map(StaleBody::from);
+    Ok(Json(body_of(&repo, path, file, stale.collect())).into_response())
+}
+
+/// Parses the name of a repository in a parameter.
+pub fn repo_of(name: &str) -> Result<RepoName, Fault> {
+    RepoName::new(name)
+        .map_err(|error| Fault::new(Code::BadRequest, error.to_string()).in_field("repo"))
+}
+
+fn raw_text(file: FoundFile) -> Result<Response, HttpFault> {
+    if !file.skipped.is_empty() {
+        let message = format!("the file's text is left out: {}", file.skipped);
+        return Err(Fault::new(Code::UnknownFile, message).in_field("path").into());
+    }
+    let headers = [
+        (header::CONTENT_TYPE, "text/plain; charset=utf-8"),
+        (header::CONTENT_SECURITY_POLICY, "default-src 'none'; sandbox"),
+    ];
+    Ok((headers, file.text).into_response())
+}
+
+fn body_of(repo: &RepoName, path: &str, file: FoundFile, stale: Vec<StaleBody>) -> FileTextBody {
+    let has_text = file.skipped.is_empty();
+    FileTextBody {
+        repo: repo.to_string(),
+        path: path.to_owned(),
+        branches: file.branches,
+        language: file.language,
+        blob: file.blob,
+        encoding: file.encoding,
+        num_bytes: file.num_bytes.max(file.text.len() as u64), // zero from older nodes
+        text: has_text.then(|| String::from_utf8_lossy(&file.text).into_owned()),
+        skipped: (!has_text).then_some(file.skipped),
+        shard: file.answer.map(ShardBody::from),
+        stale,
+    }
+}

@@ -1,0 +1,102 @@
+//! `/api/v1/grants`.
+
+use crate::{
+    CallerContext, HttpFault, PathParams, path_params::path_param, request_body::parse_json_body,
+};
+use ax_access::{Rule, Scope, check_name};
+use ax_api::access::{GrantBody, GrantsBody, NewGrant};
+use ax_cluster::replication::next_number;
+use ax_model::{Code, Fault};
+use ax_proto::access::{Grant, NamedGrant};
+use ax_query_node_auth::Audited;
+use axum::{Json, extract::Request, response::IntoResponse};
+use serde_json::json;
+
+pub(super) async fn list(call: CallerContext) -> Result<Json<GrantsBody>, HttpFault> {
+    call.caller.require(Scope::Admin)?;
+    Ok(Json(GrantsBody { grants: all(&call), enforced: call.gate.is_required() }))
+}
+
+/// Those of the configuration, then those of the API.
+pub(super) fn all(call: &CallerContext) -> Vec<GrantBody> {
+    let body = |name: &String, grant: &Grant, declared| GrantBody {
+        name: name.clone(),
+        declared,
+        grant: grant.clone(),
+    };
+    let mut grants: Vec<_> =
+        call.gate.declared_grants().iter().map(|(name, grant)| body(name, grant, true)).collect();
+    if let Some(records) = call.gate.watch().map(|it| it.read()) {
+        grants.extend(
+            records
+                .grants
+                .iter()
+                .filter_map(|(name, it)| Some(body(name, it.value.grant.as_ref()?, false))),
+        );
+    }
+    grants
+}
+
+pub(super) async fn add(
+    call: CallerContext,
+    request: Request,
+) -> Result<impl IntoResponse, HttpFault> {
+    let example = r#"{"name": "web", "grant": {"groups": ["web"], "repositories": ["github.com/acme/web-*"]}}"#;
+    let NewGrant { name, grant, replace } = parse_json_body(request, example).await?;
+    check_name(&name)?;
+    refuse_declared(&call, &name)?;
+    let grant = Rule::new(grant)?.grant;
+    let put = |there: Option<NamedGrant>| {
+        if !replace
+            && there.as_ref().and_then(|it| it.grant.as_ref()).is_some_and(|it| *it != grant)
+        {
+            let fault =
+                Fault::new(Code::AccessConflict, format!("there is a grant `{name}` already"));
+            return Err(fault
+                .in_field("name")
+                .hint("choose another name, or replace it with --replace"));
+        }
+        Ok(Some(NamedGrant {
+            name: name.clone(),
+            grant: Some(grant.clone()),
+            number: next_number(there.as_ref()),
+        }))
+    };
+    call.gate.update(&name, put).await?;
+    let body = GrantBody { name, declared: false, grant };
+    Ok((Audited::with(json!(body)), Json(body)))
+}
+
+pub(super) async fn remove(
+    call: CallerContext,
+    path: PathParams,
+) -> Result<impl IntoResponse, HttpFault> {
+    let name = path_param(&path, "grant");
+    check_name(name)?;
+    let before = parking_lot::Mutex::new(Grant::default());
+    let remove = |there: Option<NamedGrant>| {
+        let Some(grant) = there.as_ref().and_then(|it| it.grant.clone()) else {
+            refuse_declared(&call, name)?;
+            return Err(
+                Fault::new(Code::NotFound, "there is no such grant").hint("`ax grants` lists them")
+            );
+        };
+        *before.lock() = grant;
+        Ok(Some(NamedGrant {
+            name: name.to_owned(),
+            grant: None,
+            number: next_number(there.as_ref()),
+        }))
+    };
+    call.gate.update(name, remove).await?;
+    let body = GrantBody { name: name.to_owned(), declared: false, grant: before.into_inner() };
+    Ok((Audited::with(json!(body)), Json(body)))
+}
+
+fn refuse_declared(call: &CallerContext, name: &str) -> Result<(), Fault> {
+    let declared = || {
+        Fault::new(Code::AccessConflict, format!("the configuration declares `{name}`"))
+            .hint("change it there, or in the chart's values")
+    };
+    if call.gate.declared_grants().contains_key(name) { Err(declared()) } else { Ok(()) }
+}

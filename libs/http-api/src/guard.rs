@@ -1,0 +1,223 @@
+//! The middleware that finds out who has sent a request, counts it against their rate and audits it; and the extractor
+//! that gives a handler the state as that caller may see it.
+
+use crate::{HttpFault, HttpState, RequestId};
+use ax_access::Scope;
+use ax_model::{Code, Fault};
+use ax_query_node_auth::{AdminToken, AuditEntry, Audited, Caller, Credential, Gate, bearer_token};
+use axum::{
+    extract::{ConnectInfo, FromRequestParts, MatchedPath, Request, State},
+    middleware::Next,
+    response::{IntoResponse, Response},
+};
+use http::{Extensions, HeaderMap, request::Parts};
+use std::{
+    net::{IpAddr, SocketAddr},
+    ops::Deref,
+    sync::Arc,
+};
+use tracing::Instrument as _;
+
+/// The state of a request of a known caller. Its root finds what the caller may read; that of a bare [`HttpState`] finds
+/// nothing.
+#[derive(Clone)]
+pub struct CallerContext {
+    state: HttpState,
+    pub caller: Arc<Caller>,
+}
+
+/// The extension of a request that names another generation than the one that is served.
+#[derive(Clone)]
+pub struct NotServed;
+
+/// The extension with the caller, or with why there is none.
+#[derive(Clone)]
+struct Identified(Result<Arc<Caller>, Fault>);
+
+impl CallerContext {
+    /// The call of the request that has these extensions.
+    pub fn of(state: &HttpState, extensions: &Extensions) -> Result<Self, Fault> {
+        let caller = caller_of(extensions)?;
+        Ok(Self {
+            state: HttpState {
+                root: state.root.with_visibility(caller.visibility.clone()),
+                ..state.clone()
+            },
+            caller,
+        })
+    }
+
+    /// The same over the repositories that the caller may add and remove, for their records alone.
+    pub async fn of_managed(mut self) -> Result<Self, Fault> {
+        if let Some(rights) = self.caller.rights.managed().filter(|_| self.gate.is_required()) {
+            self.state.root =
+                self.root.with_visibility(self.gate.visibility_for(&self.caller, &rights).await?);
+        }
+        Ok(self)
+    }
+}
+
+impl Deref for CallerContext {
+    type Target = HttpState;
+
+    fn deref(&self) -> &HttpState {
+        &self.state
+    }
+}
+
+impl FromRequestParts<HttpState> for CallerContext {
+    type Rejection = HttpFault;
+
+    async fn from_request_parts(parts: &mut Parts, state: &HttpState) -> Result<Self, HttpFault> {
+        Ok(Self::of(state, &parts.extensions)?)
+    }
+}
+
+fn caller_of(extensions: &Extensions) -> Result<Arc<Caller>, Fault> {
+    let unasked = || Fault::new(Code::Internal, "nobody has asked who the caller is");
+    extensions.get::<Identified>().ok_or_else(unasked)?.0.clone()
+}
+
+/// Refuses a caller without a scope. Where there is no sign-in, reading needs none.
+pub(super) async fn require(
+    State((gate, needed)): State<(Arc<Gate>, Scope)>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let is_open = !gate.is_required() && is_reading(&request);
+    match caller_of(request.extensions()).and_then(|caller| caller.require(needed)) {
+        Err(fault) if !is_open => HttpFault(fault).into_response(),
+        _ => next.run(request).await,
+    }
+}
+
+/// Refuses a request that would change something, and has not the token.
+pub(super) async fn refuse_without_token(
+    State(token): State<AdminToken>,
+    request: Request,
+    next: Next,
+) -> Response {
+    match token.check(request.headers()) {
+        Err(fault) if !request.method().is_safe() => HttpFault(fault).into_response(),
+        _ => next.run(request).await,
+    }
+}
+
+/// Agents and commands send a `POST`, and only search.
+fn is_reading(request: &Request) -> bool {
+    let path = request.uri().path();
+    request.method().is_safe() || path == "/mcp" || path.starts_with("/api/v1/x/")
+}
+
+/// Identifies the caller. To refuse one is left to the route, since a page sends it to sign in.
+pub(super) async fn identify(gate: Arc<Gate>, mut request: Request, next: Next) -> Response {
+    let path = request.uri().path();
+    if matches!(path, "/healthz" | "/readyz")
+        || path == "/metrics" && !gate.is_required()
+        || path.starts_with("/assets/")
+    {
+        return next.run(request).await;
+    }
+    if let Err(fault) = gate.check_host(request.headers()) {
+        return HttpFault(fault).into_response();
+    }
+    let is_change = !is_reading(&request);
+    let peer = request.extensions().get::<ConnectInfo<SocketAddr>>().map(|it| it.ip());
+    let (caller, mut headers) =
+        (gate.authenticate(request.headers(), peer).await, HeaderMap::new());
+    let entry = entry_of(&request, caller.as_ref().ok(), peer);
+    let caller =
+        caller.and_then(|it| gate.rates.check(it.bucket(), &mut headers).map(|()| Arc::new(it)));
+    // It may have what was purged since, or another repository under a name.
+    let is_past = request.extensions().get::<NotServed>().is_some() && gate.is_required();
+    let caller = caller
+        .and_then(|it| if is_past { it.require(Scope::Operator).map(|()| it) } else { Ok(it) });
+    let is_known =
+        caller.as_ref().is_ok_and(|it| !matches!(it.credential, Credential::None(Some(_))));
+    // `ax login` asks each second whether its key counts yet.
+    let has_tried = caller.is_ok()
+        || bearer_token(request.headers()).is_some() && request.uri().path() != "/api/v1/me"
+        || caller.as_ref().is_err_and(|it| it.field != "authorization");
+    if is_change && is_known {
+        gate.audit.write(AuditEntry { outcome: "begun", ..entry.clone() }).await;
+    }
+    request.extensions_mut().insert(Identified(caller));
+    let goes_on = is_change && is_known && gate.audit.is_on();
+    let answer = async move {
+        let mut response = next.run(request).await;
+        response.headers_mut().extend(headers);
+        let (audited, status) =
+            (response.extensions_mut().remove::<Audited>(), response.status().as_u16());
+        let is_refused = matches!(status, 401 | 403);
+        if is_change || audited.is_some() || is_refused && has_tried {
+            if is_known && is_change
+                || status < 400
+                || gate.rates.may_log_refusal(peer, action_of(&entry))
+            {
+                gate.audit.write(ended(entry, audited.unwrap_or_default(), &response)).await;
+            } else {
+                metrics::counter!("ax_query_audit_missed_total", "reason" => "flood").increment(1);
+            }
+        }
+        response
+    };
+    if !goes_on {
+        return answer.await;
+    }
+    // A client that hangs up stops neither a change nor its line in the log.
+    tokio::spawn(answer.in_current_span()).await.unwrap_or_else(|_| {
+        HttpFault(Fault::new(Code::Internal, "the change broke off")).into_response()
+    })
+}
+
+/// Without the method, of which a client can make up any number.
+fn action_of(entry: &AuditEntry) -> &str {
+    entry.action.rsplit(' ').next().unwrap_or_default()
+}
+
+fn entry_of(request: &Request, caller: Option<&Caller>, address: Option<IpAddr>) -> AuditEntry {
+    // A path of no route may be anything, such as a secret that was pasted there.
+    let path = request.extensions().get::<MatchedPath>().map_or("unknown", MatchedPath::as_str);
+    let forwarded = request
+        .headers()
+        .get("x-forwarded-for")
+        .and_then(|it| it.to_str().ok())
+        .unwrap_or_default();
+    let forwarded = forwarded.split(',').filter_map(|it| it.trim().parse::<IpAddr>().ok()).take(8);
+    let (kind, which) = caller.map_or(("none", ""), |it| it.credential.describe());
+    AuditEntry {
+        who: caller.map_or("unknown", |it| &it.name).to_owned(),
+        person: caller.map_or("", Caller::person_id).to_owned(),
+        credential: format!("{kind} {which}").trim_end().to_owned(),
+        action: format!("{} {path}", request.method()),
+        target: caller.map(|_| target_of(path, request.uri().path())).unwrap_or_default(),
+        address,
+        forwarded_for: forwarded.map(|it| it.to_string()).collect::<Vec<_>>().join(", "),
+        request_id: request
+            .extensions()
+            .get::<RequestId>()
+            .map(|it| it.0.clone())
+            .unwrap_or_default(),
+        ..AuditEntry::default()
+    }
+}
+
+/// The part of `path` from the first parameter of its route on.
+fn target_of(route: &str, path: &str) -> String {
+    let Some(rest) = route.find('{').and_then(|start| path.get(start..)) else {
+        return String::new();
+    };
+    let rest = percent_encoding::percent_decode_str(rest).decode_utf8_lossy();
+    format!("{:.512}", ax_telemetry::without_secrets(&rest))
+}
+
+fn ended(entry: AuditEntry, audited: Audited, response: &Response) -> AuditEntry {
+    let outcome = match response.status().as_u16() {
+        ..400 => "done",
+        400..500 => "refused",
+        _ => "failed",
+    };
+    let code = response.extensions().get::<Code>().map_or("", |it| it.as_str());
+    let (who, person) = audited.person.unwrap_or((entry.who, entry.person));
+    AuditEntry { who, person, outcome, code, details: audited.details, ..entry }
+}

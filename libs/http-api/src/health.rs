@@ -1,0 +1,32 @@
+//! `/healthz`, `/readyz`, `/metrics`.
+
+use crate::{HttpState, error::HttpFault};
+use ax_model::Fault;
+use axum::{extract::State, response::IntoResponse};
+use http::header;
+
+/// The process runs. This checks nothing else, so that no outage elsewhere restarts the process.
+pub(super) async fn alive() -> &'static str {
+    "ok\n"
+}
+
+/// The node can answer: every shard placed here is loaded or known to be empty, it knows who may read what, and it
+/// does not drain.
+pub(super) async fn ready(State(state): State<HttpState>) -> Result<&'static str, HttpFault> {
+    match why_not_ready(&state) {
+        None => Ok("ready\n"),
+        Some(fault) => Err(HttpFault(fault)),
+    }
+}
+
+/// Metrics of the process.
+pub(super) async fn metrics(State(state): State<HttpState>) -> impl IntoResponse {
+    metrics::gauge!("ax_query_ready").set(f64::from(why_not_ready(&state).is_none()));
+    let kind = "text/plain; version=0.0.4; charset=utf-8";
+    ([(header::CONTENT_TYPE, kind)], (state.render_metrics)())
+}
+
+fn why_not_ready(state: &HttpState) -> Option<Fault> {
+    let is_stale = || state.gate.check_fresh().err().filter(|_| state.gate.is_required());
+    state.readiness.why_not().or_else(is_stale)
+}

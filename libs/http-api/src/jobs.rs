@@ -1,0 +1,39 @@
+//! `/api/v1/jobs`: what the leading coordinator is asked to do about snapshots, generations and purges.
+
+use crate::{
+    CallerContext, HttpFault, PathParams, coordination::require_cluster, path_params::path_param,
+    request_body::parse_json_body,
+};
+use ax_access::Scope;
+use ax_cluster::jobs::{Job, job::Task};
+use ax_model::{Code, Fault};
+use ax_query_node_auth::Audited;
+use axum::{Json, extract::Request, response::IntoResponse};
+use http::StatusCode;
+use serde_json::json;
+
+pub(super) async fn submit(
+    state: CallerContext,
+    request: Request,
+) -> Result<impl IntoResponse, HttpFault> {
+    let mut task: Task =
+        parse_json_body(request, r#"{"create_snapshot": {"name": "monday"}}"#).await?;
+    ax_snapshots::check_task(&task)?;
+    if let Task::Purge(purge) = &mut task {
+        state.caller.require(Scope::Admin)?;
+        *purge = ax_cluster::normalize_purge(purge)?;
+    }
+    let details = json!(task);
+    let job = require_cluster(&state)?.submit(task).await?;
+    Ok((StatusCode::ACCEPTED, Audited::with(details), Json(job)))
+}
+
+pub(super) async fn show(state: CallerContext, path: PathParams) -> Result<Json<Job>, HttpFault> {
+    let id = path_param(&path, "job");
+    let found = require_cluster(&state)?.get::<Job>(id).await.map_err(Fault::from)?;
+    let unknown = || {
+        Fault::new(Code::NotFound, format!("there is no job `{id}`"))
+            .hint("a job goes an hour after its end, or with the data of coordination")
+    };
+    Ok(Json(found.ok_or_else(unknown)?.value))
+}

@@ -1,0 +1,30 @@
+//! `/api/v1/keys`.
+
+use crate::{
+    CallerContext, HttpFault, PathParams, path_params::path_param, request_body::parse_json_body,
+};
+use ax_api::access::KeysBody;
+use ax_query_node_auth::Audited;
+use axum::{Json, extract::Request, response::IntoResponse};
+use serde_json::json;
+
+pub(super) async fn list(call: CallerContext) -> Result<Json<KeysBody>, HttpFault> {
+    Ok(Json(KeysBody { keys: call.gate.keys_of(&call.caller)? }))
+}
+
+pub(super) async fn create(
+    call: CallerContext,
+    request: Request,
+) -> Result<impl IntoResponse, HttpFault> {
+    let wanted = parse_json_body(request, r#"{"name": "ci", "scope": "search"}"#).await?;
+    let created = call.gate.create_key(&call.caller, wanted).await?;
+    Ok((Audited::with(json!({"key": created.key})), Json(created)))
+}
+
+pub(super) async fn revoke(
+    call: CallerContext,
+    path: PathParams,
+) -> Result<impl IntoResponse, HttpFault> {
+    let key = call.gate.revoke_key(&call.caller, path_param(&path, "key")).await?;
+    Ok((Audited::with(json!({"key": key})), Json(key)))
+}

@@ -1,0 +1,45 @@
+//! `/api/v1/members`: asks processes to drain.
+
+use crate::{
+    CallerContext, HttpFault, PathParams, coordination::require_cluster, path_params::path_param,
+    request_body::parse_json_body,
+};
+use ax_api::cluster::{DrainBody, DrainedBody, DrainingBody};
+use ax_cluster::{DrainRequest, confirms_drains};
+use ax_model::{Code, Fault};
+use ax_query_node_auth::Audited;
+use axum::{Json, extract::Request, response::IntoResponse};
+use http::StatusCode;
+use serde_json::json;
+
+pub(super) async fn drain(
+    state: CallerContext,
+    path: PathParams,
+    request: Request,
+) -> Result<impl IntoResponse, HttpFault> {
+    let DrainBody { force } = parse_json_body(request, "{}").await?;
+    let asked = require_cluster(&state)?.request_drain(path_param(&path, "member"), force).await?;
+    let confirming =
+        asked.iter().filter(|it| confirms_drains(it)).map(|it| it.id.clone()).collect();
+    let members: Vec<_> = asked.into_iter().map(|it| it.id).collect();
+    Ok((
+        StatusCode::ACCEPTED,
+        Audited::with(json!({"members": members, "force": force})),
+        Json(DrainingBody { members, confirming }),
+    ))
+}
+
+pub(super) async fn drained(
+    state: CallerContext,
+    path: PathParams,
+) -> Result<Json<DrainedBody>, HttpFault> {
+    let id = path_param(&path, "member");
+    let request = require_cluster(&state)?.get::<DrainRequest>(id).await.map_err(Fault::from)?;
+    let unknown = || {
+        Fault::new(
+            Code::NotFound,
+            format!("no drain of `{id}` has begun or ended in the last minute"),
+        )
+    };
+    Ok(Json(DrainedBody { done: request.ok_or_else(unknown)?.value.done }))
+}

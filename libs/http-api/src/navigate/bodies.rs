@@ -1,0 +1,55 @@
+//! The JSON of the answers.
+
+use ax_api::navigate::{NamesBody, OccurrenceBody, PlaceBody, ReferenceFileBody, SymbolBody};
+use ax_engine::{FileReferences, NameAtPosition, Origin, Symbol};
+use ax_query_node_search::root::NavigateAnswer;
+
+pub(super) fn parts(found: NavigateAnswer<Symbol>) -> (Vec<SymbolBody>, NamesBody) {
+    (found.found.into_iter().map(symbol_body).collect(), found.summary.into())
+}
+
+pub(super) fn place_body(place: NameAtPosition, line: u64) -> PlaceBody {
+    let NameAtPosition { column, end_column, blob, origin, .. } = place;
+    let Origin { repo, path, language, .. } = origin;
+    PlaceBody { repo, path, blob, language, line, col: column, end_col: end_column }
+}
+
+fn symbol_body(symbol: Symbol) -> SymbolBody {
+    SymbolBody {
+        repo: symbol.repo,
+        branch: symbol.branches.first().cloned().unwrap_or_default(),
+        branches: symbol.branches,
+        path: symbol.path,
+        language: symbol.language,
+        blob: symbol.blob,
+        name: symbol.name,
+        kind: symbol.kind,
+        container: symbol.container,
+        line: symbol.line,
+        col: symbol.column,
+        end_line: symbol.end_line,
+        signature: symbol.signature,
+        r#match: symbol.class.as_str().to_owned(),
+    }
+}
+
+pub(super) fn reference_file_body(file: FileReferences) -> ReferenceFileBody {
+    let occurrence = |one: ax_engine::Occurrence| OccurrenceBody {
+        line: one.line,
+        col: one.column,
+        end_col: one.end_column,
+        text: one.text,
+        definition: one.is_definition,
+    };
+    ReferenceFileBody {
+        repo: file.repo,
+        branch: file.branches.first().cloned().unwrap_or_default(),
+        branches: file.branches,
+        path: file.path,
+        language: file.language,
+        blob: file.blob,
+        precision: if file.by_syntax { "syntax" } else { "text" }.to_owned(),
+        num_occurrences: file.num_occurrences,
+        occurrences: file.occurrences.into_iter().map(occurrence).collect(),
+    }
+}

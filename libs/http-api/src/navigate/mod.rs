@@ -1,0 +1,105 @@
+//! `/api/v1/symbols`, `/api/v1/definitions` and `/api/v1/references`.
+
+mod bodies;
+mod question;
+
+pub use question::{options_of, place_question, symbol_question};
+
+use crate::{CallerContext, error::HttpFault, trace::RequestId};
+use ax_api::navigate::{DefinitionsBody, ReferencesBody, SymbolsBody};
+use ax_api::params::Params;
+use ax_model::{Code, Fault};
+use ax_proto::search::{ReferenceQuestion, SymbolQuestion};
+use ax_query_node_search::root::{NavigateAnswer, within};
+use axum::{Extension, Json, extract::RawQuery};
+use bodies::{parts, place_body, reference_file_body};
+use question::language_of;
+
+// The parameters of each route.
+pub(super) const OF_SYMBOLS: &[&str] =
+    &["q", "repo", "lang", "kind", "limit", "offset", "timeout", "wait_for"];
+pub(super) const OF_DEFINITIONS: &[&str] = &[
+    "repo", "path", "branch", "blob", "line", "col", "lang", "limit", "offset", "timeout",
+    "wait_for",
+];
+pub(super) const OF_REFERENCES: &[&str] = &[
+    "symbol", "repo", "path", "branch", "blob", "line", "col", "lang", "lines", "limit", "offset",
+    "timeout", "wait_for",
+];
+
+/// Default number of occurrences per file.
+const DEFAULT_LINES: u32 = 30;
+/// Most occurrences per file.
+pub(super) const MAX_LINES: u32 = 1_000;
+
+/// Definitions whose names match `q`.
+pub(super) async fn symbols(
+    state: CallerContext,
+    Extension(request_id): Extension<RequestId>,
+    RawQuery(raw): RawQuery,
+) -> Result<Json<SymbolsBody>, HttpFault> {
+    let params = Params::strict(raw.as_deref(), OF_SYMBOLS)?;
+    let options = options_of(&params, request_id)?;
+    let question = symbol_question(&params, &options).await?;
+    let found = state.root.symbols_or_advice(question, &options).await?;
+    let (symbols, summary) = parts(found);
+    Ok(Json(SymbolsBody { symbols, summary }))
+}
+
+/// Definitions of the name at a place.
+pub(super) async fn definitions(
+    state: CallerContext,
+    Extension(request_id): Extension<RequestId>,
+    RawQuery(raw): RawQuery,
+) -> Result<Json<DefinitionsBody>, HttpFault> {
+    let params = Params::strict(raw.as_deref(), OF_DEFINITIONS)?;
+    let options = options_of(&params, request_id)?;
+    let question = place_question(&params)?;
+    let language = language_of(&params, &options).await?;
+    let line = question.line;
+    let place = state.root.place(question, &options).await?;
+    let wanted = SymbolQuestion { name: place.name.clone(), language, ..Default::default() };
+    let found = state.root.symbols(wanted, &place.origin, &options).await?;
+    let (definitions, summary) = parts(found);
+    let name = place.name.clone();
+    Ok(Json(DefinitionsBody { name, place: place_body(place, line), definitions, summary }))
+}
+
+/// Uses of the name at a place, or of the name `symbol`.
+pub(super) async fn references(
+    state: CallerContext,
+    Extension(request_id): Extension<RequestId>,
+    RawQuery(raw): RawQuery,
+) -> Result<Json<ReferencesBody>, HttpFault> {
+    let params = Params::strict(raw.as_deref(), OF_REFERENCES)?;
+    let options = options_of(&params, request_id)?;
+    let language = language_of(&params, &options).await?;
+    let (name, place) = match params.text("symbol") {
+        "" if params.given("symbol").is_ok() => {
+            return Err(Fault::new(Code::BadRequest, "`symbol` is empty")
+                .in_field("symbol")
+                .into());
+        }
+        "" => {
+            let question = place_question(&params)?;
+            let line = question.line;
+            let place = state.root.place(question, &options).await?;
+            (place.name.clone(), Some((place, line)))
+        }
+        _ if ["repo", "path", "line", "col"].iter().any(|name| !params.text(name).is_empty()) => {
+            let message = "`symbol` names what is sought, and so does a place: give one of them";
+            return Err(Fault::new(Code::BadRequest, message).in_field("symbol").into());
+        }
+        name => (name.to_owned(), None),
+    };
+    let lines = params.number("lines", 1)?;
+    let max_per_file = within("lines", lines, DEFAULT_LINES, MAX_LINES)?;
+    let question =
+        ReferenceQuestion { name: name.clone(), language, max_per_file, ..Default::default() };
+    let origin = place.as_ref().map(|(place, _)| place.origin.clone()).unwrap_or_default();
+    let NavigateAnswer { found, summary } =
+        state.root.references(question, &origin, &options).await?;
+    let place = place.map(|(place, line)| place_body(place, line));
+    let files = found.into_iter().map(reference_file_body).collect();
+    Ok(Json(ReferencesBody { name, place, files, summary: summary.into() }))
+}

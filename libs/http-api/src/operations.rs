@@ -1,0 +1,176 @@
+//! The operations of the API. Both the router and the OpenAPI description are made from this list.
+
+use crate::{
+    HttpState, commands, connections, file, generations, grants, jobs, keys, members, navigate,
+    people, plugins, repos, search, shards, snapshots, status,
+};
+use ax_access::Scope;
+use ax_api::{Endpoint, Method, endpoints};
+use ax_plugins::api as plugin_api;
+use axum::{
+    handler::Handler,
+    routing::{MethodRouter, delete, get, post},
+};
+use schemars::{JsonSchema, Schema, SchemaGenerator};
+use std::any::TypeId;
+
+/// Makes the schema of a body.
+type Body = fn(&mut SchemaGenerator) -> Schema;
+
+/// A method of a path.
+pub(super) struct Operation {
+    pub(super) method: &'static str,
+    pub(super) path: &'static str,
+    pub(super) handler: MethodRouter<HttpState>,
+    pub(super) id: &'static str,
+    pub(super) summary: &'static str,
+    /// Those after the `?`.
+    pub(super) parameters: &'static [&'static str],
+    pub(super) required: &'static [&'static str],
+    pub(super) request: Option<Body>,
+    pub(super) status: &'static str,
+    /// The media types of an answer. All but JSON are text.
+    pub(super) media: &'static [&'static str],
+    pub(super) response: Body,
+    /// What its caller needs. Without sign-in, only changes need it.
+    pub(super) scope: Scope,
+}
+
+pub(super) const JSON: &str = "application/json";
+
+pub(super) fn all() -> Vec<Operation> {
+    index_routes().into_iter().chain(access_routes()).chain(plugin_routes()).collect()
+}
+
+fn plugin_routes() -> Vec<Operation> {
+    use plugins::list;
+    vec![
+        route(plugin_api::LIST_PLUGINS, list::list)
+            .needs(Scope::Operator)
+            .takes(list::PARAMETERS, &[])
+            .media(&[JSON, "text/csv"]),
+        route(plugin_api::PUBLISH_PLUGIN, plugins::publish).needs(Scope::Operator),
+        route(plugin_api::CHANGE_PLUGIN, plugins::change),
+        route(plugin_api::TRY_PLUGIN, plugins::begin_trial),
+        route(plugin_api::GET_TRIAL, plugins::trial),
+        route(plugin_api::END_TRIAL, plugins::end_trial),
+        route(plugin_api::RUN_COMMAND, commands::run).needs(Scope::Search),
+    ]
+}
+
+fn access_routes() -> Vec<Operation> {
+    vec![
+        route(endpoints::GET_CALLER, people::me).needs(Scope::Search),
+        route(endpoints::SIGN_OUT, people::sign_out).needs(Scope::Search),
+        route(endpoints::LIST_KEYS, keys::list).needs(Scope::Search),
+        route(endpoints::CREATE_KEY, keys::create).needs(Scope::Search),
+        route(endpoints::REVOKE_KEY, keys::revoke).needs(Scope::Search),
+        route(endpoints::LIST_GRANTS, grants::list),
+        route(endpoints::ADD_GRANT, grants::add),
+        route(endpoints::REMOVE_GRANT, grants::remove),
+        route(endpoints::LIST_PEOPLE, people::list),
+        route(endpoints::GET_PERSON, people::show),
+        route(endpoints::SIGN_OUT_PERSON, people::remove),
+    ]
+}
+
+fn index_routes() -> Vec<Operation> {
+    vec![
+        route(endpoints::SEARCH, search::search)
+            .needs(Scope::Search)
+            .takes(search::PARAMETERS, &["q"]),
+        route(endpoints::SEARCH_STREAM, search::search_stream)
+            .needs(Scope::Search)
+            .takes(search::PARAMETERS, &["q"])
+            .media(&["text/event-stream"]),
+        route(endpoints::FIND_SYMBOLS, navigate::symbols)
+            .needs(Scope::Search)
+            .takes(navigate::OF_SYMBOLS, &["q"]),
+        route(endpoints::FIND_DEFINITIONS, navigate::definitions)
+            .needs(Scope::Search)
+            .takes(navigate::OF_DEFINITIONS, &["repo", "path", "line", "col"]),
+        route(endpoints::FIND_REFERENCES, navigate::references)
+            .needs(Scope::Search)
+            .takes(navigate::OF_REFERENCES, &[]),
+        route(endpoints::GET_FILE, file::file)
+            .needs(Scope::Search)
+            .takes(file::PARAMETERS, &["repo", "path"])
+            .media(&[JSON, "text/plain"]),
+        route(endpoints::LIST_REPOSITORIES, repos::list)
+            .needs(Scope::Search)
+            .takes(repos::PARAMETERS, &[]),
+        route(endpoints::ADD_REPOSITORY, repos::register).needs(Scope::Ingest).accepted(),
+        route(endpoints::GET_REPOSITORY, repos::show).needs(Scope::Search),
+        route(endpoints::REMOVE_REPOSITORY, repos::remove).needs(Scope::Ingest).accepted(),
+        route(endpoints::LIST_SKIPPED, repos::skipped)
+            .needs(Scope::Search)
+            .takes(repos::PARAMETERS, &[]),
+        route(endpoints::LIST_CONNECTIONS, connections::list).needs(Scope::Operator),
+        route(endpoints::ADD_CONNECTION, connections::add).accepted(),
+        route(endpoints::GET_CONNECTION, connections::show).needs(Scope::Operator),
+        route(endpoints::REMOVE_CONNECTION, connections::remove).accepted(),
+        route(endpoints::SUBMIT_CONNECTION_TASK, connections::submit).accepted(),
+        route(endpoints::GET_CONNECTION_TASK, connections::task).needs(Scope::Operator),
+        route(endpoints::GET_STATUS, status::status).needs(Scope::Operator),
+        route(endpoints::REPLAY_CHANGE, status::replay).needs(Scope::Operator),
+        route(endpoints::REBUILD_SHARDS, shards::rebuild_all).needs(Scope::Operator).accepted(),
+        route(endpoints::REBUILD_SHARD, shards::rebuild_one).needs(Scope::Operator).accepted(),
+        route(endpoints::LIST_SNAPSHOTS, snapshots::list).needs(Scope::Operator),
+        route(endpoints::GET_SNAPSHOT, snapshots::show).needs(Scope::Operator),
+        route(endpoints::LIST_GENERATIONS, generations::list).needs(Scope::Operator),
+        route(endpoints::SUBMIT_JOB, jobs::submit).needs(Scope::Operator).accepted(),
+        route(endpoints::GET_JOB, jobs::show).needs(Scope::Operator),
+        route(endpoints::DRAIN_MEMBER, members::drain).needs(Scope::Operator).accepted(),
+        route(endpoints::GET_DRAIN, members::drained).needs(Scope::Operator),
+    ]
+}
+
+/// Attaches a handler to an endpoint. Only admins may call it, unless [`Operation::needs`] follows.
+fn route<
+    Request: JsonSchema + 'static,
+    Response: JsonSchema,
+    const N: usize,
+    Extractors: 'static,
+>(
+    endpoint: Endpoint<Request, Response, N>,
+    handler: impl Handler<Extractors, HttpState>,
+) -> Operation {
+    let (method, handler) = match endpoint.method {
+        Method::Get => ("get", get(handler)),
+        Method::Post => ("post", post(handler)),
+        Method::Delete => ("delete", delete(handler)),
+    };
+    let has_body = TypeId::of::<Request>() != TypeId::of::<()>();
+    Operation {
+        method,
+        path: endpoint.path,
+        handler,
+        id: endpoint.id,
+        summary: endpoint.summary.trim(),
+        parameters: &[],
+        required: &[],
+        request: has_body.then_some(Request::json_schema),
+        status: "200",
+        media: &[JSON],
+        response: SchemaGenerator::subschema_for::<Response>,
+        scope: Scope::Admin,
+    }
+}
+
+impl Operation {
+    fn takes(self, parameters: &'static [&'static str], required: &'static [&'static str]) -> Self {
+        Self { parameters, required, ..self }
+    }
+
+    fn media(self, media: &'static [&'static str]) -> Self {
+        Self { media, ..self }
+    }
+
+    fn needs(self, scope: Scope) -> Self {
+        Self { scope, ..self }
+    }
+
+    fn accepted(self) -> Self {
+        Self { status: "202", ..self }
+    }
+}

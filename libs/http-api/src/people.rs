@@ -1,0 +1,102 @@
+//! `/api/v1/me` and `/api/v1/people`.
+
+use crate::{CallerContext, HttpFault, PathParams, grants, path_params::path_param};
+use ax_access::{Rights, Rule, Scope};
+use ax_api::access::{CallerBody, PeopleBody, PersonBody};
+use ax_model::{Code, Fault};
+use ax_proto::access::Person;
+use ax_query_node_auth::{Audited, Credential};
+use axum::{Json, response::IntoResponse};
+use serde_json::json;
+
+pub async fn me(call: CallerContext) -> Result<Json<CallerBody>, HttpFault> {
+    let caller = &call.caller;
+    let body = described(&call, caller.person.as_ref(), &caller.rights).await?;
+    let scope = if caller.require(Scope::Search).is_ok() { body.scope } else { Scope::Search };
+    Ok(Json(CallerBody {
+        name: caller.name.clone(),
+        credential: caller.credential.describe().0.to_owned(),
+        scope,
+        ..body
+    }))
+}
+
+/// Ends the session of this request.
+pub(super) async fn sign_out(call: CallerContext) -> Result<Json<CallerBody>, HttpFault> {
+    let (Credential::Login(id) | Credential::Cookie(id)) = &call.caller.credential else {
+        let fault = Fault::new(Code::AccessConflict, "this request has no session to end");
+        return Err(fault.hint("a key ends by `ax keys revoke`").into());
+    };
+    call.gate.end_session(&call.caller, id).await?;
+    me(call).await
+}
+
+pub(super) async fn list(call: CallerContext) -> Result<Json<PeopleBody>, HttpFault> {
+    let mut people = everybody(&call, |_| true)?;
+    people.sort_by(|a, b| a.name.cmp(&b.name));
+    Ok(Json(PeopleBody { people: people.iter().map(PersonBody::from).collect() }))
+}
+
+pub(super) async fn show(
+    call: CallerContext,
+    path: PathParams,
+) -> Result<Json<CallerBody>, HttpFault> {
+    let person = named(&call, &path)?;
+    let rights =
+        call.gate.watch().map(|it| call.gate.rights_of(&it.read(), &person)).ok_or_else(unknown)?;
+    Ok(Json(described(&call, Some(&person), &rights).await?))
+}
+
+pub(super) async fn remove(
+    call: CallerContext,
+    path: PathParams,
+) -> Result<impl IntoResponse, HttpFault> {
+    let person = named(&call, &path)?;
+    call.gate.sign_out_everywhere(&person).await?;
+    Ok((
+        Audited::with(json!({"name": person.name, "person": person.id})),
+        Json(PersonBody::from(&person)),
+    ))
+}
+
+async fn described(
+    call: &CallerContext,
+    person: Option<&Person>,
+    rights: &Rights,
+) -> Result<CallerBody, Fault> {
+    let grants = grants::all(call).into_iter().filter(|it| Rule::is_for_whom(&it.grant, person));
+    Ok(CallerBody {
+        name: person.map(|it| it.name.clone()).unwrap_or_default(),
+        credential: String::new(),
+        scope: rights.scope,
+        person: person.map(PersonBody::from),
+        grants: grants.filter(|_| call.gate.is_required()).map(|it| it.name).collect(),
+        accounts: person.map(|it| call.gate.accounts_of(&it.id)).unwrap_or_default(),
+        num_repositories: call.gate.readable(rights).await?.count(),
+    })
+}
+
+fn everybody(
+    call: &CallerContext,
+    is_wanted: impl Fn(&Person) -> bool,
+) -> Result<Vec<Person>, Fault> {
+    call.caller.require(Scope::Admin)?;
+    let Some(records) = call.gate.watch().map(|it| it.read()) else { return Ok(Vec::new()) };
+    Ok(records.people.values().map(|it| &it.value).filter(|it| is_wanted(it)).cloned().collect())
+}
+
+fn named(call: &CallerContext, path: &PathParams) -> Result<Person, Fault> {
+    let name = path_param(path, "person").trim();
+    let mut found = everybody(call, |it| {
+        it.id == name || it.subject == name || it.name.eq_ignore_ascii_case(name)
+    })?;
+    match found.len() {
+        0 | 1 => found.pop().ok_or_else(unknown),
+        num => Err(Fault::new(Code::AccessConflict, format!("{num} people are called so"))
+            .hint("take the id from `ax people`")),
+    }
+}
+
+fn unknown() -> Fault {
+    Fault::new(Code::NotFound, "no such person has signed in").hint("`ax people` lists who has")
+}

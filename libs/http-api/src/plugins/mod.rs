@@ -1,0 +1,120 @@
+//! `/api/v1/plugins`: publishing, installing and trying plugins.
+
+pub(super) mod list;
+
+use crate::{
+    CallerContext, HttpFault, PathParams,
+    coordination::require_cluster,
+    path_params::path_param,
+    request_body::{json_in, parse_json_body, read_body},
+};
+use ax_model::{Code, Fault};
+use ax_plugins::{
+    Change, MAX_PACKAGE_BYTES, Package,
+    api::{ChangedBody, NewRelease, NewTrial, TrialBody},
+};
+use ax_query_node_auth::Audited;
+use ax_telemetry::blocking;
+use axum::{Json, extract::Request, response::IntoResponse};
+use base64::{Engine, prelude::BASE64_STANDARD};
+use serde::de::DeserializeOwned;
+use serde_json::json;
+use std::time::Duration;
+use tokio::sync::{Semaphore, SemaphorePermit};
+
+/// A package in base64, and what stands beside it.
+const MAX_BODY_BYTES: usize = MAX_PACKAGE_BYTES / 3 * 4 + (1 << 20);
+const BODY_TIMEOUT: Duration = Duration::from_secs(120);
+/// Packages that a process holds at once. The others are not read yet.
+static UPLOADS: Semaphore = Semaphore::const_new(2);
+
+pub(super) async fn publish(
+    call: CallerContext,
+    request: Request,
+) -> Result<impl IntoResponse, HttpFault> {
+    let (NewRelease { package, signature }, _turn) = upload(request).await?;
+    let release = call
+        .root
+        .plugins()?
+        .publish(unpacked(package).await?, signature, &call.caller.name)
+        .await?;
+    let details = json!({"plugin": release.manifest.id(), "digest": release.digest, "author": release.signature.author});
+    Ok((Audited::with(details), Json(release)))
+}
+
+pub(super) async fn change(
+    call: CallerContext,
+    path: PathParams,
+    request: Request,
+) -> Result<impl IntoResponse, HttpFault> {
+    let change: Change =
+        parse_json_body(request, r#"{"install": {"version": "1.0.0", "grants": ["log"]}}"#).await?;
+    let (name, plugins) = (path_param(&path, "plugin"), call.root.plugins()?);
+    if matches!(change, Change::Install(_) | Change::Upgrade(_) | Change::Enable {}) {
+        require_cluster(&call)?.require_plugins().await?;
+    }
+    let catalogue = plugins.change(name, &change, &call.caller.name).await?;
+    let body = ChangedBody {
+        catalogue: catalogue.number,
+        installation: catalogue.installed.get(name).cloned(),
+    };
+    Ok((
+        Audited::with(
+            json!({"change": change, "version": body.installation.as_ref().map(|it| &it.version)}),
+        ),
+        Json(body),
+    ))
+}
+
+pub(super) async fn begin_trial(
+    call: CallerContext,
+    path: PathParams,
+    request: Request,
+) -> Result<impl IntoResponse, HttpFault> {
+    let (NewTrial { package, config }, _turn) = upload(request).await?;
+    let package = unpacked(package).await?;
+    if package.manifest.name != path_param(&path, "plugin") {
+        let message =
+            format!("the manifest has another name than the path: {}", package.manifest.name);
+        return Err(Fault::new(Code::PluginInvalid, message).into());
+    }
+    let details = json!({"digest": package.digest});
+    call.root.plugins()?.begin_trial(package, config).await?;
+    Ok((Audited::with(details), Json(TrialBody::default())))
+}
+
+pub(super) async fn trial(
+    call: CallerContext,
+    path: PathParams,
+) -> Result<Json<TrialBody>, HttpFault> {
+    call.caller.require(ax_access::Scope::Admin)?; // the calls of a filter have what it redacts
+    let state = call.root.plugins()?.now();
+    let calls = state.and_then(|it| it.slots.get(path_param(&path, "plugin"))?.last_calls());
+    Ok(Json(TrialBody { calls: calls.ok_or_else(no_trial)? }))
+}
+
+pub(super) async fn end_trial(
+    call: CallerContext,
+    path: PathParams,
+) -> Result<Json<TrialBody>, HttpFault> {
+    let has_ended = call.root.plugins()?.end_trial(path_param(&path, "plugin")).await;
+    Ok(Json(has_ended.then(TrialBody::default).ok_or_else(no_trial)?))
+}
+
+fn no_trial() -> Fault {
+    Fault::new(Code::UnknownPlugin, "no plugin of that name is being tried")
+        .hint("`ax plugin dev` does that")
+}
+
+async fn upload<T: DeserializeOwned + Send + 'static>(
+    request: Request,
+) -> Result<(T, Option<SemaphorePermit<'static>>), Fault> {
+    let turn = UPLOADS.acquire().await.ok();
+    let body = read_body(request.into_body(), MAX_BODY_BYTES, BODY_TIMEOUT).await?;
+    Ok((blocking(move || json_in(&body, "what `ax plugin publish` sends")).await??, turn))
+}
+
+async fn unpacked(package: String) -> Result<Package, Fault> {
+    let bad = |_| Fault::new(Code::BadRequest, "`package` is not base64").in_field("package");
+    blocking(move || Package::read(BASE64_STANDARD.decode(package).map_err(bad)?.into())).await?
+}

@@ -1,0 +1,296 @@
+//! `/api/v1/repos`: registered and indexed repositories, and the files that are left out.
+
+use crate::{
+    CallerContext, HttpState, PathParams, admin::NewRepository, coordination::require_admin,
+    error::HttpFault, file::repo_of, request_body::body_of,
+};
+use ax_access::{Globs, Scope};
+use ax_api::{
+    params::Params,
+    repos::{BranchBody, KnownRepository, ListBody, RegisterBody, SkippedBody, SkippedFileBody},
+    search::MissingBody,
+};
+use ax_model::{Code, Fault, PartialFacts, RepoName, RepositoryFacts, copy_facts};
+use ax_proto::{
+    cluster::{IngestProgress, Registration},
+    search::Repository,
+};
+use ax_query_node_auth::Audited;
+use ax_query_node_search::root::{RepositoryPage, Root, Visibility};
+use axum::{
+    Json,
+    extract::{RawQuery, Request},
+    response::{IntoResponse, Response},
+};
+use http::StatusCode;
+use serde_json::json;
+use std::collections::BTreeMap;
+
+pub(super) const PARAMETERS: &[&str] = &["after", "limit"];
+
+const DEFAULT_PAGE: u32 = 1_000;
+pub(super) const MAX_PAGE: u32 = 10_000;
+
+/// All repositories, by name.
+pub(super) async fn list(
+    state: CallerContext,
+    RawQuery(raw): RawQuery,
+) -> Result<Response, HttpFault> {
+    let params = Params::strict(raw.as_deref(), PARAMETERS)?;
+    let state = state.of_managed().await?;
+    let (repositories, page) =
+        known_repositories(&state, params.text("after"), page_limit(&params)?).await?;
+    Ok(Json(ListBody {
+        repositories,
+        more: page.more,
+        partial: !page.missing.is_empty(),
+        missing: page.missing.into_iter().map(MissingBody::from).collect(),
+    })
+    .into_response())
+}
+
+/// Repositories that are indexed, and those that are registered but not indexed yet.
+pub async fn known_repositories(
+    state: &HttpState,
+    after: &str,
+    limit: u32,
+) -> Result<(Vec<KnownRepository>, RepositoryPage), Fault> {
+    let mut page = state.root.repositories(after, limit).await?;
+    let mut known: BTreeMap<String, KnownRepository> = std::mem::take(&mut page.repositories)
+        .into_iter()
+        .map(|repo| (repo.name.clone(), indexed(repo)))
+        .collect();
+    // Which repositories are indexed is known only up to the last one of a full page.
+    let end = known.keys().next_back().filter(|_| page.more).cloned();
+    if let Some(cluster) = &state.cluster {
+        for (name, registration) in cluster.registrations.rows().iter() {
+            let in_page = name.as_str() > after && end.as_ref().is_none_or(|end| name <= end);
+            if in_page && state.root.may_read(name) {
+                let entry = known.entry(name.clone()).or_insert_with(|| registered(registration));
+                annotate(entry, registration, cluster.progress.rows().get(name), &state.root);
+            }
+        }
+    }
+    for name in state.cluster.iter().flat_map(|view| view.sources.unregistered()) {
+        known.entry(name).and_modify(|repo| repo.state = "unregistered".to_owned());
+    }
+    page.more |= known.len() > limit as usize;
+    Ok((known.into_values().take(limit as usize).collect(), page))
+}
+
+/// One repository.
+pub(super) async fn show(
+    state: CallerContext,
+    path: PathParams,
+) -> Result<Json<KnownRepository>, HttpFault> {
+    let repo = path_repo(path)?;
+    let state = state.of_managed().await?;
+    let mut known = state.root.repository(&repo).await?.map(indexed);
+    if let Some(cluster) = &state.cluster
+        && state.root.may_read(repo.as_str())
+        && let Some(registration) = cluster.registrations.rows().get(repo.as_str())
+    {
+        let entry = known.get_or_insert_with(|| registered(registration));
+        annotate(entry, registration, cluster.progress.rows().get(repo.as_str()), &state.root);
+    }
+    if let Some((known, view)) = known.as_mut().zip(state.cluster.as_ref())
+        && view.sources.unregistered().contains(&known.name)
+    {
+        known.state = "unregistered".to_owned();
+    }
+    known.map(Json).ok_or_else(|| ax_query_node_search::root::unknown_repository(&repo).into())
+}
+
+/// Files of a repository whose text is not indexed, with the reasons.
+pub(super) async fn skipped(
+    state: CallerContext,
+    path: PathParams,
+    RawQuery(raw): RawQuery,
+) -> Result<Response, HttpFault> {
+    let repo = path_repo(path)?;
+    let params = Params::strict(raw.as_deref(), PARAMETERS)?;
+    let page = state.root.skipped(&repo, params.text("after"), page_limit(&params)?).await?;
+    if page.skipped.is_empty() && state.root.repository(&repo).await?.is_none() {
+        return Err(ax_query_node_search::root::unknown_repository(&repo).into());
+    }
+    Ok(Json(SkippedBody {
+        skipped: page.skipped.into_iter().map(SkippedFileBody::from).collect(),
+        more: page.more,
+        partial: !page.missing.is_empty(),
+        missing: page.missing.into_iter().map(MissingBody::from).collect(),
+    })
+    .into_response())
+}
+
+/// Registers a repository, which ingest then imports.
+pub(super) async fn register(
+    state: CallerContext,
+    request: Request,
+) -> Result<Response, HttpFault> {
+    let wanted = read_registration(&body_of(request).await?)?;
+    let (scope, within) = (state.caller.rights.scope, state.caller.rights.within().to_vec());
+    // Grants go by these, so that who chooses them could read all that ingest can fetch.
+    if state.gate.is_required()
+        && scope < Scope::Admin
+        && (wanted.name.is_some() || wanted.facts.public == Some(true))
+    {
+        let message = "where there are permissions, only an admin names a repository or says that it is public";
+        return Err(Fault::new(Code::OutOfScope, message)
+            .hint("leave out `name` and `public`")
+            .into());
+    }
+    // Who can have a node's folders indexed can read its secrets.
+    let is_remote =
+        matches!(wanted.source.split_once("://"), Some(("https" | "http" | "ssh" | "git", _)));
+    if scope < Scope::Admin && !is_remote {
+        let message = "this key adds only repositories at https://, http://, ssh:// and git://";
+        return Err(Fault::new(Code::OutOfScope, message)
+            .in_field("source")
+            .hint("write git@host:a/b as ssh://git@host/a/b")
+            .into());
+    }
+    if scope < Scope::Admin && may_lead_elsewhere(&wanted.source) {
+        let message = "only an admin adds a source with `\\`, `?`, `#`, or an encoded dot or slash";
+        return Err(Fault::new(Code::OutOfScope, message)
+            .in_field("source")
+            .hint("take the address that the host shows for cloning")
+            .into());
+    }
+    let registration = require_admin(&state)?.register(NewRepository { within, ..wanted }).await?;
+    Ok(accepted(&registration))
+}
+
+/// Whether what is fetched may be something else than the name that is made of `source` says.
+fn may_lead_elsewhere(source: &str) -> bool {
+    let shown = ax_model::without_secrets(source).to_ascii_lowercase();
+    source.contains(|it: char| matches!(it, '\\' | '?' | '#') || it.is_control())
+        || ["%2e", "%2f", "%5c", "%25"].iter().any(|it| shown.contains(it))
+}
+
+/// Requests the removal of a repository. Its files are found until that is done.
+pub(super) async fn remove(state: CallerContext, path: PathParams) -> Result<Response, HttpFault> {
+    let repo = path_repo(path)?;
+    let within = state.caller.rights.within();
+    if !within.is_empty() && !Globs::new(within)?.is_match(repo.as_str()) {
+        return Err(
+            Fault::new(Code::OutOfScope, "the key's `repositories` do not have this name").into()
+        );
+    }
+    let admin = require_admin(&state)?;
+    match admin.remove(&repo).await {
+        Err(fault) if fault.code == Code::UnknownRepository => {
+            // The index can have a repository whose registration was lost in a restore.
+            let everything = state.root.with_visibility(Visibility::everything());
+            let indexed = everything.repository(&repo).await.ok().flatten().ok_or(fault)?;
+            Ok(accepted(&admin.remove_unregistered(&repo, indexed.spread).await?))
+        }
+        removed => Ok(accepted(&removed?)),
+    }
+}
+
+fn accepted(registration: &Registration) -> Response {
+    let body = registered(registration);
+    let audited = Audited::with(
+        json!({"name": body.name, "source": body.source, "public": body.facts.public}),
+    );
+    (StatusCode::ACCEPTED, audited, Json(body)).into_response()
+}
+
+fn read_registration(body: &[u8]) -> Result<NewRepository, Fault> {
+    let body: RegisterBody = serde_json::from_slice(body).map_err(|error| {
+        Fault::new(Code::BadRequest, format!("the body is not a registration: {error}"))
+            .hint(r#"expected {"source": "…", "name": "…", "branches": ["main"]}"#)
+    })?;
+    if body.source.trim().is_empty() {
+        return Err(Fault::new(Code::BadRequest, "`source` is empty").in_field("source"));
+    }
+    let name = body
+        .name
+        .map(RepoName::new)
+        .transpose()
+        .map_err(|error| Fault::new(Code::BadRequest, error.to_string()).in_field("name"))?;
+    let mut facts = PartialFacts::default();
+    copy_facts!(body => facts);
+    let RegisterBody { source, branches, declared, allow_removals, .. } = body;
+    Ok(NewRepository {
+        source,
+        name,
+        branches,
+        facts,
+        declared,
+        allow_removals,
+        within: Vec::new(),
+    })
+}
+
+fn page_limit(params: &Params) -> Result<u32, Fault> {
+    match params.number("limit", 1)? {
+        0 => Ok(DEFAULT_PAGE),
+        limit if limit <= MAX_PAGE => Ok(limit),
+        limit => {
+            let message = format!("`limit` is {limit}; the most is {MAX_PAGE}");
+            Err(Fault::new(Code::QueryBadValue, message).in_field("limit"))
+        }
+    }
+}
+
+fn path_repo(path: PathParams) -> Result<RepoName, Fault> {
+    let not_utf8 = |_| Fault::new(Code::NotUtf8, "the repository's name is not UTF-8");
+    let params = path.map_err(not_utf8)?;
+    let id = params.iter().find(|(name, _)| *name == "id").map_or("", |(_, value)| value);
+    repo_of(id)
+}
+
+fn indexed(repo: Repository) -> KnownRepository {
+    let mut facts = RepositoryFacts::default();
+    copy_facts!(repo => facts);
+    KnownRepository {
+        name: repo.name,
+        source: repo.source,
+        state: "indexed".to_owned(),
+        failing: false,
+        default_branch: repo.default_branch,
+        branches: repo
+            .branches
+            .into_iter()
+            .map(|branch| BranchBody { name: branch.name, commit: branch.commit })
+            .collect(),
+        branches_left_out: repo.branches_left_out,
+        num_files: repo.num_files,
+        num_bytes: repo.num_bytes,
+        num_skipped: repo.num_skipped,
+        spread: repo.spread,
+        declared: false,
+        committed_at_ms: repo.committed_at_ms,
+        indexed_at_ms: repo.indexed_at_ms,
+        facts,
+        progress: None,
+    }
+}
+
+fn registered(registration: &Registration) -> KnownRepository {
+    let facts = ax_cluster::registered_facts(registration).with_defaults();
+    let repository = Repository {
+        name: registration.name.clone(),
+        source: ax_model::without_secrets(&registration.source),
+        spread: registration.spread,
+        ..Default::default()
+    };
+    let state = if registration.removed { "removing" } else { "registered" }.to_owned();
+    KnownRepository { state, facts, declared: registration.declared, ..indexed(repository) }
+}
+
+fn annotate(
+    known: &mut KnownRepository,
+    registration: &Registration,
+    progress: Option<&IngestProgress>,
+    root: &Root,
+) {
+    if registration.removed {
+        known.state = "removing".to_owned();
+    }
+    known.declared = registration.declared;
+    known.failing = progress.is_some_and(|progress| !progress.failure.is_empty());
+    known.progress = progress
+        .map(|it| IngestProgress { version: root.encode_token(&it.version), ..it.clone() }.into());
+}

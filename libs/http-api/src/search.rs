@@ -1,0 +1,114 @@
+//! `/api/v1/search` and its stream.
+
+use crate::{CallerContext, chunked_body::Pieces, error::HttpFault, trace::RequestId};
+use ax_api::{error::FaultBody, params::Params, search::SummaryBody};
+use ax_model::Fault;
+use ax_proto::search::{SearchEvent, SearchOptions, SearchRequest, search_event};
+use ax_query_node_search::{
+    json::{encode_file, encode_response},
+    response_budget::Reader,
+};
+use axum::{
+    Extension,
+    body::Body,
+    extract::RawQuery,
+    http::header::CONTENT_TYPE,
+    response::{
+        IntoResponse,
+        sse::{Event, KeepAlive, Sse},
+    },
+};
+use futures::{Stream, StreamExt, stream};
+use std::convert::Infallible;
+
+pub(super) const PARAMETERS: &[&str] = &[
+    "q",
+    "limit",
+    "context",
+    "all",
+    "count",
+    "timeout",
+    "lines",
+    "max_lines",
+    "wait_for",
+    "cache",
+    "explain",
+];
+
+/// The whole answer as JSON.
+pub(super) async fn search(
+    state: CallerContext,
+    Extension(request_id): Extension<RequestId>,
+    RawQuery(raw): RawQuery,
+) -> Result<impl IntoResponse, HttpFault> {
+    let request = request_of(&Params::strict(raw.as_deref(), PARAMETERS)?, request_id)?;
+    let json = encode_response(state.root.search(packed(request)).await?).await?;
+    Ok(([(CONTENT_TYPE, "application/json")], Body::new(Pieces(json))))
+}
+
+/// Sends files as server-sent events, then a summary. All faults are events, too, even those of the request:
+/// a browser's `EventSource` can read a body only with status 200.
+pub(super) async fn search_stream(
+    state: CallerContext,
+    Extension(request_id): Extension<RequestId>,
+    reader: Option<Extension<Reader>>,
+    RawQuery(raw): RawQuery,
+) -> Sse<impl Stream<Item = Result<Event, Infallible>>> {
+    let request = Params::strict(raw.as_deref(), PARAMETERS)
+        .and_then(|params| request_of(&params, request_id));
+    let reader = reader.map(|Extension(reader)| reader).unwrap_or_default();
+    let started = match request {
+        Ok(request) => state.root.search_stream(packed(request), reader).await,
+        Err(fault) => Err(fault),
+    };
+    let events = match started {
+        Ok(events) => events.left_stream(),
+        Err(fault) => stream::iter([Err(fault)]).right_stream(),
+    };
+    Sse::new(events.map(|event| Ok(to_sse(event)))).keep_alive(KeepAlive::default())
+}
+
+/// A search request from its parameters.
+pub fn request_of(params: &Params, id: RequestId) -> Result<SearchRequest, Fault> {
+    let options = SearchOptions {
+        limit: params.number("limit", 1)?,
+        all: params.switch("all")?,
+        context_lines: params.number("context", 0)?,
+        count_only: params.switch("count")?,
+        timeout_ms: u32::try_from(params.duration("timeout")?.as_millis()).unwrap_or(u32::MAX),
+        max_lines_per_file: params.number("lines", 1)?,
+        no_cache: !params.switch_or("cache", true)?,
+        explain: params.switch("explain")?,
+        max_lines: params.number("max_lines", 1)?,
+        signals: false,
+        packed_lines: false,
+    };
+    Ok(SearchRequest {
+        query: params.given("q")?.to_owned(), // the parser refuses an empty one
+        options: Some(options),
+        wait_for: params.text("wait_for").to_owned(),
+        request_id: id.0,
+    })
+}
+
+/// JSON is written from packed lines as they are.
+fn packed(mut request: SearchRequest) -> SearchRequest {
+    request.options.get_or_insert_default().packed_lines = true;
+    request
+}
+
+fn to_sse(event: Result<SearchEvent, Fault>) -> Event {
+    let made = match event.map(|event| event.event) {
+        Ok(Some(search_event::Event::File(file))) => match encode_file(&file) {
+            Ok(json) => Ok(Event::default().event("file").data(json)),
+            Err(fault) => return to_sse(Err(fault)),
+        },
+        Ok(Some(search_event::Event::Summary(summary))) => {
+            Event::default().event("summary").json_data(SummaryBody::from(summary))
+        }
+        Ok(None) => return Event::default().comment("nothing"),
+        Err(fault) => Event::default().event("error").json_data(FaultBody::from(&fault)),
+    };
+    // It fails only for maps whose keys are not strings, and there are none.
+    made.unwrap_or_else(|error| Event::default().event("error").data(error.to_string()))
+}

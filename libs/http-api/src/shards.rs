@@ -1,0 +1,57 @@
+//! `/api/v1/shards`: rebuilds that an operator requests.
+
+use crate::{
+    CallerContext, PathParams, admin::RequestedRebuild, coordination::require_admin,
+    error::HttpFault, path_params::path_shard,
+};
+use ax_api::cluster::{AskedRebuildBody, RebuildsBody};
+use ax_model::{Code, Fault};
+use ax_query_node_auth::Audited;
+use axum::{
+    Json,
+    response::{IntoResponse, Response},
+};
+use http::StatusCode;
+use serde_json::json;
+
+/// Requests the rebuild of one shard.
+pub(super) async fn rebuild_one(
+    state: CallerContext,
+    path: PathParams,
+) -> Result<Response, HttpFault> {
+    let (shard, shards) = (path_shard(&path)?, state.root.sharding().shards);
+    if shard.0 >= shards {
+        let message = format!("there is no shard {shard}; the last one is {}", shards - 1);
+        return Err(Fault::new(Code::BadRequest, message).in_field("shard").into());
+    }
+    let asked = require_admin(&state)?.rebuild(state.root.sharding(), shard).await?;
+    Ok(accepted(vec![asked]))
+}
+
+/// Requests the rebuild of every shard. After a failure, the rebuilds requested so far remain, and another
+/// request does not change them.
+pub(super) async fn rebuild_all(state: CallerContext) -> Result<Response, HttpFault> {
+    let mut asked = Vec::new();
+    for shard in state.root.sharding().all() {
+        asked.push(require_admin(&state)?.rebuild(state.root.sharding(), shard).await?);
+    }
+    Ok(accepted(asked))
+}
+
+fn accepted(asked: Vec<RequestedRebuild>) -> Response {
+    let audited =
+        Audited::with(json!({"shards": asked.iter().map(|it| it.shard.0).collect::<Vec<_>>()}));
+    let shards = asked.into_iter().map(AskedRebuildBody::from).collect();
+    (StatusCode::ACCEPTED, audited, Json(RebuildsBody { shards })).into_response()
+}
+
+impl From<RequestedRebuild> for AskedRebuildBody {
+    fn from(asked: RequestedRebuild) -> Self {
+        Self {
+            shard: asked.shard.0,
+            number: asked.number.0,
+            already: asked.already,
+            stream_positions: asked.stream_positions,
+        }
+    }
+}

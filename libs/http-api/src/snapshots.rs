@@ -1,0 +1,18 @@
+//! `/api/v1/snapshots`. Whatever changes them is a job.
+
+use crate::{CallerContext, HttpFault, PathParams, path_params::path_param};
+use ax_api::snapshots::{SnapshotDetails, SnapshotList};
+use ax_snapshots::report;
+use axum::Json;
+
+pub(super) async fn list(state: CallerContext) -> Result<Json<SnapshotList>, HttpFault> {
+    let (store, snapshots) = &*state.store;
+    Ok(Json(report::list(store, snapshots).await?))
+}
+
+pub(super) async fn show(
+    state: CallerContext,
+    path: PathParams,
+) -> Result<Json<SnapshotDetails>, HttpFault> {
+    Ok(Json(report::show(&state.store.0, path_param(&path, "snapshot")).await?))
+}

@@ -1,0 +1,30 @@
+//! `/api/v1/status` and the replay of quarantined changes.
+
+use crate::{
+    CallerContext, PathParams,
+    coordination::require_admin,
+    error::HttpFault,
+    path_params::{path_number, path_shard},
+};
+use ax_api::status::{ReplayedBody, StatusBody};
+use ax_model::Offset;
+use ax_query_node_auth::Audited;
+use axum::{Json, response::IntoResponse};
+use serde_json::json;
+
+/// The cluster as this node sees it.
+pub(super) async fn status(state: CallerContext) -> Json<StatusBody> {
+    Json(state.status.report().await)
+}
+
+/// Appends a quarantined change again.
+pub(super) async fn replay(
+    state: CallerContext,
+    path: PathParams,
+) -> Result<impl IntoResponse, HttpFault> {
+    let shard = path_shard(&path)?;
+    let offset = Offset(path_number(&path, "offset")?);
+    let version = require_admin(&state)?.replay(state.root.sharding(), shard, offset).await?;
+    let audited = Audited::with(json!({"shard": shard.0, "offset": offset.0}));
+    Ok((audited, Json(ReplayedBody { version: version.to_string() })))
+}

@@ -1,0 +1,244 @@
+//! Reports the state of the cluster as this node sees it, for `/api/v1/status`.
+
+use crate::{
+    quarantine::{QuarantineCache, QuarantinedChanges},
+    readiness::Readiness,
+};
+use ax_api::status::{
+    CoordinationBody, HereBody, ImportBody, MemberBody, NodeBody, PublishedBody, QuarantinedBody,
+    RebuildBody, ShardStatusBody, StatusBody, StoreBody, UsageBody,
+};
+use ax_cluster::{ELECTION_KEY, SCHEDULED_JOB, role_name, shard_key};
+use ax_model::{Code, Fault, Offset, ShardId};
+use ax_query_node_search::{cluster_view::ClusterView, peers::Peers, root::Root, shards::Shards};
+use ax_store::Quarantined;
+use std::{sync::Arc, time::Duration};
+
+/// The status has to come while coordination is away, too.
+const LEADER_WITHIN: Duration = Duration::from_millis(250);
+
+/// Gathers the status.
+pub struct Status {
+    /// This node's id.
+    pub node_id: String,
+    /// For the generation.
+    pub root: Root,
+    /// The shards that it has open.
+    pub shards: Arc<Shards>,
+    /// Members and placement.
+    pub peers: Arc<Peers>,
+    /// The last known records of coordination.
+    pub cluster: Option<Arc<ClusterView>>,
+    /// Whether this node is ready.
+    pub readiness: Arc<Readiness>,
+    /// The cached list of quarantined changes.
+    pub quarantine: QuarantineCache,
+}
+
+/// The message while coordination does not answer.
+fn away_now(fault: Fault) -> String {
+    format!("{fault}: searches go on, what is pushed and registered waits (docs/etcd.md)")
+}
+
+/// The message while the object store does not answer.
+fn store_away(fault: Fault) -> String {
+    format!(
+        "{fault}: searches go on with what the query nodes have on their disks, what is pushed waits"
+    )
+}
+
+/// The message when etcd is full. It does not mention compaction, since the coordinators do that.
+fn full() -> String {
+    let meaning = Code::CoordinationFull.meaning();
+    let fault = Fault::new(Code::CoordinationFull, meaning.trim_end_matches('.'));
+    format!(
+        "{fault}: searching and indexing go on, new repositories and processes that restart wait. Make room with \
+         `etcdctl defrag --cluster`, then type `etcdctl alarm disarm` (docs/etcd.md)"
+    )
+}
+
+impl Status {
+    /// The current status. It never fails: fields that are not known are empty.
+    pub async fn report(&self) -> StatusBody {
+        let why_not = self.readiness.why_not();
+        let QuarantinedChanges { changes, total, unknown, failure } =
+            self.quarantine.list(&self.shards).await;
+        let generation = self.root.sharding().generation;
+        StatusBody {
+            node: NodeBody {
+                id: self.node_id.clone(),
+                version: env!("CARGO_PKG_VERSION").to_owned(),
+                ready: why_not.is_none(),
+                why_not: why_not.map(|fault| fault.message).unwrap_or_default(),
+            },
+            coordination: coordination_body(self.cluster.as_deref()),
+            store: StoreBody { failure: failure.map(store_away).unwrap_or_default() },
+            generation: generation.0,
+            frozen_as_of_ms: self.root.generations().frozen_as_of_ms(generation),
+            snapshot_failure: self.snapshot_failure().unwrap_or_default(),
+            leader: self.leader().await.unwrap_or_default(),
+            members: self.members(),
+            shards: (0..self.shards.len()).map(|shard| self.shard(ShardId(shard))).collect(),
+            repositories: self.repositories(),
+            quarantined: changes.iter().map(quarantined_body).collect(),
+            num_quarantined: total,
+            quarantine_unknown: unknown,
+            unregistered: self
+                .cluster
+                .iter()
+                .flat_map(|view| view.sources.unregistered())
+                .collect(),
+        }
+    }
+
+    fn snapshot_failure(&self) -> Option<String> {
+        let failure = self.cluster.as_ref()?.jobs.rows().get(SCHEDULED_JOB)?.failure.clone()?;
+        Some(format!("{}: {}", failure.code, failure.message))
+    }
+
+    async fn leader(&self) -> Option<String> {
+        let view = self.cluster.as_ref().filter(|view| view.usage.failure().is_none())?;
+        let read = tokio::time::timeout(LEADER_WITHIN, view.cluster.store().get(ELECTION_KEY));
+        let entry = read.await.ok()?.ok()??;
+        Some(String::from_utf8_lossy(&entry.value).into_owned())
+    }
+
+    fn members(&self) -> Vec<MemberBody> {
+        let Some(cluster) = &self.cluster else { return Vec::new() };
+        let rows = cluster.members.rows();
+        let member = |member: &ax_cluster::Member| MemberBody {
+            id: member.id.clone(),
+            role: role_name(member.role()).to_owned(),
+            grpc: member.grpc.clone(),
+            http: member.http.clone(),
+            version: member.version.clone(),
+            started_at_ms: member.started_at_ms,
+            weight: member.weight,
+            draining: member.draining,
+            level: member.level,
+            failure: member.failure.clone(),
+        };
+        rows.values().map(member).collect()
+    }
+
+    fn shard(&self, shard: ShardId) -> ShardStatusBody {
+        let key = shard_key(shard.0);
+        let cluster = self.cluster.as_ref();
+        let assigned = cluster.and_then(|cluster| cluster.assignments.rows().get(&key).cloned());
+        let published = cluster.and_then(|cluster| cluster.published.rows().get(&key).cloned());
+        let assigned = assigned.unwrap_or_default();
+        ShardStatusBody {
+            shard: shard.0,
+            indexer: assigned.indexer,
+            assigned_epoch: assigned.epoch,
+            term: assigned.term,
+            published: published.map(|hint| PublishedBody {
+                manifest_version: hint.version,
+                position: hint.position,
+                epoch: hint.epoch,
+                lag: hint.lag,
+                failure: hint.failure,
+                warning: hint.warning,
+                damaged_segments: hint.damaged_segments,
+                rebuilt: hint.rebuilt,
+                rebuild: hint.rebuild.map(rebuild_body),
+            }),
+            here: self.here(shard),
+            load_failure: self
+                .shards
+                .load_fault(shard)
+                .map(|it| it.to_string())
+                .unwrap_or_default(),
+            replicas: self.peers.candidates(shard).into_iter().map(|peer| peer.id).collect(),
+        }
+    }
+
+    fn here(&self, shard: ShardId) -> Option<HereBody> {
+        let view = self.shards.open_views().into_iter().find(|view| view.shard() == shard)?;
+        let stats = view.snapshot().stats();
+        let manifest = view.head().map(|link| &link.manifest);
+        let (num_unparsed, unparsed_bytes) = view.unparsed();
+        Some(HereBody {
+            manifest_version: view.version().0,
+            position: view.position().0,
+            epoch: view.epoch().0,
+            num_segments: stats.num_segments,
+            live_docs: stats.live_docs,
+            dead_docs: stats.dead_docs,
+            text_bytes: stats.text_bytes,
+            index_bytes: stats.index_bytes,
+            num_unparsed,
+            unparsed_bytes,
+            committed_at_ms: manifest.map_or(0, |manifest| manifest.committed_at_ms),
+            published_at_ms: manifest.map_or(0, |manifest| manifest.created_at_ms),
+        })
+    }
+
+    fn repositories(&self) -> Vec<ImportBody> {
+        let Some(cluster) = &self.cluster else { return Vec::new() };
+        let (registrations, progress) = (cluster.registrations.rows(), cluster.progress.rows());
+        let import = |(name, registration): (&String, &ax_cluster::Registration)| {
+            let progress = progress.get(name).cloned().unwrap_or_default();
+            ImportBody {
+                name: registration.name.clone(),
+                source: ax_model::without_secrets(&registration.source),
+                removing: registration.removed,
+                phase: progress.phase,
+                files_done: progress.files_done,
+                files_total: progress.files_total,
+                bytes_done: progress.bytes_done,
+                remaining_ms: progress.remaining_ms,
+                failure: progress.failure,
+                version: progress.version,
+            }
+        };
+        registrations.iter().map(import).collect()
+    }
+}
+
+fn coordination_body(cluster: Option<&ClusterView>) -> CoordinationBody {
+    let usage = cluster.and_then(|cluster| cluster.usage.last());
+    let away = cluster.and_then(|cluster| cluster.usage.failure());
+    let failure = match away {
+        Some(error) => away_now(Fault::new(error.code(), error.to_string())),
+        None if usage.is_some_and(|usage| usage.is_full) => full(),
+        None => String::new(),
+    };
+    let kept = cluster.and_then(|cluster| cluster.kept.rows().values().next().copied());
+    let kept = kept.unwrap_or_default();
+    CoordinationBody {
+        configured: cluster.is_some(),
+        seen: cluster.is_some_and(|cluster| cluster.members.is_loaded()),
+        usage: usage.map(|usage| UsageBody {
+            bytes: usage.num_bytes,
+            used_bytes: usage.used_bytes,
+            quota_bytes: usage.quota_bytes,
+        }),
+        failure,
+        missing: kept.missing,
+        restored: kept.restored,
+        restored_at_ms: kept.restored_at_ms,
+    }
+}
+
+fn rebuild_body(progress: ax_cluster::RebuildProgress) -> RebuildBody {
+    RebuildBody {
+        number: progress.number,
+        position: progress.position,
+        target: progress.target,
+        percent: ax_model::percent(Offset(progress.position), Offset(progress.target)),
+        began_at_ms: progress.began_at_ms,
+        reason: progress.reason,
+    }
+}
+
+fn quarantined_body(change: &Quarantined) -> QuarantinedBody {
+    QuarantinedBody {
+        shard: change.shard.0,
+        offset: change.offset.0,
+        code: change.code.clone(),
+        reason: change.reason.clone(),
+        key: String::from_utf8_lossy(&change.key).replace('\0', ":"),
+        at_ms: change.at_ms,
+    }
+}

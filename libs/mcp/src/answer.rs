@@ -1,0 +1,206 @@
+//! The form of all answers: a first line that tells the whole truth, notes, and as many entries as fit.
+
+use ax_model::{Code, Fault};
+use ax_proto::search::Missing;
+use ax_query_node_search::root::Root;
+use std::fmt::Write as _;
+
+/// Tokenizers take three to four bytes of code for a token.
+const BYTES_PER_TOKEN: usize = 3;
+const DEFAULT_TOKENS: usize = 4_000;
+const MIN_TOKENS: usize = 300;
+/// Clients refuse answers from 25,000.
+const MAX_TOKENS: usize = 20_000;
+/// Room for the words of the first line, but for its totals and its cursor.
+const HEAD_BYTES: usize = 150;
+/// Most entries of a page.
+const MAX_LIMIT: usize = 1_000;
+
+/// One thing that was found.
+#[derive(Debug, Default)]
+pub(super) struct Entry {
+    /// Stands once above entries that follow one another, as their repository does.
+    pub(super) heading: String,
+    /// Its texts, each shorter than the one before. The last tells it from all other entries.
+    pub(super) forms: Vec<String>,
+}
+
+impl Entry {
+    pub(super) fn plain(text: String) -> Self {
+        Self { heading: String::new(), forms: vec![text] }
+    }
+
+    fn form(&self, stage: usize) -> &str {
+        self.forms.get(stage).or(self.forms.last()).map_or("", String::as_str)
+    }
+}
+
+/// What a tool found.
+#[derive(Debug, Default)]
+pub(super) struct Answer {
+    /// As in `37 lines in 12 files`.
+    pub(super) totals: String,
+    /// What an entry is, as in `files`.
+    pub(super) unit: &'static str,
+    /// Entries of earlier pages.
+    pub(super) before: usize,
+    pub(super) entries: Vec<Entry>,
+    /// There are more after these.
+    pub(super) more: bool,
+    /// Entries do not show all that they count.
+    pub(super) is_excerpt: bool,
+    pub(super) missing: Vec<Missing>,
+    pub(super) notes: Vec<String>,
+}
+
+/// Where a page begins: the number of entries before it, and a mark by which the tool knows the place. It counts for one
+/// set of readable repositories.
+#[derive(Debug, Default)]
+pub(super) struct Cursor {
+    /// Names the set.
+    prefix: String,
+    pub(super) before: usize,
+    pub(super) mark: String,
+}
+
+impl Cursor {
+    pub(super) fn read(text: &str, root: &Root) -> Result<Self, Fault> {
+        let prefix = root.cursor_prefix();
+        let (start, mark) = text.split_once(':').unwrap_or((text, ""));
+        let (of_set, before) = start.split_at(start.find('.').map_or(0, |dot| dot + 1));
+        match before.parse::<u32>() {
+            _ if text.is_empty() => Ok(Self { prefix, ..Self::default() }),
+            Ok(_) if of_set != prefix => Err(Fault::new(
+                Code::BadRequest,
+                "the repositories that you may read have changed since this cursor",
+            )
+            .hint("begin again without a cursor")),
+            Ok(before) => Ok(Self { prefix, before: before as usize, mark: mark.to_owned() }),
+            Err(_) => Err(Fault::new(Code::BadRequest, "that is no cursor")
+                .hint("take it from the first line of the last answer, or leave it out")),
+        }
+    }
+}
+
+impl Answer {
+    /// The text of one page of a ranked list, whose entries are given from its start. The mark of a cursor is a hash of
+    /// those before it, which tells when the list has changed.
+    pub(super) fn ranked(mut self, cursor: &Cursor, limit: usize, max_tokens: usize) -> String {
+        let mut marks = vec![0];
+        for (at, entry) in self.entries.iter().enumerate() {
+            let name = [&entry.heading, entry.form(usize::MAX)].concat();
+            marks.push(xxhash_rust::xxh3::xxh3_64_with_seed(name.as_bytes(), marks[at]));
+        }
+        let mark = |at: usize| format!("{:06x}", marks[at] >> 40);
+        let before = cursor.before.min(self.entries.len());
+        if !cursor.mark.is_empty() && cursor.mark != mark(before) {
+            let note = "Results or arguments have changed since the last page: \
+                some may be repeated or missed. Begin again without a cursor to be sure.";
+            self.notes.insert(0, note.to_owned());
+        }
+        if cursor.before > before {
+            self.notes.push("The cursor is past the end.".to_owned());
+        }
+        self.entries.drain(..before);
+        Self { before, ..self }.text(cursor, limit, max_tokens, |shown| mark(before + shown))
+    }
+
+    /// The first `limit` entries in the longest form in which all fit, else as many as fit in the shortest. `mark`
+    /// makes that of the cursor after so many of them.
+    pub(super) fn text(
+        mut self,
+        cursor: &Cursor,
+        limit: usize,
+        max_tokens: usize,
+        mark: impl Fn(usize) -> String,
+    ) -> String {
+        self.more |= self.entries.len() > limit;
+        self.entries.truncate(limit);
+        let max_bytes = max_bytes(max_tokens);
+        let notes = cut(&self.notes(), max_bytes / 2);
+        let longest_mark =
+            (1..=self.entries.len()).map(|shown| mark(shown).len()).max().unwrap_or(0)
+                + cursor.prefix.len();
+        let room =
+            max_bytes.saturating_sub(HEAD_BYTES + self.totals.len() + longest_mark + notes.len());
+        let stages = self.entries.iter().map(|entry| entry.forms.len()).max().unwrap_or(1);
+        let stage = (0..stages)
+            .find(|stage| self.body(*stage, room).1 == self.entries.len())
+            .unwrap_or(stages - 1);
+        let (body, shown, is_cut) = match (self.body(stage, room), self.entries.first()) {
+            ((_, 0), Some(first)) => (format!("\n{}", cut(first.form(stage), room)), 1, true),
+            ((body, shown), _) => (body, shown, stage > 0),
+        };
+        let more = self.more || shown < self.entries.len();
+        let is_all = !more && !is_cut && !self.is_excerpt && self.missing.is_empty();
+        let mut head = self.totals;
+        if shown > 0 && (more || self.before > 0) {
+            let _ =
+                write!(head, "; {} {}-{} shown", self.unit, self.before + 1, self.before + shown);
+        }
+        head += if is_cut { "; shortened to fit max_tokens" } else { "" };
+        head += if is_all { "; complete=yes" } else { "; complete=no" };
+        match shown {
+            _ if !more => {}
+            0 => head += "; narrow the search to reach the rest",
+            _ => {
+                head +=
+                    &format!("; cursor={}{}:{}", cursor.prefix, self.before + shown, mark(shown))
+            }
+        }
+        format!("{}{notes}{body}", head.trim_end_matches(':'))
+    }
+
+    fn notes(&self) -> String {
+        let missing = self.missing.first().map(|it| {
+            format!(
+                "A part of the index is missing here; ask again later. {}: {}",
+                it.code, it.reason
+            )
+        });
+        missing.iter().chain(&self.notes).map(|note| format!("\nnote: {note}")).collect()
+    }
+
+    /// The entries that fit, and their number.
+    fn body(&self, stage: usize, room: usize) -> (String, usize) {
+        let (mut body, mut heading) = (String::new(), "");
+        for (shown, entry) in self.entries.iter().enumerate() {
+            let len = body.len();
+            if std::mem::replace(&mut heading, &entry.heading) != entry.heading {
+                body.extend(["\n# ", heading]);
+            }
+            body.extend(["\n", entry.form(stage)]);
+            if body.len() > room {
+                body.truncate(len);
+                return (body, shown);
+            }
+        }
+        (body, self.entries.len())
+    }
+}
+
+pub(super) fn max_bytes(max_tokens: usize) -> usize {
+    let tokens = if max_tokens == 0 { DEFAULT_TOKENS } else { max_tokens };
+    tokens.clamp(MIN_TOKENS, MAX_TOKENS) * BYTES_PER_TOKEN
+}
+
+/// The entries of a page.
+pub(super) fn limit_or(wanted: usize, default: usize) -> usize {
+    if wanted == 0 { default } else { wanted.min(MAX_LIMIT) }
+}
+
+/// As in `at least 3 files`.
+pub(super) fn counted(number: u64, noun: &str, is_exact: bool) -> String {
+    format!(
+        "{}{number} {noun}{}",
+        if is_exact { "" } else { "at least " },
+        if number == 1 { "" } else { "s" }
+    )
+}
+
+pub(super) fn cut(text: &str, max_bytes: usize) -> String {
+    match text.len() > max_bytes {
+        true => format!("{}…", &text[..text.floor_char_boundary(max_bytes)]),
+        false => text.to_owned(),
+    }
+}

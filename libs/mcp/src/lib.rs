@@ -1,0 +1,182 @@
+//! `/mcp`: five tools for agents, by the Model Context Protocol. `docs/agents.md` describes them for users.
+//!
+//! Nothing is kept between two requests, so that any node answers any call. Each tool has a file with its arguments.
+
+mod answer;
+mod find_symbol;
+mod list_files;
+mod list_repos;
+mod read_file;
+mod scope;
+mod search_code;
+
+use async_trait::async_trait;
+use ax_access::Scope;
+use ax_model::{Code, Fault};
+use ax_query_node_http::{CallerContext, HttpState, needing};
+use axum::{
+    Router,
+    routing::{MethodFilter, on_service},
+};
+use http::{Extensions, request::Parts};
+use rmcp::{
+    ErrorData, RoleServer, ServerHandler,
+    model::{
+        CacheScope, CallToolRequestParams, CallToolResponse, CallToolResult, ContentBlock,
+        Implementation, JsonObject, ListToolsResult, PaginatedRequestParams, ServerCapabilities,
+        ServerConfig, Tool, ToolAnnotations,
+    },
+    service::RequestContext,
+    transport::streamable_http_server::{
+        StreamableHttpServerConfig, StreamableHttpService, session::never::NeverSessionManager,
+    },
+};
+use schemars::{JsonSchema, generate::SchemaSettings};
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+use std::sync::{Arc, LazyLock};
+
+/// Largest request: a query of 64 KiB, escaped.
+const MAX_BODY_BYTES: usize = 256 << 10;
+/// How long a client may keep the list of tools, which changes with an upgrade only.
+const TOOLS_TTL_MS: u64 = 600_000;
+/// Most bytes of an error, which may quote an argument.
+const MAX_ERROR_BYTES: usize = 600;
+
+const INSTRUCTIONS: &str = "Searches and reads the code of all indexed repositories. The first line of each answer has \
+    the totals, and says whether that is all. If it names a cursor, repeat the call with it for the rest.";
+
+static TOOLS: LazyLock<[Tool; 5]> = LazyLock::new(|| {
+    [
+        tool::<search_code::Arguments>("search_code"),
+        tool::<read_file::Arguments>("read_file"),
+        tool::<find_symbol::Arguments>("find_symbol"),
+        tool::<list_files::Arguments>("list_files"),
+        tool::<list_repos::Arguments>("list_repos"),
+    ]
+});
+
+/// Runs the tools: a node itself, or a client that asks one.
+#[async_trait]
+pub trait Tools: Send + Sync + 'static {
+    /// The text for the agent: an answer, or what is wrong. Over HTTP, `of_request` says who has asked.
+    async fn call(
+        &self,
+        name: &str,
+        arguments: Value,
+        of_request: &Extensions,
+    ) -> Result<String, String>;
+}
+
+/// The protocol's server, for any transport.
+#[derive(Clone)]
+pub struct Server(pub Arc<dyn Tools>);
+
+/// The route. A node does not know the names of its load balancers, so that any `Host` is taken. What keeps the pages
+/// of other sites out, also by a name that they point here, is that browsers send `Origin` with each `POST`.
+pub fn routes(state: HttpState, origins: &[String]) -> Router<HttpState> {
+    let config = StreamableHttpServerConfig::default()
+        .disable_allowed_hosts()
+        .with_allowed_origins(origins.to_vec())
+        .enforce_origin_validation()
+        .with_legacy_session_mode(false)
+        .with_json_response(true)
+        .with_max_request_body_bytes(MAX_BODY_BYTES);
+    let (server, sessions) =
+        (Server(Arc::new(state.clone())), Arc::new(NeverSessionManager::default()));
+    let service = StreamableHttpService::new(move || Ok(server.clone()), sessions, config);
+    let methods = MethodFilter::GET.or(MethodFilter::POST).or(MethodFilter::DELETE);
+    Router::new().route("/mcp", needing(on_service(methods, service), &state, Scope::Search))
+}
+
+impl ServerHandler for Server {
+    fn get_info(&self) -> ServerConfig {
+        ServerConfig::new(ServerCapabilities::builder().enable_tools().build())
+            .with_server_info(Implementation::new("automatosx", env!("CARGO_PKG_VERSION")))
+            .with_instructions(INSTRUCTIONS)
+    }
+
+    async fn list_tools(
+        &self,
+        _: Option<PaginatedRequestParams>,
+        _: RequestContext<RoleServer>,
+    ) -> Result<ListToolsResult, ErrorData> {
+        Ok(ListToolsResult::with_all_items(TOOLS.to_vec())
+            .with_ttl_ms(TOOLS_TTL_MS)
+            .with_cache_scope(CacheScope::Public))
+    }
+
+    async fn call_tool(
+        &self,
+        request: CallToolRequestParams,
+        context: RequestContext<RoleServer>,
+    ) -> Result<CallToolResponse, ErrorData> {
+        if TOOLS.iter().all(|tool| tool.name != request.name) {
+            return Err(ErrorData::invalid_params("there is no such tool", None));
+        }
+        let mut arguments = request.arguments.unwrap_or_default();
+        arguments.retain(|_, value| !value.is_null()); // some clients name what they leave out
+        let of_request =
+            context.extensions.get::<Parts>().map(|it| it.extensions.clone()).unwrap_or_default();
+        let call = context.ct.run_until_cancelled(self.0.call(
+            &request.name,
+            arguments.into(),
+            &of_request,
+        ));
+        Ok(match call.await.unwrap_or_else(|| Err("cancelled".to_owned())) {
+            Ok(text) => CallToolResult::success(vec![ContentBlock::text(text)]).into(),
+            Err(text) => CallToolResult::error(vec![ContentBlock::text(text)]).into(),
+        })
+    }
+}
+
+#[async_trait]
+impl Tools for HttpState {
+    async fn call(
+        &self,
+        name: &str,
+        arguments: Value,
+        of_request: &Extensions,
+    ) -> Result<String, String> {
+        let state = &CallerContext::of(self, of_request).map_err(|fault| told(&fault))?;
+        let answer = match name {
+            "search_code" => search_code::run(state, read(arguments)?).await,
+            "read_file" => read_file::run(state, read(arguments)?).await,
+            "find_symbol" => find_symbol::run(state, read(arguments)?).await,
+            "list_files" => list_files::run(state, read(arguments)?).await,
+            "list_repos" => list_repos::run(state, read(arguments)?).await,
+            _ => Err(Fault::new(Code::NotFound, "there is no such tool")),
+        };
+        answer.map_err(|fault| told(&fault))
+    }
+}
+
+fn read<T: DeserializeOwned>(arguments: Value) -> Result<T, String> {
+    serde_path_to_error::deserialize(arguments)
+        .map_err(|error| told(&Fault::new(Code::BadRequest, error.to_string())))
+}
+
+fn told(fault: &Fault) -> String {
+    answer::cut(
+        format!("{}: {}\n{}", fault.code, fault.message, fault.hint).trim_end(),
+        MAX_ERROR_BYTES,
+    )
+}
+
+/// The documentation of the arguments' type describes the tool. Schemas are flat, since some models follow no
+/// references.
+fn tool<T: JsonSchema>(name: &'static str) -> Tool {
+    let settings = SchemaSettings::draft2020_12().with(|it| it.inline_subschemas = true);
+    let schema = settings.into_generator().into_root_schema_for::<T>();
+    let mut schema: JsonObject = schema.as_object().cloned().unwrap_or_default();
+    let description = schema["description"].as_str().unwrap_or_default().replace('\n', " ");
+    schema.retain(|key, _| !["$schema", "title", "description"].contains(&key.as_str()));
+    let properties = schema.get_mut("properties").and_then(Value::as_object_mut);
+    for property in
+        properties.into_iter().flat_map(|all| all.values_mut()).filter_map(Value::as_object_mut)
+    {
+        property.retain(|key, _| !["default", "format", "minimum"].contains(&key.as_str()));
+    }
+    Tool::new(name, description, schema)
+        .annotate(ToolAnnotations::new().read_only(true).open_world(false))
+}

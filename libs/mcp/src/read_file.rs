@@ -1,0 +1,104 @@
+//! The tool `read_file`.
+
+use crate::{
+    answer::{Answer, Cursor, Entry, counted, max_bytes},
+    scope::{Scope, from_root},
+};
+use ax_model::{Code, Fault};
+use ax_proto::search::PathQuestion;
+use ax_query_node_http::{HttpState, repo_of};
+use ax_query_node_search::root::Root;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+/// Reads a file, or some of its lines, with their numbers.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Arguments {
+    /// The repository.
+    repo: String,
+    /// From the root of the repository.
+    path: String,
+    /// Default: the default branch.
+    #[serde(default)]
+    branch: String,
+    /// From 1.
+    #[serde(default)]
+    start_line: usize,
+    /// The last line to read.
+    #[serde(default)]
+    end_line: usize,
+    /// Size of the answer; default 4000.
+    #[serde(default)]
+    max_tokens: usize,
+    /// From the last answer, to go on.
+    #[serde(default)]
+    cursor: String,
+}
+
+pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fault> {
+    let (scope, cursor) = (
+        Scope::of_one(state, &args.repo, &args.branch).await?,
+        Cursor::read(&args.cursor, &state.root)?,
+    );
+    let path = from_root(&args.path);
+    let file = match state.root.file(&repo_of(&scope.repo)?, &path, &scope.branch, "").await {
+        Err(fault) if fault.code == Code::UnknownFile => {
+            return Err(fault.hint(near(&state.root, scope, &path).await));
+        }
+        file => file?,
+    };
+    if !file.skipped.is_empty() {
+        let message = format!(
+            "the file has {} bytes, and its text is left out: {}",
+            file.num_bytes, file.skipped
+        );
+        return Err(Fault::new(Code::UnknownFile, message));
+    }
+    let (text, mark) =
+        (String::from_utf8_lossy(&file.text), file.blob.get(..6).unwrap_or_default());
+    let (total, before) =
+        (text.lines().count(), cursor.before.max(args.start_line.saturating_sub(1)));
+    let end = if args.end_line == 0 { total } else { args.end_line.min(total) };
+    let most = max_bytes(args.max_tokens); // no line is shorter than a byte
+    let lines = (1..).zip(text.lines()).take(end).skip(before).take(most);
+    let entries: Vec<_> =
+        lines.map(|(number, line)| Entry::plain(format!("{number}: {line}"))).collect();
+    let notes = [
+        (entries.is_empty() && total > 0, "No line is between start_line and end_line."),
+        (
+            !cursor.mark.is_empty() && cursor.mark != mark,
+            "The file has changed since the last page.",
+        ),
+    ];
+    let branch = if scope.branch.is_empty() { file.branches.first() } else { Some(&scope.branch) };
+    let on = branch.map(|branch| format!(" on {branch}")).unwrap_or_default();
+    let asked = if end < total { format!(", asked for up to {end}") } else { String::new() };
+    let stale =
+        ax_query_node_search::root::describe_stale(&state.root.stale_sources_of(&scope.repo));
+    let answer = Answer {
+        totals: format!("{}{on}{asked}", counted(total as u64, "line", true)),
+        unit: "lines",
+        before,
+        entries,
+        missing: file.answer.into_iter().filter_map(|it| it.stale).collect(),
+        notes: notes
+            .iter()
+            .filter(|note| note.0)
+            .map(|note| note.1.to_owned())
+            .chain(stale)
+            .collect(),
+        ..Answer::default()
+    };
+    Ok(answer.text(&cursor, usize::MAX, args.max_tokens, |_| mark.to_owned()))
+}
+
+/// Files of a like name.
+async fn near(root: &Root, Scope { repo, branch }: Scope, path: &str) -> String {
+    let letters = path.rsplit('/').next().unwrap_or_default().to_owned();
+    let found =
+        root.paths(PathQuestion { repo, branch, letters, limit: 3, ..Default::default() }).await;
+    let near: String =
+        found.iter().flat_map(|it| &it.found).map(|it| format!("{}? ", it.path)).collect();
+    format!("{near}list_files shows what a folder has")
+}

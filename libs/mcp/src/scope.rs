@@ -1,0 +1,165 @@
+//! Where a tool looks, and why nothing is there: agents take a silent empty answer for "does not exist".
+
+use ax_model::{Code, Fault, RepoName};
+use ax_proto::search::{Repository, SearchOptions};
+use ax_query::{Atom, Expr, Matcher, Query};
+use ax_query_node_http::HttpState;
+use ax_query_node_search::root::Root;
+
+/// Names that a message lists.
+const NAMED: usize = 5;
+/// Files without text that are looked through.
+const MOST_SKIPPED: u32 = 5_000;
+
+/// A repository or all, and a branch.
+#[derive(Debug)]
+pub(super) struct Scope {
+    /// Its whole name; empty for all.
+    pub(super) repo: String,
+    /// Empty for the default one, `*` for all.
+    pub(super) branch: String,
+}
+
+impl Scope {
+    /// Fails if the index does not have them, with what it has.
+    pub(super) async fn of(state: &HttpState, repo: &str, branch: &str) -> Result<Self, Fault> {
+        let branch = branch.trim().trim_start_matches("refs/heads/").trim_start_matches("origin/");
+        let branch = if branch == "HEAD" { "" } else { branch }.to_owned();
+        if repo.trim().is_empty() {
+            return Ok(Self { repo: String::new(), branch });
+        }
+        let repo = repository(state, repo.trim()).await?;
+        let indexed: Vec<&str> = repo.branches.iter().map(|it| it.name.as_str()).collect();
+        if matches!(branch.as_str(), "" | "*") || indexed.contains(&branch.as_str()) {
+            return Ok(Self { repo: repo.name, branch });
+        }
+        let message = match repo.branches_left_out.contains(&branch) {
+            true => format!("the branch `{branch}` of {} is there, but not indexed", repo.name),
+            false => {
+                format!("{} has no branch `{branch}`; tags and commits are not indexed", repo.name)
+            }
+        };
+        Err(Fault::new(Code::UnknownFile, message).hint(format!("indexed: {}", indexed.join(", "))))
+    }
+
+    /// The same for a tool that needs one repository and one branch.
+    pub(super) async fn of_one(state: &HttpState, repo: &str, branch: &str) -> Result<Self, Fault> {
+        if repo.trim().is_empty() || branch.trim() == "*" {
+            return Err(Fault::new(Code::BadRequest, "name one repository and at most one branch")
+                .hint("list_repos has their names"));
+        }
+        Self::of(state, repo, branch).await
+    }
+
+    /// The conditions for this, a path and a language, each with the name of its argument.
+    pub(super) fn filters(
+        &self,
+        path: &str,
+        language: &str,
+    ) -> Result<Vec<(&'static str, Atom)>, Fault> {
+        let branch =
+            if self.branch.is_empty() { Matcher::head() } else { Matcher::whole(&self.branch) };
+        let all = [
+            ("repo", !self.repo.is_empty(), Matcher::whole(&self.repo).map(Atom::Repo)),
+            ("branch", self.branch != "*", branch.map(Atom::Branch)),
+            (
+                "path",
+                !from_root(path).is_empty(),
+                Matcher::path(&path.trim().replace('\\', "/")).map(Atom::File),
+            ),
+            ("language", !language.is_empty(), Some(Atom::language(language))),
+        ];
+        let too_long = |name| Fault::new(Code::QueryTooLarge, format!("`{name}` is too long"));
+        let given = all.into_iter().filter(|(_, is_given, _)| *is_given);
+        given.map(|(name, _, atom)| Ok((name, atom.ok_or_else(|| too_long(name))?))).collect()
+    }
+
+    /// The heading of results: the repository, with their branches where all are searched.
+    pub(super) fn heading(&self, repo: &str, branches: &[String]) -> String {
+        match self.branch == "*" && !branches.is_empty() {
+            true => format!("{repo} ({})", branches.join(", ")),
+            false => repo.to_owned(),
+        }
+    }
+}
+
+/// Names the first filter that leaves no file, or else the files among those left whose text is not indexed.
+pub(super) async fn why_nothing(root: &Root, filters: &[(&'static str, Atom)]) -> Option<String> {
+    let files = async |filters: &[(&str, Atom)]| {
+        let all = Expr::all(filters.iter().map(|(_, atom)| Expr::Atom(atom.clone())));
+        let mut query =
+            Query::of(all.or_else(|| Matcher::head().map(Atom::Branch).map(Expr::Atom))?);
+        query.shape.sort = ax_query::Sort::Size;
+        let found = root
+            .search_auxiliary(query, SearchOptions { limit: 50, ..Default::default() })
+            .await
+            .ok()?;
+        (!found.summary?.partial).then_some(found.files)
+    };
+    for (at, (name, _)) in filters.iter().enumerate() {
+        if files(&filters[..=at]).await?.is_empty() {
+            return Some(format!(
+                "No file matches `{name}`, so nothing was searched. list_repos and list_files show what is there."
+            ));
+        }
+    }
+    // What was left out as too large is among the largest.
+    let largest = files(filters).await?;
+    let mut repos: Vec<&str> = largest.iter().map(|file| file.repo.as_str()).collect();
+    repos.dedup();
+    let mut named = std::collections::BTreeSet::new();
+    for repo in repos.into_iter().take(NAMED) {
+        let skipped =
+            root.skipped(&RepoName::new(repo).ok()?, "", MOST_SKIPPED).await.ok()?.skipped;
+        let is_searched =
+            |path: &str| largest.iter().any(|file| file.repo == repo && file.path == path);
+        let matters =
+            |reason: &str| largest.len() <= NAMED || !matches!(reason, "binary" | "symlink");
+        let skipped = skipped.iter().filter(|it| matters(&it.reason) && is_searched(&it.path));
+        named.extend(skipped.map(|it| format!("{repo}:{} ({})", it.path, it.reason)));
+    }
+    let named: Vec<String> = named.into_iter().take(NAMED).collect();
+    (!named.is_empty()).then(|| {
+        format!("Some files are not searched, since their text is left out: {}", named.join(", "))
+    })
+}
+
+/// A path as the index has it.
+pub(super) fn from_root(path: &str) -> String {
+    let parts: Vec<&str> =
+        path.trim().split(['/', '\\']).filter(|part| !matches!(*part, "" | ".")).collect();
+    parts.join("/")
+}
+
+/// The repository of that name or address, or the only one whose name ends so.
+async fn repository(state: &HttpState, name: &str) -> Result<Repository, Fault> {
+    if let Ok(name) = RepoName::new(name)
+        && let Some(found) = state.root.repository(&name).await?
+    {
+        return Ok(found);
+    }
+    if state.root.may_read(name)
+        && state.cluster.as_ref().is_some_and(|it| it.registrations.rows().contains_key(name))
+    {
+        return Err(Fault::new(
+            Code::UnknownRepository,
+            format!("`{name}` is registered, but not indexed yet"),
+        ));
+    }
+    let all = state.root.all_repositories().await?.repositories;
+    let end =
+        name.rsplit("://").next().unwrap_or(name).trim_start_matches("git@").replace(':', "/");
+    let end = format!("/{}", end.trim_end_matches('/').trim_end_matches(".git").to_lowercase());
+    let mut near: Vec<&Repository> =
+        all.iter().filter(|it| format!("/{}", it.name.to_lowercase()).ends_with(&end)).collect();
+    if let [only] = near[..] {
+        return Ok(only.clone());
+    }
+    if near.is_empty() {
+        let last = end.rsplit('/').next().unwrap_or_default();
+        near.extend(all.iter().filter(|it| it.name.to_lowercase().contains(last)));
+    }
+    let near: String = near.iter().take(NAMED).map(|it| format!("{}? ", it.name)).collect();
+    Err(Fault::new(Code::UnknownRepository, format!("there is no repository `{name}`"))
+        .hint(format!("{near}list_repos has all names")))
+}

@@ -1,0 +1,116 @@
+//! `ax plugin debug`: replays a fixture, or the calls that a server has made of a plugin on trial.
+
+use crate::{
+    fixture::{self, Fixture},
+    of_file,
+    project::{Loaded, ProjectArgs},
+};
+use ax_client::{ApiError, Client};
+use ax_common::format_bytes;
+use ax_plugins::{
+    api::GET_TRIAL,
+    sandbox::{Run, Step},
+};
+use ax_terminal::out::{line, visible};
+use clap::Args;
+use serde_json::{Value, json};
+use std::{path::PathBuf, process::ExitCode};
+
+/// Characters that are shown of one text.
+const SHOWN: usize = 300;
+
+#[derive(Debug, Args)]
+pub(super) struct DebugArgs {
+    /// Fixtures or recorded calls; by default tests/*.json.
+    calls: Vec<PathBuf>,
+    /// Fetch the last calls of `ax plugin dev` from the server into target/calls, and replay those.
+    #[arg(long, conflicts_with = "calls")]
+    live: bool,
+    /// Wait for Enter after each step.
+    #[arg(long)]
+    step: bool,
+    #[command(flatten)]
+    project: ProjectArgs,
+}
+
+pub(super) async fn run(args: &DebugArgs, server: &str, json: bool) -> Result<ExitCode, ApiError> {
+    let (plugin, folder) = (args.project.load().await?, &args.project.folder);
+    let paths = if args.live {
+        fetch(&plugin, args, server).await?
+    } else {
+        fixture::paths(&args.calls, folder)?
+    };
+    let mut has_problem = false;
+    for path in paths {
+        let fixture = Fixture::read(&path, &plugin)?;
+        let run = fixture.call(&plugin, &fixture.input, false);
+        let problem = fixture.problem(&run);
+        has_problem |= problem.is_some();
+        if json {
+            line(
+                json!({"call": path, "input": fixture.input, "host": run.steps, "output": run.output.ok(), "fuel": run.fuel, "problem": problem}),
+            );
+            continue;
+        }
+        line(format!("== {}", path.display()));
+        print(&fixture, &run, args.step);
+        line(visible(&problem.map_or("as expected".to_owned(), |it| format!("FAILED: {it}"))));
+    }
+    Ok(ExitCode::from(u8::from(has_problem)))
+}
+
+async fn fetch(plugin: &Loaded, args: &DebugArgs, server: &str) -> Result<Vec<PathBuf>, ApiError> {
+    let answer = Client::new(server)?.call(GET_TRIAL, [&plugin.manifest.name]).send().await?;
+    let mut paths = Vec::new();
+    for (place, call) in answer.calls.iter().enumerate() {
+        let path = args.project.folder.join(format!("target/calls/{:02}.json", place + 1));
+        serde_json::from_value::<Fixture>(call.clone()).map_err(of_file(&path))?.write(&path)?;
+        paths.push(path);
+    }
+    eprintln!("{} calls are in target/calls. Copy one to tests, and it is a fixture.", paths.len());
+    Ok(paths)
+}
+
+fn print(fixture: &Fixture, run: &Run, waits: bool) {
+    let show = |title: String, mut value: Value| {
+        shorten(&mut value);
+        format!("{title} {value:#}").lines().map(visible).for_each(line);
+        if waits {
+            let _ = std::io::stdin().read_line(&mut String::new()); // without a terminal it goes on
+        }
+    };
+    show("input".to_owned(), json!(fixture.input));
+    for Step { call, argument, answer, error, fuel } in &run.steps {
+        match (error, answer) {
+            (Some(error), _) => {
+                show(format!("at fuel {fuel}: {call} {argument} failed:"), json!(error))
+            }
+            _ if *call == ax_plugins::Capability::Log => {
+                show(format!("at fuel {fuel}: log"), argument.clone())
+            }
+            (None, answer) => {
+                show(format!("at fuel {fuel}: {call} {argument} gave"), answer.clone())
+            }
+        }
+    }
+    if let Ok(output) = &run.output {
+        show("output".to_owned(), json!(output));
+    }
+    line(format!(
+        "{} fuel, {:.2?}, {} of memory",
+        run.fuel,
+        run.took,
+        format_bytes(run.memory_bytes)
+    ));
+}
+
+fn shorten(value: &mut Value) {
+    match value {
+        Value::String(text) if text.chars().nth(SHOWN).is_some() => {
+            *text = format!("{text:.SHOWN$}… ({} bytes)", text.len())
+        }
+        Value::Array(all) => all.iter_mut().for_each(shorten),
+        Value::Object(all) => all.values_mut().for_each(shorten),
+        _ => {}
+    }
+}

@@ -1,0 +1,200 @@
+//! The commands that change the catalogue. Each waits until every process has the change.
+
+use crate::{list, publish, setting};
+use ax_client::{ApiError, Client};
+use ax_model::{Code, Fault};
+use ax_plugins::{
+    Capability, Change, Install, Review, World,
+    api::{CHANGE_PLUGIN, END_TRIAL, PluginBody},
+};
+use ax_terminal::out::{line, visible};
+use clap::Args;
+use serde_json::json;
+use std::{
+    collections::BTreeSet,
+    time::{Duration, Instant},
+};
+
+const LOOK_EVERY: Duration = Duration::from_millis(250);
+/// It says who it waits for after this, and again each time that it has waited twice as long.
+const SAY_AFTER: Duration = Duration::from_secs(4);
+/// More than the default policy gives a compilation.
+const GIVE_UP_AFTER: Duration = Duration::from_secs(660);
+
+#[derive(Debug, Args)]
+pub(super) struct NameArgs {
+    /// The plugin.
+    name: String,
+    /// Do not wait until every process has the change.
+    #[arg(long)]
+    no_wait: bool,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct InstallArgs {
+    /// The plugin, as NAME, NAME@VERSION or oci://HOST/NAME:VERSION.
+    plugin: String,
+    /// The capabilities that it gets, of log, config, search and http; or `none`.
+    #[arg(long, value_name = "LIST", value_parser = grants)]
+    grant: Option<BTreeSet<Capability>>,
+    /// A setting; may be repeated.
+    #[arg(long = "set", value_name = "KEY=VALUE", value_parser = setting)]
+    settings: Vec<(String, String)>,
+    /// Do not wait until every process has the change.
+    #[arg(long)]
+    no_wait: bool,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct YankArgs {
+    /// The release.
+    #[arg(value_name = "NAME@VERSION", value_parser = release)]
+    release: (String, String),
+    /// Let it be installed again.
+    #[arg(long)]
+    undo: bool,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct ReviewArgs {
+    /// The release.
+    #[arg(value_name = "NAME@VERSION", value_parser = release)]
+    release: (String, String),
+    /// `approved`, `rejected` or `unreviewed`. A rejected release stops running.
+    #[arg(value_parser = |text: &str| serde_json::from_value::<Review>(json!(text.to_lowercase())))]
+    verdict: Review,
+}
+
+pub(super) async fn install(
+    args: InstallArgs,
+    change: fn(Install) -> Change,
+    server: &str,
+    json: bool,
+) -> Result<(), ApiError> {
+    let mut id = args.plugin.trim().to_owned();
+    if id.starts_with("oci://") {
+        let (package, signature) = publish::remote(&id)?.pull().await?;
+        publish::send(&package, &signature, server).await?;
+        id = package.manifest.id();
+    }
+    let (name, version) = release(&id).map_or((id, None), |(name, version)| (name, Some(version)));
+    let wanted =
+        Install { version, grants: args.grant, config: args.settings.into_iter().collect() };
+    NameArgs { name, no_wait: args.no_wait }.change(change(wanted), server, json).await
+}
+
+pub(super) async fn yank(args: YankArgs, server: &str, json: bool) -> Result<(), ApiError> {
+    let (name, version) = args.release;
+    NameArgs { name, no_wait: true }
+        .change(Change::Yank { version, yanked: !args.undo }, server, json)
+        .await
+}
+
+pub(super) async fn review(args: ReviewArgs, server: &str, json: bool) -> Result<(), ApiError> {
+    let (name, version) = args.release;
+    NameArgs { name, no_wait: true }
+        .change(Change::Review { version, review: args.verdict }, server, json)
+        .await
+}
+
+impl NameArgs {
+    pub async fn change(&self, change: Change, server: &str, json: bool) -> Result<(), ApiError> {
+        let (api, name) = (Client::new(server)?, self.name.trim().to_lowercase());
+        if name.is_empty() {
+            let fault = Fault::new(Code::BadRequest, "the name of the plugin is empty");
+            return Err(fault.hint("`ax plugin search` lists the names").into());
+        }
+
+        // What `ax plugin dev` has left when it was killed.
+        let was_on_trial =
+            change == (Change::Remove {}) && api.call(END_TRIAL, [&name]).send().await.is_ok();
+        if was_on_trial {
+            eprintln!("The trial of {name} has ended.");
+        }
+        let changed = match api.call(CHANGE_PLUGIN, [&name]).send_body(&change).await {
+            Err(error) if was_on_trial && error.is(Code::UnknownPlugin) => return Ok(()),
+            other => other?,
+        };
+        if self.no_wait {
+            if json {
+                line(changed.json)
+            } else {
+                line("Done.")
+            }
+            return Ok(());
+        }
+        let plugin = wait(&api, &name, changed.catalogue).await?;
+        if json {
+            line(json!(plugin))
+        } else {
+            line(visible(&outcome(&name, plugin.as_ref())))
+        }
+        match plugin {
+            Some(plugin) if plugin.state == "broken" => Err(ApiError::GivenUp(format!(
+                "{name} cannot be loaded: {}",
+                visible(&plugin.reason)
+            ))),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Returns the plugin once no process lacks the catalogue of that number.
+async fn wait(api: &Client, name: &str, catalogue: u64) -> Result<Option<PluginBody>, ApiError> {
+    let (began, mut say_after) = (Instant::now(), SAY_AFTER);
+    loop {
+        let all = list::fetch(api, name).await?.body;
+        if all.waiting.is_none() {
+            eprintln!("Coordination does not answer, so that it is not known who has the change.");
+        }
+        let waiting = all.waiting.unwrap_or_default();
+        if waiting.is_empty() && all.catalogue >= catalogue {
+            return Ok(all.plugins.into_iter().find(|plugin| plugin.manifest.name == name));
+        }
+        let waiting = waiting.join(", ");
+        if began.elapsed() > GIVE_UP_AFTER {
+            return Err(ApiError::GivenUp(format!(
+                "the change is stored, but {waiting} have not loaded it; look at their logs"
+            )));
+        }
+        if began.elapsed() > say_after {
+            say_after *= 2;
+            eprintln!(
+                "Waiting for {waiting} to load it. Ctrl-C ends the wait, and not the change."
+            );
+        }
+        tokio::time::sleep(LOOK_EVERY).await;
+    }
+}
+
+fn outcome(name: &str, plugin: Option<&PluginBody>) -> String {
+    let Some(PluginBody { manifest, state, .. }) = plugin.filter(|it| it.state != "available")
+    else {
+        return format!("{name} is removed.");
+    };
+    let version = &manifest.version;
+    let next = match (manifest.world, state.as_str()) {
+        (World::Analyser, "running") => " Files are analysed in the background; `ax search 'tag:* select:tag'` lists what is found.".to_owned(),
+        (World::Filter, "running") => " All repositories are read again through it.".to_owned(),
+        (World::Command, "running") => format!(" `ax x {name}` runs it."),
+        _ => String::new(),
+    };
+    format!("{name}@{version} is {state}.{next}")
+}
+
+fn release(text: &str) -> Result<(String, String), String> {
+    let (name, version) = text.trim().split_once('@').ok_or("expected NAME@VERSION")?;
+    Ok((name.to_owned(), version.trim_start_matches('v').to_owned()))
+}
+
+fn grants(text: &str) -> Result<BTreeSet<Capability>, String> {
+    let names =
+        text.split([',', ' ']).filter(|it| !it.is_empty() && !it.eq_ignore_ascii_case("none"));
+    let find =
+        |name: &str| Capability::ALL.into_iter().find(|it| it.name().eq_ignore_ascii_case(name));
+    names
+        .map(|name| {
+            find(name).ok_or_else(|| format!("there are {}", Capability::list(&Capability::ALL)))
+        })
+        .collect()
+}

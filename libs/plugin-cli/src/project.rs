@@ -1,0 +1,238 @@
+//! An author's folder: builds it with the tool of its language, and loads the outcome as a server would.
+
+use crate::{of_file, read_text, write};
+use ax_common::format_bytes;
+use ax_model::{Code, ContentHash, Fault};
+use ax_plugins::{Compiler, Limits, Manifest, Package, sandbox::Program};
+use ax_terminal::out::line;
+use clap::Args;
+use serde_json::{Value, json};
+use std::{
+    fs, io,
+    path::{Path, PathBuf},
+    process::Stdio,
+    time::{Duration, Instant},
+};
+use tokio::process::Command;
+
+/// What is not a source, in any folder.
+const NO_SOURCES: [&str; 5] = ["target", "tests", "node_modules", "__pycache__", "Cargo.lock"];
+/// A fixture is not ended by the clock: a busy machine is no fault of the plugin.
+const PATIENCE: Duration = Duration::from_secs(300);
+const GET_RUST: &str = "it needs Rust with its target: `rustup target add wasm32-unknown-unknown`";
+const GET_PYTHON: &str =
+    "`python3 -m venv .venv && .venv/bin/pip install -r requirements.txt` installs it";
+const GET_JAVASCRIPT: &str = "`npm install` installs it";
+
+#[derive(Debug, Args)]
+pub(super) struct ProjectArgs {
+    /// The plugin's folder.
+    #[arg(long = "in", default_value = ".", value_name = "DIR")]
+    pub folder: PathBuf,
+}
+
+/// A plugin that can be called here.
+pub(super) struct Loaded {
+    pub manifest: Manifest,
+    pub program: Program,
+    /// The time that a server gives a call.
+    pub time: Duration,
+}
+
+pub(super) async fn build(args: &ProjectArgs, json: bool) -> Result<(), Fault> {
+    let began = Instant::now();
+    let Package { manifest, digest, bytes } = args.build().await?;
+    let path = args.output();
+    match json {
+        true => line(
+            json!({"path": path, "manifest": manifest, "digest": digest, "num_bytes": bytes.len()}),
+        ),
+        false => line(format!(
+            "Built {} in {:.1?}: {}, {}",
+            manifest.id(),
+            began.elapsed(),
+            path.display(),
+            format_bytes(bytes.len() as u64)
+        )),
+    }
+    Ok(())
+}
+
+impl ProjectArgs {
+    /// The package, built unless its sources are as they were.
+    pub async fn package(&self) -> Result<Package, Fault> {
+        let noted = fs::read_to_string(self.folder.join("target/sources"));
+        let is_current = noted.is_ok_and(|it| it == self.sources()) && !self.has("Cargo.toml"); // cargo knows better
+        match fs::read(self.output()) {
+            Ok(bytes) if is_current => Package::read(bytes.into()),
+            _ => self.build().await,
+        }
+    }
+
+    /// Differs after each change of a source.
+    pub fn sources(&self) -> String {
+        let is_source = |it: &walkdir::DirEntry| {
+            let name = it.file_name().to_string_lossy();
+            it.depth() == 0 || !(name.starts_with('.') || NO_SOURCES.contains(&&*name))
+        };
+        let files = walkdir::WalkDir::new(&self.folder)
+            .follow_links(true)
+            .sort_by_file_name()
+            .into_iter()
+            .filter_entry(is_source)
+            .flatten();
+        let facts = files.filter_map(|it| {
+            let facts = fs::metadata(it.path()).ok().filter(fs::Metadata::is_file)?;
+            Some(format!(
+                "{:?} {} {:?}",
+                it.path().strip_prefix(&self.folder),
+                facts.len(),
+                facts.modified()
+            ))
+        });
+        ContentHash::of(facts.collect::<String>().as_bytes()).to_string()
+    }
+
+    /// Compiles and starts it, within the limits of `AX_CONFIG` and the variables, or of the default policy.
+    pub async fn load(&self) -> Result<Loaded, Fault> {
+        let file = std::env::var_os("AX_CONFIG").filter(|it| !it.is_empty()).map(PathBuf::from);
+        let (policy, package) = (
+            ax_config::load(file.as_deref(), ax_config::variables())?.plugins,
+            self.package().await?,
+        );
+        // Not in the plugin's folder: machine code that came with a clone must not be run.
+        let home = ax_client::logins::user_config_dir()
+            .ok_or_else(|| Fault::new(Code::ConfigUnreadable, "HOME is not set"))?;
+        let cores = std::thread::available_parallelism().map_or(1, usize::from);
+        let compiler = Compiler::new(home.join("compiled"), &policy, cores).incremental();
+        let compiled = match compiler.kept(&package.digest, &package.manifest).await {
+            Some(kept) => kept,
+            None => {
+                note_if_long(&package);
+                compiler.compile_and_keep(&package).await?
+            }
+        };
+        let limits = policy.limits(&package.manifest);
+        let program = Program::load(&compiled, Limits { time: PATIENCE, ..limits })?;
+        Ok(Loaded { manifest: package.manifest, program, time: limits.time })
+    }
+
+    async fn build(&self) -> Result<Package, Fault> {
+        let (sources, text) = (self.sources(), read_text(&self.folder.join("plugin.toml")));
+        let text = text.map_err(|fault| {
+            fault.hint(
+                "run this in a plugin's folder, or name one with --in; `ax plugin new` makes one",
+            )
+        })?;
+        let world = Manifest::parse(&text)?.world.name();
+        write(&self.folder.join("target/sources"), "")?;
+        let package = if self.has("Cargo.toml") {
+            Package::of_code(&text, self.by_cargo().await?)?
+        } else if self.has("app.py") {
+            let arguments = format!("-d wit -w {world} componentize --stub-wasi app -o");
+            Package::of_code(
+                &text,
+                self.by_tool(".venv/bin/componentize-py", &arguments, GET_PYTHON).await?,
+            )?
+        } else if self.has("plugin.js") {
+            let arguments =
+                format!("plugin.js -w wit -n {world} -d stdio random clocks http fetch-event -o");
+            Package::of_code(
+                &text,
+                self.by_tool("node_modules/.bin/componentize-js", &arguments, GET_JAVASCRIPT)
+                    .await?,
+            )?
+        } else if self.has("plugin.wat") {
+            Package::of_text(&text, &read_text(&self.folder.join("plugin.wat"))?)?
+        } else {
+            return Err(of_file(&self.folder)(
+                "it has none of Cargo.toml, app.py, plugin.js and plugin.wat",
+            ));
+        };
+        write(&self.output(), &package.bytes)?;
+        write(&self.folder.join("target/sources"), sources)?;
+        Ok(package)
+    }
+
+    async fn by_cargo(&self) -> Result<Vec<u8>, Fault> {
+        let arguments = "build --release --target wasm32-unknown-unknown --message-format json-render-diagnostics";
+        let printed = self.run(Path::new("cargo"), arguments, GET_RUST).await;
+        let printed = printed
+            .map_err(|fault| fault.hint(format!("if the crate `core` is not found, {GET_RUST}")))?;
+        let messages = printed.lines().filter_map(|it| serde_json::from_str::<Value>(it).ok());
+        let mut files = messages.filter_map(|it| it["filenames"].as_array().cloned()).flatten();
+        let module = files.rfind(|it| it.as_str().is_some_and(|it| it.ends_with(".wasm")));
+        let module = module.ok_or_else(|| {
+            of_file(&self.folder)(
+                "cargo made no module; Cargo.toml needs crate-type = [\"cdylib\"]",
+            )
+        })?;
+        let path = Path::new(module.as_str().unwrap_or_default());
+        fs::read(path).map_err(of_file(path))
+    }
+
+    /// Runs the tool at `local` in the folder, or else the one of that name on the path.
+    async fn by_tool(
+        &self,
+        local: &str,
+        arguments: &str,
+        how_to_get: &str,
+    ) -> Result<Vec<u8>, Fault> {
+        let program = match std::path::absolute(self.folder.join(local)) {
+            Ok(own) if own.exists() => own,
+            _ => Path::new(local).file_name().unwrap_or_default().into(),
+        };
+        eprintln!("Building with its interpreter, which takes some seconds");
+        self.run(&program, &format!("{arguments} target/code.wasm"), how_to_get).await?;
+        let path = self.folder.join("target/code.wasm");
+        fs::read(&path).map_err(of_file(&path))
+    }
+
+    /// Returns its standard output. Its errors go to ours.
+    async fn run(
+        &self,
+        program: &Path,
+        arguments: &str,
+        how_to_get: &str,
+    ) -> Result<String, Fault> {
+        let mut command = Command::new(program);
+        command
+            .args(arguments.split(' '))
+            .current_dir(&self.folder)
+            .stdout(Stdio::piped())
+            .kill_on_drop(true);
+        let ended =
+            async { command.spawn()?.wait_with_output().await }.await.map_err(
+                |error| match error.kind() {
+                    io::ErrorKind::NotFound => {
+                        of_file(program)("it is not installed").hint(how_to_get)
+                    }
+                    _ => of_file(program)(error),
+                },
+            )?;
+        match ended.status.success() {
+            true => Ok(String::from_utf8_lossy(&ended.stdout).into_owned()),
+            false => Err(of_file(program)("the build failed; its errors are above")),
+        }
+    }
+
+    fn has(&self, file: &str) -> bool {
+        self.folder.join(file).is_file()
+    }
+
+    fn output(&self) -> PathBuf {
+        self.folder.join("target/plugin.wasm")
+    }
+}
+
+/// A core compiles about half a megabyte in a second.
+pub(super) fn note_if_long(package: &Package) {
+    let num_bytes = package.bytes.len() as u64;
+    if num_bytes > 2 << 20 {
+        eprintln!(
+            "Compiling {}, which takes a core about {} s the first time",
+            format_bytes(num_bytes),
+            num_bytes >> 19
+        );
+    }
+}

@@ -1,0 +1,97 @@
+//! Chooses what to show of a file's matches where there is room for a few: on the page, and for agents.
+
+use ax_proto::search::{FileMatch, Line, Span};
+use std::{cmp::Reverse, collections::BTreeSet};
+
+/// Matched lines of a file that are asked for, to choose from.
+pub const CHOICE: u32 = 12;
+
+/// How lines begin that say little about a name.
+const ASIDES: [&str; 8] = ["//", "/*", "* ", "# ", "#include", "import ", "from ", "use "];
+
+/// The best `num` matched lines with `context` lines around each, as runs of neighbouring lines, the best run first.
+pub fn best_runs(file: &FileMatch, num: usize, context: u64) -> Vec<Vec<&Line>> {
+    let mut best: Vec<&Line> = file.lines.iter().filter(|line| !line.ranges.is_empty()).collect();
+    best.sort_by_cached_key(|line| Reverse((line.number == file.definition_line, worth(line))));
+    best.truncate(num);
+    let is_near = |line: &&Line| best.iter().any(|it| it.number.abs_diff(line.number) <= context);
+    let near: Vec<&Line> = file.lines.iter().filter(is_near).collect();
+    let mut runs = runs(&near);
+    runs.sort_by_cached_key(|run| {
+        best.iter().position(|it| run.iter().any(|line| line.number == it.number))
+    });
+    runs
+}
+
+/// Lines in runs of neighbours.
+pub fn runs<'a>(lines: &[&'a Line]) -> Vec<Vec<&'a Line>> {
+    lines.chunk_by(|a, b| a.number + 1 == b.number).map(<[_]>::to_vec).collect()
+}
+
+/// The matched lines of a file that are not in `runs`.
+pub fn num_left(file: &FileMatch, runs: &[Vec<&Line>]) -> u64 {
+    let shown = runs.iter().flatten().filter(|line| !line.ranges.is_empty()).count();
+    file.num_matched_lines.saturating_sub(shown as u64)
+}
+
+/// About `max_bytes` of a line around its first match, with `…` for what is left out.
+pub fn shortened(line: &Line, max_bytes: usize) -> Line {
+    let text = line.text.as_str();
+    let first = line.ranges.first().map_or(0, |span| span.start as usize);
+    let start = first.saturating_sub(max_bytes / 3).min(text.len().saturating_sub(max_bytes));
+    let (start, end) =
+        (text.floor_char_boundary(start), text.ceil_char_boundary(start + max_bytes));
+    let before = if start > 0 { "…" } else { "" };
+    let after = if end < text.len() || line.cut { "…" } else { "" };
+    let moved = |at: u32| ((at as usize).clamp(start, end) - start + before.len()) as u32;
+    let ranges = line.ranges.iter().take_while(|span| span.start as usize <= end);
+    Line {
+        text: format!("{before}{}{after}", &text[start..end]),
+        ranges: ranges
+            .map(|span| Span { start: moved(span.start), end: moved(span.end) })
+            .collect(),
+        ..*line
+    }
+}
+
+/// How many different words match, whether the line is code, and whether a match is a whole word.
+fn worth(line: &Line) -> (usize, bool, bool) {
+    let text = line.text.as_str();
+    let spans = || line.ranges.iter().map(|span| (span.start as usize, span.end as usize));
+    let words: BTreeSet<_> =
+        spans().filter_map(|(a, b)| text.get(a..b)).map(str::to_lowercase).collect();
+    let is_word = |at: usize| {
+        text.as_bytes().get(at).is_some_and(|c| c.is_ascii_alphanumeric() || *c == b'_')
+    };
+    let is_code = !ASIDES.iter().any(|start| text.trim_start().starts_with(start));
+    (words.len(), is_code, spans().any(|(a, b)| !is_word(a.wrapping_sub(1)) && !is_word(b)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn line(number: u64, text: &str) -> Line {
+        let ranges =
+            text.match_indices("lock").map(|(at, _)| Span { start: at as u32, end: at as u32 + 4 });
+        Line { number, text: text.into(), ranges: ranges.collect(), cut: false }
+    }
+
+    #[test]
+    fn the_definition_comes_first_then_whole_words_in_code() {
+        let texts = [(1, "use lock;"), (3, "clock()"), (5, "lock()"), (8, "fn lock() {"), (9, "}")];
+        let lines = texts.map(|(number, text)| line(number, text)).to_vec();
+        let file =
+            FileMatch { lines, definition_line: 8, num_matched_lines: 4, ..Default::default() };
+        let runs = best_runs(&file, 3, 1);
+        assert_eq!(runs.iter().flatten().map(|it| it.number).collect::<Vec<_>>(), [8, 9, 5, 3]);
+        assert_eq!(num_left(&file, &runs), 1);
+    }
+
+    #[test]
+    fn a_long_line_is_cut_around_its_match() {
+        let long = line(1, &format!("{0}lock{0}lock", "é".repeat(100)));
+        assert_eq!(shortened(&long, 12), line(1, "…éélockéé…"));
+        assert_eq!(shortened(&line(1, "a long lock"), 12), line(1, "a long lock"));
+    }
+}

@@ -1,0 +1,92 @@
+//! `ax config` and `ax version`.
+
+use ax_config::{Config, secrets::without_secrets};
+use ax_model::{Code, Fault};
+use ax_server::roles::{RoleArgs, protection};
+use ax_terminal::out::{fail, line, refuse};
+use clap::{Args, Subcommand};
+use std::{path::Path, process::ExitCode};
+use toml::Table;
+
+/// Arguments of `ax config`.
+#[derive(Debug, Args)]
+pub struct ConfigArgs {
+    /// What to do.
+    #[command(subcommand)]
+    pub action: ConfigAction,
+}
+
+/// What to do with the configuration.
+#[derive(Debug, Subcommand)]
+pub enum ConfigAction {
+    /// Check a configuration and say what is wrong with it.
+    Check(RoleArgs),
+    /// Print the whole configuration, defaults filled in, secrets hidden.
+    Show(RoleArgs),
+}
+
+/// Runs `ax config`.
+pub fn run(args: &ConfigArgs) -> ExitCode {
+    let (args, show) = match &args.action {
+        ConfigAction::Check(args) => (args, false),
+        ConfigAction::Show(args) => (args, true),
+    };
+    let config = match ax_config::load(args.config.as_deref(), ax_config::variables()) {
+        Ok(config) => config,
+        Err(fault) => return refuse(&fault),
+    };
+    if !show {
+        return match check_more(&config) {
+            Ok(()) => {
+                line("the configuration is valid");
+                ExitCode::SUCCESS
+            }
+            Err(fault) => refuse(&fault),
+        };
+    }
+    let shown = Table::try_from(config).map(without_secrets);
+    match shown.and_then(|table| toml::to_string(&table)) {
+        Ok(text) => {
+            line(text.trim_end());
+            ExitCode::SUCCESS
+        }
+        Err(error) => fail(error),
+    }
+}
+
+fn check_more(config: &Config) -> Result<(), Fault> {
+    check_filter(config)?;
+    check_certificates(config)?;
+    check_ranking(&config.query.ranking_file)
+}
+
+/// Checks the filter of the log. Only here, since a process that runs must not stay down for a misspelt level.
+fn check_filter(config: &Config) -> Result<(), Fault> {
+    config.telemetry.check_filter().map_err(|error| {
+        Fault::new(Code::ConfigBadValue, format!("telemetry: {error}"))
+            .in_field("telemetry.log_filter")
+    })
+}
+
+/// Checks the certificates as a query node would, if they are on this machine.
+fn check_certificates(config: &Config) -> Result<(), Fault> {
+    let files = [&config.query.certificate_file, &config.cluster.certificate_file];
+    match files.iter().any(|file| Path::new(file).exists()) {
+        true => protection::certificates(config).map(drop),
+        false => Ok(()),
+    }
+}
+
+/// Checks the ranking's parameters as a query node would, if their file is on this machine.
+fn check_ranking(file: &str) -> Result<(), Fault> {
+    match Path::new(file) {
+        path if file.is_empty() || !path.exists() => Ok(()),
+        path => ax_query_node_search::ranking::check(path),
+    }
+}
+
+/// Prints the version.
+pub fn version() -> ExitCode {
+    line(concat!("ax ", env!("CARGO_PKG_VERSION")));
+    ExitCode::SUCCESS
+}

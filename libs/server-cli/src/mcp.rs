@@ -1,0 +1,62 @@
+//! `ax mcp`: the tools of a server for agents that start a program. Each call is one request, so that the server may
+//! come and go while this runs.
+
+use async_trait::async_trait;
+use ax_cli::ServerArgs;
+use ax_client::{ApiError, Client};
+use ax_query_node_mcp::{Server, Tools};
+use ax_terminal::out;
+use rmcp::ServiceExt as _;
+use serde_json::{Value, json};
+use std::{io::IsTerminal as _, process::ExitCode, sync::Arc};
+
+/// Runs until standard input ends.
+pub async fn run(args: ServerArgs) -> ExitCode {
+    if std::io::stdin().is_terminal() {
+        eprintln!(
+            "ax: waiting for an MCP client on standard input; docs/agents.md has the settings for it"
+        );
+    }
+    serve(&args.server).await.map_or_else(out::fail, |()| ExitCode::SUCCESS)
+}
+
+async fn serve(server: &str) -> Result<(), Box<dyn std::error::Error>> {
+    let running =
+        Server(Arc::new(RemoteTools(Client::new(server)?))).serve(rmcp::transport::stdio()).await?;
+    running.waiting().await?;
+    Ok(())
+}
+
+/// Forwards tool calls to the `/mcp` endpoint of a server.
+struct RemoteTools(Client);
+
+impl RemoteTools {
+    async fn send(&self, message: &Value) -> Result<Value, ApiError> {
+        let request = self.0.call_path(ax_api::Method::Post, "/mcp");
+        // The protocol requires a client to accept both forms of response.
+        let request = request.header("accept", "application/json, text/event-stream");
+        Ok(request.send_body(message).await?.body)
+    }
+}
+
+#[async_trait]
+impl Tools for RemoteTools {
+    async fn call(
+        &self,
+        name: &str,
+        arguments: Value,
+        _: &axum::http::Extensions,
+    ) -> Result<String, String> {
+        let params = json!({"name": name, "arguments": arguments});
+        let message = json!({"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": params});
+        let answer = match self.send(&message).await {
+            // The node may have died with it, and no tool changes anything.
+            Err(ApiError::Unreachable { .. }) => self.send(&message).await,
+            answer => answer,
+        };
+        let answer = answer.map_err(|error| error.to_string())?;
+        let text =
+            answer["result"]["content"][0]["text"].as_str().ok_or_else(|| answer.to_string())?;
+        if answer["result"]["isError"] == true { Err(text.to_owned()) } else { Ok(text.to_owned()) }
+    }
+}

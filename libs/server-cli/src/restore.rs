@@ -1,0 +1,98 @@
+//! `ax restore`.
+
+use crate::snapshot::CommonArgs;
+use ax_cli::{generation, jobs};
+use ax_client::{ApiError, Client};
+use ax_cluster::jobs::{Outcome, Restore, job::Task};
+use ax_common::time;
+use ax_snapshots::Progress;
+use ax_terminal::options::parse_duration;
+use clap::Args;
+use std::process::ExitCode;
+
+/// Arguments of `ax restore`.
+#[derive(Debug, Args)]
+pub struct RestoreCommand {
+    #[command(flatten)]
+    what: RestoreArgs,
+    #[command(flatten)]
+    common: CommonArgs,
+}
+
+/// What to restore, and where.
+#[derive(Debug, Args)]
+pub struct RestoreArgs {
+    /// The snapshot's name.
+    #[arg(required_unless_present = "at", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    name: Option<String>,
+    /// A point in time instead, as in 2026-12-01T10:00Z or '2h ago'.
+    #[arg(long, value_name = "TIME", conflicts_with = "name", value_parser = moment)]
+    at: Option<i64>,
+    /// The store that has it, if that is not the cluster's own.
+    #[arg(long, value_name = "URL")]
+    from: Option<String>,
+    /// Make this store that of a new cluster; needs no server. Without it, the cluster that runs gets a new generation
+    /// and switches to it.
+    #[arg(long, value_name = "URL")]
+    into: Option<String>,
+    /// Stay at that moment, and do not catch up with what was pushed since.
+    #[arg(long)]
+    frozen: bool,
+}
+
+impl RestoreArgs {
+    /// The same from `store`, unless it names one itself.
+    pub fn or_from(self, store: Option<String>) -> Self {
+        Self { from: self.from.or(store), ..self }
+    }
+}
+
+/// Runs the command.
+pub async fn run(command: RestoreCommand) -> Result<ExitCode, ApiError> {
+    restore(command.what, &command.common).await
+}
+
+/// Restores, and says what came of it.
+pub async fn restore(args: RestoreArgs, common: &CommonArgs) -> Result<ExitCode, ApiError> {
+    let RestoreArgs { name, at, from, into, frozen } = args;
+    let wanted = Restore {
+        name: name.unwrap_or_default(),
+        at_ms: at.unwrap_or(0),
+        from: String::new(),
+        frozen,
+    };
+    let outcome = match into {
+        Some(url) => {
+            let (backups, progress) = (common.backups(from.as_deref())?, Progress::default());
+            crate::local_job::watch(&progress, backups.restore_into(&wanted, &url, &progress))
+                .await?
+        }
+        None => {
+            in_place(
+                &Client::new(&common.server.server)?,
+                Restore { from: from.unwrap_or_default(), ..wanted },
+            )
+            .await?
+        }
+    };
+    Ok(jobs::tell(&outcome, common.json))
+}
+
+async fn in_place(api: &Client, wanted: Restore) -> Result<Outcome, ApiError> {
+    eprintln!(
+        "restoring; after an interruption, `ax generation status` and `ax generation switch N` go on"
+    );
+    let restored = jobs::ask(api, Task::Restore(wanted)).await?;
+    eprintln!("{}", ax_terminal::out::visible(&restored.summary));
+    generation::wait_until_built(api, restored.generation).await?;
+    let switched = generation::switch_when_ready(api, restored.generation, false).await?;
+    Ok(Outcome { summary: switched.summary, ..restored })
+}
+
+fn moment(text: &str) -> Result<i64, String> {
+    match text.trim().strip_suffix("ago") {
+        Some(ago) => Ok(ax_model::now_ms()
+            .saturating_sub(parse_duration(ago)?.as_millis().try_into().unwrap_or(i64::MAX))),
+        None => time::parse(text),
+    }
+}

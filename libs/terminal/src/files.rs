@@ -1,0 +1,14 @@
+//! Reads the files that users name on the command line.
+
+use ax_model::{Code, Fault};
+use std::path::Path;
+
+/// Reads a text file as people save it. AX-F003 when it cannot be read.
+pub fn read_text(path: &Path) -> Result<String, Fault> {
+    let unreadable = |reason: String| {
+        let fault = Fault::new(Code::ConfigUnreadable, format!("{}: {reason}", path.display()));
+        fault.in_field(path.display().to_string())
+    };
+    let bytes = std::fs::read(path).map_err(|error| unreadable(error.to_string()))?;
+    ax_model::decode_saved_text(bytes).map_err(|error| unreadable(error.to_string()))
+}

@@ -1,0 +1,41 @@
+//! Style sheet, scripts and icon. They are part of the program, so that the page needs no other host.
+
+use ax_query_node_http::HttpState;
+use axum::{Router, routing::get};
+use http::header;
+use std::sync::LazyLock;
+
+const SCRIPT: &str = "text/javascript; charset=utf-8";
+
+/// Name, media type and content.
+const ASSETS: &[(&str, &str, &str)] = &[
+    ("ax.css", "text/css; charset=utf-8", include_str!("../assets/ax.css")),
+    ("icon.svg", "image/svg+xml", include_str!("../assets/icon.svg")),
+    ("ax.js", SCRIPT, include_str!("../assets/ax.js")),
+    ("dom.js", SCRIPT, include_str!("../assets/dom.js")),
+    ("file.js", SCRIPT, include_str!("../assets/file.js")),
+    ("keys.js", SCRIPT, include_str!("../assets/keys.js")),
+    ("live.js", SCRIPT, include_str!("../assets/live.js")),
+    ("place.js", SCRIPT, include_str!("../assets/place.js")),
+    ("results.js", SCRIPT, include_str!("../assets/results.js")),
+    ("saved.js", SCRIPT, include_str!("../assets/saved.js")),
+    ("suggest.js", SCRIPT, include_str!("../assets/suggest.js")),
+];
+
+/// Stands in their addresses, so that browsers fetch them again after an upgrade.
+pub(super) static VERSION: LazyLock<String> = LazyLock::new(|| {
+    let all: String = ASSETS.iter().map(|asset| asset.2).collect();
+    format!("{:08x}", xxhash_rust::xxh3::xxh3_64(all.as_bytes()) >> 32)
+});
+
+/// Browsers keep them for a few minutes only: while nodes roll, an old one may answer for a new version.
+pub fn routes() -> Router<HttpState> {
+    ASSETS.iter().fold(Router::new(), |routes, (name, kind, content)| {
+        let content = content.replace(".js\";", &format!(".js?v={}\";", *VERSION)); // imports
+        let headers = [
+            (header::CONTENT_TYPE, *kind),
+            (header::CACHE_CONTROL, "max-age=300, stale-while-revalidate=86400"),
+        ];
+        routes.route(&format!("/assets/{name}"), get((headers, bytes::Bytes::from(content))))
+    })
+}

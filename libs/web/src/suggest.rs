@@ -1,0 +1,124 @@
+//! Completes the word that is being typed: filters, their values, repositories, languages and names of definitions.
+
+use crate::{
+    Visit,
+    facets::{lang_filter, repo_filter},
+    html::Html,
+    layout,
+};
+use ax_engine::Origin;
+use ax_model::Fault;
+use ax_proto::search::SymbolQuestion;
+use ax_query_node_search::root::{NavigateOptions, Root};
+use axum::response::Response;
+use std::time::Duration;
+
+/// Suggestions shown.
+const SHOWN: usize = 6;
+
+/// Filters, what each is for, and its values where these are few.
+const FILTERS: &[(&str, &str, &str)] = &[
+    ("repo", "in some repositories", ""),
+    ("file", "in files by path", ""),
+    ("lang", "in a language", ""),
+    ("branch", "on some branches", "HEAD"),
+    ("sym", "definitions of a name", ""),
+    (
+        "symkind",
+        "kind of definition",
+        "function method class struct enum trait interface constant type",
+    ),
+    ("content", "not in paths", ""),
+    ("case", "upper and lower case differ", "yes no"),
+    ("sort", "order of files", "recency path size"),
+    ("select", "what is listed", "repo file lang"),
+    ("size", "size of files", ">100k <10k"),
+    ("archived", "archived repositories", "no only"),
+    ("fork", "forks", "no only"),
+];
+
+/// What replaces the word, how that is shown, and what it is.
+type Suggestion = (String, String, String);
+
+/// The options of the list for the word `q`.
+pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
+    let (root, word) = (&visit.state.root, visit.query().to_lowercase());
+    let (minus, word) = word.split_at(usize::from(word.starts_with('-')));
+    let found = match word.split_once(':') {
+        Some(("repo" | "r", part)) => repositories(root, part).await?,
+        Some(("lang" | "language" | "l", part)) => languages(part),
+        Some(("sym" | "symbol", part)) => names(root, "sym:", part).await,
+        Some(_) => filters(word),
+        None => [filters(word), names(root, "", word).await].concat(),
+    };
+    let mut html = Html::default();
+    for (value, shown, kind) in found.iter().filter(|it| it.0 != visit.query()).take(SHOWN) {
+        html.fill(
+            "<li role=\"option\" data-value=\"{}{}\">{} <small>{}</small></li>",
+            &[&minus, value, shown, kind],
+        );
+    }
+    Ok(layout::part(html))
+}
+
+fn filters(word: &str) -> Vec<Suggestion> {
+    let each = FILTERS.iter().flat_map(|(name, meaning, values)| {
+        let values = if word.contains(':') { values } else { "" };
+        values.split(' ').map(move |value| (format!("{name}:{value}"), meaning))
+    });
+    each.filter(|(text, _)| text.starts_with(word))
+        .map(|(text, meaning)| (text.clone(), text, meaning.to_string()))
+        .collect()
+}
+
+async fn repositories(root: &Root, part: &str) -> Result<Vec<Suggestion>, Fault> {
+    let mut all = root.all_repositories().await?.repositories;
+    all.retain(|repo| repo.name.to_lowercase().contains(part.trim_start_matches('^')));
+    all.sort_by_key(|repo| (std::cmp::Reverse(repo.rank), repo.name.len()));
+    Ok(all
+        .into_iter()
+        .take(SHOWN)
+        .map(|it| (repo_filter(&it.name), it.name, "repository".into()))
+        .collect())
+}
+
+/// Those with a grammar are the common ones.
+fn languages(part: &str) -> Vec<Suggestion> {
+    let named = ax_syntax::find_language(part);
+    let all = ax_syntax::languages().iter();
+    let mut all: Vec<_> =
+        all.filter(|it| named == Some(it) || it.name.to_lowercase().starts_with(part)).collect();
+    all.sort_by_key(|it| (!it.has_definitions(), named != Some(it)));
+    all.iter().map(|it| (lang_filter(it.name), it.name.into(), "language".into())).collect()
+}
+
+async fn names(root: &Root, filter: &str, part: &str) -> Vec<Suggestion> {
+    if part.len() < 2 || !part.chars().all(|c| c.is_alphanumeric() || c == '_') {
+        return Vec::new();
+    }
+    let question = SymbolQuestion { query: format!("sym:^{part}"), ..Default::default() };
+    let options =
+        NavigateOptions { limit: 200, timeout: Duration::from_millis(500), ..Default::default() };
+    let mut found =
+        root.symbols(question, &Origin::default(), &options).await.unwrap_or_default().found;
+    found.dedup_by(|a, b| a.name == b.name);
+    found
+        .into_iter()
+        .map(|it| (format!("{filter}{}", ax_query::Pattern::text(&it.name)), it.name, it.kind))
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_value_is_one_of_its_filter() {
+        for (name, _, values) in FILTERS {
+            for value in values.split(' ').map(|it| if it.is_empty() { "c" } else { it }) {
+                let query = ax_query::parse(&format!("sym:x {name}:{value}"), &Default::default());
+                ax_engine::check_names(&query.unwrap()).unwrap();
+            }
+        }
+    }
+}

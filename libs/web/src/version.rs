@@ -1,0 +1,127 @@
+//! Finds the version of a file that a link means.
+//!
+//! | the link's `blob` or `commit` | shown |
+//! |---|---|
+//! | none, or what the branch has | the index's |
+//! | another, which the repository keeps | that, as an earlier version |
+//! | another, which is not at hand | the index's, with a warning |
+
+use crate::{Visit, html::address};
+use ax_model::{Code, Fault};
+use ax_proto::search::{HistoryPart, HistoryRequest, HistoryResponse, Repository};
+use ax_query_node_http::repo_of;
+use ax_query_node_search::root::FoundFile;
+
+/// A version of a file.
+pub(super) struct Version {
+    /// Empty but for its name until the first import is done.
+    pub(super) repo: Repository,
+    pub(super) path: String,
+    pub(super) branch: String,
+    /// A commit that has it; empty if none is known.
+    pub(super) commit: String,
+    pub(super) file: FoundFile,
+    pub(super) age: Age,
+}
+
+/// How a version stands to what the branch has now.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Age {
+    Present,
+    Earlier,
+    /// The branch has no such file any more.
+    Deleted,
+    /// The present one, since the link's is not at hand for this reason.
+    Instead(String),
+}
+
+impl Version {
+    pub(super) async fn of(visit: &Visit) -> Result<Self, Fault> {
+        let Visit { state, params, id } = visit;
+        let (name, path) = (repo_of(params.required("repo")?)?, params.required("path")?);
+        let (commit, blob) = (params.text("commit"), params.text("blob"));
+        let repo = state.root.repository(&name).await.ok().flatten();
+        let repo =
+            repo.unwrap_or_else(|| Repository { name: name.to_string(), ..Default::default() });
+        let is_pinned = !commit.is_empty() || !blob.is_empty();
+        let is_gone = |branch: &str| {
+            !repo.branches.is_empty() && repo.branches.iter().all(|it| it.name != branch)
+        };
+        let of_commit =
+            repo.branches.iter().find(|it| it.commit == commit).map(|it| it.name.as_str());
+        let branch = Some(params.text("branch"))
+            .filter(|it| !(it.is_empty() || is_pinned && is_gone(it)))
+            .or(of_commit);
+        let present = state.root.file(&name, path, branch.unwrap_or_default(), &id.0).await;
+        let file = present.clone().unwrap_or_default();
+        let branch =
+            branch.or(file.branches.first().map(String::as_str)).unwrap_or_default().to_owned();
+        let head = repo.branches.iter().find(|it| it.name == branch).map(|it| it.commit.clone());
+        let now = Self {
+            commit: head.unwrap_or_default(),
+            repo,
+            path: path.to_owned(),
+            branch,
+            file,
+            age: Age::Present,
+        };
+        let is_same = if blob.is_empty() { commit == now.commit } else { blob == now.file.blob };
+        if !is_pinned || is_same {
+            return present.map(|_| now);
+        }
+        match (history(visit, HistoryPart::Text, commit, blob).await, present) {
+            (Ok(then), present) => Ok(now.earlier(then, commit, present.is_ok())),
+            (Err(why), Ok(_)) => Ok(Self { age: Age::Instead(why.message), ..now }),
+            (Err(_), Err(fault)) => Err(fault),
+        }
+    }
+
+    fn earlier(self, then: HistoryResponse, commit: &str, is_there: bool) -> Self {
+        if then.blob == self.file.blob {
+            return self;
+        }
+        let language = ax_syntax::detect(&self.path, &then.text[..then.text.len().min(4096)]);
+        let file = FoundFile {
+            language: language.map(|it| it.name.to_owned()).unwrap_or_default(),
+            num_bytes: then.text.len() as u64,
+            text: then.text,
+            blob: then.blob,
+            ..Default::default()
+        };
+        Self {
+            file,
+            commit: commit.to_owned(),
+            age: if is_there { Age::Earlier } else { Age::Deleted },
+            ..self
+        }
+    }
+
+    /// Whether the index has it.
+    pub(super) fn is_indexed(&self) -> bool {
+        matches!(self.age, Age::Present | Age::Instead(_))
+    }
+
+    /// The address of a page about this file on its branch.
+    pub(super) fn address(&self, page: &str, more: &[(&str, &str)]) -> String {
+        let file =
+            [("repo", self.repo.name.as_str()), ("path", &self.path), ("branch", &self.branch)];
+        address(page, &[&file, more].concat())
+    }
+}
+
+/// A part of the past of the file at `repo` and `path`.
+pub(super) async fn history(
+    visit: &Visit,
+    part: HistoryPart,
+    commit: &str,
+    blob: &str,
+) -> Result<HistoryResponse, Fault> {
+    let off = || Fault::new(Code::NoHistory, "this server has only what is indexed");
+    let (repo, path) = (visit.params.text("repo").into(), visit.params.text("path").into());
+    if !visit.state.root.may_read(visit.params.text("repo")) {
+        return Err(Fault::new(Code::NoHistory, "the repository is not registered"));
+    }
+    let request =
+        HistoryRequest { repo, path, commit: commit.into(), blob: blob.into(), part: part.into() };
+    visit.state.history.as_ref().ok_or_else(off)?.ask(request).await
+}

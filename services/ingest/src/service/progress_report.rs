@@ -1,0 +1,76 @@
+//! Publishes the per-repository progress that `ax status` displays.
+//!
+//! Progress is stored only in the coordination store, which can lose it, be restored from a backup,
+//! or be unavailable. This process therefore remembers what it last reported for each of its
+//! repositories. If the stored value differs, the repository is checked again, and each check ends
+//! by correcting the stored value. The check comes first, because another process may have claimed
+//! the repository in the meantime.
+
+use super::Shared;
+use crate::Deps;
+use ax_ingest_git::progress::{Phase, Progress};
+use ax_proto::cluster::IngestProgress;
+use std::time::Duration;
+
+/// Timeout for publishing progress.
+const TIMEOUT: Duration = Duration::from_secs(1);
+
+/// Publishes progress in this process and in the coordination store.
+pub(super) async fn show(deps: &Deps, shared: &Shared, progress: &Progress) {
+    let now = with_failing_since(deps, shared, progress.publish());
+    remember(shared, now.clone());
+    write(deps, now).await;
+}
+
+/// Publishes progress at the end of a step. Most steps find no changes and need no write.
+pub(super) async fn show_end(deps: &Deps, shared: &Shared, progress: &Progress) {
+    let now = with_failing_since(deps, shared, progress.publish());
+    let before = remember(shared, now.clone());
+    // The cached row may predate what this process wrote during the step.
+    if before.is_some_and(|before| !is_same(&before, &now)) || !is_shown(deps, &now) {
+        write(deps, now).await;
+    }
+}
+
+/// Returns the repositories whose stored progress differs from this process's last report.
+pub(super) fn not_shown(deps: &Deps, shared: &Shared) -> Vec<String> {
+    let said = shared.progress.borrow();
+    let missing = said.iter().filter(|(_, said)| !is_shown(deps, said));
+    missing.map(|(name, _)| name.clone()).collect()
+}
+
+/// Carries the start time of a run of failures over to later attempts and other processes.
+fn with_failing_since(deps: &Deps, shared: &Shared, now: IngestProgress) -> IngestProgress {
+    if now.phase == Phase::Done.as_str() {
+        return now;
+    }
+    let own = shared.progress.borrow().get(&now.name).map(|before| before.failing_since_ms);
+    let before = own.or_else(|| Some(deps.records.shown(&now.name)?.failing_since_ms));
+    let first = (now.phase == Phase::Failed.as_str()).then_some(now.started_at_ms);
+    let since = before.filter(|since| *since > 0).or(first);
+    IngestProgress { failing_since_ms: since.unwrap_or_default(), ..now }
+}
+
+fn remember(shared: &Shared, now: IngestProgress) -> Option<IngestProgress> {
+    let mut before = None;
+    shared.progress.send_modify(|all| before = all.insert(now.name.clone(), now));
+    before
+}
+
+async fn write(deps: &Deps, now: IngestProgress) {
+    match tokio::time::timeout(TIMEOUT, deps.records.show(now)).await {
+        Ok(Ok(())) => {}
+        Ok(Err(error)) => tracing::debug!(%error, "cannot publish progress"),
+        Err(_) => tracing::debug!("timed out publishing progress"),
+    }
+}
+
+fn is_shown(deps: &Deps, said: &IngestProgress) -> bool {
+    deps.records.shown(&said.name).is_some_and(|shown| is_same(&shown, said))
+}
+
+/// Checks whether two rows are equal, ignoring times and counts.
+fn is_same(one: &IngestProgress, other: &IngestProgress) -> bool {
+    let said = |row: &IngestProgress| (row.phase.clone(), row.failure.clone(), row.version.clone());
+    said(one) == said(other)
+}

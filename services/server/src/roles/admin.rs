@@ -1,0 +1,340 @@
+//! What users ask a query node to do to the cluster: register and remove repositories, replay changes,
+//! rebuild shards.
+
+use async_trait::async_trait;
+use ax_changes::{ChangeLog, NewRecord};
+use ax_cluster::{
+    Cluster, Published, PutOutcome, RebuildRequest, Registration, facts_from_proto, facts_to_proto,
+    replication::Replicator, shard_key,
+};
+use ax_coordination::Expect;
+use ax_model::{
+    Code, Fault, Generation, Manifest, Offset, RebuildNumber, RepoName, ShardId, Sharding,
+    VersionToken, without_secrets,
+};
+use ax_query_node_http::admin::{Admin, NewRepository, RequestedRebuild};
+use ax_store::{Store, StoreError};
+use std::{future::Future, pin::Pin, sync::Arc};
+use tokio::sync::OnceCell;
+
+/// Connects to the change stream, which is done when it is first needed: a query node starts and answers
+/// without it.
+pub type ChangeLogOpener = Box<
+    dyn Fn() -> Pin<Box<dyn Future<Output = Result<Arc<dyn ChangeLog>, Fault>> + Send>>
+        + Send
+        + Sync,
+>;
+
+/// Writes what users ask for into the cluster's records and the stream.
+pub struct ClusterAdmin {
+    cluster: Cluster,
+    keeper: Replicator,
+    store: Store,
+    open_log: ChangeLogOpener,
+    log: OnceCell<Arc<dyn ChangeLog>>,
+}
+
+impl ClusterAdmin {
+    /// An admin of `cluster`.
+    pub fn new(cluster: Cluster, store: Store, open_log: ChangeLogOpener) -> Self {
+        let keeper = Replicator::new(cluster.clone(), store.clone());
+        Self { cluster, keeper, store, open_log, log: OnceCell::new() }
+    }
+
+    async fn log(&self) -> Result<&Arc<dyn ChangeLog>, Fault> {
+        self.log.get_or_try_init(|| (self.open_log)()).await
+    }
+
+    /// Asks for a rebuild, unless one is on its way. Returns its number, and whether it was on its way already.
+    async fn request_rebuild(
+        &self,
+        of: Generation,
+        shard: ShardId,
+    ) -> Result<(RebuildNumber, bool), Fault> {
+        let (id, cluster) = (shard_key(shard.0), self.cluster.of_generation(of));
+        loop {
+            let there = cluster.get::<RebuildRequest>(&id).await?;
+            let hint = cluster.get::<Published>(&id).await?;
+            let head = self.store.shard(of, shard).head().await?;
+            let requested = RebuildNumber(there.as_ref().map_or(0, |there| there.value.number));
+            let last = last_rebuild(head.as_deref().map(|link| &link.manifest), requested);
+            let stands_still = hint.is_some_and(|hint| !hint.value.failure.is_empty());
+            if last.is_on_its_way && !stands_still {
+                return Ok((last.number, true));
+            }
+            let number = RebuildNumber(last.number.0.saturating_add(1));
+            let at_ms = ax_model::now_ms();
+            let request =
+                RebuildRequest { shard: shard.0, number: number.0, at_ms, reason: String::new() };
+            let expect = there.map_or(Expect::Absent, |there| Expect::At(there.revision));
+            if let PutOutcome::Done(_) = cluster.put(&request, expect, None).await? {
+                return Ok((number, false));
+            }
+        }
+    }
+
+    /// How many positions the stream spans for a shard; `None` while the stream cannot be reached. It only
+    /// informs people, so that an error must not stop the rebuild.
+    async fn stream_positions(&self, shard: ShardId) -> Option<u64> {
+        let bounds = self.log().await.ok()?.bounds(shard).await.ok()?;
+        Some(bounds.end.0.saturating_sub(bounds.start.0))
+    }
+}
+
+/// The last rebuild that was begun or asked for.
+struct LastRebuild {
+    number: RebuildNumber,
+    is_on_its_way: bool,
+}
+
+fn last_rebuild(manifest: Option<&Manifest>, requested: RebuildNumber) -> LastRebuild {
+    let done = manifest.map_or(RebuildNumber(0), |manifest| manifest.rebuilt);
+    let begun = manifest.map_or(RebuildNumber(0), Manifest::last_rebuild);
+    let number = begun.max(requested);
+    LastRebuild { number, is_on_its_way: number > done }
+}
+
+/// Registers a repository, unless another source has its name. A source that could never be read is refused
+/// here, where the user sees it.
+pub async fn register(keeper: &Replicator, wanted: NewRepository) -> Result<Registration, Fault> {
+    let name = match wanted.name {
+        Some(name) => name,
+        None => name_from_source(&wanted.source)?,
+    };
+    if !wanted.within.is_empty() && !ax_access::Globs::new(&wanted.within)?.is_match(name.as_str())
+    {
+        return Err(Fault::new(
+            Code::OutOfScope,
+            format!("the key's `repositories` do not have `{name}`"),
+        ));
+    }
+    let registration = Registration {
+        name: name.to_string(),
+        source: wanted.source,
+        branches: wanted.branches,
+        facts: facts_to_proto(wanted.facts),
+        declared: wanted.declared,
+        removals_allowed_at_ms: if wanted.allow_removals { ax_model::now_ms() } else { 0 },
+        ..Default::default()
+    };
+    ax_ingest::check_registration(&registration)?;
+    loop {
+        let found = keeper.find_registration(name.as_str()).await?;
+        let registration = match &found.value {
+            None => registration.clone(),
+            Some(there) if source_shown(there) != source_shown(&registration) => {
+                return Err(already_registered(&name, &source_shown(there)));
+            }
+            // Another password or token for the same source renews the registration.
+            Some(there) => match renewed(there, &registration) {
+                renewed if renewed == *there && !found.is_lost() => return Ok(renewed),
+                renewed => renewed,
+            },
+        };
+        let put = keeper.put_registration(&found, registration).await;
+        if let Some(registration) = put? {
+            return Ok(registration);
+        }
+    }
+}
+
+/// A registration that replaces another one of the same source. It keeps the facts that the new one leaves
+/// open, or a server that starts again with the same `--repo` would forget them.
+fn renewed(there: &Registration, wanted: &Registration) -> Registration {
+    if there.removed {
+        return wanted.clone();
+    }
+    let facts = facts_from_proto(wanted.facts.as_ref()).or(facts_from_proto(there.facts.as_ref()));
+    let (heard, number, host_id) = (there.heard, there.number, there.host_id.clone());
+    let declared = there.declared || wanted.declared;
+    Registration {
+        facts: facts_to_proto(facts),
+        heard,
+        number,
+        host_id,
+        declared,
+        connection: there.connection.clone(),
+        in_doubt: there.in_doubt,
+        is_closed: there.is_closed,
+        purged: there.purged.clone(),
+        removals_allowed_at_ms: there.removals_allowed_at_ms.max(wanted.removals_allowed_at_ms),
+        ..wanted.clone()
+    }
+}
+
+fn source_shown(registration: &Registration) -> String {
+    without_secrets(&registration.source)
+}
+
+fn already_registered(name: &RepoName, source: &str) -> Fault {
+    Fault::new(Code::RepositoryExists, format!("`{name}` is registered already, from {source}"))
+        .in_field("name")
+        .hint("give it another name with --name, or remove the other one first")
+}
+
+/// Makes a repository's name from its source: host and path of a URL, or the last folder of a path.
+pub fn name_from_source(source: &str) -> Result<RepoName, Fault> {
+    let shown = without_secrets(source);
+    let bare = shown.trim_end_matches('/');
+    let bare = bare.strip_suffix(".git").unwrap_or(bare).trim_end_matches('/');
+    match bare.split_once("://") {
+        Some(("file", path)) => repo_name(last_folder(path)),
+        Some((_, rest)) => {
+            let (host, path) = rest.split_once('/').unwrap_or((rest, ""));
+            let host = host.rsplit_once('@').map_or(host, |(_, host)| host); // ssh keeps its user
+            repo_name(&format!("{host}/{path}"))
+        }
+        None if bare.is_empty() && shown.starts_with('/') => repo_name("root"),
+        // As ssh takes it: git@host:path.
+        None => match bare.split_once('@').and_then(|(_, rest)| rest.split_once(':')) {
+            Some((host, path)) => repo_name(&format!("{host}/{path}")),
+            None => repo_name(last_folder(bare)),
+        },
+    }
+}
+
+fn last_folder(path: &str) -> &str {
+    path.rsplit('/').find(|part| !part.is_empty()).unwrap_or(path)
+}
+
+/// Makes a name of `name`. A doubled slash in a URL means the same as one.
+fn repo_name(name: &str) -> Result<RepoName, Fault> {
+    let parts: Vec<&str> = name.split('/').filter(|part| !part.is_empty()).collect();
+    RepoName::new(parts.join("/")).map_err(|error| {
+        Fault::new(Code::BadRequest, format!("no name can be made of the source: {error}"))
+            .in_field("source")
+            .hint("give it a name with --name, or as `name`")
+    })
+}
+
+#[async_trait]
+impl Admin for ClusterAdmin {
+    async fn register(&self, wanted: NewRepository) -> Result<Registration, Fault> {
+        register(&self.keeper, wanted).await
+    }
+
+    async fn remove(&self, name: &RepoName) -> Result<Registration, Fault> {
+        loop {
+            let found = self.keeper.find_registration(name.as_str()).await?;
+            let Some(there) = found.value.clone() else {
+                let message = format!("no repository `{name}` is registered");
+                return Err(Fault::new(Code::UnknownRepository, message).in_field("name"));
+            };
+            let removed = Registration { removed: true, ..there };
+            let put = self.keeper.put_registration(&found, removed).await;
+            if let Some(removed) = put? {
+                return Ok(removed);
+            }
+        }
+    }
+
+    async fn remove_unregistered(
+        &self,
+        name: &RepoName,
+        spread: u32,
+    ) -> Result<Registration, Fault> {
+        loop {
+            let found = self.keeper.find_registration(name.as_str()).await?;
+            let unregistered =
+                || Registration { name: name.to_string(), spread, ..Default::default() };
+            let known = found.value.clone().unwrap_or_else(unregistered);
+            let removed = Registration { removed: true, ..known };
+            if let Some(removed) = self.keeper.put_registration(&found, removed).await? {
+                return Ok(removed);
+            }
+        }
+    }
+
+    async fn replay(
+        &self,
+        of: Sharding,
+        shard: ShardId,
+        offset: Offset,
+    ) -> Result<VersionToken, Fault> {
+        let store = self.store.shard(of.generation, shard);
+        let Some(change) = store.quarantined(offset).await? else {
+            let message = format!("no change of shard {shard} is set aside at offset {offset}");
+            return Err(Fault::new(Code::BadRequest, message).hint("`ax status` lists them"));
+        };
+        let value = (!change.value.is_empty()).then_some(change.value);
+        let record = NewRecord {
+            partition: of.partition_of(shard),
+            key: change.key,
+            value,
+            headers: Vec::new(),
+        };
+        let of_log = |error: ax_changes::LogError| Fault::new(error.code(), error.to_string());
+        let appended = self.log().await?.append(vec![record]).await.map_err(of_log)?;
+        let mut token = VersionToken::new(Generation::FIRST);
+        for appended in appended {
+            token.raise(appended.partition, Offset(appended.offset.0 + 1));
+        }
+        // In this order: a crash in between sets the change aside twice, and loses nothing.
+        match store.remove_quarantined(offset).await {
+            // Query nodes need no right to delete. It stays in the list; once more does no harm.
+            Err(error @ StoreError::Refused { .. }) => {
+                tracing::warn!(%shard, %offset, %error, "a change was replayed and stays set aside");
+            }
+            removed => removed?,
+        }
+        Ok(token)
+    }
+
+    async fn rebuild(&self, of: Sharding, shard: ShardId) -> Result<RequestedRebuild, Fault> {
+        let stream_positions = self.stream_positions(of.partition_of(shard)).await;
+        let (number, already) = self.request_rebuild(of.generation, shard).await?;
+        Ok(RequestedRebuild { shard, number, already, stream_positions })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use ax_model::PartialFacts;
+
+    #[test]
+    fn a_renewed_registration_keeps_the_facts_that_it_does_not_say() {
+        let said = |facts: PartialFacts| facts_to_proto(facts);
+        let none = PartialFacts::default();
+        let there = Registration {
+            source: "https://u:old@h/a".into(),
+            facts: said(PartialFacts { archived: Some(true), rank: Some(3), ..none }),
+            heard: said(PartialFacts { fork: Some(true), ..none }),
+            ..Default::default()
+        };
+        let wanted = Registration {
+            source: "https://u:new@h/a".into(),
+            facts: said(PartialFacts { archived: Some(false), ..none }),
+            ..Default::default()
+        };
+        let now = renewed(&there, &wanted);
+        let facts = said(PartialFacts { archived: Some(false), rank: Some(3), ..none });
+        assert_eq!((now.source.as_str(), now.facts), ("https://u:new@h/a", facts));
+        assert_eq!(now.heard, there.heard);
+        let plain = Registration { source: there.source.clone(), ..Default::default() };
+        assert_eq!(renewed(&there, &plain), there, "as at a restart");
+        let removed = Registration { removed: true, ..there };
+        assert_eq!(renewed(&removed, &plain), plain);
+    }
+
+    #[test]
+    fn names_from_sources() {
+        for (source, name) in [
+            ("https://github.com/acme/api.git", "github.com/acme/api"),
+            ("https://user:pass@host.example/x/", "host.example/x"),
+            ("ssh://git@host.example:22/a/b", "host.example:22/a/b"),
+            ("git@github.com:acme/api.git", "github.com/acme/api"),
+            ("file:///srv/git/api.git", "api"),
+            ("/home/me/src/api/", "api"),
+            ("api", "api"),
+            ("https://user:pa@ss@host.example//a//b", "host.example/a/b"),
+            ("https://host.example/a@b", "host.example/a@b"),
+            ("/", "root"),
+        ] {
+            assert_eq!(name_from_source(source).unwrap().as_str(), name, "{source}");
+        }
+        for bad in ["", "https://host/../x", "/srv/.."] {
+            assert_eq!(name_from_source(bad).unwrap_err().code, Code::BadRequest, "{bad}");
+        }
+    }
+}

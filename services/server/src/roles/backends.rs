@@ -1,0 +1,299 @@
+//! The back ends that roles work on, as the configuration names them: coordination, change stream, object store.
+
+use super::{kafka, other_stores};
+use ax_changes::{
+    ChangeLog,
+    embedded::{EmbeddedConfig as LogConfig, EmbeddedLog},
+    kafka::KafkaLog,
+};
+use ax_cluster::{Cluster, ClusterError, Shape, replication::Replicator};
+use ax_config::{Config, CoordinationConfig, StoreSection};
+use ax_coordination::{
+    Coordination,
+    embedded::{EmbeddedConfig as RaftConfig, EmbeddedStore},
+    etcd::{EtcdConfig, EtcdStore, EtcdTls},
+};
+use ax_model::{Code, ContentHash, Fault, Generation};
+use ax_store::{Backend, Compression, Secret, Store, StoreConfig, StoreError};
+use std::{
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+/// Time between two probes of an object store that is unavailable.
+const PROBE_AGAIN_AFTER: Duration = Duration::from_secs(1);
+
+/// Where an indexer keeps what it builds and merges.
+pub fn scratch_folder(config: &Config) -> PathBuf {
+    config.cluster.data.join("indexer")
+}
+
+/// Where a query node keeps segments.
+pub fn cache_folder(config: &Config) -> PathBuf {
+    config.cluster.data.join("query")
+}
+
+/// Where a query node keeps the last manifests of the store. Each store has a folder of its own, so that a misspelt
+/// endpoint never shows what another store held.
+pub fn manifest_folder(config: &Config) -> Result<PathBuf, BackendError> {
+    let StoreSection { endpoint, url, .. } = &config.store;
+    let identity = store_backend(config).map_err(store_failed)?.identity(endpoint, url);
+    let name = ContentHash::of(identity.as_bytes()).to_string();
+    Ok(cache_folder(config).join("manifests").join(&name[..16]))
+}
+
+/// Why a back end cannot be used.
+#[derive(Debug, thiserror::Error)]
+#[error("{fault}")]
+pub struct BackendError {
+    /// What is wrong.
+    pub fault: Fault,
+    /// Whether it may work later.
+    pub retryable: bool,
+}
+
+impl BackendError {
+    fn new(code: Code, what: &str, error: &dyn std::error::Error, retryable: bool) -> Self {
+        Self { fault: Fault::new(code, format!("{what}: {error}")), retryable }
+    }
+}
+
+/// Connects to coordination.
+pub async fn coordination(config: &Config) -> Result<Arc<dyn Coordination>, BackendError> {
+    let failed = |error: ax_coordination::CoordinationError| {
+        BackendError::new(error.code(), "coordination", &error, error.is_retryable())
+    };
+    let section = &config.coordination;
+    if section.is_quorum() {
+        return super::quorum::connect(config).await;
+    }
+    if section.backend == "etcd" {
+        let etcd = EtcdConfig {
+            endpoints: section.endpoints.clone(),
+            namespace: section.prefix.clone(),
+            user: (!section.username.is_empty())
+                .then(|| (section.username.clone(), section.password.clone())),
+            tls: etcd_tls(section)?,
+            ..EtcdConfig::default()
+        };
+        return Ok(Arc::new(EtcdStore::connect(etcd).await.map_err(failed)?));
+    }
+    let raft = RaftConfig::new(config.cluster.data.join("coordination"));
+    Ok(Arc::new(EmbeddedStore::open(raft).await.map_err(failed)?))
+}
+
+/// What `https://` endpoints of etcd need.
+fn etcd_tls(section: &CoordinationConfig) -> Result<EtcdTls, BackendError> {
+    let read = |key: &str, file: &str| {
+        if file.is_empty() {
+            return Ok(None);
+        }
+        let text = std::fs::read(file).map_err(|error| error.to_string()).and_then(|bytes| {
+            ax_model::decode_saved_text(bytes).map_err(|error| error.to_string())
+        });
+        text.map(Some).map_err(|reason| BackendError {
+            fault: Fault::new(Code::ConfigUnreadable, format!("{file}: {reason}"))
+                .in_field(format!("coordination.{key}")),
+            retryable: false,
+        })
+    };
+    let certificate = read("certificate_file", &section.certificate_file)?;
+    let key = read("key_file", &section.key_file)?;
+    Ok(EtcdTls { authorities: read("ca_file", &section.ca_file)?, identity: certificate.zip(key) })
+}
+
+/// Connects to the change stream.
+pub async fn changes(config: &Config, shards: u32) -> Result<Arc<dyn ChangeLog>, BackendError> {
+    let failed = |error: ax_changes::LogError| {
+        BackendError::new(error.code(), "change stream", &error, error.is_retryable())
+    };
+    let section = &config.changes;
+    if section.backend == "kafka" {
+        let kafka = kafka::config(section, shards).map_err(failed)?;
+        return Ok(Arc::new(KafkaLog::connect(kafka).await.map_err(failed)?));
+    }
+    Ok(embedded_changes(config, shards).await?)
+}
+
+/// Opens the change stream of a single machine.
+pub async fn embedded_changes(
+    config: &Config,
+    shards: u32,
+) -> Result<Arc<EmbeddedLog>, BackendError> {
+    let path = config.cluster.data.join("changes.redb");
+    let log = EmbeddedLog::open(LogConfig::new(path, shards)).await;
+    Ok(Arc::new(log.map_err(|error| {
+        BackendError::new(error.code(), "change stream", &error, error.is_retryable())
+    })?))
+}
+
+/// Opens the object store and probes it: one that does not honour conditional writes is refused. The probe is
+/// repeated for `store.retry_seconds` while the store is unavailable.
+pub async fn store(config: &Config) -> Result<Store, BackendError> {
+    let store = unprobed_store(config)?;
+    let until = Instant::now() + Duration::from_secs(config.store.retry_seconds);
+    // Even a first attempt that took the whole time is repeated once.
+    let mut is_first = true;
+    loop {
+        match store.probe().await {
+            Ok(()) => return Ok(store),
+            // A directory is known to honour conditional writes, and searches must work while its disk is full.
+            Err(error @ StoreError::Full { .. }) if store.is_directory() => {
+                tracing::warn!(%error, "the store's disk is full; starting without the probe");
+                return Ok(store);
+            }
+            Err(error) if error.is_retryable() && (is_first || Instant::now() < until) => {
+                tracing::warn!(%error, "the probe of the object store has failed; trying again");
+                tokio::time::sleep(PROBE_AGAIN_AFTER).await;
+            }
+            Err(error) => return Err(store_failed(error)),
+        }
+        is_first = false;
+    }
+}
+
+/// Opens the object store without a request. A process that only reads may have no right to write, so that
+/// the probe would fail.
+pub fn unprobed_store(config: &Config) -> Result<Store, BackendError> {
+    let store =
+        store_config(config).and_then(|config| Store::open(&config)).map_err(store_failed)?;
+    Ok(store.with_others(other_stores::listed(config.clone())))
+}
+
+fn store_failed(error: StoreError) -> BackendError {
+    BackendError::new(error.code(), "object store", &error, error.is_retryable())
+}
+
+fn store_config(config: &Config) -> Result<StoreConfig, StoreError> {
+    let section = &config.store;
+    Ok(StoreConfig {
+        compression: match section.compression.as_str() {
+            "none" => Compression::None,
+            _ => Compression::Zstd { level: section.compression_level.cast_signed() },
+        },
+        connect_timeout: Duration::from_millis(section.connect_ms),
+        request_timeout: Duration::from_secs(section.request_seconds),
+        retry_timeout: Duration::from_secs(section.retry_seconds),
+        completion_timeout: Duration::from_secs(section.completion_seconds),
+        ..StoreConfig::new(store_backend(config)?)
+    })
+}
+
+/// Where the store is, with the keys that only this kind of place has. Without a URL it is a folder of this node.
+fn store_backend(config: &Config) -> Result<Backend, StoreError> {
+    let section = &config.store;
+    if section.url.is_empty() {
+        return Ok(Backend::Directory(absolute(&config.cluster.data.join("store"))));
+    }
+    let given = |text: &String| (!text.is_empty()).then(|| text.clone());
+    let mut backend: Backend = section.url.parse()?;
+    match &mut backend {
+        Backend::Directory(_) => {}
+        Backend::S3(s3) => {
+            s3.endpoint = given(&section.endpoint);
+            s3.region = given(&section.region);
+            s3.access_key = given(&section.access_key);
+            s3.secret_key = given(&section.secret_key).map(Secret);
+            s3.session_token = given(&section.session_token).map(Secret);
+            s3.virtual_hosted = section.virtual_hosted;
+            s3.kms_key = given(&section.kms_key);
+        }
+        Backend::Azure(azure) => {
+            azure.endpoint = given(&section.endpoint);
+            azure.account = given(&section.account);
+            azure.access_key = given(&section.secret_key).map(Secret);
+        }
+        Backend::Google(google) => {
+            google.endpoint = given(&section.endpoint);
+            google.credentials_file = given(&section.credentials_file);
+        }
+    }
+    Ok(backend)
+}
+
+fn absolute(path: &Path) -> PathBuf {
+    std::path::absolute(path).unwrap_or_else(|_| path.to_owned())
+}
+
+/// Copies the cluster's shape from the object store to coordination, if coordination lost its own. Must come before
+/// [`form_cluster`].
+pub async fn restore_shape(cluster: &Cluster, store: &Store) -> Result<(), BackendError> {
+    let restored = Replicator::new(cluster.clone(), store.clone()).restore_shape().await;
+    restored.map_err(|error| {
+        BackendError::new(error.code(), "the cluster's shape", &error, error.is_retryable())
+    })
+}
+
+/// Forms the cluster, or joins the one that exists. A configuration with another number of shards is refused.
+pub async fn form_cluster(cluster: &Cluster, shards: u32) -> Result<Shape, BackendError> {
+    let wanted =
+        Shape { id: uuid::Uuid::new_v4().to_string(), generation: Generation::FIRST.0, shards };
+    cluster.form(wanted).await.map_err(|error| match error {
+        ClusterError::OtherShape { found, wanted, .. } => {
+            BackendError { fault: shard_count_mismatch(found, wanted), retryable: false }
+        }
+        error => {
+            BackendError::new(error.code(), "forming the cluster", &error, error.is_retryable())
+        }
+    })
+}
+
+/// The shape of a cluster that was formed by another role: one that first restores what the object store knows.
+pub async fn existing_shape(cluster: &Cluster, shards: u32) -> Result<Shape, BackendError> {
+    let what = "the cluster's shape";
+    let known = cluster
+        .shape()
+        .await
+        .map_err(|error| BackendError::new(error.code(), what, &error, error.is_retryable()))?;
+    let not_yet = || BackendError {
+        fault: Fault::new(Code::NotReady, "the cluster is not formed yet")
+            .hint("a coordinator, an indexer or ingest forms it"),
+        retryable: true,
+    };
+    let known = known.ok_or_else(not_yet)?;
+    match known.shards == shards {
+        true => Ok(known),
+        false => Err(BackendError {
+            fault: shard_count_mismatch(known.shards, shards),
+            retryable: false,
+        }),
+    }
+}
+
+/// The fault of a configuration whose number of shards is not the cluster's.
+pub fn shard_count_mismatch(found: u32, wanted: u32) -> Fault {
+    let message = format!(
+        "cluster.shards: this cluster was formed with {found} shards; the configuration says {wanted}"
+    );
+    let hint = format!(
+        "set `cluster.shards = {found}`: the number is fixed once a cluster is formed; `ax generation start --shards N` makes more"
+    );
+    Fault::new(Code::ConfigBadValue, message).in_field("cluster.shards").hint(hint)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// With other names, running nodes would lose their last manifests in an update.
+    #[test]
+    fn the_folder_for_the_last_manifests_keeps_its_name() {
+        let server = "http://10.0.0.1:9000";
+        for (endpoint, url, name) in [
+            ("", "", "00263ca9f57f7177"),
+            ("", "file:///var/lib/ax", "4c2cfb65a459017b"),
+            (server, "file:///var/lib/ax", "ff33a4d9e2a6bf6e"),
+            ("", "s3://bucket", "d4ded211adcc4307"),
+            (server, "s3://bucket/prefix", "9b3f2b20fb21dc28"),
+            (server, "s3://bucket/prefix/", "c0ffa8bd064ba563"),
+        ] {
+            let mut config = Config::default();
+            config.store.endpoint = endpoint.to_owned();
+            config.store.url = url.to_owned();
+            let folder = manifest_folder(&config).unwrap();
+            let expected = cache_folder(&config).join("manifests").join(name);
+            assert_eq!(folder, expected, "`{endpoint}` `{url}`");
+        }
+    }
+}

@@ -1,0 +1,86 @@
+//! `ax coordinator`.
+
+use super::{
+    backends, member, ops,
+    process::Started,
+    quorum::{self, OwnMember},
+    shutdown::on_drain,
+    startup::{Backends, Startup},
+};
+use ax_cluster::{Cluster, Member, Role};
+use ax_config::Config;
+use ax_coordinator::{Coordinator, CoordinatorConfig, OpenLog};
+use ax_model::{Code, Fault};
+use ax_store::Store;
+use axum::Router;
+use std::{sync::Arc, time::Duration};
+
+/// A coordinator as the configuration describes it. Beside it, the process keeps the records of access from now on.
+pub fn coordinator(
+    config: &Config,
+    (cluster, store): (Cluster, Store),
+    partitions: u32,
+    member: Member,
+    open: OpenLog,
+) -> Coordinator {
+    let scratch = config.cluster.data.join("verify");
+    let _ = std::fs::remove_dir_all(&scratch); // what a killed process left, if anything
+    tokio::spawn(ax_cluster::access::keep(cluster.clone(), store.clone(), note_failure()));
+    Coordinator::new(cluster, store, settings(config, partitions), member)
+        .sweeping_blobs(Duration::from_secs(config.coordinator.collect_blobs_seconds), open)
+        .with_scratch(scratch)
+}
+
+/// Counts failures, and logs each kind once in a row.
+fn note_failure() -> impl FnMut(&Fault) {
+    let mut last = None;
+    move |fault| {
+        metrics::counter!("ax_coordinator_records_errors_total").increment(1);
+        if last.replace(fault.code) != Some(fault.code) {
+            tracing::warn!(%fault, "grants and keys are not in both coordination and the object store; trying again");
+        }
+    }
+}
+
+fn settings(config: &Config, partitions: u32) -> CoordinatorConfig {
+    CoordinatorConfig {
+        partitions,
+        lease_ttl: Duration::from_millis(config.cluster.lease_ttl_ms),
+        collect_every: Duration::from_secs(config.coordinator.collect_seconds.max(1)),
+        keep: Duration::from_secs(config.store.keep_seconds),
+        retention: Duration::from_secs(config.store.retention_seconds),
+        orphan_grace: Duration::from_secs(config.store.orphan_grace_seconds),
+        history: Duration::from_secs(config.coordination.history_seconds),
+    }
+}
+
+/// Runs the role.
+pub async fn run(started: Started) -> Result<(), Fault> {
+    quorum::with_member(started, coordinate).await
+}
+
+async fn coordinate(started: Started, own: OwnMember) -> Result<(), Fault> {
+    let Started { config, telemetry, shutdown } = started;
+    let listener = ops::bind("coordinator.listen", &config.coordinator.listen).await?;
+    let start = Startup::new(&shutdown).with_readiness(move || own.waits_for());
+    let router = ops::router(&config, telemetry.metrics(), Router::new(), &start, &shutdown);
+    tokio::spawn(ops::serve(listener, router, shutdown.clone()));
+    let connected = start.finish(start.connect(&config)).await?;
+    let Some(Backends { cluster, shape, store }) = connected else { return Ok(()) };
+    let http = format!("http://{}", config.coordinator.listen);
+    let member = member(&config, Role::Coordinator, "coordinator", http);
+    let drain = on_drain(&cluster, &member.id, &shutdown);
+    let (opened, shards) = (config.clone(), shape.shards);
+    let open: OpenLog = Arc::new(move || {
+        let config = opened.clone();
+        let log =
+            async move { backends::changes(&config, shards).await.map_err(|e| e.to_string()) };
+        Box::pin(log)
+    });
+    coordinator(&config, (cluster, store), shards, member, open)
+        .run(shutdown)
+        .await
+        .map_err(|error| Fault::new(Code::CoordinationUnavailable, error.to_string()))?;
+    drain.confirm().await;
+    Ok(())
+}

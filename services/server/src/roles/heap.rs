@@ -1,0 +1,97 @@
+//! `/debug/heap`: which functions hold the memory of this process, for `ax perf inspect --heap`.
+//!
+//! jemalloc keeps the stack of one allocation per 4 MiB for as long as the allocation lives. A profile at any time
+//! shows what is held then, whenever it was allocated. Rejected: counting in a wrapper around the allocator, which
+//! knows how much is held, but not by whom.
+
+use ax_model::{Code, Fault};
+use ax_query_node_http::HttpFault;
+use axum::{Json, Router, routing::post};
+use jemalloc_pprof::{PROF_CTL, StackProfile};
+use serde::Serialize;
+use std::{collections::HashMap, ffi::c_void};
+
+/// Beginnings of the names of functions that allocate for their caller. Each stack ends at that caller.
+const ALLOCATING: &[&str] = &[
+    "_rj",
+    "je_",
+    "prof_",
+    "imalloc",
+    "arena_",
+    "malloc",
+    "calloc",
+    "realloc",
+    "__r",
+    "alloc",
+    "core::",
+    "std::",
+    "hashbrown::",
+    "bytes::",
+    "T as alloc::",
+    "T as core::",
+    "tikv_jemallocator",
+];
+
+#[derive(Debug, Serialize)]
+struct Heap {
+    /// `a;b;c BYTES` per line, outermost first.
+    stacks: String,
+    /// Bytes held, as the samples say.
+    bytes: u64,
+}
+
+/// The route, to be guarded.
+pub fn routes() -> Router {
+    Router::new().route("/debug/heap", post(heap))
+}
+
+async fn heap() -> Result<Json<Heap>, HttpFault> {
+    let profile = ax_telemetry::blocking(take_profile).await;
+    Ok(Json(profile.map_err(|error| unavailable(&error.to_string()))??))
+}
+
+fn take_profile() -> Result<Heap, Fault> {
+    let control = PROF_CTL.as_ref();
+    let control = control.ok_or_else(|| unavailable("the allocator takes no samples"))?;
+    let profile = control.blocking_lock().dump_profile();
+    let folded = fold(&profile.map_err(|error| unavailable(&error.to_string()))?);
+    Ok(Heap { bytes: folded.values().sum(), stacks: ax_flamegraph::write(&folded) })
+}
+
+fn fold(profile: &StackProfile) -> ax_flamegraph::Folded {
+    let mut names = HashMap::new();
+    let mut folded = ax_flamegraph::Folded::new();
+    for (stack, _) in profile.iter() {
+        let mut frames: Vec<&str> = Vec::with_capacity(stack.addrs.len());
+        for address in &stack.addrs {
+            names.entry(*address).or_insert_with(|| functions_at(*address));
+        }
+        frames.extend(stack.addrs.iter().flat_map(|address| &names[address]).map(String::as_str));
+        let is_own = |frame: &&str| {
+            let name = frame.trim_start_matches(['<', '&']);
+            !ALLOCATING.iter().any(|start| name.starts_with(start))
+        };
+        let end = frames.iter().rposition(is_own).map_or(frames.len(), |last| last + 1);
+        *folded.entry(frames[..end].join(";")).or_default() += stack.weight as u64;
+    }
+    folded
+}
+
+/// The functions that a return address stands in, outermost first: more than one where they were inlined.
+fn functions_at(address: usize) -> Vec<String> {
+    let mut found = Vec::new();
+    backtrace::resolve(address as *mut c_void, |symbol| {
+        let name = symbol.name().map_or_else(|| "[unknown]".to_owned(), |name| format!("{name:#}"));
+        found.push(name.replace(';', ","));
+    });
+    if found.is_empty() {
+        found.push("[unknown]".to_owned());
+    }
+    found.reverse();
+    found
+}
+
+fn unavailable(why: &str) -> Fault {
+    Fault::new(Code::ProfilerUnavailable, format!("no heap profile: {why}"))
+        .hint("start it without `MALLOC_CONF`, or with `prof:true` there")
+}

@@ -1,0 +1,175 @@
+//! `ax ingest`.
+
+use super::{
+    member_id, ops, plugins,
+    process::Started,
+    shutdown::{Drain, on_drain},
+    startup::{Backends, Startup},
+};
+use ax_changes::ChangeLog;
+use ax_cluster::{Cluster, Member, Membership, Role, replication::Replicator};
+use ax_config::Config;
+use ax_ingest::{
+    Access, Deps, IngestConfig, IngestHandle, IngestService, WebhookSecrets,
+    cluster::ClusterRecords,
+    connections::{Connections, ConnectionsConfig},
+    sharing, webhook,
+};
+use ax_model::{Fault, Generation, Router};
+use ax_plugins::{Plugins, World};
+use ax_store::Store;
+use axum::{extract::Request, http::StatusCode, response::IntoResponse as _};
+use std::{path::PathBuf, sync::Arc, time::Duration};
+use tokio::{sync::SetOnce, task::JoinSet};
+use tokio_util::sync::CancellationToken;
+use tower::ServiceExt as _;
+
+/// Longest wait of a push that arrives while ingest starts. It must end before the code host gives up: GitHub
+/// does after 10 s.
+const PUSH_TIMEOUT: Duration = Duration::from_secs(8);
+
+/// The settings of ingest.
+pub fn settings(config: &Config) -> IngestConfig {
+    let section = &config.ingest;
+    let secret = || match section.webhook_secret.as_str() {
+        "" => Vec::new(),
+        secret => vec![secret.to_owned()],
+    };
+    IngestConfig {
+        data_dir: config.cluster.data.join("ingest"),
+        exclude: vec![absolute(&config.cluster.data)],
+        max_file_bytes: section.max_file_bytes,
+        default_spread: section.spread,
+        max_branches: section.max_branches as usize,
+        // Who may push to any repository could name a hidden one as its submodule.
+        submodules: section.submodules
+            && (config.access.submodules || !config.access_settings().is_required()),
+        submodule_hosts: section.submodule_hosts.clone(),
+        local_poll: Duration::from_millis(section.poll_local_ms),
+        remote_poll: Duration::from_secs(section.poll_remote_seconds),
+        max_concurrent: section.concurrency as usize,
+        fetch_timeout: Duration::from_secs(section.fetch_seconds),
+        access: Access {
+            ssh_command: section.ssh_command.clone(),
+            ca_file: path_of(&section.ca_file),
+            credentials_file: path_of(&section.credentials_file),
+            idle_timeout: Duration::from_secs(section.silence_seconds),
+            connection: None,
+        },
+        webhooks: WebhookSecrets {
+            github: secret(),
+            gitlab: secret(),
+            gitea: secret(),
+            bitbucket: secret(),
+        },
+        ..IngestConfig::default()
+    }
+}
+
+/// A path, unless it is empty.
+fn path_of(text: &str) -> Option<PathBuf> {
+    Some(PathBuf::from(text)).filter(|_| !text.is_empty())
+}
+
+fn absolute(path: &std::path::Path) -> PathBuf {
+    std::path::absolute(path).unwrap_or_else(|_| path.to_owned())
+}
+
+/// Starts ingest in this process. The handle that it returns takes pushes.
+pub async fn start(
+    config: &Config,
+    (cluster, store, plugins): (&Cluster, &Store, &Plugins),
+    log: &Arc<dyn ChangeLog>,
+    work: &mut JoinSet<()>,
+    shutdown: &CancellationToken,
+) -> Result<(IngestHandle, Drain), Fault> {
+    let settings = settings(config);
+    let ttl = Duration::from_millis(config.cluster.lease_ttl_ms);
+    let holder = member_id(config, "ingest");
+    let records =
+        Arc::new(ClusterRecords::new(cluster.clone(), store.clone(), holder.clone(), ttl));
+    let deps = Deps {
+        log: log.clone(),
+        blobs: Arc::new(store.clone()),
+        records: records.clone(),
+        router: Router::new(log.partitions()),
+        generation: Generation::FIRST, // whose shards are the partitions
+    };
+    let (service, handle) = IngestService::new(deps, settings);
+    let connections = ConnectionsConfig {
+        declared: config.connections.clone(),
+        ca_file: path_of(&config.ingest.ca_file),
+        webhook_secret: config.ingest.webhook_secret.clone(),
+        has_permissions: config.access_settings().is_required(),
+        log: log.clone(),
+        holder: holder.clone(),
+        lease_ttl: ttl,
+    };
+    let replicator = Replicator::new(cluster.clone(), store.clone());
+    work.spawn(Connections::start(replicator, connections, handle.clone(), shutdown.clone())?);
+    let sharing = shutdown.clone().run_until_cancelled_owned(sharing::run(records, handle.clone()));
+    work.spawn(async { sharing.await.unwrap_or_default() });
+    super::purge::start_for_ingest(config, cluster, &holder, handle.clone());
+    let stop = shutdown.clone();
+    work.spawn(service.with_filters(plugins::filters(plugins)).run(stop));
+    let member =
+        Member { id: holder, ..super::member(config, Role::Ingest, "ingest", http(config)) };
+    let drain = on_drain(cluster, &member.id, shutdown);
+    work.spawn(stay_member(cluster.clone(), member, ttl, shutdown.clone()));
+    Ok((handle, drain))
+}
+
+fn http(config: &Config) -> String {
+    format!("http://{}", config.ingest.listen)
+}
+
+/// Keeps this process among the cluster's members, for `ax status`, for rebalancing, and for the freshness of responses.
+async fn stay_member(cluster: Cluster, member: Member, ttl: Duration, shutdown: CancellationToken) {
+    while !shutdown.is_cancelled() {
+        let turn = async {
+            match Membership::join(&cluster, member.clone(), ttl).await {
+                Ok(joined) => joined.lost().await,
+                Err(error) => tracing::debug!(%error, "cannot join the members; trying again"),
+            }
+            tokio::time::sleep(ttl / 3).await;
+        };
+        tokio::select! {
+            () = shutdown.cancelled() => {}
+            () = turn => {}
+        }
+    }
+}
+
+/// Runs the role.
+pub async fn run(started: Started) -> Result<(), Fault> {
+    let Started { config, telemetry, shutdown } = started;
+    let listener = ops::bind("ingest.listen", &config.ingest.listen).await?;
+    let mut work = JoinSet::new();
+    let starting = Startup::new(&shutdown);
+    let pushes = Arc::new(SetOnce::new());
+    let router =
+        ops::router(&config, telemetry.metrics(), wait_for_routes(&pushes), &starting, &shutdown);
+    work.spawn(ops::serve(listener, router, shutdown.clone()));
+    let opened = starting.finish(starting.connect_with_changes(&config)).await?;
+    let Some((connected, log)) = opened else { return Ok(()) };
+    let Backends { cluster, store, .. } = connected;
+    let plugins = plugins::start(&config, &store, &cluster, &[World::Filter]);
+    let (handle, drain) =
+        start(&config, (&cluster, &store, &plugins), &log, &mut work, &shutdown).await?;
+    let routes = webhook::router(handle, settings(&config).webhooks);
+    let _ = pushes.set(routes.merge(super::history::routes(&config, &cluster, &plugins))); // set only here
+    while work.join_next().await.is_some() {}
+    drain.confirm().await;
+    Ok(())
+}
+
+/// Routes that are set later. Pushes wait for them, since code hosts do not repeat a push.
+fn wait_for_routes(routes: &Arc<SetOnce<axum::Router>>) -> axum::Router {
+    let routes = routes.clone();
+    axum::Router::new().fallback(move |request: Request| async move {
+        match tokio::time::timeout(PUSH_TIMEOUT, routes.wait()).await {
+            Ok(routes) => routes.clone().oneshot(request).await.into_response(),
+            Err(_) => (StatusCode::SERVICE_UNAVAILABLE, "ingest is starting\n").into_response(),
+        }
+    })
+}

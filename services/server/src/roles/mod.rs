@@ -1,0 +1,99 @@
+//! Each role as a process: it connects to the back ends that the configuration names, then runs the service of the
+//! role's crate until shutdown.
+
+pub mod admin;
+pub mod backends;
+pub mod coordinator;
+mod data_folder;
+mod deferred_coordination;
+pub mod heap;
+mod history;
+pub mod indexer;
+pub mod ingest;
+mod kafka;
+pub mod ops;
+pub mod other_stores;
+pub mod plugins;
+pub mod process;
+pub mod profile;
+pub mod protection;
+pub mod purge;
+pub mod query;
+pub mod quorum;
+mod shape_cache;
+pub mod shutdown;
+pub mod startup;
+
+use ax_cluster::{Member, Role};
+use ax_config::{Config, address};
+use ax_model::{Fault, now_ms};
+use clap::Args;
+use std::{
+    path::PathBuf,
+    sync::{Mutex, PoisonError},
+};
+
+static OWN_MEMBERS: Mutex<Vec<String>> = Mutex::new(Vec::new());
+
+/// Arguments of a role.
+#[derive(Debug, Args)]
+pub struct RoleArgs {
+    /// Configuration file.
+    #[arg(long, env = "AX_CONFIG", value_name = "FILE")]
+    pub config: Option<PathBuf>,
+}
+
+/// The configuration as the role `role` uses it: addresses to listen on are looked up, and the data folder is
+/// there and writable. Mistakes in them are reported here, before anything is opened.
+pub fn resolve_config(mut config: Config, role: &str) -> Result<Config, Fault> {
+    let (ingest, indexer) = (&mut config.ingest.listen, &mut config.indexer.listen);
+    let (coordinator, query) = (&mut config.coordinator.listen, &mut config.query.listen);
+    let listeners = match role {
+        "ingest" => vec![("ingest.listen", ingest)],
+        "indexer" => vec![("indexer.listen", indexer)],
+        "coordinator" => vec![("coordinator.listen", coordinator)],
+        "query" => {
+            vec![("query.listen", query), ("query.grpc_listen", &mut config.query.grpc_listen)]
+        }
+        _ => vec![("query.listen", query), ("ingest.listen", ingest)],
+    };
+    for (key, text) in listeners {
+        *text = address::resolve(key, text)?.to_string();
+    }
+    if role != "coordinator" || config.coordination.backend != "etcd" {
+        data_folder::ensure_writable(&config.cluster.data)?;
+    }
+    Ok(config)
+}
+
+/// The name under which a process is a member: its node's name and something unique to this run, so
+/// that a process that comes back is not taken for the one that died.
+pub fn member_id(config: &Config, role: &str) -> String {
+    let run = uuid::Uuid::new_v4().simple().to_string();
+    let node = if config.cluster.node.is_empty() { role } else { &config.cluster.node };
+    let id = format!("{node}-{}", &run[..8]);
+    OWN_MEMBERS.lock().unwrap_or_else(PoisonError::into_inner).push(id.clone());
+    id
+}
+
+/// The names that [`member_id`] has made in this process.
+pub fn own_members() -> Vec<String> {
+    OWN_MEMBERS.lock().unwrap_or_else(PoisonError::into_inner).clone()
+}
+
+/// What the others see of this process.
+pub fn member(config: &Config, role: Role, name: &str, http: String) -> Member {
+    Member {
+        id: member_id(config, name),
+        role: role.into(),
+        grpc: String::new(),
+        http,
+        version: env!("CARGO_PKG_VERSION").to_owned(),
+        started_at_ms: now_ms(),
+        weight: 1,
+        draining: false,
+        level: ax_cluster::LEVEL,
+        generations: Vec::new(),
+        failure: String::new(),
+    }
+}

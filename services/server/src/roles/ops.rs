@@ -1,0 +1,63 @@
+//! Health and metrics of the roles that answer no queries.
+
+use super::{heap, profile, protection, startup::Startup};
+use ax_config::Config;
+use ax_model::{Code, Fault};
+use ax_query_node_http::guarded_routes;
+use ax_telemetry::MetricsHandle;
+use axum::{Router, http::header, routing::get, serve::ListenerExt as _};
+use std::io::ErrorKind;
+use tokio::net::TcpListener;
+use tokio_util::sync::CancellationToken;
+
+/// Binds `address`, the value of `key`: a setting or an option. A taken port is AX-F004. An address that this
+/// machine does not have, or this user may not use, is AX-F002.
+pub async fn bind(key: &str, address: &str) -> Result<TcpListener, Fault> {
+    TcpListener::bind(address).await.map_err(|error| {
+        let (code, or) = match error.kind() {
+            ErrorKind::AddrInUse => (Code::PortTaken, ", or stop who has this one"),
+            ErrorKind::PermissionDenied => {
+                (Code::ConfigBadValue, ": ports below 1024 are for privileged users")
+            }
+            _ => (Code::ConfigBadValue, ""),
+        };
+        Fault::new(code, format!("cannot listen on {address}: {error}"))
+            .in_field(key)
+            .hint(format!("choose another address with `{key}`{or}"))
+    })
+}
+
+/// The routes `/healthz`, `/readyz`, `/metrics`, `/debug/profile` and `/debug/heap`, and those of `more`.
+pub fn router(
+    config: &Config,
+    metrics: MetricsHandle,
+    more: Router,
+    start: &Startup,
+    shutdown: &CancellationToken,
+) -> Router {
+    let start = start.clone();
+    let kind = [(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")];
+    Router::new()
+        .route("/healthz", get(|| async { "ok\n" }))
+        .route("/readyz", get(move || async move { start.readyz() }))
+        .route("/metrics", get(move || async move { (kind, metrics.render()) }))
+        .merge(debug_routes(config, shutdown))
+        .merge(more)
+}
+
+/// `/debug/profile` and `/debug/heap`, closed to pages of other sites and to whom has not the admin token.
+pub fn debug_routes(config: &Config, shutdown: &CancellationToken) -> Router {
+    let routes = profile::routes(shutdown.clone()).merge(heap::routes());
+    guarded_routes(routes, &protection::admin_token(config))
+}
+
+/// Serves until `shutdown`.
+pub async fn serve(listener: TcpListener, router: Router, shutdown: CancellationToken) {
+    let until = async move { shutdown.cancelled().await };
+    let listener = listener.tap_io(|stream| {
+        let _ = stream.set_nodelay(true); // latency only
+    });
+    if let Err(error) = axum::serve(listener, router).with_graceful_shutdown(until).await {
+        tracing::error!(%error, "the metrics listener ended");
+    }
+}

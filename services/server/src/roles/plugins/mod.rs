@@ -1,0 +1,91 @@
+//! Connects the plugins of a process with its roles, which know analysers and filters only by traits of their own.
+
+mod analyser;
+mod report;
+
+use ax_cluster::Cluster;
+use ax_config::Config;
+use ax_engine::Analysers;
+use ax_ingest::{Filter, Filtered, TextFilter};
+use ax_model::Fault;
+use ax_plugins::{Compiler, HostSettings, Plugins, State, World};
+use ax_store::Store;
+use bytes::Bytes;
+use std::sync::Arc;
+use tokio::sync::watch;
+
+/// Follows the catalogue for the worlds that this process calls, and tells the cluster how they fare.
+pub fn start(config: &Config, store: &Store, cluster: &Cluster, worlds: &[World]) -> Plugins {
+    let policy = config.plugins.clone();
+    // Half of the cores stay with searches and imports.
+    let threads = std::thread::available_parallelism().map_or(1, usize::from) / 2;
+    let compiler = Compiler::new(config.cluster.data.join("compiled"), &policy, threads);
+    let plugins =
+        Plugins::new(store.clone(), HostSettings { policy, compiler, worlds: worlds.to_vec() });
+    tokio::spawn(plugins.clone().follow());
+    tokio::spawn(report::run(plugins.clone(), cluster.clone()));
+    plugins
+}
+
+/// The analysers in force, for an indexer.
+pub fn analysers(plugins: &Plugins) -> watch::Receiver<Option<Analysers>> {
+    let of = |state: &Arc<State>| state.catalogue.is_ok().then(|| analyser::all_of(state));
+    follow(plugins, of, |state| {
+        (state.stamp(World::Analyser), state.catalogue.is_ok(), analyser::all_of(state).are_ready())
+    })
+}
+
+/// The filters in force, for ingest.
+pub fn filters(plugins: &Plugins) -> watch::Receiver<Option<Filter>> {
+    follow(
+        plugins,
+        |state| Some(filter_of(state)),
+        |state| {
+            (state.stamp(World::Filter), state.require_filters(), state.filters_ever_installed())
+        },
+    )
+}
+
+/// The filters of one moment.
+pub fn filter_of(state: &Arc<State>) -> Filter {
+    let plugins = state.has_filters().then(|| Arc::new(Filters(state.clone())) as _);
+    Filter { plugins, ever_installed: Arc::new(state.filters_ever_installed()) }
+}
+
+/// Sends what `of` makes of the first state, and of each whose `key` is another.
+fn follow<T: Send + Sync + 'static, K: PartialEq + Send + 'static>(
+    plugins: &Plugins,
+    of: fn(&Arc<State>) -> Option<T>,
+    key: fn(&Arc<State>) -> K,
+) -> watch::Receiver<Option<T>> {
+    let ((sender, receiver), mut states) = (watch::channel(None), plugins.watch());
+    states.mark_changed();
+    tokio::spawn(async move {
+        let mut last = None;
+        while states.changed().await.is_ok() {
+            let Some(state) = states.borrow_and_update().clone() else { continue };
+            let now = Some(key(&state));
+            if now != last {
+                last = now;
+                sender.send_replace(of(&state));
+            }
+        }
+    });
+    receiver
+}
+
+struct Filters(Arc<State>);
+
+impl TextFilter for Filters {
+    fn stamp(&self) -> u64 {
+        self.0.stamp(World::Filter)
+    }
+
+    fn require_ready(&self) -> Result<(), Fault> {
+        self.0.require_filters()
+    }
+
+    fn apply(&self, repo: &str, files: Vec<(String, Bytes)>) -> Result<Vec<Filtered>, Fault> {
+        self.0.filter(repo, files)
+    }
+}

@@ -1,0 +1,330 @@
+//! `ax query`.
+
+use super::{
+    admin::{ChangeLogOpener, ClusterAdmin},
+    backends,
+    deferred_coordination::DeferredCoordination,
+    history, member_id, ops, plugins,
+    process::Started,
+    protection, shape_cache,
+    shutdown::on_drain,
+    startup::Startup,
+};
+use ax_changes::ChangeLog;
+use ax_cluster::{Cluster, Shape, replication::Replicator};
+use ax_config::{Config, address};
+use ax_coordination::Coordination;
+use ax_model::{Fault, Generation};
+use ax_plugins::{Plugins, World};
+use ax_query_node::{Deps, QueryConfig, QueryNode, StartError, config::waiting_for};
+use ax_query_node_http::{KeepAlive, Shutdown, Timeouts, history::History};
+use ax_query_node_search::{
+    query_log::QueryLogRules, result_cache::ResultRules, scrub::ScrubRules,
+};
+use ax_store::{LocalSegmentSources, Store};
+use ax_telemetry::Telemetry;
+use axum::Router;
+use std::{path::PathBuf, pin::pin, sync::Arc, time::Duration};
+use tokio::{task::JoinHandle, time::timeout};
+use tokio_util::sync::CancellationToken;
+
+/// How long a start waits for the object store to tell the cluster's shape, and for coordination to decide
+/// where the configuration differs from it.
+const SHAPE_TIMEOUT: Duration = Duration::from_secs(3);
+/// How long a start may take before it opens a port for `/healthz`. Most are quicker, and then a balancer that still
+/// believes in the node's last run gets no connection rather than an error, and asks another node.
+const HEALTH_AFTER: Duration = Duration::from_millis(500);
+/// Time between two questions to the object store for the cluster's shape.
+const ASK_STORE_EVERY: Duration = Duration::from_secs(1);
+/// How long requests to the health server may take to end.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The settings of a query node.
+fn settings(config: &Config, shape: &Shape) -> Result<QueryConfig, Fault> {
+    let section = &config.query;
+    let id = member_id(config, "query");
+    let mut settings = QueryConfig::new(id, shape.shards, backends::cache_folder(config));
+    settings.http = Some(address::resolve("query.listen", &section.listen)?);
+    if !section.metrics_listen.is_empty() {
+        settings.metrics = Some(address::resolve("query.metrics_listen", &section.metrics_listen)?);
+    }
+    (settings.local_only, settings.is_member) = (section.local_only, !section.local_only);
+    if !section.local_only {
+        settings.grpc = Some(address::resolve("query.grpc_listen", &section.grpc_listen)?);
+        settings.advertise_grpc.clone_from(&section.advertise);
+    }
+    settings.access = config.access_settings();
+    settings.mcp_origins.clone_from(&section.mcp_origins);
+    settings.member_ttl = Duration::from_millis(config.cluster.lease_ttl_ms);
+    settings.manifest_dir = Some(backends::manifest_folder(config).map_err(|error| error.fault)?);
+    settings.cache_bytes = section.cache_bytes;
+    settings.local_sources = LocalSegmentSources::new([backends::scratch_folder(config)]);
+    settings.poll = Duration::from_millis(section.poll_ms);
+    settings.results = ResultRules {
+        max_bytes: section.result_cache_bytes,
+        max_age: Duration::from_secs(section.result_cache_seconds),
+    };
+    let ranking_file = Some(&section.ranking_file).filter(|path| !path.is_empty());
+    settings.ranking_file = ranking_file.map(PathBuf::from);
+    let log = &config.query_log;
+    settings.query_log = QueryLogRules {
+        path: Some(log.path.clone()).filter(|path| !path.as_os_str().is_empty()),
+        max_bytes: log.max_bytes,
+        keep: log.keep,
+        live: log.live,
+    };
+    settings.scrub = ScrubRules {
+        every: Duration::from_secs(section.scrub_seconds),
+        max_bytes_per_second: section.scrub_bytes_per_second,
+    };
+    settings.ingest_grace = Some(Duration::from_secs(section.ingest_grace_seconds));
+    settings.keep_alive.idle = Duration::from_secs(section.keep_alive_seconds);
+    settings.drain = Duration::from_millis(section.drain_ms);
+    settings.placement.replicas = section.replicas as usize;
+    settings.limits.default_timeout = Duration::from_millis(section.timeout_ms);
+    let limits = &mut settings.limits;
+    limits.max_timeout = limits.max_timeout.max(limits.default_timeout);
+    limits.max_requests = section.max_requests as usize;
+    limits.max_queued = section.max_queued as usize;
+    limits.reader_timeout = Duration::from_millis(section.reader_timeout_ms);
+    limits.held_answer_bytes = usize::try_from(section.answer_bytes).unwrap_or(usize::MAX);
+    // One answer is found, then written as JSON beside others that are read.
+    limits.max_answer_bytes = limits.max_answer_bytes.min(limits.held_answer_bytes / 4);
+    settings.max_waiting = waiting_for(&settings.limits, shape.shards);
+    if section.concurrency > 0 {
+        settings.max_searches = section.concurrency as usize;
+    }
+    Ok(settings)
+}
+
+/// Starts a query node that serves every shard itself, within a standalone server.
+pub async fn start_local(
+    config: &Config,
+    telemetry: &Telemetry,
+    (cluster, store, plugins): (&Cluster, &Store, &Plugins),
+    log: &Arc<dyn ChangeLog>,
+    shape: &Shape,
+    shutdown: &CancellationToken,
+) -> Result<QueryNode, Fault> {
+    let mut settings = settings(config, shape)?;
+    (settings.local_only, settings.is_member) = (true, true);
+    settings.grpc = None;
+    settings.plugins = Some(plugins.clone());
+    settings.drain = Duration::ZERO; // there is no other node to go to
+    settings.manifest_dir = None; // the store is in the same folder
+    on_drain(cluster, &settings.node_id, shutdown);
+    let log = log.clone();
+    let open: ChangeLogOpener = Box::new(move || {
+        let log = log.clone();
+        Box::pin(async move { Ok(log) })
+    });
+    start(
+        config,
+        settings,
+        telemetry,
+        cluster,
+        store,
+        (open, history::local(config, cluster, plugins)),
+        shutdown,
+    )
+    .await
+}
+
+async fn start(
+    config: &Config,
+    settings: QueryConfig,
+    telemetry: &Telemetry,
+    cluster: &Cluster,
+    store: &Store,
+    (open, history): (ChangeLogOpener, Option<Arc<dyn History>>),
+    shutdown: &CancellationToken,
+) -> Result<QueryNode, Fault> {
+    let admin = ClusterAdmin::new(cluster.clone(), store.clone(), open);
+    let metrics = telemetry.metrics();
+    let deps = Deps {
+        store: store.clone(),
+        cluster: Some(cluster.clone()),
+        admin: Some(Arc::new(admin)),
+        history,
+        render_metrics: Arc::new(move || metrics.render()),
+        operations: ops::debug_routes(config, shutdown),
+        admin_token: protection::admin_token(config),
+        certificates: protection::certificates(config)?,
+    };
+    let member = settings.node_id.clone();
+    let node = QueryNode::start(settings, deps).await.map_err(|error| fault(&error))?;
+    super::purge::start_for_query(config, cluster, &member, &node);
+    Ok(node)
+}
+
+fn fault(error: &StartError) -> Fault {
+    match error {
+        StartError::Setting(fault) => fault.clone(),
+        other => Fault::new(other.code(), other.to_string()),
+    }
+}
+
+/// Runs the role. The node answers at once, with what the object store and its own disk have. Coordination
+/// may be reached later; it is asked first whether this node fits the cluster.
+pub async fn run(started: Started) -> Result<(), Fault> {
+    let Started { config, telemetry, shutdown } = started;
+    let start = Startup::new(&shutdown);
+    let coordination = Arc::new(DeferredCoordination::default());
+    let cluster = Cluster::new(coordination.clone());
+    let store = backends::unprobed_store(&config).map_err(|error| error.fault)?;
+    let keeper = Replicator::new(cluster.clone(), store.clone());
+    drop(ops::bind("query.listen", &config.query.listen).await?); // its error names the key
+    let work = async {
+        let mut shape = pin!(shape_to_serve(&config, &start, &keeper));
+        if let Ok(shape) = timeout(HEALTH_AFTER, &mut shape).await {
+            return shape;
+        }
+        let health = HealthServer::start(&config, &telemetry, &start, &shutdown).await?;
+        let shape = shape.await;
+        health.stop().await;
+        shape
+    };
+    let Some(shape) = start.finish(work).await? else { return Ok(()) };
+    let kept = config.clone();
+    let shards = shape.shards;
+    let open: ChangeLogOpener = Box::new(move || {
+        let config = kept.clone();
+        Box::pin(
+            async move { backends::changes(&config, shards).await.map_err(|error| error.fault) },
+        )
+    });
+    let plugins = Some(plugins::start(&config, &store, &cluster, &[World::Ranker, World::Command]));
+    let settings = QueryConfig { plugins, ..settings(&config, &shape)? };
+    let drain = on_drain(&cluster, &settings.node_id, &shutdown);
+    let node = self::start(
+        &config,
+        settings,
+        &telemetry,
+        &cluster,
+        &store,
+        (open, history::remote(&config)),
+        &shutdown,
+    )
+    .await?;
+    tokio::select! {
+        () = shutdown.cancelled() => {}
+        // The node was no member yet, so that only its own clients have asked it.
+        fault = join_unless_refused(&config, &start, &coordination) => return Err(fault),
+        fault = refused_by_store(&shape, &keeper), if shape.id.is_empty() => return Err(fault),
+    }
+    node.shutdown().await;
+    drain.confirm().await;
+    Ok(())
+}
+
+/// Answers `/healthz` and the like until the node does so itself, which can only start once its shape is known. All
+/// else is refused with 503.
+struct HealthServer {
+    stop: CancellationToken,
+    serving: JoinHandle<()>,
+}
+
+impl HealthServer {
+    async fn start(
+        config: &Config,
+        telemetry: &Telemetry,
+        start: &Startup,
+        shutdown: &CancellationToken,
+    ) -> Result<Self, Fault> {
+        let listener = ops::bind("query.listen", &config.query.listen).await?;
+        let stop = shutdown.child_token();
+        let waiting = start.clone();
+        let others = Router::new().fallback(async move || waiting.readyz());
+        let router = ops::router(config, telemetry.metrics(), others, start, &stop);
+        let certificates = protection::certificates(config)?.http;
+        let timeouts = Timeouts {
+            reader: CLOSE_TIMEOUT,
+            keep_alive: KeepAlive::default(),
+            grace: CLOSE_TIMEOUT,
+        };
+        let ending = Shutdown { leaving: stop.clone(), stop: stop.clone() };
+        let serving = ax_query_node_http::serve(listener, router, timeouts, certificates, ending);
+        Ok(Self { serving: tokio::spawn(serving), stop })
+    }
+
+    /// Frees the port and closes the connections, whose clients would ask for searches next.
+    async fn stop(mut self) {
+        self.stop.cancel();
+        if timeout(CLOSE_TIMEOUT, &mut self.serving).await.is_err() {
+            self.serving.abort();
+            let _ = self.serving.await;
+        }
+    }
+}
+
+/// The shape that this node serves at first: the last one that coordination told, else the object store's, else the
+/// configured one. If the configuration differs from a known shape, coordination decides: the cluster may have been
+/// formed anew.
+async fn shape_to_serve(
+    config: &Config,
+    start: &Startup,
+    keeper: &Replicator,
+) -> Result<Shape, Fault> {
+    let shards = config.cluster.shards;
+    let mut known = shape_cache::read(&backends::cache_folder(config));
+    if known.is_none() {
+        let in_store = timeout(SHAPE_TIMEOUT, keeper.shape_backup()).await;
+        known = in_store.ok().and_then(Result::ok).flatten();
+    }
+    match known {
+        None => Ok(Shape { id: String::new(), generation: Generation::FIRST.0, shards }),
+        Some(known) if known.shards == shards => Ok(known),
+        Some(known) => {
+            let asked = timeout(SHAPE_TIMEOUT, shape_in_coordination(config, start));
+            let asked =
+                asked.await.map_err(|_| backends::shard_count_mismatch(known.shards, shards))?;
+            Ok(asked?.1)
+        }
+    }
+}
+
+/// Returns once the object store tells that the cluster has another shape than the one configured here. Only a node that
+/// began without knowing any shape has to ask: the store may be back long before coordination is.
+async fn refused_by_store(served: &Shape, keeper: &Replicator) -> Fault {
+    loop {
+        match timeout(SHAPE_TIMEOUT, keeper.shape_backup()).await {
+            Ok(Ok(Some(known))) if known.shards != served.shards => {
+                return backends::shard_count_mismatch(known.shards, served.shards);
+            }
+            Ok(Ok(Some(_))) => return std::future::pending().await,
+            _ => tokio::time::sleep(ASK_STORE_EVERY).await,
+        }
+    }
+}
+
+/// Connects to coordination, however long that takes, and reads the cluster's shape there.
+async fn shape_in_coordination(
+    config: &Config,
+    start: &Startup,
+) -> Result<(Arc<dyn Coordination>, Shape), Fault> {
+    let coordination =
+        start.retry_until_ready("coordination", || backends::coordination(config)).await?;
+    let cluster = Cluster::new(coordination.clone());
+    let shards = config.cluster.shards;
+    let shape = start
+        .retry_until_ready("coordination", || backends::existing_shape(&cluster, shards))
+        .await?;
+    shape_cache::write(&backends::cache_folder(config), &shape);
+    Ok((coordination, shape))
+}
+
+/// Lets the node join the cluster once coordination is reached, and returns only when the node does not fit.
+/// It must end then: its answers would be wrong, and the reason is shown when it starts again.
+async fn join_unless_refused(
+    config: &Config,
+    start: &Startup,
+    deferred: &DeferredCoordination,
+) -> Fault {
+    match shape_in_coordination(config, start).await {
+        Err(fault) => fault,
+        Ok((coordination, _)) => {
+            deferred.connect(coordination);
+            std::future::pending().await
+        }
+    }
+}

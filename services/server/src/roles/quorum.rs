@@ -1,0 +1,100 @@
+//! `coordination.backend = "quorum"`: each coordinator runs a member, and every role is a client.
+
+use super::{backends::BackendError, ops, process::Started};
+use ax_config::{Config, address};
+use ax_coordination::{
+    Coordination, CoordinationError,
+    embedded::quorum::{Access, ClientConfig, Member, MemberConfig, QuorumClient},
+};
+use ax_model::{Code, Fault};
+use ax_tls::{CertificateFiles, PeerCertificates, Port};
+use std::{sync::Arc, time::Duration};
+
+const LISTEN: &str = "coordination.listen";
+
+/// The member that a coordinator runs, if coordination is a quorum.
+pub struct OwnMember(Option<Arc<Member>>);
+
+impl OwnMember {
+    /// What it waits for. A coordinator is not ready before its member has caught up, so that a rolling restart never
+    /// takes the majority.
+    pub fn waits_for(&self) -> Option<String> {
+        self.0.as_ref()?.waits_for()
+    }
+}
+
+/// Runs a coordinator's `work`. Its member starts before it and ends after it, since the work needs the quorum to
+/// resign. A member whose log is damaged ends the process.
+pub async fn with_member<F>(
+    started: Started,
+    work: impl FnOnce(Started, OwnMember) -> F,
+) -> Result<(), Fault>
+where
+    F: Future<Output = Result<(), Fault>>,
+{
+    if !started.config.coordination.is_quorum() {
+        return work(started, OwnMember(None)).await;
+    }
+    let member = Arc::new(start(&started.config).await?);
+    let done = tokio::select! {
+        done = work(started, OwnMember(Some(member.clone()))) => done,
+        error = member.ended() => Err(fault(&error)),
+    };
+    member.close().await;
+    done
+}
+
+/// Connects to the quorum's leader.
+pub async fn connect(config: &Config) -> Result<Arc<dyn Coordination>, BackendError> {
+    let config = client_config(config).map_err(|fault| BackendError { fault, retryable: false })?;
+    match QuorumClient::connect(config).await {
+        Ok(client) => Ok(Arc::new(client)),
+        Err(error) => Err(BackendError { fault: fault(&error), retryable: error.is_retryable() }),
+    }
+}
+
+/// The settings of a client. Its calls outlast an election.
+pub fn client_config(config: &Config) -> Result<ClientConfig, Fault> {
+    let mut client = ClientConfig::new(config.coordination.members()?, access(config)?);
+    client.timeout = client.timeout.max(4 * Duration::from_millis(config.coordination.election_ms));
+    Ok(client)
+}
+
+async fn start(config: &Config) -> Result<Member, Fault> {
+    let (section, access) = (&config.coordination, access(config)?);
+    let listen = address::resolve(LISTEN, &section.listen)?;
+    if !listen.ip().is_loopback() && access.certificates.is_none() && access.password.is_empty() {
+        let message = format!("{LISTEN}: whoever reaches {listen} could change the cluster");
+        let hint =
+            "set `cluster.ca_file` with a certificate, or `coordination.password`, for all roles";
+        return Err(Fault::new(Code::ConfigBadValue, message).in_field(LISTEN).hint(hint));
+    }
+    let (dir, timeout) =
+        (config.cluster.data.join("coordination"), Duration::from_millis(section.election_ms));
+    let member = MemberConfig::new(dir, section.advertised()?, section.members()?, timeout);
+    let listener = ops::bind(LISTEN, &listen.to_string()).await?;
+    Member::start(MemberConfig { access, ..member }, listener).await.map_err(|error| fault(&error))
+}
+
+fn access(config: &Config) -> Result<Access, Fault> {
+    let cluster = &config.cluster;
+    let open = || {
+        let files = CertificateFiles {
+            certificate: cluster.certificate_file.clone().into(),
+            key: cluster.key_file.clone().into(),
+        };
+        PeerCertificates::open_for(Port::Quorum, cluster.ca_file.clone().into(), files).map_err(
+            |error| Fault::new(error.code(), format!("cluster: {error}")).in_field("cluster"),
+        )
+    };
+    Ok(Access {
+        certificates: (!cluster.ca_file.is_empty()).then(open).transpose()?,
+        password: config.coordination.password.clone(),
+        admin_token: cluster.admin_token.clone(),
+        ..Access::default()
+    })
+}
+
+fn fault(error: &CoordinationError) -> Fault {
+    Fault::new(error.code(), format!("coordination: {error}"))
+}

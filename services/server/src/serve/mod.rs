@@ -1,0 +1,237 @@
+//! `ax serve`: every role in one process, on embedded back ends. The same libraries as in a cluster, over a
+//! change stream, a coordination store and an object store that live in one folder.
+
+mod banner;
+mod compaction;
+mod progress;
+pub mod repos;
+
+use crate::roles::{
+    self, admin, backends,
+    process::{self, Started},
+};
+use ax_changes::{ChangeLog, embedded::EmbeddedLog};
+use ax_cluster::{Cluster, Registration, Role, Shape, replication::Replicator};
+use ax_config::{Config, address};
+use ax_coordinator::OpenLog;
+use ax_indexer::{Indexer, IndexerConfig, IndexerDeps};
+use ax_ingest::{IngestHandle, webhook};
+use ax_model::{Code, Fault, without_secrets};
+use ax_plugins::{Plugins, World};
+use ax_store::Store;
+use ax_terminal::out::refuse;
+use clap::Args;
+use std::{io::IsTerminal, path::PathBuf, process::ExitCode, sync::Arc};
+use tokio::task::JoinSet;
+use tokio_util::sync::CancellationToken;
+
+/// Arguments of `ax serve`.
+#[derive(Debug, Args)]
+pub struct ServeArgs {
+    /// Repository to keep: a path or a URL, or NAME=PATH to name it; can be given several times.
+    #[arg(long = "repo", value_name = "[NAME=]PATH|URL")]
+    pub repos: Vec<String>,
+    /// Folder for everything that is kept.
+    #[arg(long, value_name = "DIR")]
+    pub data: Option<PathBuf>,
+    /// Address of the search page and the API: HOST:PORT, :PORT for every interface, or PORT.
+    #[arg(long, value_name = "ADDRESS")]
+    pub listen: Option<String>,
+    /// Configuration file.
+    #[arg(long, env = "AX_CONFIG", value_name = "FILE")]
+    pub config: Option<PathBuf>,
+}
+
+/// Most shards of a new standalone server: more than cores only cost memory.
+const MAX_SHARDS: usize = 4;
+/// The option for the address.
+const LISTEN: &str = "--listen";
+
+/// Runs the command.
+pub fn run(args: ServeArgs) -> ExitCode {
+    match load_config(&args) {
+        Ok(config) => process::run(config, "serve", |started| serve(started, args)),
+        Err(fault) => refuse(&fault),
+    }
+}
+
+/// The configuration: defaults of a single machine, then the file and the variables, then the options.
+fn load_config(args: &ServeArgs) -> Result<Config, Fault> {
+    let mut defaults = Config::default();
+    let cores = std::thread::available_parallelism().map_or(1, usize::from);
+    defaults.cluster.shards = u32::try_from(cores.clamp(1, MAX_SHARDS)).unwrap_or(1);
+    if std::io::stderr().is_terminal() {
+        "warn".clone_into(&mut defaults.telemetry.log_filter); // the progress bars say the rest
+    }
+    let mut config =
+        ax_config::load_with_defaults(&defaults, args.config.as_deref(), ax_config::variables())?;
+    if let Some(data) = &args.data {
+        config.cluster.data.clone_from(data);
+    }
+    if let Some(listen) = &args.listen {
+        config.query.listen = address::resolve(LISTEN, listen)?.to_string();
+    }
+    roles::resolve_config(config, "serve")
+}
+
+/// The back ends that all roles of the process share.
+struct SharedBackends {
+    cluster: Cluster,
+    shape: Shape,
+    store: Store,
+    log: Arc<dyn ChangeLog>,
+    /// The same log when it is the embedded one, which this process has to compact.
+    embedded: Option<Arc<EmbeddedLog>>,
+}
+
+async fn serve(started: Started, args: ServeArgs) -> Result<(), Fault> {
+    let Started { config, telemetry, shutdown } = started;
+    // The port first, so that a taken one is reported before anything is opened.
+    let listen_key = if args.listen.is_some() { LISTEN } else { "query.listen" };
+    drop(roles::ops::bind(listen_key, &config.query.listen).await?);
+    let shared = open_backends(&config).await?;
+    let mut work = JoinSet::new();
+    start_coordinator(&config, &shared, &mut work, &shutdown);
+    let plugins = roles::plugins::start(&config, &shared.store, &shared.cluster, &World::ALL);
+    start_indexer(&config, &shared, &plugins, &mut work, &shutdown);
+    let SharedBackends { cluster, shape, store, log, embedded } = &shared;
+    if let Some(embedded) = embedded {
+        work.spawn(compaction::run(
+            embedded.clone(),
+            cluster.clone(),
+            store.clone(),
+            shutdown.clone(),
+        ));
+    }
+    let (pushes, _) =
+        roles::ingest::start(&config, (cluster, store, &plugins), log, &mut work, &shutdown)
+            .await?;
+    register(cluster, store, &args.repos).await?;
+    let query = roles::query::start_local(
+        &config,
+        &telemetry,
+        (cluster, store, &plugins),
+        log,
+        shape,
+        &shutdown,
+    )
+    .await?;
+    take_pushes(&config, pushes, &mut work, &shutdown).await?;
+    let program = std::env::args_os().next().unwrap_or_else(|| "ax".into());
+    eprintln!("{}", banner::text(&config, &program.to_string_lossy()));
+    let shown = tokio::spawn(progress::show(shared.cluster.clone(), shutdown.clone()));
+    shutdown.cancelled().await;
+    query.shutdown().await;
+    while work.join_next().await.is_some() {}
+    shown.abort();
+    Ok(())
+}
+
+/// Listens for push webhooks, if there is a secret that they could be signed with.
+async fn take_pushes(
+    config: &Config,
+    handle: IngestHandle,
+    work: &mut JoinSet<()>,
+    shutdown: &CancellationToken,
+) -> Result<(), Fault> {
+    if config.ingest.webhook_secret.is_empty() {
+        return Ok(());
+    }
+    let listener = roles::ops::bind("ingest.listen", &config.ingest.listen).await?;
+    let router = webhook::router(handle, roles::ingest::settings(config).webhooks);
+    work.spawn(roles::ops::serve(listener, router, shutdown.clone()));
+    Ok(())
+}
+
+/// Opens the back ends, which are in the data folder unless configured otherwise. A folder that another
+/// process uses is a fault.
+async fn open_backends(config: &Config) -> Result<SharedBackends, Fault> {
+    let coordination = backends::coordination(config).await.map_err(|error| error.fault)?;
+    let cluster = Cluster::new(coordination);
+    let store = backends::store(config).await.map_err(|error| error.fault)?;
+    backends::restore_shape(&cluster, &store).await.map_err(|error| error.fault)?;
+    let known = cluster.shape().await.map_err(|e| Fault::new(e.code(), e.to_string()))?;
+    // A folder keeps the number of shards that it was made with, whatever machine it is on now.
+    let shards = known.map_or(config.cluster.shards, |shape| shape.shards);
+    let shape = backends::form_cluster(&cluster, shards).await.map_err(|error| error.fault)?;
+    if config.changes.backend == "kafka" {
+        let log = backends::changes(config, shape.shards).await.map_err(|error| error.fault)?;
+        return Ok(SharedBackends { cluster, shape, store, log, embedded: None });
+    }
+    let log =
+        backends::embedded_changes(config, shape.shards).await.map_err(|error| error.fault)?;
+    Ok(SharedBackends { cluster, shape, store, log: log.clone(), embedded: Some(log) })
+}
+
+fn start_coordinator(
+    config: &Config,
+    shared: &SharedBackends,
+    work: &mut JoinSet<()>,
+    shutdown: &CancellationToken,
+) {
+    let member = roles::member(config, Role::Coordinator, "coordinator", String::new());
+    let (cluster, store) = (shared.cluster.clone(), shared.store.clone());
+    let log = shared.log.clone();
+    let open: OpenLog = Arc::new(move || Box::pin(std::future::ready(Ok(log.clone()))));
+    roles::shutdown::on_drain(&cluster, &member.id, shutdown);
+    let coordinator = roles::coordinator::coordinator(
+        config,
+        (cluster, store),
+        shared.shape.shards,
+        member,
+        open,
+    );
+    let shutdown = shutdown.clone();
+    work.spawn(async move {
+        if let Err(error) = coordinator.run(shutdown).await {
+            tracing::error!(%error, "the coordinator ended");
+        }
+    });
+}
+
+fn start_indexer(
+    config: &Config,
+    shared: &SharedBackends,
+    plugins: &Plugins,
+    work: &mut JoinSet<()>,
+    shutdown: &CancellationToken,
+) {
+    let deps = IndexerDeps {
+        cluster: shared.cluster.clone(),
+        log: shared.log.clone(),
+        store: shared.store.clone(),
+    };
+    let member = roles::member(config, Role::Indexer, "indexer", String::new());
+    roles::shutdown::on_drain(&shared.cluster, &member.id, shutdown);
+    let analysers = roles::plugins::analysers(plugins);
+    let purged_segments = roles::purge::start_for_indexer(config, &shared.cluster, &member.id);
+    let settings = IndexerConfig { analysers, purged_segments, ..roles::indexer::settings(config) };
+    let indexer = Indexer::new(deps, settings, member);
+    let shutdown = shutdown.clone();
+    work.spawn(async move {
+        if let Err(error) = indexer.run(shutdown).await {
+            tracing::error!(%error, "the indexer ended");
+        }
+    });
+}
+
+/// Registers what `--repo` names. A source that is registered already is kept. Prints names that do not
+/// follow from the source.
+async fn register(cluster: &Cluster, store: &Store, arguments: &[String]) -> Result<(), Fault> {
+    let keeper = Replicator::new(cluster.clone(), store.clone());
+    let known = cluster.list::<Registration>().await;
+    let known = known.map_err(|error| Fault::new(error.code(), error.to_string()))?;
+    let known = known.into_iter().map(|known| (known.value.name, known.value.source)).collect();
+    for wanted in repos::name_repositories(arguments, &known)? {
+        let expected = admin::name_from_source(&wanted.source).ok();
+        let unexpected = wanted.name.as_ref().filter(|name| Some(*name) != expected.as_ref());
+        if let Some(name) = unexpected {
+            eprintln!("repository   {name}  {}", without_secrets(&wanted.source));
+        }
+        admin::register(&keeper, wanted).await.map_err(|fault| match fault.code {
+            Code::RepositoryExists => fault.hint("give it a name of its own: --repo NAME=PATH"),
+            _ => fault,
+        })?;
+    }
+    Ok(())
+}
