@@ -224,10 +224,10 @@ visit("a permanent link outlives a push; blame and history", "/file?repo=shop&pa
   const head = git("shop", "rev-parse", "HEAD").toString().trim();
   await eventually("the push", async () => (await server.api("search?q=zeroth")).files.length && JSON.stringify(await server.api("repos/shop")).includes(head));
   await open(link.replace(/=\w{40}/g, `=${"1".repeat(40)}`));
-  await see(".warn:has-text('This is the present version')");
+  await see(".warn:has-text('This is the current version')");
   await open(link);
   assert.deepEqual(await texts(".on code"), ["second"]);
-  await follow(() => page.click("text=Show the present one"));
+  await follow(() => page.click("text=Show the current version"));
   for (const view of ["Blame", "History"]) {
     await follow(() => page.click(`text=${view}`));
     assert.deepEqual((await texts(".commit a")).map((it) => it.slice(9)), ["Put a line on top", "Begin"]);
@@ -260,7 +260,7 @@ visit("examples search; searches are remembered and saved", "/", {}, async ({ pa
   await follow(() => press("Enter"));
   await open("/");
   assert.deepEqual(await texts("#searches a"), ["sym:main", "<b>x</b>", "sym:main"]);
-  await page.click("text=Forget these");
+  await page.click("text=Clear recent");
   assert.deepEqual(await texts("#searches a"), ["sym:main"]);
 });
 

@@ -92,7 +92,7 @@ test("somebody signs in, finds what their group may read, and signs out", async 
   await page.waitForSelector("h1:text('You are signed out')");
   await look(page, "signed-out");
   assert.equal(await status(cookie), 401);
-  await page.click("text=sign out of your provider");
+  await page.click("text=sign out of your identity provider");
   await page.click("button:text('Yes, sign me out')");
   await page.waitForURL("**/success*");
   await page.goto("/?q=needle");
@@ -109,20 +109,20 @@ test("somebody signs in, finds what their group may read, and signs out", async 
 
 test("who has no grant is told so, and a callback that did not begin here signs nobody in", async (t) => {
   const page = await signedIn(t, "bob", "/");
-  await page.waitForSelector("text=You may not read any yet");
+  await page.waitForSelector("text=You do not have access to any repositories yet");
   await look(page, "nothing");
   await page.goto("/auth/login?next=//elsewhere.example/");
   assert.equal(new URL(page.url()).origin, base);
   assert.equal((await page.goto("/auth/callback?code=1&state=2")).status(), 403);
   await look(page, "refused");
-  assert.match(ax("people sign-out bob@example.org", ADMIN), /signed out/);
+  assert.match(ax("people sign-out bob@example.org", ADMIN), /Signed out .* and revoked their keys/);
   assert.equal((await page.request.get("/api/v1/me")).status(), 401);
 });
 
 test("a key is made and revoked on the page, without scripts", async (t) => {
   const page = await signedIn(t, "ann", "/account", { javaScriptEnabled: false });
   await page.fill("[name=name]", "agent");
-  await page.click("button:text('Make a key')");
+  await page.click("button:text('Create key')");
   const key = { AX_TOKEN: await page.textContent("#secret") };
   assert.match(ax("search needle", key), /needle of web/);
   await page.click("button:text('Revoke')");
@@ -140,7 +140,7 @@ test("ax login is confirmed in the browser, and commands then work without a tok
   await eventually("an address is printed", async () => /key=\S+\n/.test(printed));
   const page = await signedIn(t, "ann", `/account/login?key=${printed.match(/key=(\S+)/)[1].replace(":", "%3A")}`);
   await look(page, "login");
-  await page.click("button:text('Let it in')");
+  await page.click("button:text('Approve')");
   assert.deepEqual(await ended, [0, null]);
   assert.equal(statSync(`${folder}/home/automatosx/logins.toml`).mode & 0o077, 0);
   assert.match(ax("whoami"), /ann@example.org[^]*1 repository/);
@@ -150,5 +150,5 @@ test("ax login is confirmed in the browser, and commands then work without a tok
   await look(page, "account");
   assert.match(ax("logout"), /Signed out/);
   await page.reload();
-  assert.equal(await page.locator("h2:text('Terminals')").count(), 0);
+  assert.equal(await page.locator("h2:text('CLI sessions')").count(), 0);
 });

@@ -23,7 +23,7 @@
 //!    and ranking depend only on readable repositories. The root then checks the results against
 //!    the set again (invariant I9).
 //!
-//! Steps 5 and 6 are in `libs/search`: see `root/checked.rs` and `leaf/masks.rs`.
+//! Steps 5 and 6 are in `libs/search`: see `root/permission_check.rs` and `leaf/masks.rs`.
 //!
 //! # Example
 //!

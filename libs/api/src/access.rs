@@ -1,147 +1,176 @@
-//! Types of the endpoints for callers, people, grants and API keys.
+//! Request and response types for callers, users, grants and API keys.
 
 use ax_access::Scope;
 use ax_proto::access::{Grant, Person};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Who somebody is, and what they may do.
+/// The identity and permissions of a caller or user.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(!default)]
 pub struct CallerBody {
+    /// Display name of the user or key.
     pub name: String,
-    /// `none`, `admin token`, `declared key`, `key`, `login`, `session` or `proxy`; empty for another person.
+    /// Credential type: `none`, `admin token`, `declared key`, `key`, `login`, `session` or
+    /// `proxy`. Empty when looking up a user rather than the caller.
     pub credential: String,
-    /// `search`, `ingest`, `operator` or `admin`.
+    /// Effective scope: `search`, `ingest`, `operator` or `admin`.
     pub scope: Scope,
-    /// `null` for a service.
+    /// The user's details. Null for a service.
     pub person: Option<PersonBody>,
-    /// The names of the grants that are for them.
+    /// Names of the grants that apply.
     pub grants: Vec<String>,
+    /// The user's account status for each configured code host.
     pub accounts: Vec<AccountBody>,
-    /// Repositories that they may read; `null` for all.
+    /// Number of readable repositories. Null if access is unrestricted.
     pub num_repositories: Option<usize>,
 }
 
+/// A user, as last reported by the identity provider or proxy.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(!default)]
 pub struct PersonBody {
+    /// User id: a hash of the issuer and the subject.
     pub id: String,
+    /// Display name in the web UI and the audit log.
     pub name: String,
+    /// The user's permanent identifier at the provider or proxy.
     pub subject: String,
+    /// Verified email address. Empty if there is none.
     pub email: String,
+    /// The user's groups, sorted.
     pub groups: Vec<String>,
-    /// The last sign-in; zero once an admin has signed them out.
+    /// Time of the last sign-in, in Unix milliseconds. Zero after an admin signs the user out.
     pub seen_at_ms: i64,
 }
 
+/// The users who have signed in.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(!default)]
 pub struct PeopleBody {
+    /// The users, sorted by name.
     pub people: Vec<PersonBody>,
 }
 
-/// A person's account at a code host.
+/// A user's account on a code host.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(!default)]
 pub struct AccountBody {
-    /// The host's name in the configuration.
+    /// Name of the code host in the configuration.
     pub host: String,
-    /// The account's name there; empty if none is linked.
+    /// Login name on the code host. Empty if no account is linked.
     pub login: String,
-    /// When its permissions were read.
+    /// Time when the account's permissions were last fetched, in Unix milliseconds.
     pub listed_at_ms: i64,
-    /// Why they could not be read since; empty if they could.
+    /// Error from the last attempt to fetch the permissions. Empty if it succeeded.
     pub failure: String,
 }
 
+/// A request to add or replace a grant.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewGrant {
+    /// Unique name of the grant.
     pub name: String,
+    /// The users that the grant applies to, and the role and repositories that it gives them.
     pub grant: Grant,
-    /// Replace the grant of that name.
+    /// Whether to replace an existing grant with the same name.
     #[serde(default)]
     pub replace: bool,
 }
 
+/// A named grant.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(!default)]
 pub struct GrantBody {
+    /// Unique name of the grant.
     pub name: String,
-    /// The configuration declares it, and the API does not change it.
+    /// Whether the grant is declared in the configuration, and so is read-only in the API.
     pub declared: bool,
+    /// The users that the grant applies to, and the role and repositories that it gives them.
     pub grant: Grant,
 }
 
+/// The list of grants.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(!default)]
 pub struct GrantsBody {
+    /// The grants declared in the configuration, followed by those created through the API.
     pub grants: Vec<GrantBody>,
-    /// False where there is no sign-in, so that everybody reads everything.
+    /// Whether grants are enforced. False if sign-in is disabled, so anyone can read everything.
     pub enforced: bool,
 }
 
-/// A key to make.
+/// A request to create an API key.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewKey {
-    /// What it is for. Two keys may have the same name, while one replaces the other.
+    /// A name that describes the key's purpose. Two active keys may share a name, for rotation.
     pub name: String,
-    /// `search` by default.
+    /// Scope of the key. Defaults to `search`.
     #[serde(default)]
     pub scope: Option<Scope>,
-    /// Globs of the only repositories that it reaches.
+    /// Globs that restrict the key to matching repositories. Empty for no restriction.
     #[serde(default)]
     pub repositories: Vec<String>,
-    /// The first day on which it is refused, as in `2027-06-30`; in 90 days by default.
+    /// First day on which the key is rejected, such as `2027-06-30`. Defaults to 90 days from now.
     #[serde(default)]
     pub expires: Option<String>,
-    /// It belongs to no person. Only admins make such keys.
+    /// Whether to create a service key, which has no owner. Requires the `admin` scope.
     #[serde(default)]
     pub service: bool,
 }
 
-/// A key without its secret.
+/// An API key, without its secret.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(!default)]
 pub struct KeyBody {
+    /// Id of the key, which is not secret.
     pub id: String,
+    /// A name that describes the key's purpose.
     pub name: String,
-    /// The name of a person; empty for the key of a service.
+    /// Name of the user who owns the key. Empty for a service key.
     pub owner: String,
-    /// The name of who made it.
+    /// Name of the caller that created the key.
     pub made_by: String,
+    /// Scope of the key: `search`, `ingest`, `operator` or `admin`.
     pub scope: String,
+    /// Globs that restrict the key to matching repositories. Empty for no restriction.
     pub repositories: Vec<String>,
-    /// `active`, `expired` or `revoked`.
+    /// State of the key: `active`, `expired` or `revoked`.
     pub state: String,
+    /// Creation time, in Unix milliseconds.
     pub created_at_ms: i64,
+    /// Time of expiry or revocation, in Unix milliseconds.
     pub expires_at_ms: i64,
-    /// To the hour; zero if it was never used.
+    /// Time of last use in Unix milliseconds, accurate to an hour. Zero if never used.
     pub used_at_ms: i64,
 }
 
-/// A key with its secret, which is never shown again.
+/// A newly created API key, including its secret.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(!default)]
 pub struct CreatedKey {
+    /// The full key, to send as a bearer token. It cannot be retrieved again.
     pub secret: String,
+    /// The key's metadata.
     pub key: KeyBody,
 }
 
+/// The API keys that the caller may view.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(!default)]
 pub struct KeysBody {
+    /// The keys, sorted by owner and name.
     pub keys: Vec<KeyBody>,
 }
 

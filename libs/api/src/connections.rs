@@ -1,35 +1,44 @@
-//! Types of the endpoints for connections to code hosts.
+//! Request and response types for code host connections.
 
 use ax_proto::connections::{ConnectionSettings, ConnectionState};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+/// A request to add or replace a code host connection.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewConnection {
+    /// Unique name of the connection.
     pub name: String,
+    /// The connection's settings. `token_file` is not allowed in the API.
     pub settings: ConnectionSettings,
-    /// Replace the connection of that name, with all its settings and its token.
+    /// Whether to replace an existing connection with this name, including its settings and token.
     #[serde(default)]
     pub replace: bool,
 }
 
+/// A connection to a code host.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(!default)]
 pub struct ConnectionBody {
+    /// Unique name of the connection.
     pub name: String,
-    /// The configuration declares it, and the API does not change it.
+    /// Whether the connection is declared in the configuration, and so is read-only in the API.
     pub declared: bool,
+    /// The connection's settings, without the token.
     pub settings: ConnectionSettings,
-    /// Repositories that it has registered.
+    /// Number of repositories that the connection has registered.
     pub num_repositories: usize,
+    /// The outcome of the most recent listing of the host's repositories.
     pub state: ConnectionState,
 }
 
+/// The list of code host connections.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(!default)]
 pub struct ConnectionsBody {
+    /// All connections, except those that are being removed.
     pub connections: Vec<ConnectionBody>,
 }

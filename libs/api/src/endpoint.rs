@@ -5,11 +5,11 @@ use std::marker::PhantomData;
 /// The HTTP method of an endpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Method {
-    /// `GET`
+    /// A `GET` request.
     Get,
-    /// `POST`
+    /// A `POST` request.
     Post,
-    /// `DELETE`
+    /// A `DELETE` request.
     Delete,
 }
 
@@ -24,7 +24,7 @@ pub struct Endpoint<Request, Response, const N: usize> {
     pub method: Method,
     /// The path, with parameters in braces, as in `/api/v1/repos/{id}`.
     pub path: &'static str,
-    /// Ties the body types to the endpoint.
+    /// Marker for the request and response body types.
     pub bodies: PhantomData<fn(Request) -> Response>,
 }
 

@@ -4,22 +4,22 @@ use ax_model::Fault;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The JSON of a fault. All fields are always present.
+/// An error response. All fields are always present.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(!default)]
 pub struct FaultBody {
-    /// Stable code.
+    /// Stable error code.
     pub code: String,
-    /// What is wrong, in one sentence.
+    /// One-sentence description of the error.
     pub message: String,
-    /// Parameter concerned; empty when there is none.
+    /// The parameter or field that caused the error. Empty if there is none.
     pub field: String,
-    /// `[start, end)` in bytes of the field's text.
+    /// Location of the error in the field's value, as `[start, end)` byte offsets.
     pub span: Option<(usize, usize)>,
-    /// What to do about it.
+    /// Advice on how to fix the error.
     pub hint: String,
-    /// Where the documentation explains the code.
+    /// Link to the documentation of the error code.
     pub doc: String,
 }
 

@@ -1,6 +1,6 @@
-//! The contract of the HTTP API: its [`endpoints`](mod@endpoints), and the types of their requests and
-//! responses. The router, the OpenAPI description and the client all use these types, so renaming
-//! a field is a compile error everywhere.
+//! The contract of the HTTP API: its [`endpoints`](mod@endpoints), and the types of their
+//! requests and responses. The router, the OpenAPI description and the client all use these types,
+//! so renaming a field is a compile error everywhere.
 //!
 //! Clients also read responses from older servers, so a missing field takes its default value.
 //! That is why response types have `#[serde(default)]`. `#[schemars(!default)]` keeps those
@@ -31,5 +31,5 @@ pub mod status;
 
 pub use endpoint::{Endpoint, Method, count_path_parameters};
 
-/// The request header that selects a generation, over HTTP and in calls to a leaf.
+/// The request header that selects a generation, in HTTP requests and in gRPC calls to a leaf.
 pub const GENERATION_HEADER: &str = "ax-generation";

@@ -1,117 +1,173 @@
-//! Types of the endpoints for symbols, definitions and references.
+//! Response types for symbols, definitions and references.
 
 use crate::search::{AdviceBody, MissingBody, ShardBody, StaleBody};
 use ax_proto::search::Summary;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Definitions by name.
+/// The result of a symbol search.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(!default)]
 pub struct SymbolsBody {
+    /// Matching definitions, best match first.
     pub symbols: Vec<SymbolBody>,
+    /// Completeness of the results, and the index versions that were searched.
     pub summary: NamesBody,
 }
 
-/// Definitions of the name at a place.
+/// The definitions of the symbol at a position.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(!default)]
 pub struct DefinitionsBody {
+    /// Name of the symbol at the requested position.
     pub name: String,
+    /// Location of that symbol.
     pub place: PlaceBody,
+    /// Definitions with that name, most likely first.
     pub definitions: Vec<SymbolBody>,
+    /// Completeness of the results, and the index versions that were searched.
     pub summary: NamesBody,
 }
 
-/// Uses of a name.
+/// The references to a symbol.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(!default)]
 pub struct ReferencesBody {
+    /// Name of the symbol.
     pub name: String,
-    /// Null when the request named a symbol instead of a place.
+    /// Location of the symbol. Null if the request gave `symbol` instead of a position.
     pub place: Option<PlaceBody>,
+    /// Files that reference the symbol, nearest first.
     pub files: Vec<ReferenceFileBody>,
+    /// Completeness of the results, and the index versions that were searched.
     pub summary: NamesBody,
 }
 
+/// The location of the symbol at a requested position.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(!default)]
 pub struct PlaceBody {
+    /// Name of the repository.
     pub repo: String,
+    /// Path of the file within the repository.
     pub path: String,
+    /// Git blob id, in hexadecimal.
     pub blob: String,
+    /// Language of the file. Empty if unknown.
     pub language: String,
+    /// Line number, starting at 1.
     pub line: u64,
+    /// Column of the symbol's first character, in characters, starting at 1.
     pub col: u32,
+    /// Column after the symbol's last character.
     pub end_col: u32,
 }
 
+/// A symbol definition.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(!default)]
 pub struct SymbolBody {
+    /// Name of the repository.
     pub repo: String,
+    /// The first entry of `branches`.
     pub branch: String,
+    /// All branches that contain this version of the file.
     pub branches: Vec<String>,
+    /// Path of the file within the repository.
     pub path: String,
+    /// Language of the file. Empty if unknown.
     pub language: String,
+    /// Git blob id, in hexadecimal.
     pub blob: String,
+    /// Name of the symbol.
     pub name: String,
+    /// Kind of symbol, such as `function`.
     pub kind: String,
+    /// Name of the enclosing definition. Null at the top level of a file.
     pub container: Option<String>,
+    /// Line number of the symbol's name, starting at 1.
     pub line: u64,
+    /// Column of the symbol's name, in characters, starting at 1.
     pub col: u32,
+    /// Last line of the definition. Equal to `line` if unknown.
     pub end_line: u64,
+    /// The line that contains the name, without leading or trailing whitespace.
     pub signature: String,
+    /// How the name matches the query: `exact`, `prefix`, `subword` or `within`.
     pub r#match: String,
 }
 
+/// A file that references a symbol.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(!default)]
 pub struct ReferenceFileBody {
+    /// Name of the repository.
     pub repo: String,
+    /// The first entry of `branches`.
     pub branch: String,
+    /// All branches that contain this version of the file.
     pub branches: Vec<String>,
+    /// Path of the file within the repository.
     pub path: String,
+    /// Language of the file. Empty if unknown.
     pub language: String,
+    /// Git blob id, in hexadecimal.
     pub blob: String,
-    /// `syntax`: comments and strings are left out; `text`: every whole word.
+    /// `syntax` if comments and strings are excluded, or `text` if all whole-word matches are
+    /// included.
     pub precision: String,
+    /// Number of occurrences in the whole file, including any that were not returned.
     pub num_occurrences: u64,
+    /// The first occurrences in the file, up to the limit set by `lines`.
     pub occurrences: Vec<OccurrenceBody>,
 }
 
+/// One occurrence of a symbol.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(!default)]
 pub struct OccurrenceBody {
+    /// Line number, starting at 1.
     pub line: u64,
+    /// Column of the symbol's first character, in characters, starting at 1.
     pub col: u32,
+    /// Column after the symbol's last character.
     pub end_col: u32,
+    /// Text of the line, without leading or trailing whitespace.
     pub text: String,
+    /// Whether this occurrence defines the symbol.
     pub definition: bool,
 }
 
-/// Where an answer came from.
+/// The summary of a navigation response.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 #[schemars(!default)]
 pub struct NamesBody {
+    /// Whether there are more results than were returned.
     pub more: bool,
+    /// Whether the results may be incomplete. See `missing` for details.
     pub partial: bool,
+    /// The shards whose results are missing, incomplete or stale, with the reason for each.
     pub missing: Vec<MissingBody>,
+    /// Up to ten repositories whose recent pushes may be missing from the index.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub stale: Vec<StaleBody>,
+    /// The manifest version that was searched for each shard.
     pub shards: Vec<ShardBody>,
+    /// Time spent on the node that received the request, in microseconds.
     pub elapsed_us: u64,
+    /// Correlation id of the request.
     pub request_id: String,
+    /// Version token of the searched data. Pass it as `wait_for` when fetching the next page.
     pub version: String,
-    /// What to ask when no definition matches.
+    /// Suggested search queries, if no definition matches.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub advice: Vec<AdviceBody>,
 }

@@ -1,39 +1,40 @@
-//! Parses query parameters strictly. An unknown name or a value out of range is an error that names it:
-//! finding a misspelt `limt=10` that is silently ignored would take an afternoon.
+//! Strict parsing of query parameters. An unknown name or an out-of-range value is an error that
+//! names the parameter, because a silently ignored typo such as `limt=10` is hard to debug.
 
 use ax_model::{Code, Fault};
 use percent_encoding::percent_decode;
 use std::{collections::BTreeMap, time::Duration};
 
-/// Longest query string accepted, in bytes. The query text has its own, smaller limit.
+/// Maximum length of a URL's query string, in bytes. The search query has its own, lower limit.
 pub const MAX_QUERY_STRING_BYTES: usize = 256 << 10;
 
-/// Parameters by name.
+/// The decoded query parameters of a request.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Params {
     values: BTreeMap<String, String>,
 }
 
 impl Params {
-    /// Parses the part of the address after `?`, which may contain only the names in `known`.
+    /// Parses a query string, rejecting any parameter that is not in `known`.
     pub fn strict(raw: Option<&str>, known: &[&str]) -> Result<Self, Fault> {
         let params = Self::lenient(raw)?;
         match params.values.keys().find(|name| !known.contains(&name.as_str())) {
             None => Ok(params),
-            Some(name) => {
-                Err(Fault::new(Code::BadRequest, format!("there is no parameter `{name}`"))
-                    .in_field(name)
-                    .hint(format!("known ones: {}", known.join(", "))))
-            }
+            Some(name) => Err(Fault::new(Code::BadRequest, format!("unknown parameter `{name}`"))
+                .in_field(name)
+                .hint(format!("valid parameters: {}", known.join(", ")))),
         }
     }
 
-    /// Parses them with any names, since links to the pages may contain foreign parameters.
+    /// Parses a query string with any parameter names, since links to the web UI may carry
+    /// third-party parameters.
     pub fn lenient(raw: Option<&str>) -> Result<Self, Fault> {
         let raw = raw.unwrap_or_default();
         if raw.len() > MAX_QUERY_STRING_BYTES {
-            let message =
-                format!("{} bytes of parameters; the most is {MAX_QUERY_STRING_BYTES}", raw.len());
+            let message = format!(
+                "the query string is {} bytes long; the limit is {MAX_QUERY_STRING_BYTES}",
+                raw.len()
+            );
             return Err(Fault::new(Code::TooLarge, message));
         }
         let mut values = BTreeMap::new();
@@ -49,18 +50,18 @@ impl Params {
         Ok(Self { values })
     }
 
-    /// A text; empty when it is absent.
+    /// Returns the value of a parameter, or an empty string if it is absent.
     pub fn text(&self, name: &str) -> &str {
         self.values.get(name).map_or("", String::as_str)
     }
 
-    /// A text that must be given; it may be empty.
+    /// Returns the value of a parameter that must be present but may be empty.
     pub fn given(&self, name: &str) -> Result<&str, Fault> {
         let missing = || Fault::new(Code::BadRequest, format!("`{name}` is missing"));
         self.values.get(name).map(String::as_str).ok_or_else(|| missing().in_field(name))
     }
 
-    /// A text that must be given, and not empty.
+    /// Returns the value of a parameter that must be present and non-empty.
     pub fn required(&self, name: &str) -> Result<&str, Fault> {
         match self.given(name)? {
             "" => Err(Fault::new(Code::BadRequest, format!("`{name}` is empty")).in_field(name)),
@@ -68,7 +69,7 @@ impl Params {
         }
     }
 
-    /// A whole number of at least `least`; zero when it is absent.
+    /// Parses an integer that must be at least `least`. Returns zero if the parameter is absent.
     pub fn number(&self, name: &str, least: u32) -> Result<u32, Fault> {
         let Some(text) = self.values.get(name) else { return Ok(0) };
         match text.parse() {
@@ -76,17 +77,17 @@ impl Params {
             _ => Err(bad_value(
                 name,
                 text,
-                &format!("a whole number from {least}, within the bounds of docs/api.md"),
+                &format!("an integer of at least {least}, within the limits in docs/api.md"),
             )),
         }
     }
 
-    /// A switch: absent is off; `name`, `name=true` and `name=1` are on.
+    /// Parses a boolean that defaults to false. `name`, `name=true` and `name=1` all mean true.
     pub fn switch(&self, name: &str) -> Result<bool, Fault> {
         self.switch_or(name, false)
     }
 
-    /// A switch whose value is `absent` when it is not given.
+    /// Parses a boolean that defaults to `absent`.
     pub fn switch_or(&self, name: &str, absent: bool) -> Result<bool, Fault> {
         match self.values.get(name).map(String::as_str) {
             None => Ok(absent),
@@ -96,7 +97,8 @@ impl Params {
         }
     }
 
-    /// A time as `500ms`, `5s` or a number of milliseconds; zero when it is absent.
+    /// Parses a duration such as `500ms`, `5s` or a number of milliseconds. Returns zero if the
+    /// parameter is absent.
     pub fn duration(&self, name: &str) -> Result<Duration, Fault> {
         let Some(text) = self.values.get(name) else { return Ok(Duration::ZERO) };
         ax_common::parse_timeout(text, Some(Duration::from_millis(1)))
@@ -104,13 +106,13 @@ impl Params {
     }
 }
 
-/// Decodes percent-encoding. Bytes that are not UTF-8 are refused, since replacing them by U+FFFD would
-/// search for something else.
+/// Decodes percent-encoded text. Invalid UTF-8 is rejected, because replacing it with U+FFFD would
+/// change the search.
 pub fn decode(text: &str, field: &str) -> Result<String, Fault> {
     let spaced = text.replace('+', " ");
     let decoded = percent_decode(spaced.as_bytes()).decode_utf8();
     decoded.map(std::borrow::Cow::into_owned).map_err(|error| {
-        Fault::new(Code::NotUtf8, format!("not UTF-8 at byte {}", error.valid_up_to()))
+        Fault::new(Code::NotUtf8, format!("invalid UTF-8 at byte {}", error.valid_up_to()))
             .in_field(field)
     })
 }
@@ -130,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn decodes_what_browsers_and_curl_send() {
+    fn decodes_browser_and_curl_query_strings() {
         let params = read("q=a+b%2Bc%20%C3%A9&limit=7&all").unwrap();
         assert_eq!(params.text("q"), "a b+c é");
         assert_eq!(params.number("limit", 1), Ok(7));
@@ -142,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn times_have_units() {
+    fn parses_durations_with_units() {
         let time = |text: &str| read(&format!("timeout={text}")).unwrap().duration("timeout");
         assert_eq!(time("5s"), Ok(Duration::from_secs(5)));
         assert_eq!(time("1m"), Ok(Duration::from_secs(60)));
@@ -154,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn refuses_by_name() {
+    fn errors_name_the_invalid_parameter() {
         let code = |raw: &str| read(raw).map(|_| ()).unwrap_err();
         assert_eq!(code("limt=1").code, Code::BadRequest);
         assert_eq!(code("limt=1").field, "limt");

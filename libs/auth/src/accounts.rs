@@ -1,13 +1,15 @@
-//! What people may read at code hosts: they link their accounts, and nodes list them again when that is due.
+//! Code host permissions. Users link their accounts, and nodes periodically list the repositories
+//! that each account can read.
 //!
-//! A node claims an account by a conditional write before it asks the host, since a refresh token works once. A claim
-//! that is not renewed ends, and another node takes over. A webhook counts at once:
+//! Before it calls the host, a node claims the account with a conditional write, because a refresh
+//! token can only be used once. If the claim is not renewed, it expires and another node takes
+//! over. A webhook that reports a loss of access takes effect immediately:
 //!
-//! | a loss of | until the next listing |
+//! | access lost by | effect until the next listing |
 //! |---|---|
-//! | this account, or any, in one repository | that repository is withheld |
-//! | this account, anywhere | all are withheld |
-//! | any account, anywhere | nothing is |
+//! | this or an unspecified account, to one repository | that repository is hidden |
+//! | this account, to unspecified repositories | all repositories are hidden |
+//! | an unspecified account, to unspecified repositories | nothing is hidden |
 
 use crate::{
     Caller, CodeHostSection, Flow, Gate,
@@ -32,11 +34,11 @@ use std::{sync::Arc, time::Duration};
 use tokio::time::{sleep, timeout};
 
 const TICK: Duration = Duration::from_millis(250);
-/// Accounts that a node lists at once, and in one turn.
+/// Maximum number of accounts that a node syncs concurrently, and per round.
 const AT_ONCE: [usize; 2] = [8, 32];
-/// How long a claim lasts; it is renewed after a third of that. Also the wait after a failure.
+/// Duration of a claim, which is renewed after a third of this time. Also the retry delay.
 const CLAIM: Duration = Duration::from_secs(30);
-/// A token is replaced so long before its end.
+/// How long before its expiry an access token is refreshed.
 const MARGIN_MS: i64 = 600_000;
 
 pub(super) struct CodeHost {
@@ -49,11 +51,12 @@ pub(super) struct CodeHost {
 struct Tokens {
     access: String,
     refresh: String,
-    /// When `access` ends, if it does.
+    /// Expiry time of `access` in Unix milliseconds, if it expires.
     ends_at_ms: Option<i64>,
 }
 
 impl CodeHost {
+    /// Creates the OAuth and API clients for the code host `name`. `base` is our public URL.
     pub fn new(
         name: &str,
         section: &CodeHostSection,
@@ -86,7 +89,8 @@ impl Tokens {
     fn of(answer: &Value) -> Result<Self, Fault> {
         let text = |name: &str| answer[name].as_str().map(str::to_owned);
         Ok(Self {
-            access: text("access_token").ok_or_else(|| failed("it sends no token"))?,
+            access: text("access_token")
+                .ok_or_else(|| failed("the response contains no access token"))?,
             refresh: text("refresh_token").unwrap_or_default(),
             ends_at_ms: answer["expires_in"]
                 .as_i64()
@@ -96,8 +100,8 @@ impl Tokens {
 }
 
 impl Gate {
-    /// One entry for each code host.
-    pub fn accounts_of(&self, person: &str) -> Vec<AccountBody> {
+    /// Returns a user's account status for each configured code host, whether linked or not.
+    pub fn list_accounts(&self, person: &str) -> Vec<AccountBody> {
         let body = |host: &String| {
             let found = self
                 .watch()
@@ -114,7 +118,8 @@ impl Gate {
             let account = &records.accounts.get(&format!("{person}/{name}"))?.value;
             let losses = changes_of(records, account)
                 .filter(|it| it.is_loss && !(it.account.is_empty() && it.repository.is_empty()));
-            // Or its version tokens would tell of what happens to hidden repositories.
+            // Only withhold repositories that the account can read. Otherwise, the user's version
+            // tokens would reveal changes to hidden repositories.
             let is_its = |id: &String| {
                 id.is_empty()
                     || account.repositories.split(|it| *it == b' ').any(|it| it == id.as_bytes())
@@ -132,7 +137,7 @@ impl Gate {
         self.code_hosts.iter().filter_map(rights).collect()
     }
 
-    /// The address at the host, and the cookie to set with it.
+    /// Starts linking an account. Returns the code host's authorisation URL and the cookie to set.
     pub async fn begin_link(
         &self,
         caller: &Caller,
@@ -147,7 +152,7 @@ impl Gate {
         ))
     }
 
-    /// Takes what the host sent the browser back with. Returns the account's name.
+    /// Handles the code host's OAuth callback. Returns the account's login name and the flow.
     pub async fn finish_link(
         &self,
         caller: &Caller,
@@ -168,7 +173,8 @@ impl Gate {
             &host.client.redeem(&host.host.endpoints()[1], secret, code_of(params)?, &flow).await?,
         )?;
         let new = HostAccount { tokens: self.sealed(&new, &tokens), ..new };
-        // A long listing is left to the background, so that no load balancer gives up on the browser.
+        // Leave a slow listing to the background sync, so that a load balancer does not time out
+        // the browser's request.
         let new = match timeout(CLAIM / 3, self.list(host, new.clone(), &tokens)).await {
             Ok(listed) => listed.map_err(|error| error.fault)?,
             Err(_) => HostAccount { login: "(being read)".to_owned(), ..new },
@@ -177,13 +183,13 @@ impl Gate {
         Ok((new.login, flow))
     }
 
-    /// Forgets an account with its tokens.
+    /// Unlinks the caller's account on the code host `name`, and deletes its tokens.
     pub async fn unlink(&self, caller: &Caller, name: &str) -> Result<(), Fault> {
         self.code_host(name)?;
         self.delete::<HostAccount>(&format!("{}/{name}", caller.person_id())).await
     }
 
-    /// Lists the accounts that are due, until it is dropped.
+    /// Syncs the permissions of accounts as they become due, until the future is dropped.
     pub async fn follow_accounts(self: Arc<Self>) {
         while !self.code_hosts.is_empty() {
             let turns = stream::iter(self.due()).map(|account| self.sync(Stored::clone(&account)));
@@ -194,13 +200,13 @@ impl Gate {
                 .into_iter()
                 .filter_map(Result::err)
             {
-                tracing::debug!(%fault, "an account is left for later");
+                tracing::debug!(%fault, "account sync postponed");
             }
             sleep(TICK).await;
         }
     }
 
-    /// First those that a webhook names.
+    /// Returns the accounts that are due for a sync, starting with those named by a webhook.
     fn due(&self) -> Vec<Arc<Stored<HostAccount>>> {
         let Some(records) = self.watch().map(|it| it.read()) else { return Vec::new() };
         let (now, every_ms) = (now_ms(), i64::from(self.settings.access.host_sync_seconds) * 1000);
@@ -230,7 +236,7 @@ impl Gate {
             Err(Failure { fault, wait }) => {
                 metrics::counter!("ax_query_account_errors_total", "code" => fault.code.as_str())
                     .increment(1);
-                tracing::warn!(host = account.value.host, person = account.value.person, %fault, "an account's permissions cannot be read");
+                tracing::warn!(host = account.value.host, person = account.value.person, %fault, "cannot fetch an account's permissions");
                 if matches!(fault.code, Code::SignInRefused | Code::HostRefused) {
                     account.value.repositories.clear();
                 }
@@ -250,7 +256,10 @@ impl Gate {
         let opened = self.sealer.open(&account.value.id(), &account.value.tokens);
         let tokens = opened.and_then(|it| serde_json::from_slice::<Tokens>(&it).ok());
         let mut tokens = tokens.ok_or_else(|| {
-            failed("its tokens are from before the admin token changed; link it again")
+            failed(
+                "the account's tokens were encrypted with a previous admin token; link the \
+                 account again",
+            )
         })?;
         if !tokens.refresh.is_empty()
             && tokens.ends_at_ms.is_some_and(|end| end < now_ms() + MARGIN_MS)
@@ -295,7 +304,8 @@ impl Gate {
         })
     }
 
-    /// Writes an account that nobody else has written since, and keeps others from it for a time.
+    /// Writes an account unless it was modified concurrently, and stops other nodes from syncing it
+    /// for `keep_for`.
     async fn save(
         &self,
         account: &mut Stored<HostAccount>,
@@ -310,7 +320,7 @@ impl Gate {
         {
             PutOutcome::Done(revision) => account.revision = revision,
             PutOutcome::Conflict => {
-                return Err(Fault::new(Code::LeaseLost, "another node has written the account"));
+                return Err(Fault::new(Code::LeaseLost, "another node has modified the account"));
             }
         }
         Ok(())
@@ -321,15 +331,13 @@ impl Gate {
     }
 
     fn code_host(&self, name: &str) -> Result<&CodeHost, Fault> {
-        self.code_hosts
-            .get(name)
-            .ok_or_else(|| Fault::new(Code::NotFound, "there is no such code host"))
+        self.code_hosts.get(name).ok_or_else(|| Fault::new(Code::NotFound, "unknown code host"))
     }
 }
 
 struct Failure {
     fault: Fault,
-    /// What the host's rate limit asks for.
+    /// Retry delay required by the host's rate limit.
     wait: Option<Duration>,
 }
 
@@ -339,7 +347,8 @@ impl From<Fault> for Failure {
     }
 }
 
-/// What webhooks have said about an account since its listing began.
+/// Returns the permission changes that webhooks have reported for an account since its last listing
+/// started.
 fn changes_of<'a>(
     records: &'a AccessRecords,
     account: &'a HostAccount,

@@ -1,11 +1,12 @@
-//! The token without which nothing is changed, and the keys that stand in for it.
+//! The admin token, which protects write requests, and the declared keys that can be used instead.
 
 use ax_access::{Holder, Key, Keys, Scope};
 use ax_model::{Code, ContentHash, Fault, now_ms};
 use http::{HeaderMap, header};
 use std::sync::Arc;
 
-/// The cluster's admin token, and the keys that the configuration declares. The default lets everybody.
+/// The cluster's admin token, and the keys declared in the configuration. The default value allows
+/// all requests.
 #[derive(Clone, Default)]
 pub struct AdminToken {
     hash: Option<ContentHash>,
@@ -13,7 +14,7 @@ pub struct AdminToken {
 }
 
 impl AdminToken {
-    /// The given token, without space around it; an empty one lets everybody.
+    /// Creates an admin token, ignoring surrounding whitespace. An empty token allows all requests.
     pub fn new(token: &str) -> Self {
         Self {
             hash: (!token.is_empty()).then(|| ContentHash::of(token.trim().as_bytes())),
@@ -21,7 +22,7 @@ impl AdminToken {
         }
     }
 
-    /// The same, with these keys.
+    /// Sets the declared keys that are accepted in addition to the token.
     pub fn or_keys(self, keys: Keys) -> Self {
         Self { keys: Arc::new(keys), ..self }
     }
@@ -30,7 +31,7 @@ impl AdminToken {
         self.hash.is_some()
     }
 
-    /// Hashes are compared, so that the time which that takes says nothing about the token.
+    /// Checks whether `sent` is the token. Compares hashes, so that timing does not leak the token.
     pub(crate) fn is(&self, sent: &[u8]) -> bool {
         self.hash == Some(ContentHash::of(sent))
     }
@@ -39,23 +40,24 @@ impl AdminToken {
         &self.keys
     }
 
-    /// A secret for one purpose, which all nodes have and which does not tell the token.
+    /// Derives a secret for `purpose`. It is the same on all nodes, and does not reveal the token.
     pub(crate) fn derive(&self, purpose: &str) -> [u8; 32] {
         blake3::keyed_hash(&self.hash.map_or([0; 32], |it| it.0), purpose.as_bytes()).into()
     }
 
-    /// The fault for a change that has neither the token nor a key.
+    /// Returns the error for a write request that has neither the admin token nor a key.
     pub(crate) fn refusal(headers: &HeaderMap) -> Fault {
         let message = match bearer_token(headers) {
-            Some(_) => "this is not the admin token",
-            None => "changes need the admin token",
+            Some(_) => "invalid admin token",
+            None => "write requests require the admin token",
         };
         let hint =
             "set AX_TOKEN to `cluster.admin_token`, or send it as `Authorization: Bearer TOKEN`";
         Fault::new(Code::TokenNeeded, message).in_field("authorization").hint(hint)
     }
 
-    /// Lets the token through, and a declared key with the scope `admin`.
+    /// Checks that the request has the admin token or a declared key with the `admin` scope. Always
+    /// succeeds if no token is configured.
     pub fn check(&self, headers: &HeaderMap) -> Result<(), Fault> {
         let sent = bearer_token(headers).unwrap_or_default();
         if !self.is_set() || !sent.is_empty() && self.is(sent) {
@@ -65,21 +67,21 @@ impl AdminToken {
             Key::parse(&String::from_utf8_lossy(sent)).ok_or_else(|| Self::refusal(headers))?;
         match self.keys.find(&key, now_ms())? {
             Some(Holder { name, scope: Scope::Admin, .. }) => {
-                tracing::info!(key = name, "a key asks for a profile");
+                tracing::info!(key = name, "profile requested with a key");
                 Ok(())
             }
             Some(Holder { name, scope, .. }) => Err(Fault::new(
                 Code::OutOfScope,
-                format!("this needs the scope `admin`; the key `{name}` has `{scope}`"),
+                format!("this requires the scope `admin`, but the key `{name}` has `{scope}`"),
             )),
             None => Err(Key::refused(
-                "only the admin token and the keys of the configuration count here",
+                "this endpoint accepts only the admin token and keys declared in the configuration",
             )),
         }
     }
 }
 
-/// The token in `Authorization: Bearer TOKEN`.
+/// Extracts the token from an `Authorization: Bearer TOKEN` header.
 pub fn bearer_token(headers: &HeaderMap) -> Option<&[u8]> {
     let (scheme, token) = headers.get(header::AUTHORIZATION)?.as_bytes().split_at_checked(7)?;
     Some(token.trim_ascii()).filter(|it| scheme.eq_ignore_ascii_case(b"bearer ") && !it.is_empty())
@@ -96,7 +98,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_token_itself_passes() {
+    fn only_the_exact_token_is_accepted() {
         let checked = |token: &str, sent: Option<&str>| {
             let value = sent.map(|sent| (header::AUTHORIZATION, sent.parse().unwrap()));
             AdminToken::new(token).check(&value.into_iter().collect()).is_ok()
@@ -113,7 +115,7 @@ mod tests {
             assert!(!checked("s3cret", Some(sent)), "{sent}");
         }
         assert!(!checked("s3cret", None));
-        assert!(checked(" s3cret ", Some("Bearer s3cret")), "as pasted into a file");
-        assert!(!checked("  ", Some("Bearer ")), "a blank one lets nobody");
+        assert!(checked(" s3cret ", Some("Bearer s3cret")), "surrounding whitespace is ignored");
+        assert!(!checked("  ", Some("Bearer ")), "a blank token rejects all requests");
     }
 }

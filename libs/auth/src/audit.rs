@@ -1,8 +1,8 @@
-//! The audit log: who signed in, who was refused, and who changed what. One JSON object per line.
+//! The audit log, which records sign-ins, denied requests and changes as one JSON object per line.
 //!
-//! A change has a line before it begins, so that none is missing after a crash, and one with its outcome. A line that
-//! cannot be written goes to the ordinary log. Rejected: refusing changes then, by which a full disk would stop a
-//! revocation.
+//! A change is logged twice: before it starts, so that a crash cannot hide it, and again with its
+//! outcome. An entry that cannot be written goes to the regular log, and the change still proceeds.
+//! Otherwise, a full disk would block revocations.
 
 use crate::settings::bad;
 use ax_model::Fault;
@@ -15,58 +15,72 @@ use std::{io::Write as _, net::IpAddr, sync::Arc};
 
 const RULES: FileRules = FileRules { max_bytes: 64 << 20, keep: 16 };
 
+/// The destination of audit entries.
 pub enum AuditLog {
+    /// Auditing is disabled.
     Off,
-    /// Among the other lines of the process.
+    /// Entries go to the process's regular log.
     Ordinary,
+    /// Entries go to standard output.
     StandardOutput,
+    /// Entries go to a rotated log file.
     File(Arc<Mutex<LogFile>>),
 }
 
-/// One line.
+/// One line of the audit log.
 #[derive(Debug, Clone, Default, Serialize)]
 pub struct AuditEntry {
+    /// Time of the entry in RFC 3339 format. Set by `AuditLog::write`.
     pub time: String,
+    /// Display name of the caller, or `unknown` if authentication failed.
     pub who: String,
-    /// The id of the person.
+    /// Id of the user. Empty if the caller is not a user.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub person: String,
+    /// The credential's type, followed by its name or id if it has one.
     pub credential: String,
-    /// Method and route.
+    /// HTTP method and route pattern.
     pub action: String,
-    /// What stands for the route's parameters, without secrets.
+    /// The request path from the first route parameter onwards, with secrets removed.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub target: String,
-    /// `begun`, `done`, `refused` or `failed`.
+    /// Outcome of the request: `begun`, `done`, `refused` or `failed`.
     pub outcome: &'static str,
+    /// Stable error code. Empty unless the request was refused or failed.
     #[serde(skip_serializing_if = "str::is_empty")]
     pub code: &'static str,
+    /// Additional details from the handler. Null if there are none.
     #[serde(skip_serializing_if = "Value::is_null")]
     pub details: Value,
+    /// IP address of the connection's peer, which may be a proxy.
     pub address: Option<IpAddr>,
-    /// As the request claims it.
+    /// Addresses from the `X-Forwarded-For` header, which are not verified.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub forwarded_for: String,
+    /// Correlation id of the request.
     pub request_id: String,
 }
 
-/// What a handler adds to the line of its request, as an extension of the response. With it, a `GET` has a line, too.
+/// A response extension through which a handler adds details to the request's audit entry. If it is
+/// present, even a `GET` request is logged.
 #[derive(Debug, Clone, Default)]
 pub struct Audited {
-    /// Name and id of who has just signed in.
+    /// Name and id of the user who has just signed in.
     pub person: Option<(String, String)>,
+    /// The value of the audit entry's `details` field.
     pub details: Value,
 }
 
 impl Audited {
-    /// The part of a response that adds `details`.
+    /// Returns a response extension that adds `details` to the audit entry.
     pub fn with(details: Value) -> axum::Extension<Self> {
         axum::Extension(Self { person: None, details })
     }
 }
 
 impl AuditLog {
-    /// Where nobody has to say who they are, there is a log only if `path` asks for one.
+    /// Opens the log at `path`. An empty path selects the regular log if `has_callers` is true, and
+    /// otherwise disables auditing.
     pub(super) fn open(path: &str, has_callers: bool) -> Result<Self, Fault> {
         Ok(match path {
             "" if has_callers => Self::Ordinary,
@@ -80,12 +94,12 @@ impl AuditLog {
         })
     }
 
-    /// Whether there is a log.
+    /// Checks whether audit logging is enabled.
     pub fn is_on(&self) -> bool {
         !matches!(self, Self::Off)
     }
 
-    /// Returns when the system has the line.
+    /// Timestamps and writes an entry. Returns once it has been passed to the operating system.
     pub async fn write(&self, entry: AuditEntry) {
         let entry =
             Arc::new(AuditEntry { time: ax_common::time::format(ax_model::now_ms()), ..entry });
@@ -108,7 +122,7 @@ impl AuditLog {
         };
         if let Err(error) = written.unwrap_or_else(|panic| Err(std::io::Error::other(panic))) {
             metrics::counter!("ax_query_audit_missed_total", "reason" => "unwritable").increment(1);
-            tracing::error!(%error, entry = line, "the audit log cannot be written");
+            tracing::error!(%error, entry = line, "cannot write to the audit log");
         }
     }
 }

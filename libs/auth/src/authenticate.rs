@@ -1,5 +1,5 @@
-//! Finds out who has sent a request. The first that it has of these counts: the admin token or one of our keys as a bearer
-//! token, the headers of a proxy, the cookie of a session.
+//! Identifies the sender of a request. In order of precedence, the credentials are: a bearer token
+//! (the admin token or an API key), proxy headers, and a session cookie.
 
 use crate::{Caller, Credential, Gate, bearer_token};
 use ax_access::{KEY_PREFIX, Key, Rights, Scope};
@@ -10,14 +10,15 @@ use ax_query_node_search::root::Visibility;
 use http::{HeaderMap, header, uri::Authority};
 use std::{net::IpAddr, sync::Arc, time::Duration};
 
-/// How long a credential that is not known is waited for: another node may just have made it.
+/// How long to wait for an unknown credential to appear, in case another node has just created it.
 const APPEARS_WITHIN: Duration = Duration::from_millis(300);
-/// A key's last use, and what a proxy says of a person, are written again after this time.
+/// Interval at which a key's last-use time and a proxy user's record are refreshed.
 pub(super) const REWRITE_MS: i64 = 3_600_000;
 pub(super) const DAY_MS: i64 = 86_400_000;
 
 impl Gate {
-    /// The caller, with what it may read now. Without sign-in that is everything, whatever it has sent.
+    /// Identifies the caller and determines which repositories it can read. If sign-in is disabled,
+    /// every caller can read everything, regardless of its credentials.
     pub async fn authenticate(
         self: &Arc<Self>,
         headers: &HeaderMap,
@@ -32,8 +33,8 @@ impl Gate {
         Ok(Caller { visibility: self.visibility_for(&caller, &caller.rights).await?, ..caller })
     }
 
-    /// Refuses a name that somebody else has made point here, by which their pages would count as ours. Programs say
-    /// who they are themselves, and so may use any name.
+    /// Rejects an unknown `Host` header, to prevent DNS rebinding attacks. If sign-in is enabled,
+    /// API clients that send a bearer token may use any host name.
     pub fn check_host(&self, headers: &HeaderMap) -> Result<(), Fault> {
         let own = self.url.as_ref().and_then(|url| url.host_str());
         let mut names =
@@ -48,9 +49,9 @@ impl Gate {
         if is_address || names.chain(["localhost"]).any(|it| it.eq_ignore_ascii_case(given)) {
             return Ok(());
         }
-        let fault = Fault::new(Code::UnknownHost, format!("this server is not `{given:.100}`"))
+        let fault = Fault::new(Code::UnknownHost, format!("unknown host name `{given:.100}`"))
             .in_field("host");
-        Err(fault.hint("open the address in `access.url`, or add this name to `access.hosts`"))
+        Err(fault.hint("use the URL in `access.url`, or add this host name to `access.hosts`"))
     }
 
     async fn identify(
@@ -82,19 +83,22 @@ impl Gate {
             None if !self.is_required() => Err(crate::AdminToken::refusal(headers)),
             None => {
                 let why = if bearer_token(headers).is_some() {
-                    "this is neither a key nor the admin token"
+                    "the bearer token is neither an API key nor the admin token"
                 } else {
-                    "this server needs a sign-in"
+                    "this server requires you to sign in"
                 };
                 let fault = Fault::new(Code::TokenNeeded, why).in_field("authorization");
-                Err(fault.hint("run `ax login`, set AX_TOKEN to a key, or send one as `Authorization: Bearer KEY`"))
+                Err(fault.hint(
+                    "run `ax login`, set AX_TOKEN to a key, or send one as \
+                     `Authorization: Bearer KEY`",
+                ))
             }
         }
     }
 
     async fn of_key(self: &Arc<Self>, sent: &[u8]) -> Result<Caller, Fault> {
         let key = Key::parse(&String::from_utf8_lossy(sent))
-            .ok_or_else(|| Key::refused("this key is cut off or mistyped"))?;
+            .ok_or_else(|| Key::refused("this key is incomplete or mistyped"))?;
         if let Some(holder) = self.admin_token.keys().find(&key, now_ms())? {
             let rules =
                 self.watch().map(|watch| self.permissions.rules(&watch.read())).unwrap_or_default();
@@ -112,7 +116,7 @@ impl Gate {
         let (id, hash) = (key.id(), key.hash());
         let watch = self
             .watch()
-            .ok_or_else(|| Key::refused("this key is not declared, or not any more"))?;
+            .ok_or_else(|| Key::refused("this key is not declared in the configuration"))?;
         watch
             .until(APPEARS_WITHIN, |it| it.keys.contains_key(&id) || it.sessions.contains_key(&id))
             .await;
@@ -159,12 +163,12 @@ impl Gate {
         });
         let session = session.ok_or_else(|| match of_browser {
             true => Fault::new(Code::TokenNeeded, "you are signed out")
-                .hint("load the page again to sign in"),
+                .hint("reload the page to sign in"),
             false if !self.is_required() => {
-                Key::refused("this key is not declared, or not any more")
+                Key::refused("this key is not declared in the configuration")
             }
-            false => Key::refused("this key is not known, or not any more")
-                .hint("run `ax login` again, or make a new key"),
+            false => Key::refused("this key is unknown or no longer valid")
+                .hint("run `ax login` again, or create a new key"),
         })?;
         let credential = if of_browser { Credential::Cookie(id) } else { Credential::Login(id) };
         self.of_owner(
@@ -175,7 +179,8 @@ impl Gate {
         )
     }
 
-    /// What a person may do now, within the limits of a key or session that was made at some time.
+    /// Returns the caller for the owner of a key or session, with the owner's current permissions
+    /// narrowed to the credential's scope and repositories.
     fn of_owner(
         &self,
         records: &AccessRecords,
@@ -190,8 +195,10 @@ impl Gate {
             .filter(|it| self.is_recent(it) && it.signed_out_at_ms < made_at_ms);
         let person = person.ok_or_else(|| {
             let days = self.settings.access.owner_days;
-            Key::refused(&format!("its owner has not signed in for {days} days, or was signed out"))
-                .hint("sign in at the search page")
+            Key::refused(&format!(
+                "the owner of this credential has not signed in for {days} days, or was signed out"
+            ))
+            .hint("sign in to the web UI")
         })?;
         let rights = self.rights_of(records, person).narrowed(scope, repositories);
         Ok(caller(&person.name, credential, Some(person.clone()), rights))
@@ -201,7 +208,7 @@ impl Gate {
         self.check_fresh()?;
         let records = self.records()?.watch.read();
         let known = records.people.get(&person.id).map(|it| &it.value);
-        // The person's keys go by the record.
+        // Keep the user's record up to date, because it determines the permissions of their keys.
         if known
             .is_none_or(|it| it.groups != person.groups || it.seen_at_ms < now_ms() - REWRITE_MS)
         {
@@ -213,7 +220,7 @@ impl Gate {
         Ok(caller(&person.name.clone(), Credential::Proxy, Some(person), rights))
     }
 
-    /// Whether what the provider said of a person still counts.
+    /// Checks whether the user has signed in within the last `access.owner_days` days.
     pub(super) fn is_recent(&self, person: &Person) -> bool {
         person.seen_at_ms > (now_ms() - i64::from(self.settings.access.owner_days) * DAY_MS).max(0)
     }

@@ -1,43 +1,47 @@
-//! Who has sent a request.
+//! The sender of a request, and its credential.
 
 use ax_access::{Rights, Scope};
 use ax_model::{Code, Fault};
 use ax_proto::access::Person;
 use ax_query_node_search::root::Visibility;
 
-/// A caller whose credentials were checked.
+/// A caller whose credentials have been checked.
 #[derive(Clone)]
 pub struct Caller {
-    /// What pages and the audit log call it.
+    /// Display name in the web UI and the audit log.
     pub name: String,
+    /// The credential that the caller presented.
     pub credential: Credential,
-    /// `None` for a service.
+    /// The user, or `None` for a service.
     pub person: Option<Person>,
+    /// The caller's scope and repository permissions.
     pub rights: Rights,
-    /// What its searches see.
+    /// The repositories that the caller's searches can read.
     pub visibility: Visibility,
 }
 
-/// What a caller has shown.
+/// The credential that a caller presented.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Credential {
-    /// Nothing that counts, to a node without sign-in; with why that is not enough for changes, if it is not.
+    /// No valid credential, on a node with sign-in disabled. Contains the error to return for write
+    /// requests, or `None` if they are allowed.
     None(Option<Fault>),
+    /// The cluster's admin token.
     AdminToken,
-    /// A key of the configuration, by its name.
+    /// A key declared in the configuration, identified by name.
     Declared(String),
-    /// A key of the API, by its id.
+    /// A key created through the API, identified by id.
     Key(String),
-    /// The session of `ax login`, by its id.
+    /// An `ax login` session, identified by id.
     Login(String),
-    /// The session of a browser, by its id.
+    /// A browser session, identified by id.
     Cookie(String),
-    /// The headers of a proxy.
+    /// Headers set by an authenticating proxy.
     Proxy,
 }
 
 impl Credential {
-    /// Its kind, and which one it is.
+    /// Returns the credential's type, and its name or id if it has one.
     pub fn describe(&self) -> (&'static str, &str) {
         match self {
             Self::None(_) => ("none", ""),
@@ -50,14 +54,14 @@ impl Credential {
         }
     }
 
-    /// A browser sends it by itself, also when another site makes it.
+    /// Checks whether browsers send this credential automatically, even with cross-site requests.
     pub fn is_browser_credential(&self) -> bool {
         matches!(self, Self::Cookie(_) | Self::Proxy)
     }
 }
 
 impl Caller {
-    /// Refuses a caller that has not shown that it may do what needs this scope.
+    /// Checks that the caller has at least the scope `needed`.
     pub fn require(&self, needed: Scope) -> Result<(), Fault> {
         let scope = self.rights.scope;
         let message = match &self.credential {
@@ -65,33 +69,37 @@ impl Caller {
             _ if scope >= needed => return Ok(()),
             Credential::Cookie(_) | Credential::Proxy => {
                 format!(
-                    "this needs the role `{}`; {} has `{}`",
+                    "this requires the role `{}`, but {} has `{}`",
                     needed.max(Scope::Operator),
                     self.name,
                     scope.role()
                 )
             }
             Credential::Declared(name) => {
-                format!("this needs the scope `{needed}`; the key `{name}` has `{scope}`")
+                format!("this requires the scope `{needed}`, but the key `{name}` has `{scope}`")
             }
             _ if self.person.is_none() => {
-                format!("this needs the scope `{needed}`; the key has only `{scope}`")
+                format!("this requires the scope `{needed}`, but the key has only `{scope}`")
             }
             _ => {
-                format!("this needs the scope `{needed}`; the key or its owner has only `{scope}`")
+                format!(
+                    "this requires the scope `{needed}`, but the key or its owner has only \
+                     `{scope}`"
+                )
             }
         };
         Err(Fault::new(Code::OutOfScope, message)
             .in_field("authorization")
-            .hint("`ax whoami` shows what you may do"))
+            .hint("run `ax whoami` to see your permissions"))
     }
 
-    /// The id of the person; empty for a service.
+    /// Returns the user's id, or an empty string for a service.
     pub fn person_id(&self) -> &str {
         self.person.as_ref().map_or("", |it| &it.id)
     }
 
-    /// What its requests are counted under: each key for itself, and all sessions of a person together.
+    /// Returns the caller's rate limit bucket, or `None` if it is exempt. Each key has its own
+    /// bucket, and all sessions of a user share one.
     pub fn bucket(&self) -> Option<String> {
         match &self.credential {
             Credential::None(_) | Credential::AdminToken => None,

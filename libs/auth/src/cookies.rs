@@ -1,4 +1,4 @@
-//! What a browser keeps for us, and the proof that a form is of our own page.
+//! Cookies for sessions and OAuth flows, and CSRF tokens for forms.
 
 use crate::{Caller, Flow, Gate};
 use ax_model::{Code, Fault, now_ms};
@@ -6,7 +6,7 @@ use cookie::{Cookie, SameSite, time::Duration};
 use http::{HeaderMap, HeaderValue, header};
 
 const SESSION: &str = "session";
-/// How long somebody may take at the provider.
+/// Time limit for completing a sign-in at the provider.
 const FLOW_SECONDS: u32 = 900;
 
 impl Gate {
@@ -14,23 +14,25 @@ impl Gate {
         self.cookie(headers, SESSION)
     }
 
-    /// `Set-Cookie` for the secret of a session; an empty one deletes the cookie.
+    /// Returns the `Set-Cookie` value for a session secret. An empty secret deletes the cookie.
     pub fn set_session_cookie(&self, secret: &str) -> HeaderValue {
         self.set_cookie(SESSION, secret, self.settings.access.session_seconds)
     }
 
-    /// `Set-Cookie` for a flow that begins. Each has a cookie of its own, since several tabs may sign in at once.
+    /// Returns the `Set-Cookie` value for a new flow. Each flow has its own cookie, because several
+    /// tabs may sign in at once.
     pub(super) fn set_flow_cookie(&self, flow: &Flow) -> HeaderValue {
         let sealed = self.sealer.seal("flow", &serde_json::to_vec(flow).unwrap_or_default());
         self.set_cookie(&flow_name(&flow.state), &sealed, FLOW_SECONDS)
     }
 
-    /// `Set-Cookie` that deletes the cookie of a flow.
+    /// Returns the `Set-Cookie` value that deletes a flow's cookie.
     pub fn end_flow(&self, flow: &Flow) -> HeaderValue {
         self.set_cookie(&flow_name(&flow.state), "", 0)
     }
 
-    /// The flow that this browser began for `purpose`, and that `state` names.
+    /// Returns the flow identified by `state`, if this browser started it for `purpose` and it has
+    /// not expired.
     pub(super) fn flow(
         &self,
         headers: &HeaderMap,
@@ -45,19 +47,20 @@ impl Gate {
             .ok_or_else(|| {
                 Fault::new(
                     Code::SignInRefused,
-                    "this sign-in did not begin in this browser, or took too long",
+                    "this sign-in was not started in this browser, or has timed out",
                 )
-                .hint("begin again; cookies have to be allowed")
+                .hint("make sure that cookies are enabled, and try again")
             })
     }
 
-    /// The value that a form of the caller has to send back.
+    /// Returns the CSRF token that the caller's forms must include.
     pub fn form_token(&self, caller: &Caller) -> blake3::Hash {
         let whose = format!("{} {}", caller.person_id(), caller.credential.describe().1);
         blake3::keyed_hash(&self.admin_token.derive("forms"), whose.as_bytes())
     }
 
-    /// Refuses a form that a page of another site could have sent. Our pages send no referrer, and so the origin `null`.
+    /// Rejects a form that another site could have submitted. The origin `null` is allowed, because
+    /// our own pages send it as a result of their no-referrer policy.
     pub fn check_form(
         &self,
         caller: &Caller,
@@ -72,14 +75,16 @@ impl Gate {
         let has_token = blake3::Hash::from_hex(token).is_ok_and(|it| it == self.form_token(caller));
         match is_own && has_token && caller.credential.is_browser_credential() {
             true => Ok(()),
-            false => {
-                Err(Fault::new(Code::ForeignOrigin, "this form is not of this session's page")
-                    .hint("load the page again"))
-            }
+            false => Err(Fault::new(
+                Code::ForeignOrigin,
+                "this form was not submitted from a page of this session",
+            )
+            .hint("reload the page")),
         }
     }
 
-    /// With `__Host-`, a browser takes it from no other host of the domain, and from no page without TLS.
+    /// Returns the full name of a cookie. Over HTTPS it has the `__Host-` prefix, so that other
+    /// hosts in the domain and pages without TLS cannot set it.
     fn cookie_name(&self, name: &str) -> String {
         format!("{}ax_{name}", if self.is_secure() { "__Host-" } else { "" })
     }
@@ -103,7 +108,7 @@ impl Gate {
             .same_site(SameSite::Lax)
             .max_age(Duration::seconds(if value.is_empty() { 0 } else { seconds.into() }));
         let mut value = HeaderValue::try_from(cookie.to_string())
-            .expect("we make names and values of letters and digits");
+            .expect("cookie names and values contain only characters that are valid in a header");
         value.set_sensitive(true);
         value
     }
@@ -118,7 +123,7 @@ mod tests {
     use crate::{AccessSettings, AdminToken, Gate};
 
     #[test]
-    fn over_https_a_cookie_is_for_this_host_and_no_script() {
+    fn https_cookie_is_host_only_and_http_only() {
         let mut settings = AccessSettings::default();
         settings.access.url = "https://search.example.org".into();
         let gate = Gate::new(&settings, AdminToken::new(""), None).unwrap();

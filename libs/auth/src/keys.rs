@@ -1,4 +1,4 @@
-//! Makes, lists and revokes the keys of the API.
+//! Creates, lists and revokes API keys.
 
 use crate::{Caller, Credential, Gate, authenticate::DAY_MS};
 use ax_access::{Key, Scope, check_name, start_of_day};
@@ -8,15 +8,15 @@ use ax_model::{Code, Fault, now_ms};
 use ax_proto::access::ApiKey;
 
 const DEFAULT_DAYS: i64 = 90;
-/// The longest life of a person's key.
+/// Maximum lifetime of a personal key.
 const MAX_DAYS: i64 = 366;
-/// Most keys of a person, with those that have ended lately.
+/// Maximum number of keys per user, including recently expired or revoked keys.
 const MAX_KEYS: usize = 100;
 const MAX_NAME_BYTES: usize = 64;
 
 impl Gate {
-    /// The keys that a caller may see and revoke, by owner and name.
-    pub fn keys_of(&self, caller: &Caller) -> Result<Vec<KeyBody>, Fault> {
+    /// Returns the keys that the caller may view and revoke, sorted by owner and name.
+    pub fn list_keys(&self, caller: &Caller) -> Result<Vec<KeyBody>, Fault> {
         caller.require(Scope::Search)?;
         let Some(records) = self.watch().map(|it| it.read()) else { return Ok(Vec::new()) };
         let is_its = |key: &&ApiKey| match &caller.credential {
@@ -37,7 +37,7 @@ impl Gate {
         Ok(keys)
     }
 
-    /// Makes a key for the caller, or for a service.
+    /// Creates a key for the caller or for a service.
     pub async fn create_key(&self, caller: &Caller, wanted: NewKey) -> Result<CreatedKey, Fault> {
         let watch = &self.records()?.watch;
         let key = checked(caller, wanted)?;
@@ -63,14 +63,14 @@ impl Gate {
         }
     }
 
-    /// Revokes one of the caller's keys. That of somebody else is as unknown as none.
+    /// Revokes a key. A key that the caller may not view is reported as not found.
     pub async fn revoke_key(&self, caller: &Caller, id: &str) -> Result<KeyBody, Fault> {
         let find = || {
             let unknown = || {
                 Fault::new(Code::NotFound, "there is no key with this id")
-                    .hint("`ax keys list` has the ids")
+                    .hint("run `ax keys list` to see the key ids")
             };
-            self.keys_of(caller)?
+            self.list_keys(caller)?
                 .into_iter()
                 .find(|it| it.id.eq_ignore_ascii_case(id))
                 .ok_or_else(unknown)
@@ -91,7 +91,7 @@ impl Gate {
     }
 }
 
-/// The record of a key that the caller may make, without id and hash.
+/// Validates a request for a key, and returns the key's record without its id and hash.
 fn checked(caller: &Caller, wanted: NewKey) -> Result<ApiKey, Fault> {
     let NewKey { name, scope, repositories, expires, service } = wanted;
     let (name, scope) = (name.trim().to_owned(), scope.unwrap_or(Scope::Search));
@@ -100,12 +100,15 @@ fn checked(caller: &Caller, wanted: NewKey) -> Result<ApiKey, Fault> {
     if caller.rights.scope < Scope::Admin
         && matches!(caller.credential, Credential::Key(_) | Credential::Declared(_))
     {
-        return Err(Fault::new(Code::OutOfScope, "a key makes no keys")
-            .hint("run `ax login`, or use the page"));
+        return Err(Fault::new(
+            Code::OutOfScope,
+            "a key without the `admin` scope cannot create other keys",
+        )
+        .hint("run `ax login`, or use the web UI"));
     }
     if service && caller.person.is_some() && matches!(caller.credential, Credential::Key(_)) {
-        let message = "the key of a person makes no keys of services, which would outlive it";
-        return Err(Fault::new(Code::OutOfScope, message).hint("run `ax login`, or use the page"));
+        let message = "a personal key cannot create service keys, because they could outlive it";
+        return Err(Fault::new(Code::OutOfScope, message).hint("run `ax login`, or use the web UI"));
     }
     caller.require(if owner.is_empty() { Scope::Admin } else { scope })?;
     let bad = |field: &str, why: String| {
@@ -113,21 +116,18 @@ fn checked(caller: &Caller, wanted: NewKey) -> Result<ApiKey, Fault> {
     };
     check_name(&name)?;
     if name.len() > MAX_NAME_BYTES {
-        return Err(bad("name", format!("has at most {MAX_NAME_BYTES} characters")));
+        return Err(bad("name", format!("is longer than {MAX_NAME_BYTES} characters")));
     }
     scope.check_limit(&repositories)?;
     let created_at_ms = now_ms();
     let expires_at_ms = match expires.as_deref().filter(|it| !it.trim().is_empty()) {
         None => created_at_ms + DEFAULT_DAYS * DAY_MS,
-        Some(day) => start_of_day(day)
-            .filter(|at| *at > created_at_ms)
-            .ok_or_else(|| bad("expires", "is a day to come, as in 2027-06-30".to_owned()))?,
+        Some(day) => start_of_day(day).filter(|at| *at > created_at_ms).ok_or_else(|| {
+            bad("expires", "must be a future date, such as 2027-06-30".to_owned())
+        })?,
     };
     if !owner.is_empty() && expires_at_ms > created_at_ms + MAX_DAYS * DAY_MS {
-        return Err(bad(
-            "expires",
-            format!("is at most {MAX_DAYS} days away for the key of a person"),
-        ));
+        return Err(bad("expires", format!("must be within {MAX_DAYS} days for a personal key")));
     }
     Ok(ApiKey {
         name,
@@ -144,13 +144,19 @@ fn checked(caller: &Caller, wanted: NewKey) -> Result<ApiKey, Fault> {
 fn check_room(records: &AccessRecords, new: &ApiKey) -> Result<(), Fault> {
     let of_owner = || records.keys.values().map(|it| &it.value).filter(|it| it.owner == new.owner);
     if of_owner().filter(|it| it.name == new.name && state_of(it) == "active").count() >= 2 {
-        let fault =
-            Fault::new(Code::AccessConflict, format!("two keys are called `{}` already", new.name));
-        return Err(fault.in_field("name").hint("revoke the older one, once nothing uses it"));
+        let fault = Fault::new(
+            Code::AccessConflict,
+            format!("two active keys are already named `{}`", new.name),
+        );
+        return Err(fault
+            .in_field("name")
+            .hint("revoke the older key once it is no longer in use"));
     }
     if !new.owner.is_empty() && of_owner().count() >= MAX_KEYS {
-        let message =
-            format!("a person has at most {MAX_KEYS} keys, with those that ended within 30 days");
+        let message = format!(
+            "you have reached the limit of {MAX_KEYS} keys, which includes keys that expired or \
+             were revoked in the last 30 days"
+        );
         return Err(Fault::new(Code::AccessConflict, message));
     }
     Ok(())

@@ -1,5 +1,18 @@
-//! Who gets in, and to what. The `Gate` turns the credentials of a request into a `Caller` with the repositories that
-//! it may read; `ax-access` has the rules for that. `docs/access.md` describes it for users.
+//! Authentication for query nodes: OpenID Connect and proxy sign-in, sessions, API keys, linked
+//! code host accounts, rate limits and the audit log.
+//!
+//! The entry point is `Gate`, which turns the credentials of a request into a `Caller` with a scope
+//! and a set of readable repositories.
+//!
+//! This crate defines no routes and runs no searches. It leaves the following to other crates:
+//!
+//! - `ax-access` evaluates grants and defines the key format.
+//! - `ax-cluster` stores and watches the records of users, sessions, keys and grants.
+//! - `ax-hosts` lists the repositories that a code host account can read.
+//! - `libs/http-api` and `libs/web` provide the middleware, routes and pages that call `Gate`.
+//! - `libs/search` restricts searches to the caller's readable repositories.
+//!
+//! See `docs/access.md` for the user documentation.
 
 mod accounts;
 mod admin_token;
@@ -31,25 +44,27 @@ use ax_query_node_search::cluster_view::ClusterView;
 use reqwest::{Certificate, Url};
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-/// Longest time between two proofs that the records are current.
+/// Maximum interval between the heartbeats that confirm that the access records are up to date.
 const MAX_PULSE: Duration = Duration::from_secs(30);
 
-/// What a node knows of people, keys and permissions.
+/// A node's authentication service, which tracks users, sessions, keys and permissions.
 pub struct Gate {
     settings: AccessSettings,
-    /// `access.url`
+    /// The parsed `access.url`.
     url: Option<Url>,
     admin_token: AdminToken,
     sealer: Encryptor,
-    /// `None` without an admin token, or without coordination.
+    /// The access records. `None` if there is no admin token or no coordination store.
     records: Option<Records>,
     permissions: permissions::Permissions,
     proxy: Option<proxy::Proxy>,
     provider: Option<oidc::Provider>,
     code_hosts: BTreeMap<String, accounts::CodeHost>,
-    /// Writes in the background that have begun, so that a burst of requests causes one.
+    /// Recently started background writes, so that a burst of requests causes only one write.
     begun: quick_cache::sync::Cache<blake3::Hash, ()>,
+    /// The rate limiters.
     pub rates: rate::Rates,
+    /// The audit log.
     pub audit: audit::AuditLog,
 }
 
@@ -59,7 +74,8 @@ struct Records {
 }
 
 impl Gate {
-    /// Begins to follow the records of access. Asks no provider yet.
+    /// Validates the settings and starts watching the access records. Does not contact the identity
+    /// provider.
     pub fn new(
         settings: &AccessSettings,
         admin_token: AdminToken,
@@ -68,7 +84,10 @@ impl Gate {
         settings.check()?;
         let (access, view) = (&settings.access, view.filter(|_| admin_token.is_set()));
         if settings.is_required() && view.is_none() {
-            return Err(settings::bad("cluster.admin_token", "sign-in needs it, and coordination"));
+            return Err(settings::bad(
+                "cluster.admin_token",
+                "sign-in requires both an admin token and a coordination store",
+            ));
         }
         let pulse = MAX_PULSE.min(Duration::from_secs(access.max_age_seconds.into()) / 4);
         let records = view.map(|ClusterView { cluster, .. }| Records {
@@ -103,29 +122,30 @@ impl Gate {
         }))
     }
 
-    /// Whether every caller has to say who it is.
+    /// Checks whether every caller must authenticate.
     pub fn is_required(&self) -> bool {
         self.settings.is_required()
     }
 
-    /// The address of a page, as people have it.
+    /// Returns the public URL of `path`, based on `access.url`.
     pub fn address(&self, path: &str) -> String {
         format!("{}{path}", self.url.as_ref().map_or("", |url| url.as_str().trim_end_matches('/')))
     }
 
-    /// Whether people reach the pages over TLS.
+    /// Checks whether the public URL uses HTTPS.
     pub fn is_secure(&self) -> bool {
         self.url.as_ref().is_some_and(|url| url.scheme() == "https")
     }
 
-    /// What a root shows to leaves, who then believe what it says of its caller.
+    /// Returns the token that a root sends to leaves, so that they trust the permissions that it
+    /// forwards. Returns `None` if there is no admin token.
     pub fn peer_token(&self) -> Option<String> {
         self.admin_token
             .is_set()
             .then(|| blake3::Hash::from(self.admin_token.derive("leaves")).to_string())
     }
 
-    /// Refuses a call to a leaf that is not of a query node.
+    /// Checks that a call to a leaf has the peer token. Always succeeds if sign-in is disabled.
     pub fn check_peer(&self, shown: &[u8]) -> Result<(), Fault> {
         let is_ours = || {
             blake3::Hash::from_hex(shown).is_ok_and(|it| it == self.admin_token.derive("leaves"))
@@ -136,21 +156,22 @@ impl Gate {
         metrics::counter!("ax_query_peers_refused_total").increment(1);
         Err(Fault::new(
             Code::TokenNeeded,
-            "a leaf answers only query nodes that have its `cluster.admin_token`",
+            "a leaf accepts requests only from query nodes with the same `cluster.admin_token`",
         ))
     }
 
-    /// The grants of the configuration.
+    /// Returns the grants declared in the configuration.
     pub fn declared_grants(&self) -> &BTreeMap<String, ax_proto::access::Grant> {
         &self.settings.grants
     }
 
-    /// The live copy of the records; `None` where there can be none.
+    /// Returns the live copy of the access records, or `None` if there is no admin token or no
+    /// coordination store.
     pub fn watch(&self) -> Option<&AccessWatch> {
         self.records.as_ref().map(|it| &it.watch)
     }
 
-    /// Changes a record, and waits until this node's next request would see that.
+    /// Updates a record, and waits until the change is visible to requests on this node.
     pub async fn update<R: Record>(
         &self,
         id: &str,
@@ -166,7 +187,8 @@ impl Gate {
 
     async fn delete<R: Record>(&self, id: &str) -> Result<(), Fault> {
         let Records { cluster, watch } = self.records()?;
-        // A key that is not there leaves the revision as it is, and that may be of any record.
+        // Deleting a missing key does not advance the revision. The current revision may belong to
+        // an unrelated record, so the watch might never reach it.
         let Some(_) = cluster.get::<R>(id).await? else { return Ok(()) };
         if let ax_cluster::PutOutcome::Done(revision) =
             cluster.delete::<R>(id, ax_cluster::access::Expect::Any).await?
@@ -180,13 +202,13 @@ impl Gate {
         self.records.as_ref().ok_or_else(|| {
             Fault::new(
                 Code::AccessConflict,
-                "without `cluster.admin_token` everybody may do everything",
+                "access control is disabled because `cluster.admin_token` is not set",
             )
-            .hint("docs/access.md says how to begin")
+            .hint("see docs/access.md for how to enable it")
         })
     }
 
-    /// Starts work that nobody waits for, unless that was done for `what` within this minute.
+    /// Runs `work` in the background, unless work for `what` has already started in this minute.
     fn once_a_minute(
         &self,
         what: &str,
@@ -195,7 +217,8 @@ impl Gate {
         let key = blake3::hash(format!("{} {what}", ax_model::now_ms() / 60_000).as_bytes());
         let _ = self.begun.get_or_insert_with(&key, || {
             tokio::spawn(async {
-                work.await.inspect_err(|fault| tracing::debug!(%fault, "a record is not written"))
+                work.await
+                    .inspect_err(|fault| tracing::debug!(%fault, "cannot write an access record"))
             });
             Ok::<_, ()>(())
         });
@@ -210,5 +233,5 @@ fn authorities(file: &str) -> Result<Vec<Certificate>, Fault> {
     let bytes = std::fs::read(file).map_err(|error| bad(error.to_string()))?;
     let text = ax_model::decode_saved_text(bytes).map_err(|error| bad(error.to_string()))?;
     let all = Certificate::from_pem_bundle(text.as_bytes()).ok().filter(|all| !all.is_empty());
-    all.ok_or_else(|| bad("it has no certificate in PEM".to_owned()))
+    all.ok_or_else(|| bad("the file contains no valid PEM certificate".to_owned()))
 }

@@ -1,7 +1,9 @@
-//! The client's side of OAuth 2.0's code flow (RFC 6749) with PKCE (RFC 7636), for providers and code hosts alike.
+//! A client for the OAuth 2.0 authorisation code flow (RFC 6749) with PKCE (RFC 7636), used for
+//! both identity providers and code hosts.
 //!
-//! Rejected: the crates `oauth2` and `openidconnect`. The second verifies with an RSA crate that has an open advisory, and
-//! GitHub's errors, which have status 200, need code of our own with either.
+//! The `oauth2` and `openidconnect` crates are not used. `openidconnect` depends on an RSA crate
+//! with an open security advisory, and both would need custom code for GitHub's errors, which have
+//! status 200.
 
 use crate::settings::secure_url;
 use aws_lc_rs::digest::{SHA256, digest};
@@ -15,19 +17,19 @@ use std::time::Duration;
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 const MAX_BODY_BYTES: usize = 2 << 20;
-/// A cookie has room for 4,096 bytes.
+/// Maximum length of the return path, which must fit in a cookie of 4,096 bytes.
 const MAX_NEXT_BYTES: usize = 2000;
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
 
-/// What has to be remembered while a browser is away.
+/// The state of an OAuth flow, stored in an encrypted cookie while the browser is at the provider.
 #[derive(Serialize, Deserialize)]
 pub struct Flow {
-    /// Whom it is with, and for whom.
+    /// The purpose of the flow: a sign-in, or linking a specific user to a specific code host.
     pub(super) purpose: String,
     pub(super) state: String,
     pub(super) nonce: String,
     verifier: String,
-    /// The path to come back to.
+    /// The path to redirect to when the flow completes.
     pub next: String,
     pub(super) began_at_ms: i64,
 }
@@ -44,22 +46,23 @@ impl Flow {
     }
 }
 
-/// Our registration with one server.
+/// An OAuth client that is registered with one authorisation server.
 pub(super) struct Client {
     pub http: reqwest::Client,
     pub id: String,
     redirect_uri: String,
 }
 
-/// How we show a token endpoint who we are.
+/// The client secret, and the method of sending it to the token endpoint.
 pub(super) struct Secret<'a> {
-    /// Empty for a public client.
+    /// The secret. Empty for a public client.
     pub text: &'a str,
-    /// In the form, and not in `Authorization`.
+    /// Whether to send the secret in the form body instead of the `Authorization` header.
     pub is_posted: bool,
 }
 
 impl Client {
+    /// Creates a client that trusts `authorities` in addition to the system's CAs.
     pub fn new(id: &str, redirect_uri: String, authorities: &[Certificate]) -> Result<Self, Fault> {
         let http = reqwest::Client::builder()
             .user_agent(concat!("AutomatosX/", env!("CARGO_PKG_VERSION")))
@@ -73,7 +76,7 @@ impl Client {
         })
     }
 
-    /// Where to send the browser.
+    /// Returns the URL to redirect the browser to.
     pub fn authorization_url(
         &self,
         endpoint: &str,
@@ -95,7 +98,7 @@ impl Client {
         Ok(url.into())
     }
 
-    /// The tokens for the code that the browser brought back.
+    /// Exchanges an authorisation code for tokens.
     pub async fn redeem(
         &self,
         endpoint: &str,
@@ -111,7 +114,7 @@ impl Client {
         self.tokens(endpoint, secret, form).await
     }
 
-    /// New tokens. The old ones are void afterwards.
+    /// Exchanges a refresh token for new tokens, which invalidates the old ones.
     pub async fn refresh(
         &self,
         endpoint: &str,
@@ -142,21 +145,23 @@ impl Client {
             let encoded = |text| utf8_percent_encode(text, RESERVED).to_string();
             request = request.basic_auth(encoded(&self.id), Some(encoded(text)));
         }
-        // Gitea's word for a refresh token that was used, or that it cannot read.
+        // Gitea returns `unauthorized_client` for a refresh token that is already used or
+        // malformed.
         json_unless(request.form(&form), is_refresh.then_some("unauthorized_client")).await
     }
 }
 
 pub(super) fn endpoint_of(text: &str) -> Result<Url, Fault> {
-    secure_url(text).ok_or_else(|| failed("it names an endpoint without TLS, or lacks one"))
+    secure_url(text).ok_or_else(|| failed("an endpoint URL is missing or does not use TLS"))
 }
 
-/// The object that a server answers with. No fault has any of its text but the code of an error: it may repeat secrets.
+/// Sends a request and returns the JSON object in the response. Errors include only the OAuth error
+/// code from the body, because the rest may echo secrets.
 pub(super) async fn json_of(request: RequestBuilder) -> Result<Value, Fault> {
     json_unless(request, None).await
 }
 
-/// The same, where the error `refused` is a refusal, too.
+/// Works like `json_of`, but also treats the error code `refused` as a rejected sign-in.
 async fn json_unless(request: RequestBuilder, refused: Option<&str>) -> Result<Value, Fault> {
     let mut response =
         request.header(ACCEPT, "application/json").send().await.map_err(unreachable)?;
@@ -164,7 +169,7 @@ async fn json_unless(request: RequestBuilder, refused: Option<&str>) -> Result<V
     while let Some(chunk) = response.chunk().await.map_err(unreachable)? {
         body.extend_from_slice(&chunk);
         if body.len() > MAX_BODY_BYTES {
-            return Err(failed(format!("an answer is over {MAX_BODY_BYTES} bytes")));
+            return Err(failed(format!("the response is larger than {MAX_BODY_BYTES} bytes")));
         }
     }
     let (answer, status) =
@@ -174,21 +179,21 @@ async fn json_unless(request: RequestBuilder, refused: Option<&str>) -> Result<V
             Err(refusal(error))
         }
         Some(error) if refused == Some(error) => Err(refusal(error)),
-        Some(error) => Err(failed(format!("it answers `{}`", code_of(error)))
-            .hint("check the client's id, secret and redirect URI")),
+        Some(error) => Err(failed(format!("it returned `{}`", code_of(error)))
+            .hint("check the client id, client secret and redirect URI")),
         None if status.is_success() && answer.is_object() => Ok(answer),
         None => Err(failed(format!(
-            "{} answers {status} without what was asked",
+            "{} returned an unexpected response with status {status}",
             response.url().path()
         ))),
     }
 }
 
-/// The fault for the code of an error that ends a sign-in.
+/// Converts an OAuth error code into the error for a rejected sign-in.
 pub(super) fn refusal(error: &str) -> Fault {
     Fault::new(
         Code::SignInRefused,
-        format!("the provider refuses the sign-in: `{}`", code_of(error)),
+        format!("the provider rejected the sign-in: `{}`", code_of(error)),
     )
 }
 
@@ -199,7 +204,7 @@ fn code_of(error: &str) -> &str {
 }
 
 pub(super) fn failed(why: impl std::fmt::Display) -> Fault {
-    Fault::new(Code::ProviderFailed, format!("the provider cannot be used: {why}"))
+    Fault::new(Code::ProviderFailed, format!("cannot use the OAuth provider: {why}"))
 }
 
 fn unreachable(error: reqwest::Error) -> Fault {

@@ -1,4 +1,5 @@
-//! Signs people in with OpenID Connect. The checks of the ID token are those of OpenID Connect Core 1.0, 3.1.3.7.
+//! Sign-in with OpenID Connect. ID tokens are validated as specified in OpenID Connect Core 1.0,
+//! section 3.1.3.7.
 
 use crate::{
     Flow, Gate, OidcSection,
@@ -20,7 +21,8 @@ use std::{
 };
 
 const PURPOSE: &str = "sign-in";
-/// How long the provider's description of itself is kept. Its keys are fetched at each sign-in, and so may rotate.
+/// How long the provider's discovery document is cached. Signing keys are fetched for every
+/// sign-in, so the provider can rotate them at any time.
 const DESCRIPTION_FOR: Duration = Duration::from_secs(300);
 
 pub(super) struct Provider {
@@ -30,12 +32,12 @@ pub(super) struct Provider {
 }
 
 impl Gate {
-    /// Whether people sign in at a provider.
+    /// Checks whether an OpenID Connect provider is configured.
     pub fn has_provider(&self) -> bool {
         self.provider.is_some()
     }
 
-    /// The address at the provider, and the cookie to set with it.
+    /// Starts a sign-in. Returns the provider's authorisation URL and the cookie to set.
     pub async fn begin_sign_in(&self, next: &str) -> Result<(String, HeaderValue), Fault> {
         let (provider, flow) = (self.provider()?, Flow::new(PURPOSE.to_owned(), next));
         let description = provider.description().await?;
@@ -45,7 +47,7 @@ impl Gate {
         Ok((url, self.set_flow_cookie(&flow)))
     }
 
-    /// Takes what the provider sent the browser back with. Returns the secret of the new session.
+    /// Handles the provider's callback. Returns the user, the new session's secret and the flow.
     pub async fn finish_sign_in(
         &self,
         headers: &HeaderMap,
@@ -57,7 +59,7 @@ impl Gate {
         Ok((person, secret, flow))
     }
 
-    /// Where somebody signs out of the provider, too.
+    /// Returns the provider's sign-out URL, if one is available.
     pub async fn provider_sign_out(&self) -> Option<String> {
         let provider = self.provider.as_ref()?;
         let mut url =
@@ -69,23 +71,22 @@ impl Gate {
     fn provider(&self) -> Result<&Provider, Fault> {
         self.provider
             .as_ref()
-            .ok_or_else(|| Fault::new(Code::NotFound, "this server has no `[oidc]`"))
+            .ok_or_else(|| Fault::new(Code::NotFound, "`[oidc]` is not configured on this server"))
     }
 }
 
-/// The code in the address of a callback.
+/// Extracts the authorisation code from the parameters of a callback.
 pub(super) fn code_of(params: &Params) -> Result<&str, Fault> {
     match params.text("error") {
         "" => params.required("code"),
-        error @ "invalid_scope" => {
-            Err(refusal(error).hint("name the scopes that it gives us in `oidc.scopes`"))
-        }
+        error @ "invalid_scope" => Err(refusal(error)
+            .hint("set `oidc.scopes` to scopes that the provider allows for this client")),
         error => Err(refusal(error)),
     }
 }
 
 impl Provider {
-    /// `None` without an issuer. `base` is our own address.
+    /// Creates the provider, or returns `None` if no issuer is set. `base` is our public URL.
     pub fn new(
         section: &OidcSection,
         base: &str,
@@ -110,8 +111,8 @@ impl Provider {
                 .await?;
         let named = text(&description, "issuer");
         if named.trim_end_matches('/') != issuer {
-            return Err(failed(format!("it calls itself `{named:.200}`"))
-                .hint("`oidc.issuer` has to be the same"));
+            return Err(failed(format!("it reports a different issuer, `{named:.200}`"))
+                .hint("set `oidc.issuer` to the issuer that the provider reports"));
         }
         Ok(self.description.lock().insert((Instant::now(), Arc::new(description))).1.clone())
     }
@@ -139,14 +140,14 @@ impl Provider {
         let issuer = text(&description, "issuer");
         let mut claims =
             verified(text(&tokens, "id_token"), &keys, [issuer, &self.client.id, &flow.nonce])?;
-        // Some providers have groups and addresses only there.
+        // Some providers return groups and email addresses only from the UserInfo endpoint.
         let userinfo = endpoint_of(text(&description, "userinfo_endpoint")).ok();
         if let Some(url) =
             userinfo.filter(|_| self.groups(&claims).is_none() || claims["email"].is_null())
         {
             let more = json_of(http.get(url).bearer_auth(text(&tokens, "access_token"))).await?;
             if more["sub"] != claims["sub"] {
-                return Err(failed("its user info is of somebody else"));
+                return Err(failed("the UserInfo response is for a different user"));
             }
             let has_email = !claims["email"].is_null();
             for (name, value) in more.as_object().into_iter().flatten() {
@@ -158,8 +159,10 @@ impl Provider {
         if !claims["_claim_names"][&self.section.groups_claim].is_null()
             || claims["hasgroups"] == true
         {
-            return Err(failed("it leaves out your groups, since they are too many")
-                .hint("have it send only the groups that are assigned to this application"));
+            return Err(failed("it omitted your groups because there are too many").hint(
+                "configure the provider to send only the groups that are assigned to this \
+                 application",
+            ));
         }
         let (subject, email) =
             (text(&claims, "sub"), verified_email(&claims, self.section.trust_email));
@@ -188,13 +191,15 @@ impl Provider {
     }
 }
 
-/// The claims of an ID token that one of `keys` has signed for this sign-in.
+/// Verifies that an ID token was signed by one of `keys` for this sign-in, and returns its claims.
 fn verified(token: &str, keys: &Value, [issuer, client, nonce]: [&str; 3]) -> Result<Value, Fault> {
-    let invalid = |why: &dyn std::fmt::Display| failed(format!("its ID token is not valid: {why}"));
-    let header =
-        jsonwebtoken::decode_header(token).map_err(|_| invalid(&"there is none that is signed"))?;
+    let invalid = |why: &dyn std::fmt::Display| failed(format!("invalid ID token: {why}"));
+    let header = jsonwebtoken::decode_header(token)
+        .map_err(|_| invalid(&"the token is missing, malformed or unsigned"))?;
     if matches!(header.alg, Algorithm::HS256 | Algorithm::HS384 | Algorithm::HS512) {
-        return Err(invalid(&"it has to be signed with a private key, as by RS256"));
+        return Err(invalid(
+            &"the token must be signed with an asymmetric algorithm, such as RS256",
+        ));
     }
     let mut validation = Validation::new(header.alg);
     validation.set_required_spec_claims(&["exp", "iss", "aud", "sub"]);
@@ -211,14 +216,14 @@ fn verified(token: &str, keys: &Value, [issuer, client, nonce]: [&str; 3]) -> Re
     let tried =
         keys.map(|key| jsonwebtoken::decode::<Value>(token, &key, &validation)).reduce(Result::or);
     let claims = tried
-        .ok_or_else(|| invalid(&"its key is not published"))?
+        .ok_or_else(|| invalid(&"the signing key is not in the provider's key set"))?
         .map_err(|error| invalid(&error))?
         .claims;
     let is_ours = claims["azp"] == client
         || claims["azp"].is_null() && claims["aud"].as_array().is_none_or(|it| it.len() == 1);
     match is_ours && claims["nonce"] == nonce && !text(&claims, "sub").is_empty() {
         true => Ok(claims),
-        false => Err(invalid(&"it is of another sign-in")),
+        false => Err(invalid(&"the token was issued for a different sign-in")),
     }
 }
 
@@ -226,9 +231,10 @@ fn text<'a>(object: &'a Value, name: &str) -> &'a str {
     object[name].as_str().unwrap_or_default()
 }
 
-/// The address that a provider vouches for, or nothing. With `is_trusted`, one of which it says neither counts.
+/// Returns the email address if the provider has verified it, or else an empty string. If
+/// `is_trusted` is true, an address without any verification claim is also accepted.
 fn verified_email(claims: &Value, is_trusted: bool) -> &str {
-    let said = [&claims["email_verified"], &claims["xms_edov"]]; // the second is Entra ID's word for it
+    let said = [&claims["email_verified"], &claims["xms_edov"]]; // Entra ID uses `xms_edov`
     let is_verified = said.iter().any(|it| **it == true || **it == "true" || **it == "1")
         || is_trusted && said.iter().all(|it| it.is_null());
     if is_verified { text(claims, "email") } else { "" }
@@ -251,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_that_the_provider_doubts_is_not_trusted() {
+    fn unverified_email_is_not_trusted() {
         for (claim, value, expected) in [
             ("email_verified", json!(true), ["a@b", "a@b"]),
             ("xms_edov", json!("1"), ["a@b", "a@b"]),
@@ -265,7 +271,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_counts_only_if_all_of_it_is_for_this_sign_in() {
+    fn id_token_requires_valid_signature_and_claims() {
         let (ours, now) = (key(), ax_model::now_ms() / 1000);
         let public = |key: &EncodingKey| Jwk::from_encoding_key(key, Algorithm::ES256).unwrap();
         let keys = json!({"keys": [{"kty": "unknown"}, public(&key()), public(&ours)]});

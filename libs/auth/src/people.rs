@@ -1,4 +1,4 @@
-//! People and their sessions.
+//! Users and their sessions.
 
 use crate::{Caller, Credential, Gate, authenticate::DAY_MS};
 use ax_access::{Key, Scope, id_of_hash};
@@ -6,12 +6,13 @@ use ax_cluster::{Record as _, replication::next_number};
 use ax_model::{Code, Fault, now_ms};
 use ax_proto::access::{HostAccount, Person, Session};
 
-/// Most sessions of one kind that a person has; the oldest ends for a new one.
+/// Maximum number of sessions of each kind per user. A new session evicts the oldest.
 const MAX_SESSIONS: usize = 20;
 const MAX_GROUPS: usize = 5000;
 const MAX_NAME_BYTES: usize = 1024;
 
-/// A person as a provider or a proxy describes them now. The issuer and the subject alone say who it is.
+/// Builds a user record from the attributes that a provider or proxy reports. The user's id depends
+/// only on the issuer and the subject.
 pub(super) fn person(
     issuer: &str,
     subject: &str,
@@ -23,7 +24,8 @@ pub(super) fn person(
     let longest = groups.iter().map(String::len).chain([subject, email, name].map(str::len)).max();
     if groups.len() > MAX_GROUPS || longest > Some(MAX_NAME_BYTES) {
         let message = format!(
-            "a person has at most {MAX_GROUPS} groups, and names of {MAX_NAME_BYTES} bytes"
+            "the user has more than {MAX_GROUPS} groups, or a name longer than {MAX_NAME_BYTES} \
+             bytes"
         );
         return Err(Fault::new(Code::TooLarge, message));
     }
@@ -35,7 +37,7 @@ pub(super) fn person(
 }
 
 impl Gate {
-    /// Saves what was just said of a person. From then on it counts for all of their sessions and keys.
+    /// Saves a user's latest attributes, which then apply to all of their sessions and keys.
     pub(super) async fn note_person(&self, person: &Person) -> Result<(), Fault> {
         let replace = |there: Option<Person>| {
             let before = there.as_ref().map_or(0, |it| it.signed_out_at_ms);
@@ -49,7 +51,7 @@ impl Gate {
         self.update(&person.id, replace).await.map(drop)
     }
 
-    /// Signs a browser in. Returns the secret for its cookie.
+    /// Starts a browser session, and returns the secret for its cookie.
     pub(super) async fn begin_session(&self, person: &Person) -> Result<Key, Fault> {
         self.note_person(person).await?;
         let secret = Key::new(rand::random(), rand::random());
@@ -58,7 +60,7 @@ impl Gate {
         Ok(secret)
     }
 
-    /// Lets `ax login` in, which has the key of this hash.
+    /// Approves an `ax login` request by creating a session for the key with the given hash.
     pub async fn confirm_login(
         &self,
         caller: &Caller,
@@ -76,14 +78,14 @@ impl Gate {
         .await
     }
 
-    /// The person, whose record is there afterwards.
+    /// Returns the user behind a browser request, and makes sure that their record is stored.
     pub(super) async fn person_in_browser<'a>(
         &self,
         caller: &'a Caller,
     ) -> Result<&'a Person, Fault> {
         let person = caller.person.as_ref().filter(|_| caller.credential.is_browser_credential());
         let person = person.ok_or_else(|| {
-            Fault::new(Code::OutOfScope, "this is for people who have signed in with a browser")
+            Fault::new(Code::OutOfScope, "this action requires you to sign in with a browser")
         })?;
         if caller.credential == Credential::Proxy {
             self.note_person(person).await?;
@@ -100,8 +102,8 @@ impl Gate {
         lasts_ms: i64,
     ) -> Result<(), Fault> {
         let cut = || {
-            Fault::new(Code::BadRequest, "the address is cut off")
-                .hint("open all of what `ax login` printed")
+            Fault::new(Code::BadRequest, "the login URL is incomplete")
+                .hint("copy the full URL that `ax login` printed")
         };
         let session = Session {
             id: id_of_hash(hash).ok_or_else(cut)?.to_lowercase(),
@@ -117,8 +119,10 @@ impl Gate {
             Some(there) if (&there.hash, &there.person) == (&session.hash, &session.person) => {
                 Ok(None)
             }
-            Some(_) => Err(Fault::new(Code::AccessConflict, "another session has this id")
-                .hint("sign in again")),
+            Some(_) => {
+                Err(Fault::new(Code::AccessConflict, "a session with this id already exists")
+                    .hint("sign in again"))
+            }
         };
         self.update(&session.id, add).await?;
         let mut older = self.sessions_of(&person.id);
@@ -130,7 +134,7 @@ impl Gate {
         Ok(())
     }
 
-    /// The sessions of a person that have not ended.
+    /// Returns a user's unexpired sessions.
     pub fn sessions_of(&self, person: &str) -> Vec<Session> {
         let Some(records) = self.watch().map(|it| it.read()) else { return Vec::new() };
         let all = records.sessions.values().map(|it| &it.value);
@@ -145,7 +149,8 @@ impl Gate {
         }
     }
 
-    /// Ends all that a person has. The first write refuses it all; the others tidy up.
+    /// Ends a user's sessions, revokes their keys and unlinks their accounts. The first write
+    /// invalidates all of their credentials, and the remaining writes only clean up.
     pub async fn sign_out_everywhere(&self, person: &Person) -> Result<(), Fault> {
         self.note_person(&Person {
             seen_at_ms: 0,

@@ -1,4 +1,5 @@
-//! Keeps rules, the catalogue and readable sets compiled, so that a request pays for a look-up only.
+//! Caches compiled rules, the repository catalogue and the sets of readable repositories, so that a
+//! request only needs a lookup.
 
 use crate::{AccessSettings, Caller, Gate};
 use ax_access::{Catalogue, Entry, Readable, Rights, Rule, Scope};
@@ -19,23 +20,24 @@ use std::sync::{Arc, OnceLock};
 
 pub(super) struct Permissions {
     declared: Vec<Arc<Rule>>,
-    /// With those of the API, and the version of the grants that they are of.
+    /// The version of the grants, and the rules compiled from both declared and API grants.
     rules: Mutex<(u64, Arc<[Arc<Rule>]>)>,
-    /// `None` without sign-in.
+    /// The registrations and connection states. `None` if sign-in is disabled.
     tables: Option<(Table<Registration>, Table<ConnectionState>)>,
     compiled: Mutex<Option<Arc<Compiled>>>,
 }
 
-/// All that depends on the registrations.
+/// Cached data that is derived from the repository registrations.
 struct Compiled {
     registrations: Rows<Registration>,
-    /// Connections whose word counts for what is public.
+    /// Connections whose last listing is recent enough to determine which repositories are public.
     current: Vec<String>,
     catalogue: OnceLock<Catalogue>,
     sets: ReadableCache,
 }
 
 impl Permissions {
+    /// Compiles the declared grants. `view` is `None` if sign-in is disabled.
     pub fn new(settings: &AccessSettings, view: Option<&ClusterView>) -> Result<Self, Fault> {
         let declared: Vec<_> = settings.rules()?.into_iter().map(Arc::new).collect();
         Ok(Self {
@@ -46,7 +48,7 @@ impl Permissions {
         })
     }
 
-    /// The rules of the configuration and of the API.
+    /// Returns the rules of all grants, from both the configuration and the API.
     pub fn rules(&self, records: &AccessRecords) -> Arc<[Arc<Rule>]> {
         let mut known = self.rules.lock();
         if known.0 != records.versions[0] {
@@ -83,7 +85,8 @@ impl Permissions {
 impl Compiled {
     fn readable(&self, rights: &Rights) -> Readable {
         let entry = |it: &Registration| {
-            // What webhooks say of others may be of a namesake, and nothing would take it back.
+            // Ignore webhook metadata for a repository without a connection. It could describe
+            // another repository with the same name, and no listing would ever correct it.
             let (host_id, is_public) = match it.connection.is_empty() {
                 true => (String::new(), it.facts.is_some_and(|it| it.public == Some(true))),
                 false => {
@@ -100,7 +103,7 @@ impl Compiled {
 }
 
 impl Gate {
-    /// The rights of a person: by grants, and at code hosts.
+    /// Returns a user's permissions, from grants and from linked code host accounts.
     pub fn rights_of(&self, records: &AccessRecords, person: &Person) -> Rights {
         Rights::of_person(
             person,
@@ -109,7 +112,7 @@ impl Gate {
         )
     }
 
-    /// What searches see that run for a caller with these rights.
+    /// Returns the visibility for searches that run on behalf of `caller` with the given `rights`.
     pub async fn visibility_for(
         &self,
         caller: &Caller,
@@ -117,12 +120,13 @@ impl Gate {
     ) -> Result<Visibility, Fault> {
         let name = caller.person.as_ref().map_or(&caller.name, |it| &it.id);
         let holder = format!("{name} {}", blake3::Hash::from_bytes(caller.rights.digest()));
-        // Operators see the positions of shards in the status, and their commands compare them.
+        // Operators get unencrypted version tokens: they can already see shard positions in the
+        // status, and their commands compare those positions.
         let is_concealed = caller.rights.scope < Scope::Operator && !caller.rights.is_unlimited();
         Ok(Visibility::new(self.readable(rights).await?, self.sealer, &holder, is_concealed))
     }
 
-    /// The repositories that rights make readable now.
+    /// Returns the repositories that are currently readable with `rights`.
     pub async fn readable(&self, rights: &Rights) -> Result<Readable, Fault> {
         if rights.is_unlimited() || !self.is_required() {
             return Ok(Readable::everything());
@@ -138,12 +142,13 @@ impl Gate {
         Ok(compiled.sets.get_or_insert_async(&rights.digest(), compile).await?.at(epoch))
     }
 
-    /// What a code host said before this time does not count any more.
+    /// Returns the cutoff time, in Unix milliseconds, before which code host listings are too old.
     pub(super) fn listed_since_ms(&self) -> i64 {
         now_ms() - i64::from(self.settings.access.host_max_age_seconds) * 1000
     }
 
-    /// Fails while this node may have missed a revocation.
+    /// Returns an error if this node's permissions are so stale that it may have missed a
+    /// revocation.
     pub fn check_fresh(&self) -> Result<(), Fault> {
         let most = self.settings.access.max_age_seconds;
         let age = self.watch().and_then(|watch| watch.read().confirmed_at).map(|at| at.elapsed());
@@ -159,12 +164,14 @@ impl Gate {
         let message = match age {
             Some(age) if age.as_secs() < most.into() => return Ok(()),
             Some(age) => format!(
-                "this node has not heard from coordination for {} s, and so cannot tell who may read what",
+                "this node cannot check permissions because it has had no contact with the \
+                 coordination store for {} s",
                 age.as_secs()
             ),
-            None => "this node has not read the permissions from coordination yet".to_owned(),
+            None => "this node has not loaded the permissions from the coordination store yet"
+                .to_owned(),
         };
         Err(Fault::new(Code::PermissionsStale, message)
-            .hint("try again; the admin token works meanwhile"))
+            .hint("try again later, or use the admin token"))
     }
 }

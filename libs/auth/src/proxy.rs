@@ -1,4 +1,4 @@
-//! Takes the word of an authenticating proxy for who somebody is.
+//! Identifies users from the headers of a trusted authenticating proxy.
 
 use crate::{ProxySection, people::person, settings::bad};
 use ax_model::{Code, Fault};
@@ -14,7 +14,7 @@ pub(super) struct Proxy {
 }
 
 impl Proxy {
-    /// `None` if no peer is named.
+    /// Validates the section. Returns `None` if no peers are configured.
     pub fn new(section: &ProxySection) -> Result<Option<Self>, Fault> {
         let peer = |text: &String| {
             let net =
@@ -23,14 +23,17 @@ impl Proxy {
             net.ok_or_else(|| {
                 bad(
                     "proxy.peers",
-                    format!("`{text}` is neither an address nor a network of at most /8"),
+                    format!(
+                        "`{text}` is not an IP address or a network with a prefix length of at \
+                         least 8"
+                    ),
                 )
             })
         };
         let header = |key, name: &str| {
             let name =
                 HeaderName::try_from(name.trim()).ok().filter(|it| !it.as_str().contains('_'));
-            name.ok_or_else(|| bad(key, "expected the name of a header, without `_`"))
+            name.ok_or_else(|| bad(key, "expected a header name without underscores"))
         };
         let groups = Some(&section.groups_header).filter(|it| !it.is_empty());
         let proxy = Self {
@@ -41,7 +44,8 @@ impl Proxy {
         Ok(Some(proxy).filter(|it| !it.peers.is_empty()))
     }
 
-    /// The person whom the headers name. They are refused, and not ignored, where they may be forged.
+    /// Returns the user that the headers identify. Headers that may be forged cause an error rather
+    /// than being ignored.
     pub fn person(
         &self,
         headers: &HeaderMap,
@@ -54,18 +58,18 @@ impl Proxy {
                 Err(Fault::new(Code::TokenNeeded, format!("the header `{name}` {why}"))
                     .in_field(name.as_str()))
             };
-            // Some servers on the way take `_` for `-`, and others do not.
+            // Some intermediaries treat `_` as `-` in header names, and others do not.
             let mut alike =
                 headers.iter().filter(|(it, _)| it.as_str().replace('_', "-") == name.as_str());
             match (alike.next(), alike.next()) {
                 (None, _) => Ok(""),
-                _ if !is_proxy => refused("counts only from `proxy.peers`"),
+                _ if !is_proxy => refused("was sent from an address that is not in `proxy.peers`"),
                 (Some((spelt, value)), None) if spelt == name => {
                     std::str::from_utf8(value.as_bytes())
                         .map(str::trim)
-                        .or_else(|_| refused("is not UTF-8"))
+                        .or_else(|_| refused("is not valid UTF-8"))
                 }
-                _ => refused("is there twice, or with `_`"),
+                _ => refused("is repeated, or is spelt with `_` instead of `-`"),
             }
         };
         let (user, groups) = (value(&self.user)?, self.groups.as_ref().map(value).transpose()?);
@@ -96,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn headers_count_once_as_spelt_and_from_a_peer() {
+    fn headers_must_be_unambiguous_and_from_a_trusted_peer() {
         for peer in ["10.0.0.7", "::ffff:10.0.0.7", "::1"] {
             let expected = ("ann".to_owned(), vec!["a".to_owned(), "b".to_owned()]);
             assert_eq!(read(peer, &[ANN, ("x-forwarded-groups", "b, a,")]), Ok(Some(expected)));

@@ -1,4 +1,4 @@
-//! Limits the requests of each person and key to this node, by the generic cell rate algorithm.
+//! Per-node rate limits for each user and key, using the generic cell rate algorithm (GCRA).
 
 use ax_model::{Code, Fault};
 use governor::{
@@ -12,11 +12,12 @@ use std::{
     sync::atomic::{AtomicU32, Ordering},
 };
 
-/// Refusals of one address and action that the audit log takes in a minute.
-const REFUSALS: NonZeroU32 = NonZeroU32::new(120).expect("it is not zero");
-/// After so many requests, who has sent none lately is forgotten.
+/// Maximum number of denied requests to audit per minute, for each address and action.
+const REFUSALS: NonZeroU32 = NonZeroU32::new(120).expect("120 is not zero");
+/// Number of requests between sweeps that remove the state of idle callers.
 const SWEEP_EVERY: u32 = 4096;
 
+/// Rate limiters for requests, and for the audit entries of denied requests.
 pub struct Rates {
     requests: Option<DefaultKeyedRateLimiter<String, StateInformationMiddleware>>,
     refusals: DefaultKeyedRateLimiter<(Option<IpAddr>, String)>,
@@ -24,7 +25,8 @@ pub struct Rates {
 }
 
 impl Rates {
-    /// Zero means no limit. A whole minute's requests may come at once.
+    /// Creates the limiters. Zero disables the request limit. A full minute's quota may be used in
+    /// a single burst.
     pub(super) fn new(per_minute: u32) -> Self {
         let requests = NonZeroU32::new(per_minute)
             .map(|it| RateLimiter::keyed(Quota::per_minute(it)).with_middleware());
@@ -35,7 +37,8 @@ impl Rates {
         }
     }
 
-    /// Counts a request. `headers` gets those of the IETF's draft "RateLimit header fields for HTTP".
+    /// Counts a request against `bucket`, and fails if the limit is exceeded. Adds the headers from
+    /// the IETF draft "RateLimit header fields for HTTP" to `headers`.
     pub fn check(&self, bucket: Option<String>, headers: &mut HeaderMap) -> Result<(), Fault> {
         let Some((limiter, bucket)) = self.requests.as_ref().zip(bucket) else { return Ok(()) };
         self.sweep();
@@ -63,14 +66,16 @@ impl Rates {
         }
         checked.map(drop).map_err(|_| {
             headers.insert(header::RETRY_AFTER, seconds.into());
-            Fault::new(Code::RateLimited, format!("more than {most} requests in a minute")).hint(
-                format!("try again in {seconds} s; `access.requests_per_minute` is the limit"),
+            Fault::new(
+                Code::RateLimited,
+                format!("the rate limit of {most} requests per minute was exceeded"),
             )
+            .hint(format!("try again in {seconds} s, or raise `access.requests_per_minute`"))
         })
     }
 
-    /// Whether the audit log takes another refusal of this address and action. Behind a balancer everybody has one
-    /// address.
+    /// Checks whether another denied request may be audited for this address and action. The action
+    /// is part of the key because all clients behind a load balancer share one address.
     pub fn may_log_refusal(&self, address: Option<IpAddr>, action: &str) -> bool {
         self.sweep();
         self.refusals.check_key(&(address, action.to_owned())).is_ok()

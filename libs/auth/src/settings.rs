@@ -1,4 +1,4 @@
-//! The sections of the configuration that say who gets in, and to what.
+//! The configuration sections for authentication and authorisation.
 
 use crate::proxy::Proxy;
 use ax_access::Rule;
@@ -9,97 +9,100 @@ use reqwest::Url;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, net::IpAddr};
 
-/// All of them. The default lets everybody read everything.
+/// All access control settings. By default, anyone can read everything.
 #[derive(Debug, Clone, Default)]
 pub struct AccessSettings {
-    /// `[access]`
+    /// The `[access]` section.
     pub access: AccessSection,
-    /// `[oidc]`
+    /// The `[oidc]` section.
     pub oidc: OidcSection,
-    /// `[proxy]`
+    /// The `[proxy]` section.
     pub proxy: ProxySection,
-    /// `[grants.NAME]`
+    /// The `[grants.NAME]` sections, by name.
     pub grants: BTreeMap<String, Grant>,
-    /// `[code_hosts.NAME]`
+    /// The `[code_hosts.NAME]` sections, by name.
     pub code_hosts: BTreeMap<String, CodeHostSection>,
 }
 
-/// `[access]`
+/// The `[access]` section: general access control settings.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct AccessSection {
-    /// Whether every caller has to say who it is. `[oidc]` and `[proxy]` say so, too.
+    /// Whether every caller must authenticate. Implied by `[oidc]` and `[proxy]`.
     pub required: bool,
-    /// The address that people have in their browsers.
+    /// The public URL that users open in their browsers.
     pub url: String,
-    /// Further names by which browsers may reach a node.
+    /// Additional host names that browsers may use to reach a node.
     pub hosts: Vec<String>,
     /// How long a browser stays signed in, in seconds.
     pub session_seconds: u32,
-    /// Keys and `ax login` work for so many days after their owner's last sign-in.
+    /// Number of days for which keys and `ax login` stay valid after their owner's last sign-in.
     pub owner_days: u32,
-    /// A node refuses requests when it has not heard from coordination for so many seconds.
+    /// Seconds without contact with the coordination store after which a node rejects requests.
     pub max_age_seconds: u32,
-    /// Time between two listings of what an account may read at its code host, in seconds.
+    /// Interval between syncs of an account's code host permissions, in seconds.
     pub host_sync_seconds: u32,
-    /// What a code host said counts for so many seconds.
+    /// How long permissions fetched from a code host remain valid, in seconds.
     pub host_max_age_seconds: u32,
-    /// Requests of one person or key to one node; zero for no limit.
+    /// Maximum number of requests per minute for each user or key, per node. Zero means no limit.
     pub requests_per_minute: u32,
-    /// Whether submodules are indexed although who reads a repository then reads these, too.
+    /// Whether to index submodules when sign-in is enabled. Anyone who can read a repository can
+    /// then also read its submodules.
     pub submodules: bool,
-    /// File of the audit log, or `-` for standard output; empty takes the ordinary log.
+    /// Path of the audit log, or `-` for standard output. If empty, the regular log is used.
     pub audit_log: String,
-    /// PEM file of authorities to trust for the provider and code hosts, besides the system's.
+    /// PEM file of CA certificates to trust for the provider and code hosts, in addition to the
+    /// system's.
     pub ca_file: String,
 }
 
-/// `[oidc]`
+/// The `[oidc]` section: sign-in with OpenID Connect.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct OidcSection {
-    /// The provider, as its tokens name it.
+    /// The provider's issuer URL, as it appears in ID tokens.
     pub issuer: String,
-    /// Our id there.
+    /// The client id registered with the provider.
     pub client_id: String,
-    /// Our secret there; empty for a public client.
+    /// The client secret. Empty for a public client.
     pub client_secret: String,
-    /// File with that secret.
+    /// Path of a file that contains the client secret.
     pub client_secret_file: String,
-    /// Scopes to ask for besides `openid`; empty takes those of `email`, `profile` and `groups` that it has.
+    /// Scopes to request in addition to `openid`. If empty, requests whichever of `email`,
+    /// `profile` and `groups` the provider supports.
     pub scopes: Vec<String>,
-    /// The claim with the groups; dots lead into objects.
+    /// The claim that lists the user's groups. Use dots to select a nested claim.
     pub groups_claim: String,
-    /// Whether the claim `email` counts although the provider does not say that it is verified.
+    /// Whether to trust the `email` claim if the provider does not report whether it is verified.
     pub trust_email: bool,
 }
 
-/// `[proxy]`
+/// The `[proxy]` section: sign-in through an authenticating proxy.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct ProxySection {
-    /// Addresses or networks of the proxies whose headers count.
+    /// IP addresses or networks of the proxies whose headers are trusted.
     pub peers: Vec<String>,
-    /// The header with the person.
+    /// The header that identifies the user.
     pub user_header: String,
-    /// The header with the groups, with commas between them. None by default: a proxy that does not set a header passes
-    /// on the client's.
+    /// The header that lists the user's groups, separated by commas. Unset by default, because a
+    /// proxy that does not set this header would forward the client's own value.
     pub groups_header: String,
 }
 
-/// `[code_hosts.NAME]`
+/// A `[code_hosts.NAME]` section: a code host on which users can link their accounts.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct CodeHostSection {
-    /// `github`, `gitlab`, `gitea` or `forgejo`.
+    /// Type of the code host: `github`, `gitlab`, `gitea` or `forgejo`.
     pub kind: String,
-    /// Its address, as in its connections.
+    /// URL of the code host, as given in its connections.
     pub url: String,
-    /// Id of our OAuth application there.
+    /// Client id of the OAuth application on the code host.
     pub client_id: String,
-    /// Its secret.
+    /// Client secret of the OAuth application.
     pub client_secret: String,
-    /// File with that secret. Only query nodes read it, at each use.
+    /// Path of a file that contains the client secret. Only query nodes read it, on every use.
     pub client_secret_file: String,
 }
 
@@ -146,7 +149,7 @@ impl Default for ProxySection {
 }
 
 impl AccessSettings {
-    /// Whether every caller has to say who it is.
+    /// Checks whether every caller must authenticate.
     pub fn is_required(&self) -> bool {
         self.access.required || self.has_people()
     }
@@ -155,7 +158,8 @@ impl AccessSettings {
         !self.oidc.issuer.is_empty() || !self.proxy.peers.is_empty()
     }
 
-    /// Refuses what cannot work, or would protect less than it seems to. The fault names the key.
+    /// Rejects settings that are invalid or less secure than they appear. The error names the
+    /// configuration key.
     pub fn check(&self) -> Result<(), Fault> {
         let Self { access, oidc, proxy, grants, code_hosts } = self;
         if self.has_people() || !access.url.is_empty() {
@@ -163,20 +167,20 @@ impl AccessSettings {
             url.ok_or_else(|| {
                 bad(
                     "access.url",
-                    "expected the address that people open, as in https://search.example.org",
+                    "expected the public URL that users open, such as https://search.example.org",
                 )
             })?;
         }
         if access.hosts.iter().any(|it| it.contains(['/', ':', '*'])) {
-            return Err(bad("access.hosts", "expected names without scheme, port or `*`"));
+            return Err(bad("access.hosts", "expected host names without a scheme, port or `*`"));
         }
         if !oidc.issuer.is_empty() || !oidc.client_id.is_empty() {
             secure_url(&oidc.issuer)
-                .ok_or_else(|| bad("oidc.issuer", "expected the provider's https:// address"))?;
+                .ok_or_else(|| bad("oidc.issuer", "expected the provider's https:// URL"))?;
             if oidc.client_id.is_empty() || oidc.issuer.contains("/.well-known/") {
                 return Err(bad(
                     "oidc.client_id",
-                    "it is needed, with an `issuer` without `/.well-known/…`",
+                    "must be set, and `issuer` must not contain `/.well-known/…`",
                 ));
             }
         }
@@ -184,7 +188,7 @@ impl AccessSettings {
         if !self.is_required() && !grants.is_empty() {
             return Err(bad(
                 "grants",
-                "everybody reads everything until there is `[oidc]`, `[proxy]` or `access.required`",
+                "grants have no effect unless `[oidc]`, `[proxy]` or `access.required` is set",
             ));
         }
         self.rules()?;
@@ -198,13 +202,14 @@ impl AccessSettings {
             {
                 return Err(within(bad(
                     "client_id",
-                    "it is needed, with one of `client_secret` and `client_secret_file`",
+                    "`client_id` and exactly one of `client_secret` and `client_secret_file` \
+                     must be set",
                 )));
             }
             if !self.has_people() {
                 return Err(bad(
                     "code_hosts",
-                    "people link accounts once they have signed in: set `[oidc]` or `[proxy]`",
+                    "users must sign in before they can link accounts; set `[oidc]` or `[proxy]`",
                 ));
             }
         }
@@ -220,7 +225,8 @@ impl AccessSettings {
     }
 }
 
-/// An address that secrets may be sent to: with TLS, or on this machine.
+/// Parses a URL that secrets can safely be sent to: HTTPS, or HTTP to a loopback address. Returns
+/// `None` for any other URL, or if the URL contains credentials.
 pub(super) fn secure_url(text: &str) -> Option<Url> {
     let url = Url::parse(text.trim()).ok()?;
     let host = url.host_str()?.trim_matches(['[', ']']);
@@ -244,7 +250,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_would_protect_less_than_it_seems_is_refused() {
+    fn insecure_settings_are_rejected() {
         let refused = |change: fn(&mut AccessSettings)| {
             let mut settings = AccessSettings::default();
             settings.access.url = "https://search.example.org".into();

@@ -1,4 +1,4 @@
-//! `ax drain`.
+//! The `ax drain` command, which shuts a process down after it hands over its work.
 
 use crate::{ServerArgs, jobs::POLL};
 use ax_api::{
@@ -14,33 +14,34 @@ use serde_json::json;
 use std::{process::ExitCode, time::Duration};
 use tokio::time::{Instant, timeout_at};
 
-/// After these errors of a [`request`], it is certain that nobody drains.
+/// Errors from [`request`] that guarantee that no drain was started.
 pub const REFUSALS: [Code; 4] =
     [Code::TokenNeeded, Code::NotFound, Code::LastOfRole, Code::OlderRelease];
 
-/// Longest time from leaving the members to the confirmation. Ingest and query nodes end their work after they have left.
+/// How long to wait for confirmation after a member leaves the cluster. Ingest and query nodes
+/// finish their work after they leave.
 const CONFIRMED_WITHIN: Duration = Duration::from_secs(30);
 
 /// Arguments of `ax drain`.
 #[derive(Debug, Args)]
 pub struct DrainArgs {
-    /// The id of a member, as `ax status` lists it, or the `cluster.node` of one or more.
+    /// Member ID from `ax status`, or a `cluster.node` name to drain every member with that name.
     pub node: String,
-    /// Even if it is the last of its role.
+    /// Drain the process even if it is the last one with its role.
     #[arg(long)]
     pub force: bool,
-    /// Longest wait for its end.
+    /// How long to wait for the process to exit.
     #[arg(long, value_name = "TIME", default_value = "2m", value_parser = ax_terminal::options::parse_duration)]
     pub timeout: Duration,
-    /// JSON instead of sentences.
+    /// Print JSON instead of text.
     #[arg(long)]
     pub json: bool,
-    /// Which server to ask.
+    /// Server connection options.
     #[command(flatten)]
     pub server: ServerArgs,
 }
 
-/// Runs the command.
+/// Runs `ax drain`.
 pub async fn run(args: DrainArgs) -> Result<ExitCode, ApiError> {
     let api = Client::new(&args.server.server)?;
     let server = api.call(GET_STATUS, []).send().await?.body.node;
@@ -48,7 +49,8 @@ pub async fn run(args: DrainArgs) -> Result<ExitCode, ApiError> {
     let ids: Vec<_> = asked.members.iter().map(String::as_str).collect();
     let names = visible(&ids.join(", ")).into_owned();
     eprintln!("draining {names}");
-    let late = |_| ApiError::GivenUp(format!("{names} has not ended in time; its log may say why"));
+    let late =
+        |_| ApiError::Aborted(format!("timed out waiting for {names} to exit; check its log"));
     let deadline = Instant::now() + args.timeout;
     let can_ask = timeout_at(deadline, ended(&api, &server, &ids)).await.map_err(late)?;
     let confirming: Vec<_> = asked.confirming.iter().map(String::as_str).collect();
@@ -60,14 +62,14 @@ pub async fn run(args: DrainArgs) -> Result<ExitCode, ApiError> {
     if args.json {
         line(json!({"members": ids, "confirmed": is_confirmed}))
     } else if is_confirmed {
-        line(format!("{names} has handed its work over and ended"))
+        line(format!("{names} handed over its work and exited"))
     } else {
-        line(format!("{names} has ended; its log says whether it handed its work over"))
+        line(format!("{names} exited; check its log to confirm that it handed over its work"))
     }
     Ok(ExitCode::SUCCESS)
 }
 
-/// Asks the members of this id or node to drain.
+/// Requests a drain of the members with this ID or node name.
 pub async fn request(
     api: &Client,
     name: &str,
@@ -76,7 +78,7 @@ pub async fn request(
     api.call(DRAIN_MEMBER, [name]).send_body(&DrainBody { force }).await
 }
 
-/// Waits until a member has confirmed its drain. False if there is no server to ask any more.
+/// Waits for a member to confirm its drain. Returns false if the server is no longer reachable.
 async fn confirmed(
     api: &Client,
     id: &str,
@@ -93,17 +95,18 @@ async fn confirmed(
             _ => tokio::time::sleep(POLL).await,
         }
     }
-    Err(ApiError::GivenUp(format!(
-        "{} left the cluster {} s ago and has not confirmed the hand-over, so it may have crashed; see its log",
+    Err(ApiError::Aborted(format!(
+        "{} left the cluster {} s ago without confirming the handover, and may have crashed; \
+         check its log",
         visible(id),
         began.elapsed().as_secs()
     )))
 }
 
-/// Waits until the members have left. False if the server has gone with them.
+/// Waits for the members to leave. Returns false if the server exited along with them.
 async fn ended(api: &Client, server: &NodeBody, ids: &[&str]) -> bool {
     let is_one = |id: &str| ids.contains(&id);
-    // The server may be the very process.
+    // The server that we are polling may be one of the draining processes.
     let mut is_other_server = !is_one(&server.id);
     loop {
         match api.call(GET_STATUS, []).send().await {

@@ -1,4 +1,4 @@
-//! `ax query explain`: how a search came to its answer.
+//! The `ax query explain` command, which shows how a query was executed and ranked.
 
 use crate::ServerArgs;
 use ax_api::{
@@ -7,7 +7,7 @@ use ax_api::{
     search::{AnswerBody, FileBody},
 };
 use ax_client::{ApiError, Client, Reply};
-use ax_common::format_bytes;
+use ax_common::{format_bytes, plural};
 use ax_terminal::{
     out::line,
     table::{Align, lines},
@@ -18,21 +18,21 @@ use std::process::ExitCode;
 /// Arguments of `ax query explain`.
 #[derive(Debug, Args)]
 pub struct ExplainArgs {
-    /// Query; several words are joined by spaces.
+    /// Search query. Multiple arguments are joined with spaces.
     #[arg(required = true)]
     pub query: Vec<String>,
-    /// Files whose scores are explained.
+    /// Number of files to show a score breakdown for.
     #[arg(long, short = 'n', value_name = "N", default_value_t = 10)]
     pub limit: u32,
-    /// The answer as JSON.
+    /// Print the response as JSON.
     #[arg(long)]
     pub json: bool,
-    /// Which server to ask.
+    /// Server connection options.
     #[command(flatten)]
     pub server: ServerArgs,
 }
 
-/// Asks and prints.
+/// Runs `ax query explain`.
 pub async fn run(args: ExplainArgs) -> ExitCode {
     match ask(&args).await {
         Ok(answer) if args.json => line(&answer.json),
@@ -69,8 +69,12 @@ fn report(answer: &AnswerBody) -> Vec<String> {
     }
     told.push(String::new());
     let (files, more) = (summary.num_files, summary.more);
-    let more = if more { " at least" } else { "" };
-    told.push(format!("{files} files match{more}; {} us at the root", summary.elapsed_us));
+    let more = if more { "at least " } else { "" };
+    told.push(format!(
+        "{more}{} matched; {} us at the root",
+        plural(files, "file"),
+        summary.elapsed_us
+    ));
     let files = &answer.files;
     if !files.is_empty() {
         told.push(String::new());
@@ -79,12 +83,12 @@ fn report(answer: &AnswerBody) -> Vec<String> {
     told
 }
 
-/// How each pattern is found, which is the same in every shard.
+/// Formats the search method for each pattern, which is the same in every shard.
 fn patterns(plan: &ShardPlanBody) -> Vec<String> {
     let header = ["PATTERN", "FOUND BY", "TRIGRAMS"].map(|name| (name, Align::Left));
     let row = |pattern: &PatternBody| {
         let over_lines = pattern.over_lines;
-        let method = pattern.method.clone() + if over_lines { ", over lines" } else { "" };
+        let method = pattern.method.clone() + if over_lines { ", multiline" } else { "" };
         vec![pattern.pattern.clone(), method, pattern.grams.clone()]
     };
     lines(&header, &plan.patterns.iter().map(row).collect::<Vec<_>>())
@@ -94,8 +98,9 @@ fn shard(plan: &ShardPlanBody) -> Vec<String> {
     let (read, bytes) = (plan.num_candidates, format_bytes(plan.num_bytes_verified));
     let files = plan.num_files;
     let mut told = vec![format!(
-        "shard {}: {read} documents verified, {bytes} read, {files} match",
-        plan.shard
+        "shard {}: {} verified, {bytes} read, {files} matched",
+        plan.shard,
+        plural(read, "document")
     )];
     let (left, right) = (Align::Left, Align::Right);
     let header = [
@@ -126,9 +131,9 @@ fn shard(plan: &ShardPlanBody) -> Vec<String> {
     told
 }
 
-/// Each file's score, and the signals that it is the sum of.
+/// Formats each file's score and the signals that add up to it.
 fn scores(files: &[FileBody]) -> Vec<String> {
-    let header = [("SCORE", Align::Right), ("FILE", Align::Left), ("SUM OF", Align::Left)];
+    let header = [("SCORE", Align::Right), ("FILE", Align::Left), ("SIGNALS", Align::Left)];
     let row = |file: &FileBody| {
         let parts = file.signals.iter().filter(|signal| signal.value != 0.0);
         let parts = parts.map(|signal| format!("{} {:+.2}", signal.name, signal.value));
@@ -145,7 +150,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_plan_is_told_as_tables() {
+    fn plan_is_formatted_as_tables() {
         let answer = json!({
             "files": [{
                 "repo": "r", "path": "a.c", "score": 7.5,
@@ -167,15 +172,15 @@ mod tests {
             "PATTERN  FOUND BY  TRIGRAMS",
             "abcd     literal   abc bcd",
             "",
-            "shard 3: 2 documents verified, 16.0 kB read, 1 match",
+            "shard 3: 2 documents verified, 16.0 kB read, 1 matched",
             "  SEGMENT  CONDITION  RAREST  UNITS  DOCUMENTS",
             "  0192-x   all                              90",
             "           lang:c                           40",
             "           abcd           12      5          4",
             "",
-            "1 files match; 812 us at the root",
+            "1 file matched; 812 us at the root",
             "",
-            "SCORE  FILE   SUM OF",
+            "SCORE  FILE   SIGNALS",
             " 7.50  r:a.c  words +8.00  depth_loss -0.50",
         ];
         assert_eq!(report(&serde_json::from_value(answer).unwrap()), expected);

@@ -1,4 +1,4 @@
-//! `ax grants`.
+//! The `ax grants` command, which manages roles and repository permissions.
 
 use crate::ServerArgs;
 use ax_api::{
@@ -19,7 +19,7 @@ use std::process::ExitCode;
 pub struct GrantsArgs {
     #[command(subcommand)]
     action: Option<Action>,
-    /// JSON instead of a table.
+    /// Print JSON instead of a table.
     #[arg(long, global = true)]
     json: bool,
     #[command(flatten)]
@@ -28,50 +28,50 @@ pub struct GrantsArgs {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// List the grants; the default.
+    /// List grants (default).
     List,
-    /// Add one: `ax grants add web --group web --repo 'github.com/acme/web-*'`.
+    /// Add a grant: `ax grants add web --group web --repo 'github.com/acme/web-*'`.
     ///
-    /// A repository has to meet each of --connection, --repo and --public that is given.
+    /// If you combine --connection, --repo and --public, a repository must satisfy all of them.
     Add(AddArgs),
-    /// Remove one.
+    /// Remove a grant.
     Remove {
-        /// The grant.
+        /// Name of the grant.
         name: String,
     },
 }
 
 #[derive(Debug, Args)]
 struct AddArgs {
-    /// A name for it.
+    /// Name of the grant.
     name: String,
-    /// For the members of this group; may be repeated.
+    /// Grant access to the members of this group. Can be repeated.
     #[arg(long = "group", value_name = "GROUP")]
     groups: Vec<String>,
-    /// For this person, by subject or verified email address; may be repeated.
+    /// Grant access to this user, identified by subject or verified email address. Can be repeated.
     #[arg(long = "user", value_name = "USER")]
     users: Vec<String>,
-    /// For everybody who has signed in, and every key.
+    /// Grant access to all signed-in users and all API keys.
     #[arg(long)]
     everybody: bool,
-    /// `reader`, `operator` or `admin`.
+    /// Role to grant: `reader`, `operator` or `admin`.
     #[arg(long)]
     role: Option<String>,
-    /// Repositories of this connection; may be repeated.
+    /// Allow reading this connection's repositories. Can be repeated.
     #[arg(long = "connection", value_name = "NAME")]
     connections: Vec<String>,
-    /// Repositories whose names match; may be repeated. `**` is everything.
+    /// Allow reading repositories whose names match this glob (`**` matches all). Can be repeated.
     #[arg(long = "repo", value_name = "GLOB")]
     repositories: Vec<String>,
-    /// Repositories that are public at their host.
+    /// Allow reading repositories that are public on their code host.
     #[arg(long)]
     public: bool,
-    /// Replace the grant of that name.
+    /// Replace an existing grant with the same name.
     #[arg(long)]
     replace: bool,
 }
 
-/// Runs the command.
+/// Runs `ax grants`.
 pub async fn run(args: GrantsArgs) -> Result<ExitCode, ApiError> {
     let api = Client::new(&args.server.server)?;
     let answer = match args.action.unwrap_or(Action::List) {
@@ -101,7 +101,7 @@ pub async fn run(args: GrantsArgs) -> Result<ExitCode, ApiError> {
         }
         Action::Remove { name } => Some(api.call(REMOVE_GRANT, [&name]).send().await?),
     };
-    // Who has removed their own role cannot list any more.
+    // Users who have just removed their own role can no longer list grants.
     match (api.call(LIST_GRANTS, []).send().await, answer) {
         (_, Some(answer)) if args.json => line(answer.json),
         (Ok(all), _) if args.json => line(all.json),
@@ -112,13 +112,14 @@ pub async fn run(args: GrantsArgs) -> Result<ExitCode, ApiError> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// A grant may come before its connection, so that this is no error.
+/// Warns about unknown connections. This is not an error, because they may be added later.
 async fn warn_of_unknown(api: &Client, connections: &[String]) {
     let Ok(all) = api.call(LIST_CONNECTIONS, []).send().await else { return };
     let known: Vec<_> = all.connections.iter().map(|it| it.name.clone()).collect();
     for name in connections.iter().filter(|name| !known.contains(name)) {
         eprintln!(
-            "There is no connection `{name}` yet, so that gives nothing. `ax connections` lists them."
+            "Connection `{name}` does not exist yet, so it grants no access. Run `ax \
+             connections` to list connections."
         );
     }
 }
@@ -126,13 +127,16 @@ async fn warn_of_unknown(api: &Client, connections: &[String]) {
 fn print_list(answer: &GrantsBody) {
     let grants: Vec<_> = answer.grants.iter().map(row).collect();
     if grants.is_empty() {
-        line("There are no grants. `ax grants add --help` says how to add one.");
+        line("There are no grants. See `ax grants add --help` to add one.");
     } else {
         let header = ["name", "for", "role", "reads", "from"].map(|it| (it, Left));
         table::lines(&header, &grants).iter().for_each(line);
     }
     if !answer.enforced {
-        eprintln!("This server has no sign-in, so everybody reads everything: see docs/access.md.");
+        eprintln!(
+            "Sign-in is not enabled on this server, so everyone can read every repository. See \
+             docs/access.md."
+        );
     }
 }
 

@@ -1,4 +1,4 @@
-//! Waits for a job, the leader's or this process's own, and shows how far it is.
+//! Submits jobs to the leader, waits for them, and provides progress bars.
 
 use ax_api::endpoints::{GET_JOB, SUBMIT_JOB};
 use ax_client::{ApiError, Client, Refusal};
@@ -10,15 +10,15 @@ use serde_json::json;
 use std::{process::ExitCode, time::Duration};
 use tokio::time::{Instant, sleep};
 
-/// Time between two looks.
+/// Interval between progress checks.
 pub const POLL: Duration = Duration::from_millis(100);
-/// How long a server may fail while something is waited for: the work goes on, and nodes restart.
+/// How long to tolerate server errors while polling. Jobs keep running when a node restarts.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// How a bar shows bytes.
+/// Progress bar template for byte counts.
 const BYTES: &str = "{decimal_bytes} of {decimal_total_bytes}, {decimal_bytes_per_sec}";
 
-/// Has the leader do a task.
-pub async fn ask(api: &Client, task: Task) -> Result<Outcome, ApiError> {
+/// Submits a task to the leader and shows its progress until it finishes.
+pub async fn submit_and_wait(api: &Client, task: Task) -> Result<Outcome, ApiError> {
     let mut job = api.call(SUBMIT_JOB, []).send_body(&task).await?.body;
     let bar = bytes_bar();
     let mut last_step = String::new();
@@ -33,7 +33,7 @@ pub async fn ask(api: &Client, task: Task) -> Result<Outcome, ApiError> {
         bar.set_message(if is_waiting { "waiting for the coordinator" } else { "" });
         advance(&bar, (job.bytes_done, total));
         sleep(POLL).await;
-        job = patiently(|| api.call(GET_JOB, [&job.id]).send()).await?.body;
+        job = with_retries(|| api.call(GET_JOB, [&job.id]).send()).await?.body;
     }
     job.outcome.ok_or_else(|| {
         let Failure { code, message, hint } = job.failure.unwrap_or_default();
@@ -41,8 +41,8 @@ pub async fn ask(api: &Client, task: Task) -> Result<Outcome, ApiError> {
     })
 }
 
-/// Prints what was done.
-pub fn tell(outcome: &Outcome, as_json: bool) -> ExitCode {
+/// Prints the outcome of a job.
+pub fn print_outcome(outcome: &Outcome, as_json: bool) -> ExitCode {
     if as_json {
         line(json!(outcome))
     } else {
@@ -52,7 +52,7 @@ pub fn tell(outcome: &Outcome, as_json: bool) -> ExitCode {
 }
 
 /// Retries a read-only request, so that it survives a restart of the server.
-pub async fn patiently<T, F: Future<Output = Result<T, ApiError>>>(
+pub async fn with_retries<T, F: Future<Output = Result<T, ApiError>>>(
     send: impl Fn() -> F,
 ) -> Result<T, ApiError> {
     let began = Instant::now();
@@ -66,7 +66,8 @@ pub async fn patiently<T, F: Future<Output = Result<T, ApiError>>>(
     }
 }
 
-/// A bar on standard error that says `how_far` in the words of `indicatif`, and goes when it is dropped.
+/// Creates a progress bar on standard error that is cleared when dropped. `how_far` is an
+/// `indicatif` template for the progress text.
 pub fn bar(how_far: &str) -> ProgressBar {
     ProgressBar::new(1).with_style(style(how_far)).with_finish(ProgressFinish::AndClear)
 }
@@ -76,7 +77,7 @@ fn style(how_far: &str) -> ProgressStyle {
         .unwrap_or_else(|_| ProgressStyle::default_bar())
 }
 
-/// Shows so much of so much as done.
+/// Updates the position and length of a progress bar.
 pub fn advance(bar: &ProgressBar, (done, total): (u64, u64)) {
     bar.set_length(total.max(1));
     bar.set_position(done);

@@ -1,4 +1,4 @@
-//! `ax keys`.
+//! The `ax keys` command, which manages API keys.
 
 use crate::{ServerArgs, print};
 use ax_access::{DeclaredKey, Key, Keys, Scope};
@@ -20,7 +20,7 @@ use std::process::ExitCode;
 pub struct KeysArgs {
     #[command(subcommand)]
     action: Option<Action>,
-    /// JSON instead of text.
+    /// Print JSON instead of text.
     #[arg(long, global = true)]
     json: bool,
     #[command(flatten)]
@@ -29,29 +29,30 @@ pub struct KeysArgs {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// List your keys, or as an admin all; the default.
+    /// List your keys, or all keys if you are an admin (default).
     List,
-    /// Have the server make a key, and print it. To replace one, make another of its name, then revoke the old one.
+    /// Create a key on the server and print it. To rotate a key, create another with the same name,
+    /// then revoke the old one.
     Create {
         #[command(flatten)]
         wanted: Wanted,
-        /// `search`, `ingest`, `operator` or `admin`.
+        /// Scope of the key: `search`, `ingest`, `operator` or `admin`.
         #[arg(long, default_value = "search")]
         scope: Scope,
-        /// The key belongs to no person. Only admins make such keys.
+        /// Create a service key, which is not tied to a user. Requires the admin role.
         #[arg(long)]
         service: bool,
     },
     /// Revoke a key.
     Revoke {
-        /// Its id, or its name if only one has that.
+        /// ID of the key, or its name if the name is unique.
         key: String,
     },
-    /// Make a key, and print what declares it in the configuration or the chart's values. No server is asked.
+    /// Generate a key offline, and print its declaration for the configuration file or Helm values.
     Generate {
         #[command(flatten)]
         wanted: Wanted,
-        /// `search`, `ingest`, `operator` or `admin`.
+        /// Scope of the key: `search`, `ingest`, `operator` or `admin`.
         #[arg(long, default_value = "ingest")]
         scope: Scope,
     },
@@ -59,17 +60,18 @@ enum Action {
 
 #[derive(Debug, Args)]
 struct Wanted {
-    /// What it is for, as the log will say.
+    /// Name that describes the key's purpose. It appears in logs.
     name: String,
-    /// It reaches only repositories whose names match; may be repeated.
+    /// Restrict the key to repositories whose names match this glob. Can be repeated.
     #[arg(long = "repo", value_name = "GLOB")]
     repositories: Vec<String>,
-    /// The first day on which it is refused, as in 2027-06-30. `create` takes 90 days by default.
+    /// Expiry date, such as 2027-06-30. The key is rejected from that day on. With `create`, keys
+    /// expire after 90 days by default.
     #[arg(long, value_name = "DAY")]
     expires: Option<String>,
 }
 
-/// Runs the command.
+/// Runs `ax keys`.
 pub async fn run(args: KeysArgs) -> Result<ExitCode, ApiError> {
     let api = || Client::new(&args.server.server);
     match args.action.unwrap_or(Action::List) {
@@ -79,14 +81,14 @@ pub async fn run(args: KeysArgs) -> Result<ExitCode, ApiError> {
             print(&api()?.call(CREATE_KEY, []).send_body(&body).await?, args.json, print_created);
         }
         Action::Revoke { key } => print(&revoke(&api()?, key.trim()).await?, args.json, |key| {
-            line(format_args!("The key {} ({}) is revoked.", key.name, key.id));
+            line(format_args!("Revoked key {} ({}).", key.name, key.id));
         }),
         Action::Generate { wanted, scope } => return generate(wanted, scope, args.json),
     }
     Ok(ExitCode::SUCCESS)
 }
 
-/// Of a whole key that somebody has pasted, only the id is sent.
+/// Revokes a key by ID or name. If the user pasted the whole key, only its ID is sent.
 async fn revoke(api: &Client, key: &str) -> Result<Reply<KeyBody>, ApiError> {
     let (all, key) = (
         api.call(LIST_KEYS, []).send().await?,
@@ -96,11 +98,11 @@ async fn revoke(api: &Client, key: &str) -> Result<Reply<KeyBody>, ApiError> {
         |it: &&KeyBody| it.id == key.to_lowercase() || it.name == key && it.state == "active";
     match &all.keys.iter().filter(is_meant).map(|it| it.id.clone()).collect::<Vec<_>>()[..] {
         [id] => api.call(REVOKE_KEY, [id]).send().await,
-        [] => Err(ApiError::GivenUp(
-            "you have no such key; `ax keys list` has names and ids".to_owned(),
+        [] => Err(ApiError::Aborted(
+            "no such key; run `ax keys list` to see key names and IDs".to_owned(),
         )),
-        ids => Err(ApiError::GivenUp(format!(
-            "several keys are called so; name one of {}",
+        ids => Err(ApiError::Aborted(format!(
+            "several keys have that name; specify one of these IDs: {}",
             ids.join(", ")
         ))),
     }
@@ -115,32 +117,41 @@ fn generate(
     let declared = DeclaredKey { hashes: vec![key.hash()], scope, expires, repositories };
     let keys = [(name.clone(), declared.clone())].into();
     if Keys::new(&keys)?.find(&key, ax_model::now_ms()).is_err() {
-        return Err(ApiError::GivenUp("--expires names a day that has begun already".to_owned()));
+        return Err(ApiError::Aborted("--expires must be a date in the future".to_owned()));
     }
     if json {
         line(json!({"key": key.reveal(), "keys": keys}));
     } else {
-        line(format_args!("The key, for AX_TOKEN. It is not shown again:\n\n{}\n", key.reveal()));
+        line(format_args!(
+            "Use this key as AX_TOKEN. It will not be shown again:\n\n{}\n",
+            key.reveal()
+        ));
         let table = toml::to_string(&declared).unwrap_or_default();
         line(format_args!(
-            "Its declaration is no secret. In the configuration of the nodes:\n\n[keys.{name}]\n{table}"
+            "The declaration is not secret. Add it to each node's \
+             configuration:\n\n[keys.{name}]\n{table}"
         ));
-        line(format_args!("Or in the chart's values:\n\nkeys:\n  \"{name}\": {}", json!(declared)));
+        line(format_args!(
+            "Or add it to the Helm chart's values:\n\nkeys:\n  \"{name}\": {}",
+            json!(declared)
+        ));
     }
     Ok(ExitCode::SUCCESS)
 }
 
-/// Standard output has the key alone, so that a script can take it.
+/// Prints a new key. Only the key goes to standard output, so that scripts can capture it.
 fn print_created(created: &CreatedKey) {
     let key = &created.key;
     let (name, scope, end) = (key.name.clone(), key.scope.clone(), table::day(key.expires_at_ms));
     eprintln!(
-        "The key {name}, with the scope {scope}, until {end}. It is for AX_TOKEN, and is not shown again:"
+        "Created key {name} (scope: {scope}, expires: {end}). Use it as AX_TOKEN. It will not be \
+         shown again:"
     );
     line(created.secret.clone());
     if key.owner.is_empty() && key.scope != "admin" && key.repositories.is_empty() {
         eprintln!(
-            "It is a service's, and reads only what is granted to everybody. `--repo GLOB` gives a key more."
+            "This service key can only read repositories that are granted to everybody. To give \
+             a key more access, create it with `--repo GLOB`."
         );
     }
 }
@@ -164,9 +175,9 @@ fn print_list(answer: &KeysBody) {
     };
     let keys: Vec<_> = answer.keys.iter().map(row).collect();
     if keys.is_empty() {
-        return line("There are no keys. `ax keys create NAME` makes one.");
+        return line("There are no keys. Create one with `ax keys create NAME`.");
     }
-    let header = ["id", "name", "owner", "scope", "state", "last use", "ends", "repositories"]
+    let header = ["id", "name", "owner", "scope", "state", "last used", "expires", "repositories"]
         .map(|it| (it, Left));
     table::lines(&header, &keys).iter().for_each(line);
 }

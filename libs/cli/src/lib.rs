@@ -1,6 +1,9 @@
-//! The client's side of `ax`: it speaks the HTTP API of any query node, or of the load balancer.
+//! The `ax` commands that only need the HTTP API, such as `ax search`, `ax repos` and `ax status`.
+//! They can connect to any query node or to a load balancer.
+//!
+//! Each command has a module with its arguments and entry point. Requests go through `ax-client`,
+//! and output goes through `ax-terminal`. Commands that need server code are in `ax-server-cli`.
 
-pub mod advice;
 pub mod connections;
 pub mod drain;
 pub mod drill;
@@ -20,6 +23,7 @@ pub mod repos;
 pub mod search;
 pub mod shards;
 pub mod status;
+pub mod suggestions;
 pub mod symbols;
 pub mod wait;
 use ax_client::Reply;
@@ -27,10 +31,10 @@ use ax_terminal::out::line;
 use clap::Args;
 use std::process::ExitCode;
 
-/// Which server to ask.
+/// Server connection options, shared by all client commands.
 #[derive(Debug, Clone, Args)]
 pub struct ServerArgs {
-    /// Server to ask.
+    /// URL of the server.
     #[arg(
         long,
         env = "AX_SERVER",
@@ -41,7 +45,8 @@ pub struct ServerArgs {
     pub server: String,
 }
 
-/// Runs a command to its end. One thread is enough to ask and to print, and starts sooner.
+/// Runs a command to completion on a single-threaded runtime, which is enough for a client and
+/// starts faster.
 pub fn run(command: impl Future<Output = ExitCode>) -> ExitCode {
     match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime.block_on(command),
@@ -49,14 +54,14 @@ pub fn run(command: impl Future<Output = ExitCode>) -> ExitCode {
     }
 }
 
-/// The same for a command that ends with status 2 at its first error.
+/// Like `run`, but for a fallible command. Prints any error and returns exit status 2.
 pub fn run_or_fail(
     command: impl Future<Output = Result<ExitCode, ax_client::ApiError>>,
 ) -> ExitCode {
     run(async { command.await.unwrap_or_else(ax_terminal::out::fail) })
 }
 
-/// Prints a response as JSON, or else for people.
+/// Prints a response as JSON, or in human-readable form using `for_people`.
 pub fn print<T>(reply: &Reply<T>, as_json: bool, for_people: impl FnOnce(&T)) {
     if as_json { line(&reply.json) } else { for_people(reply) }
 }

@@ -1,7 +1,7 @@
-//! `ax login`, `ax logout` and `ax whoami`.
+//! The `ax login`, `ax logout` and `ax whoami` commands.
 //!
-//! The key is made here. Only its hash goes to the browser, in which its owner confirms it; so this works over SSH, and no
-//! secret is ever in an address.
+//! `ax login` generates the key locally and sends only its hash to the browser, where the user
+//! confirms it. This works over SSH, and never puts a secret in a URL.
 
 use crate::{ServerArgs, people::print_caller, print};
 use ax_access::Key;
@@ -21,7 +21,7 @@ const POLL: Duration = Duration::from_secs(1);
 /// Arguments of `ax whoami`.
 #[derive(Debug, Args)]
 pub struct WhoamiArgs {
-    /// JSON instead of text.
+    /// Print JSON instead of text.
     #[arg(long)]
     json: bool,
     #[command(flatten)]
@@ -33,40 +33,43 @@ pub async fn login(ServerArgs { server }: ServerArgs) -> Result<ExitCode, ApiErr
     let key = Key::new(rand::random(), rand::random());
     let api = Client::with_key(&server, &key.reveal())?;
     if confirmed(&api).await?.is_some() {
-        return Err(ApiError::GivenUp(
-            "this server has no sign-in; for changes, set AX_TOKEN".to_owned(),
+        return Err(ApiError::Aborted(
+            "sign-in is not enabled on this server; to make changes, set AX_TOKEN".to_owned(),
         ));
     }
     let page = ax_model::without_secrets(server.trim_end_matches('/'));
     line(format_args!(
-        "Open this in a browser, and check that it shows {}:\n\n  {page}/account/login?key={}\n",
+        "Open this URL in a browser, and check that the page shows {}:\n\n  \
+         {page}/account/login?key={}\n",
         key.id(),
         key.hash()
     ));
-    eprintln!("Waiting for that, for ten minutes at most.");
+    eprintln!("Waiting up to ten minutes for confirmation.");
     let waited = async {
         loop {
             tokio::time::sleep(POLL).await;
-            // An error may be of a node that restarts.
+            // Ignore errors, because the node may be restarting.
             if let Ok(Some(me)) = confirmed(&api).await {
                 return me;
             }
         }
     };
-    let late = |_| ApiError::GivenUp("nobody has confirmed it; run `ax login` again".to_owned());
+    let late = |_| {
+        ApiError::Aborted("the sign-in was not confirmed in time; run `ax login` again".to_owned())
+    };
     let me = tokio::time::timeout(CONFIRMED_WITHIN, waited).await.map_err(late)?;
     let file = logins::save(&server, Some(&key.reveal())).map_err(unsaved)?;
     print_caller(&me);
-    line(format_args!("\nThe key is in {}.", file.display()));
+    line(format_args!("\nSaved the key to {}.", file.display()));
     if ax_client::logins::token().is_some() {
-        eprintln!("AX_TOKEN is set, and counts instead of it.");
+        eprintln!("AX_TOKEN is set, and takes precedence over the saved key.");
     }
     Ok(ExitCode::SUCCESS)
 }
 
-/// Runs `ax logout`. The key is forgotten only once the server has ended it.
+/// Runs `ax logout`. Deletes the saved key only after the server has revoked it.
 pub async fn logout(ServerArgs { server }: ServerArgs) -> Result<ExitCode, ApiError> {
-    let Some(key) = logins::key_of(&server) else {
+    let Some(key) = logins::saved_key(&server) else {
         line("You are not signed in to this server.");
         return Ok(ExitCode::SUCCESS);
     };
@@ -95,5 +98,5 @@ async fn confirmed(api: &Client) -> Result<Option<Reply<CallerBody>>, ApiError> 
 }
 
 fn unsaved(error: std::io::Error) -> ApiError {
-    ApiError::GivenUp(format!("the file of logins cannot be written: {error}"))
+    ApiError::Aborted(format!("cannot write the logins file: {error}"))
 }

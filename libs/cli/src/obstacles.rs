@@ -7,7 +7,7 @@ use ax_terminal::out::visible;
 use std::{collections::BTreeSet, time::Duration};
 use tokio::time::Instant;
 
-/// Time before the first look at the cluster's status, and between two looks.
+/// Delay before the first check of the cluster status, and between checks.
 const CHECK_EVERY: Duration = Duration::from_secs(3);
 
 /// Finds the cluster's problems during a wait, and reports each of them once.
@@ -17,7 +17,7 @@ pub struct Obstacles {
 }
 
 impl Obstacles {
-    /// Starts a wait.
+    /// Creates a tracker at the start of a wait.
     pub fn new() -> Self {
         Self { checked_at: Instant::now(), reported: BTreeSet::new() }
     }

@@ -1,4 +1,4 @@
-//! `ax people`.
+//! The `ax people` command, which lists users and signs them out.
 
 use crate::{ServerArgs, print};
 use ax_api::{
@@ -18,7 +18,7 @@ use std::process::ExitCode;
 pub struct PeopleArgs {
     #[command(subcommand)]
     action: Option<Action>,
-    /// JSON instead of text.
+    /// Print JSON instead of text.
     #[arg(long, global = true)]
     json: bool,
     #[command(flatten)]
@@ -27,21 +27,22 @@ pub struct PeopleArgs {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// List who has signed in; the default.
+    /// List the users who have signed in (default).
     List,
-    /// Show somebody's role, grants, accounts, and how many repositories they read.
+    /// Show a user's role, grants, linked accounts and number of readable repositories.
     Show(Named),
-    /// End their sessions, keys and linked accounts. To keep them out, disable them at the provider first.
+    /// Revoke a user's sessions, keys and linked accounts. To stop them from signing in again,
+    /// disable them at the identity provider first.
     SignOut(Named),
 }
 
 #[derive(Debug, Args)]
 struct Named {
-    /// Name, subject or id.
+    /// Name, subject or ID of the user.
     person: String,
 }
 
-/// Runs the command.
+/// Runs `ax people`.
 pub async fn run(args: PeopleArgs) -> Result<ExitCode, ApiError> {
     let api = Client::new(&args.server.server)?;
     match args.action.unwrap_or(Action::List) {
@@ -51,10 +52,7 @@ pub async fn run(args: PeopleArgs) -> Result<ExitCode, ApiError> {
         }
         Action::SignOut(Named { person }) => {
             print(&api.call(SIGN_OUT_PERSON, [&person]).send().await?, args.json, |person| {
-                line(format_args!(
-                    "{} is signed out, and their keys are revoked.",
-                    visible(&person.name)
-                ));
+                line(format_args!("Signed out {} and revoked their keys.", visible(&person.name)));
             })
         }
     }
@@ -67,27 +65,27 @@ fn print_list(answer: &PeopleBody) {
     };
     let people: Vec<_> = answer.people.iter().map(row).collect();
     if people.is_empty() {
-        return line("Nobody has signed in yet.");
+        return line("No users have signed in yet.");
     }
     table::lines(&[("name", Left), ("signed in", Left), ("id", Left), ("groups", Left)], &people)
         .iter()
         .for_each(line);
 }
 
-/// Prints who somebody is, and what they may do.
+/// Prints a user's identity and permissions.
 pub(super) fn print_caller(caller: &CallerBody) {
     let reads = match caller.num_repositories {
         None => "all repositories".to_owned(),
         Some(num) => ax_common::plural(num, "repository"),
     };
     let account = |it: &AccountBody| match it.login.as_str() {
-        "" => format!("{}: not linked; the account page does that", it.host),
+        "" => format!("{}: not linked; link it on the account page", it.host),
         login => format!("{}: {login} {}", it.host, it.failure),
     };
     let facts = [
         ("name", caller.name.clone()),
-        ("by", caller.credential.clone()),
-        ("scope", caller.scope.name().replace("search", "search, as a reader")),
+        ("auth", caller.credential.clone()),
+        ("scope", caller.scope.name().replace("search", "search (reader role)")),
         ("reads", reads),
         (
             "groups",

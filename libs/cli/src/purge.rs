@@ -1,4 +1,4 @@
-//! `ax purge`.
+//! The `ax purge` command, which erases leaked content from the cluster.
 
 use crate::{ServerArgs, jobs};
 use ax_client::{ApiError, Client};
@@ -19,18 +19,19 @@ use std::{
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("what").required(true).multiple(true)))]
 pub struct PurgeArgs {
-    /// The repository's name, as `ax repos` lists it.
+    /// Name of the repository, as shown by `ax repos`.
     repository: String,
     /// Erase every version of this file or folder, including the current one, and identical files elsewhere.
     #[arg(long, value_name = "PATH", group = "what")]
     path: Vec<String>,
-    /// Erase this version of a file, at every path, and keep its other versions. `git rev-parse COMMIT:PATH` prints its id.
+    /// Erase this version of a file at every path, and keep its other versions. To find the blob
+    /// ID, run `git rev-parse COMMIT:PATH`.
     #[arg(long, value_name = "ID", group = "what")]
     blob: Vec<String>,
     /// Remove the repository, and erase all of its files.
     #[arg(long, group = "what", conflicts_with_all = ["path", "blob"])]
     all: bool,
-    /// Show what would be erased, and change nothing.
+    /// Show what would be erased, without changing anything.
     #[arg(long)]
     dry_run: bool,
     /// Do not delete the snapshots that contain the content.
@@ -46,7 +47,7 @@ pub struct PurgeArgs {
     server: ServerArgs,
 }
 
-/// Runs the command.
+/// Runs `ax purge`.
 pub async fn run(args: PurgeArgs) -> Result<ExitCode, ApiError> {
     let PurgeArgs { repository, path, blob, all, dry_run, keep_snapshots, .. } = args;
     let wanted =
@@ -56,10 +57,12 @@ pub async fn run(args: PurgeArgs) -> Result<ExitCode, ApiError> {
     if !dry_run && !args.yes {
         confirm(&wanted)?;
     }
-    let outcome = jobs::ask(&api, Task::Purge(wanted)).await?;
+    let outcome = jobs::submit_and_wait(&api, Task::Purge(wanted)).await?;
     let Outcome { summary, purge: Some(report), .. } = &outcome else {
-        let fault = Fault::new(Code::OlderRelease, "this client cannot read the purge's report");
-        return Err(fault.hint("Use the same release as the server, and purge again.").into());
+        let fault = Fault::new(Code::OlderRelease, "this client cannot read the purge report");
+        return Err(fault
+            .hint("Use the same release as the server, and run the purge again.")
+            .into());
     };
     if args.json {
         line(json!(outcome));
@@ -74,12 +77,13 @@ fn confirm(wanted: &Purge) -> Result<(), Fault> {
     let refused = |message| Fault::new(Code::BadRequest, message);
     if !io::stdin().is_terminal() {
         let fault = refused("a purge cannot be undone, and needs confirmation");
-        return Err(fault.hint("Check it with --dry-run, and then add --yes."));
+        return Err(fault.hint("Preview it with --dry-run, and then confirm with --yes."));
     }
     let lost =
         if wanted.keep_snapshots { "restore points" } else { "snapshots and restore points" };
     eprint!(
-        "This erases content of {}, and the {lost} that contain it. It cannot be undone.\nContinue? [y/N] ",
+        "This will erase content from {}, and the {lost} that contain it. This cannot be \
+         undone.\nContinue? [y/N] ",
         visible(&wanted.repository)
     );
     let mut answer = String::new();
@@ -100,10 +104,10 @@ fn print(report: &PurgeReport, is_dry_run: bool) {
     let rows = report.places.iter();
     let rows = rows.map(|it| vec![cell(&it.place), it.count.to_string(), cell(&it.detail)]);
     let count = if is_dry_run { "TO ERASE" } else { "CLEANED" };
-    let header = [("PLACE", Align::Left), (count, Align::Right), ("WHAT", Align::Left)];
+    let header = [("LOCATION", Align::Left), (count, Align::Right), ("DETAIL", Align::Left)];
     table::lines(&header, &rows.collect::<Vec<_>>()).into_iter().for_each(line);
     let remain = if is_dry_run { "Copies that would remain:" } else { "Copies that remain:" };
-    let unreachable = "A purge cannot reach these places. Check them yourself:";
+    let unreachable = "A purge cannot reach these locations. Check them yourself:";
     for (heading, entries) in [(unreachable, &report.out_of_reach), (remain, &report.remaining)] {
         if !entries.is_empty() {
             line(format!("\n{heading}"));

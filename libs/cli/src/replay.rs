@@ -1,4 +1,4 @@
-//! `ax replay`.
+//! The `ax replay` command, which retries a quarantined change.
 
 use crate::ServerArgs;
 use ax_api::endpoints::REPLAY_CHANGE;
@@ -10,16 +10,16 @@ use std::process::ExitCode;
 /// Arguments of `ax replay`.
 #[derive(Debug, Args)]
 pub struct ReplayArgs {
-    /// Shard, as `ax status` lists it.
+    /// Shard of the quarantined change, as shown by `ax status`.
     pub shard: u32,
-    /// Offset, as `ax status` lists it.
+    /// Offset of the quarantined change, as shown by `ax status`.
     pub offset: u64,
-    /// Which server to ask.
+    /// Server connection options.
     #[command(flatten)]
     pub server: ServerArgs,
 }
 
-/// Puts a change that was set aside back into the stream.
+/// Appends a quarantined change to the change stream again.
 pub async fn run(args: ReplayArgs) -> ExitCode {
     let (shard, offset) = (args.shard.to_string(), args.offset.to_string());
     let answer = async {
@@ -28,7 +28,7 @@ pub async fn run(args: ReplayArgs) -> ExitCode {
     match answer.await {
         Ok(answer) => {
             let version = &answer.version;
-            line(format!("appended again; searchable from version {version}"));
+            line(format!("replayed the change; it will be searchable from version {version}"));
             ExitCode::SUCCESS
         }
         Err(error) => fail(error),

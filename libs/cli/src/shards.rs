@@ -1,4 +1,4 @@
-//! `ax shards`.
+//! The `ax shards` command, which rebuilds shards.
 
 use crate::ServerArgs;
 use ax_api::{
@@ -13,36 +13,38 @@ use std::process::ExitCode;
 /// Arguments of `ax shards`.
 #[derive(Debug, Args)]
 pub struct ShardsArgs {
-    /// What to do.
+    /// Subcommand to run.
     #[command(subcommand)]
     pub action: ShardsAction,
-    /// JSON instead of sentences.
+    /// Print JSON instead of text.
     #[arg(long, global = true)]
     pub json: bool,
-    /// Which server to ask.
+    /// Server connection options.
     #[command(flatten)]
     pub server: ServerArgs,
 }
 
-/// What to do with shards.
+/// Subcommands of `ax shards`.
 #[derive(Debug, Subcommand)]
 pub enum ShardsAction {
-    /// Build a shard anew from the start of the change stream, beside what it serves.
+    /// Rebuild a shard from the start of the change stream, while it keeps serving queries.
     ///
-    /// It begins by itself where it is needed. After the change stream was deleted and created again (AX-C001) it
-    /// waits until ingest has emitted every repository into the new one; by hand it does not wait, and what is
-    /// not emitted yet is missing. Until it is done the shard answers as of before, and its answers say so (AX-S008).
+    /// Rebuilds start automatically when needed. If the change stream was deleted and recreated
+    /// (AX-C001), an automatic rebuild waits until ingest has written every repository to the new
+    /// stream. A manual rebuild does not wait, so it omits anything that has not been written yet.
+    /// Until the rebuild finishes, the shard serves its old data, and results are marked with
+    /// AX-S008.
     Rebuild {
-        /// Shard, as `ax status` lists it.
+        /// Shard number, as shown by `ax status`.
         #[arg(required_unless_present = "all")]
         shard: Option<u32>,
-        /// Every shard.
+        /// Rebuild every shard.
         #[arg(long, conflicts_with = "shard")]
         all: bool,
     },
 }
 
-/// Asks for the rebuilds. Exit status 0 when they are asked for, 2 on an error.
+/// Requests the rebuilds. Returns exit status 0 if the request was accepted, or 2 on error.
 pub async fn run(args: ShardsArgs) -> ExitCode {
     let ShardsAction::Rebuild { shard, .. } = args.action;
     let asked = async {
@@ -63,16 +65,16 @@ pub async fn run(args: ShardsArgs) -> ExitCode {
 fn say(asked: &RebuildsBody) {
     asked.shards.iter().map(sentence).for_each(line);
     line(
-        "Each is built anew from the start of the change stream, beside what it serves; until that is \
-         done it answers as of before, and its answers say so. `ax status` shows how far it is.",
+        "Each shard is rebuilt from the start of the change stream. Until then, it serves its \
+         old data, and results are marked accordingly. Run `ax status` to see progress.",
     );
 }
 
 fn sentence(asked: &AskedRebuildBody) -> String {
     let (shard, number) = (&asked.shard, &asked.number);
-    let what = if asked.already { "is on its way already" } else { "is asked for" };
+    let what = if asked.already { "is already in progress" } else { "was requested" };
     let stream = match asked.stream_positions {
-        Some(0) => "; the stream holds nothing for it, so that it will be empty",
+        Some(0) => "; the stream has no changes for this shard, so it will be empty",
         _ => "",
     };
     format!("shard {shard}: rebuild {number} {what}{stream}")
@@ -83,12 +85,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_empty_stream_is_said_before_it_empties_the_shard() {
+    fn rebuild_from_an_empty_stream_warns() {
         let asked = |already: bool, stream_positions: Option<u64>| {
             sentence(&AskedRebuildBody { shard: 3, number: 2, already, stream_positions })
         };
-        assert_eq!(asked(false, Some(7)), "shard 3: rebuild 2 is asked for");
-        assert_eq!(asked(true, None), "shard 3: rebuild 2 is on its way already");
-        assert!(asked(false, Some(0)).ends_with("so that it will be empty"));
+        assert_eq!(asked(false, Some(7)), "shard 3: rebuild 2 was requested");
+        assert_eq!(asked(true, None), "shard 3: rebuild 2 is already in progress");
+        assert!(asked(false, Some(0)).ends_with("so it will be empty"));
     }
 }

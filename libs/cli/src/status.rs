@@ -1,4 +1,4 @@
-//! `ax status`.
+//! The `ax status` command, which shows the state of the cluster and its problems.
 
 use crate::ServerArgs;
 use ax_api::{
@@ -18,26 +18,26 @@ use ax_terminal::{
 use clap::Args;
 use std::{collections::BTreeSet, io::IsTerminal, process::ExitCode, time::Duration};
 
-/// How full etcd may be without a warning.
+/// Percentage of the etcd quota at which to warn.
 const WARN_AT_PERCENT: u64 = 75;
-/// The quota of an etcd that is not configured otherwise. Before version 3.6 it does not report the real one.
+/// The default etcd quota. Before version 3.6, etcd does not report its actual quota.
 const DEFAULT_QUOTA: u64 = 2 << 30;
 
 /// Arguments of `ax status`.
 #[derive(Debug, Args)]
 pub struct StatusArgs {
-    /// JSON instead of tables.
+    /// Print JSON instead of tables.
     #[arg(long)]
     pub json: bool,
-    /// Show it again each second, until interrupted.
+    /// Refresh every second until interrupted.
     #[arg(long)]
     pub watch: bool,
-    /// Which server to ask.
+    /// Server connection options.
     #[command(flatten)]
     pub server: ServerArgs,
 }
 
-/// Prints the cluster. Exit status 0 when all is well, 1 when something needs a look, 2 on an error.
+/// Prints the cluster status. Exit status: 0 healthy, 1 problems found, 2 error.
 pub async fn run(args: StatusArgs) -> ExitCode {
     let api = match Client::new(&args.server.server) {
         Ok(api) => api,
@@ -82,10 +82,10 @@ fn print_all(status: &StatusBody) {
         &shards(status),
     );
     section("repositories", &repositories(status));
-    section("changes set aside (put one back with `ax replay SHARD OFFSET`)", &quarantined(status));
+    section("quarantined changes (retry one with `ax replay SHARD OFFSET`)", &quarantined(status));
 }
 
-/// What needs a look, a line each.
+/// Returns one line for each problem that needs attention.
 pub fn troubles(status: &StatusBody) -> Vec<String> {
     let mut troubles = Vec::new();
     if !status.node.ready {
@@ -93,7 +93,8 @@ pub fn troubles(status: &StatusBody) -> Vec<String> {
     }
     let coordination = &status.coordination;
     if coordination.configured && !coordination.seen {
-        troubles.push("coordination has not answered since this node started".to_owned());
+        troubles
+            .push("the coordination store has not responded since this node started".to_owned());
     }
     troubles.extend(non_empty(&coordination.failure));
     if coordination.seen && coordination.failure.is_empty() {
@@ -103,24 +104,30 @@ pub fn troubles(status: &StatusBody) -> Vec<String> {
     troubles.extend(non_empty(&status.store.failure));
     troubles.extend(status.frozen_as_of_ms.map(|at_ms| {
         format!(
-            "the index is frozen as of {}: `ax generation resume` lets it catch up",
+            "the index is frozen as of {}: run `ax generation resume` to let it catch up",
             time::format(at_ms)
         )
     }));
     let failure = non_empty(&status.snapshot_failure);
     troubles.extend(failure.map(|why| format!("the last scheduled snapshot failed: {why}")));
     if let count @ 1.. = coordination.missing {
-        troubles.push(format!("coordination lost its data: {count} registrations and checkpoints are being restored from the object store"));
+        troubles.push(format!(
+            "the coordination store lost its data: restoring {count} registrations and \
+             checkpoints from the object store"
+        ));
     }
     if coordination.seen {
         troubles.extend(abandoned(status));
     }
     troubles.extend(load_failures(status));
     troubles.extend(status.unregistered.iter().map(|name| {
-        format!("{name}: {}: it is in the index but is not registered, so it is never updated. Run `ax repos add` to \
-             register it, or `ax repos remove`", ax_model::Code::RepositoryUnregistered)
+        format!(
+            "{name}: {}: the repository is indexed but not registered, so it is never updated. \
+             Run `ax repos add` to register it, or `ax repos remove` to remove it",
+            ax_model::Code::RepositoryUnregistered
+        )
     }));
-    troubles.extend(indexing_troubles(&status.shards));
+    troubles.extend(indexing_problems(&status.shards));
     for repo in status.repositories.iter().filter(|repo| !repo.failure.is_empty()) {
         troubles.push(format!("{}: {}", repo.name, repo.failure));
     }
@@ -131,17 +138,21 @@ pub fn troubles(status: &StatusBody) -> Vec<String> {
 }
 
 /// Returns the problems that indexers have reported. A warning about several shards is listed once.
-fn indexing_troubles(shards: &[ShardStatusBody]) -> Vec<String> {
+fn indexing_problems(shards: &[ShardStatusBody]) -> Vec<String> {
     let (mut troubles, mut warnings) = (Vec::new(), BTreeSet::new());
     for ShardStatusBody { shard, published, .. } in shards {
         let Some(published) = published else { continue };
         if !published.failure.is_empty() {
-            troubles.push(format!("shard {shard} stands still: {}", published.failure));
+            troubles.push(format!("shard {shard} is stalled: {}", published.failure));
         }
         troubles.extend(published.rebuild.as_ref().map(|rebuild| rebuilding(*shard, rebuild)));
         if let num_damaged @ 1.. = published.damaged_segments.len() {
-            troubles.push(format!("shard {shard}: {}: the object store has lost or damaged {num_damaged} of its segments. The indexer \
-                 repairs them from a node's copy, or rebuilds the shard", ax_model::Code::SegmentCorrupt));
+            troubles.push(format!(
+                "shard {shard}: {}: the object store has lost or corrupted {num_damaged} of the \
+                 shard's segments. The indexer will repair them from a node's copy, or rebuild \
+                 the shard",
+                ax_model::Code::SegmentCorrupt
+            ));
         }
         warnings.extend(non_empty(&published.warning));
     }
@@ -149,7 +160,8 @@ fn indexing_troubles(shards: &[ShardStatusBody]) -> Vec<String> {
     troubles
 }
 
-/// The shards that query nodes cannot load: all those of the node that responded, and the first one of each other node.
+/// Reports shards that query nodes cannot load: all failures on the responding node, and the first
+/// failure on each other node.
 fn load_failures(status: &StatusBody) -> impl Iterator<Item = String> {
     let node = &status.node.id;
     let own = status.shards.iter().filter(|shard| !shard.load_failure.is_empty());
@@ -167,20 +179,21 @@ fn non_empty(text: &str) -> Option<String> {
     (!text.is_empty()).then(|| text.to_owned())
 }
 
-/// Roles of which no process runs: what they did last still looks well in the rest of the status.
+/// Reports roles that have no running process. The rest of the status would not reveal this,
+/// because it shows their last healthy state.
 fn missing_roles(status: &StatusBody) -> impl Iterator<Item = String> {
     let running: BTreeSet<String> =
         status.members.iter().map(|member| member.role.clone()).collect();
     let needed = [
-        ("coordinator", "shards of processes that end go to nobody"),
-        ("indexer", "nothing new can be found"),
-        ("ingest", "nobody reads the repositories"),
+        ("coordinator", "shards are not reassigned when a process exits"),
+        ("indexer", "new changes are not indexed"),
+        ("ingest", "repositories are not checked for changes"),
     ];
     let missing = needed.into_iter().filter(move |(role, _)| !running.contains(*role));
     missing.map(|(role, effect)| format!("no {role} is running: {effect}"))
 }
 
-/// Shards whose indexer has ended, while no coordinator could give them to another.
+/// Reports shards whose indexer has exited and that no coordinator has reassigned.
 fn abandoned(status: &StatusBody) -> impl Iterator<Item = String> {
     let members: BTreeSet<String> = status.members.iter().map(|member| member.id.clone()).collect();
     let is_abandoned = move |shard: &&ShardStatusBody| {
@@ -188,38 +201,40 @@ fn abandoned(status: &StatusBody) -> impl Iterator<Item = String> {
     };
     status.shards.iter().filter(is_abandoned).map(|shard| {
         format!(
-            "shard {} stands still: its indexer {} has ended, and no other has taken it over",
+            "shard {} is stalled: its indexer {} has exited, and no other indexer has taken over",
             shard.shard, shard.indexer
         )
     })
 }
 
-/// A warning while there is still time to make room.
+/// Returns a warning if etcd is close to its quota, while there is still time to free space.
 fn nearly_full(usage: &UsageBody) -> Option<String> {
     let (bytes, quota) = (usage.bytes, usage.quota_bytes);
     let percent = bytes.saturating_mul(100).checked_div(quota.unwrap_or(DEFAULT_QUOTA))?;
-    let of = if quota.is_some() { "" } else { ", if it has the usual quota of 2 GB" };
+    let of = if quota.is_some() { "" } else { ", assuming the default quota of 2 GB" };
     (percent >= WARN_AT_PERCENT).then(|| {
         format!(
-            "etcd is {percent} % full{of}: make room with `etcdctl defrag --cluster` (docs/etcd.md)"
+            "etcd is {percent}% full{of}: free space with `etcdctl defrag --cluster` (see \
+             docs/etcd.md)"
         )
     })
 }
 
-/// How full the coordination store is, where it has a bound.
+/// Formats the size of the coordination store, if the backend reports it.
 fn usage(status: &StatusBody) -> Option<String> {
     let usage = status.coordination.usage.as_ref()?;
     let (bytes, used) = (usage.bytes, usage.used_bytes);
     let of =
         usage.quota_bytes.map_or_else(String::new, |quota| format!(" of {}", format_bytes(quota)));
-    Some(format!("etcd takes {}{of}, {} of that in use", format_bytes(bytes), format_bytes(used)))
+    Some(format!("etcd database size: {}{of} ({} in use)", format_bytes(bytes), format_bytes(used)))
 }
 
-/// How far a shard's rebuild is, and why it is done.
+/// Formats the progress of a shard rebuild and the reason for it.
 fn rebuilding(shard: u32, rebuild: &RebuildBody) -> String {
     let RebuildBody { percent, position, target, reason, .. } = rebuild;
     format!(
-        "shard {shard} is being rebuilt: {percent} % done (position {position} of {target}), since {reason}"
+        "shard {shard} is being rebuilt: {percent}% done (position {position} of {target}); \
+         reason: {reason}"
     )
 }
 
@@ -265,11 +280,11 @@ fn shards(status: &StatusBody) -> Vec<String> {
         ("manifest", Align::Right),
         ("position", Align::Right),
         ("lag", Align::Right),
-        ("here", Align::Right),
+        ("loaded", Align::Right),
         ("segments", Align::Right),
         ("documents", Align::Right),
         ("text", Align::Right),
-        ("without symbols yet", Align::Right),
+        ("unparsed", Align::Right),
     ];
     let row = |shard: &ShardStatusBody| {
         let (published, here) = (shard.published.as_ref(), shard.here.as_ref());
@@ -296,7 +311,7 @@ fn repositories(status: &StatusBody) -> Vec<String> {
         ("repository", Align::Left),
         ("phase", Align::Left),
         ("files", Align::Right),
-        ("of", Align::Right),
+        ("total", Align::Right),
         ("left", Align::Right),
         ("source", Align::Left),
     ];
@@ -352,7 +367,7 @@ mod tests {
     }
 
     #[test]
-    fn what_needs_a_look_is_said_first() {
+    fn status_lists_each_problem_once() {
         let status = json!({
             "node": {"ready": false, "why_not": "shard 1 is loading"},
             "coordination": {"configured": true, "seen": false, "failure": "AX-K005: full"},
@@ -366,14 +381,14 @@ mod tests {
         });
         assert_eq!(troubles(&status).len(), 8, "each warning once");
         let rebuilding =
-            "shard 1 is being rebuilt: 42 % done (position 21 of 50), since AX-C002: old";
+            "shard 1 is being rebuilt: 42% done (position 21 of 50); reason: AX-C002: old";
         assert!(troubles(&status).iter().any(|trouble| trouble == rebuilding));
         assert!(troubles(&json!({"node": {"ready": true}})).is_empty());
     }
 
-    /// What broke: with every indexer dead, the last lag was 0 and all looked well.
+    /// A missing role is reported even if the last known lag is 0.
     #[test]
-    fn a_role_that_nobody_has_is_named() {
+    fn missing_role_is_reported() {
         let status = |roles: &[&str], failure: &str| {
             let members: Vec<Value> = roles.iter().map(|role| json!({"role": role})).collect();
             json!({"node": {"ready": true}, "coordination": {"seen": true, "failure": failure}, "members": members})
@@ -385,13 +400,13 @@ mod tests {
         assert_eq!(
             troubles(&status(&[], "AX-K001: away")),
             ["AX-K001: away"],
-            "they are not known"
+            "roles are unknown while coordination is unavailable"
         );
     }
 
-    /// What broke: an indexer restarted while etcd was full, and its shards stood still in silence.
+    /// Shards that cannot be reassigned, for example because etcd is full, must be reported.
     #[test]
-    fn a_shard_without_a_living_indexer_is_named() {
+    fn shard_without_a_running_indexer_is_reported() {
         let status = |indexer: &str| {
             let members: Vec<Value> = ["coordinator", "indexer", "ingest"]
                 .map(|role| json!({"role": role, "id": format!("{role}-1")}))
@@ -402,27 +417,27 @@ mod tests {
         assert!(troubles(&status("indexer-1")).is_empty());
         let found = troubles(&status("indexer-0"));
         assert_eq!(found.len(), 1, "{found:?}");
-        assert!(found[0].starts_with("shard 3 stands still: its indexer indexer-0"), "{found:?}");
+        assert!(found[0].starts_with("shard 3 is stalled: its indexer indexer-0"), "{found:?}");
     }
 
     #[test]
-    fn a_warning_comes_before_etcd_is_full() {
+    fn warns_before_etcd_is_full() {
         let status = |bytes: u64| json!({"bytes": bytes, "used_bytes": 1, "quota_bytes": 100});
         assert_eq!(nearly_full(&status(74)), None);
-        assert!(nearly_full(&status(75)).unwrap().starts_with("etcd is 75 % full: "));
+        assert!(nearly_full(&status(75)).unwrap().starts_with("etcd is 75% full: "));
         let unknown = |bytes: u64| json!({"bytes": bytes, "used_bytes": 1, "quota_bytes": null});
         assert_eq!(nearly_full(&unknown(1 << 30)), None);
-        assert!(nearly_full(&unknown(2 << 30)).unwrap().contains("100 % full, if"));
+        assert!(nearly_full(&unknown(2 << 30)).unwrap().contains("100% full, assuming"));
     }
 
     #[test]
-    fn it_says_how_full_etcd_is_where_it_knows() {
+    fn etcd_usage_is_shown_when_available() {
         let status = |usage: Value| {
             serde_json::from_value(json!({"coordination": {"usage": usage}})).unwrap()
         };
         let told =
             usage(&status(json!({"bytes": 4 << 20, "used_bytes": 1 << 20, "quota_bytes": null})));
-        assert_eq!(told.unwrap(), "etcd takes 4.2 MB, 1.0 MB of that in use");
+        assert_eq!(told.unwrap(), "etcd database size: 4.2 MB (1.0 MB in use)");
         assert_eq!(usage(&status(Value::Null)), None);
     }
 }

@@ -1,6 +1,6 @@
-//! `ax symbols`: definitions by name.
+//! The `ax symbols` command, which finds symbol definitions by name.
 
-use crate::{ServerArgs, advice, query_args};
+use crate::{ServerArgs, query_args, suggestions};
 use ax_api::{
     endpoints::FIND_SYMBOLS,
     navigate::{SymbolBody, SymbolsBody},
@@ -17,34 +17,34 @@ use std::process::ExitCode;
 /// Arguments of `ax symbols`.
 #[derive(Debug, Args)]
 pub struct SymbolsArgs {
-    /// Name as after `sym:` in a query: a part of it, `^` before its beginning and `$` behind its end, or a
-    /// `/regex/`; filters such as `file:` may follow.
+    /// Symbol name, in the same syntax as `sym:`. Use a substring, optionally anchored with `^` and
+    /// `$`, or a `/regex/`. You can add filters such as `file:` after it.
     #[arg(required = true)]
     pub query: Vec<String>,
-    /// Only this repository, by its whole name.
+    /// Search only the repository with this exact name.
     #[arg(long, value_name = "NAME")]
     pub repo: Option<String>,
-    /// Only files of this language.
+    /// Search only files in this language.
     #[arg(long, value_name = "LANGUAGE")]
     pub lang: Option<String>,
-    /// Only these kinds, with commas, as in `function,method`.
+    /// Comma-separated symbol kinds to include, such as `function,method`.
     #[arg(long, value_name = "KINDS")]
     pub kind: Option<String>,
-    /// Most definitions to print.
+    /// Maximum number of definitions to print.
     #[arg(long, short = 'n', value_name = "N")]
     pub limit: Option<u32>,
-    /// One JSON object per definition.
+    /// Print one JSON object per definition.
     #[arg(long)]
     pub json: bool,
-    /// Which server to ask.
+    /// Server connection options.
     #[command(flatten)]
     pub server: ServerArgs,
 }
 
-/// The highest limit that the server takes.
+/// The highest limit that the server accepts.
 const MOST: u32 = 10_000;
 
-/// Asks and prints. Exit status as a search's: 0 found, 1 nothing found, 2 error.
+/// Runs `ax symbols`. Exit status: 0 matches found, 1 no matches, 2 error.
 pub async fn run(args: SymbolsArgs) -> ExitCode {
     match ask(&args).await {
         Ok(answer) => print(&args, &answer),
@@ -75,26 +75,27 @@ fn print(args: &SymbolsArgs, answer: &SymbolsBody) -> ExitCode {
         table(symbols).iter().for_each(line);
     }
     let summary = &answer.summary;
-    advice::print_missing_shards(&summary.missing);
-    advice::tell_of_names(&summary.advice);
+    suggestions::print_missing_shards(&summary.missing);
+    suggestions::print_symbol_suggestions(&summary.advice);
     if summary.more {
         let how = match args.limit {
-            Some(MOST) => "a filter such as repo:, file: or symkind: in the query shows others",
-            _ => "--limit N shows N of them",
+            Some(MOST) => "narrow the query with a filter such as repo:, file: or symkind:",
+            _ => "use --limit N to see more",
         };
-        eprintln!("ax: there are more; {how}");
+        eprintln!("ax: there are more results; {how}");
     }
     match (symbols.is_empty(), summary.partial) {
         (false, _) => ExitCode::SUCCESS,
         (true, false) => ExitCode::from(1),
-        // what is missing might hold it
+        // The missing shards might contain matches.
         (true, true) => ExitCode::from(2),
     }
 }
 
-/// One line per definition.
+/// Formats a table with one row per definition.
 fn table(symbols: &[SymbolBody]) -> Vec<String> {
-    let header = ["NAME", "KIND", "IN", "PLACE", "SIGNATURE"].map(|name| (name, Align::Left));
+    let header =
+        ["NAME", "KIND", "CONTAINER", "LOCATION", "SIGNATURE"].map(|name| (name, Align::Left));
     let row = |symbol: &SymbolBody| {
         let place = format!("{}:{}:{}", symbol.repo, symbol.path, symbol.line);
         let SymbolBody { name, kind, container, signature, .. } = symbol.clone();
@@ -108,13 +109,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_definition_is_a_line_whatever_its_names_hold() {
+    fn newline_in_path_is_escaped_in_table() {
         let symbol = json!({
             "name": "load", "kind": "method", "container": null, "repo": "acme/api",
             "path": "a\nb.rs", "line": 7, "signature": "fn load() {",
         });
         let told = table(&[serde_json::from_value(symbol).unwrap()]);
-        assert_eq!(told[0], "NAME  KIND    IN  PLACE               SIGNATURE");
-        assert_eq!(told[1], r"load  method      acme/api:a\nb.rs:7  fn load() {");
+        assert_eq!(told[0], "NAME  KIND    CONTAINER  LOCATION            SIGNATURE");
+        assert_eq!(told[1], r"load  method             acme/api:a\nb.rs:7  fn load() {");
     }
 }

@@ -1,4 +1,4 @@
-//! Waiting until searches see an import or a removal, as long as that can still happen.
+//! Waits until an import or removal is visible to searches, and gives up on permanent failures.
 
 use crate::obstacles::Obstacles;
 use ax_api::{
@@ -12,12 +12,12 @@ use ax_terminal::{import_progress::describe_files, out::visible};
 use indicatif::{ProgressBar, ProgressStyle};
 use std::time::Duration;
 
-/// Time between two requests while something is waited for.
+/// Interval between polls.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
-/// Most requests for a repository that was just registered: a node knows it a moment after it was stored.
+/// Maximum number of polls for a new repository, which takes a moment to reach every node.
 const MAX_FIRST_POLLS: u32 = 50;
 
-/// Waits until the server knows a repository that was just registered, and returns what it says of it.
+/// Waits until the server lists a newly registered repository, and returns its details.
 pub async fn wait_until_known(
     api: &Client,
     name: &str,
@@ -33,8 +33,8 @@ pub async fn wait_until_known(
     api.call(GET_REPOSITORY, [name]).send().await
 }
 
-/// Shows the import until it is done, then waits for a search that includes all of it. An error that does not
-/// pass by itself ends the wait; the repository stays registered.
+/// Shows import progress, then waits until the whole import is searchable. A permanent error ends
+/// the wait, but the repository stays registered.
 pub async fn wait_until_searchable(api: &Client, name: &str) -> Result<(), ApiError> {
     let bar = bar();
 
@@ -53,14 +53,14 @@ pub async fn wait_until_searchable(api: &Client, name: &str) -> Result<(), ApiEr
         match failures.next(progress) {
             Verdict::Fine => {}
             Verdict::Retrying(failure) => {
-                bar.suspend(|| eprintln!("ax: {}; ingest tries again", visible(&failure)));
+                bar.suspend(|| eprintln!("ax: {}; ingest will retry", visible(&failure)));
             }
             Verdict::Final(failure) => {
                 bar.finish_and_clear();
                 let failure = visible(&failure);
-                return Err(ApiError::GivenUp(format!(
-                    "{failure}\n{name} stays registered, and ingest looks at it now and then; `ax repos \
-                     remove` takes it out again"
+                return Err(ApiError::Aborted(format!(
+                    "{failure}\n{name} is still registered, and ingest will retry periodically; \
+                     run `ax repos remove` to remove it"
                 )));
             }
         }
@@ -76,7 +76,7 @@ pub async fn wait_until_searchable(api: &Client, name: &str) -> Result<(), ApiEr
     }
 }
 
-/// The attempts that failed while somebody waits.
+/// Tracks the import attempts that fail during a wait.
 #[derive(Default)]
 struct Failures {
     last_started_at_ms: Option<i64>,
@@ -90,14 +90,14 @@ enum Verdict {
 }
 
 impl Failures {
-    /// A remote that is away gets this many attempts.
+    /// Number of failed attempts after which to give up on an unreachable remote.
     const MOST: u32 = 3;
 
     fn next(&mut self, progress: &ProgressBody) -> Verdict {
         let failure = progress.failure.clone();
         let started = Some(progress.started_at_ms);
         if failure.is_empty() || started == self.last_started_at_ms {
-            return Verdict::Fine; // or told already
+            return Verdict::Fine; // no failure, or already reported
         }
         self.last_started_at_ms = started;
         self.num += 1;
@@ -109,8 +109,8 @@ impl Failures {
     }
 }
 
-/// Whether somebody has to repair something: the source, its permissions, or an error in the program. Other
-/// failures are back ends that are away, and pass.
+/// Checks whether a failure needs a manual fix: a bad source, missing permissions or a bug. Other
+/// failures are temporary backend outages.
 fn is_final(failure: &str) -> bool {
     const CODES: [Code; 6] = [
         Code::BadRequest,
@@ -146,8 +146,8 @@ fn bar() -> ProgressBar {
     bar
 }
 
-/// Waits until the repository is neither registered nor found. Once the registration is gone, its deletion is
-/// in the change stream, and the indexers follow.
+/// Waits until the repository is unregistered and no longer appears in searches. Once it is
+/// unregistered, its deletion is in the change stream, waiting for the indexers.
 pub async fn wait_until_gone(api: &Client, name: &str) -> Result<(), ApiError> {
     let mut obstacles = Obstacles::new();
     loop {
@@ -159,18 +159,18 @@ pub async fn wait_until_gone(api: &Client, name: &str) -> Result<(), ApiError> {
                     return Ok(());
                 }
             }
-            answer => drop(answer?), // a failure of its import, or a back end that is away
+            answer => drop(answer?), // still registered; any other error ends the wait
         }
         obstacles.find_new(api).await.iter().for_each(|message| eprintln!("{message}"));
         tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
-/// A query for everything of one repository and of no other.
+/// Builds a query that matches every file of exactly one repository.
 fn of_repository(name: &str) -> String {
     let mut regex = String::new();
     for c in name.chars() {
-        // Also the slash, which would end the expression; but `\<` is the beginning of a word.
+        // Escape `/` too, which would end the regex. Skip `<` and `>`: `\<` is a word boundary.
         if c.is_ascii_punctuation() && !"<>".contains(c) {
             regex.push('\\');
         }
@@ -184,7 +184,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_waits_is_told_each_failure_once_and_the_last_at_once() {
+    fn failures_are_reported_once_and_permanent_ones_end_the_wait() {
         let mut failures = Failures::default();
         let mut next = |failure: &str, started: i64| match failures.next(&ProgressBody {
             failure: failure.to_owned(),
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn one_repository_and_no_other() {
+    fn repository_query_matches_the_exact_name() {
         assert_eq!(of_repository("a.b/c d"), r"repo:/^a\.b\/c d$/ case:yes");
     }
 }

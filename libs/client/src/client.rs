@@ -1,4 +1,4 @@
-//! Requests to the API, with errors that a person can act on.
+//! The HTTP client, which turns failed requests into actionable errors.
 
 use crate::{ApiError, Refusal, Request, logins};
 use ax_api::{Endpoint, Method};
@@ -7,17 +7,17 @@ use reqwest::header::{self, HeaderMap, HeaderValue};
 use serde_json::Value;
 use std::time::Duration;
 
-/// Longest address that servers and libraries take, ours among them.
+/// Maximum URL length that common servers and libraries accept, including ours.
 const MAX_URL_BYTES: usize = 65_534;
 
-/// Longest silence of a server. A query may take 300 s, but the stream that the client reads has a sign of
-/// life every 15 s. Other requests take 10 s at most.
+/// Default read timeout. A query can run for 300 s, but its stream sends a keep-alive every 15 s.
+/// Other requests take at most 10 s.
 const MAX_SILENCE: Duration = Duration::from_secs(20);
 
-/// How often a request waits for the rate limit.
+/// Maximum number of retries for a rate-limited request.
 const MAX_WAITS: usize = 3;
 
-/// A client of one server.
+/// An HTTP API client for one server.
 pub struct Client {
     base: String,
     http: reqwest::Client,
@@ -25,18 +25,18 @@ pub struct Client {
 }
 
 impl Client {
-    /// Creates a client of the server at `base`. It authenticates with `AX_TOKEN`, or else with the
-    /// key that `ax login` has saved.
+    /// Creates a client for the server at `base`. It authenticates with `AX_TOKEN` if that is set,
+    /// and otherwise with the key saved by `ax login`.
     pub fn new(base: &str) -> Result<Self, ApiError> {
         Self::with_timeout(base, MAX_SILENCE)
     }
 
-    /// A client that gives up after another silence than usual.
+    /// Creates a client with a custom read timeout.
     pub fn with_timeout(base: &str, timeout: Duration) -> Result<Self, ApiError> {
         Self::with_headers(base, timeout, credentials(base))
     }
 
-    /// A client that shows this key, and no other.
+    /// Creates a client that authenticates with `key`, ignoring `AX_TOKEN` and saved keys.
     pub fn with_key(base: &str, key: &str) -> Result<Self, ApiError> {
         Self::with_headers(base, MAX_SILENCE, bearer(key))
     }
@@ -49,7 +49,7 @@ impl Client {
                 .read_timeout(timeout)
                 .default_headers(headers.clone())
         };
-        // Where a system has no authorities to trust, as in some images, plain HTTP still works.
+        // Some container images have no CA certificates. Plain HTTP must still work there.
         let http = client().build().or_else(|error| match base.starts_with("http://") {
             true => client().tls_certs_only([]).build(),
             false => Err(error),
@@ -58,7 +58,7 @@ impl Client {
         Ok(Self { base, http, timeout })
     }
 
-    /// Starts a request to an endpoint. `path` has the values of the endpoint's path parameters.
+    /// Starts a request to an endpoint. `path` holds the values of its path parameters.
     pub fn call<Body, Response, const N: usize>(
         &self,
         endpoint: Endpoint<Body, Response, N>,
@@ -90,7 +90,7 @@ impl Client {
         })
     }
 
-    /// The address of a request. One that is too long for any server is refused here, with an error that says so.
+    /// Builds a request URL. Rejects an overlong URL here, to give a clear error.
     fn url(&self, path: &str, query: &[(&str, String)]) -> Result<String, ApiError> {
         let pairs: Vec<_> =
             query.iter().map(|(name, value)| format!("{name}={}", encode(value))).collect();
@@ -98,7 +98,7 @@ impl Client {
         let url = format!("{}{path}{mark}{}", self.base, pairs.join("&"));
         if url.len() > MAX_URL_BYTES {
             return Err(too_large(format!(
-                "the request's address has {} bytes; the most is {MAX_URL_BYTES}",
+                "the request URL is {} bytes long; the limit is {MAX_URL_BYTES}",
                 url.len()
             )));
         }
@@ -131,20 +131,21 @@ impl Client {
         let body = response.bytes().await.unwrap_or_default();
         Err(match serde_json::from_slice::<Refusal>(&body) {
             Ok(refusal) => ApiError::Refused(Box::new(refusal)),
-            // The listener itself refuses these, without a body.
+            // The HTTP listener rejects these requests itself, without a JSON body.
             Err(_) if [413, 414, 431].contains(&status.as_u16()) => {
-                too_large(format!("the server answered {status}"))
+                too_large(format!("the server returned {status}"))
             }
             Err(_) => ApiError::Refused(Box::new(Refusal {
                 code: Code::Internal.to_string(),
-                message: format!("the server answered {status}"),
+                message: format!("the server returned {status}"),
                 span: None,
                 hint: String::new(),
             })),
         })
     }
 
-    /// Waits when the server's rate limit asks for it: a request that was refused so has done nothing.
+    /// Sends a request, retrying after a short `Retry-After` delay. Retrying is safe, because a
+    /// rate-limited request has no effect.
     async fn send_within_rate(
         &self,
         request: reqwest::RequestBuilder,
@@ -165,10 +166,10 @@ impl Client {
         request.send().await
     }
 
-    /// The error of a connection that broke, or on which nothing came.
+    /// Converts a connection failure or read timeout into an `ApiError`.
     pub fn connection_error(&self, error: &reqwest::Error) -> ApiError {
         if error.is_timeout() && !error.is_connect() {
-            return ApiError::Silent {
+            return ApiError::ReadTimeout {
                 server: ax_model::without_secrets(&self.base),
                 timeout: self.timeout,
             };
@@ -180,7 +181,7 @@ impl Client {
     }
 }
 
-/// The innermost error says what happened; the outer ones repeat the URL.
+/// Returns the message of the root cause. The outer errors only repeat the URL.
 fn innermost(error: &dyn std::error::Error) -> String {
     let mut reason = error;
     while let Some(cause) = reason.source() {
@@ -189,10 +190,10 @@ fn innermost(error: &dyn std::error::Error) -> String {
     reason.to_string()
 }
 
-/// What each request to a server has: `AX_TOKEN`, or else the key of `ax login`.
+/// Returns the authorisation header for a server, from `AX_TOKEN` or the key saved by `ax login`.
 pub fn credentials(server: &str) -> HeaderMap {
     let token = logins::token().and_then(|token| token.into_string().ok());
-    token.or_else(|| logins::key_of(server)).map(|token| bearer(&token)).unwrap_or_default()
+    token.or_else(|| logins::saved_key(server)).map(|token| bearer(&token)).unwrap_or_default()
 }
 
 fn bearer(token: &str) -> HeaderMap {
@@ -209,7 +210,7 @@ fn too_large(message: String) -> ApiError {
         code: Code::TooLarge.to_string(),
         message,
         span: None,
-        hint: "shorten the query, or split it into several".to_owned(),
+        hint: "shorten the query, or split it into several queries".to_owned(),
     }))
 }
 
@@ -239,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_that_is_too_long_is_no_missing_server() {
+    fn overlong_url_is_reported_as_too_large() {
         let api = Client::new("http://127.0.0.1:7080").unwrap();
         let url = |num_bytes: usize| api.url("/api/v1/search", &[("q", "x".repeat(num_bytes))]);
         assert!(url(60_000).is_ok());
@@ -247,15 +248,15 @@ mod tests {
         assert!(error.starts_with("AX-A006: ") && error.contains("shorten"), "{error}");
     }
 
-    /// A stopped process: the kernel takes the connection, and nobody ever answers.
+    /// Simulates a suspended process: the kernel accepts the connection, but no response arrives.
     #[tokio::test]
-    async fn a_server_that_says_nothing_is_given_up() {
+    async fn unresponsive_server_times_out() {
         let silent = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let base = format!("http://{}", silent.local_addr().unwrap());
         let api = Client::with_timeout(&base, Duration::from_millis(50)).unwrap();
         let error = api.call(GET_STATUS, []).send().await.unwrap_err();
-        assert!(matches!(error, ApiError::Silent { .. }), "{error}");
+        assert!(matches!(error, ApiError::ReadTimeout { .. }), "{error}");
         let error = api.call(SEARCH_STREAM, []).stream().await.unwrap_err();
-        assert!(error.to_string().contains("has not answered"), "{error}");
+        assert!(error.to_string().contains("has not responded"), "{error}");
     }
 }

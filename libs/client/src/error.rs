@@ -1,49 +1,52 @@
-//! Errors of a request, with messages that a user can act on.
+//! Request errors, with messages that a user can act on.
 
 use ax_model::{Code, Fault};
 use ax_terminal::out::visible;
 use std::time::Duration;
 
-/// Why a request failed, ready to be shown.
+/// A failed request or command. Its `Display` output is meant for users.
 #[derive(Debug, thiserror::Error)]
 pub enum ApiError {
-    /// No connection, or it broke.
+    /// The connection could not be established, or was lost.
     #[error(
-        "cannot reach {server}: {reason}\nIs the server running? Start one with `ax serve --repo .`, or name another with --server."
+        "cannot reach {server}: {reason}\nIs the server running? Start one with `ax serve --repo \
+         .`, or specify another with --server."
     )]
     Unreachable {
-        /// The server asked.
+        /// URL of the server, without credentials.
         server: String,
-        /// What went wrong.
+        /// The underlying connection error.
         reason: String,
     },
-    /// The server took the connection and did not answer: its process is stopped, or has no processor time.
+    /// The server accepted the connection but did not respond. It may be suspended or starved of
+    /// CPU.
     #[error(
-        "{server} has not answered for {} s\nIs its process stopped, or its machine overloaded?",
+        "{server} has not responded for {} s\nCheck whether the process is suspended or the \
+         machine is overloaded.",
         timeout.as_secs()
     )]
-    Silent {
-        /// The server asked.
+    ReadTimeout {
+        /// URL of the server, without credentials.
         server: String,
-        /// How long nothing came.
+        /// The read timeout that expired.
         timeout: Duration,
     },
-    /// What the command waits for will not happen.
+    /// The command cannot continue, for example because a wait timed out.
     #[error("{0}")]
-    GivenUp(String),
-    /// The server refused, with a typed fault.
+    Aborted(String),
+    /// The request was rejected with an error code.
     #[error("{0}")]
     Refused(Box<Refusal>),
-    /// No request can be made.
-    #[error("no request can be made: {0}")]
+    /// The client or the request could not be built.
+    #[error("cannot build the request: {0}")]
     Unusable(String),
-    /// The answer is not what this version expects.
-    #[error("the server's answer cannot be read: {0}")]
+    /// The response does not have the format that this client expects.
+    #[error("cannot read the server's response: {0}")]
     Unreadable(String),
 }
 
 impl ApiError {
-    /// Whether the server refused with this code.
+    /// Checks whether the request was rejected with this error code.
     pub fn is(&self, code: Code) -> bool {
         matches!(self, Self::Refused(refusal) if refusal.code == code.as_str())
     }
@@ -55,17 +58,17 @@ impl From<Fault> for ApiError {
     }
 }
 
-/// A fault as the API gives it.
+/// The body of an API error response.
 #[derive(Debug, serde::Deserialize)]
 pub struct Refusal {
-    /// Stable code.
+    /// Stable error code.
     pub code: String,
-    /// What is wrong.
+    /// Description of the error.
     pub message: String,
-    /// Byte span in the field.
+    /// Byte range of the error within the invalid field.
     #[serde(default)]
     pub span: Option<(usize, usize)>,
-    /// What to do.
+    /// Suggested remedy. May be empty.
     #[serde(default)]
     pub hint: String,
 }

@@ -1,4 +1,4 @@
-//! The keys of `ax login`, by server, in a file that only its user may read.
+//! Stores the keys from `ax login`, one per server, in a file that only its owner can read.
 
 use std::{
     collections::BTreeMap,
@@ -9,32 +9,34 @@ use std::{
 
 const FILE: &str = "logins.toml";
 
-/// The key or the admin token that commands show to servers. It stands in no argument, since every user of a machine can read those.
+/// Returns the API key or admin token in `AX_TOKEN`. There is no flag for it, because command-line
+/// arguments are visible to every user on the machine.
 #[allow(clippy::disallowed_methods)] // A client has no configuration file.
 pub fn token() -> Option<OsString> {
     std::env::var_os("AX_TOKEN").filter(|token| !token.is_empty())
 }
 
-/// The folder of this user's own files for `ax`.
+/// Returns the current user's configuration directory for `ax`.
 pub fn user_config_dir() -> Option<PathBuf> {
     let given =
         std::env::var_os("XDG_CONFIG_HOME").map(PathBuf::from).filter(|it| it.is_absolute());
     Some(given.or_else(|| Some(std::env::home_dir()?.join(".config")))?.join("automatosx"))
 }
 
-/// The key that was saved for a server.
-pub fn key_of(server: &str) -> Option<String> {
+/// Returns the saved key for a server.
+pub fn saved_key(server: &str) -> Option<String> {
     read().remove(&normal(server))
 }
 
-/// Saves the key of a server, or forgets it. Returns the file.
+/// Saves the key for a server, or deletes it if `key` is `None`. Returns the path of the file.
 pub fn save(server: &str, key: Option<&str>) -> io::Result<PathBuf> {
-    let folder = user_config_dir().ok_or_else(|| io::Error::other("there is no home folder"))?;
+    let folder =
+        user_config_dir().ok_or_else(|| io::Error::other("cannot find the home directory"))?;
     let mut all = read();
     all.remove(&normal(server));
     all.extend(key.map(|key| (normal(server), key.to_owned())));
     std::fs::create_dir_all(&folder)?;
-    let mut file = tempfile::NamedTempFile::new_in(&folder)?; // with mode 600
+    let mut file = tempfile::NamedTempFile::new_in(&folder)?; // created with mode 600
     file.write_all(toml::to_string(&all).map_err(io::Error::other)?.as_bytes())?;
     file.persist(folder.join(FILE))?;
     Ok(folder.join(FILE))
@@ -46,7 +48,7 @@ fn read() -> BTreeMap<String, String> {
     text.and_then(|it| toml::from_str(&it).ok()).unwrap_or_default()
 }
 
-/// The same for all spellings of an address.
+/// Normalises a server URL, so that equivalent URLs share one entry.
 fn normal(server: &str) -> String {
     let url = reqwest::Url::parse(server.trim()).map_or_else(|_| server.to_owned(), String::from);
     ax_model::without_secrets(url.trim_end_matches('/'))

@@ -27,7 +27,7 @@ struct UntypedRequest<'a> {
 pub struct Reply<T> {
     /// The typed body.
     pub body: T,
-    /// The body as the server sent it, including any fields that this client does not know.
+    /// The body as the server sent it, including any fields that this client does not recognise.
     pub json: Value,
 }
 

@@ -1,22 +1,23 @@
-//! Server-sent events, as far as the API uses them: `event:` and `data:` lines, ended by a blank one.
+//! A minimal parser for server-sent events. It handles only `event:` and `data:` lines, followed by
+//! a blank line.
 
-/// An event.
+/// A server-sent event.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SseEvent {
-    /// Its name.
+    /// The event type, or `message` if none was given.
     pub name: String,
-    /// Its data.
+    /// The event's `data:` lines, joined with newlines.
     pub data: String,
 }
 
-/// Turns bytes as they arrive into events.
+/// An incremental parser that turns a byte stream into events.
 #[derive(Debug, Default)]
 pub struct SseParser {
     buffer: Vec<u8>,
 }
 
 impl SseParser {
-    /// Takes more bytes and returns the events that are complete now.
+    /// Appends bytes to the buffer and returns any events that they complete.
     pub fn push(&mut self, bytes: &[u8]) -> Vec<SseEvent> {
         self.buffer.extend_from_slice(bytes);
         let mut events = Vec::new();
@@ -61,7 +62,7 @@ mod tests {
     }
 
     #[test]
-    fn events_arrive_in_any_pieces() {
+    fn events_are_parsed_at_any_chunk_size() {
         let text =
             b"event: file\ndata: {\"a\":1}\n\n: keep-alive\n\nevent:summary\ndata:x\ndata: y\n\n";
         let want = [event("file", "{\"a\":1}"), event("summary", "x\ny")];

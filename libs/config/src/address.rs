@@ -1,13 +1,13 @@
-//! Addresses to listen on, as people write them.
+//! Parses and resolves listen addresses.
 
 use ax_model::{Code, Fault};
 use std::net::{SocketAddr, ToSocketAddrs};
 
-const HINT: &str = "as in `127.0.0.1:7080`, `localhost:7080`, `:7080` for every interface, or `7080` \
-                    for this machine only";
+const HINT: &str = "use `127.0.0.1:7080`, `localhost:7080`, `:7080` for all interfaces, or \
+                    `7080` for this machine only";
 
-/// Completes an address to `host:port`: a port alone is on this machine, `:port` on every interface. Names
-/// are not looked up. AX-F002 when it is none of these.
+/// Expands an address to `host:port` without resolving host names. A bare port means loopback, and
+/// `:port` means all interfaces. Fails with AX-F002 for any other form.
 pub fn normalize(key: &str, text: &str) -> Result<String, Fault> {
     let text = text.trim();
     if text.parse::<SocketAddr>().is_ok() {
@@ -18,19 +18,20 @@ pub fn normalize(key: &str, text: &str) -> Result<String, Fault> {
     let is_name = host.chars().all(|c| c.is_ascii_alphanumeric() || "-._".contains(c));
     match port.parse::<u16>() {
         Ok(port) if is_name => Ok(format!("{host}:{port}")),
-        _ => Err(bad(key, format!("`{text}` is not an address and port")).hint(HINT)),
+        _ => Err(bad(key, format!("`{text}` is not a valid address and port")).hint(HINT)),
     }
 }
 
-/// Looks up an address. Of several it takes the first IPv4 one, which all clients try. May block on a name server.
+/// Resolves an address, which may block on DNS. If the host has several addresses, prefers the
+/// first IPv4 address, because all clients try IPv4.
 pub fn resolve(key: &str, text: &str) -> Result<SocketAddr, Fault> {
     let spelt = normalize(key, text)?;
     let found = spelt
         .to_socket_addrs()
-        .map_err(|error| bad(key, format!("`{spelt}` is not known here: {error}")).hint(HINT))?;
+        .map_err(|error| bad(key, format!("cannot resolve `{spelt}`: {error}")).hint(HINT))?;
     let mut found: Vec<SocketAddr> = found.collect();
     found.sort_by_key(SocketAddr::is_ipv6);
-    let none = || bad(key, format!("`{spelt}` has no address")).hint(HINT);
+    let none = || bad(key, format!("`{spelt}` does not resolve to any address")).hint(HINT);
     found.first().copied().ok_or_else(none)
 }
 
@@ -43,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_people_write() {
+    fn short_forms_are_normalised() {
         for (text, spelt) in [
             ("127.0.0.1:7080", "127.0.0.1:7080"),
             ("[::1]:7080", "[::1]:7080"),
@@ -58,7 +59,7 @@ mod tests {
     }
 
     #[test]
-    fn anything_else_is_refused_with_examples() {
+    fn invalid_address_is_rejected_with_examples() {
         for text in ["", "localhost", ":", "a:b", "1.2.3.4:65536", "::1:80", "http://x:80", "a b:1"]
         {
             let fault = normalize("query.listen", text).unwrap_err();

@@ -1,10 +1,10 @@
-//! Ranges and combinations that no type expresses.
+//! Validates the ranges and combinations of settings that their types cannot enforce.
 
 use crate::{Config, address};
 use ax_model::{Code, Fault};
 use ax_store::{Backend, StoreError};
 
-/// Refuses what cannot work, naming the key.
+/// Validates the configuration. The error names the invalid key.
 pub fn validate(config: &Config) -> Result<(), Fault> {
     within("cluster.shards", config.cluster.shards.into(), 1, 4096)?;
     within("cluster.lease_ttl_ms", config.cluster.lease_ttl_ms, 500, 600_000)?;
@@ -26,7 +26,7 @@ pub fn validate(config: &Config) -> Result<(), Fault> {
     within("query_log.keep", config.query_log.keep.into(), 0, 1000)?;
     let scrub = config.query.scrub_bytes_per_second;
     within("query.scrub_bytes_per_second", scrub, 1 << 20, 16 << 30)?;
-    // Below a minute, clocks that disagree with the store's would shorten it to nothing.
+    // Below a minute, clock skew relative to the store could cancel out the grace period.
     within("store.orphan_grace_seconds", config.store.orphan_grace_seconds, 60, 30 * 86_400)?;
     within("store.compression_level", config.store.compression_level.into(), 1, 19)?;
     within("store.keep_seconds", config.store.keep_seconds, 0, 30 * 86_400)?;
@@ -41,12 +41,12 @@ pub fn validate(config: &Config) -> Result<(), Fault> {
     }
     within("store.connect_ms", config.store.connect_ms, 10, 60_000)?;
     within("store.request_seconds", config.store.request_seconds, 1, 600)?;
-    // Requests are repeated as they were signed, and signatures last five minutes at some services.
+    // Retries reuse the original signature, which some services accept for only five minutes.
     within("store.retry_seconds", config.store.retry_seconds, 1, 300)?;
     let least = config.store.request_seconds;
     within("store.completion_seconds", config.store.completion_seconds, least, 6 * 3600)?;
     within("coordinator.collect_seconds", config.coordinator.collect_seconds, 1, 86_400)?;
-    // An import that lasts longer than two of these begins again.
+    // An import that takes longer than two of these intervals has to start again.
     let every = config.coordinator.collect_blobs_seconds;
     within("coordinator.collect_blobs_seconds", every, 86_400, 365 * 86_400)?;
     crate::connections::validate(config)?;
@@ -93,15 +93,18 @@ fn backends(config: &Config) -> Result<(), Fault> {
     one_of("coordination.backend", &config.coordination.backend, &["embedded", "etcd", "quorum"])?;
     config.coordination.check_quorum()?;
     if config.changes.backend == "kafka" && config.changes.bootstrap.is_empty() {
-        return Err(bad("changes.bootstrap", "Kafka needs at least one broker".to_owned()));
+        return Err(bad("changes.bootstrap", "Kafka requires at least one broker".to_owned()));
     }
     identity(config)?;
     access(config)?;
     if let Some(key) = ax_changes::kafka::reserved_key(config.changes.kafka.keys()) {
-        return Err(bad("changes.kafka", format!("`{key}` is not for it to decide")));
+        return Err(bad("changes.kafka", format!("`{key}` is reserved and cannot be overridden")));
     }
     if config.coordination.backend == "etcd" && config.coordination.endpoints.is_empty() {
-        return Err(bad("coordination.endpoints", "etcd needs at least one endpoint".to_owned()));
+        return Err(bad(
+            "coordination.endpoints",
+            "etcd requires at least one endpoint".to_owned(),
+        ));
     }
     Ok(())
 }
@@ -112,21 +115,22 @@ fn access(config: &Config) -> Result<(), Fault> {
     within("access.owner_days", access.owner_days.into(), 1, 366)?;
     within("access.max_age_seconds", access.max_age_seconds.into(), 2, 7 * 86_400)?;
     within("access.host_sync_seconds", access.host_sync_seconds.into(), 1, 43_200)?;
-    // At most half of the time for which a webhook's word is kept.
+    // The upper limit is half the retention time of permission changes reported by webhooks.
     let least = 2 * u64::from(access.host_sync_seconds);
     within("access.host_max_age_seconds", access.host_max_age_seconds.into(), least, 86_400)?;
-    // Every reader gets texts that are encrypted with it, and could try guesses at them without end.
+    // Every user receives data encrypted with this token, and could brute-force a short one
+    // offline.
     if settings.is_required() && config.cluster.admin_token.trim().len() < 20 {
         let fault = bad(
             "cluster.admin_token",
-            "sign-in needs one of at least 20 random characters".to_owned(),
+            "the token is too short; sign-in requires at least 20 random characters".to_owned(),
         );
-        return Err(fault.hint("docs/secure.md#changes says how to make one"));
+        return Err(fault.hint("see docs/secure.md#changes for how to generate a token"));
     }
     settings.check()
 }
 
-/// What belongs together must be there together.
+/// Validates credentials and certificates, including settings that must be set together.
 fn identity(config: &Config) -> Result<(), Fault> {
     let (cluster, changes, query) = (&config.cluster, &config.changes, &config.query);
     let coordination = &config.coordination;
@@ -134,12 +138,12 @@ fn identity(config: &Config) -> Result<(), Fault> {
     if !config.keys.is_empty() && cluster.admin_token.is_empty() {
         return Err(bad(
             "keys",
-            "without `cluster.admin_token` everybody may change everything; set that too"
+            "API keys require `cluster.admin_token`; without it, anyone can make changes"
                 .to_owned(),
         ));
     }
     if !cluster.admin_token.is_empty() && cluster.admin_token.trim().is_empty() {
-        return Err(bad("cluster.admin_token", "it is blank".to_owned()));
+        return Err(bad("cluster.admin_token", "the token contains only whitespace".to_owned()));
     }
     for (section, certificate, key) in [
         ("cluster", &cluster.certificate_file, &cluster.key_file),
@@ -169,7 +173,7 @@ fn identity(config: &Config) -> Result<(), Fault> {
     Ok(())
 }
 
-/// Refuses a key of a section that has a value while another one, which it needs, has none.
+/// Fails if `key` is set but `other`, which it depends on, is empty.
 fn needs(
     section: &str,
     (key, value): (&str, &str),
@@ -177,13 +181,14 @@ fn needs(
 ) -> Result<(), Fault> {
     match value.is_empty() || !given.is_empty() {
         true => Ok(()),
-        false => {
-            Err(bad(&format!("{section}.{other}"), format!("`{section}.{key}` needs it, too")))
-        }
+        false => Err(bad(
+            &format!("{section}.{other}"),
+            format!("must be set when `{section}.{key}` is set"),
+        )),
     }
 }
 
-/// Refuses a URL that no back end of the store reads. Without a URL, the store is a folder of this node.
+/// Rejects a URL that no store backend supports. An empty URL means a local directory.
 fn store_url(url: &str) -> Result<(), Fault> {
     if url.is_empty() {
         return Ok(());

@@ -1,17 +1,18 @@
-//! `[connections.NAME]`. Files with tokens are not read here: only ingest has them, and reads them at each use.
+//! Validates `[connections.NAME]`. Token files are not read here: they exist only on ingest nodes,
+//! which read them on each use.
 
 use crate::Config;
 use ax_model::{Code, Fault};
 use ax_proto::connections::{ConnectionSettings, Exclusions};
 use toml::Table;
 
-/// Every key of a connection.
+/// Returns a table with all valid keys of a connection.
 pub fn known() -> Table {
     let all = ConnectionSettings { exclude: Some(Exclusions::default()), ..Default::default() };
     Table::try_from(all).unwrap_or_default()
 }
 
-/// Refuses a connection that cannot work, naming the key.
+/// Validates every connection. The error names the invalid key.
 pub fn validate(config: &Config) -> Result<(), Fault> {
     config.connections.iter().try_for_each(|(name, settings)| {
         let checked =

@@ -1,4 +1,4 @@
-//! The section `[coordination]`.
+//! The `[coordination]` section and its validation.
 
 use crate::{
     address,
@@ -8,35 +8,36 @@ use ax_coordination::embedded::quorum::MemberConfig;
 use ax_model::Fault;
 use serde::{Deserialize, Serialize};
 
-/// `[coordination]`
+/// The `[coordination]` section.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct CoordinationConfig {
-    /// `etcd`, `quorum` for the coordinators' own, or `embedded` for everything in one process.
+    /// `etcd`, `quorum` (run by the coordinators), or `embedded` (single process only).
     pub backend: String,
-    /// etcd endpoints, as in `["http://10.0.0.1:2379"]`, or the coordinators of a quorum, as in `["10.0.0.1:7086"]`.
+    /// etcd endpoints, such as `["http://10.0.0.1:2379"]`, or the addresses of the quorum's
+    /// coordinators, such as `["10.0.0.1:7086"]`.
     pub endpoints: Vec<String>,
-    /// Address on which a coordinator serves the quorum.
+    /// Address on which a coordinator listens for quorum traffic.
     pub listen: String,
-    /// Address by which the others reach it; empty takes `listen`.
+    /// Address that other nodes use to reach this coordinator. Defaults to `listen`.
     pub advertise: String,
-    /// Silence of the quorum's leader after which another one is elected, in milliseconds.
+    /// Election timeout: how long the leader may be silent before it is replaced, in milliseconds.
     pub election_ms: u64,
-    /// Prefix of every key, so that several clusters can share an etcd.
+    /// Prefix for all keys, so that several clusters can share one etcd.
     pub prefix: String,
-    /// How long etcd keeps the history of its keys, in seconds; zero leaves it to etcd.
+    /// How long etcd retains key history, in seconds. Zero leaves compaction to etcd.
     pub history_seconds: u64,
-    /// PEM file of the authorities to trust at `https://` endpoints; empty takes the system's.
+    /// PEM file of trusted CAs for `https://` endpoints. Defaults to the system's CAs.
     pub ca_file: String,
-    /// PEM file with a certificate of ours, where etcd wants one.
+    /// PEM file with the client certificate, if etcd requires one.
     pub certificate_file: String,
-    /// PEM file with its key.
+    /// PEM file with the private key for `certificate_file`.
     pub key_file: String,
-    /// User, where etcd wants one.
+    /// User name, if etcd requires authentication.
     pub username: String,
-    /// Its password, or that of the quorum.
+    /// Password for the etcd user or for the quorum.
     pub password: String,
-    /// File with the password.
+    /// File that contains the password.
     pub password_file: String,
 }
 
@@ -61,12 +62,12 @@ impl Default for CoordinationConfig {
 }
 
 impl CoordinationConfig {
-    /// Whether the coordinators are the store.
+    /// Checks whether the coordinators run the coordination store themselves.
     pub fn is_quorum(&self) -> bool {
         self.backend == "quorum"
     }
 
-    /// The endpoints of a quorum, each as `host:port`.
+    /// Returns the quorum's endpoints, normalised to `host:port`.
     pub fn members(&self) -> Result<Vec<String>, Fault> {
         self.endpoints
             .iter()
@@ -74,7 +75,7 @@ impl CoordinationConfig {
             .collect()
     }
 
-    /// Where others reach this coordinator's member of the quorum.
+    /// Returns the address that other nodes use to reach this coordinator's quorum member.
     pub fn advertised(&self) -> Result<String, Fault> {
         let key = "coordination.advertise";
         let text = if self.advertise.is_empty() { &self.listen } else { &self.advertise };
@@ -83,13 +84,14 @@ impl CoordinationConfig {
             || address.starts_with("[::]:")
             || address.ends_with(":0")
         {
-            let hint = "give this coordinator's address as `coordination.endpoints` has it";
-            return Err(bad(key, format!("others cannot connect to {address}")).hint(hint));
+            let hint =
+                "set it to this coordinator's address, as listed in `coordination.endpoints`";
+            return Err(bad(key, format!("other nodes cannot connect to {address}")).hint(hint));
         }
         Ok(address)
     }
 
-    /// Refuses what cannot work for any role.
+    /// Validates the quorum settings that apply to all roles.
     pub(super) fn check_quorum(&self) -> Result<(), Fault> {
         within("coordination.election_ms", self.election_ms, 20, 5_000)?;
         address::normalize("coordination.listen", &self.listen)?;
@@ -99,7 +101,7 @@ impl CoordinationConfig {
         if self.is_quorum() && self.members()?.is_empty() {
             return Err(bad(
                 "coordination.endpoints",
-                "a quorum needs the addresses of its coordinators".to_owned(),
+                "a quorum requires the addresses of its coordinators".to_owned(),
             ));
         }
         Ok(())

@@ -1,6 +1,8 @@
-//! Configuration in two stages: a raw table from the file and `AX_` variables ([`raw`]), then the
-//! resolved and validated [`Config`]. Unknown keys are refused with the nearest known one, and no
-//! setting lives only in a variable.
+//! The configuration of all server roles: its schema, defaults, loading and validation.
+//!
+//! `load` reads a TOML file, applies `AX_` environment variables on top, reads secret files, and
+//! returns a validated [`Config`]. An unknown key is an error that suggests the closest valid key.
+//! Every setting can be given in the file; none exists only as a variable.
 
 pub mod address;
 mod check;
@@ -21,312 +23,312 @@ use ax_telemetry::TelemetryConfig;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, path::PathBuf};
 
-/// The settings of all roles. `ax config show` prints them with the defaults filled in.
+/// The settings for all roles. `ax config show` prints them with the defaults filled in.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[derive(Default)]
 pub struct Config {
-    /// The shape of the cluster.
+    /// Shard count, node identity and cluster security.
     pub cluster: ClusterConfig,
     /// API keys, by name.
     pub keys: BTreeMap<String, ax_access::DeclaredKey>,
-    /// Who gets in.
+    /// Sign-in and access control.
     pub access: AccessSection,
-    /// The provider at which people sign in.
+    /// The OpenID Connect provider for sign-in.
     pub oidc: OidcSection,
-    /// A proxy that says who people are.
+    /// An authenticating reverse proxy.
     pub proxy: ProxySection,
-    /// Roles, and who reads what, by name.
+    /// Grants of roles and repository access, by name.
     pub grants: BTreeMap<String, ax_proto::access::Grant>,
-    /// Code hosts whose own permissions count, by name.
+    /// Code hosts whose permissions are enforced, by name.
     pub code_hosts: BTreeMap<String, CodeHostSection>,
     /// The change stream.
     pub changes: ChangesConfig,
-    /// Leases, elections and small facts.
+    /// The coordination store, which holds leases, elections and cluster state.
     pub coordination: CoordinationConfig,
-    /// Segments, manifests and large blobs.
+    /// The object store, which holds segments, manifests and large blobs.
     pub store: StoreSection,
-    /// Reading repositories.
+    /// The ingest role, which reads repositories.
     pub ingest: IngestSection,
     /// Code hosts whose repositories are indexed, by name.
     pub connections: BTreeMap<String, ax_proto::connections::ConnectionSettings>,
-    /// Building segments.
+    /// The indexer role, which builds segments.
     pub indexer: IndexerSection,
-    /// Assigning shards.
+    /// The coordinator role, which assigns shards.
     pub coordinator: CoordinatorSection,
-    /// Answering queries.
+    /// The query role, which serves searches.
     pub query: QuerySection,
-    /// The log of queries to a query node.
+    /// The query log of a query node.
     pub query_log: QueryLogSection,
-    /// What plugins may do.
+    /// Permissions and resource limits for plugins.
     pub plugins: ax_plugins::Policy,
     /// Logs, metrics and traces.
     pub telemetry: TelemetryConfig,
 }
 
 impl Config {
-    /// The sections that say who gets in, and to what.
+    /// Returns the sections that configure authentication and authorisation.
     pub fn access_settings(&self) -> AccessSettings {
         let Self { access, oidc, proxy, grants, code_hosts, .. } = self.clone();
         AccessSettings { access, oidc, proxy, grants, code_hosts }
     }
 }
 
-/// `[cluster]`
+/// The `[cluster]` section.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct ClusterConfig {
-    /// Number of partitions, and of the first generation's shards; fixed once the cluster is formed.
+    /// Number of partitions, and of shards in the first generation. Fixed at cluster creation.
     pub shards: u32,
-    /// Name of this process among its peers; empty takes the role's.
+    /// Name of this process in the cluster. Defaults to the name of its role.
     pub node: String,
-    /// Folder for what a process keeps on its own disk.
+    /// Local data directory.
     pub data: PathBuf,
-    /// Lease of a member, in milliseconds: a process that died counts as gone after this.
+    /// Membership lease TTL, in milliseconds. A crashed process is dropped after this time.
     pub lease_ttl_ms: u64,
-    /// Token that whatever changes something must show; empty lets everybody.
+    /// Token required for requests that make changes. If empty, anyone can make changes.
     pub admin_token: String,
-    /// File with that token.
+    /// File that contains the admin token.
     pub admin_token_file: String,
-    /// PEM file of the authorities whose nodes are trusted; with it, nodes speak mutual TLS.
+    /// PEM file of the CAs that sign node certificates. Enables mutual TLS between nodes.
     pub ca_file: String,
     /// PEM file with this node's certificate.
     pub certificate_file: String,
-    /// PEM file with its key.
+    /// PEM file with the private key for `certificate_file`.
     pub key_file: String,
 }
 
-/// `[changes]`
+/// The `[changes]` section.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct ChangesConfig {
-    /// `kafka`, or `embedded` for everything in one process.
+    /// `kafka`, or `embedded` (single process only).
     pub backend: String,
-    /// Brokers, as in `10.0.0.1:9092,10.0.0.2:9092`.
+    /// Bootstrap brokers, such as `10.0.0.1:9092,10.0.0.2:9092`.
     pub bootstrap: String,
-    /// Topic, created when it is missing.
+    /// Kafka topic, which is created if it does not exist.
     pub topic: String,
-    /// Replicas of each partition when the topic is created; zero means three, or as many as there are brokers.
+    /// Replication factor for a new topic. Zero means three, or the broker count if that is lower.
     pub replication: u32,
-    /// Whether connections are encrypted; naming one of the files below says so, too.
+    /// Whether to use TLS. Setting `ca_file` or `certificate_file` also enables it.
     pub tls: bool,
-    /// PEM file of the authorities to trust; empty takes the system's.
+    /// PEM file of trusted CAs. Defaults to the system's CAs.
     pub ca_file: String,
-    /// PEM file with a certificate of ours, where brokers want one.
+    /// PEM file with the client certificate, if the brokers require one.
     pub certificate_file: String,
-    /// PEM file with its key.
+    /// PEM file with the private key for `certificate_file`.
     pub key_file: String,
-    /// How we say who we are: `plain`, `scram-sha-256`, `scram-sha-512` or `oauthbearer`; empty does not.
+    /// SASL mechanism: `plain`, `scram-sha-256`, `scram-sha-512`, `oauthbearer`, or empty for none.
     pub sasl: String,
-    /// User, or the client's id for `oauthbearer`.
+    /// SASL user name, or the client ID for `oauthbearer`.
     pub username: String,
-    /// Its password, or the client's secret.
+    /// SASL password, or the client secret for `oauthbearer`.
     pub password: String,
-    /// File with the password.
+    /// File that contains the password.
     pub password_file: String,
-    /// Where tokens for `oauthbearer` come from.
+    /// OAuth token endpoint for `oauthbearer`.
     pub token_url: String,
-    /// What the tokens are to be good for.
+    /// OAuth scope to request for `oauthbearer` tokens.
     pub token_scope: String,
-    /// Further librdkafka settings by their own names, as in `socket.timeout.ms`.
+    /// Additional librdkafka properties, such as `socket.timeout.ms`.
     pub kafka: BTreeMap<String, String>,
 }
 
-/// `[store]`
+/// The `[store]` section.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct StoreSection {
-    /// `s3://bucket/prefix`, `az://container/prefix`, `gs://bucket/prefix` or `file:///folder`; empty means a folder under
-    /// `cluster.data`.
+    /// `s3://bucket/prefix`, `az://container/prefix`, `gs://bucket/prefix` or `file:///folder`.
+    /// Defaults to a directory under `cluster.data`.
     pub url: String,
-    /// Endpoint of a service that is not the cloud's own, as in `http://10.0.0.1:9000`.
+    /// Custom endpoint for a compatible storage service, such as `http://10.0.0.1:9000`.
     pub endpoint: String,
-    /// Region; empty takes `AWS_REGION`, or else `us-east-1`.
+    /// S3 region. Defaults to `AWS_REGION`, or to `us-east-1` if that is not set.
     pub region: String,
-    /// Access key; empty takes the identity of the workload or machine.
+    /// Access key. If empty, the identity of the workload or machine is used.
     pub access_key: String,
-    /// File with the access key.
+    /// File that contains the access key.
     pub access_key_file: String,
-    /// Secret key, or the key of an Azure account.
+    /// Secret key, or the Azure storage account key.
     pub secret_key: String,
-    /// File with the secret key.
+    /// File that contains the secret key.
     pub secret_key_file: String,
-    /// What belongs to an access key that lasts for some hours.
+    /// Session token for temporary credentials.
     pub session_token: String,
-    /// File with the session token.
+    /// File that contains the session token.
     pub session_token_file: String,
-    /// Whether the bucket is a part of the server's name, and not of the path.
+    /// Whether to put the bucket in the host name instead of the path.
     pub virtual_hosted: bool,
-    /// Key of AWS KMS to encrypt with; empty leaves it to the bucket.
+    /// AWS KMS key for encryption. If empty, the bucket's default applies.
     pub kms_key: String,
-    /// Storage account at Azure.
+    /// Azure storage account.
     pub account: String,
-    /// File with the key of a service account at Google.
+    /// File that contains a Google service account key.
     pub credentials_file: String,
-    /// `zstd`, or `none`: whether segments and large blobs are packed when they are written.
+    /// Compression for newly written segments and large blobs: `zstd` or `none`.
     pub compression: String,
-    /// Level of zstd, 1 to 19.
+    /// zstd compression level, from 1 to 19.
     pub compression_level: u32,
-    /// Old manifests are kept at least this long, in seconds, so that slow readers still find their segments.
+    /// Minimum retention of old manifests, in seconds, so that slow readers still find segments.
     pub keep_seconds: u64,
-    /// How far back a restore to a point in time reaches, in seconds.
+    /// Retention period for point-in-time restores, in seconds.
     pub retention_seconds: u64,
-    /// URLs of other stores that may be used, for copies of snapshots and for generations.
+    /// URLs of additional stores that may hold snapshot copies and generations.
     pub others: Vec<String>,
-    /// Segments that no manifest names are kept at least this long after their upload, in seconds.
+    /// Minimum time from upload until an unreferenced segment is deleted, in seconds.
     pub orphan_grace_seconds: u64,
-    /// Longest time to connect to the object store, in milliseconds.
+    /// Timeout for connecting to the object store, in milliseconds.
     pub connect_ms: u64,
-    /// Longest silence of the object store within a request, in seconds; a request with a body gets more, by its length.
+    /// Idle timeout for a request, in seconds. Requests with a body get extra time based on size.
     pub request_seconds: u64,
-    /// How long a request is retried that the object store refuses for the moment, in seconds.
+    /// How long to retry a request after transient errors, in seconds.
     pub retry_seconds: u64,
-    /// Longest time to complete a large upload, in seconds. No other request may take longer.
+    /// Timeout for completing a large upload, in seconds. Also caps every other request.
     pub completion_seconds: u64,
 }
 
-/// `[ingest]`
+/// The `[ingest]` section.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct IngestSection {
-    /// Address for push webhooks and metrics.
+    /// Listen address for push webhooks and metrics.
     pub listen: String,
-    /// Shortest time between two checks of a local repository, in milliseconds.
+    /// Minimum interval between checks of a local repository, in milliseconds.
     pub poll_local_ms: u64,
-    /// Time between two fetches of a remote repository, in seconds.
+    /// Interval between fetches of a remote repository, in seconds.
     pub poll_remote_seconds: u64,
-    /// Largest file whose text is searchable, in bytes.
+    /// Maximum size of a file whose contents are indexed, in bytes.
     pub max_file_bytes: u64,
-    /// Most branches per repository; HEAD's comes first, then the most recently committed.
+    /// Maximum branches per repository. The default branch is chosen first, then the most recent.
     pub max_branches: u32,
-    /// Whether the contents of submodules are searchable; those of remotes are fetched for it.
+    /// Whether to index the contents of submodules. Submodules of remotes are fetched as needed.
     pub submodules: bool,
-    /// Servers that submodules may be fetched from, besides that of the repository itself.
+    /// Hosts that submodules may be fetched from, in addition to the repository's own host.
     pub submodule_hosts: Vec<String>,
-    /// Whether the search page may show earlier versions, history and blame.
+    /// Whether the web UI may show earlier versions, history and blame.
     pub history: bool,
     /// Number of shards over which a repository's paths are spread.
     pub spread: u32,
-    /// Clones and large imports at the same time.
+    /// Maximum number of concurrent clones and large imports.
     pub concurrency: u32,
-    /// Secret of push webhooks; empty refuses them all.
+    /// Secret for verifying push webhooks. If empty, all webhooks are rejected.
     pub webhook_secret: String,
-    /// File with that secret.
+    /// File that contains the webhook secret.
     pub webhook_secret_file: String,
-    /// Command to use instead of `ssh` for remotes, as in `ssh -i /etc/ax/key`; empty takes git's own settings.
+    /// SSH command for remotes, such as `ssh -i /etc/ax/key`. Defaults to git's own settings.
     pub ssh_command: String,
-    /// PEM file of certificate authorities to trust for HTTPS remotes, besides the system's.
+    /// PEM file of CAs to trust for HTTPS remotes, in addition to the system's CAs.
     pub ca_file: String,
-    /// File of lines `https://user:token@host[/path]` for remotes that need credentials; read at each fetch.
+    /// File of credentials, one `https://user:token@host[/path]` per line. Read on each fetch.
     pub credentials_file: String,
-    /// Longest silence of a remote before a fetch is given up, in seconds.
+    /// Idle timeout for a fetch, in seconds.
     pub silence_seconds: u64,
-    /// Longest fetch, in seconds.
+    /// Maximum duration of a fetch, in seconds.
     pub fetch_seconds: u64,
 }
 
-/// `[indexer]`
+/// The `[indexer]` section.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct IndexerSection {
-    /// Address for metrics and health.
+    /// Listen address for metrics and health checks.
     pub listen: String,
-    /// Whether definitions are extracted.
+    /// Whether to extract symbol definitions.
     pub symbols: bool,
-    /// Longest time to extract the definitions of a new segment, on all cores, in milliseconds. If it would take
-    /// longer, the segment is published without them, and they are added soon afterwards.
+    /// Time budget for extracting a new segment's symbols on all cores, in milliseconds. If
+    /// extraction would take longer, the segment is published first and gets its symbols later.
     pub symbols_within_ms: u64,
-    /// Most bytes of text in a new segment.
+    /// Maximum amount of text in a new segment, in bytes.
     pub max_segment_text_bytes: u64,
-    /// Time between two checks that the object store still has each shard, in seconds. 0 turns them off.
+    /// Interval between checks that each shard still exists in the store, in seconds. 0 disables.
     pub check_store_seconds: u64,
 }
 
-/// `[coordinator]`
+/// The `[coordinator]` section.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct CoordinatorSection {
-    /// Address for metrics and health.
+    /// Listen address for metrics and health checks.
     pub listen: String,
-    /// Time between two collections of garbage in the store, in seconds.
+    /// Interval between garbage collections of the object store, in seconds.
     pub collect_seconds: u64,
-    /// Time between two searches for large texts that no change names any more, in seconds.
+    /// Interval between scans for large blobs that no change references any more, in seconds.
     pub collect_blobs_seconds: u64,
 }
 
-/// `[query]`
+/// The `[query]` section.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct QuerySection {
-    /// Address of the HTTP API and the search page.
+    /// Listen address for the HTTP API and the web UI.
     pub listen: String,
-    /// PEM file with the certificate of that address; with it, it speaks HTTPS.
+    /// PEM file with the server certificate for `listen`. Enables HTTPS.
     pub certificate_file: String,
-    /// PEM file with its key.
+    /// PEM file with the private key for `certificate_file`.
     pub key_file: String,
-    /// Another address with `/metrics`, which needs no sign-in; empty for none.
+    /// Optional extra listen address that serves `/metrics` without authentication.
     pub metrics_listen: String,
-    /// Address of the gRPC services; port 0 picks a free one.
+    /// Listen address for the gRPC services. Port 0 picks a free port.
     pub grpc_listen: String,
-    /// URL by which other nodes reach this one's gRPC services, as in `http://10.0.0.7:7081`; empty takes the
-    /// listener's address.
+    /// URL that other nodes use to reach this node's gRPC services, such as `http://10.0.0.7:7081`.
+    /// Defaults to the listener's address.
     pub advertise: String,
-    /// URLs of the ingest processes, which are asked for earlier versions, history and blame.
+    /// URLs of the ingest processes that serve earlier versions, history and blame.
     pub history_urls: Vec<String>,
-    /// Origins that requests to `/mcp` may have.
+    /// Allowed origins for requests to `/mcp`.
     pub mcp_origins: Vec<String>,
-    /// Whether it searches every shard itself, and is asked by no other node.
+    /// Whether this node searches all shards itself and receives no requests from other nodes.
     pub local_only: bool,
-    /// Most bytes of segments kept on the local disk.
+    /// Maximum size of the segment cache on the local disk, in bytes.
     pub cache_bytes: u64,
-    /// Most bytes of answers cached in memory for repeated queries; zero caches none.
+    /// Maximum size of the in-memory result cache, in bytes. Zero disables the cache.
     pub result_cache_bytes: u64,
-    /// A cached answer expires after so many seconds.
+    /// Time after which a cached result expires, in seconds.
     pub result_cache_seconds: u64,
-    /// File of the ranking's parameters, read again when it changes; empty takes the defaults.
+    /// File of ranking parameters, reloaded when it changes. If empty, the defaults are used.
     pub ranking_file: String,
     /// Number of nodes that keep each shard open.
     pub replicas: u32,
-    /// Timeout of a query that sets none, in milliseconds.
+    /// Default query timeout, in milliseconds.
     pub timeout_ms: u64,
-    /// Searches of shards at the same time; zero means twice the cores.
+    /// Maximum number of concurrent shard searches. Zero means twice the number of cores.
     pub concurrency: u32,
-    /// Time between two checks of the store for newer manifests, in milliseconds. A published change is
-    /// visible after this at the latest, even if no hint of it comes. Each check lists every open shard.
+    /// Interval between polls for new manifests, in milliseconds. Published changes become visible
+    /// within this time even if no notification arrives. Each poll lists every open shard.
     pub poll_ms: u64,
-    /// Each segment in use is verified once in so many seconds, to find bits that flipped on the local disk; zero
-    /// turns this off.
+    /// Interval at which each segment in use is verified, to detect corruption on the local disk,
+    /// in seconds. Zero disables scrubbing.
     pub scrub_seconds: u64,
-    /// Most bytes that this verification reads per second.
+    /// Maximum read rate for scrubbing, in bytes per second.
     pub scrub_bytes_per_second: u64,
     /// How long ingest may be down or failing before responses report it, in seconds.
     pub ingest_grace_seconds: u64,
-    /// Requests worked on at the same time; more wait.
+    /// Maximum number of concurrent requests. Additional requests are queued.
     pub max_requests: u32,
-    /// Requests that wait, each at most until its deadline; more are refused with `AX-A008`.
+    /// Maximum number of queued requests. Each waits until its deadline at most, and additional
+    /// requests are rejected with `AX-A008`.
     pub max_queued: u32,
-    /// A client that reads nothing of its answer for this long is cut off, in milliseconds.
+    /// How long a client may stop reading a response before it is disconnected, in milliseconds.
     pub reader_timeout_ms: u64,
-    /// Most bytes of all answers that wait to be read by their clients.
+    /// Maximum total size of the responses that clients have not read yet, in bytes.
     pub answer_bytes: u64,
-    /// An HTTP connection without a request is closed after this, in seconds. It must be longer than the load
-    /// balancer's own time.
+    /// Idle timeout for HTTP connections, in seconds. Must exceed the load balancer's idle timeout.
     pub keep_alive_seconds: u64,
-    /// How long the node still answers searches after SIGTERM, while `/readyz` answers 503, in milliseconds.
+    /// How long to keep serving searches after SIGTERM, with `/readyz` at 503, in milliseconds.
     pub drain_ms: u64,
 }
 
-/// `[query_log]`
+/// The `[query_log]` section.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct QueryLogSection {
-    /// File of one JSON line per query; empty writes none.
+    /// Log file, with one JSON line per query. If empty, no file is written.
     pub path: PathBuf,
-    /// Size in bytes at which the file is rotated: it becomes `.1`, and older ones move up.
+    /// Size at which the log is rotated, in bytes. The newest rotated file has the suffix `.1`.
     pub max_bytes: u64,
     /// Number of rotated files to keep.
     pub keep: u32,
-    /// Whether `/debug/queries` may be read.
+    /// Whether `/debug/queries` is enabled.
     pub live: bool,
 }
 

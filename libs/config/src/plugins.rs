@@ -1,15 +1,15 @@
-//! `[plugins]`.
+//! Validates the `[plugins]` section.
 
 use crate::check::within;
 use ax_model::{Code, Fault};
 use ax_plugins::{Policy, Signature};
 
-/// Refuses a policy that cannot work, naming the key.
+/// Validates the plugin policy. The error names the invalid key.
 pub fn validate(policy: &Policy) -> Result<(), Fault> {
     if let Some(place) = policy.authors.iter().position(|it| !Signature::is_author(it)) {
-        let message = format!("plugins.authors: entry {} is no public key", place + 1);
+        let message = format!("plugins.authors: entry {} is not a valid public key", place + 1);
         let fault = Fault::new(Code::ConfigBadValue, message).in_field("plugins.authors");
-        return Err(fault.hint("`ax plugin key` prints an author's"));
+        return Err(fault.hint("run `ax plugin key` to print an author's public key"));
     }
     within("plugins.poll_ms", policy.poll_ms, 50, 3_600_000)?;
     within("plugins.fuel", policy.fuel, 1000, 1 << 50)?;
@@ -17,7 +17,7 @@ pub fn validate(policy: &Policy) -> Result<(), Fault> {
     within("plugins.ranker_ms", policy.ranker_ms, 1, 10_000)?;
     within("plugins.memory_bytes", policy.memory_bytes, 1 << 16, 4 << 30)?;
     within("plugins.table_elements", policy.table_elements, 1, 10_000_000)?;
-    // A plugin runs on the stack of a thread, which has 2 MiB.
+    // A plugin runs on its thread's stack, which is 2 MiB.
     within("plugins.stack_bytes", policy.stack_bytes, 16 << 10, 1 << 20)?;
     within("plugins.answer_bytes", policy.answer_bytes, 1024, 256 << 20)?;
     within("plugins.log_lines", policy.log_lines, 0, 1000)?;

@@ -1,9 +1,9 @@
-//! Secrets that stand in files of their own, as Kubernetes and systemd hand them out.
+//! Reads secrets from separate files, as provided by Kubernetes and systemd.
 
 use crate::Config;
 use ax_model::{Code, Fault, decode_saved_text};
 
-/// Reads the file of each secret that has one.
+/// Loads each secret whose `_file` setting is set.
 pub fn read(config: &mut Config) -> Result<(), Fault> {
     let Config { cluster, changes, coordination, store, ingest, oidc, .. } = config;
     for (key, secret, file) in [
@@ -23,7 +23,7 @@ pub fn read(config: &mut Config) -> Result<(), Fault> {
             let message = format!("`{key}` and `{key}_file` are both set");
             return Err(Fault::new(Code::ConfigBadValue, message)
                 .in_field(key)
-                .hint("leave one out"));
+                .hint("set only one of them"));
         }
         *secret = secret_of(file).map_err(|reason| {
             Fault::new(Code::ConfigUnreadable, format!("{file}: {reason}"))
@@ -33,13 +33,13 @@ pub fn read(config: &mut Config) -> Result<(), Fault> {
     Ok(())
 }
 
-/// The text of a file without the line ends that editors put behind it. An empty one is a mistake: without a secret,
-/// everybody would be let in.
+/// Returns the contents of a file without trailing newlines. An empty file is an error, because an
+/// empty secret could disable authentication.
 fn secret_of(file: &str) -> Result<String, String> {
     let bytes = std::fs::read(file).map_err(|error| error.to_string())?;
     let text = decode_saved_text(bytes).map_err(|error| error.to_string())?;
     match text.trim_end_matches('\n') {
-        "" => Err("it is empty".to_owned()),
+        "" => Err("the file is empty".to_owned()),
         secret => Ok(secret.to_owned()),
     }
 }
@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_secret_is_the_text_of_its_file() {
+    fn secret_is_read_from_its_file() {
         let file = tempfile::NamedTempFile::new().unwrap();
         let read_as = |bytes: &[u8]| {
             std::fs::write(file.path(), bytes).unwrap();
@@ -61,7 +61,7 @@ mod tests {
             assert_eq!(read_as(saved).unwrap(), "s3cret", "{saved:?}");
         }
         assert_eq!(read_as(b" with spaces \n").unwrap(), " with spaces ");
-        assert!(read_as(b"\n").unwrap_err().message.ends_with("it is empty"));
+        assert!(read_as(b"\n").unwrap_err().message.ends_with("the file is empty"));
         let mut both = Config::default();
         both.store.secret_key = "x".to_owned();
         both.store.secret_key_file = "/nowhere".to_owned();

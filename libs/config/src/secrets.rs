@@ -1,12 +1,12 @@
-//! Which settings are secret.
+//! Identifies and redacts secret settings.
 
 use crate::Config;
 use toml::{Table, Value};
 
-/// What stands in the place of a secret.
+/// Placeholder for a redacted secret.
 const HIDDEN: &str = "(hidden)";
 
-/// The value of every key that reads like a secret's.
+/// Returns the values of all keys whose names suggest a secret.
 pub fn all(config: &Config) -> Vec<String> {
     let mut tables = Vec::from_iter(Table::try_from(config));
     let mut secrets = Vec::new();
@@ -22,9 +22,9 @@ pub fn all(config: &Config) -> Vec<String> {
     secrets
 }
 
-/// The table with the value of every key that reads like a secret's hidden, and without the user names
-/// and passwords of URLs elsewhere. Settings of the Kafka library pass through here, and nobody has a
-/// list of those to come: rather one hidden too many.
+/// Redacts the values of keys whose names suggest a secret, and strips credentials from URLs in all
+/// other values. This errs on the side of redacting, because the table can contain arbitrary
+/// librdkafka properties, including ones added in the future.
 pub fn without_secrets(table: Table) -> Table {
     let shown = |(key, value): (String, Value)| {
         let value = if is_secret(&key) && !value.is_table() { hidden(value) } else { shown(value) };
@@ -49,7 +49,7 @@ fn shown(value: Value) -> Value {
     }
 }
 
-/// True for what holds a secret itself; where a file with one lies is none.
+/// Checks whether `key` holds a secret. The path of a secret file is not itself a secret.
 pub(super) fn is_secret(key: &str) -> bool {
     const MARKS: [&str; 9] = [
         "password",
@@ -73,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_secret_is_shown() {
+    fn secrets_are_redacted() {
         let mut config = Config::default();
         let secret = || "sekret".to_owned();
         config.store.access_key = secret();
@@ -99,12 +99,12 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_secret_is_shown() {
+    fn other_settings_are_not_redacted() {
         let mut config = Config::default();
         config.ingest.credentials_file = "/etc/ax/credentials".to_owned();
         config.changes.kafka.insert("ssl.key.location".to_owned(), "/etc/ax/key".to_owned());
         config.changes.kafka.insert("security.protocol".to_owned(), "ssl".to_owned());
         let table = Table::try_from(config).unwrap();
-        assert_eq!(without_secrets(table.clone()), table, "an empty secret is nothing to hide");
+        assert_eq!(without_secrets(table.clone()), table, "empty secrets should not be redacted");
     }
 }

@@ -1,4 +1,4 @@
-//! Changes to the cluster that users request from a query node.
+//! Changes to the cluster that users request through a query node.
 
 use async_trait::async_trait;
 use ax_cluster::Registration;
@@ -9,47 +9,50 @@ use ax_model::{
 /// A repository to register.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NewRepository {
-    /// URL or path.
+    /// URL or local path of the repository.
     pub source: String,
-    /// Name wanted; `None` derives one from the source.
+    /// Requested name. If `None`, the name is derived from the source.
     pub name: Option<RepoName>,
-    /// Branch patterns, as globs; empty for all.
+    /// Globs that select the branches to index. Empty means all branches.
     pub branches: Vec<String>,
-    /// Facts that the user states; the others come from its code host and its own configuration.
+    /// Metadata set by the user. The rest comes from the code host and the repository's own
+    /// configuration.
     pub facts: PartialFacts,
-    /// A file declares it.
+    /// Whether the repository is declared in a configuration file.
     pub declared: bool,
-    /// The operator confirms that the source has lost nearly all its files on purpose.
+    /// Whether the operator has confirmed that nearly all files were deleted on purpose.
     pub allow_removals: bool,
-    /// Globs of which its name has to match one; empty for no such limit.
+    /// Globs that restrict the name, which must match at least one. Empty means unrestricted.
     pub within: Vec<String>,
 }
 
-/// A requested rebuild.
+/// The result of a request to rebuild a shard.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RequestedRebuild {
-    /// Shard.
+    /// The shard to rebuild.
     pub shard: ShardId,
-    /// Number of the rebuild. It is done once `rebuilt` in the shard's manifest has reached this number.
+    /// Sequence number of the rebuild. The rebuild is complete once `rebuilt` in the shard's
+    /// manifest reaches this number.
     pub number: RebuildNumber,
-    /// It had been requested or begun before.
+    /// Whether the rebuild had already been requested or started.
     pub already: bool,
-    /// Number of positions that the stream has for the shard now. With zero, the shard will be empty. `None`
-    /// when the stream does not answer.
+    /// Number of positions that the change stream currently holds for the shard, or `None` if the
+    /// stream is unavailable. If zero, the rebuilt shard will be empty.
     pub stream_positions: Option<u64>,
 }
 
-/// Applies the changes that a query node is asked for. Searches never need it.
+/// Applies the cluster changes that a query node receives. Searches do not depend on it.
 #[async_trait]
 pub trait Admin: Send + Sync + 'static {
-    /// Registers a repository. Registering it again changes only the facts that are stated. `AX-R005` when
-    /// the name belongs to another source.
+    /// Registers a repository. Registering it again updates only the metadata that is given. Fails
+    /// with `AX-R005` if the name belongs to another source.
     async fn register(&self, wanted: NewRepository) -> Result<Registration, Fault>;
 
-    /// Requests the removal of a repository. `AX-A002` when there is none of that name.
+    /// Requests the removal of a repository. Fails with `AX-A002` if it does not exist.
     async fn remove(&self, name: &RepoName) -> Result<Registration, Fault>;
 
-    /// Requests the removal of a repository that is only in the index, where it is `spread` over so many shards.
+    /// Requests the removal of a repository that is indexed but not registered. `spread` is the
+    /// number of shards that it spans.
     async fn remove_unregistered(
         &self,
         name: &RepoName,
@@ -58,7 +61,7 @@ pub trait Admin: Send + Sync + 'static {
         self.remove(name).await
     }
 
-    /// Moves a change from quarantine back to the stream. The returned token names its new position.
+    /// Moves a quarantined change back to the stream, and returns a token for its new position.
     async fn replay(
         &self,
         of: Sharding,
@@ -66,6 +69,7 @@ pub trait Admin: Send + Sync + 'static {
         offset: Offset,
     ) -> Result<VersionToken, Fault>;
 
-    /// Requests a rebuild of a shard from the start of the stream. Nothing changes when one is under way.
+    /// Requests a rebuild of a shard from the start of the stream. Does nothing if a rebuild is
+    /// already in progress.
     async fn rebuild(&self, of: Sharding, shard: ShardId) -> Result<RequestedRebuild, Fault>;
 }

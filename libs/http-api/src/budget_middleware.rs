@@ -1,4 +1,5 @@
-//! The middleware that counts every whole response against the node's budget until the client has read it.
+//! Middleware that charges each buffered response to the node's memory budget until the client has
+//! read it.
 
 use crate::error::HttpFault;
 use ax_query_node_search::response_budget::{Reader, Reservation, ResponseBudget};
@@ -10,12 +11,13 @@ use futures::{TryStreamExt, stream};
 use http::{HeaderValue, header};
 use std::sync::Arc;
 
-/// Bodies up to this size are not counted: the connection's own buffers take them at once.
+/// Bodies up to this size are not charged, because they fit in the connection's own buffers.
 const SMALL: u64 = 16 << 10;
-/// Bytes handed to the connection at a time. When it asks for more, the client is reading.
+/// Bytes passed to the connection at a time. Each poll for more shows that the client is reading.
 const CHUNK: usize = 64 << 10;
 
-/// Reserves room for the response's body, if that is whole. Streams count their own events.
+/// Reserves budget for a response body of known size. Streaming responses account for their own
+/// events.
 pub(super) fn reserve_for_body(
     budget: &Arc<ResponseBudget>,
     reader: Reader,
@@ -36,17 +38,17 @@ pub(super) fn reserve_for_body(
         let rest = Bytes::from_owner(ReservedBytes { bytes, _reservation: reservation.clone() });
         stream::iter(chunks(rest).map(Ok::<_, axum::Error>))
     });
-    // chunks share their piece's allocation, which is freed as a whole
+    // The chunks of a buffer share one allocation, which can only be freed as a whole.
     let chunks = pieces.try_flatten().inspect_ok(move |_| progress.release(0));
     Response::from_parts(parts, Body::from_stream(chunks))
 }
 
-/// The parts of `rest`, which share its memory.
+/// Splits `rest` into chunks without copying.
 fn chunks(mut rest: Bytes) -> impl Iterator<Item = Bytes> {
     std::iter::from_fn(move || (!rest.is_empty()).then(|| rest.split_to(rest.len().min(CHUNK))))
 }
 
-/// Bytes whose reservation ends when the last chunk of them is dropped.
+/// A buffer that holds its reservation until its last chunk is dropped.
 struct ReservedBytes {
     bytes: Bytes,
     _reservation: Arc<Reservation>,

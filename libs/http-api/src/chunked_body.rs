@@ -1,4 +1,4 @@
-//! A whole body that lies in several buffers, and is sent without joining them.
+//! A response body made of several buffers, which are sent without being concatenated.
 
 use hyper::body::{Body, Bytes, Frame, SizeHint};
 use std::{
@@ -8,10 +8,10 @@ use std::{
     task::{Context, Poll},
 };
 
-/// Unlike a stream, it knows its length.
-pub(super) struct Pieces(pub VecDeque<Vec<u8>>);
+/// A body made of several buffers. Unlike a stream, it has a known length.
+pub(super) struct ChunkedBody(pub VecDeque<Vec<u8>>);
 
-impl Body for Pieces {
+impl Body for ChunkedBody {
     type Data = Bytes;
     type Error = Infallible;
 
@@ -37,7 +37,7 @@ mod tests {
 
     #[tokio::test]
     async fn body_has_its_exact_length_and_keeps_the_order() {
-        let body = axum::body::Body::new(Pieces([b"ab".to_vec(), b"cde".to_vec()].into()));
+        let body = axum::body::Body::new(ChunkedBody([b"ab".to_vec(), b"cde".to_vec()].into()));
         assert_eq!(body.size_hint().exact(), Some(5));
         assert_eq!(axum::body::to_bytes(body, usize::MAX).await.unwrap(), "abcde");
     }

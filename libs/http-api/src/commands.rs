@@ -1,4 +1,4 @@
-//! `/api/v1/x/NAME`: runs the command of a plugin. Its searches are the caller's, and find what the caller may read.
+//! `/api/v1/x/NAME`: runs a command plugin. Its searches use the caller's permissions.
 
 use crate::{
     CallerContext, HttpFault, PathParams, path_params::path_param, request_body::parse_json_body,
@@ -17,7 +17,8 @@ use axum::{Json, extract::Request};
 use std::time::Instant;
 use tokio::{runtime::Handle, sync::Semaphore};
 
-/// Commands that run at once in a process; each may take all the memory of the policy.
+/// Limits concurrent commands per process, since each may use all the memory that the policy
+/// allows.
 static TURNS: Semaphore = Semaphore::const_new(4);
 const MAX_FILES: u32 = 1000;
 const LINES_PER_FILE: u32 = 20;
@@ -34,8 +35,8 @@ pub(super) async fn run(
     let (plugin, searcher) = (slot.plugin()?.clone(), searcher(call.root.clone(), slot));
     let turns = async { (plugin.turns.clone().acquire_owned().await, TURNS.acquire().await) };
     let turn = tokio::time::timeout(plugin.limits().time, turns).await;
-    let turn = turn.map_err(|_| Fault::new(Code::Overloaded, "too many commands run now"))?;
-    // It leaves the cores to searches.
+    let turn = turn.map_err(|_| Fault::new(Code::Overloaded, "too many commands are running"))?;
+    // Run at low priority, so that searches get the CPU first.
     let called = in_background("ax-command", move || {
         let _turn = turn;
         Ok::<_, Fault>(plugin.call(&Input::Run(arguments), Some(searcher)))
@@ -52,24 +53,24 @@ pub(super) async fn run(
             } else {
                 Code::PluginFailed
             };
-            Fault::new(code, format!("the command `{name}` gave no answer: {failure}"))
+            Fault::new(code, format!("command `{name}` failed: {failure}"))
         }
     };
     Err(fault.into())
 }
 
 fn find(root: &Root, name: &str) -> Result<Slot, Fault> {
-    let loading = || Fault::new(Code::NotReady, "this node is loading its plugins");
+    let loading = || Fault::new(Code::NotReady, "this node is still loading its plugins");
     let state = root.plugins()?.now().ok_or_else(loading)?;
     state.catalogue.as_ref().map_err(Fault::clone)?;
     state.of(World::Command).find(|it| it.manifest.name == name).cloned().ok_or_else(|| {
         let names: Vec<_> = state.of(World::Command).map(|it| it.manifest.name.as_str()).collect();
         let hint = if names.is_empty() {
-            "none is installed".to_owned()
+            "no command plugins are installed".to_owned()
         } else {
-            format!("there are: {}", names.join(", "))
+            format!("available commands: {}", names.join(", "))
         };
-        Fault::new(Code::UnknownPlugin, "there is no such command").hint(hint)
+        Fault::new(Code::UnknownPlugin, "unknown command").hint(hint)
     })
 }
 
@@ -77,7 +78,7 @@ fn searcher(root: Root, slot: Slot) -> Searcher {
     let runtime = Handle::current();
     Box::new(move |query, limit, deadline| {
         if limit > MAX_FILES {
-            return Err(format!("the limit is {limit}; the most is {MAX_FILES}"));
+            return Err(format!("limit {limit} exceeds the maximum of {MAX_FILES}"));
         }
         let left =
             deadline.saturating_duration_since(Instant::now()).min(root.limits().default_timeout);
@@ -89,13 +90,14 @@ fn searcher(root: Root, slot: Slot) -> Searcher {
             ..Default::default()
         };
         slot.count_search();
-        // The query's own `timeout:` and `count:` come over the options.
+        // `timeout:` and `count:` in the query override the options, so enforce both limits here
+        // too.
         let searching = async {
             tokio::time::timeout_at(deadline.into(), root.search_auxiliary(query, options)).await
         };
         let answer = runtime
             .block_on(searching)
-            .map_err(|_| "the time is up")?
+            .map_err(|_| "the search timed out")?
             .map_err(|fault| fault.to_string())?;
         let is_whole = answer.summary.is_some_and(|it| !it.more && !it.partial);
         let complete = is_whole && answer.files.len() <= MAX_FILES as usize;

@@ -1,4 +1,4 @@
-//! `/api/v1/connections`: code hosts whose repositories are indexed. Only ingest asks a host.
+//! `/api/v1/connections`: code hosts whose repositories are indexed. Only ingest contacts them.
 
 use crate::{
     CallerContext, HttpFault, HttpState, PathParams, coordination::require_cluster,
@@ -35,9 +35,11 @@ pub(super) async fn add(state: CallerContext, request: Request) -> Accepted<Conn
     let NewConnection { name, settings, replace } = parse_json_body(request, example).await?;
     ax_hosts::check_name(&name)?;
     if !settings.token_file.is_empty() {
-        let fault =
-            Fault::new(Code::BadRequest, "only the configuration may name a file of the server");
-        return Err(fault.in_field("token_file").hint("send the token itself as `token`").into());
+        let fault = Fault::new(
+            Code::BadRequest,
+            "`token_file` can only be set in the server's configuration",
+        );
+        return Err(fault.in_field("token_file").hint("send the token itself in `token`").into());
     }
     let settings = Some(ax_hosts::Settings::new(settings)?.given);
     let (cluster, wanted) =
@@ -50,11 +52,11 @@ pub(super) async fn add(state: CallerContext, request: Request) -> Accepted<Conn
         }
         let fault = Fault::new(
             Code::ConnectionExists,
-            format!("there is a connection `{}` already", there.name),
+            format!("connection `{}` already exists", there.name),
         );
         Err(fault
             .in_field("name")
-            .hint("choose another name, or replace all its settings with --replace"))
+            .hint("choose another name, or use --replace to overwrite all its settings"))
     };
     cluster.put_connection(wanted.clone(), may_replace).await?;
     Ok(accepted(shown(&state, wanted).await?))
@@ -96,8 +98,9 @@ pub(super) async fn task(
 ) -> Result<Json<ConnectionTask>, HttpFault> {
     let (name, id) = (named(&state, &path).await?.name, path_param(&path, "task"));
     let found = require_cluster(&state)?.get::<ConnectionTask>(id).await.map_err(Fault::from)?;
-    let unknown =
-        || Fault::new(Code::NotFound, format!("there is no task `{id}`")).hint("ask again");
+    let unknown = || {
+        Fault::new(Code::NotFound, format!("task `{id}` not found")).hint("submit the task again")
+    };
     Ok(Json(found.map(|it| it.value).filter(|it| it.connection == name).ok_or_else(unknown)?))
 }
 
@@ -131,7 +134,7 @@ fn refuse_declared(there: &Connection) -> Result<(), Fault> {
     if !there.declared {
         return Ok(());
     }
-    let message = format!("the configuration of ingest declares `{}`", there.name);
+    let message = format!("connection `{}` is declared in the ingest configuration", there.name);
     Err(Fault::new(Code::ConnectionDeclared, message)
-        .hint("change it there, or in the chart's values"))
+        .hint("change it in the configuration file or in the Helm chart's values"))
 }

@@ -13,5 +13,5 @@ pub(super) fn require_cluster(state: &HttpState) -> Result<&ax_cluster::Cluster,
 }
 
 fn without_coordination() -> Fault {
-    Fault::new(Code::CoordinationUnavailable, "this node runs without coordination")
+    Fault::new(Code::CoordinationUnavailable, "this node is running without a coordination store")
 }

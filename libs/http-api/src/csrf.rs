@@ -1,9 +1,10 @@
-//! Protects against cross-site request forgery: a page of another site must not change anything here.
+//! Protects against cross-site request forgery (CSRF).
 //!
-//! A browser sends a form of any page to any address, also to `localhost`, but with `Origin` and never as
-//! `application/json`. An attacker's name can also point to this node, which makes its pages look like ours.
-//! So a browser must have used an address or `localhost`, which no attacker's page has. Our own page changes
-//! nothing; `ax` and other programs send no `Origin`.
+//! A browser will submit a form from any page to any address, including `localhost`, but it always
+//! sends `Origin` and never uses `application/json`. An attacker can also point their own domain at
+//! this node (DNS rebinding), which makes their pages look same-origin. A browser request is
+//! therefore accepted only if its origin is an IP address or `localhost`. The web UI makes no
+//! changes through these routes, and `ax` and other API clients send no `Origin`.
 
 use crate::error::HttpFault;
 use ax_model::{Code, Fault};
@@ -15,7 +16,7 @@ use axum::{
 use http::{HeaderMap, Method, header, uri::Authority};
 use std::net::IpAddr;
 
-/// Refuses a request that a page of another site could have sent.
+/// Rejects state-changing requests that could have come from another site.
 pub(super) async fn refuse_foreign_pages(request: Request, next: Next) -> Response {
     match check(request.method(), request.headers()) {
         Ok(()) => next.run(request).await,
@@ -29,9 +30,9 @@ fn check(method: &Method, headers: &HeaderMap) -> Result<(), Fault> {
     }
     check_origin(headers)?;
     if *method == Method::POST && !is_json(headers) {
-        let message = "a request that changes something must be `application/json`";
+        let message = "POST requests must have the content type `application/json`";
         let fault = Fault::new(Code::NotJson, message).in_field("content-type");
-        return Err(fault.hint("send `content-type: application/json`, also without a body"));
+        return Err(fault.hint("send `content-type: application/json`, even if there is no body"));
     }
     Ok(())
 }
@@ -44,13 +45,15 @@ fn check_origin(headers: &HeaderMap) -> Result<(), Fault> {
     if own && !foreign_fetch {
         return Ok(());
     }
-    let message =
-        format!("a page of `{}` must not change anything here", origin.unwrap_or("another site"));
+    let message = format!(
+        "cross-origin requests from `{}` are not allowed to make changes",
+        origin.unwrap_or("another site")
+    );
     let fault = Fault::new(Code::ForeignOrigin, message).in_field("origin");
-    Err(fault.hint("use `ax`, or send the request without `Origin`"))
+    Err(fault.hint("use `ax`, or send the request without an `Origin` header"))
 }
 
-/// True when the page came from this node, under a name that nobody else can have.
+/// Checks whether `origin` is this node, addressed by IP address or as `localhost`.
 fn is_own(origin: &str, host: &str) -> bool {
     let Some((_, authority)) = origin.split_once("://") else { return false };
     if !authority.eq_ignore_ascii_case(host) {
@@ -83,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn programs_may_and_foreign_pages_may_not() {
+    fn api_clients_are_allowed_and_cross_site_changes_are_rejected() {
         let host = ("host", "127.0.0.1:7080");
         checked(Method::POST, &[host, JSON], None);
         checked(Method::DELETE, &[host], None);
@@ -105,13 +108,13 @@ mod tests {
     }
 
     #[test]
-    fn a_name_made_to_point_here_is_foreign() {
+    fn dns_rebinding_is_rejected() {
         let rebound = [("host", "evil.example"), JSON, ("origin", "http://evil.example")];
         checked(Method::POST, &rebound, Some(Code::ForeignOrigin));
     }
 
     #[test]
-    fn what_a_form_can_send_is_not_taken() {
+    fn post_without_json_content_type_is_rejected() {
         for kind in ["text/plain", "application/x-www-form-urlencoded", "application/jsonx", ""] {
             checked(Method::POST, &[("content-type", kind)], Some(Code::NotJson));
         }

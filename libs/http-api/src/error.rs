@@ -8,7 +8,7 @@ use axum::{
 };
 use http::{HeaderValue, StatusCode, header};
 
-/// A fault as an HTTP response.
+/// A `Fault` that can be returned as an HTTP response.
 #[derive(Debug, Clone)]
 pub struct HttpFault(pub Fault);
 
@@ -35,13 +35,13 @@ impl IntoResponse for HttpFault {
     }
 }
 
-/// How long to wait before a retry; `None` when a retry does not help.
+/// Returns the `Retry-After` value for an error code, or `None` if retrying will not help.
 pub fn retry_after(code: Code) -> Option<HeaderValue> {
     matches!(code, Code::Overloaded | Code::NotReady | Code::PermissionsStale)
         .then(|| HeaderValue::from_static("1"))
 }
 
-/// The status of a code.
+/// Returns the HTTP status for an error code.
 pub fn status_of(code: Code) -> StatusCode {
     StatusCode::from_u16(code.http_status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
 }
@@ -51,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_code_has_a_status_of_its_own_kind() {
+    fn every_code_maps_to_an_http_error_status() {
         for code in Code::ALL {
             assert_eq!(status_of(*code).as_u16(), code.http_status());
             assert!(status_of(*code).is_client_error() || status_of(*code).is_server_error());

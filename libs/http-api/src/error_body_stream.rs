@@ -1,8 +1,9 @@
-//! Gives a body to the errors that the HTTP library answers by itself.
+//! Adds a JSON body to the error responses that hyper generates itself.
 //!
-//! It does so for a request line or headers that are too large, and for what is no HTTP, and offers no way to
-//! add a body. This stream recognises such an answer as it is written, and writes one with a fault in its
-//! place. Our own answers always have a body.
+//! hyper responds on its own when the request line or the headers are too large, or when the
+//! request is not valid HTTP, and it offers no way to add a body. This stream detects such a
+//! response as it is written and substitutes one that contains a fault. Our own error responses
+//! always have a body, so they are never replaced.
 
 use ax_api::error::FaultBody;
 use ax_model::{Code, Fault};
@@ -13,21 +14,21 @@ use std::{
 };
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-/// A stream that replaces the library's errors without a body by errors with a fault.
+/// A stream that replaces hyper's empty error responses with JSON errors.
 pub(super) struct ErrorBodyStream<S> {
     stream: S,
-    /// The answer written instead of the library's, and how many of its bytes are written.
+    /// The replacement response, and the number of its bytes written so far.
     replacement: Option<(Vec<u8>, usize)>,
 }
 
 impl<S> ErrorBodyStream<S> {
-    /// Wraps `stream`, which the library writes to.
+    /// Wraps the stream that hyper writes to.
     pub(super) fn new(stream: S) -> Self {
         Self { stream, replacement: None }
     }
 }
 
-/// The answer that replaces `head`; `None` unless `head` is one of the library's own errors.
+/// Returns the replacement for `head`, or `None` if it is not one of hyper's own errors.
 fn replacement_for(head: &[u8]) -> Option<Vec<u8>> {
     let rest = head.strip_prefix(b"HTTP/1.1 4")?;
     let head = std::str::from_utf8(head).ok()?;
@@ -36,11 +37,8 @@ fn replacement_for(head: &[u8]) -> Option<Vec<u8>> {
     }
     let fault = match &rest[..2.min(rest.len())] {
         b"14" => Fault::new(Code::TooLarge, "the request line is longer than 64 KiB"),
-        b"31" => Fault::new(
-            Code::TooLarge,
-            "the request's headers are larger than 512 KiB, or more than 100",
-        ),
-        b"00" => Fault::new(Code::BadRequest, "this is no HTTP/1.1 request"),
+        b"31" => Fault::new(Code::TooLarge, "the request headers exceed 512 KiB or 100 fields"),
+        b"00" => Fault::new(Code::BadRequest, "the request is not valid HTTP/1.1"),
         _ => return None,
     };
     let body = serde_json::to_string(&FaultBody::from(&fault)).ok()?;
@@ -53,7 +51,7 @@ fn replacement_for(head: &[u8]) -> Option<Vec<u8>> {
 }
 
 impl<S: AsyncWrite + Unpin> ErrorBodyStream<S> {
-    /// Writes the replacement of `head`, if there is one, and then reports that `head` is written.
+    /// Writes the replacement for `head`, if there is one, and then reports `head` as written.
     fn poll_replacement(
         &mut self,
         cx: &mut Context<'_>,
@@ -129,7 +127,7 @@ mod tests {
     use super::*;
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-    /// What a client receives of `written` through a pipe of `room` bytes.
+    /// Sends `written` through a pipe of `room` bytes, and returns the text the client receives.
     async fn arrives(written: &'static [u8], room: usize) -> String {
         let (ours, mut theirs) = tokio::io::duplex(room);
         let mut ours = ErrorBodyStream::new(ours);
@@ -141,7 +139,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_bare_refusal_is_explained() {
+    async fn empty_hyper_error_gets_a_json_body() {
         let bare = b"HTTP/1.1 414 URI Too Long\r\nconnection: close\r\ncontent-length: 0\r\n\r\n";
         for room in [7, 4096] {
             let answer = arrives(bare, room).await;
@@ -154,7 +152,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn any_other_answer_passes_as_it_is() {
+    async fn other_responses_are_unchanged() {
         for other in [
             "HTTP/1.1 400 Bad Request\r\ncontent-length: 2\r\n\r\n{}",
             "HTTP/1.1 404 Not Found\r\ncontent-length: 0\r\n\r\n",

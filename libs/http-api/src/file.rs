@@ -1,4 +1,4 @@
-//! `/api/v1/file`: the text of one file.
+//! `/api/v1/file`: returns the contents of a file.
 
 use crate::{CallerContext, error::HttpFault, trace::RequestId};
 use ax_api::{
@@ -17,14 +17,15 @@ use http::header;
 
 pub(super) const PARAMETERS: &[&str] = &["repo", "path", "branch", "raw"];
 
-/// The text as JSON, or with `raw` alone, as it is searched: in UTF-8, with line feeds.
+/// Returns a file as JSON, or as plain text with `raw`. The text is the indexed form: UTF-8 with LF
+/// line endings.
 pub(super) async fn file(
     state: CallerContext,
     Extension(request_id): Extension<RequestId>,
     RawQuery(raw): RawQuery,
 ) -> Result<Response, HttpFault> {
     let params = Params::strict(raw.as_deref(), PARAMETERS)?;
-    let repo = repo_of(params.required("repo")?)?;
+    let repo = parse_repo_name(params.required("repo")?)?;
     let path = params.required("path")?;
     let file = state.root.file(&repo, path, params.text("branch"), &request_id.0).await?;
     if params.switch("raw")? {
@@ -34,15 +35,15 @@ pub(super) async fn file(
     Ok(Json(body_of(&repo, path, file, stale.collect())).into_response())
 }
 
-/// Parses the name of a repository in a parameter.
-pub fn repo_of(name: &str) -> Result<RepoName, Fault> {
+/// Parses a repository name from a request parameter.
+pub fn parse_repo_name(name: &str) -> Result<RepoName, Fault> {
     RepoName::new(name)
         .map_err(|error| Fault::new(Code::BadRequest, error.to_string()).in_field("repo"))
 }
 
 fn raw_text(file: FoundFile) -> Result<Response, HttpFault> {
     if !file.skipped.is_empty() {
-        let message = format!("the file's text is left out: {}", file.skipped);
+        let message = format!("the file's contents are not indexed: {}", file.skipped);
         return Err(Fault::new(Code::UnknownFile, message).in_field("path").into());
     }
     let headers = [
@@ -61,7 +62,7 @@ fn body_of(repo: &RepoName, path: &str, file: FoundFile, stale: Vec<StaleBody>) 
         language: file.language,
         blob: file.blob,
         encoding: file.encoding,
-        num_bytes: file.num_bytes.max(file.text.len() as u64), // zero from older nodes
+        num_bytes: file.num_bytes.max(file.text.len() as u64), // older nodes report zero
         text: has_text.then(|| String::from_utf8_lossy(&file.text).into_owned()),
         skipped: (!has_text).then_some(file.skipped),
         shard: file.answer.map(ShardBody::from),

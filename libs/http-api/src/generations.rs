@@ -1,4 +1,4 @@
-//! `/api/v1/generations`. Whatever changes them is a job.
+//! `/api/v1/generations`: lists generations. Changes to them are submitted as jobs.
 
 use crate::{CallerContext, HttpFault, coordination::require_cluster};
 use ax_api::cluster::{GenerationBody, GenerationsBody};

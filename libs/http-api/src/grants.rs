@@ -1,4 +1,4 @@
-//! `/api/v1/grants`.
+//! `/api/v1/grants`: lists, adds and removes grants.
 
 use crate::{
     CallerContext, HttpFault, PathParams, path_params::path_param, request_body::parse_json_body,
@@ -17,7 +17,7 @@ pub(super) async fn list(call: CallerContext) -> Result<Json<GrantsBody>, HttpFa
     Ok(Json(GrantsBody { grants: all(&call), enforced: call.gate.is_required() }))
 }
 
-/// Those of the configuration, then those of the API.
+/// Returns the grants from the configuration, followed by those added through the API.
 pub(super) fn all(call: &CallerContext) -> Vec<GrantBody> {
     let body = |name: &String, grant: &Grant, declared| GrantBody {
         name: name.clone(),
@@ -50,11 +50,10 @@ pub(super) async fn add(
         if !replace
             && there.as_ref().and_then(|it| it.grant.as_ref()).is_some_and(|it| *it != grant)
         {
-            let fault =
-                Fault::new(Code::AccessConflict, format!("there is a grant `{name}` already"));
+            let fault = Fault::new(Code::AccessConflict, format!("grant `{name}` already exists"));
             return Err(fault
                 .in_field("name")
-                .hint("choose another name, or replace it with --replace"));
+                .hint("choose another name, or use --replace to overwrite it"));
         }
         Ok(Some(NamedGrant {
             name: name.clone(),
@@ -77,9 +76,8 @@ pub(super) async fn remove(
     let remove = |there: Option<NamedGrant>| {
         let Some(grant) = there.as_ref().and_then(|it| it.grant.clone()) else {
             refuse_declared(&call, name)?;
-            return Err(
-                Fault::new(Code::NotFound, "there is no such grant").hint("`ax grants` lists them")
-            );
+            return Err(Fault::new(Code::NotFound, "grant not found")
+                .hint("run `ax grants` to list all grants"));
         };
         *before.lock() = grant;
         Ok(Some(NamedGrant {
@@ -95,8 +93,8 @@ pub(super) async fn remove(
 
 fn refuse_declared(call: &CallerContext, name: &str) -> Result<(), Fault> {
     let declared = || {
-        Fault::new(Code::AccessConflict, format!("the configuration declares `{name}`"))
-            .hint("change it there, or in the chart's values")
+        Fault::new(Code::AccessConflict, format!("grant `{name}` is declared in the configuration"))
+            .hint("change it in the configuration file or in the Helm chart's values")
     };
     if call.gate.declared_grants().contains_key(name) { Err(declared()) } else { Ok(()) }
 }

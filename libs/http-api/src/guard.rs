@@ -1,5 +1,5 @@
-//! The middleware that finds out who has sent a request, counts it against their rate and audits it; and the extractor
-//! that gives a handler the state as that caller may see it.
+//! Middleware that authenticates, rate-limits and audits requests, and the extractor that gives
+//! handlers a state restricted to the caller's permissions.
 
 use crate::{HttpFault, HttpState, RequestId};
 use ax_access::Scope;
@@ -18,26 +18,27 @@ use std::{
 };
 use tracing::Instrument as _;
 
-/// The state of a request of a known caller. Its root finds what the caller may read; that of a bare [`HttpState`] finds
-/// nothing.
+/// The handler state for an authenticated request. Its `root` searches the repositories that the
+/// caller may read, whereas the `root` of a plain [`HttpState`] finds nothing.
 #[derive(Clone)]
 pub struct CallerContext {
     state: HttpState,
+    /// The caller's identity and permissions.
     pub caller: Arc<Caller>,
 }
 
-/// The extension of a request that names another generation than the one that is served.
+/// Request extension that marks a request for a generation other than the one being served.
 #[derive(Clone)]
 pub struct NotServed;
 
-/// The extension with the caller, or with why there is none.
+/// Request extension that holds the caller, or the error that rejected them.
 #[derive(Clone)]
 struct Identified(Result<Arc<Caller>, Fault>);
 
 impl CallerContext {
-    /// The call of the request that has these extensions.
+    /// Builds the context from a request's extensions. Fails if the caller was rejected.
     pub fn of(state: &HttpState, extensions: &Extensions) -> Result<Self, Fault> {
-        let caller = caller_of(extensions)?;
+        let caller = identified_caller(extensions)?;
         Ok(Self {
             state: HttpState {
                 root: state.root.with_visibility(caller.visibility.clone()),
@@ -47,8 +48,9 @@ impl CallerContext {
         })
     }
 
-    /// The same over the repositories that the caller may add and remove, for their records alone.
-    pub async fn of_managed(mut self) -> Result<Self, Fault> {
+    /// Switches to the repositories that the caller may add and remove. Use the result only for
+    /// repository records, not for file contents.
+    pub async fn with_managed_repos(mut self) -> Result<Self, Fault> {
         if let Some(rights) = self.caller.rights.managed().filter(|_| self.gate.is_required()) {
             self.state.root =
                 self.root.with_visibility(self.gate.visibility_for(&self.caller, &rights).await?);
@@ -73,25 +75,26 @@ impl FromRequestParts<HttpState> for CallerContext {
     }
 }
 
-fn caller_of(extensions: &Extensions) -> Result<Arc<Caller>, Fault> {
-    let unasked = || Fault::new(Code::Internal, "nobody has asked who the caller is");
+fn identified_caller(extensions: &Extensions) -> Result<Arc<Caller>, Fault> {
+    let unasked =
+        || Fault::new(Code::Internal, "the authentication middleware did not run for this request");
     extensions.get::<Identified>().ok_or_else(unasked)?.0.clone()
 }
 
-/// Refuses a caller without a scope. Where there is no sign-in, reading needs none.
+/// Rejects callers that lack the required scope. If sign-in is disabled, reads need no scope.
 pub(super) async fn require(
     State((gate, needed)): State<(Arc<Gate>, Scope)>,
     request: Request,
     next: Next,
 ) -> Response {
     let is_open = !gate.is_required() && is_reading(&request);
-    match caller_of(request.extensions()).and_then(|caller| caller.require(needed)) {
+    match identified_caller(request.extensions()).and_then(|caller| caller.require(needed)) {
         Err(fault) if !is_open => HttpFault(fault).into_response(),
         _ => next.run(request).await,
     }
 }
 
-/// Refuses a request that would change something, and has not the token.
+/// Rejects state-changing requests that lack the admin token.
 pub(super) async fn refuse_without_token(
     State(token): State<AdminToken>,
     request: Request,
@@ -103,13 +106,15 @@ pub(super) async fn refuse_without_token(
     }
 }
 
-/// Agents and commands send a `POST`, and only search.
+/// Checks whether a request is read-only. MCP calls and plugin commands use `POST`, but only
+/// search.
 fn is_reading(request: &Request) -> bool {
     let path = request.uri().path();
     request.method().is_safe() || path == "/mcp" || path.starts_with("/api/v1/x/")
 }
 
-/// Identifies the caller. To refuse one is left to the route, since a page sends it to sign in.
+/// Identifies the caller. Rejection is left to the route, because the web UI redirects to sign-in
+/// instead.
 pub(super) async fn identify(gate: Arc<Gate>, mut request: Request, next: Next) -> Response {
     let path = request.uri().path();
     if matches!(path, "/healthz" | "/readyz")
@@ -125,16 +130,17 @@ pub(super) async fn identify(gate: Arc<Gate>, mut request: Request, next: Next) 
     let peer = request.extensions().get::<ConnectInfo<SocketAddr>>().map(|it| it.ip());
     let (caller, mut headers) =
         (gate.authenticate(request.headers(), peer).await, HeaderMap::new());
-    let entry = entry_of(&request, caller.as_ref().ok(), peer);
+    let entry = audit_entry(&request, caller.as_ref().ok(), peer);
     let caller =
         caller.and_then(|it| gate.rates.check(it.bucket(), &mut headers).map(|()| Arc::new(it)));
-    // It may have what was purged since, or another repository under a name.
+    // Only operators may query a generation that is not being served. It may contain purged files,
+    // or an older repository whose name has been reused.
     let is_past = request.extensions().get::<NotServed>().is_some() && gate.is_required();
     let caller = caller
         .and_then(|it| if is_past { it.require(Scope::Operator).map(|()| it) } else { Ok(it) });
     let is_known =
         caller.as_ref().is_ok_and(|it| !matches!(it.credential, Credential::None(Some(_))));
-    // `ax login` asks each second whether its key counts yet.
+    // `ax login` polls `/api/v1/me` every second until its key is active. Do not audit those polls.
     let has_tried = caller.is_ok()
         || bearer_token(request.headers()).is_some() && request.uri().path() != "/api/v1/me"
         || caller.as_ref().is_err_and(|it| it.field != "authorization");
@@ -152,7 +158,7 @@ pub(super) async fn identify(gate: Arc<Gate>, mut request: Request, next: Next) 
         if is_change || audited.is_some() || is_refused && has_tried {
             if is_known && is_change
                 || status < 400
-                || gate.rates.may_log_refusal(peer, action_of(&entry))
+                || gate.rates.may_log_refusal(peer, audit_action(&entry))
             {
                 gate.audit.write(ended(entry, audited.unwrap_or_default(), &response)).await;
             } else {
@@ -164,19 +170,19 @@ pub(super) async fn identify(gate: Arc<Gate>, mut request: Request, next: Next) 
     if !goes_on {
         return answer.await;
     }
-    // A client that hangs up stops neither a change nor its line in the log.
+    // Spawn a task, so that a client disconnect cancels neither the change nor its audit entry.
     tokio::spawn(answer.in_current_span()).await.unwrap_or_else(|_| {
-        HttpFault(Fault::new(Code::Internal, "the change broke off")).into_response()
+        HttpFault(Fault::new(Code::Internal, "the change was aborted unexpectedly")).into_response()
     })
 }
 
-/// Without the method, of which a client can make up any number.
-fn action_of(entry: &AuditEntry) -> &str {
+/// Returns the action without its HTTP method, since a client can invent any number of methods.
+fn audit_action(entry: &AuditEntry) -> &str {
     entry.action.rsplit(' ').next().unwrap_or_default()
 }
 
-fn entry_of(request: &Request, caller: Option<&Caller>, address: Option<IpAddr>) -> AuditEntry {
-    // A path of no route may be anything, such as a secret that was pasted there.
+fn audit_entry(request: &Request, caller: Option<&Caller>, address: Option<IpAddr>) -> AuditEntry {
+    // Do not log a path that matches no route: it may contain anything, such as a pasted secret.
     let path = request.extensions().get::<MatchedPath>().map_or("unknown", MatchedPath::as_str);
     let forwarded = request
         .headers()
@@ -190,7 +196,7 @@ fn entry_of(request: &Request, caller: Option<&Caller>, address: Option<IpAddr>)
         person: caller.map_or("", Caller::person_id).to_owned(),
         credential: format!("{kind} {which}").trim_end().to_owned(),
         action: format!("{} {path}", request.method()),
-        target: caller.map(|_| target_of(path, request.uri().path())).unwrap_or_default(),
+        target: caller.map(|_| audit_target(path, request.uri().path())).unwrap_or_default(),
         address,
         forwarded_for: forwarded.map(|it| it.to_string()).collect::<Vec<_>>().join(", "),
         request_id: request
@@ -202,8 +208,8 @@ fn entry_of(request: &Request, caller: Option<&Caller>, address: Option<IpAddr>)
     }
 }
 
-/// The part of `path` from the first parameter of its route on.
-fn target_of(route: &str, path: &str) -> String {
+/// Returns the part of `path` that starts at the route's first parameter.
+fn audit_target(route: &str, path: &str) -> String {
     let Some(rest) = route.find('{').and_then(|start| path.get(start..)) else {
         return String::new();
     };

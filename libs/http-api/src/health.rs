@@ -1,17 +1,18 @@
-//! `/healthz`, `/readyz`, `/metrics`.
+//! `/healthz`, `/readyz` and `/metrics`: probes and Prometheus metrics.
 
 use crate::{HttpState, error::HttpFault};
 use ax_model::Fault;
 use axum::{extract::State, response::IntoResponse};
 use http::header;
 
-/// The process runs. This checks nothing else, so that no outage elsewhere restarts the process.
+/// Handles the liveness probe. It checks no dependencies, so that an outage elsewhere does not
+/// restart the process.
 pub(super) async fn alive() -> &'static str {
     "ok\n"
 }
 
-/// The node can answer: every shard placed here is loaded or known to be empty, it knows who may read what, and it
-/// does not drain.
+/// Handles the readiness probe. The node is ready if every shard placed on it is loaded or known to
+/// be empty, its permissions are up to date, and it is not draining.
 pub(super) async fn ready(State(state): State<HttpState>) -> Result<&'static str, HttpFault> {
     match why_not_ready(&state) {
         None => Ok("ready\n"),
@@ -19,7 +20,7 @@ pub(super) async fn ready(State(state): State<HttpState>) -> Result<&'static str
     }
 }
 
-/// Metrics of the process.
+/// Returns the metrics of this process.
 pub(super) async fn metrics(State(state): State<HttpState>) -> impl IntoResponse {
     metrics::gauge!("ax_query_ready").set(f64::from(why_not_ready(&state).is_none()));
     let kind = "text/plain; version=0.0.4; charset=utf-8";

@@ -1,12 +1,13 @@
-//! The past of files. The index has only what branches show now; the rest is where the repositories are.
+//! File history. The index holds only the current state of each branch, so history is read from the
+//! git repositories.
 
 use async_trait::async_trait;
 use ax_model::Fault;
 use ax_proto::search::{HistoryRequest, HistoryResponse};
 
-/// Reads earlier texts, logs and blames. Searches never need it.
+/// Reads earlier file versions, commit logs and blame. Searches do not depend on it.
 #[async_trait]
 pub trait History: Send + Sync + 'static {
-    /// Answers one question. `AX-A015` when that is not at hand.
+    /// Handles a history request. Fails with `AX-A015` if that history is not available.
     async fn ask(&self, request: HistoryRequest) -> Result<HistoryResponse, Fault>;
 }

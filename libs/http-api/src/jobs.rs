@@ -1,4 +1,4 @@
-//! `/api/v1/jobs`: what the leading coordinator is asked to do about snapshots, generations and purges.
+//! `/api/v1/jobs`: snapshot, generation and purge jobs, which the leading coordinator runs.
 
 use crate::{
     CallerContext, HttpFault, PathParams, coordination::require_cluster, path_params::path_param,
@@ -32,8 +32,10 @@ pub(super) async fn show(state: CallerContext, path: PathParams) -> Result<Json<
     let id = path_param(&path, "job");
     let found = require_cluster(&state)?.get::<Job>(id).await.map_err(Fault::from)?;
     let unknown = || {
-        Fault::new(Code::NotFound, format!("there is no job `{id}`"))
-            .hint("a job goes an hour after its end, or with the data of coordination")
+        Fault::new(Code::NotFound, format!("job `{id}` not found")).hint(
+            "jobs are deleted one hour after they finish, and are lost if the coordination store \
+             is reset",
+        )
     };
     Ok(Json(found.ok_or_else(unknown)?.value))
 }

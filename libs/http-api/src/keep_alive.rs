@@ -1,9 +1,10 @@
-//! Limits how long a connection may wait for its next request: long while it is idle, and short once a
-//! request has begun.
+//! Limits how long a connection may wait for its next request: a long timeout while it is idle, and
+//! a short one once a request has started.
 //!
-//! The HTTP library has only one timeout for both, which starts when it is ready for a request. With a short
-//! one it would close connections that a load balancer still relies on; with a long one a client could send
-//! its headers byte by byte. So it gets the long timeout, and a timer that ends earlier once bytes have come.
+//! hyper has a single timeout for both cases, which starts when it is ready for a request. A short
+//! value would close connections that a load balancer still relies on, and a long value would let a
+//! client send its headers byte by byte. hyper is therefore given the long timeout, with a custom
+//! timer that fires earlier once bytes have arrived.
 
 use hyper::rt::{Sleep, Timer};
 use parking_lot::Mutex;
@@ -15,25 +16,25 @@ use std::{
 };
 use tokio::sync::Semaphore;
 
-/// How long connections are kept for their next request.
+/// Timeouts for connections that are waiting for their next request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct KeepAlive {
-    /// An idle connection is closed after this.
+    /// How long an idle connection stays open.
     pub idle: Duration,
-    /// All headers must arrive within this time after the first byte of a request.
+    /// Time allowed for all headers to arrive, measured from the first byte of the request.
     pub headers: Duration,
 }
 
 impl Default for KeepAlive {
-    /// Longer than any load balancer keeps its side by default, so that the balancer closes first:
-    /// Envoy's hour is the longest.
+    /// The idle timeout exceeds the defaults of load balancers, so that the load balancer closes
+    /// first. Envoy has the longest default, at one hour.
     fn default() -> Self {
         Self { idle: Duration::from_secs(3660), headers: Duration::from_secs(10) }
     }
 }
 
-/// Slots for connections. While fewer than a quarter are free, idle connections are closed after
-/// [`KeepAlive::headers`], so that forgotten ones never keep new ones out.
+/// Connection slots. While fewer than a quarter are free, idle connections are closed after
+/// [`KeepAlive::headers`], so that abandoned connections cannot lock out new ones.
 #[derive(Clone)]
 pub(super) struct ConnectionSlots {
     pub(super) free: Arc<Semaphore>,
@@ -50,18 +51,18 @@ impl ConnectionSlots {
     }
 }
 
-/// When the first byte of the next request came, if it did. Cheap to clone.
+/// Arrival time of the next request's first byte, if it has arrived. Cheap to clone.
 #[derive(Debug, Clone, Default)]
 pub(super) struct RequestStart(Arc<Mutex<Option<Instant>>>);
 
 impl RequestStart {
-    /// Notes that bytes came.
+    /// Records that bytes have arrived.
     pub(super) fn note(&self) {
         self.0.lock().get_or_insert_with(Instant::now);
     }
 }
 
-/// The timer of one connection.
+/// The request timer for one connection.
 pub(super) struct RequestTimer {
     pub(super) rules: KeepAlive,
     pub(super) slots: ConnectionSlots,
@@ -73,7 +74,7 @@ impl Timer for RequestTimer {
         self.sleep_until(Instant::now() + duration)
     }
 
-    /// The library calls this whenever it begins to wait for a request.
+    /// hyper calls this each time it starts waiting for a request.
     fn sleep_until(&self, until: Instant) -> Pin<Box<dyn Sleep>> {
         *self.request_start.0.lock() = None;
         let since = Instant::now();
@@ -84,14 +85,14 @@ impl Timer for RequestTimer {
     }
 }
 
-/// Ends when the connection has waited too long.
+/// A future that completes when the connection has waited too long.
 struct RequestWait {
     rules: KeepAlive,
     slots: ConnectionSlots,
     request_start: RequestStart,
     since: Instant,
     until: Instant,
-    /// Wakes the connection, also to check whether there are still enough free slots.
+    /// Wakes the connection at the deadline, and periodically to check the number of free slots.
     alarm: Pin<Box<tokio::time::Sleep>>,
 }
 
@@ -135,22 +136,22 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_is_idle_goes_only_when_places_are_short() {
+    async fn idle_connection_closes_early_only_when_slots_are_scarce() {
         let slots = ConnectionSlots::new(8);
         let mut waiting = timer(&slots).sleep_until(Instant::now() + RULES.idle);
         let wait = RULES.headers * 4;
-        assert!(tokio::time::timeout(wait, &mut waiting).await.is_err(), "there is room");
+        assert!(tokio::time::timeout(wait, &mut waiting).await.is_err(), "slots are free");
         let _taken = slots.free.clone().acquire_many_owned(7).await.unwrap();
-        tokio::time::timeout(Duration::from_secs(60), waiting).await.expect("others need it");
+        tokio::time::timeout(Duration::from_secs(60), waiting).await.expect("slots are scarce");
     }
 
     #[tokio::test]
-    async fn each_request_has_its_own_time() {
+    async fn header_timeout_restarts_for_each_request() {
         let timer = timer(&ConnectionSlots::new(8));
         timer.request_start.note();
         let mut second = timer.sleep_until(Instant::now() + RULES.idle);
         assert!(tokio::time::timeout(RULES.headers * 4, &mut second).await.is_err());
         timer.request_start.note();
-        tokio::time::timeout(Duration::from_secs(60), second).await.expect("it has begun");
+        tokio::time::timeout(Duration::from_secs(60), second).await.expect("headers time out");
     }
 }

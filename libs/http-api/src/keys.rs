@@ -1,4 +1,4 @@
-//! `/api/v1/keys`.
+//! `/api/v1/keys`: lists, creates and revokes API keys.
 
 use crate::{
     CallerContext, HttpFault, PathParams, path_params::path_param, request_body::parse_json_body,
@@ -9,7 +9,7 @@ use axum::{Json, extract::Request, response::IntoResponse};
 use serde_json::json;
 
 pub(super) async fn list(call: CallerContext) -> Result<Json<KeysBody>, HttpFault> {
-    Ok(Json(KeysBody { keys: call.gate.keys_of(&call.caller)? }))
+    Ok(Json(KeysBody { keys: call.gate.list_keys(&call.caller)? }))
 }
 
 pub(super) async fn create(

@@ -1,10 +1,14 @@
-//! HTTP: the API under `/api/v1`, health and metrics. `docs/api.md` describes it for users.
+//! The HTTP server of a query node: the API under `/api/v1`, health probes and metrics.
+//! `docs/api.md` is the user reference.
 //!
-//! The search pages use this module, and not the reverse: the node mounts both.
+//! This crate contains the listener, the handlers, and the middleware for authentication, auditing
+//! and tracing. The web UI (`ax-query-node-web`) and the MCP tools (`ax-query-node-mcp`) depend on
+//! it, and the query node passes their routes to `router`. The request and response types are in
+//! `ax-api`.
 
 pub mod admin;
 mod budget_middleware;
-pub mod chunked_body;
+mod chunked_body;
 mod commands;
 mod connections;
 mod coordination;
@@ -47,15 +51,15 @@ pub use keep_alive::KeepAlive;
 pub use serve::{Shutdown, Timeouts, serve};
 
 pub use error::retry_after;
-pub use file::repo_of;
+pub use file::parse_repo_name;
 pub use guard::{CallerContext, NotServed};
-pub use navigate::{options_of, place_question, symbol_question};
+pub use navigate::{parse_navigate_options, parse_position, symbol_question};
 pub use path_params::path_param;
 pub use people::me;
 pub use plugins::list::catalogue_body;
 pub use repos::known_repositories;
 pub use request_body::body_of;
-pub use search::request_of;
+pub use search::parse_search_request;
 pub use trace::RequestId;
 
 use crate::{admin::Admin, history::History, readiness::Readiness, status_report::Status};
@@ -74,55 +78,57 @@ use axum::{
 use std::sync::Arc;
 use tower_http::{catch_panic::CatchPanicLayer, compression::CompressionLayer};
 
-/// Renders this process's metrics in Prometheus' text format.
+/// Renders this process's metrics in the Prometheus text format.
 pub type RenderMetrics = Arc<dyn Fn() -> String + Send + Sync>;
 
-/// The parts of a path.
+/// The parameters extracted from a request's path.
 pub type PathParams = Result<RawPathParams, RawPathParamsRejection>;
 
 /// The state that all handlers share. Cheap to clone.
 #[derive(Clone)]
 pub struct HttpState {
-    /// Searches. It finds something only in a [`CallerContext`].
+    /// Entry point for searches. It returns results only when used through a [`CallerContext`].
     pub root: Root,
-    /// Whether this node should get requests.
+    /// Tracks whether this node is ready for requests.
     pub readiness: Arc<Readiness>,
-    /// For `/api/v1/status`.
+    /// Builds the response of `/api/v1/status`.
     pub status: Arc<Status>,
-    /// Registrations and progress; `None` without coordination.
+    /// Repository registrations and ingest progress. `None` without a coordination store.
     pub cluster: Option<Arc<ClusterView>>,
-    /// The object store, and what was read of its snapshots.
+    /// The object store, and a cached view of its snapshots.
     pub store: Arc<(Store, Snapshots)>,
-    /// Applies changes to the cluster; without it they are refused.
+    /// Applies changes to the cluster. If `None`, changes are rejected.
     pub admin: Option<Arc<dyn Admin>>,
-    /// The past of files; `None` where it is not at hand.
+    /// Source of file history. `None` if history is not available.
     pub history: Option<Arc<dyn History>>,
-    /// Who may do what.
+    /// Authenticates callers and resolves their permissions.
     pub gate: Arc<Gate>,
-    /// For `/metrics`.
+    /// Renders the response of `/metrics`.
     pub render_metrics: RenderMetrics,
 }
 
-/// Every route of a query node: the API, `pages` for people and agents, and `operations`, which the process brings.
+/// Builds the router of a query node from the API, `pages` (the web UI and MCP) and `operations`
+/// (extra routes supplied by the process).
 pub fn router(state: HttpState, pages: Router<HttpState>, operations: Router) -> Router {
     let operations = operations.with_state(());
     let api = operations::all().into_iter().fold(Router::new(), |routes, operation| {
-        let mut handler = needing(operation.handler, &state, operation.scope);
+        let mut handler = require_scope(operation.handler, &state, operation.scope);
         if operation.method != "get" {
             handler = handler.route_layer(from_fn(csrf::refuse_foreign_pages));
         }
         routes.route(operation.path, handler)
     });
     api.route("/api/v1/openapi.json", get(openapi::describe))
-        .route("/debug/queries", needing(get(live_queries::follow), &state, Scope::Admin))
+        .route("/debug/queries", require_scope(get(live_queries::follow), &state, Scope::Admin))
         .route("/healthz", get(health::alive))
         .route("/readyz", get(health::ready))
-        .route("/metrics", needing(get(health::metrics), &state, Scope::Operator))
+        .route("/metrics", require_scope(get(health::metrics), &state, Scope::Operator))
         .merge(pages)
         .merge(operations)
         .fallback(not_found)
         .method_not_allowed_fallback(wrong_method)
-        // Outermost first. Each function copies all layers within it for each request, so there are only two.
+        // Outermost first. Each `from_fn` layer clones all inner layers per request, so use only
+        // two.
         .layer((
             from_fn_with_state(state.gate.is_secure(), trace_and_secure),
             CatchPanicLayer::custom(trace::on_panic),
@@ -146,20 +152,20 @@ async fn identify_and_reserve(
     budget_middleware::reserve_for_body(state.root.response_budget(), reader, response)
 }
 
-/// `/metrics` alone, for anybody.
+/// Builds a router that serves only `/metrics`, without authentication.
 pub fn metrics_router(state: HttpState) -> Router {
     Router::new().route("/metrics", get(health::metrics)).with_state(state)
 }
 
-/// Routes for operators, closed to pages of other sites and to whom has not the token.
+/// Protects operator routes: rejects changes that come from another site or lack the admin token.
 pub fn guarded_routes(routes: Router, token: &AdminToken) -> Router {
     routes
         .layer(from_fn_with_state(token.clone(), guard::refuse_without_token))
         .layer(from_fn(csrf::refuse_foreign_pages))
 }
 
-/// Routes for callers with a scope.
-pub fn needing(
+/// Restricts `routes` to callers that have `scope`.
+pub fn require_scope(
     routes: MethodRouter<HttpState>,
     state: &HttpState,
     scope: Scope,
@@ -167,8 +173,8 @@ pub fn needing(
     routes.route_layer(from_fn_with_state((state.gate.clone(), scope), guard::require))
 }
 
-/// Routes that refuse a `POST` or `DELETE` without the token.
-pub fn needing_token<S: Clone + Send + Sync + 'static>(
+/// Makes `routes` reject `POST` and `DELETE` requests that lack the admin token.
+pub fn require_admin_token<S: Clone + Send + Sync + 'static>(
     routes: MethodRouter<S>,
     token: &AdminToken,
 ) -> MethodRouter<S> {
@@ -176,17 +182,17 @@ pub fn needing_token<S: Clone + Send + Sync + 'static>(
 }
 
 async fn not_found(uri: http::Uri) -> HttpFault {
-    let message = format!("there is no page `{}`", uri.path());
+    let message = format!("no route matches `{}`", uri.path());
     let fault = Fault::new(Code::NotFound, message);
     let hint = if uri.path().starts_with("/api/v1/repos/") {
-        "a repository's name is one part of the path: write `/` as `%2F`"
+        "the repository name must be a single path segment; encode `/` as `%2F`"
     } else {
-        "docs/api.md lists the pages"
+        "see docs/api.md for the available routes"
     };
     HttpFault(fault.hint(hint))
 }
 
 async fn wrong_method(method: http::Method, uri: http::Uri) -> HttpFault {
-    let message = format!("`{}` does not take {method}", uri.path());
+    let message = format!("`{}` does not support the {method} method", uri.path());
     HttpFault(Fault::new(Code::MethodNotAllowed, message))
 }

@@ -12,18 +12,18 @@ use futures::{Stream, StreamExt};
 use std::{convert::Infallible, net::SocketAddr, time::Duration};
 use tokio_stream::wrappers::errors::BroadcastStreamRecvError;
 
-/// Time between two checks that the reader is still an admin.
+/// Interval between checks that the client is still an admin.
 const CHECK_EVERY: Duration = Duration::from_millis(500);
 
-/// Sends queries from now on as events `query`. An event `lost` says how many a slow reader missed.
+/// Streams new queries as `query` events. A `lost` event reports how many a slow client missed.
 pub(super) async fn follow(
     state: CallerContext,
     request: Request,
 ) -> Result<Sse<impl Stream<Item = Result<Event, Infallible>>>, HttpFault> {
     let Some(queries) = state.root.query_log().follow() else {
-        let message = "this node does not let its queries be read";
+        let message = "live query streaming is disabled on this node";
         let fault = Fault::new(Code::NotFound, message).in_field("query_log.live");
-        return Err(fault.hint("set `query_log.live = true` in its configuration").into());
+        return Err(fault.hint("set `query_log.live = true` in the node's configuration").into());
     };
     let events = queries.map(|query| {
         Ok(match query {
@@ -42,7 +42,7 @@ pub(super) async fn follow(
         state.caller.person.clone().filter(|_| state.caller.credential == Credential::Proxy);
     let is_admin = async move || match (&of_proxy, gate.watch()) {
         _ if !gate.is_required() => true,
-        // The groups in its headers are not the person's latest.
+        // The groups in the proxy's headers may be outdated, so use the user's latest record.
         (Some(person), Some(watch)) => {
             let records = watch.read();
             let latest = records.people.get(&person.id).map(|it| &it.value);

@@ -1,4 +1,4 @@
-//! `/api/v1/members`: asks processes to drain.
+//! `/api/v1/members`: drains cluster members.
 
 use crate::{
     CallerContext, HttpFault, PathParams, coordination::require_cluster, path_params::path_param,
@@ -38,7 +38,7 @@ pub(super) async fn drained(
     let unknown = || {
         Fault::new(
             Code::NotFound,
-            format!("no drain of `{id}` has begun or ended in the last minute"),
+            format!("no drain of `{id}` has started or finished in the last minute"),
         )
     };
     Ok(Json(DrainedBody { done: request.ok_or_else(unknown)?.value.done }))

@@ -1,4 +1,5 @@
-//! `/api/v1/openapi.json`: the API in OpenAPI 3.1, made from its operations and the types of their bodies.
+//! `/api/v1/openapi.json`: the OpenAPI 3.1 description, generated from the list of operations and
+//! their body types.
 
 use crate::{
     HttpState, navigate,
@@ -11,48 +12,53 @@ use axum::{Json, extract::State};
 use schemars::{SchemaGenerator, generate::SchemaSettings};
 use serde_json::{Value, json};
 
-/// Name, type and meaning of each parameter.
+/// Name, type and description of each parameter.
 const PARAMETERS: &[(&str, &str, &str)] = &[
-    ("after", "string", "The last name or path of the page before"),
-    ("all", "boolean", "Return every file"),
-    ("blob", "string", "The version of the file, by git's id of its blob"),
-    ("branch", "string", "The version of the file; by default that of the default branch"),
-    ("cache", "boolean", "Use the result cache; on by default"),
-    ("col", "integer", "Column in characters, from 1"),
-    ("connection", "string", "The name of the connection"),
-    ("context", "integer", "Lines before and after each matched line"),
-    ("count", "boolean", "Only count"),
-    ("csv", "boolean", "A table for spreadsheets instead of JSON"),
-    ("explain", "boolean", "Say how the answer came about"),
-    ("grant", "string", "The name of the grant"),
-    ("id", "string", "The name of the repository"),
-    ("job", "string", "The id of the job"),
-    ("key", "string", "The id of the key"),
-    ("kind", "string", "Kinds of definitions, with commas between them"),
-    ("lang", "string", "Only files of this language"),
-    ("limit", "integer", "Most results"),
-    ("line", "integer", "Line, from 1"),
-    ("lines", "integer", "Most matches of one file"),
-    ("max_lines", "integer", "Most matched lines of the whole answer"),
-    ("member", "string", "The id of a member, or the name of its node"),
+    ("after", "string", "Last name or path on the previous page"),
+    ("all", "boolean", "Return all matching files"),
+    ("blob", "string", "Git blob ID that selects the version of the file"),
+    ("branch", "string", "Branch to read the file from; defaults to the default branch"),
+    ("cache", "boolean", "Use the result cache; enabled by default"),
+    ("col", "integer", "Column in characters, starting at 1"),
+    ("connection", "string", "Connection name"),
+    ("context", "integer", "Number of context lines before and after each matching line"),
+    ("count", "boolean", "Return only the number of matches"),
+    ("csv", "boolean", "Return CSV instead of JSON"),
+    ("explain", "boolean", "Include details of how the query was executed"),
+    ("grant", "string", "Grant name"),
+    ("id", "string", "Repository name"),
+    ("job", "string", "Job ID"),
+    ("key", "string", "API key ID"),
+    ("kind", "string", "Comma-separated list of symbol kinds"),
+    ("lang", "string", "Only include files in this language"),
+    ("limit", "integer", "Maximum number of results"),
+    ("line", "integer", "Line number, starting at 1"),
+    ("lines", "integer", "Maximum number of matches per file"),
+    ("max_lines", "integer", "Maximum number of matching lines in the whole response"),
+    ("member", "string", "Member ID or node name"),
     (
         "offset",
         "integer",
-        "Results to pass over, which count towards the maximum of `limit`; in a path, the position of the change",
+        "Number of results to skip, which count towards the maximum value of `limit`. As a path \
+         parameter, the stream position of the change",
     ),
-    ("path", "string", "The path of the file"),
-    ("person", "string", "The id, subject or name of the person"),
-    ("plugin", "string", "The name of the plugin"),
-    ("q", "string", "The query; see docs/query.md"),
-    ("raw", "boolean", "The text alone, in UTF-8 with line feeds"),
-    ("repo", "string", "The whole name of a repository"),
-    ("shard", "integer", "The number of the shard, from 0"),
-    ("snapshot", "string", "The name of the snapshot"),
-    ("symbol", "string", "The name itself, instead of a place"),
-    ("task", "string", "The id of the task"),
-    ("timeout", "string", "Deadline, as in `500ms` or `5s`"),
-    ("words", "string", "Only what has these words in its name, world or description"),
-    ("wait_for", "string", "A version token: answer only from what is at least as new"),
+    ("path", "string", "File path"),
+    ("person", "string", "ID, subject or name of the user"),
+    ("plugin", "string", "Plugin name"),
+    ("q", "string", "Search query; see docs/query.md"),
+    ("raw", "boolean", "Return only the file contents, as UTF-8 with LF line endings"),
+    ("repo", "string", "Full repository name"),
+    ("shard", "integer", "Shard number, starting at 0"),
+    ("snapshot", "string", "Snapshot name"),
+    ("symbol", "string", "Symbol name to look up, as an alternative to a position"),
+    ("task", "string", "Task ID"),
+    ("timeout", "string", "Request timeout, such as `500ms` or `5s`"),
+    (
+        "words",
+        "string",
+        "Only include plugins whose name, world or description contains all of these words",
+    ),
+    ("wait_for", "string", "Version token; the results will be at least as recent as this version"),
 ];
 
 pub(super) async fn describe(State(state): State<HttpState>) -> Json<Value> {
@@ -109,7 +115,7 @@ fn described(operation: &Operation, limits: RequestLimits, schemas: &mut SchemaG
     });
     told["security"] = json!([{"adminToken": []}, {}]);
     told["x-scope"] = operation.scope.name().into();
-    // Each must say that it is JSON, which generated clients do only with a body.
+    // Every POST needs a JSON content type, which generated clients send only if there is a body.
     if operation.method == "post" {
         let inlined = SchemaSettings::default().with(|it| it.inline_subschemas = true);
         let schema = operation.request.map(|body| body(&mut inlined.into_generator()).to_value());
@@ -119,7 +125,7 @@ fn described(operation: &Operation, limits: RequestLimits, schemas: &mut SchemaG
     told
 }
 
-/// The least and the greatest value of a number after the `?`.
+/// Returns the minimum and maximum of a numeric query parameter.
 fn bounds(operation: &Operation, name: &str, limits: RequestLimits) -> Option<(u32, u32)> {
     Some(match (name, operation.id) {
         ("limit", "listRepositories" | "listSkipped") => (1, repos::MAX_PAGE),

@@ -1,4 +1,4 @@
-//! The operations of the API. Both the router and the OpenAPI description are made from this list.
+//! The list of API operations, from which both the router and the OpenAPI description are built.
 
 use crate::{
     HttpState, commands, connections, file, generations, grants, jobs, keys, members, navigate,
@@ -14,25 +14,25 @@ use axum::{
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use std::any::TypeId;
 
-/// Makes the schema of a body.
+/// Generates the schema of a request or response body.
 type Body = fn(&mut SchemaGenerator) -> Schema;
 
-/// A method of a path.
+/// An API operation: one HTTP method on one path.
 pub(super) struct Operation {
     pub(super) method: &'static str,
     pub(super) path: &'static str,
     pub(super) handler: MethodRouter<HttpState>,
     pub(super) id: &'static str,
     pub(super) summary: &'static str,
-    /// Those after the `?`.
+    /// Names of the query parameters.
     pub(super) parameters: &'static [&'static str],
     pub(super) required: &'static [&'static str],
     pub(super) request: Option<Body>,
     pub(super) status: &'static str,
-    /// The media types of an answer. All but JSON are text.
+    /// Media types of the response. All except JSON are described as strings.
     pub(super) media: &'static [&'static str],
     pub(super) response: Body,
-    /// What its caller needs. Without sign-in, only changes need it.
+    /// Scope required of the caller. If sign-in is disabled, only changes require it.
     pub(super) scope: Scope,
 }
 
@@ -85,13 +85,13 @@ fn index_routes() -> Vec<Operation> {
             .media(&["text/event-stream"]),
         route(endpoints::FIND_SYMBOLS, navigate::symbols)
             .needs(Scope::Search)
-            .takes(navigate::OF_SYMBOLS, &["q"]),
+            .takes(navigate::SYMBOLS_PARAMETERS, &["q"]),
         route(endpoints::FIND_DEFINITIONS, navigate::definitions)
             .needs(Scope::Search)
-            .takes(navigate::OF_DEFINITIONS, &["repo", "path", "line", "col"]),
+            .takes(navigate::DEFINITIONS_PARAMETERS, &["repo", "path", "line", "col"]),
         route(endpoints::FIND_REFERENCES, navigate::references)
             .needs(Scope::Search)
-            .takes(navigate::OF_REFERENCES, &[]),
+            .takes(navigate::REFERENCES_PARAMETERS, &[]),
         route(endpoints::GET_FILE, file::file)
             .needs(Scope::Search)
             .takes(file::PARAMETERS, &["repo", "path"])
@@ -125,7 +125,8 @@ fn index_routes() -> Vec<Operation> {
     ]
 }
 
-/// Attaches a handler to an endpoint. Only admins may call it, unless [`Operation::needs`] follows.
+/// Attaches a handler to an endpoint. The required scope is admin, unless [`Operation::needs`]
+/// overrides it.
 fn route<
     Request: JsonSchema + 'static,
     Response: JsonSchema,

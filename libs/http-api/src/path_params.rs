@@ -3,18 +3,18 @@
 use crate::PathParams;
 use ax_model::{Code, Fault, ShardId};
 
-/// The shard in the path.
+/// Parses the `shard` path parameter.
 pub(super) fn path_shard(path: &PathParams) -> Result<ShardId, Fault> {
     let shard = path_number(path, "shard")?;
     u32::try_from(shard).map(ShardId).map_err(|_| not_a_number("shard"))
 }
 
-/// A number in the path.
+/// Parses a numeric path parameter.
 pub(super) fn path_number(path: &PathParams, name: &str) -> Result<u64, Fault> {
     path_param(path, name).parse().map_err(|_| not_a_number(name))
 }
 
-/// A part of the path; empty when it is no text.
+/// Returns a path parameter, or an empty string if it is missing or not valid UTF-8.
 pub fn path_param<'a>(path: &'a PathParams, name: &str) -> &'a str {
     path.iter().flatten().find(|(key, _)| *key == name).map_or("", |(_, value)| value)
 }

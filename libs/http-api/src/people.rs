@@ -1,4 +1,4 @@
-//! `/api/v1/me` and `/api/v1/people`.
+//! `/api/v1/me` and `/api/v1/people`: the current caller, and the users who have signed in.
 
 use crate::{CallerContext, HttpFault, PathParams, grants, path_params::path_param};
 use ax_access::{Rights, Rule, Scope};
@@ -9,6 +9,7 @@ use ax_query_node_auth::{Audited, Credential};
 use axum::{Json, response::IntoResponse};
 use serde_json::json;
 
+/// Returns the caller's identity, scope and grants.
 pub async fn me(call: CallerContext) -> Result<Json<CallerBody>, HttpFault> {
     let caller = &call.caller;
     let body = described(&call, caller.person.as_ref(), &caller.rights).await?;
@@ -21,11 +22,12 @@ pub async fn me(call: CallerContext) -> Result<Json<CallerBody>, HttpFault> {
     }))
 }
 
-/// Ends the session of this request.
+/// Ends the caller's session.
 pub(super) async fn sign_out(call: CallerContext) -> Result<Json<CallerBody>, HttpFault> {
     let (Credential::Login(id) | Credential::Cookie(id)) = &call.caller.credential else {
-        let fault = Fault::new(Code::AccessConflict, "this request has no session to end");
-        return Err(fault.hint("a key ends by `ax keys revoke`").into());
+        let fault =
+            Fault::new(Code::AccessConflict, "this request is not authenticated with a session");
+        return Err(fault.hint("to revoke an API key, run `ax keys revoke`").into());
     };
     call.gate.end_session(&call.caller, id).await?;
     me(call).await
@@ -71,7 +73,7 @@ async fn described(
         scope: rights.scope,
         person: person.map(PersonBody::from),
         grants: grants.filter(|_| call.gate.is_required()).map(|it| it.name).collect(),
-        accounts: person.map(|it| call.gate.accounts_of(&it.id)).unwrap_or_default(),
+        accounts: person.map(|it| call.gate.list_accounts(&it.id)).unwrap_or_default(),
         num_repositories: call.gate.readable(rights).await?.count(),
     })
 }
@@ -92,11 +94,12 @@ fn named(call: &CallerContext, path: &PathParams) -> Result<Person, Fault> {
     })?;
     match found.len() {
         0 | 1 => found.pop().ok_or_else(unknown),
-        num => Err(Fault::new(Code::AccessConflict, format!("{num} people are called so"))
-            .hint("take the id from `ax people`")),
+        num => Err(Fault::new(Code::AccessConflict, format!("{num} users match this name"))
+            .hint("use the ID shown by `ax people`")),
     }
 }
 
 fn unknown() -> Fault {
-    Fault::new(Code::NotFound, "no such person has signed in").hint("`ax people` lists who has")
+    Fault::new(Code::NotFound, "no such user has signed in")
+        .hint("run `ax people` to list the users who have signed in")
 }

@@ -1,5 +1,5 @@
-//! Lists the quarantined changes of all shards. The list is cached briefly, since it costs a request per
-//! shard.
+//! Lists the quarantined changes of all shards. The list is cached briefly, because building it
+//! takes one store request per shard.
 
 use ax_model::{Code, Fault, ShardId};
 use ax_query_node_search::shards::Shards;
@@ -11,37 +11,37 @@ use std::{
 };
 use tokio::sync::Mutex;
 
-/// Shards listed at once.
+/// Number of shards listed concurrently.
 const LISTINGS: usize = 8;
-/// Changes shown per shard; the total counts all.
+/// Maximum number of changes shown per shard. The total still counts all of them.
 const SHOWN_PER_SHARD: usize = 20;
-/// How long a list is cached, and how long listing one shard may take.
+/// How long the list is cached. Also the timeout for listing one shard.
 const GOOD_FOR: Duration = Duration::from_secs(3);
 
-/// How often the changes are counted for the metric.
+/// Interval between updates of the metric.
 const WATCH_EVERY: Duration = Duration::from_secs(60);
 
 /// The quarantined changes of all shards.
 #[derive(Debug, Clone, Default)]
 pub struct QuarantinedChanges {
-    /// The first ones of each shard.
+    /// The first few changes of each shard.
     pub changes: Vec<Quarantined>,
-    /// How many there are, as far as known.
+    /// Total number of quarantined changes in the shards that could be listed.
     pub total: usize,
     /// Shards that could not be listed.
     pub unknown: Vec<u32>,
-    /// Why the last of them could not.
+    /// The error from the last shard that could not be listed.
     pub failure: Option<Fault>,
 }
 
-/// Caches the last list.
+/// A short-lived cache of the list of quarantined changes.
 #[derive(Default)]
 pub struct QuarantineCache {
     last: Mutex<Option<(Instant, QuarantinedChanges)>>,
 }
 
 impl QuarantineCache {
-    /// The cached list, or a new one when that is old.
+    /// Returns the cached list, refreshing it first if it has expired.
     pub async fn list(&self, shards: &Shards) -> QuarantinedChanges {
         let mut last = self.last.lock().await;
         if let Some((at, listed)) = &*last
@@ -55,7 +55,8 @@ impl QuarantineCache {
     }
 }
 
-/// Lists them now and then, so that the metric tells an alert of them while nobody asks for the status.
+/// Lists quarantined changes periodically, so that the metric stays current for alerts even if
+/// nobody requests the status.
 pub async fn watch(shards: Arc<Shards>) {
     loop {
         list_all(&shards).await;
@@ -91,7 +92,10 @@ async fn list_in_time(shards: &Shards, shard: ShardId) -> Result<(Vec<Quarantine
         shards.store_of(shard).map_err(|error| Fault::new(error.code(), error.to_string()))?;
     match tokio::time::timeout(GOOD_FOR, list_one(store)).await {
         Ok(listed) => listed.map_err(|error| Fault::new(error.code(), error.to_string())),
-        Err(_) => Err(Fault::new(Code::StoreUnavailable, format!("no answer within {GOOD_FOR:?}"))),
+        Err(_) => Err(Fault::new(
+            Code::StoreUnavailable,
+            format!("the object store did not respond within {GOOD_FOR:?}"),
+        )),
     }
 }
 
@@ -99,7 +103,7 @@ async fn list_one(store: &ShardStore) -> Result<(Vec<Quarantined>, usize), Store
     let (offsets, total) = store.quarantined_offsets(SHOWN_PER_SHARD).await?;
     let mut changes = Vec::with_capacity(offsets.len());
     for offset in offsets {
-        changes.extend(store.quarantined(offset).await?); // `None` if it was replayed meanwhile
+        changes.extend(store.quarantined(offset).await?); // `None` if it has since been replayed
     }
     Ok((changes, total))
 }

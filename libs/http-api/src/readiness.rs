@@ -1,4 +1,4 @@
-//! Whether this node should get requests.
+//! Tracks whether this node is ready for requests.
 
 use ax_model::{Code, Fault};
 use ax_query_node_search::{peers::Peers, shards::Shards};
@@ -8,10 +8,13 @@ use std::sync::{
 };
 use tokio_util::sync::CancellationToken;
 
-/// Ready as soon as every shard placed here is open, and until the node drains. A damaged shard does not count,
-/// because the same damage would keep every node from serving the other shards. A later placement, or an
-/// outage of coordination or the store, does not change that: the node still answers, and otherwise all
-/// nodes would become unready at once.
+/// The readiness state of a node.
+///
+/// A node is ready from the moment every shard placed on it is open until it starts draining.
+/// Damaged shards are ignored, because the same damage would stop every node from serving the other
+/// shards. Later placement changes and outages of the coordination store or object store do not
+/// affect readiness: the node can still serve queries, and otherwise all nodes would become unready
+/// at once.
 pub struct Readiness {
     shards: Arc<Shards>,
     peers: Arc<Peers>,
@@ -21,7 +24,8 @@ pub struct Readiness {
 }
 
 impl Readiness {
-    /// Not ready yet, and never again once `leaving` is cancelled.
+    /// Creates the state of a node that is not ready yet. Cancelling `leaving` makes the node
+    /// permanently unready.
     pub fn new(shards: Arc<Shards>, peers: Arc<Peers>, leaving: CancellationToken) -> Self {
         Self {
             shards,
@@ -32,15 +36,16 @@ impl Readiness {
         }
     }
 
-    /// Why the node should not get requests; `None` when it is ready.
+    /// Returns the reason why the node is not ready, or `None` if it is ready.
     pub fn why_not(&self) -> Option<Fault> {
         if self.leaving.is_cancelled() {
             return Some(Fault::new(Code::NotReady, "the node is shutting down"));
         }
-        self.why_cold()
+        self.loading_error()
     }
 
-    /// Whether every shard that is placed here has been open. A switch of generations waits for this.
+    /// Checks whether all shards placed on this node have been opened. Switching generations waits
+    /// for this.
     pub fn is_loaded(&self) -> bool {
         if !self.was_loaded.load(Ordering::Acquire) {
             let is_loaded =
@@ -50,8 +55,9 @@ impl Readiness {
         self.was_loaded.load(Ordering::Acquire)
     }
 
-    /// What is not loaded yet; `None` once everything has been.
-    pub fn why_cold(&self) -> Option<Fault> {
+    /// Returns an error while shards are still loading, and `None` once the initial load has
+    /// finished.
+    pub fn loading_error(&self) -> Option<Fault> {
         if self.was_ready.load(Ordering::Acquire) {
             return None;
         }

@@ -1,8 +1,8 @@
-//! `/api/v1/repos`: registered and indexed repositories, and the files that are left out.
+//! `/api/v1/repos`: registered and indexed repositories, and their skipped files.
 
 use crate::{
     CallerContext, HttpState, PathParams, admin::NewRepository, coordination::require_admin,
-    error::HttpFault, file::repo_of, request_body::body_of,
+    error::HttpFault, file::parse_repo_name, request_body::body_of,
 };
 use ax_access::{Globs, Scope};
 use ax_api::{
@@ -31,13 +31,13 @@ pub(super) const PARAMETERS: &[&str] = &["after", "limit"];
 const DEFAULT_PAGE: u32 = 1_000;
 pub(super) const MAX_PAGE: u32 = 10_000;
 
-/// All repositories, by name.
+/// Lists repositories, sorted by name.
 pub(super) async fn list(
     state: CallerContext,
     RawQuery(raw): RawQuery,
 ) -> Result<Response, HttpFault> {
     let params = Params::strict(raw.as_deref(), PARAMETERS)?;
-    let state = state.of_managed().await?;
+    let state = state.with_managed_repos().await?;
     let (repositories, page) =
         known_repositories(&state, params.text("after"), page_limit(&params)?).await?;
     Ok(Json(ListBody {
@@ -49,7 +49,7 @@ pub(super) async fn list(
     .into_response())
 }
 
-/// Repositories that are indexed, and those that are registered but not indexed yet.
+/// Returns a page of repositories, including those that are registered but not indexed yet.
 pub async fn known_repositories(
     state: &HttpState,
     after: &str,
@@ -60,7 +60,8 @@ pub async fn known_repositories(
         .into_iter()
         .map(|repo| (repo.name.clone(), indexed(repo)))
         .collect();
-    // Which repositories are indexed is known only up to the last one of a full page.
+    // If there are more pages, we only know which repositories are indexed up to this page's last
+    // name.
     let end = known.keys().next_back().filter(|_| page.more).cloned();
     if let Some(cluster) = &state.cluster {
         for (name, registration) in cluster.registrations.rows().iter() {
@@ -78,13 +79,13 @@ pub async fn known_repositories(
     Ok((known.into_values().take(limit as usize).collect(), page))
 }
 
-/// One repository.
+/// Returns one repository.
 pub(super) async fn show(
     state: CallerContext,
     path: PathParams,
 ) -> Result<Json<KnownRepository>, HttpFault> {
     let repo = path_repo(path)?;
-    let state = state.of_managed().await?;
+    let state = state.with_managed_repos().await?;
     let mut known = state.root.repository(&repo).await?.map(indexed);
     if let Some(cluster) = &state.cluster
         && state.root.may_read(repo.as_str())
@@ -101,7 +102,7 @@ pub(super) async fn show(
     known.map(Json).ok_or_else(|| ax_query_node_search::root::unknown_repository(&repo).into())
 }
 
-/// Files of a repository whose text is not indexed, with the reasons.
+/// Lists the files of a repository whose contents are not indexed, with the reason for each.
 pub(super) async fn skipped(
     state: CallerContext,
     path: PathParams,
@@ -129,57 +130,62 @@ pub(super) async fn register(
 ) -> Result<Response, HttpFault> {
     let wanted = read_registration(&body_of(request).await?)?;
     let (scope, within) = (state.caller.rights.scope, state.caller.rights.within().to_vec());
-    // Grants go by these, so that who chooses them could read all that ingest can fetch.
+    // Grants match on the name and on `public`, so a caller who could set them could read any
+    // repository that ingest can fetch.
     if state.gate.is_required()
         && scope < Scope::Admin
         && (wanted.name.is_some() || wanted.facts.public == Some(true))
     {
-        let message = "where there are permissions, only an admin names a repository or says that it is public";
-        return Err(Fault::new(Code::OutOfScope, message)
-            .hint("leave out `name` and `public`")
-            .into());
+        let message = "when permissions are enforced, only an admin can set a repository's name \
+                       or make it public";
+        return Err(Fault::new(Code::OutOfScope, message).hint("omit `name` and `public`").into());
     }
-    // Who can have a node's folders indexed can read its secrets.
+    // A caller who could index a node's local directories could read its secrets.
     let is_remote =
         matches!(wanted.source.split_once("://"), Some(("https" | "http" | "ssh" | "git", _)));
     if scope < Scope::Admin && !is_remote {
-        let message = "this key adds only repositories at https://, http://, ssh:// and git://";
+        let message =
+            "only an admin can add a source that is not an https://, http://, ssh:// or git:// URL";
         return Err(Fault::new(Code::OutOfScope, message)
             .in_field("source")
             .hint("write git@host:a/b as ssh://git@host/a/b")
             .into());
     }
     if scope < Scope::Admin && may_lead_elsewhere(&wanted.source) {
-        let message = "only an admin adds a source with `\\`, `?`, `#`, or an encoded dot or slash";
+        let message = "only an admin can add a source that contains `\\`, `?`, `#`, or a \
+                       percent-encoded dot or slash";
         return Err(Fault::new(Code::OutOfScope, message)
             .in_field("source")
-            .hint("take the address that the host shows for cloning")
+            .hint("use the clone URL shown by the code host")
             .into());
     }
     let registration = require_admin(&state)?.register(NewRepository { within, ..wanted }).await?;
     Ok(accepted(&registration))
 }
 
-/// Whether what is fetched may be something else than the name that is made of `source` says.
+/// Checks whether `source` could fetch a different repository from the one its derived name
+/// suggests.
 fn may_lead_elsewhere(source: &str) -> bool {
     let shown = ax_model::without_secrets(source).to_ascii_lowercase();
     source.contains(|it: char| matches!(it, '\\' | '?' | '#') || it.is_control())
         || ["%2e", "%2f", "%5c", "%25"].iter().any(|it| shown.contains(it))
 }
 
-/// Requests the removal of a repository. Its files are found until that is done.
+/// Requests the removal of a repository. Its files remain searchable until the removal completes.
 pub(super) async fn remove(state: CallerContext, path: PathParams) -> Result<Response, HttpFault> {
     let repo = path_repo(path)?;
     let within = state.caller.rights.within();
     if !within.is_empty() && !Globs::new(within)?.is_match(repo.as_str()) {
-        return Err(
-            Fault::new(Code::OutOfScope, "the key's `repositories` do not have this name").into()
-        );
+        return Err(Fault::new(
+            Code::OutOfScope,
+            "this repository does not match the API key's `repositories` patterns",
+        )
+        .into());
     }
     let admin = require_admin(&state)?;
     match admin.remove(&repo).await {
         Err(fault) if fault.code == Code::UnknownRepository => {
-            // The index can have a repository whose registration was lost in a restore.
+            // The index may contain a repository whose registration was lost in a restore.
             let everything = state.root.with_visibility(Visibility::everything());
             let indexed = everything.repository(&repo).await.ok().flatten().ok_or(fault)?;
             Ok(accepted(&admin.remove_unregistered(&repo, indexed.spread).await?))
@@ -198,7 +204,7 @@ fn accepted(registration: &Registration) -> Response {
 
 fn read_registration(body: &[u8]) -> Result<NewRepository, Fault> {
     let body: RegisterBody = serde_json::from_slice(body).map_err(|error| {
-        Fault::new(Code::BadRequest, format!("the body is not a registration: {error}"))
+        Fault::new(Code::BadRequest, format!("invalid repository registration: {error}"))
             .hint(r#"expected {"source": "…", "name": "…", "branches": ["main"]}"#)
     })?;
     if body.source.trim().is_empty() {
@@ -228,17 +234,17 @@ fn page_limit(params: &Params) -> Result<u32, Fault> {
         0 => Ok(DEFAULT_PAGE),
         limit if limit <= MAX_PAGE => Ok(limit),
         limit => {
-            let message = format!("`limit` is {limit}; the most is {MAX_PAGE}");
+            let message = format!("`limit` is {limit}, but the maximum is {MAX_PAGE}");
             Err(Fault::new(Code::QueryBadValue, message).in_field("limit"))
         }
     }
 }
 
 fn path_repo(path: PathParams) -> Result<RepoName, Fault> {
-    let not_utf8 = |_| Fault::new(Code::NotUtf8, "the repository's name is not UTF-8");
+    let not_utf8 = |_| Fault::new(Code::NotUtf8, "the repository name is not valid UTF-8");
     let params = path.map_err(not_utf8)?;
     let id = params.iter().find(|(name, _)| *name == "id").map_or("", |(_, value)| value);
-    repo_of(id)
+    parse_repo_name(id)
 }
 
 fn indexed(repo: Repository) -> KnownRepository {

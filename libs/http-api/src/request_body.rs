@@ -1,4 +1,4 @@
-//! Reads the bodies of requests, within limits on size and time.
+//! Reads request bodies, with size and time limits.
 
 use ax_model::{Code, Fault};
 use axum::{
@@ -7,12 +7,12 @@ use axum::{
 };
 use std::time::Duration;
 
-/// Largest body of a registration: a source and some branch patterns.
+/// Maximum size of a request body. A registration needs only a source and some branch patterns.
 const MAX_BODY_BYTES: usize = 64 << 10;
 /// Maximum time that a client may take to send the body.
 const BODY_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The JSON of a request; `example` is shown to who sends something else.
+/// Reads a request body and parses it as JSON. If it is invalid, the hint shows `example`.
 pub(super) async fn parse_json_body<T: serde::de::DeserializeOwned>(
     request: Request,
     example: &str,
@@ -20,25 +20,25 @@ pub(super) async fn parse_json_body<T: serde::de::DeserializeOwned>(
     json_in(&body_of(request).await?, example)
 }
 
-/// The JSON of a body.
+/// Parses `body` as JSON, ignoring any byte order mark.
 pub(super) fn json_in<T: serde::de::DeserializeOwned>(
     body: &[u8],
     example: &str,
 ) -> Result<T, Fault> {
     serde_json::from_slice(body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body)).map_err(
         |error| {
-            Fault::new(Code::BadRequest, format!("the body cannot be read: {error}"))
+            Fault::new(Code::BadRequest, format!("invalid request body: {error}"))
                 .hint(format!("expected something like {example}"))
         },
     )
 }
 
-/// The body of a request that changes something.
+/// Reads a request body with the default size and time limits.
 pub async fn body_of(request: Request) -> Result<Bytes, Fault> {
     read_body(request.into_body(), MAX_BODY_BYTES, BODY_TIMEOUT).await
 }
 
-/// Reads the whole body. Fails when it is too large, too slow or incomplete.
+/// Reads the whole body. Fails if it is too large, arrives too slowly or is incomplete.
 pub(super) async fn read_body(
     body: Body,
     max_bytes: usize,
@@ -47,11 +47,12 @@ pub(super) async fn read_body(
     match tokio::time::timeout(timeout, axum::body::to_bytes(body, max_bytes)).await {
         Ok(Ok(body)) => Ok(body),
         Ok(Err(error)) => {
-            let message = format!("the body is over {max_bytes} bytes, or broke off: {error}");
+            let message =
+                format!("the request body exceeds {max_bytes} bytes or is incomplete: {error}");
             Err(Fault::new(Code::TooLarge, message))
         }
         Err(_) => {
-            let message = format!("the body did not come within {timeout:?}");
+            let message = format!("the request body was not received within {timeout:?}");
             Err(Fault::new(Code::BadRequest, message))
         }
     }
@@ -64,7 +65,7 @@ mod tests {
     use std::convert::Infallible;
 
     #[tokio::test]
-    async fn a_body_that_does_not_end_is_not_waited_for() {
+    async fn stalled_or_oversized_body_is_rejected() {
         let begun = stream::iter([Ok::<_, Infallible>(Bytes::from_static(b"{"))]);
         let endless = Body::from_stream(begun.chain(stream::pending()));
         let fault =

@@ -1,6 +1,6 @@
-//! `/api/v1/search` and its stream.
+//! `/api/v1/search` and its streaming variant.
 
-use crate::{CallerContext, chunked_body::Pieces, error::HttpFault, trace::RequestId};
+use crate::{CallerContext, chunked_body::ChunkedBody, error::HttpFault, trace::RequestId};
 use ax_api::{error::FaultBody, params::Params, search::SummaryBody};
 use ax_model::Fault;
 use ax_proto::search::{SearchEvent, SearchOptions, SearchRequest, search_event};
@@ -35,19 +35,20 @@ pub(super) const PARAMETERS: &[&str] = &[
     "explain",
 ];
 
-/// The whole answer as JSON.
+/// Runs a search and returns all results in one JSON response.
 pub(super) async fn search(
     state: CallerContext,
     Extension(request_id): Extension<RequestId>,
     RawQuery(raw): RawQuery,
 ) -> Result<impl IntoResponse, HttpFault> {
-    let request = request_of(&Params::strict(raw.as_deref(), PARAMETERS)?, request_id)?;
+    let request = parse_search_request(&Params::strict(raw.as_deref(), PARAMETERS)?, request_id)?;
     let json = encode_response(state.root.search(packed(request)).await?).await?;
-    Ok(([(CONTENT_TYPE, "application/json")], Body::new(Pieces(json))))
+    Ok(([(CONTENT_TYPE, "application/json")], Body::new(ChunkedBody(json))))
 }
 
-/// Sends files as server-sent events, then a summary. All faults are events, too, even those of the request:
-/// a browser's `EventSource` can read a body only with status 200.
+/// Streams matching files as server-sent events, followed by a summary. All errors are sent as
+/// events too, even for invalid requests, because a browser's `EventSource` can only read the body
+/// of a 200 response.
 pub(super) async fn search_stream(
     state: CallerContext,
     Extension(request_id): Extension<RequestId>,
@@ -55,7 +56,7 @@ pub(super) async fn search_stream(
     RawQuery(raw): RawQuery,
 ) -> Sse<impl Stream<Item = Result<Event, Infallible>>> {
     let request = Params::strict(raw.as_deref(), PARAMETERS)
-        .and_then(|params| request_of(&params, request_id));
+        .and_then(|params| parse_search_request(&params, request_id));
     let reader = reader.map(|Extension(reader)| reader).unwrap_or_default();
     let started = match request {
         Ok(request) => state.root.search_stream(packed(request), reader).await,
@@ -68,8 +69,8 @@ pub(super) async fn search_stream(
     Sse::new(events.map(|event| Ok(to_sse(event)))).keep_alive(KeepAlive::default())
 }
 
-/// A search request from its parameters.
-pub fn request_of(params: &Params, id: RequestId) -> Result<SearchRequest, Fault> {
+/// Builds a search request from the query parameters.
+pub fn parse_search_request(params: &Params, id: RequestId) -> Result<SearchRequest, Fault> {
     let options = SearchOptions {
         limit: params.number("limit", 1)?,
         all: params.switch("all")?,
@@ -84,14 +85,14 @@ pub fn request_of(params: &Params, id: RequestId) -> Result<SearchRequest, Fault
         packed_lines: false,
     };
     Ok(SearchRequest {
-        query: params.given("q")?.to_owned(), // the parser refuses an empty one
+        query: params.given("q")?.to_owned(), // the parser rejects an empty query
         options: Some(options),
         wait_for: params.text("wait_for").to_owned(),
         request_id: id.0,
     })
 }
 
-/// JSON is written from packed lines as they are.
+/// Requests packed lines, from which the JSON encoder writes directly.
 fn packed(mut request: SearchRequest) -> SearchRequest {
     request.options.get_or_insert_default().packed_lines = true;
     request
@@ -109,6 +110,6 @@ fn to_sse(event: Result<SearchEvent, Fault>) -> Event {
         Ok(None) => return Event::default().comment("nothing"),
         Err(fault) => Event::default().event("error").json_data(FaultBody::from(&fault)),
     };
-    // It fails only for maps whose keys are not strings, and there are none.
+    // Serialisation fails only for maps with non-string keys, and these bodies have none.
     made.unwrap_or_else(|error| Event::default().event("error").data(error.to_string()))
 }

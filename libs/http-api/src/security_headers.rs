@@ -1,4 +1,4 @@
-//! The headers by which a browser keeps other sites from what it gets here.
+//! Security headers that stop other sites from reading or embedding our responses in a browser.
 
 use axum::response::Response;
 use http::{HeaderName, HeaderValue};
@@ -19,7 +19,8 @@ const fn header(name: &'static str, value: &'static str) -> (HeaderName, HeaderV
     (HeaderName::from_static(name), HeaderValue::from_static(value))
 }
 
-/// Adds those that a response does not have. `is_secure`: people come over TLS.
+/// Adds the security headers that the response does not already have. If `is_secure`, users connect
+/// over TLS, so HSTS is added too.
 pub(super) fn add(is_secure: bool, mut response: Response) -> Response {
     response.headers_mut().reserve(HEADERS.len() + 2);
     for (name, value) in HEADERS.iter().chain(is_secure.then_some(&OF_TLS)) {

@@ -1,5 +1,5 @@
-//! Listens for HTTP/1.1, with bounded headers, a bounded number of connections, a timeout for clients that
-//! read nothing, and a graceful shutdown.
+//! The HTTP/1.1 listener, with limits on header size and connection count, a timeout for clients
+//! that stop reading, and graceful shutdown.
 
 use crate::{
     error_body_stream::ErrorBodyStream,
@@ -29,35 +29,36 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
-/// Connections at once; more wait in the kernel's queue.
+/// Maximum number of open connections. Further connections wait in the kernel's backlog.
 const MAX_CONNECTIONS: usize = 4096;
-/// Bytes of request line and headers. Beyond this, hyper itself answers with 431: see [`ErrorBodyStream`].
+/// Maximum size of the request line and headers. Above this, hyper itself responds with 431; see
+/// [`ErrorBodyStream`].
 const MAX_HEADER_BYTES: usize = 512 << 10;
 
-/// How long clients may take.
+/// Timeouts for client connections.
 #[derive(Debug, Clone, Copy)]
 pub struct Timeouts {
-    /// A client that reads nothing of its answer for this long is cut off.
+    /// How long a client may go without reading any of its response before it is disconnected.
     pub reader: Duration,
-    /// How long connections wait for a request.
+    /// How long a connection may wait for a request.
     pub keep_alive: KeepAlive,
-    /// Requests in flight at shutdown have this long to end.
+    /// How long in-flight requests have to finish at shutdown.
     pub grace: Duration,
 }
 
-/// How a listener is told to end.
+/// The signals that shut down a listener.
 #[derive(Debug, Clone, Default)]
 pub struct Shutdown {
-    /// Once cancelled, each answer closes its connection, so that clients which keep theirs open, as load
-    /// balancers do, move to other nodes.
+    /// Once cancelled, every response closes its connection, so that clients with persistent
+    /// connections, such as load balancers, move to other nodes.
     pub leaving: CancellationToken,
-    /// Once cancelled, no connection is accepted.
+    /// Once cancelled, the listener stops accepting connections.
     pub stop: CancellationToken,
 }
 
-/// Serves until stopped, then lets requests in flight end.
+/// Serves `router` until stopped, then waits for in-flight requests to finish.
 ///
-/// Rejected: `axum::serve`, which bounds neither the time for headers nor the number of connections.
+/// This replaces `axum::serve`, which has neither a header timeout nor a connection limit.
 pub async fn serve(
     listener: TcpListener,
     router: Router,
@@ -88,18 +89,20 @@ pub async fn serve(
                 None => connection.serve(stream).await,
                 Some(certificates) => match certificates.accept(stream).await {
                     Ok(stream) => connection.serve(stream).await,
-                    Err(error) => tracing::debug!(%peer, %error, "no TLS with a client"),
+                    Err(error) => {
+                        tracing::debug!(%peer, %error, "TLS handshake with a client failed")
+                    }
                 },
             }
         });
     }
     drop(listener);
     if tokio::time::timeout(timeouts.grace, graceful.shutdown()).await.is_err() {
-        tracing::warn!("some requests did not end in time and are cut off");
+        tracing::warn!("aborting HTTP requests that did not finish within the grace period");
     }
 }
 
-/// A connection that was accepted.
+/// An accepted connection.
 struct Connection<S> {
     peer: SocketAddr,
     service: S,
@@ -112,21 +115,22 @@ impl<S> Connection<S>
 where
     S: Service<Request<Incoming>, Response = Response<Body>, Error = Infallible, Future: Send>,
 {
-    /// Serves it to its end. Generic over the stream, since a wrapper around both kinds would copy what is written.
+    /// Serves the connection until it closes. Generic over the stream, because a wrapper over both
+    /// TLS and plain streams would copy the written data.
     async fn serve(self, stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static) {
         let Self { peer, service, timer, watcher, cancel } = self;
         let stream = TokioIo::new(ErrorBodyStream::new(stream));
         let connection = watcher.watch(builder(timer).serve_connection(stream, service));
         tokio::select! {
             ended = connection => if let Err(error) = ended {
-                tracing::debug!(%peer, %error, "connection ended");
+                tracing::debug!(%peer, %error, "connection closed with an error");
             },
-            () = cancel.cancelled() => tracing::debug!(%peer, "connection cut off"),
+            () = cancel.cancelled() => tracing::debug!(%peer, "connection aborted"),
         }
     }
 }
 
-/// The service of one connection, whose client is `reader`.
+/// Builds the service for one connection. `reader` represents its client.
 fn service(
     router: Router,
     peer: SocketAddr,
@@ -162,11 +166,11 @@ async fn accept(
     let permit = slots.free.clone().acquire_owned().await.ok()?;
     match listener.accept().await {
         Ok((stream, peer)) => {
-            let _ = stream.set_nodelay(true); // latency only
+            let _ = stream.set_nodelay(true); // a failure only affects latency
             Some((stream, peer, permit))
         }
         Err(error) => {
-            // Out of file descriptors, most likely: a pause lets some connections end.
+            // Most likely out of file descriptors. Pause so that some connections can close.
             tracing::warn!(%error, "cannot accept a connection");
             tokio::time::sleep(Duration::from_millis(100)).await;
             None

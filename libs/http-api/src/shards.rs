@@ -1,4 +1,4 @@
-//! `/api/v1/shards`: rebuilds that an operator requests.
+//! `/api/v1/shards`: shard rebuilds requested by an operator.
 
 use crate::{
     CallerContext, PathParams, admin::RequestedRebuild, coordination::require_admin,
@@ -14,22 +14,23 @@ use axum::{
 use http::StatusCode;
 use serde_json::json;
 
-/// Requests the rebuild of one shard.
+/// Requests a rebuild of one shard.
 pub(super) async fn rebuild_one(
     state: CallerContext,
     path: PathParams,
 ) -> Result<Response, HttpFault> {
     let (shard, shards) = (path_shard(&path)?, state.root.sharding().shards);
     if shard.0 >= shards {
-        let message = format!("there is no shard {shard}; the last one is {}", shards - 1);
+        let message =
+            format!("shard {shard} does not exist; the highest shard number is {}", shards - 1);
         return Err(Fault::new(Code::BadRequest, message).in_field("shard").into());
     }
     let asked = require_admin(&state)?.rebuild(state.root.sharding(), shard).await?;
     Ok(accepted(vec![asked]))
 }
 
-/// Requests the rebuild of every shard. After a failure, the rebuilds requested so far remain, and another
-/// request does not change them.
+/// Requests a rebuild of every shard. If this fails partway, the rebuilds already requested
+/// continue, and a retry does not restart them.
 pub(super) async fn rebuild_all(state: CallerContext) -> Result<Response, HttpFault> {
     let mut asked = Vec::new();
     for shard in state.root.sharding().all() {

@@ -1,4 +1,4 @@
-//! `/api/v1/snapshots`. Whatever changes them is a job.
+//! `/api/v1/snapshots`: lists and describes snapshots. Changes to them are submitted as jobs.
 
 use crate::{CallerContext, HttpFault, PathParams, path_params::path_param};
 use ax_api::snapshots::{SnapshotDetails, SnapshotList};

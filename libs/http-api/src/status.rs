@@ -12,12 +12,12 @@ use ax_query_node_auth::Audited;
 use axum::{Json, response::IntoResponse};
 use serde_json::json;
 
-/// The cluster as this node sees it.
+/// Returns the cluster status as seen from this node.
 pub(super) async fn status(state: CallerContext) -> Json<StatusBody> {
     Json(state.status.report().await)
 }
 
-/// Appends a quarantined change again.
+/// Appends a quarantined change to the stream again.
 pub(super) async fn replay(
     state: CallerContext,
     path: PathParams,

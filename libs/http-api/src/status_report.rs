@@ -1,4 +1,4 @@
-//! Reports the state of the cluster as this node sees it, for `/api/v1/status`.
+//! Builds the response of `/api/v1/status`: the cluster status as seen from this node.
 
 use crate::{
     quarantine::{QuarantineCache, QuarantinedChanges},
@@ -14,51 +14,56 @@ use ax_query_node_search::{cluster_view::ClusterView, peers::Peers, root::Root, 
 use ax_store::Quarantined;
 use std::{sync::Arc, time::Duration};
 
-/// The status has to come while coordination is away, too.
+/// Timeout for looking up the leader. The status must also work during a coordination outage.
 const LEADER_WITHIN: Duration = Duration::from_millis(250);
 
-/// Gathers the status.
+/// The sources from which the status report is built.
 pub struct Status {
-    /// This node's id.
+    /// This node's ID.
     pub node_id: String,
-    /// For the generation.
+    /// The search root, which identifies the generation.
     pub root: Root,
-    /// The shards that it has open.
+    /// The shards that this node has open.
     pub shards: Arc<Shards>,
-    /// Members and placement.
+    /// Query nodes and shard placement.
     pub peers: Arc<Peers>,
-    /// The last known records of coordination.
+    /// The last known coordination state.
     pub cluster: Option<Arc<ClusterView>>,
-    /// Whether this node is ready.
+    /// This node's readiness.
     pub readiness: Arc<Readiness>,
     /// The cached list of quarantined changes.
     pub quarantine: QuarantineCache,
 }
 
-/// The message while coordination does not answer.
+/// Returns the message shown while the coordination store is unavailable.
 fn away_now(fault: Fault) -> String {
-    format!("{fault}: searches go on, what is pushed and registered waits (docs/etcd.md)")
-}
-
-/// The message while the object store does not answer.
-fn store_away(fault: Fault) -> String {
     format!(
-        "{fault}: searches go on with what the query nodes have on their disks, what is pushed waits"
+        "{fault}: searches still work, but pushes and new registrations are delayed (docs/etcd.md)"
     )
 }
 
-/// The message when etcd is full. It does not mention compaction, since the coordinators do that.
+/// Returns the message shown while the object store is unavailable.
+fn store_away(fault: Fault) -> String {
+    format!(
+        "{fault}: searches still work from the query nodes' local disks, but pushes are not \
+         being indexed"
+    )
+}
+
+/// Returns the message shown when etcd is full. It does not suggest compaction, because the
+/// coordinators already do that.
 fn full() -> String {
     let meaning = Code::CoordinationFull.meaning();
     let fault = Fault::new(Code::CoordinationFull, meaning.trim_end_matches('.'));
     format!(
-        "{fault}: searching and indexing go on, new repositories and processes that restart wait. Make room with \
-         `etcdctl defrag --cluster`, then type `etcdctl alarm disarm` (docs/etcd.md)"
+        "{fault}: searching and indexing still work, but new repositories and restarted \
+         processes are blocked. Free up space with `etcdctl defrag --cluster`, then run `etcdctl \
+         alarm disarm` (docs/etcd.md)"
     )
 }
 
 impl Status {
-    /// The current status. It never fails: fields that are not known are empty.
+    /// Returns the current status. This never fails: unknown fields are left empty.
     pub async fn report(&self) -> StatusBody {
         let why_not = self.readiness.why_not();
         let QuarantinedChanges { changes, total, unknown, failure } =

@@ -1,4 +1,4 @@
-//! The middleware that gives every request its id, its span and its metrics.
+//! Middleware that gives each request an ID and a tracing span, and records its metrics.
 
 use crate::error::HttpFault;
 use ax_model::{Code, Fault};
@@ -12,11 +12,11 @@ use http::{HeaderMap, HeaderValue};
 use std::{any::Any, time::Instant};
 use tracing::Instrument;
 
-/// The correlation id of a request.
+/// The correlation ID of a request.
 #[derive(Debug, Clone, Default)]
 pub struct RequestId(pub String);
 
-/// Gives the request an id and a span, and counts it.
+/// Gives the request an ID and a span, and records its metrics.
 pub(super) async fn trace_request(mut request: Request, next: Next) -> Response {
     let started = Instant::now();
     let id = request_id(header(request.headers(), REQUEST_ID).to_owned());
@@ -36,9 +36,9 @@ pub(super) async fn trace_request(mut request: Request, next: Next) -> Response 
     response
 }
 
-/// A panic fails one request, not the node.
+/// Turns a panic into an error response, so that it fails only one request.
 pub(super) fn on_panic(_: Box<dyn Any + Send + 'static>) -> Response {
-    tracing::error!("a request panicked; the panic's own message stands before this line");
+    tracing::error!("a request handler panicked; see the panic message above");
     HttpFault(Fault::new(Code::Internal, Code::Internal.meaning())).into_response()
 }
 
@@ -46,7 +46,7 @@ fn header<'a>(headers: &'a HeaderMap, name: &str) -> &'a str {
     headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default()
 }
 
-/// The route's pattern. A metric's label must have few values, and paths have many.
+/// Returns the route pattern. Raw paths have too many values to use as a metric label.
 fn route_of(request: &Request) -> String {
     let path = request.extensions().get::<MatchedPath>();
     path.map_or_else(|| "unknown".to_owned(), |path| path.as_str().to_owned())

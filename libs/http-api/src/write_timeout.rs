@@ -1,4 +1,4 @@
-//! Ends a connection whose client reads nothing for too long.
+//! Closes a connection when its client stops reading for too long.
 
 use crate::keep_alive::RequestStart;
 use std::{
@@ -13,9 +13,9 @@ use tokio::{
     time::{Instant, Sleep},
 };
 
-/// A stream whose writes fail after the client has read nothing for `timeout`.
+/// A stream whose writes fail once the client has read nothing for `timeout`.
 ///
-/// A slow client is fine: every byte that it reads restarts the timeout.
+/// Slow clients are not affected, because any progress restarts the timeout.
 pub(super) struct WriteTimeout<S> {
     stream: S,
     peer: SocketAddr,
@@ -26,7 +26,7 @@ pub(super) struct WriteTimeout<S> {
 }
 
 impl<S> WriteTimeout<S> {
-    /// Wraps `stream`, which leads to `peer`. Notes in `request_start` when bytes come from there.
+    /// Wraps the connection to `peer`. Records in `request_start` when bytes arrive.
     pub(super) fn new(
         stream: S,
         peer: SocketAddr,
@@ -52,9 +52,9 @@ impl<S> WriteTimeout<S> {
         }
         std::task::ready!(self.timer.as_mut().poll(cx));
         let (peer, timeout) = (self.peer, self.timeout);
-        tracing::warn!(%peer, ?timeout, "cut off a client that took nothing of its answer for so long");
+        tracing::warn!(%peer, ?timeout, "disconnected a client that stopped reading its response");
         metrics::counter!("ax_query_readers_cut_total").increment(1);
-        Poll::Ready(Err(io::Error::new(io::ErrorKind::TimedOut, "the client takes nothing")))
+        Poll::Ready(Err(io::Error::new(io::ErrorKind::TimedOut, "the client stopped reading")))
     }
 }
 
@@ -121,14 +121,14 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_takes_nothing_is_cut_off() {
+    async fn client_that_stops_reading_times_out() {
         let (mut ours, _theirs) = with_timeout(4, Duration::from_millis(50));
         let error = ours.write_all(b"more than fits").await.unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::TimedOut);
     }
 
     #[tokio::test]
-    async fn who_takes_anything_gets_everything() {
+    async fn slow_client_receives_full_response() {
         let (mut ours, mut theirs) = with_timeout(1, Duration::from_secs(60));
         let sent = tokio::spawn(async move { ours.write_all(b"byte by byte").await });
         let mut taken = Vec::new();

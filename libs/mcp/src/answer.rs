@@ -1,27 +1,29 @@
-//! The form of all answers: a first line that tells the whole truth, notes, and as many entries as fit.
+//! The format of all tool responses: a summary line with totals and completeness, then notes, then
+//! as many entries as fit.
 
 use ax_model::{Code, Fault};
 use ax_proto::search::Missing;
 use ax_query_node_search::root::Root;
 use std::fmt::Write as _;
 
-/// Tokenizers take three to four bytes of code for a token.
+/// Tokenizers average three to four bytes of code per token.
 const BYTES_PER_TOKEN: usize = 3;
 const DEFAULT_TOKENS: usize = 4_000;
 const MIN_TOKENS: usize = 300;
-/// Clients refuse answers from 25,000.
+/// Clients reject responses of 25,000 tokens or more.
 const MAX_TOKENS: usize = 20_000;
-/// Room for the words of the first line, but for its totals and its cursor.
+/// Bytes reserved for the first line, excluding its totals and cursor.
 const HEAD_BYTES: usize = 150;
-/// Most entries of a page.
+/// Maximum number of entries per page.
 const MAX_LIMIT: usize = 1_000;
 
-/// One thing that was found.
+/// A single result.
 #[derive(Debug, Default)]
 pub(super) struct Entry {
-    /// Stands once above entries that follow one another, as their repository does.
+    /// Heading printed once above consecutive entries that share it, such as the repository name.
     pub(super) heading: String,
-    /// Its texts, each shorter than the one before. The last tells it from all other entries.
+    /// Renderings of the entry, from longest to shortest. The shortest still identifies it
+    /// uniquely.
     pub(super) forms: Vec<String>,
 }
 
@@ -35,29 +37,29 @@ impl Entry {
     }
 }
 
-/// What a tool found.
+/// The results of a tool call.
 #[derive(Debug, Default)]
 pub(super) struct Answer {
-    /// As in `37 lines in 12 files`.
+    /// Totals for the first line, such as `37 lines in 12 files`.
     pub(super) totals: String,
-    /// What an entry is, as in `files`.
+    /// Plural noun for the entries, such as `files`.
     pub(super) unit: &'static str,
-    /// Entries of earlier pages.
+    /// Number of entries on earlier pages.
     pub(super) before: usize,
     pub(super) entries: Vec<Entry>,
-    /// There are more after these.
+    /// Whether more entries follow these.
     pub(super) more: bool,
-    /// Entries do not show all that they count.
+    /// Whether the entries omit some of the matches that they count.
     pub(super) is_excerpt: bool,
     pub(super) missing: Vec<Missing>,
     pub(super) notes: Vec<String>,
 }
 
-/// Where a page begins: the number of entries before it, and a mark by which the tool knows the place. It counts for one
-/// set of readable repositories.
+/// The start of a page: the number of preceding entries, and a tool-specific marker for the
+/// position. A cursor is valid for only one set of readable repositories.
 #[derive(Debug, Default)]
 pub(super) struct Cursor {
-    /// Names the set.
+    /// Identifies the set of readable repositories.
     prefix: String,
     pub(super) before: usize,
     pub(super) mark: String,
@@ -72,19 +74,19 @@ impl Cursor {
             _ if text.is_empty() => Ok(Self { prefix, ..Self::default() }),
             Ok(_) if of_set != prefix => Err(Fault::new(
                 Code::BadRequest,
-                "the repositories that you may read have changed since this cursor",
+                "the repositories that you can read have changed since this cursor was issued",
             )
-            .hint("begin again without a cursor")),
+            .hint("start again without a cursor")),
             Ok(before) => Ok(Self { prefix, before: before as usize, mark: mark.to_owned() }),
-            Err(_) => Err(Fault::new(Code::BadRequest, "that is no cursor")
-                .hint("take it from the first line of the last answer, or leave it out")),
+            Err(_) => Err(Fault::new(Code::BadRequest, "invalid cursor")
+                .hint("copy the cursor from the first line of the previous response, or omit it")),
         }
     }
 }
 
 impl Answer {
-    /// The text of one page of a ranked list, whose entries are given from its start. The mark of a cursor is a hash of
-    /// those before it, which tells when the list has changed.
+    /// Renders one page of a ranked list. `entries` must start at the top of the list. The cursor's
+    /// marker is a hash of the preceding entries, which detects changes to the list.
     pub(super) fn ranked(mut self, cursor: &Cursor, limit: usize, max_tokens: usize) -> String {
         let mut marks = vec![0];
         for (at, entry) in self.entries.iter().enumerate() {
@@ -94,19 +96,19 @@ impl Answer {
         let mark = |at: usize| format!("{:06x}", marks[at] >> 40);
         let before = cursor.before.min(self.entries.len());
         if !cursor.mark.is_empty() && cursor.mark != mark(before) {
-            let note = "Results or arguments have changed since the last page: \
-                some may be repeated or missed. Begin again without a cursor to be sure.";
+            let note = "Results or arguments have changed since the last page, so some results \
+                        may be repeated or missing. To avoid this, start again without a cursor.";
             self.notes.insert(0, note.to_owned());
         }
         if cursor.before > before {
-            self.notes.push("The cursor is past the end.".to_owned());
+            self.notes.push("The cursor is past the end of the results.".to_owned());
         }
         self.entries.drain(..before);
         Self { before, ..self }.text(cursor, limit, max_tokens, |shown| mark(before + shown))
     }
 
-    /// The first `limit` entries in the longest form in which all fit, else as many as fit in the shortest. `mark`
-    /// makes that of the cursor after so many of them.
+    /// Renders the first `limit` entries in the longest form in which they all fit, or else as many
+    /// as fit in the shortest form. `mark(n)` returns the cursor marker that follows `n` entries.
     pub(super) fn text(
         mut self,
         cursor: &Cursor,
@@ -142,7 +144,7 @@ impl Answer {
         head += if is_all { "; complete=yes" } else { "; complete=no" };
         match shown {
             _ if !more => {}
-            0 => head += "; narrow the search to reach the rest",
+            0 => head += "; narrow the search to see the rest",
             _ => {
                 head +=
                     &format!("; cursor={}{}:{}", cursor.prefix, self.before + shown, mark(shown))
@@ -153,15 +155,12 @@ impl Answer {
 
     fn notes(&self) -> String {
         let missing = self.missing.first().map(|it| {
-            format!(
-                "A part of the index is missing here; ask again later. {}: {}",
-                it.code, it.reason
-            )
+            format!("Part of the index is unavailable; try again later. {}: {}", it.code, it.reason)
         });
         missing.iter().chain(&self.notes).map(|note| format!("\nnote: {note}")).collect()
     }
 
-    /// The entries that fit, and their number.
+    /// Renders the entries that fit in `room` bytes, and returns the text and their count.
     fn body(&self, stage: usize, room: usize) -> (String, usize) {
         let (mut body, mut heading) = (String::new(), "");
         for (shown, entry) in self.entries.iter().enumerate() {
@@ -184,12 +183,12 @@ pub(super) fn max_bytes(max_tokens: usize) -> usize {
     tokens.clamp(MIN_TOKENS, MAX_TOKENS) * BYTES_PER_TOKEN
 }
 
-/// The entries of a page.
+/// Returns the page size: `default` if `wanted` is zero, and at most `MAX_LIMIT`.
 pub(super) fn limit_or(wanted: usize, default: usize) -> usize {
     if wanted == 0 { default } else { wanted.min(MAX_LIMIT) }
 }
 
-/// As in `at least 3 files`.
+/// Formats a count, such as `at least 3 files`.
 pub(super) fn counted(number: u64, noun: &str, is_exact: bool) -> String {
     format!(
         "{}{number} {noun}{}",

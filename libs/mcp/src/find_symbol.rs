@@ -1,4 +1,4 @@
-//! The tool `find_symbol`.
+//! The `find_symbol` tool.
 
 use crate::{
     answer::{Answer, Cursor, Entry, counted, cut, limit_or},
@@ -13,41 +13,43 @@ use ax_query_node_search::root::{NameSearch, NavigateOptions, Root, describe_sta
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-/// Finds where a function, type or other name is defined, with the lines of the definition, or where it is used.
-/// Names are not resolved by types. If none is exactly so, lists names that contain it.
+/// Finds the definitions of a function, type or other symbol, with their line ranges, or the
+/// references to it. Matches by name, without type resolution. If no name matches exactly, lists
+/// symbols whose names contain it.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Arguments {
-    /// As in `parse`; `Config.parse` puts those of `Config` first.
+    /// Symbol name, such as `parse`. `Config.parse` lists definitions in `Config` first.
     name: String,
-    /// List uses instead of definitions; in code, without comments and strings.
+    /// List references instead of definitions, excluding comments and strings.
     #[serde(default)]
     references: bool,
-    /// Default: all repositories.
+    /// Repository to search. Default: all repositories.
     #[serde(default)]
     repo: String,
-    /// Default: the default branch; `*` for all.
+    /// Branch to search, or `*` for all. Default: the default branch.
     #[serde(default)]
     branch: String,
-    /// As in `rust`.
+    /// Language filter, such as `rust`.
     #[serde(default)]
     language: String,
-    /// Definitions or files of a page; default 30.
+    /// Maximum definitions or files per page. Default: 30.
     #[serde(default)]
     limit: usize,
-    /// Size of the answer; default 4000.
+    /// Maximum response size in tokens. Default: 4000.
     #[serde(default)]
     max_tokens: usize,
-    /// From the last answer, to go on.
+    /// Cursor from the previous response, to get the next page.
     #[serde(default)]
     cursor: String,
 }
 
-/// Results are asked for in lots of so many, and sorted within each only, so that later pages continue earlier ones.
+/// Results are fetched in batches of this size and sorted only within each batch, so that later
+/// pages are consistent with earlier ones.
 const COUNTED: usize = 500;
-/// Most uses shown of a file.
+/// Maximum number of references shown per file.
 const USES: u32 = 10;
-/// Most bytes shown of a line.
+/// Maximum number of bytes shown per line.
 const LINE_BYTES: usize = 160;
 
 pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fault> {
@@ -63,7 +65,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fa
         Query::of(Expr::Atom(Atom::Sym { pattern: Pattern::text(name), kinds: Vec::new() }));
     let query =
         Query { case: CaseMode::No, ..named }.and(filters.iter().map(|(_, atom)| atom.clone()));
-    let search = NameSearch::of(&query, root.deadline()).await?; // also refuses an unknown language
+    let search = NameSearch::of(&query, root.deadline()).await?; // also rejects an unknown language
     let wanted =
         (cursor.before + limit).next_multiple_of(COUNTED).min(root.limits().max_limit as usize);
     let options = NavigateOptions { limit: wanted as u32, ..Default::default() };
@@ -72,26 +74,27 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fa
         false => definitions(root, &scope, search, container, &options).await?,
     };
     if args.references && container.is_some() {
-        answer.notes.push(format!("These are uses of any `{name}`: types are not resolved."));
+        answer.notes.push(format!(
+            "Showing references to every symbol named `{name}`, because types are not resolved."
+        ));
     }
     if answer.entries.is_empty() {
         answer.notes.extend(root.about_imports(&query, &version).await.map(|advice| advice.text));
         answer.notes.extend(why_nothing(root, &filters).await);
         answer.notes.push(match args.references {
-            true => "No code has this whole word in this case. \
-                search_code also finds parts, comments and strings."
+            true => "No code contains this exact identifier (case-sensitive). Use search_code to \
+                     also match substrings, comments and strings."
                 .into(),
-            false => {
-                "No name contains it. Definitions are known in languages with a grammar only, \
-                and not if a macro makes them: try search_code."
-                    .into()
-            }
+            false => "No symbol name contains this text. Definitions are indexed only for \
+                      languages with a grammar, and not if a macro generates them; try \
+                      search_code."
+                .into(),
         });
     }
     Ok(answer.ranked(&cursor, limit, args.max_tokens))
 }
 
-/// With the version that was read.
+/// Finds definitions. Also returns the index version that was searched.
 async fn definitions(
     root: &Root,
     scope: &Scope,
@@ -102,7 +105,7 @@ async fn definitions(
     let answer = root.symbols(search.question, &Origin::default(), options).await?;
     let (mut found, mut more, mut notes) = (answer.found, answer.summary.more, Vec::new());
     match found.iter().position(|it| it.class != NameClass::Exact) {
-        Some(0) => notes.push("No name is exactly so; these contain it.".to_owned()),
+        Some(0) => notes.push("No exact match; showing symbols that contain this name.".to_owned()),
         Some(exact) => {
             found.truncate(exact);
             more = false;
@@ -113,7 +116,7 @@ async fn definitions(
     found.chunks_mut(COUNTED).for_each(|lot| lot.sort_by_key(is_elsewhere));
     if let Some(container) = container {
         let num = found.iter().filter(|it| it.container.as_deref() == Some(container)).count();
-        notes.extend((num < found.len()).then(|| format!("In `{container}`: {num} of them.")));
+        notes.extend((num < found.len()).then(|| format!("Definitions in `{container}`: {num}.")));
     }
     let entry = |it: &Symbol| {
         let within = it.container.as_ref().map(|name| format!(" in {name}")).unwrap_or_default();
@@ -134,7 +137,7 @@ async fn definitions(
     Ok((told, answer.summary.version))
 }
 
-/// With the version that was read.
+/// Finds references. Also returns the index version that was searched.
 async fn uses(
     root: &Root,
     scope: &Scope,
@@ -159,7 +162,7 @@ async fn uses(
             let lines: String = lines
                 .map(|it| format!("\n{}: {}", it[0].line, cut(&it[0].text, LINE_BYTES)))
                 .collect();
-            let kind = if file.by_syntax { "" } else { ", as plain text" };
+            let kind = if file.by_syntax { "" } else { ", matched as plain text" };
             format!("{} ({}{kind}){lines}", file.path, counted(file.num_occurrences, "use", true))
         };
         Entry {

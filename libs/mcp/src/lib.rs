@@ -1,6 +1,8 @@
-//! `/mcp`: five tools for agents, by the Model Context Protocol. `docs/agents.md` describes them for users.
+//! The Model Context Protocol (MCP) server, which offers agents five read-only tools. Query nodes
+//! serve it at `/mcp`, and `ax mcp` serves it over stdio. `docs/agents.md` is the user reference.
 //!
-//! Nothing is kept between two requests, so that any node answers any call. Each tool has a file with its arguments.
+//! The server is stateless, so any node can handle any call. Each tool has its own module, which
+//! defines its arguments.
 
 mod answer;
 mod find_symbol;
@@ -13,7 +15,7 @@ mod search_code;
 use async_trait::async_trait;
 use ax_access::Scope;
 use ax_model::{Code, Fault};
-use ax_query_node_http::{CallerContext, HttpState, needing};
+use ax_query_node_http::{CallerContext, HttpState, require_scope};
 use axum::{
     Router,
     routing::{MethodFilter, on_service},
@@ -36,15 +38,17 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::sync::{Arc, LazyLock};
 
-/// Largest request: a query of 64 KiB, escaped.
+/// Maximum request size, which allows for a 64 KiB query after JSON escaping.
 const MAX_BODY_BYTES: usize = 256 << 10;
-/// How long a client may keep the list of tools, which changes with an upgrade only.
+/// How long clients may cache the tool list. It changes only with an upgrade.
 const TOOLS_TTL_MS: u64 = 600_000;
-/// Most bytes of an error, which may quote an argument.
+/// Maximum size of an error message, which may quote an argument.
 const MAX_ERROR_BYTES: usize = 600;
 
-const INSTRUCTIONS: &str = "Searches and reads the code of all indexed repositories. The first line of each answer has \
-    the totals, and says whether that is all. If it names a cursor, repeat the call with it for the rest.";
+const INSTRUCTIONS: &str = "Searches and reads the code in all indexed repositories. The first \
+                            line of each response gives the totals and shows whether the results \
+                            are complete. If it includes a cursor, repeat the call with that \
+                            cursor to get the next page.";
 
 static TOOLS: LazyLock<[Tool; 5]> = LazyLock::new(|| {
     [
@@ -56,10 +60,11 @@ static TOOLS: LazyLock<[Tool; 5]> = LazyLock::new(|| {
     ]
 });
 
-/// Runs the tools: a node itself, or a client that asks one.
+/// Executes tool calls, either on this node or by forwarding them to a node.
 #[async_trait]
 pub trait Tools: Send + Sync + 'static {
-    /// The text for the agent: an answer, or what is wrong. Over HTTP, `of_request` says who has asked.
+    /// Calls a tool, and returns the result or error text for the agent. Over HTTP, `of_request`
+    /// holds the request extensions that identify the caller.
     async fn call(
         &self,
         name: &str,
@@ -68,12 +73,15 @@ pub trait Tools: Send + Sync + 'static {
     ) -> Result<String, String>;
 }
 
-/// The protocol's server, for any transport.
+/// The MCP server, independent of the transport.
 #[derive(Clone)]
 pub struct Server(pub Arc<dyn Tools>);
 
-/// The route. A node does not know the names of its load balancers, so that any `Host` is taken. What keeps the pages
-/// of other sites out, also by a name that they point here, is that browsers send `Origin` with each `POST`.
+/// Builds the `/mcp` route.
+///
+/// Any `Host` is accepted, because a node does not know the hostnames of its load balancers.
+/// Cross-site requests and DNS rebinding are blocked by checking `Origin` against `origins`
+/// instead, since browsers send that header with every `POST`.
 pub fn routes(state: HttpState, origins: &[String]) -> Router<HttpState> {
     let config = StreamableHttpServerConfig::default()
         .disable_allowed_hosts()
@@ -86,7 +94,7 @@ pub fn routes(state: HttpState, origins: &[String]) -> Router<HttpState> {
         (Server(Arc::new(state.clone())), Arc::new(NeverSessionManager::default()));
     let service = StreamableHttpService::new(move || Ok(server.clone()), sessions, config);
     let methods = MethodFilter::GET.or(MethodFilter::POST).or(MethodFilter::DELETE);
-    Router::new().route("/mcp", needing(on_service(methods, service), &state, Scope::Search))
+    Router::new().route("/mcp", require_scope(on_service(methods, service), &state, Scope::Search))
 }
 
 impl ServerHandler for Server {
@@ -112,10 +120,10 @@ impl ServerHandler for Server {
         context: RequestContext<RoleServer>,
     ) -> Result<CallToolResponse, ErrorData> {
         if TOOLS.iter().all(|tool| tool.name != request.name) {
-            return Err(ErrorData::invalid_params("there is no such tool", None));
+            return Err(ErrorData::invalid_params("unknown tool", None));
         }
         let mut arguments = request.arguments.unwrap_or_default();
-        arguments.retain(|_, value| !value.is_null()); // some clients name what they leave out
+        arguments.retain(|_, value| !value.is_null()); // some clients send null if omitted
         let of_request =
             context.extensions.get::<Parts>().map(|it| it.extensions.clone()).unwrap_or_default();
         let call = context.ct.run_until_cancelled(self.0.call(
@@ -145,7 +153,7 @@ impl Tools for HttpState {
             "find_symbol" => find_symbol::run(state, read(arguments)?).await,
             "list_files" => list_files::run(state, read(arguments)?).await,
             "list_repos" => list_repos::run(state, read(arguments)?).await,
-            _ => Err(Fault::new(Code::NotFound, "there is no such tool")),
+            _ => Err(Fault::new(Code::NotFound, "unknown tool")),
         };
         answer.map_err(|fault| told(&fault))
     }
@@ -163,8 +171,8 @@ fn told(fault: &Fault) -> String {
     )
 }
 
-/// The documentation of the arguments' type describes the tool. Schemas are flat, since some models follow no
-/// references.
+/// Builds a tool definition, using the doc comment of `T` as its description. Subschemas are
+/// inlined, because some models do not follow `$ref`.
 fn tool<T: JsonSchema>(name: &'static str) -> Tool {
     let settings = SchemaSettings::draft2020_12().with(|it| it.inline_subschemas = true);
     let schema = settings.into_generator().into_root_schema_for::<T>();

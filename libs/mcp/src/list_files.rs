@@ -1,4 +1,4 @@
-//! The tool `list_files`.
+//! The `list_files` tool.
 
 use crate::{
     answer::{Answer, Cursor, Entry, counted, limit_or},
@@ -11,35 +11,36 @@ use ax_query_node_search::root::describe_stale;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-/// Lists the files and folders in a folder, or with `glob` the matching files at any depth below it.
+/// Lists the files and subdirectories of a directory. With `glob`, lists matching files at any
+/// depth below it.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Arguments {
-    /// The repository.
+    /// Repository name.
     repo: String,
-    /// The folder; default: the root.
+    /// Directory to list. Default: the repository root.
     #[serde(default)]
     path: String,
-    /// As in `*.rs` or `src/**/test_*`; `**` for all.
+    /// Glob pattern, such as `*.rs` or `src/**/test_*`. Use `**` for all files.
     #[serde(default)]
     glob: String,
-    /// Default: the default branch.
+    /// Branch to list. Default: the default branch.
     #[serde(default)]
     branch: String,
-    /// Paths of a page; default 200.
+    /// Maximum paths per page. Default: 200.
     #[serde(default)]
     limit: usize,
-    /// Size of the answer; default 4000.
+    /// Maximum response size in tokens. Default: 4000.
     #[serde(default)]
     max_tokens: usize,
-    /// From the last answer, to go on.
+    /// Cursor from the previous response, to get the next page.
     #[serde(default)]
     cursor: String,
 }
 
 pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fault> {
     let scope = Scope::of_one(state, &args.repo, &args.branch).await?;
-    scope.filters(&args.glob, "")?; // refuses one over the limits
+    scope.filters(&args.glob, "")?; // rejects a glob that is too long
     let (Scope { repo, branch }, cursor) = (scope, Cursor::read(&args.cursor, &state.root)?);
     let (before, after) = (cursor.before, cursor.mark.clone());
     let folder = format!("{}/", from_root(&args.path)).trim_start_matches('/').to_owned();
@@ -59,8 +60,14 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fa
     };
     if paths.is_empty() && before == 0 && !summary.partial {
         answer.notes.push(match state.root.paths(all).await?.found.is_empty() {
-            true => "There is no such folder. Leave `path` out for the root; read_file reads a file.".into(),
-            false => "The folder is there, but no path matches `glob`. `*` stops at slashes, `**` does not.".into(),
+            true => {
+                "There is no such directory. Omit `path` to list the root, or use read_file to \
+                 read a file."
+                    .into()
+            }
+            false => "The directory exists, but no path matches `glob`. Use `**` to match across \
+                      slashes; `*` does not."
+                .into(),
         });
     }
     Ok(answer.text(&cursor, limit_or(args.limit, 200), args.max_tokens, |shown| {

@@ -1,4 +1,4 @@
-//! The tool `list_repos`.
+//! The `list_repos` tool.
 
 use crate::answer::{Answer, Cursor, Entry, counted, limit_or};
 use ax_model::Fault;
@@ -8,20 +8,20 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
-/// Lists the repositories, with their indexed branches and commits.
+/// Lists repositories, with their indexed branches and commits.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Arguments {
-    /// A part of the name.
+    /// Only list repositories whose name contains this text.
     #[serde(default)]
     query: String,
-    /// Repositories of a page; default 100.
+    /// Maximum repositories per page. Default: 100.
     #[serde(default)]
     limit: usize,
-    /// Size of the answer; default 4000.
+    /// Maximum response size in tokens. Default: 4000.
     #[serde(default)]
     max_tokens: usize,
-    /// From the last answer, to go on.
+    /// Cursor from the previous response, to get the next page.
     #[serde(default)]
     cursor: String,
 }
@@ -51,7 +51,11 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fa
         ..Answer::default()
     };
     if all.is_empty() && num_all > 0 {
-        answer.notes.push("No name has `query` in it; it is no pattern.".to_owned());
+        answer.notes.push(
+            "No repository name contains `query`, which is matched as plain text, not as a \
+             pattern."
+                .to_owned(),
+        );
     }
     let (names, entries): (Vec<_>, Vec<_>) =
         all.into_iter().filter(|(name, _)| *name > cursor.mark).unzip();
@@ -63,7 +67,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fa
     ))
 }
 
-/// With all branches, with the default one, and as its name alone.
+/// Renders a repository in three forms: with all branches, with the default branch, and name only.
 fn entry(repo: &Repository) -> Entry {
     let (default, others): (Vec<_>, Vec<_>) =
         repo.branches.iter().partition(|it| it.name == repo.default_branch);

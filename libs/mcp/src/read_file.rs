@@ -1,4 +1,4 @@
-//! The tool `read_file`.
+//! The `read_file` tool.
 
 use crate::{
     answer::{Answer, Cursor, Entry, counted, max_bytes},
@@ -6,32 +6,32 @@ use crate::{
 };
 use ax_model::{Code, Fault};
 use ax_proto::search::PathQuestion;
-use ax_query_node_http::{HttpState, repo_of};
+use ax_query_node_http::{HttpState, parse_repo_name};
 use ax_query_node_search::root::Root;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-/// Reads a file, or some of its lines, with their numbers.
+/// Reads a file or a range of its lines, with line numbers.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Arguments {
-    /// The repository.
+    /// Repository name.
     repo: String,
-    /// From the root of the repository.
+    /// File path, relative to the repository root.
     path: String,
-    /// Default: the default branch.
+    /// Branch to read from. Default: the default branch.
     #[serde(default)]
     branch: String,
-    /// From 1.
+    /// First line to read, starting at 1.
     #[serde(default)]
     start_line: usize,
-    /// The last line to read.
+    /// Last line to read, inclusive.
     #[serde(default)]
     end_line: usize,
-    /// Size of the answer; default 4000.
+    /// Maximum response size in tokens. Default: 4000.
     #[serde(default)]
     max_tokens: usize,
-    /// From the last answer, to go on.
+    /// Cursor from the previous response, to get the next page.
     #[serde(default)]
     cursor: String,
 }
@@ -42,7 +42,8 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fa
         Cursor::read(&args.cursor, &state.root)?,
     );
     let path = from_root(&args.path);
-    let file = match state.root.file(&repo_of(&scope.repo)?, &path, &scope.branch, "").await {
+    let file = match state.root.file(&parse_repo_name(&scope.repo)?, &path, &scope.branch, "").await
+    {
         Err(fault) if fault.code == Code::UnknownFile => {
             return Err(fault.hint(near(&state.root, scope, &path).await));
         }
@@ -50,7 +51,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fa
     };
     if !file.skipped.is_empty() {
         let message = format!(
-            "the file has {} bytes, and its text is left out: {}",
+            "the contents of this file ({} bytes) are not indexed: {}",
             file.num_bytes, file.skipped
         );
         return Err(Fault::new(Code::UnknownFile, message));
@@ -60,12 +61,12 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fa
     let (total, before) =
         (text.lines().count(), cursor.before.max(args.start_line.saturating_sub(1)));
     let end = if args.end_line == 0 { total } else { args.end_line.min(total) };
-    let most = max_bytes(args.max_tokens); // no line is shorter than a byte
+    let most = max_bytes(args.max_tokens); // each line takes at least one byte
     let lines = (1..).zip(text.lines()).take(end).skip(before).take(most);
     let entries: Vec<_> =
         lines.map(|(number, line)| Entry::plain(format!("{number}: {line}"))).collect();
     let notes = [
-        (entries.is_empty() && total > 0, "No line is between start_line and end_line."),
+        (entries.is_empty() && total > 0, "There are no lines between start_line and end_line."),
         (
             !cursor.mark.is_empty() && cursor.mark != mark,
             "The file has changed since the last page.",
@@ -73,7 +74,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fa
     ];
     let branch = if scope.branch.is_empty() { file.branches.first() } else { Some(&scope.branch) };
     let on = branch.map(|branch| format!(" on {branch}")).unwrap_or_default();
-    let asked = if end < total { format!(", asked for up to {end}") } else { String::new() };
+    let asked = if end < total { format!(", requested up to line {end}") } else { String::new() };
     let stale =
         ax_query_node_search::root::describe_stale(&state.root.stale_sources_of(&scope.repo));
     let answer = Answer {
@@ -93,12 +94,12 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fa
     Ok(answer.text(&cursor, usize::MAX, args.max_tokens, |_| mark.to_owned()))
 }
 
-/// Files of a like name.
+/// Returns a hint that suggests files with a similar name.
 async fn near(root: &Root, Scope { repo, branch }: Scope, path: &str) -> String {
     let letters = path.rsplit('/').next().unwrap_or_default().to_owned();
     let found =
         root.paths(PathQuestion { repo, branch, letters, limit: 3, ..Default::default() }).await;
     let near: String =
         found.iter().flat_map(|it| &it.found).map(|it| format!("{}? ", it.path)).collect();
-    format!("{near}list_files shows what a folder has")
+    format!("{near}use list_files to see the contents of a directory")
 }

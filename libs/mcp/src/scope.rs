@@ -1,4 +1,5 @@
-//! Where a tool looks, and why nothing is there: agents take a silent empty answer for "does not exist".
+//! Resolves the repository and branch that a tool searches, and explains empty results. Without an
+//! explanation, agents assume that the code does not exist.
 
 use ax_model::{Code, Fault, RepoName};
 use ax_proto::search::{Repository, SearchOptions};
@@ -6,22 +7,22 @@ use ax_query::{Atom, Expr, Matcher, Query};
 use ax_query_node_http::HttpState;
 use ax_query_node_search::root::Root;
 
-/// Names that a message lists.
+/// Maximum number of names listed in a message.
 const NAMED: usize = 5;
-/// Files without text that are looked through.
+/// Maximum number of skipped files examined per repository.
 const MOST_SKIPPED: u32 = 5_000;
 
-/// A repository or all, and a branch.
+/// The repositories and branches that a tool searches.
 #[derive(Debug)]
 pub(super) struct Scope {
-    /// Its whole name; empty for all.
+    /// Full repository name, or empty for all repositories.
     pub(super) repo: String,
-    /// Empty for the default one, `*` for all.
+    /// Branch name. Empty means the default branch, and `*` means all branches.
     pub(super) branch: String,
 }
 
 impl Scope {
-    /// Fails if the index does not have them, with what it has.
+    /// Resolves a repository and branch. If either is not indexed, the error suggests alternatives.
     pub(super) async fn of(state: &HttpState, repo: &str, branch: &str) -> Result<Self, Fault> {
         let branch = branch.trim().trim_start_matches("refs/heads/").trim_start_matches("origin/");
         let branch = if branch == "HEAD" { "" } else { branch }.to_owned();
@@ -34,24 +35,28 @@ impl Scope {
             return Ok(Self { repo: repo.name, branch });
         }
         let message = match repo.branches_left_out.contains(&branch) {
-            true => format!("the branch `{branch}` of {} is there, but not indexed", repo.name),
+            true => format!("branch `{branch}` of {} exists, but is not indexed", repo.name),
             false => {
                 format!("{} has no branch `{branch}`; tags and commits are not indexed", repo.name)
             }
         };
-        Err(Fault::new(Code::UnknownFile, message).hint(format!("indexed: {}", indexed.join(", "))))
+        Err(Fault::new(Code::UnknownFile, message)
+            .hint(format!("indexed branches: {}", indexed.join(", "))))
     }
 
-    /// The same for a tool that needs one repository and one branch.
+    /// Resolves the scope for a tool that needs exactly one repository and one branch.
     pub(super) async fn of_one(state: &HttpState, repo: &str, branch: &str) -> Result<Self, Fault> {
         if repo.trim().is_empty() || branch.trim() == "*" {
-            return Err(Fault::new(Code::BadRequest, "name one repository and at most one branch")
-                .hint("list_repos has their names"));
+            return Err(Fault::new(
+                Code::BadRequest,
+                "this tool requires a single repository and a single branch",
+            )
+            .hint("use list_repos to see the repository and branch names"));
         }
         Self::of(state, repo, branch).await
     }
 
-    /// The conditions for this, a path and a language, each with the name of its argument.
+    /// Returns the filters for this scope, `path` and `language`, each with its argument name.
     pub(super) fn filters(
         &self,
         path: &str,
@@ -74,7 +79,8 @@ impl Scope {
         given.map(|(name, _, atom)| Ok((name, atom.ok_or_else(|| too_long(name))?))).collect()
     }
 
-    /// The heading of results: the repository, with their branches where all are searched.
+    /// Returns the heading for a result: the repository, plus the result's branches if all branches
+    /// are searched.
     pub(super) fn heading(&self, repo: &str, branches: &[String]) -> String {
         match self.branch == "*" && !branches.is_empty() {
             true => format!("{repo} ({})", branches.join(", ")),
@@ -83,7 +89,8 @@ impl Scope {
     }
 }
 
-/// Names the first filter that leaves no file, or else the files among those left whose text is not indexed.
+/// Explains an empty result. Reports the first filter that excludes every file, or else the
+/// selected files whose contents are not indexed.
 pub(super) async fn why_nothing(root: &Root, filters: &[(&'static str, Atom)]) -> Option<String> {
     let files = async |filters: &[(&str, Atom)]| {
         let all = Expr::all(filters.iter().map(|(_, atom)| Expr::Atom(atom.clone())));
@@ -99,11 +106,12 @@ pub(super) async fn why_nothing(root: &Root, filters: &[(&'static str, Atom)]) -
     for (at, (name, _)) in filters.iter().enumerate() {
         if files(&filters[..=at]).await?.is_empty() {
             return Some(format!(
-                "No file matches `{name}`, so nothing was searched. list_repos and list_files show what is there."
+                "No file matches `{name}`, so nothing was searched. Use list_repos and \
+                 list_files to see what is indexed."
             ));
         }
     }
-    // What was left out as too large is among the largest.
+    // Any files that were skipped for being too large will be among the largest.
     let largest = files(filters).await?;
     let mut repos: Vec<&str> = largest.iter().map(|file| file.repo.as_str()).collect();
     repos.dedup();
@@ -120,18 +128,21 @@ pub(super) async fn why_nothing(root: &Root, filters: &[(&'static str, Atom)]) -
     }
     let named: Vec<String> = named.into_iter().take(NAMED).collect();
     (!named.is_empty()).then(|| {
-        format!("Some files are not searched, since their text is left out: {}", named.join(", "))
+        format!(
+            "Some files were not searched because their contents are not indexed: {}",
+            named.join(", ")
+        )
     })
 }
 
-/// A path as the index has it.
+/// Normalises a path to the form used in the index.
 pub(super) fn from_root(path: &str) -> String {
     let parts: Vec<&str> =
         path.trim().split(['/', '\\']).filter(|part| !matches!(*part, "" | ".")).collect();
     parts.join("/")
 }
 
-/// The repository of that name or address, or the only one whose name ends so.
+/// Finds a repository by its name, its URL or a unique suffix of its name.
 async fn repository(state: &HttpState, name: &str) -> Result<Repository, Fault> {
     if let Ok(name) = RepoName::new(name)
         && let Some(found) = state.root.repository(&name).await?
@@ -160,6 +171,6 @@ async fn repository(state: &HttpState, name: &str) -> Result<Repository, Fault> 
         near.extend(all.iter().filter(|it| it.name.to_lowercase().contains(last)));
     }
     let near: String = near.iter().take(NAMED).map(|it| format!("{}? ", it.name)).collect();
-    Err(Fault::new(Code::UnknownRepository, format!("there is no repository `{name}`"))
-        .hint(format!("{near}list_repos has all names")))
+    Err(Fault::new(Code::UnknownRepository, format!("repository `{name}` not found"))
+        .hint(format!("{near}use list_repos to see all repository names")))
 }

@@ -1,4 +1,4 @@
-//! The tool `search_code`.
+//! The `search_code` tool.
 
 use crate::{
     answer::{Answer, Cursor, Entry, counted, limit_or},
@@ -12,43 +12,43 @@ use ax_query_node_search::{excerpt, query_parsing, root::Root};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-/// Searches the text of all repositories. Lists the best files first, with their best lines.
-/// When only one file matches, lists all of its matches.
+/// Searches file contents in all repositories. Lists the most relevant files first, with their best
+/// matching lines. If only one file matches, lists all of its matches.
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Arguments {
-    /// What to find.
+    /// Text, regex, keywords or query to search for, depending on `mode`.
     query: String,
-    /// `literal` (default): exactly this text. `regex`: a regular expression, without look-around.
-    /// `keyword`: files ranked by any of the words; for a description of a task.
-    /// `query`: the query language, as in `a b -file:test`; for queries that an answer proposes.
+    /// `literal` (default): exact text. `regex`: a regular expression, without look-around.
+    /// `keyword`: ranks files that contain any of the words; use it for task descriptions. `query`:
+    /// the query language, such as `a b -file:test`; use it for queries that a response suggests.
     #[serde(default)]
     mode: Mode,
-    /// Default: all repositories.
+    /// Repository to search. Default: all repositories.
     #[serde(default)]
     repo: String,
-    /// Default: the default branch; `*` for all.
+    /// Branch to search, or `*` for all. Default: the default branch.
     #[serde(default)]
     branch: String,
-    /// As in `rust`.
+    /// Language filter, such as `rust`.
     #[serde(default)]
     language: String,
-    /// A file, a folder, or a glob such as `src/**/*.rs`.
+    /// Path filter: a file, a directory, or a glob such as `src/**/*.rs`.
     #[serde(default)]
     path: String,
-    /// Default: false.
+    /// Match case. Default: false.
     #[serde(default)]
     case_sensitive: bool,
-    /// Lines around each match, 0 to 10.
+    /// Number of context lines around each match, from 0 to 10.
     #[serde(default)]
     context_lines: u32,
-    /// Files of a page; default 20.
+    /// Maximum files per page. Default: 20.
     #[serde(default)]
     limit: usize,
-    /// Size of the answer; default 4000.
+    /// Maximum response size in tokens. Default: 4000.
     #[serde(default)]
     max_tokens: usize,
-    /// From the last answer, to go on.
+    /// Cursor from the previous response, to get the next page.
     #[serde(default)]
     cursor: String,
 }
@@ -63,17 +63,17 @@ enum Mode {
     Query,
 }
 
-/// Matched lines shown of each of many files.
+/// Number of matching lines shown per file when there are many matches.
 const FEW_LINES: usize = 3;
-/// So many matched lines are shown whichever files they are in.
+/// If there are at most this many matching lines in total, all of them are shown.
 const ALL_LINES: u32 = 60;
-/// Most bytes shown of a line.
+/// Maximum number of bytes shown per line.
 const LINE_BYTES: usize = 160;
-/// Time to count all matches, in milliseconds.
+/// Timeout for counting all matches, in milliseconds.
 const COUNT_MS: u32 = 1_000;
-/// As many as the ranking weighs.
+/// Maximum number of keywords, equal to the number of terms that ranking scores.
 const MOST_KEYWORDS: usize = 16;
-/// Words of a description that tell no file from another.
+/// Stop words, which are too common to distinguish between files.
 const FILLERS: &str = "the and for that this with from when \
     not are was but its into has have does should where how what which";
 
@@ -81,11 +81,12 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fa
     let (root, cursor, limit) =
         (&state.root, Cursor::read(&args.cursor, &state.root)?, limit_or(args.limit, 20));
     let query = query_of(root, &args).await?;
-    let is_own = args.mode == Mode::Query && args.branch.is_empty(); // a query means the same everywhere
+    let is_own = args.mode == Mode::Query && args.branch.is_empty(); // the query picks branches
     let scope = Scope::of(state, &args.repo, if is_own { "*" } else { &args.branch }).await?;
     let filters = scope.filters(&args.path, &args.language)?;
     let query = query.and(filters.iter().map(|(_, atom)| atom.clone()));
-    // Places and other readings come from the text as it was typed, so that is sent where it means the same.
+    // File locations and alternative interpretations are derived from the query as typed, so send
+    // the original text whenever it is equivalent.
     let typed = filters.iter().fold(args.query.clone(), |text, (_, atom)| format!("{text} {atom}"));
     let is_typed = args.mode == Mode::Query
         && query_parsing::parse(&typed, root.deadline())
@@ -126,9 +127,11 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fa
     let num = if are_few { usize::MAX } else { FEW_LINES };
     answer.is_excerpt = files.iter().any(|file| file.num_matched_lines > num as u64);
     if answer.is_excerpt {
-        answer
-            .notes
-            .push("For all lines of one file, add its repo, and its path after a `/`.".to_owned());
+        answer.notes.push(
+            "To see all matches in one file, set `repo`, and set `path` to the file's path with \
+             a leading `/`."
+                .to_owned(),
+        );
     }
     answer.entries.extend(files.iter().map(|file| entry(&scope, file, num, context_lines.into())));
     let groups = summary
@@ -151,20 +154,20 @@ async fn query_of(root: &Root, args: &Arguments) -> Result<Query, Fault> {
         Mode::Query => {
             let mut query =
                 Query::clone(&*query_parsing::parse(&args.query, root.deadline()).await?);
-            query.shape.count = None; // pages have their own
+            query.shape.count = None; // pagination sets its own limit
             query.case = if args.case_sensitive { CaseMode::Yes } else { query.case };
             return Ok(query);
         }
     };
-    let expr =
-        expr.ok_or_else(|| Fault::new(Code::QuerySyntax, "`query` has nothing to look for"))?;
+    let expr = expr
+        .ok_or_else(|| Fault::new(Code::QuerySyntax, "`query` contains nothing to search for"))?;
     Ok(Query {
         case: if args.case_sensitive { CaseMode::Yes } else { CaseMode::No },
         ..Query::of(expr)
     })
 }
 
-/// The first words that say something, or else the first words.
+/// Returns the first significant words of `text`, or its first words if none is significant.
 fn keywords(text: &str) -> Vec<&str> {
     let words =
         || text.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|it| !it.is_empty());
@@ -175,7 +178,8 @@ fn keywords(text: &str) -> Vec<&str> {
     if telling.is_empty() { words().take(MOST_KEYWORDS).collect() } else { telling }
 }
 
-/// A search ends when it has the best files; the others are counted here. Nearly every file has one of many keywords.
+/// Formats the totals. A search stops once it has the best files, so a second search counts the
+/// rest. Keyword mode skips the count, because nearly every file contains one of the keywords.
 async fn totals(root: &Root, query: &str, found: &Summary, mode: Mode) -> String {
     let mut all = None;
     if found.more && mode != Mode::Keyword {
@@ -186,7 +190,7 @@ async fn totals(root: &Root, query: &str, found: &Summary, mode: Mode) -> String
     let all = all.as_ref().filter(|all| all.num_files >= found.num_files).unwrap_or(found);
     let is_all = !all.more && !all.partial;
     if all.num_lines == 0 && all.num_files > 0 {
-        return counted(all.num_files, "file", is_all); // by their paths or by filters
+        return counted(all.num_files, "file", is_all); // matched only by path or by filters
     }
     format!(
         "{} in {}",
@@ -195,7 +199,7 @@ async fn totals(root: &Root, query: &str, found: &Summary, mode: Mode) -> String
     )
 }
 
-/// With context, without, with fewer lines, and as its path alone.
+/// Renders a file in several forms: with context, without context, with fewer lines, and path only.
 fn entry(scope: &Scope, file: &FileMatch, num: usize, context: u64) -> Entry {
     let form = |(num, context)| {
         let mut runs = excerpt::best_runs(file, num, context);
@@ -222,7 +226,7 @@ fn list_lines(answer: &mut Answer, scope: &Scope, file: &FileMatch) {
     answer.unit = "rows";
 }
 
-/// As grep has it.
+/// Formats a line like grep: `:` follows the number of a match, and `-` that of a context line.
 fn printed(line: &Line) -> String {
     let sign = if line.ranges.is_empty() { '-' } else { ':' };
     format!("{}{sign} {}", line.number, excerpt::shortened(line, LINE_BYTES).text.trim_end())

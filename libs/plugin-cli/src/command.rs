@@ -1,4 +1,4 @@
-//! `ax x`.
+//! `ax x`: runs a command plugin on the server.
 
 use ax_cli::ServerArgs;
 use ax_client::{ApiError, Client};
@@ -7,18 +7,18 @@ use ax_terminal::out::{line, visible};
 use clap::Args;
 use std::{process::ExitCode, time::Duration};
 
-/// Longer than any policy lets a command wait and run.
+/// Request timeout. It exceeds the time that any policy allows a command to queue and run.
 const MAX_SILENCE: Duration = Duration::from_secs(620);
 
 /// Arguments of `ax x`.
 #[derive(Debug, Args)]
 pub struct CommandArgs {
-    /// JSON instead of text.
+    /// Print JSON instead of text.
     #[arg(long)]
     json: bool,
     #[command(flatten)]
     server: ServerArgs,
-    /// The plugin, then its arguments. Options of `ax` stand before it.
+    /// The plugin's name, followed by its arguments. Put options for `ax` before the name.
     #[arg(required = true, trailing_var_arg = true, value_name = "NAME")]
     words: Vec<String>,
 }

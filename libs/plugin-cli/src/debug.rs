@@ -1,8 +1,8 @@
-//! `ax plugin debug`: replays a fixture, or the calls that a server has made of a plugin on trial.
+//! `ax plugin debug`: replays fixtures, or the calls that a server recorded during `ax plugin dev`.
 
 use crate::{
+    file_error,
     fixture::{self, Fixture},
-    of_file,
     project::{Loaded, ProjectArgs},
 };
 use ax_client::{ApiError, Client};
@@ -16,14 +16,15 @@ use clap::Args;
 use serde_json::{Value, json};
 use std::{path::PathBuf, process::ExitCode};
 
-/// Characters that are shown of one text.
+/// Maximum number of characters to print for each string.
 const SHOWN: usize = 300;
 
 #[derive(Debug, Args)]
 pub(super) struct DebugArgs {
-    /// Fixtures or recorded calls; by default tests/*.json.
+    /// Fixtures or recorded calls to replay (default: tests/*.json).
     calls: Vec<PathBuf>,
-    /// Fetch the last calls of `ax plugin dev` from the server into target/calls, and replay those.
+    /// Download the calls that the server recently recorded during `ax plugin dev` to target/calls,
+    /// and replay them.
     #[arg(long, conflicts_with = "calls")]
     live: bool,
     /// Wait for Enter after each step.
@@ -64,10 +65,13 @@ async fn fetch(plugin: &Loaded, args: &DebugArgs, server: &str) -> Result<Vec<Pa
     let mut paths = Vec::new();
     for (place, call) in answer.calls.iter().enumerate() {
         let path = args.project.folder.join(format!("target/calls/{:02}.json", place + 1));
-        serde_json::from_value::<Fixture>(call.clone()).map_err(of_file(&path))?.write(&path)?;
+        serde_json::from_value::<Fixture>(call.clone()).map_err(file_error(&path))?.write(&path)?;
         paths.push(path);
     }
-    eprintln!("{} calls are in target/calls. Copy one to tests, and it is a fixture.", paths.len());
+    eprintln!(
+        "Saved {} to target/calls. To use a call as a fixture, copy it to tests/.",
+        ax_common::plural(paths.len(), "call")
+    );
     Ok(paths)
 }
 
@@ -76,7 +80,7 @@ fn print(fixture: &Fixture, run: &Run, waits: bool) {
         shorten(&mut value);
         format!("{title} {value:#}").lines().map(visible).for_each(line);
         if waits {
-            let _ = std::io::stdin().read_line(&mut String::new()); // without a terminal it goes on
+            let _ = std::io::stdin().read_line(&mut String::new()); // on failure, continue without pausing
         }
     };
     show("input".to_owned(), json!(fixture.input));
@@ -89,7 +93,7 @@ fn print(fixture: &Fixture, run: &Run, waits: bool) {
                 show(format!("at fuel {fuel}: log"), argument.clone())
             }
             (None, answer) => {
-                show(format!("at fuel {fuel}: {call} {argument} gave"), answer.clone())
+                show(format!("at fuel {fuel}: {call} {argument} returned"), answer.clone())
             }
         }
     }

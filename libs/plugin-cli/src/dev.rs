@@ -1,4 +1,4 @@
-//! `ax plugin dev`.
+//! `ax plugin dev`: rebuilds a plugin on every save and loads it into a running server.
 
 use crate::{
     project::{ProjectArgs, note_if_long},
@@ -16,19 +16,19 @@ use std::{
 };
 use tokio::signal::unix::{SignalKind, signal};
 
-/// Time between two looks at the sources.
+/// Interval between checks for changed source files.
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 
 #[derive(Debug, Args)]
 pub(super) struct DevArgs {
-    /// A setting; may be repeated.
+    /// Override a plugin setting. Can be repeated.
     #[arg(long = "set", value_name = "KEY=VALUE", value_parser = setting)]
     settings: Vec<(String, String)>,
     #[command(flatten)]
     project: ProjectArgs,
 }
 
-/// Runs until it is interrupted, and takes the plugin out of the server then.
+/// Runs until interrupted, then unloads the plugin from the server.
 pub(super) async fn run(args: DevArgs, server: &str) -> Result<(), ApiError> {
     let (api, mut tried) = (patient(server)?, None);
     api.call(LIST_PLUGINS, []).send().await?;
@@ -37,7 +37,7 @@ pub(super) async fn run(args: DevArgs, server: &str) -> Result<(), ApiError> {
         (listen(SignalKind::interrupt())?, listen(SignalKind::terminate())?);
     let mut hangup = listen(SignalKind::hangup())?;
     line(format!(
-        "Watching {}. Ctrl-C takes the plugin out of the server.",
+        "Watching {}. Press Ctrl-C to stop and unload the plugin from the server.",
         args.project.folder.display()
     ));
     tokio::select! {
@@ -52,7 +52,7 @@ pub(super) async fn run(args: DevArgs, server: &str) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// A restart of the server, or `ax plugin remove`, may have ended it before.
+/// Ends the trial, unless a server restart or `ax plugin remove` has already ended it.
 async fn end_trial(api: &Client, name: &str) -> Result<(), ApiError> {
     match api.call(END_TRIAL, [name]).send().await {
         Err(error) if !error.is(Code::UnknownPlugin) => Err(error),
@@ -60,21 +60,19 @@ async fn end_trial(api: &Client, name: &str) -> Result<(), ApiError> {
     }
 }
 
-/// Saves during a build lead to one more build, however many they are.
+/// Rebuilds whenever the sources change. Any number of saves during a build trigger one more build.
 async fn watch(args: &DevArgs, api: &Client, tried: &mut Option<String>) {
     let (mut built, mut live) = (String::new(), None);
     loop {
         let sources = args.project.sources();
         if sources == built {
-            live = None; // After a later save, even the same package is sent again: the server may have restarted.
+            live = None; // Resend on the next save even if the package is unchanged: the server may have restarted.
         } else {
             built = sources;
             match swap(args, api, live.take(), tried).await {
                 Ok(package) => live = Some(package),
                 Err(error) => {
-                    eprintln!(
-                        "ax: {error}\nThe server keeps what it had. The next save tries again."
-                    );
+                    eprintln!("ax: {error}\nThe server is unchanged. Save again to retry.");
                 }
             }
         }
@@ -82,11 +80,12 @@ async fn watch(args: &DevArgs, api: &Client, tried: &mut Option<String>) {
     }
 }
 
-/// Builds the plugin, swaps it in and returns its encoded package. `tried` is the name of the trial, which changes with
-/// the plugin's name.
+/// Builds the plugin, swaps it in and returns its encoded package. `tried` holds the name of the
+/// trial, which changes if the plugin is renamed.
 ///
-/// A build may already contain a save that happened while it ran. The next build then equals the `live` package, and
-/// swapping it in would only drop the calls that the server has recorded.
+/// A build may already include a save that happened while it ran. The next build is then identical
+/// to the `live` package, and is not swapped in, because that would only discard the calls that the
+/// server has recorded.
 async fn swap(
     args: &DevArgs,
     api: &Client,
@@ -102,7 +101,7 @@ async fn swap(
     let (building, name) = (began.elapsed(), package.manifest.name.clone());
     note_if_long(&package);
     let config: BTreeMap<_, _> = args.settings.iter().cloned().collect();
-    tried.get_or_insert_with(|| name.clone()); // a signal may come before the answer
+    tried.get_or_insert_with(|| name.clone()); // a signal may arrive before the response
     api.call(TRY_PLUGIN, [&name]).send_body(&NewTrial { package: text.clone(), config }).await?;
     line(format!(
         "{} is live: built in {building:.1?}, swapped in {} ms",

@@ -1,6 +1,7 @@
-//! A call as a JSON file: what goes in, what the host answers, and what has to come out. A recorded call is one, too.
+//! Test fixtures. A fixture is a JSON file that describes one call: the input, the host's responses
+//! and the expected output. Recorded calls use the same format.
 
-use crate::{of_file, project::Loaded, read_text, write};
+use crate::{file_error, project::Loaded, read_text, write};
 use ax_model::Fault;
 use ax_plugins::{
     interface::{Input, Output},
@@ -18,17 +19,17 @@ use std::{
 #[serde(deny_unknown_fields)]
 pub(super) struct Fixture {
     pub input: Input,
-    /// Over the manifest's.
+    /// Settings that override the defaults in the manifest.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     config: BTreeMap<String, String>,
-    /// Answers to searches and requests.
+    /// Canned responses to the plugin's searches and HTTP requests.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     host: Vec<Step>,
     #[serde(default)]
     pub expected: Option<Output>,
 }
 
-/// The files that are named, or else those of `tests` in the plugin's folder.
+/// Returns `named`, or the JSON files in the plugin's `tests` directory if `named` is empty.
 pub(super) fn paths(named: &[PathBuf], folder: &Path) -> Result<Vec<PathBuf>, Fault> {
     if !named.is_empty() {
         return Ok(named.to_vec());
@@ -40,18 +41,19 @@ pub(super) fn paths(named: &[PathBuf], folder: &Path) -> Result<Vec<PathBuf>, Fa
         .collect();
     files.sort();
     if files.is_empty() {
-        return Err(of_file(&tests)("there is no fixture").hint("docs/plugins/README.md shows one"));
+        return Err(file_error(&tests)("no fixtures found")
+            .hint("see docs/plugins/README.md for an example"));
     }
     Ok(files)
 }
 
 impl Fixture {
     pub fn read(path: &Path, plugin: &Loaded) -> Result<Self, Fault> {
-        let fixture: Self = serde_json::from_str(&read_text(path)?).map_err(of_file(path))?;
+        let fixture: Self = serde_json::from_str(&read_text(path)?).map_err(file_error(path))?;
         let (theirs, ours) = (fixture.input.world(), plugin.manifest.world);
         if theirs != ours {
-            return Err(of_file(path)(format!(
-                "its input is of the world `{}`, not `{}`",
+            return Err(file_error(path)(format!(
+                "the input is for the `{}` world, but the plugin's world is `{}`",
                 theirs.name(),
                 ours.name()
             )));
@@ -60,10 +62,11 @@ impl Fixture {
     }
 
     pub fn write(&self, path: &Path) -> Result<(), Fault> {
-        write(path, serde_json::to_string_pretty(self).map_err(of_file(path))? + "\n")
+        write(path, serde_json::to_string_pretty(self).map_err(file_error(path))? + "\n")
     }
 
-    /// Calls the plugin with all that it asks for. The fixture answers in the place of the world outside.
+    /// Calls the plugin with every capability that it requests. Searches and HTTP requests are
+    /// served from the fixture.
     pub fn call(&self, plugin: &Loaded, input: &Input, is_profiled: bool) -> Run {
         let manifest = plugin.manifest.clone();
         let config = manifest.config.into_iter().chain(self.config.clone()).collect();
@@ -72,21 +75,20 @@ impl Fixture {
         let mut steps = self.host.clone();
         let outside = Box::new(move |call, argument: &Value, _| {
             let found = steps.iter().position(|it| it.call == call && it.argument == *argument);
-            let step = steps.remove(
-                found
-                    .ok_or_else(|| format!("the fixture's `host` has no {call} for {argument}"))?,
-            );
+            let step = steps.remove(found.ok_or_else(|| {
+                format!("the fixture's `host` list has no {call} entry for {argument}")
+            })?);
             step.error.map_or(Ok(step.answer), Err)
         });
         plugin.program.call(input, Call { grants, outside, is_recorded: true, is_profiled })
     }
 
-    /// Why a call is not as expected, if it is not.
+    /// Describes how a run differs from the expected result. Returns `None` if it matches.
     pub fn problem(&self, run: &Run) -> Option<String> {
         match (&run.output, &self.expected) {
             (Err(failure), _) => Some(failure.to_string()),
             (Ok(_), None) => Some(
-                "nothing is expected yet; `ax plugin test --update` takes the output for that"
+                "the fixture has no expected output; run `ax plugin test --update` to record it"
                     .to_owned(),
             ),
             (Ok(output), Some(expected)) => {
@@ -96,7 +98,7 @@ impl Fixture {
     }
 }
 
-/// The first place at which two values differ.
+/// Describes the first difference between two JSON values.
 fn difference(at: &str, expected: &Value, got: &Value) -> Option<String> {
     match (expected, got) {
         _ if expected == got => None,
@@ -107,7 +109,7 @@ fn difference(at: &str, expected: &Value, got: &Value) -> Option<String> {
             .len())
             .find_map(|place| difference(&format!("{at}[{place}]"), &expected[place], &got[place])),
         _ => Some(format!(
-            "expected{at} is {:.400}, and the output {:.400}",
+            "expected{at} is {:.400}, but the output is {:.400}",
             expected.to_string(),
             got.to_string()
         )),

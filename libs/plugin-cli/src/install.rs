@@ -1,4 +1,5 @@
-//! The commands that change the catalogue. Each waits until every process has the change.
+//! Commands that change the plugin catalogue. By default, all except `yank` and `review` wait until
+//! every process has applied the change.
 
 use crate::{list, publish, setting};
 use ax_client::{ApiError, Client};
@@ -16,48 +17,48 @@ use std::{
 };
 
 const LOOK_EVERY: Duration = Duration::from_millis(250);
-/// It says who it waits for after this, and again each time that it has waited twice as long.
+/// Delay before listing the processes that are still pending. The delay doubles after each message.
 const SAY_AFTER: Duration = Duration::from_secs(4);
-/// More than the default policy gives a compilation.
+/// How long to wait in total. This exceeds the default policy's compilation timeout.
 const GIVE_UP_AFTER: Duration = Duration::from_secs(660);
 
 #[derive(Debug, Args)]
 pub(super) struct NameArgs {
-    /// The plugin.
+    /// Name of the plugin.
     name: String,
-    /// Do not wait until every process has the change.
+    /// Do not wait for every process to apply the change.
     #[arg(long)]
     no_wait: bool,
 }
 
 #[derive(Debug, Args)]
 pub(super) struct InstallArgs {
-    /// The plugin, as NAME, NAME@VERSION or oci://HOST/NAME:VERSION.
+    /// The plugin to install, as NAME, NAME@VERSION or oci://HOST/NAME:VERSION.
     plugin: String,
-    /// The capabilities that it gets, of log, config, search and http; or `none`.
+    /// Comma-separated capabilities to grant (log, config, search, http), or `none`.
     #[arg(long, value_name = "LIST", value_parser = grants)]
     grant: Option<BTreeSet<Capability>>,
-    /// A setting; may be repeated.
+    /// Override a plugin setting. Can be repeated.
     #[arg(long = "set", value_name = "KEY=VALUE", value_parser = setting)]
     settings: Vec<(String, String)>,
-    /// Do not wait until every process has the change.
+    /// Do not wait for every process to apply the change.
     #[arg(long)]
     no_wait: bool,
 }
 
 #[derive(Debug, Args)]
 pub(super) struct YankArgs {
-    /// The release.
+    /// The release to yank.
     #[arg(value_name = "NAME@VERSION", value_parser = release)]
     release: (String, String),
-    /// Let it be installed again.
+    /// Undo the yank, so that the release can be installed again.
     #[arg(long)]
     undo: bool,
 }
 
 #[derive(Debug, Args)]
 pub(super) struct ReviewArgs {
-    /// The release.
+    /// The release to review.
     #[arg(value_name = "NAME@VERSION", value_parser = release)]
     release: (String, String),
     /// `approved`, `rejected` or `unreviewed`. A rejected release stops running.
@@ -101,15 +102,15 @@ impl NameArgs {
     pub async fn change(&self, change: Change, server: &str, json: bool) -> Result<(), ApiError> {
         let (api, name) = (Client::new(server)?, self.name.trim().to_lowercase());
         if name.is_empty() {
-            let fault = Fault::new(Code::BadRequest, "the name of the plugin is empty");
-            return Err(fault.hint("`ax plugin search` lists the names").into());
+            let fault = Fault::new(Code::BadRequest, "the plugin name is empty");
+            return Err(fault.hint("run `ax plugin search` to list the available plugins").into());
         }
 
-        // What `ax plugin dev` has left when it was killed.
+        // Clean up any trial left behind by an `ax plugin dev` that was killed.
         let was_on_trial =
             change == (Change::Remove {}) && api.call(END_TRIAL, [&name]).send().await.is_ok();
         if was_on_trial {
-            eprintln!("The trial of {name} has ended.");
+            eprintln!("Ended the trial of {name}.");
         }
         let changed = match api.call(CHANGE_PLUGIN, [&name]).send_body(&change).await {
             Err(error) if was_on_trial && error.is(Code::UnknownPlugin) => return Ok(()),
@@ -130,7 +131,7 @@ impl NameArgs {
             line(visible(&outcome(&name, plugin.as_ref())))
         }
         match plugin {
-            Some(plugin) if plugin.state == "broken" => Err(ApiError::GivenUp(format!(
+            Some(plugin) if plugin.state == "broken" => Err(ApiError::Aborted(format!(
                 "{name} cannot be loaded: {}",
                 visible(&plugin.reason)
             ))),
@@ -139,13 +140,16 @@ impl NameArgs {
     }
 }
 
-/// Returns the plugin once no process lacks the catalogue of that number.
+/// Waits until every process has loaded catalogue version `catalogue`, then returns the plugin.
 async fn wait(api: &Client, name: &str, catalogue: u64) -> Result<Option<PluginBody>, ApiError> {
     let (began, mut say_after) = (Instant::now(), SAY_AFTER);
     loop {
         let all = list::fetch(api, name).await?.body;
         if all.waiting.is_none() {
-            eprintln!("Coordination does not answer, so that it is not known who has the change.");
+            eprintln!(
+                "Cannot check which processes have applied the change: the coordination store is \
+                 unavailable."
+            );
         }
         let waiting = all.waiting.unwrap_or_default();
         if waiting.is_empty() && all.catalogue >= catalogue {
@@ -153,14 +157,15 @@ async fn wait(api: &Client, name: &str, catalogue: u64) -> Result<Option<PluginB
         }
         let waiting = waiting.join(", ");
         if began.elapsed() > GIVE_UP_AFTER {
-            return Err(ApiError::GivenUp(format!(
-                "the change is stored, but {waiting} have not loaded it; look at their logs"
+            return Err(ApiError::Aborted(format!(
+                "the change was saved, but has not been loaded by {waiting}; check their logs"
             )));
         }
         if began.elapsed() > say_after {
             say_after *= 2;
             eprintln!(
-                "Waiting for {waiting} to load it. Ctrl-C ends the wait, and not the change."
+                "Waiting for {waiting} to load the change. Ctrl-C stops waiting, but does not \
+                 undo the change."
             );
         }
         tokio::time::sleep(LOOK_EVERY).await;
@@ -170,13 +175,19 @@ async fn wait(api: &Client, name: &str, catalogue: u64) -> Result<Option<PluginB
 fn outcome(name: &str, plugin: Option<&PluginBody>) -> String {
     let Some(PluginBody { manifest, state, .. }) = plugin.filter(|it| it.state != "available")
     else {
-        return format!("{name} is removed.");
+        return format!("{name} has been removed.");
     };
     let version = &manifest.version;
     let next = match (manifest.world, state.as_str()) {
-        (World::Analyser, "running") => " Files are analysed in the background; `ax search 'tag:* select:tag'` lists what is found.".to_owned(),
-        (World::Filter, "running") => " All repositories are read again through it.".to_owned(),
-        (World::Command, "running") => format!(" `ax x {name}` runs it."),
+        (World::Analyser, "running") => {
+            " Files are being analysed in the background; run `ax search 'tag:* select:tag'` to \
+             list the tags found."
+                .to_owned()
+        }
+        (World::Filter, "running") => {
+            " All repositories will be re-ingested through this filter.".to_owned()
+        }
+        (World::Command, "running") => format!(" Run it with `ax x {name}`."),
         _ => String::new(),
     };
     format!("{name}@{version} is {state}.{next}")
@@ -194,7 +205,12 @@ fn grants(text: &str) -> Result<BTreeSet<Capability>, String> {
         |name: &str| Capability::ALL.into_iter().find(|it| it.name().eq_ignore_ascii_case(name));
     names
         .map(|name| {
-            find(name).ok_or_else(|| format!("there are {}", Capability::list(&Capability::ALL)))
+            find(name).ok_or_else(|| {
+                format!(
+                    "unknown capability; expected any of {}",
+                    Capability::list(&Capability::ALL)
+                )
+            })
         })
         .collect()
 }

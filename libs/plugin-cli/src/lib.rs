@@ -1,4 +1,8 @@
-//! `ax plugin`: an author's tools, which work on a folder, and an operator's, which ask a server.
+//! The plugin command-line tools: `ax plugin` and `ax x`.
+//!
+//! Plugin authors use `ax plugin` to create, build, test, debug, profile and publish a plugin from
+//! a local directory. Operators use it to install and manage plugins through a server's API. `ax x`
+//! runs a command plugin. The plugin runtime itself is in `ax-plugins`.
 
 pub mod command;
 mod debug;
@@ -25,7 +29,7 @@ use std::{fmt::Display, path::Path, process::ExitCode};
 pub struct PluginArgs {
     #[command(subcommand)]
     action: Option<Action>,
-    /// JSON instead of text.
+    /// Print JSON instead of text.
     #[arg(long, global = true)]
     json: bool,
     #[command(flatten)]
@@ -34,41 +38,42 @@ pub struct PluginArgs {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// List what is installed, and how it fares; the default.
+    /// List the installed plugins and their status (default).
     List,
-    /// Begin a plugin from a template: `ax plugin new owners --template team-owners --lang rust`.
+    /// Create a plugin from a template: `ax plugin new owners --template team-owners --lang rust`.
     New(new::NewArgs),
-    /// Build it into target/plugin.wasm.
+    /// Build the plugin to target/plugin.wasm.
     Build(ProjectArgs),
-    /// Run its fixtures. Exit status: 0 as expected, 1 not, 2 error.
+    /// Run the plugin's test fixtures. Exit status: 0 passed, 1 failed, 2 error.
     Test(test::TestArgs),
-    /// Build it at each save, and swap it into a running `ax serve`.
+    /// Rebuild the plugin on every save and load it into a running `ax serve`.
     Dev(dev::DevArgs),
-    /// Show a call step by step: input, log, calls to the host, output.
+    /// Show a call step by step: input, log messages, host calls and output.
     Debug(debug::DebugArgs),
-    /// Show where its fuel goes, and draw a flame graph.
+    /// Profile the plugin's fuel usage and write a flame graph.
     Profile(profile::ProfileArgs),
-    /// Print your public key as an author. The key is made if there is none.
+    /// Print your public author key, generating a key pair if you have none.
     Key(publish::KeyArgs),
-    /// Sign it, and add it to the registry of a server or to one of OCI.
+    /// Sign the plugin and publish it to a server's registry or an OCI registry.
     Publish(publish::PublishArgs),
-    /// List what the registry has.
+    /// Search the plugins in the registry.
     Search(list::SearchArgs),
     /// Install a plugin, or change its settings and grants: `ax plugin install secrets`.
     Install(install::InstallArgs),
-    /// Replace it by the newest version, or by another.
+    /// Switch a plugin to the latest version, or to a specified version.
     Upgrade(install::InstallArgs),
-    /// Stop calling it, and keep its settings.
+    /// Disable a plugin but keep its settings.
     Disable(install::NameArgs),
-    /// Call it again; also after its budget has switched it off, and for the files that it failed on.
+    /// Re-enable a plugin, even one that was disabled for exceeding its budget, and retry the files
+    /// that it failed on.
     Enable(install::NameArgs),
-    /// Stop calling it, and forget its settings.
+    /// Uninstall a plugin and delete its settings.
     Remove(install::NameArgs),
-    /// Keep a version from being installed. Where it is, it goes on running.
+    /// Prevent new installations of a version. Existing installations keep running.
     Yank(install::YankArgs),
-    /// Say whether a version may run.
+    /// Approve or reject a version.
     Review(install::ReviewArgs),
-    /// The child process of a server, which compiles standard input.
+    /// Compile a plugin from standard input. The server runs this as a child process.
     #[command(hide = true)]
     Compile { seconds: u64, max_bytes: u64 },
 }
@@ -111,23 +116,24 @@ async fn act(args: PluginArgs) -> Result<ExitCode, ApiError> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// The fault of a file of the author's.
-fn of_file<E: Display>(path: &Path) -> impl Fn(E) -> Fault {
+/// Returns a function that converts an error into a `Fault` that names `path`.
+fn file_error<E: Display>(path: &Path) -> impl Fn(E) -> Fault {
     move |error| Fault::new(Code::PluginInvalid, format!("{}: {error}", path.display()))
 }
 
-/// A text file, as editors save it.
+/// Reads a text file in any of the encodings that editors commonly save.
 fn read_text(path: &Path) -> Result<String, Fault> {
-    ax_model::decode_saved_text(std::fs::read(path).map_err(of_file(path))?).map_err(of_file(path))
+    ax_model::decode_saved_text(std::fs::read(path).map_err(file_error(path))?)
+        .map_err(file_error(path))
 }
 
-/// Writes a file, and makes its folder.
+/// Writes a file, creating its parent directories if necessary.
 fn write(path: &Path, bytes: impl AsRef<[u8]>) -> Result<(), Fault> {
     let folder = path.parent().map_or(Ok(()), std::fs::create_dir_all);
-    folder.and_then(|()| std::fs::write(path, bytes)).map_err(of_file(path))
+    folder.and_then(|()| std::fs::write(path, bytes)).map_err(file_error(path))
 }
 
-/// The argument of `--set`.
+/// Parses the `KEY=VALUE` argument of `--set`.
 fn setting(text: &str) -> Result<(String, String), String> {
     let (key, value) = text.split_once('=').ok_or("expected KEY=VALUE")?;
     Ok((key.trim().to_owned(), value.to_owned()))

@@ -19,9 +19,9 @@ use std::collections::BTreeSet;
 
 #[derive(Debug, Args)]
 pub(super) struct SearchArgs {
-    /// Only what has these words in its name, world or description.
+    /// Only list plugins whose name, world or description contains these words.
     words: Vec<String>,
-    /// A table for spreadsheets, with all counts.
+    /// Print CSV, including all counters.
     #[arg(long)]
     csv: bool,
 }
@@ -58,7 +58,8 @@ pub(super) async fn installed(server: &str, json: bool) -> Result<(), ApiError> 
             .concat();
     match all.plugins.iter().map(row).collect::<Vec<_>>() {
         none if none.is_empty() => line(
-            "No plugin is installed. `ax plugin search` lists what can be, and `ax plugin new` begins one.",
+            "No plugins are installed. Run `ax plugin search` to list the available plugins, or \
+             `ax plugin new` to create one.",
         ),
         plugins => table::lines(&header, &plugins).iter().for_each(line),
     }
@@ -95,11 +96,11 @@ pub(super) async fn search(args: &SearchArgs, server: &str, json: bool) -> Resul
         ];
         identity(it).into_iter().chain(rest).collect()
     };
-    let header = ["name", "version", "world", "review", "state", "asks for", "description"]
+    let header = ["name", "version", "world", "review", "state", "capabilities", "description"]
         .map(|it| (it, Left));
     match all.plugins.iter().map(row).collect::<Vec<_>>() {
         _ if json => line(&all.json),
-        none if none.is_empty() => line("No plugin has these words."),
+        none if none.is_empty() => line("No matching plugins found."),
         plugins => table::lines(&header, &plugins).iter().for_each(line),
     }
     Ok(())

@@ -1,4 +1,4 @@
-//! `ax plugin new`. The templates are in `libs/plugin-cli/templates`.
+//! `ax plugin new`: creates a plugin from a template in `libs/plugin-cli/templates`.
 
 use crate::write;
 use ax_model::{Code, Fault};
@@ -40,12 +40,13 @@ const TEMPLATES: [Template; 6] = [
 
 #[derive(Debug, Args)]
 pub(super) struct NewArgs {
-    /// The folder to make. Its name is the plugin's.
+    /// Directory to create. The plugin is named after it.
     folder: PathBuf,
-    /// The first three are analysers; then a filter, a ranker and a command.
+    /// Template to start from. The first three are analysers, followed by a filter, a ranker and a
+    /// command.
     #[arg(long, default_value = "team-owners", ignore_case = true, value_parser = PossibleValuesParser::new(TEMPLATES.map(|it| it.name)))]
     template: String,
-    /// Rust makes the smallest and quickest plugins.
+    /// Language to write the plugin in. Rust produces the smallest and fastest plugins.
     #[arg(long, default_value = "rust", ignore_case = true)]
     lang: Language,
 }
@@ -74,11 +75,12 @@ pub(super) fn run(args: &NewArgs) -> Result<(), Fault> {
         .replace(['_', ' '], "-");
     let manifest =
         template.manifest.replacen(&format!("{:?}", template.name), &format!("{name:?}"), 1);
-    Manifest::parse(&manifest)
-        .map_err(|fault| fault.hint("the folder's name becomes the plugin's: choose another"))?;
+    Manifest::parse(&manifest).map_err(|fault| {
+        fault.hint("the plugin is named after its directory; choose a different directory name")
+    })?;
     if folder.read_dir().is_ok_and(|mut entries| entries.next().is_some()) {
         return Err(Fault::new(Code::BadRequest, format!("{} is not empty", folder.display()))
-            .hint("choose another name"));
+            .hint("choose a different directory"));
     }
     let cargo = include_str!("../templates/rust.toml").replace("NAME", &name);
     let sources = match lang {
@@ -101,7 +103,7 @@ pub(super) fn run(args: &NewArgs) -> Result<(), Fault> {
     common.iter().chain(&sources).try_for_each(|(path, text)| write(&folder.join(path), text))?;
     WIT.iter().try_for_each(|(name, text)| write(&folder.join("wit").join(name), text))?;
     line(format!(
-        "Made the plugin {name}; its code is in {}. Next:",
+        "Created plugin {name}, with its source code in {}. Next steps:",
         folder.join(sources[0].0).display()
     ));
     line(format!("  cd {}", folder.display()));
@@ -110,7 +112,7 @@ pub(super) fn run(args: &NewArgs) -> Result<(), Fault> {
     } else if folder.join("plugin.js").exists() {
         line("  npm install");
     }
-    line("  ax plugin test    # builds it, and runs tests/example.json");
-    line("  ax plugin dev     # keeps it in a running `ax serve`");
+    line("  ax plugin test    # build the plugin and run tests/example.json");
+    line("  ax plugin dev     # load it into a running `ax serve` on every save");
     Ok(())
 }

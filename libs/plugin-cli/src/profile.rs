@@ -1,4 +1,4 @@
-//! `ax plugin profile`.
+//! `ax plugin profile`: shows which of a plugin's functions use the most fuel.
 
 use crate::{
     fixture::{self, Fixture},
@@ -12,14 +12,14 @@ use clap::Args;
 use serde_json::json;
 use std::path::PathBuf;
 
-/// Functions that are listed.
+/// Maximum number of functions to print.
 const HOTTEST: usize = 12;
 
 #[derive(Debug, Args)]
 pub(super) struct ProfileArgs {
-    /// Fixtures or recorded calls; by default tests/*.json.
+    /// Fixtures or recorded calls to profile (default: tests/*.json).
     calls: Vec<PathBuf>,
-    /// The flame graph; by default target/profile.svg.
+    /// File to write the flame graph to (default: target/profile.svg).
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
     #[command(flatten)]
@@ -46,7 +46,7 @@ pub(super) async fn run(args: &ProfileArgs, json: bool) -> Result<(), Fault> {
         line(format!("{:5.1} %  {}", share * 100.0, visible(&function)));
     }
     line(format!(
-        "{} fuel in all; the flame graph is {}",
+        "{} fuel in total; wrote the flame graph to {}",
         folded.values().sum::<u64>(),
         out.display()
     ));

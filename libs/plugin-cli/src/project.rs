@@ -1,6 +1,6 @@
-//! An author's folder: builds it with the tool of its language, and loads the outcome as a server would.
+//! Builds a plugin project with its language's toolchain, and loads the result as a server would.
 
-use crate::{of_file, read_text, write};
+use crate::{file_error, read_text, write};
 use ax_common::format_bytes;
 use ax_model::{Code, ContentHash, Fault};
 use ax_plugins::{Compiler, Limits, Manifest, Package, sandbox::Program};
@@ -15,27 +15,27 @@ use std::{
 };
 use tokio::process::Command;
 
-/// What is not a source, in any folder.
+/// File and directory names that are not treated as sources, at any depth.
 const NO_SOURCES: [&str; 5] = ["target", "tests", "node_modules", "__pycache__", "Cargo.lock"];
-/// A fixture is not ended by the clock: a busy machine is no fault of the plugin.
+/// Timeout for local calls. It is generous, so that a busy machine does not fail a fixture.
 const PATIENCE: Duration = Duration::from_secs(300);
-const GET_RUST: &str = "it needs Rust with its target: `rustup target add wasm32-unknown-unknown`";
+const GET_RUST: &str = "install Rust and run `rustup target add wasm32-unknown-unknown`";
 const GET_PYTHON: &str =
-    "`python3 -m venv .venv && .venv/bin/pip install -r requirements.txt` installs it";
-const GET_JAVASCRIPT: &str = "`npm install` installs it";
+    "install it with `python3 -m venv .venv && .venv/bin/pip install -r requirements.txt`";
+const GET_JAVASCRIPT: &str = "install it with `npm install`";
 
 #[derive(Debug, Args)]
 pub(super) struct ProjectArgs {
-    /// The plugin's folder.
+    /// The plugin's directory.
     #[arg(long = "in", default_value = ".", value_name = "DIR")]
     pub folder: PathBuf,
 }
 
-/// A plugin that can be called here.
+/// A plugin that is loaded into this process.
 pub(super) struct Loaded {
     pub manifest: Manifest,
     pub program: Program,
-    /// The time that a server gives a call.
+    /// The time limit that a server would apply to each call.
     pub time: Duration,
 }
 
@@ -59,17 +59,17 @@ pub(super) async fn build(args: &ProjectArgs, json: bool) -> Result<(), Fault> {
 }
 
 impl ProjectArgs {
-    /// The package, built unless its sources are as they were.
+    /// Returns the package, rebuilding it if the sources have changed.
     pub async fn package(&self) -> Result<Package, Fault> {
         let noted = fs::read_to_string(self.folder.join("target/sources"));
-        let is_current = noted.is_ok_and(|it| it == self.sources()) && !self.has("Cargo.toml"); // cargo knows better
+        let is_current = noted.is_ok_and(|it| it == self.sources()) && !self.has("Cargo.toml"); // cargo does its own change detection
         match fs::read(self.output()) {
             Ok(bytes) if is_current => Package::read(bytes.into()),
             _ => self.build().await,
         }
     }
 
-    /// Differs after each change of a source.
+    /// Returns a fingerprint of the source files' paths, sizes and modification times.
     pub fn sources(&self) -> String {
         let is_source = |it: &walkdir::DirEntry| {
             let name = it.file_name().to_string_lossy();
@@ -93,14 +93,15 @@ impl ProjectArgs {
         ContentHash::of(facts.collect::<String>().as_bytes()).to_string()
     }
 
-    /// Compiles and starts it, within the limits of `AX_CONFIG` and the variables, or of the default policy.
+    /// Compiles and loads the plugin, using the policy from `AX_CONFIG` and the environment, or the
+    /// default policy.
     pub async fn load(&self) -> Result<Loaded, Fault> {
         let file = std::env::var_os("AX_CONFIG").filter(|it| !it.is_empty()).map(PathBuf::from);
         let (policy, package) = (
             ax_config::load(file.as_deref(), ax_config::variables())?.plugins,
             self.package().await?,
         );
-        // Not in the plugin's folder: machine code that came with a clone must not be run.
+        // Cache outside the project, so that machine code in a cloned repository is never run.
         let home = ax_client::logins::user_config_dir()
             .ok_or_else(|| Fault::new(Code::ConfigUnreadable, "HOME is not set"))?;
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
@@ -121,7 +122,8 @@ impl ProjectArgs {
         let (sources, text) = (self.sources(), read_text(&self.folder.join("plugin.toml")));
         let text = text.map_err(|fault| {
             fault.hint(
-                "run this in a plugin's folder, or name one with --in; `ax plugin new` makes one",
+                "run this command in a plugin's directory, or pass one with --in; to create a \
+                 plugin, run `ax plugin new`",
             )
         })?;
         let world = Manifest::parse(&text)?.world.name();
@@ -145,8 +147,8 @@ impl ProjectArgs {
         } else if self.has("plugin.wat") {
             Package::of_text(&text, &read_text(&self.folder.join("plugin.wat"))?)?
         } else {
-            return Err(of_file(&self.folder)(
-                "it has none of Cargo.toml, app.py, plugin.js and plugin.wat",
+            return Err(file_error(&self.folder)(
+                "no Cargo.toml, app.py, plugin.js or plugin.wat found",
             ));
         };
         write(&self.output(), &package.bytes)?;
@@ -163,15 +165,17 @@ impl ProjectArgs {
         let mut files = messages.filter_map(|it| it["filenames"].as_array().cloned()).flatten();
         let module = files.rfind(|it| it.as_str().is_some_and(|it| it.ends_with(".wasm")));
         let module = module.ok_or_else(|| {
-            of_file(&self.folder)(
-                "cargo made no module; Cargo.toml needs crate-type = [\"cdylib\"]",
+            file_error(&self.folder)(
+                "cargo did not produce a WebAssembly module; set crate-type = [\"cdylib\"] in \
+                 Cargo.toml",
             )
         })?;
         let path = Path::new(module.as_str().unwrap_or_default());
-        fs::read(path).map_err(of_file(path))
+        fs::read(path).map_err(file_error(path))
     }
 
-    /// Runs the tool at `local` in the folder, or else the one of that name on the path.
+    /// Builds with the tool at `local` in the plugin's directory, falling back to the one on
+    /// `PATH`.
     async fn by_tool(
         &self,
         local: &str,
@@ -182,13 +186,13 @@ impl ProjectArgs {
             Ok(own) if own.exists() => own,
             _ => Path::new(local).file_name().unwrap_or_default().into(),
         };
-        eprintln!("Building with its interpreter, which takes some seconds");
+        eprintln!("Bundling the plugin with its interpreter; this takes several seconds");
         self.run(&program, &format!("{arguments} target/code.wasm"), how_to_get).await?;
         let path = self.folder.join("target/code.wasm");
-        fs::read(&path).map_err(of_file(&path))
+        fs::read(&path).map_err(file_error(&path))
     }
 
-    /// Returns its standard output. Its errors go to ours.
+    /// Runs a build tool and returns its standard output. Standard error is inherited.
     async fn run(
         &self,
         program: &Path,
@@ -205,14 +209,14 @@ impl ProjectArgs {
             async { command.spawn()?.wait_with_output().await }.await.map_err(
                 |error| match error.kind() {
                     io::ErrorKind::NotFound => {
-                        of_file(program)("it is not installed").hint(how_to_get)
+                        file_error(program)("command not found").hint(how_to_get)
                     }
-                    _ => of_file(program)(error),
+                    _ => file_error(program)(error),
                 },
             )?;
         match ended.status.success() {
             true => Ok(String::from_utf8_lossy(&ended.stdout).into_owned()),
-            false => Err(of_file(program)("the build failed; its errors are above")),
+            false => Err(file_error(program)("the build failed; see the errors above")),
         }
     }
 
@@ -225,12 +229,12 @@ impl ProjectArgs {
     }
 }
 
-/// A core compiles about half a megabyte in a second.
+/// Prints a time estimate for large packages. One core compiles about half a megabyte per second.
 pub(super) fn note_if_long(package: &Package) {
     let num_bytes = package.bytes.len() as u64;
     if num_bytes > 2 << 20 {
         eprintln!(
-            "Compiling {}, which takes a core about {} s the first time",
+            "Compiling {}; the first compilation takes about {} s on one core",
             format_bytes(num_bytes),
             num_bytes >> 19
         );

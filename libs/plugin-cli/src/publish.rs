@@ -1,7 +1,7 @@
 //! `ax plugin publish` and `ax plugin key`.
 
 use crate::{
-    of_file,
+    file_error,
     project::{ProjectArgs, note_if_long},
 };
 use ax_client::{ApiError, Client};
@@ -17,21 +17,22 @@ use clap::Args;
 use serde_json::{Value, json};
 use std::{path::PathBuf, time::Duration};
 
-/// Longer than any policy lets a server compile.
+/// Request timeout. It exceeds the compilation time that any policy allows.
 const MAX_SILENCE: Duration = Duration::from_secs(3700);
 
 #[derive(Debug, Args)]
 pub(super) struct KeyArgs {
-    /// The file of your key as an author; by default ~/.config/automatosx/author-key.
+    /// Path to your author key (default: ~/.config/automatosx/author-key).
     #[arg(long, value_name = "FILE")]
     key_file: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]
 pub(super) struct PublishArgs {
-    /// A plugin that is built already, instead of the folder.
+    /// Publish this prebuilt package instead of building the plugin's directory.
     file: Option<PathBuf>,
-    /// To a registry of OCI instead of the server's. Credentials are those of `docker login`.
+    /// Publish to an OCI registry instead of the server's registry, using the credentials from
+    /// `docker login`.
     #[arg(long, value_name = "oci://HOST/NAME")]
     to: Option<String>,
     #[command(flatten)]
@@ -48,12 +49,12 @@ impl KeyArgs {
             .or_else(|| Some(ax_client::logins::user_config_dir()?.join("author-key")));
         let path = path.ok_or_else(|| {
             Fault::new(Code::ConfigUnreadable, "HOME is not set")
-                .hint("name a file with --key-file")
+                .hint("specify the key's path with --key-file")
         })?;
         let (is_new, key) = (!path.exists(), AuthorKey::open(&path)?);
         if is_new {
             eprintln!(
-                "Made your key in {}. Keep it: only it can publish further versions.",
+                "Created your author key in {}. Keep it safe: you need it to publish new versions.",
                 path.display()
             );
         }
@@ -63,7 +64,7 @@ impl KeyArgs {
 
 pub(super) async fn run(args: &PublishArgs, server: &str, json: bool) -> Result<(), ApiError> {
     let package = match &args.file {
-        Some(path) => Package::read(std::fs::read(path).map_err(of_file(path))?.into())?,
+        Some(path) => Package::read(std::fs::read(path).map_err(file_error(path))?.into())?,
         None => args.project.package().await?,
     };
     let (signature, id) = (args.key.open()?.sign(&package.digest), package.manifest.id());
@@ -80,12 +81,12 @@ pub(super) async fn run(args: &PublishArgs, server: &str, json: bool) -> Result<
     if json {
         line(answer)
     } else {
-        line(format!("Published {id}. `ax plugin install {address}` installs it."))
+        line(format!("Published {id}. Install it with `ax plugin install {address}`."))
     }
     Ok(())
 }
 
-/// Adds a release to the registry of a server.
+/// Uploads a release to a server's registry.
 pub(super) async fn send(
     package: &Package,
     signature: &Signature,
@@ -96,7 +97,7 @@ pub(super) async fn send(
     Ok(patient(server)?.call(PUBLISH_PLUGIN, []).send_body(&release).await?.json)
 }
 
-/// A client that waits for a compilation.
+/// Returns a client whose timeout is long enough for the server to compile a plugin.
 pub(super) fn patient(server: &str) -> Result<Client, ApiError> {
     Client::with_timeout(server, MAX_SILENCE)
 }
@@ -105,7 +106,7 @@ pub(super) fn encoded(package: &Package) -> String {
     BASE64_STANDARD.encode(&package.bytes)
 }
 
-/// A repository of OCI, with the credentials that Docker has in its file.
+/// Returns a client for an OCI repository, with the credentials from Docker's `config.json`.
 pub(super) fn remote(address: &str) -> Result<Remote, Fault> {
     let mut remote = Remote::new(address)?;
     let folder = std::env::var_os("DOCKER_CONFIG")

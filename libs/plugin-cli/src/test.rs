@@ -1,4 +1,4 @@
-//! `ax plugin test`.
+//! `ax plugin test`: runs a plugin against its fixtures.
 
 use crate::{
     fixture::{self, Fixture},
@@ -23,9 +23,9 @@ use std::{
 
 #[derive(Debug, Args)]
 pub(super) struct TestArgs {
-    /// Fixtures; by default tests/*.json.
+    /// Fixtures to run (default: tests/*.json).
     fixtures: Vec<PathBuf>,
-    /// Write each output into its fixture, as what is expected.
+    /// Update each fixture's expected output to match the actual output.
     #[arg(long)]
     update: bool,
     #[command(flatten)]
@@ -75,10 +75,15 @@ fn test(plugin: &Loaded, path: &Path, update: bool) -> Result<Outcome, Fault> {
     })
 }
 
-/// The same input has to give the same output, and a file the same in any company: a server makes batches as they come.
+/// Checks that the plugin is deterministic, and that a file's output does not depend on the other
+/// files in the call, because a server batches files arbitrarily. Returns the problem, if any.
 fn impurity(plugin: &Loaded, fixture: &Fixture, first: &Run, again: &Run) -> Option<String> {
     if (&first.output, first.fuel) != (&again.output, again.fuel) {
-        return Some("the same input gave another output, or took other fuel".to_owned());
+        return Some(
+            "the plugin is not deterministic: the same input produced different output or used a \
+             different amount of fuel"
+                .to_owned(),
+        );
     }
     let together = again.output.clone().ok()?.each_alone();
     let mut alone = fixture
@@ -87,7 +92,10 @@ fn impurity(plugin: &Loaded, fixture: &Fixture, first: &Run, again: &Run) -> Opt
         .into_iter()
         .map(|input| fixture.call(plugin, &input, false).output);
     let place = together.into_iter().position(|output| alone.next() != Some(Ok(output)))?;
-    Some(format!("file {} gives another output when it is alone in the call", place + 1))
+    Some(format!(
+        "file {} produces different output when it is the only file in the call",
+        place + 1
+    ))
 }
 
 fn print(plugin: &Loaded, outcomes: &[Outcome]) {
@@ -107,10 +115,13 @@ fn print(plugin: &Loaded, outcomes: &[Outcome]) {
     for Outcome { fixture, problem, seconds, .. } in outcomes {
         if let Some(problem) = problem {
             line(visible(&format!("{fixture}: {problem}")));
-            line(visible(&format!("  `ax plugin debug {fixture}` shows the call")));
+            line(visible(&format!("  run `ax plugin debug {fixture}` to inspect the call")));
         }
         if *seconds > plugin.time.as_secs_f64() {
-            eprintln!("{fixture}: a server would have ended this call after {:?}", plugin.time);
+            eprintln!(
+                "{fixture}: on a server, this call would have timed out after {:?}",
+                plugin.time
+            );
         }
     }
 }

@@ -1,15 +1,17 @@
-//! Chooses what to show of a file's matches where there is room for a few: on the page, and for agents.
+//! Selects the best matches of a file for the web UI and for agents, which have room for only a few
+//! lines.
 
 use ax_proto::search::{FileMatch, Line, Span};
 use std::{cmp::Reverse, collections::BTreeSet};
 
-/// Matched lines of a file that are asked for, to choose from.
-pub const CHOICE: u32 = 12;
+/// Number of matched lines to request per file, as candidates for the excerpt.
+pub const CANDIDATE_LINES: u32 = 12;
 
-/// How lines begin that say little about a name.
+/// Prefixes of comment and import lines, which are rarely informative matches.
 const ASIDES: [&str; 8] = ["//", "/*", "* ", "# ", "#include", "import ", "from ", "use "];
 
-/// The best `num` matched lines with `context` lines around each, as runs of neighbouring lines, the best run first.
+/// Selects the best `num` matched lines, with `context` lines around each. Returns them as runs of
+/// consecutive lines, best run first.
 pub fn best_runs(file: &FileMatch, num: usize, context: u64) -> Vec<Vec<&Line>> {
     let mut best: Vec<&Line> = file.lines.iter().filter(|line| !line.ranges.is_empty()).collect();
     best.sort_by_cached_key(|line| Reverse((line.number == file.definition_line, worth(line))));
@@ -23,18 +25,18 @@ pub fn best_runs(file: &FileMatch, num: usize, context: u64) -> Vec<Vec<&Line>> 
     runs
 }
 
-/// Lines in runs of neighbours.
+/// Groups lines into runs of consecutive line numbers.
 pub fn runs<'a>(lines: &[&'a Line]) -> Vec<Vec<&'a Line>> {
     lines.chunk_by(|a, b| a.number + 1 == b.number).map(<[_]>::to_vec).collect()
 }
 
-/// The matched lines of a file that are not in `runs`.
+/// Returns the number of matched lines in the file that are not in `runs`.
 pub fn num_left(file: &FileMatch, runs: &[Vec<&Line>]) -> u64 {
     let shown = runs.iter().flatten().filter(|line| !line.ranges.is_empty()).count();
     file.num_matched_lines.saturating_sub(shown as u64)
 }
 
-/// About `max_bytes` of a line around its first match, with `…` for what is left out.
+/// Truncates a line to about `max_bytes` around its first match, marking omitted text with `…`.
 pub fn shortened(line: &Line, max_bytes: usize) -> Line {
     let text = line.text.as_str();
     let first = line.ranges.first().map_or(0, |span| span.start as usize);
@@ -54,7 +56,8 @@ pub fn shortened(line: &Line, max_bytes: usize) -> Line {
     }
 }
 
-/// How many different words match, whether the line is code, and whether a match is a whole word.
+/// Returns a line's sort key: the number of distinct matched words, whether the line is code, and
+/// whether any match is a whole word.
 fn worth(line: &Line) -> (usize, bool, bool) {
     let text = line.text.as_str();
     let spans = || line.ranges.iter().map(|span| (span.start as usize, span.end as usize));
@@ -78,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn the_definition_comes_first_then_whole_words_in_code() {
+    fn best_runs_prefer_definition_then_whole_words_in_code() {
         let texts = [(1, "use lock;"), (3, "clock()"), (5, "lock()"), (8, "fn lock() {"), (9, "}")];
         let lines = texts.map(|(number, text)| line(number, text)).to_vec();
         let file =
@@ -89,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_line_is_cut_around_its_match() {
+    fn long_line_is_truncated_around_its_match() {
         let long = line(1, &format!("{0}lock{0}lock", "é".repeat(100)));
         assert_eq!(shortened(&long, 12), line(1, "…éélockéé…"));
         assert_eq!(shortened(&line(1, "a long lock"), 12), line(1, "a long lock"));

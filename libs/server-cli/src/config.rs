@@ -1,4 +1,4 @@
-//! `ax config` and `ax version`.
+//! The `ax config` and `ax version` commands.
 
 use ax_config::{Config, secrets::without_secrets};
 use ax_model::{Code, Fault};
@@ -11,17 +11,17 @@ use toml::Table;
 /// Arguments of `ax config`.
 #[derive(Debug, Args)]
 pub struct ConfigArgs {
-    /// What to do.
+    /// Subcommand to run.
     #[command(subcommand)]
     pub action: ConfigAction,
 }
 
-/// What to do with the configuration.
+/// Subcommands of `ax config`.
 #[derive(Debug, Subcommand)]
 pub enum ConfigAction {
-    /// Check a configuration and say what is wrong with it.
+    /// Validate the configuration and report any errors.
     Check(RoleArgs),
-    /// Print the whole configuration, defaults filled in, secrets hidden.
+    /// Print the effective configuration, including defaults, with secrets redacted.
     Show(RoleArgs),
 }
 
@@ -60,7 +60,8 @@ fn check_more(config: &Config) -> Result<(), Fault> {
     check_ranking(&config.query.ranking_file)
 }
 
-/// Checks the filter of the log. Only here, since a process that runs must not stay down for a misspelt level.
+/// Validates the log filter. Only `ax config check` does this, because a misspelt log level must
+/// not stop a server from starting.
 fn check_filter(config: &Config) -> Result<(), Fault> {
     config.telemetry.check_filter().map_err(|error| {
         Fault::new(Code::ConfigBadValue, format!("telemetry: {error}"))
@@ -68,7 +69,7 @@ fn check_filter(config: &Config) -> Result<(), Fault> {
     })
 }
 
-/// Checks the certificates as a query node would, if they are on this machine.
+/// Validates the certificates as a query node would, if the files exist on this machine.
 fn check_certificates(config: &Config) -> Result<(), Fault> {
     let files = [&config.query.certificate_file, &config.cluster.certificate_file];
     match files.iter().any(|file| Path::new(file).exists()) {
@@ -77,7 +78,7 @@ fn check_certificates(config: &Config) -> Result<(), Fault> {
     }
 }
 
-/// Checks the ranking's parameters as a query node would, if their file is on this machine.
+/// Validates the ranking parameters as a query node would, if the file exists on this machine.
 fn check_ranking(file: &str) -> Result<(), Fault> {
     match Path::new(file) {
         path if file.is_empty() || !path.exists() => Ok(()),

@@ -8,7 +8,7 @@ use ax_snapshots::Progress;
 use std::pin::pin;
 use tokio::time::sleep;
 
-/// Does `work` here, which counts in `progress`.
+/// Runs `work` in this process, and shows a progress bar for the byte counts in `progress`.
 pub async fn watch(
     progress: &Progress,
     work: impl Future<Output = Result<Outcome, Fault>>,

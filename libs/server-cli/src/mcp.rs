@@ -1,5 +1,5 @@
-//! `ax mcp`: the tools of a server for agents that start a program. Each call is one request, so that the server may
-//! come and go while this runs.
+//! The `ax mcp` command, which exposes a server's tools to agents over stdio. Each tool call is a
+//! separate HTTP request, so the server can restart while this command runs.
 
 use async_trait::async_trait;
 use ax_cli::ServerArgs;
@@ -10,11 +10,12 @@ use rmcp::ServiceExt as _;
 use serde_json::{Value, json};
 use std::{io::IsTerminal as _, process::ExitCode, sync::Arc};
 
-/// Runs until standard input ends.
+/// Serves MCP requests until standard input is closed.
 pub async fn run(args: ServerArgs) -> ExitCode {
     if std::io::stdin().is_terminal() {
         eprintln!(
-            "ax: waiting for an MCP client on standard input; docs/agents.md has the settings for it"
+            "ax: waiting for an MCP client on standard input; see docs/agents.md for client \
+             settings"
         );
     }
     serve(&args.server).await.map_or_else(out::fail, |()| ExitCode::SUCCESS)
@@ -50,7 +51,7 @@ impl Tools for RemoteTools {
         let params = json!({"name": name, "arguments": arguments});
         let message = json!({"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": params});
         let answer = match self.send(&message).await {
-            // The node may have died with it, and no tool changes anything.
+            // The node may have died mid-request. A retry is safe, because all tools are read-only.
             Err(ApiError::Unreachable { .. }) => self.send(&message).await,
             answer => answer,
         };

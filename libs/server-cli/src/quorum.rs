@@ -1,4 +1,5 @@
-//! `ax quorum`. It asks the coordinators themselves, with a node's configuration: it must work when nothing else does.
+//! The `ax quorum` command. It connects directly to the coordinators using a node's configuration,
+//! because it must work even when the rest of the cluster is down.
 
 use ax_config::address;
 use ax_coordination::embedded::quorum::{MemberRole, MemberStatus, QuorumClient, QuorumStatus};
@@ -15,49 +16,53 @@ use std::{path::PathBuf, process::ExitCode, time::Duration};
 /// Arguments of `ax quorum`.
 #[derive(Debug, Args)]
 pub struct QuorumArgs {
-    /// What to do.
+    /// Subcommand to run.
     #[command(subcommand)]
     pub action: QuorumAction,
-    /// Configuration file of any role, for the endpoints, certificates and secrets.
+    /// Configuration file of any role, which provides the endpoints, certificates and secrets.
     #[arg(long, env = "AX_CONFIG", value_name = "FILE", global = true)]
     pub config: Option<PathBuf>,
-    /// JSON instead of a table.
+    /// Print JSON instead of a table.
     #[arg(long, global = true)]
     pub json: bool,
-    /// How long to wait for a change. The quorum goes on with it afterwards.
+    /// How long to wait for a membership change. The change continues after the timeout.
     #[arg(long, default_value_t = 120, value_name = "SECONDS", global = true)]
     pub wait: u64,
 }
 
-/// What to do with the quorum.
+/// Subcommands of `ax quorum`.
 #[derive(Debug, Subcommand)]
 pub enum QuorumAction {
-    /// Show the members. Exit status: 0 all are well, 1 one is not or none leads, 2 error.
+    /// Show the members. Exit status: 0 all healthy, 1 unhealthy member or no leader, 2 error.
     Status,
-    /// Add a coordinator that runs with an empty folder. It votes once it has caught up.
+    /// Add a running coordinator whose data directory is empty. It becomes a voter once it has
+    /// caught up.
     Add {
-        /// Its `coordination.advertise`.
+        /// The new coordinator's `coordination.advertise` address.
         #[arg(value_parser = parse_address)]
         address: String,
     },
-    /// Remove a member. Refused unless a majority of the other voters answers.
+    /// Remove a member. A majority of the other voters must be reachable.
     Remove {
-        /// Its address or id.
+        /// Address or ID of the member.
         member: String,
     },
-    /// Add a coordinator that runs with an empty folder, and remove a member once the new one votes.
+    /// Add a running coordinator whose data directory is empty, and remove the old member once the
+    /// new one is a voter.
     Replace {
-        /// Address or id of the old member.
+        /// Address or ID of the old member.
         member: String,
-        /// Address of the new one. Without it, that of the old one, which has lost its disk.
+        /// Address of the new member. Defaults to the old member's address, for a coordinator that
+        /// has lost its disk.
         #[arg(value_parser = parse_address)]
         address: Option<String>,
     },
-    /// Make the only endpoint a quorum of one. Several endpoints found a quorum by themselves.
+    /// Initialise a single-member quorum on the only endpoint. With several endpoints, the quorum
+    /// forms automatically.
     Init,
 }
 
-/// Makes the change, if any, and shows the members.
+/// Applies the requested membership change, if any, and prints the members.
 pub async fn run(args: QuorumArgs) -> ExitCode {
     let status = match act(&args).await {
         Ok(status) => status,
@@ -84,8 +89,10 @@ async fn act(args: &QuorumArgs) -> Result<QuorumStatus, Fault> {
         }
     };
     let late = |_| {
-        Fault::new(Code::CoordinationUnavailable, format!("not done after {} s", args.wait))
-            .hint("the change may go on: see `ax quorum status`; `ax quorum remove` takes a learner out again")
+        Fault::new(Code::CoordinationUnavailable, format!("timed out after {} s", args.wait)).hint(
+            "the change may still be in progress: check `ax quorum status`, or remove a learner \
+             with `ax quorum remove`",
+        )
     };
     let done = tokio::time::timeout(Duration::from_secs(args.wait), change).await.map_err(late)?;
     done.map_err(|error| Fault::new(error.code(), error.to_string()))?;
@@ -95,10 +102,12 @@ async fn act(args: &QuorumArgs) -> Result<QuorumStatus, Fault> {
 fn client(args: &QuorumArgs) -> Result<QuorumClient, Fault> {
     let config = ax_config::load(args.config.as_deref(), ax_config::variables())?;
     if !config.coordination.is_quorum() {
-        let message =
-            format!("coordination.backend: it is `{}`, not `quorum`", config.coordination.backend);
+        let message = format!(
+            "coordination.backend: expected `quorum`, found `{}`",
+            config.coordination.backend
+        );
         return Err(Fault::new(Code::ConfigBadValue, message)
-            .hint("give the cluster's configuration with --config"));
+            .hint("pass the cluster's configuration file with --config"));
     }
     let mut client = client_config(&config)?;
     if let Some(token) = ax_client::logins::token() {
@@ -109,7 +118,7 @@ fn client(args: &QuorumArgs) -> Result<QuorumClient, Fault> {
 
 fn parse_address(text: &str) -> Result<String, &'static str> {
     address::normalize("address", text)
-        .map_err(|_| "expected a host and a port, as in 10.0.0.4:7086")
+        .map_err(|_| "expected a host and port, such as 10.0.0.4:7086")
 }
 
 fn as_json(status: &QuorumStatus) -> Value {
@@ -135,7 +144,7 @@ fn print(status: &QuorumStatus) {
     let leader = if status.leader().is_some() { "" } else { ", no leader" };
     match status.id {
         Some(id) => line(format!("quorum {}, term {}{leader}", hex(id), status.term)),
-        None => line("no member of a quorum answers"),
+        None => line("no quorum member is responding"),
     }
     let header = [
         ("address", Align::Left),
@@ -154,7 +163,7 @@ fn print(status: &QuorumStatus) {
     };
     let rows: Vec<_> = status.members.iter().map(row).collect();
     table::lines(&header, &rows).into_iter().for_each(line);
-    // Below the table, which would cut them.
+    // Print problems below the table, which would truncate them.
     for member in &status.members {
         if let Some(problem) = &member.problem {
             line(visible(&format!("{} {problem}", member.address)));

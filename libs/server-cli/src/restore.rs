@@ -1,4 +1,4 @@
-//! `ax restore`.
+//! The `ax restore` command, which restores a snapshot or a point in time.
 
 use crate::snapshot::CommonArgs;
 use ax_cli::{generation, jobs};
@@ -19,40 +19,40 @@ pub struct RestoreCommand {
     common: CommonArgs,
 }
 
-/// What to restore, and where.
+/// The source and destination of a restore.
 #[derive(Debug, Args)]
 pub struct RestoreArgs {
-    /// The snapshot's name.
+    /// Name of the snapshot to restore.
     #[arg(required_unless_present = "at", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     name: Option<String>,
-    /// A point in time instead, as in 2026-12-01T10:00Z or '2h ago'.
+    /// Restore to a point in time instead of a snapshot, such as 2026-12-01T10:00Z or '2h ago'.
     #[arg(long, value_name = "TIME", conflicts_with = "name", value_parser = moment)]
     at: Option<i64>,
-    /// The store that has it, if that is not the cluster's own.
+    /// Store to restore from. Defaults to the cluster's own store.
     #[arg(long, value_name = "URL")]
     from: Option<String>,
-    /// Make this store that of a new cluster; needs no server. Without it, the cluster that runs gets a new generation
-    /// and switches to it.
+    /// Restore into this store, for use by a new cluster. No server is needed. By default, the
+    /// running cluster restores into a new generation and switches to it.
     #[arg(long, value_name = "URL")]
     into: Option<String>,
-    /// Stay at that moment, and do not catch up with what was pushed since.
+    /// Keep the index at the restored state, instead of catching up with later pushes.
     #[arg(long)]
     frozen: bool,
 }
 
 impl RestoreArgs {
-    /// The same from `store`, unless it names one itself.
+    /// Uses `store` as the source, unless `--from` was given.
     pub fn or_from(self, store: Option<String>) -> Self {
         Self { from: self.from.or(store), ..self }
     }
 }
 
-/// Runs the command.
+/// Runs `ax restore`.
 pub async fn run(command: RestoreCommand) -> Result<ExitCode, ApiError> {
     restore(command.what, &command.common).await
 }
 
-/// Restores, and says what came of it.
+/// Performs the restore and prints the outcome.
 pub async fn restore(args: RestoreArgs, common: &CommonArgs) -> Result<ExitCode, ApiError> {
     let RestoreArgs { name, at, from, into, frozen } = args;
     let wanted = Restore {
@@ -75,14 +75,15 @@ pub async fn restore(args: RestoreArgs, common: &CommonArgs) -> Result<ExitCode,
             .await?
         }
     };
-    Ok(jobs::tell(&outcome, common.json))
+    Ok(jobs::print_outcome(&outcome, common.json))
 }
 
 async fn in_place(api: &Client, wanted: Restore) -> Result<Outcome, ApiError> {
     eprintln!(
-        "restoring; after an interruption, `ax generation status` and `ax generation switch N` go on"
+        "restoring; if interrupted, check `ax generation status` and finish with `ax generation \
+         switch N`"
     );
-    let restored = jobs::ask(api, Task::Restore(wanted)).await?;
+    let restored = jobs::submit_and_wait(api, Task::Restore(wanted)).await?;
     eprintln!("{}", ax_terminal::out::visible(&restored.summary));
     generation::wait_until_built(api, restored.generation).await?;
     let switched = generation::switch_when_ready(api, restored.generation, false).await?;

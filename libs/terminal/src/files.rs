@@ -3,7 +3,8 @@
 use ax_model::{Code, Fault};
 use std::path::Path;
 
-/// Reads a text file as people save it. AX-F003 when it cannot be read.
+/// Reads a text file, accepting byte order marks, UTF-16 and CRLF. Fails with AX-F003 if the file
+/// cannot be read.
 pub fn read_text(path: &Path) -> Result<String, Fault> {
     let unreadable = |reason: String| {
         let fault = Fault::new(Code::ConfigUnreadable, format!("{}: {reason}", path.display()));

@@ -1,10 +1,11 @@
-//! The progress of an import, in words.
+//! Formats the progress of a repository import.
 
-/// How many files are read or emitted, and of how many. A scan finds all files before it reads the first one.
+/// Formats the number of files processed out of the total. A scan finds all files before it reads
+/// any, so it first reports only the total.
 pub fn describe_files(phase: &str, done: u64, total: u64) -> String {
     match (done, total) {
         (_, 0) => String::new(),
-        (0, total) if phase == "scanning" => format!("{total} files found"),
+        (0, total) if phase == "scanning" => format!("{} found", ax_common::plural(total, "file")),
         (done, total) => format!("{done} of {total} files"),
     }
 }
@@ -13,9 +14,9 @@ pub fn describe_files(phase: &str, done: u64, total: u64) -> String {
 mod tests {
     use super::*;
 
-    /// What broke: a large folder was at "0 of 0" until all of it was read.
+    /// A scan of a large folder shows progress before it has read any files.
     #[test]
-    fn a_scan_says_what_it_has_found() {
+    fn scan_reports_files_found() {
         assert_eq!(describe_files("scanning", 0, 0), "");
         assert_eq!(describe_files("scanning", 0, 1234), "1234 files found");
         assert_eq!(describe_files("scanning", 600, 1234), "600 of 1234 files");

@@ -1,4 +1,5 @@
-//! Terminal output for all commands: escaping of untrusted text, tables, colours and error reports.
+//! Terminal helpers shared by all `ax` commands: escaping of untrusted text, tables, colours and
+//! error reports, as well as parsing of common options and reading of input files.
 
 pub mod files;
 pub mod import_progress;

@@ -1,7 +1,7 @@
-//! What a person sees on a terminal: lines, and why a command ends early.
+//! Prints output and errors, and escapes untrusted text.
 //!
-//! [`line()`] is the one way to standard output. `println!` panics when the reader of a pipe has gone, as
-//! `head` does once it has what it wants; here that ends the process, quietly.
+//! Use [`line()`] to write to standard output. `println!` panics when a pipe is closed, for example
+//! by `head`, whereas `line` exits quietly.
 
 use ax_model::Fault;
 use std::{
@@ -11,7 +11,8 @@ use std::{
     process::ExitCode,
 };
 
-/// Prints a line. A reader that went away is no error: exit status 0. A full disk is: 2.
+/// Prints a line. Exits with status 0 if the pipe is closed, or with status 2 on any other write
+/// error, such as a full disk.
 pub fn line(text: impl Display) {
     if let Err(error) = writeln!(io::stdout(), "{text}") {
         end(&error);
@@ -22,17 +23,17 @@ fn end(error: &io::Error) -> ! {
     if error.kind() == io::ErrorKind::BrokenPipe {
         std::process::exit(0);
     }
-    eprintln!("ax: cannot write: {error}");
+    eprintln!("ax: cannot write to standard output: {error}");
     std::process::exit(2);
 }
 
-/// Says why a command ends early. Exit status 2.
+/// Prints an error to standard error and returns exit status 2.
 pub fn fail(error: impl Display) -> ExitCode {
     eprintln!("ax: {error}");
     ExitCode::from(2)
 }
 
-/// Shows a fault and what to do about it. Exit status 2.
+/// Prints a `Fault` and its hint to standard error and returns exit status 2.
 pub fn refuse(fault: &Fault) -> ExitCode {
     eprintln!("ax: {fault}");
     if !fault.hint.is_empty() {
@@ -41,9 +42,9 @@ pub fn refuse(fault: &Fault) -> ExitCode {
     ExitCode::from(2)
 }
 
-/// `text` with dangerous characters spelt out, as in `\u{1b}` and `\n`: those that would steer a terminal,
-/// forge a line or turn the reading direction. Tabs stay. Names, paths and messages come from repositories
-/// that anybody may write.
+/// Escapes characters that could control the terminal, forge a line or change the text direction,
+/// for example as `\u{1b}` or `\n`. Tabs are unchanged. Use this for names, paths and messages,
+/// which may come from untrusted repositories.
 pub fn visible(text: &str) -> Cow<'_, str> {
     if !text.chars().any(steers_terminal) {
         return Cow::Borrowed(text);
@@ -59,7 +60,8 @@ fn steers_terminal(c: char) -> bool {
     c != '\t' && (c.is_control() || turns_direction(c) || matches!(c, '\u{2028}' | '\u{2029}'))
 }
 
-/// Marks that turn the reading direction: with them, code reads otherwise than it runs.
+/// Checks for bidirectional control characters, which can make code look different from how it
+/// runs.
 fn turns_direction(c: char) -> bool {
     matches!(c, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
@@ -69,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_steers_the_terminal() {
+    fn control_characters_are_escaped() {
         for (text, shown) in [
             ("plain é 日本\t.", "plain é 日本\t."),
             ("\x1b[31mred\x07", r"\u{1b}[31mred\u{7}"),

@@ -1,25 +1,25 @@
-//! Colour on a terminal, plain text in a pipe.
+//! Output styles: coloured on a terminal, and plain in a pipe.
 
 use anstyle::{AnsiColor, Style};
 use std::io::IsTerminal;
 
-/// The styles in use; all plain when colour is off.
+/// The styles for each kind of output. All are plain when colour is off.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Styles {
     /// Repository and path.
     pub path: Style,
     /// Line numbers.
     pub number: Style,
-    /// The match itself.
+    /// Matched text.
     pub hit: Style,
-    /// Asides: counts, notes.
+    /// Secondary text, such as counts and notes.
     pub faint: Style,
-    /// Something is wrong.
+    /// Warnings and problems.
     pub warn: Style,
 }
 
 impl Styles {
-    /// Colour when standard output is a terminal and `NO_COLOR` is not set.
+    /// Returns coloured styles if standard output is a terminal and `NO_COLOR` is not set.
     pub fn for_stdout() -> Self {
         let wanted = std::io::stdout().is_terminal() && std::env::var_os("NO_COLOR").is_none();
         if wanted { Self::coloured() } else { Self::default() }
@@ -36,7 +36,7 @@ impl Styles {
     }
 }
 
-/// `text` in a style, and plain after it.
+/// Wraps `text` in the escape codes that set and reset `style`.
 pub fn paint(style: Style, text: &str) -> String {
     format!("{style}{text}{style:#}")
 }

@@ -1,26 +1,27 @@
-//! Aligned tables.
+//! Formats tables with aligned columns.
 
 use crate::out::visible;
 
-/// Which side a column's text stands at.
+/// The alignment of a column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Align {
-    /// Text.
+    /// Left-aligned, for text.
     Left,
-    /// Numbers.
+    /// Right-aligned, for numbers.
     Right,
 }
 
-/// Least width of a column that is cut.
+/// Minimum width of a truncated column.
 const MIN_CUT_WIDTH: usize = 16;
 
-/// Lines of a table, header first. Columns are as wide as their widest cell, two spaces apart. On a terminal
-/// that is too narrow the widest texts are cut, so that each row stays a line; a pipe gets them whole.
+/// Formats a table as lines, header first. Each column is as wide as its widest cell, with two
+/// spaces between columns. On a narrow terminal, the widest text columns are truncated to keep each
+/// row on one line. Piped output is never truncated.
 pub fn lines(header: &[(&str, Align)], rows: &[Vec<String>]) -> Vec<String> {
     lines_within(header, rows, terminal_width())
 }
 
-/// The terminal's columns; `None` for a pipe.
+/// Returns the terminal width in columns, or `None` for a pipe.
 fn terminal_width() -> Option<usize> {
     let (width, _) = terminal_size::terminal_size_of(std::io::stdout())?;
     Some(usize::from(width.0)).filter(|width| *width > 0)
@@ -59,7 +60,8 @@ fn lines_within(
         .collect()
 }
 
-/// Makes the widest column of text narrower, until the table fits or all such columns have their least width.
+/// Shrinks the widest text column until the table fits or all text columns are at the minimum
+/// width.
 fn narrow(widths: &mut [usize], header: &[(&str, Align)], most: usize) {
     let gaps = 2 * header.len().saturating_sub(1) + 2; // `ax status` indents its tables by two
     loop {
@@ -87,7 +89,7 @@ fn width(text: &str) -> usize {
     text.chars().count()
 }
 
-/// The day of a time in UTC, or `never` for zero.
+/// Formats a timestamp as a UTC date, or as `never` if it is zero.
 pub fn day(at_ms: i64) -> String {
     if at_ms == 0 { "never".to_owned() } else { format!("{:.10}", ax_common::time::format(at_ms)) }
 }
@@ -105,14 +107,20 @@ mod tests {
     }
 
     #[test]
-    fn long_texts_are_cut_to_the_terminal() {
+    fn long_cells_are_truncated_to_terminal_width() {
         let failure = "failing: AX-R001: ".to_owned() + &"x".repeat(200);
         let rows = [vec!["api".to_owned(), failure.clone(), "12".to_owned()]];
         let header = [("name", Align::Left), ("state", Align::Left), ("files", Align::Right)];
         let got = lines_within(&header, &rows, Some(60));
         assert!(got.iter().all(|line| width(line) <= 60), "{got:#?}");
         assert!(got[1].starts_with("api   failing: AX-R001") && got[1].contains('…'), "{got:#?}");
-        assert!(lines_within(&header, &rows, None)[1].contains(&failure), "a pipe gets all of it");
-        assert!(lines_within(&header, &rows, Some(5))[1].contains("failing"), "within reason");
+        assert!(
+            lines_within(&header, &rows, None)[1].contains(&failure),
+            "a pipe is not truncated"
+        );
+        assert!(
+            lines_within(&header, &rows, Some(5))[1].contains("failing"),
+            "minimum column width"
+        );
     }
 }

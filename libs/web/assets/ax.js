@@ -1,4 +1,4 @@
-// The pages work without scripts. These fetch the same HTML and put it in place, and add keys.
+// The pages work without JavaScript. These modules add in-place updates and keyboard shortcuts.
 import { startFile } from "./file.js";
 import { startKeys } from "./keys.js";
 import { startLive } from "./live.js";

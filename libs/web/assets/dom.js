@@ -1,4 +1,4 @@
-// What all modules need: elements, clicks, requests, storage, and a line for messages.
+// Shared helpers for elements, clicks, requests, storage and status messages.
 
 /** @type {(selector: string, within?: ParentNode) => HTMLElement | null} */
 export const one = (selector, within = document) => within.querySelector(selector);
@@ -14,7 +14,7 @@ export const form = /** @type {HTMLFormElement} */ (box.form);
 export const main = /** @type {HTMLElement} */ (one("main"));
 
 /**
- * Calls `start` now, and whenever other results have come.
+ * Calls `start` now, and again whenever new results replace the page content.
  * @param {() => void} start
  */
 export function onContent(start) {
@@ -23,8 +23,8 @@ export function onContent(start) {
 }
 
 /**
- * Handles clicks instead of the browser, but for those that open a new tab. If the handler of a link fails, the link is
- * followed, so that the server's page says what is wrong.
+ * Intercepts clicks, except those that open a new tab. If the handler for a link fails, the browser
+ * follows the link, so that the user sees the server's error page.
  * @param {string} selector
  * @param {(target: HTMLElement, event: MouseEvent) => unknown} handle
  */
@@ -46,19 +46,19 @@ export function onClick(selector, handle) {
 }
 
 /**
- * Fetches HTML. Fails with what the page of an error says.
+ * Fetches and parses HTML. If the response is an error page, throws its message.
  * @param {URL | string} url
  * @param {AbortSignal} [signal]
  * @returns {Promise<Document>}
  */
 export async function load(url, signal) {
-  const answer = await fetch(url, { signal }).catch(() => Promise.reject(new Error("The server does not answer.")));
+  const answer = await fetch(url, { signal }).catch(() => Promise.reject(new Error("Could not reach the server.")));
   const page = new DOMParser().parseFromString(await answer.text(), "text/html");
   if (answer.ok) return page;
-  throw new Error(one("[role=alert] p", page)?.textContent ?? `The server answers ${answer.status}.`);
+  throw new Error(one("[role=alert] p", page)?.textContent ?? `The server returned HTTP ${answer.status}.`);
 }
 
-/** Requests of which only the last counts: each has a number, and the answer to an earlier one is dropped. */
+/** A series of requests in which each request cancels the previous one. Late responses are dropped. */
 export class Latest {
   #number = 0;
   #abort = new AbortController();
@@ -72,8 +72,8 @@ export class Latest {
 
   /**
    * @param {URL | string} url
-   * @param {number} [pause] Milliseconds in which a later request spares the server this one.
-   * @returns {Promise<Document | Error | null>} Null if it is late.
+   * @param {number} [pause] Debounce delay in milliseconds.
+   * @returns {Promise<Document | Error | null>} Null if the request was cancelled or superseded.
    */
   async load(url, pause = 0) {
     this.cancel();
@@ -88,9 +88,9 @@ export class Latest {
 let silence = 0;
 
 /**
- * Says something for a few seconds.
+ * Shows a status message for a few seconds.
  * @param {unknown} what
- * @param {boolean} [isSeen] Else only screen readers say it.
+ * @param {boolean} [isSeen] If false, the message is only for screen readers.
  */
 export function say(what, isSeen = true) {
   const status = /** @type {HTMLElement} */ (one("#status"));
@@ -101,7 +101,7 @@ export function say(what, isSeen = true) {
 }
 
 /**
- * Gives the focus to an element, and brings it into view.
+ * Focuses an element and scrolls it into view.
  * @param {HTMLElement | null | undefined} element
  * @param {ScrollLogicalPosition} [block]
  */
@@ -114,10 +114,10 @@ export function goTo(element, block = "nearest") {
 }
 
 /**
- * A value that the browser keeps. Where it refuses to, the value lasts as long as the page.
+ * A value in browser storage. If storage is unavailable, the value lasts until the page is unloaded.
  * @template T
  * @param {string} name
- * @param {T} value At first.
+ * @param {T} value The initial value.
  * @param {"localStorage" | "sessionStorage"} [storage]
  * @returns {{get: () => T, set: (value: T) => void}}
  */
@@ -127,7 +127,7 @@ export function kept(name, value, storage = "localStorage") {
     try {
       use();
     } catch {
-      // switched off, or full
+      // Storage is disabled or full.
     }
     return value;
   };

@@ -1,12 +1,12 @@
-// The page of a file: selected lines, matches, permanent links, and the panel of a name.
+// The file page: line selection, match navigation, permanent links and the symbol panel.
 import { Latest, all, goTo, onClick, one, say, urlOf } from "./dom.js";
 
 const NAME = /[\p{L}_$][\p{L}\p{N}_$]*/gu;
 
 const requests = new Latest();
-/** The line at which the selection began, and the one at which it is. */
+/** The line where the selection started, and the line where it ends now. */
 let [anchor, current] = [0, 0];
-/** Where the chosen name is in the current line, in UTF-16; negative for none. */
+/** The UTF-16 offset of the selected symbol in the current line, or negative if there is none. */
 let column = -1;
 
 /** @type {(number: number) => HTMLElement | null} */
@@ -33,7 +33,7 @@ export function startFile() {
   showInTree();
 }
 
-/** @returns {Promise<void>} Brings the file into the middle of the tree, once that is drawn. */
+/** @returns {Promise<void>} Centres the open file in the tree, once the tree is rendered. */
 async function showInTree() {
   const [tree, here] = [one("#tree"), one("#tree [aria-current]")];
   if (!tree || !here) return;
@@ -44,7 +44,7 @@ async function showInTree() {
 /** @returns {void} */
 function followHash() {
   const [, from, to] = /^#L(\d+)(?:C\d+)?(?:-L?(\d+))?/.exec(location.hash) ?? [];
-  if (from && !row(Number(from))) say(`Line ${from} is beyond the end of what is shown.`);
+  if (from && !row(Number(from))) say(`Line ${from} is past the last line shown.`);
   else if (from) select(Math.min(Number(to ?? from), all("#source .row").length), Number(from), "center");
 }
 
@@ -68,7 +68,7 @@ function select(from, to, block) {
   history.replaceState(null, "", first === last ? `#L${first}` : `#L${first}-L${last}`);
 }
 
-/** @returns {URL} The address, which from now on names this very version: people copy it from the browser's bar. */
+/** @returns {URL} The page URL, now pinned to this version because users copy it from the address bar. */
 function pin() {
   const url = new URL(location.href);
   for (const name of ["commit", "blob"]) url.searchParams.delete(name);
@@ -82,9 +82,9 @@ function pin() {
 export async function copyLink() {
   if (!one("#permanent")) return;
   const url = pin();
-  // There is a clipboard over HTTPS only.
+  // The clipboard API is only available over HTTPS.
   const isCopied = await navigator.clipboard?.writeText(url.href).then(() => true, () => false);
-  say(isCopied ? "The permanent link is copied." : "The address of this page is a permanent link now.");
+  say(isCopied ? "Permanent link copied." : "The address bar now shows a permanent link.");
 }
 
 /**
@@ -129,7 +129,7 @@ function chooseName(name) {
   say(name[0], false);
 }
 
-/** @type {(node: Node, offset: number) => number} The column of a point in the current line. */
+/** @type {(node: Node, offset: number) => number} Converts a DOM position to a column in the current line. */
 const columnAt = (node, offset) => {
   const before = new Range();
   before.setStart(one(`#L${current} code`) ?? node, 0);
@@ -147,7 +147,8 @@ async function onCode(code) {
 }
 
 /**
- * Shows definitions and uses of the chosen name, or else of the line's match or of its first function.
+ * Shows the definitions and references of the selected symbol. If no symbol is selected, uses the
+ * line's first match, or else its first function.
  * @param {boolean} takesFocus
  */
 export async function openName(takesFocus) {

@@ -1,10 +1,10 @@
-// Single keys. They do nothing while somebody types, and can be switched off (WCAG 2.1.4).
+// Single-key shortcuts. They are ignored in input fields and can be disabled (WCAG 2.1.4).
 import { all, box, goTo, kept, onClick, onContent, one } from "./dom.js";
 import { closePanel, copyLink, openName, stepLine, stepMatch, stepName } from "./file.js";
 
 const areOn = kept("keys", true);
 const dialog = /** @type {HTMLDialogElement} */ (one("#keys"));
-/** Lists that are one stop of the Tab key, with arrows between their links. */
+/** Each of these lists is a single tab stop. The arrow keys move between its links. */
 const LISTS = "#outline, #tree, #folder, #source";
 
 /** @type {Record<string, () => unknown>} */
@@ -22,7 +22,7 @@ const KEYS = {
   y: copyLink,
 };
 
-/** @type {Record<string, () => unknown>} Those of a line that has the focus. */
+/** @type {Record<string, () => unknown>} Shortcuts for a focused line. */
 const IN_LINE = {
   Enter: () => openName(true),
   ArrowRight: () => stepName(1),
@@ -31,7 +31,7 @@ const IN_LINE = {
   ArrowUp: () => step(-1),
 };
 
-/** @type {Record<string, () => unknown>} Those of a link in a list. */
+/** @type {Record<string, () => unknown>} Shortcuts for a focused link in a list. */
 const IN_LIST = { ArrowDown: () => step(1), ArrowUp: () => step(-1) };
 
 /** @returns {void} */
@@ -68,7 +68,7 @@ function escape() {
 const linksOf = (list) => all(list.matches("#source, #panel, main") ? "[data-result]" : "a", list);
 
 /**
- * To the next link of the list that has the focus; else to the next line of a file, or to the next result.
+ * Moves by one link in the focused list. Outside a list, moves by one line of the file or by one result.
  * @param {number} by
  */
 function step(by) {

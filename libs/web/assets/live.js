@@ -1,7 +1,7 @@
-// Results while somebody types. All that is typed up to Enter is one entry of the browser's history.
+// Search as you type. Everything typed before Enter shares one browser history entry.
 import { Latest, box, form, main, one, say } from "./dom.js";
 
-/** Milliseconds between two keys of one burst. */
+/** Debounce delay between keystrokes, in milliseconds. */
 const PAUSE = 90;
 
 const requests = new Latest();
@@ -20,7 +20,7 @@ export function startLive() {
   });
 }
 
-/** @returns {string} What tells one page from another, whatever line or length it is at. */
+/** @returns {string} A key that identifies the page, ignoring the selected line and the result limit. */
 function page() {
   const params = new URLSearchParams(location.search);
   return [location.pathname, params.get("q")].join();
@@ -35,7 +35,7 @@ function asked() {
 
 /**
  * @param {number} pause
- * @returns {Promise<boolean>} Whether the results are those of what is typed.
+ * @returns {Promise<boolean>} Whether the results now match the text in the search box.
  */
 async function update(pause) {
   const url = asked();
@@ -43,7 +43,7 @@ async function update(pause) {
   const answer = await requests.load(`${url}&typing=1`, pause);
   if (!answer) return false;
   main.ariaBusy = null;
-  // Half a query is often none. The last results stay, but do not pass for its.
+  // A partly typed query is often invalid. Keep the previous results, but mark them as stale.
   main.classList.toggle("stale", answer instanceof Error);
   if (answer instanceof Error) {
     say(answer);

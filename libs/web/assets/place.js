@@ -1,13 +1,13 @@
-// After Back, a list is as it was left: what was expanded, what had the focus, and where that was in the window.
+// Restores a list after Back: the expanded results, the focused link and its scroll position.
 import { all, kept, one } from "./dom.js";
 import { expand } from "./results.js";
 
 /** @typedef {{address: string, expanded: string[], link: string, top: number}} Place */
 
-/** Pages that are remembered. */
+/** Maximum number of pages to remember. */
 const MOST = 30;
 
-/** Frames for which the place is held. */
+/** Number of frames during which the scroll position is corrected. */
 const FRAMES = 5;
 
 const places = kept("places", /** @type {Place[]} */ ([]), "sessionStorage");
@@ -25,10 +25,10 @@ export async function keepPlace() {
 function remember(event) {
   const used = event.target instanceof Element ? event.target : one("main a:focus");
   const link = used?.closest("article")?.querySelector("[data-result]") ?? used?.closest("main a");
-  if (!link || one("#source")) return; // the address of a file has its line
+  if (!link || one("#source")) return; // the URL of a file page already records the line
   const expanded = all("article.expanded").map((it) => it.id);
   const place = { address: location.href, expanded, link: link.getAttribute("href") ?? "", top: link.getBoundingClientRect().top };
-  history.scrollRestoration = "manual"; // the browser counts from the top, over heights that are estimates
+  history.scrollRestoration = "manual"; // the browser's offset from the top relies on estimated heights
   places.set([place, ...places.get().filter((it) => it.address !== place.address)].slice(0, MOST));
 }
 
@@ -40,7 +40,7 @@ async function restore() {
   const link = all("main a").find((it) => it.getAttribute("href") === place.link);
   if (!link) return;
   link.focus({ preventScroll: true });
-  // Results get their true heights only once they are near the window.
+  // Results have estimated heights until they are near the viewport.
   for (let frame = 0; frame < FRAMES; frame++) {
     scrollBy(0, link.getBoundingClientRect().top - place.top);
     await new Promise(requestAnimationFrame);

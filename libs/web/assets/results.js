@@ -1,7 +1,7 @@
-// Lists that grow in place: further files, the other matches of one, the counts of all, and folders.
+// Loads more content in place: more files, a file's other matches, full counts and directories.
 import { Latest, all, goTo, load, onClick, onContent, one, urlOf } from "./dom.js";
 
-/** Milliseconds for which results must stay before all matches are counted, which may take long. */
+/** Delay in milliseconds before counting all matches, which can be slow. New results restart it. */
 const PAUSE = 300;
 
 const counting = new Latest();
@@ -50,7 +50,7 @@ async function addFiles(link) {
   if (!link.isConnected) return;
   const first = one("[data-result]", page);
   link.closest("p")?.replaceWith(...all("main > .warn, #results > *", page));
-  history.replaceState(null, "", search); // so that Back has them, too
+  history.replaceState(null, "", search); // so that Back restores the added files
   goTo(first);
 }
 

@@ -1,10 +1,10 @@
-// Recent and saved searches, kept by the browser alone and shown on the start page.
+// Recent and saved searches. They are stored only in the browser, and shown on the start page.
 import { box, form, kept, main, onClick, onContent, one } from "./dom.js";
 
-/** Recent searches that are kept. */
+/** Maximum number of recent searches. */
 const MOST = 8;
 
-/** Addresses, the newest first. */
+/** Search URLs, newest first. */
 const recent = kept("recent", /** @type {string[]} */ ([]));
 const saved = kept("saved", /** @type {string[]} */ ([]));
 
@@ -17,7 +17,7 @@ const here = () => addressOf(queryOf(location.href));
 
 /** @returns {void} */
 export function startSaved() {
-  // What was typed on the way counts only if a result of it is opened.
+  // A query that was typed but not submitted is recorded only if the user opens a result.
   form.addEventListener("submit", () => note(addressOf(box.value)));
   main.addEventListener("click", () => one("#save") && note(here()));
   onClick("#save", () => {
@@ -41,7 +41,7 @@ function note(address) {
 /** @returns {void} */
 function show() {
   one("#save")?.setAttribute("aria-pressed", String(saved.get().includes(here())));
-  const forget = Object.assign(document.createElement("button"), { className: "quiet", textContent: "Forget these" });
+  const forget = Object.assign(document.createElement("button"), { className: "quiet", textContent: "Clear recent" });
   one("#searches")?.replaceChildren(line("Saved", saved.get()), line("Recent", recent.get(), forget));
 }
 

@@ -1,4 +1,4 @@
-// The list under the search box: completions of the word before the caret.
+// The suggestion list under the search box, which completes the word before the caret.
 import { Latest, all, box, goTo, onClick, one } from "./dom.js";
 
 const list = /** @type {HTMLElement} */ (one("#suggestions"));
@@ -14,7 +14,7 @@ export function startSuggestions() {
   box.addEventListener("input", update);
   box.addEventListener("keydown", onKey);
   box.addEventListener("blur", () => show([]));
-  list.addEventListener("mousedown", (event) => event.preventDefault()); // the box keeps the focus
+  list.addEventListener("mousedown", (event) => event.preventDefault()); // keep the focus in the search box
   onClick("#suggestions li", take);
 }
 

@@ -1,8 +1,8 @@
-//! `/account`: who somebody is, their keys, sessions and code hosts; and the page that lets `ax login` in.
+//! `/account`: the user's profile, API keys, sessions and code hosts, and the `ax login` approval.
 
 use crate::{
     Visit,
-    html::{Html, plural},
+    html::{Name, Text, quantity},
     layout::{self, Head, Tab},
     page, problem, sign_in,
 };
@@ -21,14 +21,13 @@ use axum::{
     routing::{MethodRouter, post},
 };
 use http::header::{CACHE_CONTROL, SET_COOKIE};
+use maud::{Markup, html};
 use serde_json::{Value, json};
 
 pub fn routes() -> Router<HttpState> {
+    let overview = |visit: Visit| async move { show(&visit.state, html! {}).await };
     Router::new()
-        .route(
-            "/account",
-            page(Tab::Code, |visit| async move { show(&visit.state, &Html::default()).await }),
-        )
+        .route("/account", page(Tab::Code, overview))
         .route("/account/login", page(Tab::Code, ask_login).merge(form(confirm_login)))
         .route("/account/create-key", form(create_key))
         .route("/account/revoke-key", form(revoke_key))
@@ -37,7 +36,7 @@ pub fn routes() -> Router<HttpState> {
         .route("/account/sign-out", form(sign_out))
 }
 
-/// A route that takes a form of our own page.
+/// Creates a POST route for one of our forms. It checks the CSRF token before it calls `act`.
 fn form<F>(act: fn(CallerContext, Params) -> F) -> MethodRouter<HttpState>
 where
     F: Future<Output = Result<Response, Fault>> + Send + 'static,
@@ -60,25 +59,26 @@ where
 }
 
 async fn create_key(call: CallerContext, fields: Params) -> Result<Response, Fault> {
+    let repositories = fields.text("repositories").split_whitespace();
     let wanted = NewKey {
         name: fields.text("name").to_owned(),
         scope: Some(Scope::stored(fields.text("scope"))),
-        repositories: fields
-            .text("repositories")
-            .split_whitespace()
-            .map(|it| it.trim_end_matches(',').to_owned())
-            .collect(),
+        repositories: repositories.map(|it| it.trim_end_matches(',').to_owned()).collect(),
         expires: Some(fields.text("expires").to_owned()),
         service: false,
     };
     let CreatedKey { secret, key } = call.gate.create_key(&call.caller, wanted).await?;
-    let mut html = Html::default();
-    html.fill(
-        "<section class=\"box warn\" role=\"status\"><h2>The key {}</h2><p>Copy it now: it is not shown again. \
-         Programs take it from <code>AX_TOKEN</code>.</p><pre id=\"secret\" tabindex=\"0\">{}</pre></section>",
-        &[&key.name, &secret],
-    );
-    Ok((Audited::with(json!({"key": key})), show(&call, &html).await?).into_response())
+    let notice = html! {
+        section class="box warn" role="status" {
+            h2 { "New API key: " (Name(&key.name)) }
+            p {
+                "Copy the key now. It will not be shown again. "
+                "Clients read it from the " code { "AX_TOKEN" } " environment variable."
+            }
+            pre id="secret" tabindex="0" { (Name(&secret)) }
+        }
+    };
+    Ok((Audited::with(json!({"key": key})), show(&call, notice).await?).into_response())
 }
 
 async fn revoke_key(call: CallerContext, fields: Params) -> Result<Response, Fault> {
@@ -108,168 +108,197 @@ fn done(details: Value) -> Response {
 
 async fn ask_login(visit: Visit) -> Result<Response, Fault> {
     let (call, hash) = (&visit.state, visit.params.text("key"));
-    let cut = || {
-        Fault::new(Code::BadRequest, "the address is cut off")
-            .hint("open all of what `ax login` printed")
+    let id = id_of_hash(hash).ok_or_else(|| {
+        Fault::new(Code::BadRequest, "the login URL is incomplete")
+            .hint("copy the full URL that `ax login` printed")
+    })?;
+    let fields = html! { (scopes(call)) button { "Approve" } };
+    let body = html! {
+        section class="box account" {
+            h1 { "Allow " code { "ax" } " to act as " (Name(&call.caller.name)) "?" }
+            p {
+                "Continue only if you just ran " code { "ax login" } " yourself and it shows "
+                b { (Name(id)) } ". "
+                "If someone sent you this link, approving it lets them read everything you can."
+            }
+            (post_form(call, "/account/login", hash, fields))
+        }
     };
-    let mut html = Html::default();
-    html.fill(
-        "<section class=\"box account\"><h1>Let <code>ax</code> act as {}?</h1>\
-         <p>Go on only if you have just run <code>ax login</code> yourself, and it shows <b>{}</b>. \
-         If somebody sent you this address, they would read what you may read.</p>",
-        &[&call.caller.name, &id_of_hash(hash).ok_or_else(cut)?],
-    );
-    begin_form(&mut html, call, "/account/login", hash);
-    scopes(&mut html, call).raw("<button>Let it in</button></form></section>");
-    Ok(private(call, "ax login", &html))
+    Ok(private(call, "ax login", &body))
 }
 
 async fn confirm_login(call: CallerContext, fields: Params) -> Result<Response, Fault> {
     let (hash, scope) = (fields.text("id"), Scope::stored(fields.text("scope")));
     call.gate.confirm_login(&call.caller, hash, scope).await?;
-    let mut html = Html::default();
-    html.raw("<div class=\"hero\"><h1><code>ax</code> is signed in</h1><p>Go back to the terminal.</p></div>");
+    let body = html! {
+        div class="hero" { h1 { code { "ax" } " is signed in" } p { "Return to your terminal." } }
+    };
     let audited = Audited::with(json!({"session": id_of_hash(hash), "scope": scope}));
-    Ok((audited, private(&call, "ax login", &html)).into_response())
+    Ok((audited, private(&call, "ax login", &body)).into_response())
 }
 
-async fn show(call: &CallerContext, notice: &Html) -> Result<Response, Fault> {
+async fn show(call: &CallerContext, notice: Markup) -> Result<Response, Fault> {
     if !call.caller.credential.is_browser_credential() {
-        let fault = Fault::new(Code::NotFound, "this page is for people who have signed in");
-        return Err(fault.hint("docs/access.md says how to switch that on"));
+        let fault = Fault::new(Code::NotFound, "this page is only available to signed-in users");
+        return Err(fault.hint("see docs/access.md to enable sign-in"));
     }
     let Json(me) = me(call.clone()).await.map_err(|it| it.0)?;
-    let mut html = Html::default();
-    html.raw("<div class=\"account\">").add(notice);
-    who(&mut html, call, &me);
-    if !me.accounts.is_empty() {
-        html.raw("<section class=\"box\"><h2>Code hosts</h2><p>Link an account to search what you may read there.</p><table class=\"list\">");
-        me.accounts.iter().for_each(|it| account(&mut html, call, it));
-        html.raw("</table></section>");
-    }
-    keys(&mut html, call, &call.gate.keys_of(&call.caller)?);
-    logins(&mut html, call);
-    Ok(private(call, "Your account", html.raw("</div>")))
+    let body = html! {
+        div class="account" {
+            (notice)
+            (who(call, &me))
+            @if !me.accounts.is_empty() {
+                section class="box" {
+                    h2 { "Code hosts" }
+                    p { "Link an account to search the repositories that it can read." }
+                    table class="list" { @for linked in &me.accounts { (account(call, linked)) } }
+                }
+            }
+            (keys(call, &call.gate.list_keys(&call.caller)?))
+            (logins(call))
+        }
+    };
+    Ok(private(call, "Your account", &body))
 }
 
-fn who(html: &mut Html, call: &CallerContext, me: &CallerBody) {
-    html.fill("<section class=\"box\"><h1>{}</h1><table class=\"list\"><tr><th>Role</th><td>{}</td></tr><tr><th>Reads</th><td>", &[&me.name, &me.scope.role()]);
-    match me.num_repositories {
-        None => html.raw("all repositories"),
-        Some(num) => {
-            html.number(num as u64).raw(plural(num as u64, " repository", " repositories"))
-        }
+fn who(call: &CallerContext, me: &CallerBody) -> Markup {
+    let readable = match me.num_repositories {
+        None => "all repositories".to_owned(),
+        Some(count) => quantity(count as u64, "repository", "repositories"),
     };
     let listed =
         |names: &[String]| if names.is_empty() { "none".to_owned() } else { names.join(", ") };
     let groups = me.person.as_ref().map_or(&[][..], |it| &it.groups);
-    html.fill(
-        "</td></tr><tr><th>Groups</th><td>{}</td></tr><tr><th>Grants</th><td>{}</td></tr></table>",
-        &[&listed(groups), &listed(&me.grants)],
-    );
-    if let Credential::Cookie(_) = call.caller.credential {
-        button(html, call, "/account/sign-out", "", "Sign out");
-    }
-    html.raw("</section>");
-}
-
-fn account(
-    html: &mut Html,
-    call: &CallerContext,
-    AccountBody { host, login, listed_at_ms, failure }: &AccountBody,
-) {
-    html.fill("<tr><th>{}</th><td>", &[host]);
-    if !login.is_empty() {
-        html.fill(
-            "{}, read {} <span class=\"bad\"><b>{}</b></span>",
-            &[login, &minute(*listed_at_ms), failure],
-        );
-    }
-    html.fill(
-        "</td><td><a href=\"/auth/link/{}\">{}</a></td><td>",
-        &[host, &if login.is_empty() { "Link" } else { "Link again" }],
-    );
-    if !login.is_empty() {
-        button(html, call, "/account/unlink", host, "Unlink");
-    }
-    html.raw("</td></tr>");
-}
-
-fn keys(html: &mut Html, call: &CallerContext, keys: &[KeyBody]) {
-    html.raw("<section class=\"box\"><h2>API keys</h2><p>For programs and agents. A key never reaches further than you.</p>");
-    if !keys.is_empty() {
-        html.raw(
-            "<table class=\"list\"><tr><th>Name</th><th>Owner</th><th>Scope</th><th>Repositories</th><th>Last use</th>\
-             <th>Ends</th><th>State</th></tr>",
-        );
-        for key in keys {
-            let owner = if key.owner.is_empty() { "a service" } else { &key.owner };
-            html.fill(
-                "<tr><td>{} <small>{}</small></td><td>{}</td><td>{}</td><td>{}</td><td>{}</td><td>{}</td><td>",
-                &[&key.name, &key.id, &owner, &key.scope, &key.repositories.join(" "), &minute(key.used_at_ms), &minute(key.expires_at_ms)],
-            );
-            match key.state.as_str() {
-                "active" => button(html, call, "/account/revoke-key", &key.id, "Revoke"),
-                ended => drop(html.text(ended)),
+    html! {
+        section class="box" {
+            h1 { (Name(&me.name)) }
+            table class="list" {
+                tr { th { "Role" } td { (Name(me.scope.role())) } }
+                tr { th { "Can read" } td { (readable) } }
+                tr { th { "Groups" } td { (Name(listed(groups))) } }
+                tr { th { "Grants" } td { (Name(listed(&me.grants))) } }
             }
-            html.raw("</td></tr>");
+            @if let Credential::Cookie(_) = call.caller.credential {
+                (button(call, "/account/sign-out", "", "Sign out"))
+            }
         }
-        html.raw("</table>");
     }
-    begin_form(html, call, "/account/create-key", "");
-    html.raw("<label>Name <input name=\"name\" required maxlength=\"64\" pattern=\" *[\\w\\-]+ *\" title=\"Letters, digits, - and _\"></label>");
-    scopes(html, call).raw(
-        "<label>Only repositories <input name=\"repositories\" placeholder=\"github.com/acme/*\"></label>\
-         <label>Ends, or in 90 days <input name=\"expires\" type=\"date\"></label><button>Make a key</button></form></section>",
-    );
 }
 
-fn logins(html: &mut Html, call: &CallerContext) {
+fn account(call: &CallerContext, account: &AccountBody) -> Markup {
+    let AccountBody { host, login, listed_at_ms, failure } = account;
+    let is_linked = !login.is_empty();
+    let action = if is_linked { "Link again" } else { "Link" };
+    html! {
+        tr {
+            th { (Name(host)) }
+            td {
+                @if is_linked {
+                    (Name(login)) ", permissions synced " (minute(*listed_at_ms)) " "
+                    span class="bad" { b { (Name(failure)) } }
+                }
+            }
+            td { a href={ "/auth/link/" (Name(host)) } { (action) } }
+            td { @if is_linked { (button(call, "/account/unlink", host, "Unlink")) } }
+        }
+    }
+}
+
+fn keys(call: &CallerContext, keys: &[KeyBody]) -> Markup {
+    let columns = ["Name", "Owner", "Scope", "Repositories", "Last used", "Expires", "State"];
+    html! {
+        section class="box" {
+            h2 { "API keys" }
+            p { "Use keys for scripts and agents. A key never has more access than you do." }
+            @if !keys.is_empty() {
+                table class="list" {
+                    tr { @for column in columns { th { (column) } } }
+                    @for key in keys { (key_row(call, key)) }
+                }
+            }
+            (post_form(call, "/account/create-key", "", new_key_fields(call)))
+        }
+    }
+}
+
+fn key_row(call: &CallerContext, key: &KeyBody) -> Markup {
+    html! {
+        tr {
+            td { (Name(&key.name)) " " small { (Name(&key.id)) } }
+            td { @if key.owner.is_empty() { "a service" } @else { (Name(&key.owner)) } }
+            td { (Name(&key.scope)) }
+            td { (Name(key.repositories.join(" "))) }
+            td { (minute(key.used_at_ms)) }
+            td { (minute(key.expires_at_ms)) }
+            @match key.state.as_str() {
+                "active" => td { (button(call, "/account/revoke-key", &key.id, "Revoke")) },
+                state => td { (Text(state)) },
+            }
+        }
+    }
+}
+
+fn new_key_fields(call: &CallerContext) -> Markup {
+    html! {
+        label {
+            "Name "
+            input name="name" required maxlength="64" pattern=" *[\\w\\-]+ *"
+                title="Use only letters, digits, - and _";
+        }
+        (scopes(call))
+        label {
+            "Limit to repositories " input name="repositories" placeholder="github.com/acme/*";
+        }
+        label { "Expires (default: in 90 days) " input name="expires" type="date"; }
+        button { "Create key" }
+    }
+}
+
+fn logins(call: &CallerContext) -> Markup {
     let mut sessions = call.gate.sessions_of(call.caller.person_id());
     sessions.retain(|it| !it.of_browser);
     if sessions.is_empty() {
-        return;
+        return Markup::default();
     }
-    html.raw("<section class=\"box\"><h2>Terminals</h2><table class=\"list\">");
-    for session in sessions {
-        html.fill(
-            "<tr><th>{}</th><td>{}, until {}</td><td>",
-            &[&session.id, &session.scope, &minute(session.expires_at_ms)],
-        );
-        button(html, call, "/account/end-login", &session.id, "End");
-        html.raw("</td></tr>");
+    html! {
+        section class="box" {
+            h2 { "CLI sessions" }
+            table class="list" {
+                @for session in &sessions {
+                    tr {
+                        th { (Name(&session.id)) }
+                        td { (Name(&session.scope)) ", expires " (minute(session.expires_at_ms)) }
+                        td { (button(call, "/account/end-login", &session.id, "Revoke")) }
+                    }
+                }
+            }
+        }
     }
-    html.raw("</table></section>");
 }
 
-fn scopes<'a>(html: &'a mut Html, call: &CallerContext) -> &'a mut Html {
-    html.raw("<label>Scope <select name=\"scope\">");
-    for scope in Scope::ALL.into_iter().filter(|it| *it <= call.caller.rights.scope) {
-        html.fill("<option>{}</option>", &[&scope]);
+fn scopes(call: &CallerContext) -> Markup {
+    let allowed = Scope::ALL.into_iter().filter(|it| *it <= call.caller.rights.scope);
+    html! {
+        label { "Scope " select name="scope" { @for scope in allowed { option { (scope) } } } }
     }
-    html.raw("</select></label>")
 }
 
-fn begin_form(html: &mut Html, call: &CallerContext, action: &'static str, id: &str) {
-    html.fill(
-        "<form method=\"post\" action=\"{}\"><input type=\"hidden\" name=\"token\" value=\"{}\">\
-         <input type=\"hidden\" name=\"id\" value=\"{}\">",
-        &[&action, &call.gate.form_token(&call.caller), &id],
-    );
+/// Wraps `fields` in a form that posts them to `action`, along with `id` and the CSRF token.
+fn post_form(call: &CallerContext, action: &'static str, id: &str, fields: Markup) -> Markup {
+    html! {
+        form method="post" action=(action) {
+            input type="hidden" name="token" value=(Name(call.gate.form_token(&call.caller)));
+            input type="hidden" name="id" value=(Name(id));
+            (fields)
+        }
+    }
 }
 
-fn button(
-    html: &mut Html,
-    call: &CallerContext,
-    action: &'static str,
-    id: &str,
-    text: &'static str,
-) {
-    begin_form(html, call, action, id);
-    html.raw("<button class=\"quiet\">").raw(text).raw("</button></form>");
+fn button(call: &CallerContext, action: &'static str, id: &str, text: &'static str) -> Markup {
+    post_form(call, action, id, html! { button class="quiet" { (text) } })
 }
 
-/// A time in UTC.
+/// Formats a time in UTC, to the minute. Zero means "never".
 fn minute(at_ms: i64) -> String {
     match at_ms {
         0 => "never".to_owned(),
@@ -277,8 +306,8 @@ fn minute(at_ms: i64) -> String {
     }
 }
 
-/// A page that no cache may keep.
-fn private(call: &CallerContext, title: &str, html: &Html) -> Response {
-    ([(CACHE_CONTROL, "no-store")], layout::page(Head { title, ..Head::of(call) }, html))
+/// Renders a page that must not be cached.
+fn private(call: &CallerContext, title: &str, body: &Markup) -> Response {
+    ([(CACHE_CONTROL, "no-store")], layout::page(Head { title, ..Head::of(call) }, body))
         .into_response()
 }

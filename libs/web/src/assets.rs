@@ -1,4 +1,4 @@
-//! Style sheet, scripts and icon. They are part of the program, so that the page needs no other host.
+//! The style sheet, scripts and icon. They are embedded in the binary, so no other host is needed.
 
 use ax_query_node_http::HttpState;
 use axum::{Router, routing::get};
@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 
 const SCRIPT: &str = "text/javascript; charset=utf-8";
 
-/// Name, media type and content.
+/// The name, media type and content of each asset.
 const ASSETS: &[(&str, &str, &str)] = &[
     ("ax.css", "text/css; charset=utf-8", include_str!("../assets/ax.css")),
     ("icon.svg", "image/svg+xml", include_str!("../assets/icon.svg")),
@@ -22,16 +22,18 @@ const ASSETS: &[(&str, &str, &str)] = &[
     ("suggest.js", SCRIPT, include_str!("../assets/suggest.js")),
 ];
 
-/// Stands in their addresses, so that browsers fetch them again after an upgrade.
+/// A hash of the assets. It is part of their URLs, so browsers fetch them again after an upgrade.
 pub(super) static VERSION: LazyLock<String> = LazyLock::new(|| {
     let all: String = ASSETS.iter().map(|asset| asset.2).collect();
     format!("{:08x}", xxhash_rust::xxh3::xxh3_64(all.as_bytes()) >> 32)
 });
 
-/// Browsers keep them for a few minutes only: while nodes roll, an old one may answer for a new version.
+/// Serves the assets. Browsers cache them for only a few minutes, because during a rolling upgrade
+/// an old node may serve a request for the new version.
 pub fn routes() -> Router<HttpState> {
     ASSETS.iter().fold(Router::new(), |routes, (name, kind, content)| {
-        let content = content.replace(".js\";", &format!(".js?v={}\";", *VERSION)); // imports
+        // Add the version to JavaScript imports.
+        let content = content.replace(".js\";", &format!(".js?v={}\";", *VERSION));
         let headers = [
             (header::CONTENT_TYPE, *kind),
             (header::CACHE_CONTROL, "max-age=300, stale-while-revalidate=86400"),

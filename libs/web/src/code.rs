@@ -1,14 +1,18 @@
-//! Lines of code, with syntax colours and marks.
+//! Renders lines of code with syntax highlighting and highlighted matches.
 
-use crate::html::Html;
+use crate::html::{Text, split};
 use ax_proto::search::Span;
 use ax_syntax::{Budget, Token, TokenKind};
-use std::time::{Duration, Instant};
+use maud::{Markup, html};
+use std::{
+    ops::Range,
+    time::{Duration, Instant},
+};
 
-/// Longer texts have no colours.
+/// Maximum size of a text that gets syntax highlighting.
 pub(super) const MAX_BYTES: usize = 512 << 10;
 
-/// The time for the colours of one page. What comes after it has none.
+/// The syntax highlighter for one page. Code that is rendered after its deadline stays plain.
 pub(super) struct Colours {
     until: Instant,
 }
@@ -22,7 +26,7 @@ impl Colours {
         Self { until: Instant::now() + Duration::from_millis(300) }
     }
 
-    /// The tokens of a whole text.
+    /// Tokenises a whole file.
     pub(super) fn of_text(&self, language: &str, text: &str) -> Vec<Token> {
         let budget = Budget {
             max_bytes: MAX_BYTES,
@@ -32,8 +36,9 @@ impl Colours {
         language.map(|it| ax_syntax::highlight(it, text.as_bytes(), &budget)).unwrap_or_default()
     }
 
-    /// The tokens of some lines out of a file, and where the first line begins. They are parsed by themselves, since
-    /// whole files would take longer than the search. A comment that is open at either end is told by its stars.
+    /// Tokenises a snippet, and returns the tokens and the offset of its first line. The snippet is
+    /// parsed alone, because parsing whole files would take longer than the search. Asterisks
+    /// reveal a block comment that starts before the snippet or ends after it.
     pub(super) fn of_lines(&self, language: &str, lines: &str) -> (Vec<Token>, usize) {
         let mut text =
             String::from(if language == "PHP" && !lines.contains("<?") { "<?php " } else { "" });
@@ -48,42 +53,52 @@ impl Colours {
     }
 }
 
-/// The text of a line that begins at the byte `at` of what `tokens` are about. A mark has one colour, and stays one
-/// element.
-pub(super) fn line(html: &mut Html, text: &str, marks: &[Span], tokens: &[Token], at: usize) {
-    html.raw("<code>");
-    let mut done = 0;
-    for mark in marks {
-        let start = text.floor_char_boundary(mark.start as usize).max(done);
-        let end = text.ceil_char_boundary(mark.end as usize).max(start);
-        coloured(html, &text[done..start], tokens, at + done);
-        html.raw("<mark>").text(&text[start..end]).raw("</mark>");
-        done = end;
+/// Renders a line that begins at byte `at` of the text that `tokens` describe. Each match is a
+/// single `<mark>` element without syntax highlighting.
+pub(super) fn line(text: &str, marks: &[Span], tokens: &[Token], at: usize) -> Markup {
+    let marks = marks.iter().map(|mark| (mark.start as usize..mark.end as usize, ()));
+    html! {
+        code {
+            @for (Range { start, end }, mark) in split(text, marks) {
+                @if mark.is_some() {
+                    mark { (Text(&text[start..end])) }
+                } @else {
+                    (coloured(&text[start..end], tokens, at + start))
+                }
+            }
+            @if text.is_empty() { "\n" } // otherwise copying the text drops the empty line
+        }
     }
-    coloured(html, &text[done..], tokens, at + done);
-    html.raw(if text.is_empty() { "\n</code>" } else { "</code>" }); // else a copy lacks the line
 }
 
-fn coloured(html: &mut Html, text: &str, tokens: &[Token], at: usize) {
-    let tokens = &tokens[tokens.partition_point(|(range, _)| range.end <= at)..];
-    let mut done = 0;
-    for (range, kind) in tokens.iter().take_while(|(range, _)| range.start < at + text.len()) {
-        let start = text.floor_char_boundary(range.start.saturating_sub(at)).max(done);
-        let end = text.ceil_char_boundary(range.end.saturating_sub(at)).max(start);
-        html.text(&text[done..start]).raw(tag_of(*kind)).text(&text[start..end]).raw("</span>");
-        done = end;
-    }
-    html.text(&text[done..]);
+/// Returns the byte offset of each line in a text whose first line begins at `start`.
+pub(super) fn offsets(lines: &[&str], start: usize) -> impl Iterator<Item = usize> {
+    lines.iter().scan(start, |next, line| Some(std::mem::replace(next, *next + line.len() + 1)))
 }
 
-fn tag_of(kind: TokenKind) -> &'static str {
+fn coloured(text: &str, tokens: &[Token], at: usize) -> Markup {
+    let tokens = tokens[tokens.partition_point(|(range, _)| range.end <= at)..]
+        .iter()
+        .take_while(|(range, _)| range.start < at + text.len())
+        .map(|(range, kind)| (range.start.saturating_sub(at)..range.end.saturating_sub(at), *kind));
+    html! {
+        @for (part, kind) in split(text, tokens) {
+            @match kind {
+                Some(kind) => span class=(css_class(kind)) { (Text(&text[part])) },
+                None => (Text(&text[part])),
+            }
+        }
+    }
+}
+
+fn css_class(kind: TokenKind) -> &'static str {
     match kind {
-        TokenKind::Comment => "<span class=\"c\">",
-        TokenKind::String => "<span class=\"s\">",
-        TokenKind::Keyword => "<span class=\"k\">",
-        TokenKind::Constant => "<span class=\"v\">",
-        TokenKind::Type => "<span class=\"t\">",
-        TokenKind::Function => "<span class=\"f\">",
+        TokenKind::Comment => "c",
+        TokenKind::String => "s",
+        TokenKind::Keyword => "k",
+        TokenKind::Constant => "v",
+        TokenKind::Type => "t",
+        TokenKind::Function => "f",
     }
 }
 
@@ -92,11 +107,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_out_of_a_comment_is_one_around_its_mark() {
-        let (text, mut html) = (" * if <é> fails", Html::default());
+    fn line_from_block_comment_is_highlighted_around_its_match() {
+        let text = " * if <é> fails";
         let colours = Colours { until: Instant::now() + Duration::from_secs(60) };
         let (tokens, at) = colours.of_lines("C", text);
-        line(&mut html, text, &[Span { start: 7, end: 8 }], &tokens, at);
+        let html = line(text, &[Span { start: 7, end: 8 }], &tokens, at);
         let expected = r#"<code><span class="c"> * if &lt;</span><mark>é</mark><span class="c">&gt; fails</span></code>"#;
         assert_eq!(html.into_string(), expected);
     }

@@ -1,17 +1,18 @@
-//! The address of a file at its code host, whose kind is told by its name. An unknown one gets GitHub's form.
+//! Links to files on their code hosts. The host type is detected from the URL; GitHub is the
+//! default.
 
 use crate::html::encoded;
 
-/// A link to a file elsewhere.
+/// A link to a file on its code host.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct HostLink {
     pub(super) host: String,
     pub(super) address: String,
-    /// What selects lines there, with `FROM` and `TO` in it.
+    /// The URL suffix that selects lines, with the placeholders `FROM` and `TO`.
     pub(super) lines: &'static str,
 }
 
-/// `None` for a repository that is no remote.
+/// Returns the link, or `None` if the repository is not a remote or the commit is unknown.
 pub(super) fn link(source: &str, commit: &str, path: &str) -> Option<HostLink> {
     let (scheme, host, repo) = parts(source).filter(|_| !commit.is_empty())?;
     let (repo, path) = (repo.trim_matches('/').trim_end_matches(".git"), encoded(path));
@@ -35,7 +36,7 @@ pub(super) fn link(source: &str, commit: &str, path: &str) -> Option<HostLink> {
     Some(HostLink { host: host.to_owned(), address: format!("{scheme}://{host}/{file}"), lines })
 }
 
-/// Scheme and host of the pages, and the path of the repository.
+/// Splits a clone URL into the scheme and host of the web site, and the repository path.
 fn parts(source: &str) -> Option<(&str, &str, &str)> {
     let (scheme, (host, repo)) = match source.split_once("://") {
         Some((scheme, rest)) => (scheme, rest.split_once('/')?),
@@ -54,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_host_has_its_form() {
+    fn each_host_gets_its_url_format() {
         for (source, expected) in [
             ("https://me@github.com/a/b.git", "https://github.com/a/b/blob/c0/x%23.c#LFROM-LTO"),
             ("git@gitlab.com:a/g/b.git", "https://gitlab.com/a/g/b/-/blob/c0/x%23.c#LFROM-TO"),

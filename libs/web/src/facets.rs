@@ -1,11 +1,11 @@
-//! Facets: the repositories, languages and tags of the matches, as links that narrow the query; and chips that widen it again.
+//! Facets are links that narrow a query by repository, language or tag. Chips remove a filter.
 //!
-//! A search ends when it has the best files, and to count all may take a hundred times as long. So a page comes with the
-//! counts that are known, and a script or a link asks for the whole ones.
+//! A search stops once it has the best files, and counting all matches can take 100 times as long.
+//! So the page shows the counts known so far, and a script or link requests the full counts.
 
 use crate::{
     Visit,
-    html::{Html, address, plural},
+    html::{Name, address, number, plural},
     layout,
 };
 use ax_model::Fault;
@@ -13,32 +13,31 @@ use ax_proto::search::{FileMatch, SearchOptions, Summary};
 use ax_query::{Atom, Expr, LabelFilter, Matcher, OutputOptions, Query, Select};
 use ax_query_node_search::{query_parsing::ParsedText, root::Root};
 use axum::response::Response;
+use maud::{Markup, html};
 use std::collections::HashMap;
 
-/// Values shown per facet, and most chips.
+/// Maximum number of values per facet, and of chips.
 const SHOWN: usize = 12;
 
-/// Values and how many files have them, most first.
+/// Values with their file counts, in descending order of count.
 type Counts = Vec<(String, u64)>;
 
-/// What is known of the numbers of matches.
+/// The match counts known so far.
 pub(super) struct Facets {
     repos: Counts,
     languages: Counts,
     labels: Counts,
     num_files: u64,
     num_lines: u64,
-    /// There are no other matches.
+    /// Whether the counts cover all matches.
     is_all: bool,
 }
 
-/// The facets and totals of all matches of `q`.
+/// Renders the facets and totals for all matches of `q`.
 pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
-    let (parsed, mut html) = (visit.parsed().await?, Html::default());
+    let parsed = visit.parsed().await?;
     let facets = Facets::of_all(&visit.state.root, &parsed.query).await?;
-    facets.totals(&mut html);
-    facets.aside(&mut html, visit.query(), &parsed);
-    Ok(layout::part(html))
+    Ok(layout::part(html! { (facets.totals()) (facets.aside(visit.query(), &parsed)) }))
 }
 
 impl Facets {
@@ -49,7 +48,7 @@ impl Facets {
             labels: counted(files.iter().flat_map(|file| &file.labels)),
             num_files: summary.num_files,
             num_lines: summary.num_lines,
-            // Groups are counted over all files, so that only their list is cut.
+            // Group counts cover all files, even if the list of groups is truncated.
             is_all: !summary.partial && (!summary.more || !summary.groups.is_empty()),
         }
     }
@@ -81,89 +80,84 @@ impl Facets {
         })
     }
 
-    /// Lines and files. Filters alone find no lines.
-    pub(super) fn totals(&self, html: &mut Html) {
-        html.raw(if self.is_all {
-            "<span id=\"totals\"><b>"
-        } else {
-            "<span id=\"totals\">At least <b>"
-        });
-        if self.num_lines > 0 {
-            html.number(self.num_lines).raw(plural(
-                self.num_lines,
-                "</b> line in <b>",
-                "</b> lines in <b>",
-            ));
+    /// Renders the line and file counts. A query with only filters matches no lines.
+    pub(super) fn totals(&self) -> Markup {
+        let (lines, files) = (self.num_lines, self.num_files);
+        html! {
+            span id="totals" {
+                @if !self.is_all { "At least " }
+                @if lines > 0 { b { (number(lines)) } (plural(lines, " line in ", " lines in ")) }
+                b { (number(files)) } (plural(files, " file", " files"))
+            }
         }
-        html.number(self.num_files).raw(plural(
-            self.num_files,
-            "</b> file</span>",
-            "</b> files</span>",
-        ));
     }
 
-    pub(super) fn aside(&self, html: &mut Html, typed: &str, parsed: &ParsedText) {
-        // Pasted code stands in quotes in the links, so that no filter can become a part of it.
+    pub(super) fn aside(&self, typed: &str, parsed: &ParsedText) -> Markup {
+        // The links put pasted code in quotes, so that an added filter is not read as part of it.
         let query = if parsed.place.is_some() { typed } else { parsed.text.trim() };
-        html.raw("<nav id=\"facets\" aria-label=\"Filters\">");
-        for (title, values, select) in [
+        let facets = [
             ("Repositories", &self.repos, Select::Repo),
             ("Languages", &self.languages, Select::Language),
             ("Tags", &self.labels, Select::Label),
-        ] {
-            if values.is_empty() {
-                continue;
+        ];
+        html! {
+            nav id="facets" aria-label="Filters" {
+                @for (title, values, select) in facets.into_iter().filter(|it| !it.1.is_empty()) {
+                    h2 { (title) }
+                    ul {
+                        (self.items(values, select, query, &parsed.query))
+                        @if values.len() > SHOWN {
+                            @let link = address("/", &[("q", &listing(&parsed.query, select))]);
+                            li class="note" { a href=(link) { "All " (title.to_lowercase()) } }
+                        }
+                    }
+                }
+                @if !self.is_all {
+                    @let link = address("/", &[("q", typed), ("facets", "all")]);
+                    a id="count-all" href=(link) { "Count all matches" }
+                }
             }
-            html.fill("<h2>{}</h2><ul>", &[&title]);
-            for (value, count) in values.iter().take(SHOWN) {
-                let filter = filter_of(select, value).unwrap_or_default();
-                let shown =
-                    if select == Select::Label { label_words(value) } else { value.clone() };
-                let link = address("/", &[("q", &narrowed(query, &parsed.query, &filter))]);
-                html.fill("<li><a href=\"{}\" title=\"{}\">{}</a><span>", &[&link, value, &shown])
-                    .number(*count);
-                html.raw(if self.is_all { "</span></li>" } else { "+</span></li>" });
-            }
-            if values.len() > SHOWN {
-                let link = address("/", &[("q", &listing(&parsed.query, select))]);
-                html.fill(
-                    "<li class=\"note\"><a href=\"{}\">All {}</a></li>",
-                    &[&link, &title.to_lowercase()],
-                );
-            }
-            html.raw("</ul>");
         }
-        if !self.is_all {
-            html.fill(
-                "<a id=\"count-all\" href=\"{}\">Count all matches</a>",
-                &[&address("/", &[("q", typed), ("facets", "all")])],
-            );
+    }
+
+    /// Renders the values of one facet, each as a link that narrows `query`.
+    fn items(&self, values: &Counts, select: Select, query: &str, parsed: &Query) -> Markup {
+        html! {
+            @for (value, count) in values.iter().take(SHOWN) {
+                @let filter = filter_of(select, value).unwrap_or_default();
+                @let link = address("/", &[("q", &narrowed(query, parsed, &filter))]);
+                @let text = if select == Select::Label { &label_words(value) } else { value };
+                li {
+                    a href=(link) title=(Name(value)) { (Name(text)) }
+                    span { (number(*count)) @if !self.is_all { "+" } }
+                }
+            }
         }
-        html.raw("</nav>");
     }
 }
 
-/// The filters of a query, each as a link to the same page without it.
-pub(super) fn chips(html: &mut Html, parsed: &ParsedText, page: &str) {
+/// Renders each filter of the query as a link to the same page without that filter.
+pub(super) fn chips(parsed: &ParsedText, page: &str) -> Markup {
     let (query, mut words) = (&*parsed.query, parsed.text.split(' ').filter(|it| it.contains(':')));
     let members = query.expr.clone().into_conjuncts();
     let filters = members.iter().filter_map(|member| Some((member, label(member)?)));
-    html.raw("<p class=\"chips\">");
-    for (filter, label) in filters.take(SHOWN) {
+    let chips = filters.take(SHOWN).map(|(filter, label)| {
         let word = words.next().unwrap_or_default();
         let rest = Expr::all(members.iter().filter(|member| *member != filter).cloned());
         let rest = rest
             .map(|expr| Query { expr, ..query.clone() }.written_like(&parsed.text, word))
             .unwrap_or_default();
-        html.fill(
-            "<a class=\"chip\" href=\"{}\"><span class=\"unseen\">Remove </span>{}</a>",
-            &[&address(page, &[("q", &rest)]), &label],
-        );
-    }
-    html.raw("</p>");
+        chip(&address(page, &[("q", &rest)]), &label)
+    });
+    html! { p class="chips" { @for chip in chips { (chip) } } }
 }
 
-/// A filter as people read it; `None` for what is searched for.
+/// Renders an active filter as a link that removes the filter.
+pub(super) fn chip(link: &str, label: &str) -> Markup {
+    html! { a class="chip" href=(link) { span class="unseen" { "Remove " } (Name(label)) } }
+}
+
+/// Formats a filter for display. Returns `None` for a search term.
 fn label(expr: &Expr) -> Option<String> {
     let named = |filter: &str, value: &Matcher| {
         let whole = value.source().strip_prefix('^').and_then(|it| it.strip_suffix('$'));
@@ -183,15 +177,15 @@ fn label(expr: &Expr) -> Option<String> {
     })
 }
 
-/// The query for the repositories or languages of the matches.
+/// Returns the query that lists all values of a facet.
 fn listing(query: &Query, select: Select) -> String {
     Query { shape: OutputOptions { select, count: None, ..query.shape.clone() }, ..query.clone() }
         .to_string()
 }
 
-/// Adds `filter` to the text `query`, which was parsed as `parsed`. An `or` needs parentheses, or the filter
-/// would apply only to its last part. A backslash at the end needs the canonical form, or it would escape what
-/// follows.
+/// Appends `filter` to the text `query`, which was parsed as `parsed`. An `or` needs parentheses,
+/// or the filter would apply only to its last operand. A query with a trailing backslash is written
+/// in canonical form, because the backslash would escape the next character.
 pub(super) fn narrowed(query: &str, parsed: &Query, filter: &str) -> String {
     match parsed.expr {
         _ if query.ends_with('\\') => format!("({parsed}) {filter}"),
@@ -210,7 +204,7 @@ fn counted<'a>(values: impl Iterator<Item = &'a String>) -> Counts {
     counts.into_iter().map(|(value, count)| (value.to_owned(), count)).collect()
 }
 
-/// The filter for the files of a repository, a language or a label; `None` if there is none.
+/// Returns the filter for a repository, language or label, if there is one.
 pub(super) fn filter_of(select: Select, name: &str) -> Option<String> {
     match select {
         Select::Repo => Some(repo_filter(name)),
@@ -220,7 +214,7 @@ pub(super) fn filter_of(select: Select, name: &str) -> Option<String> {
     }
 }
 
-/// A label as people read it: `generated`, `team: web`.
+/// Formats a label for display: `generated`, `team: web`.
 pub(super) fn label_words(label: &str) -> String {
     match label.strip_prefix("field.") {
         Some(field) => field.replacen(':', ": ", 1),
@@ -228,7 +222,7 @@ pub(super) fn label_words(label: &str) -> String {
     }
 }
 
-/// A filter for this repository, not for others whose names contain its name.
+/// Returns a filter that matches exactly this repository name.
 pub(super) fn repo_filter(name: &str) -> String {
     match is_plain(name) {
         true => format!("repo:^{}$", name.replace('.', "\\.")),
@@ -248,7 +242,7 @@ fn quoted(value: &str) -> String {
     format!("\"{}\"", value.replace('\\', r"\\").replace('"', "\\\""))
 }
 
-/// True when nothing in it is special in the query language, except the dot of a regular expression.
+/// Returns true if `value` has no special characters of the query language, except the regex dot.
 fn is_plain(value: &str) -> bool {
     value.chars().all(|c| c.is_alphanumeric() || "-_./".contains(c))
 }
@@ -276,9 +270,7 @@ mod tests {
                 place: None,
                 others: Vec::new(),
             };
-            let mut html = Html::default();
-            Facets::of_files(files, &Summary::default()).aside(&mut html, text, &parsed);
-            html.into_string()
+            Facets::of_files(files, &Summary::default()).aside(text, &parsed).into_string()
         };
         let html = aside("x", &files);
         assert!(html.contains("/?q=x%20repo%3A%5Eb%24\""), "{html}");
@@ -294,7 +286,7 @@ mod tests {
         let narrowed = narrowed(query, &parse(query), "repo:x");
         assert_eq!(narrowed, expected);
         let Expr::And(parts) = parse(&narrowed).expr else {
-            panic!("{narrowed}: the filter is for all of it")
+            panic!("{narrowed}: the filter must apply to the whole query")
         };
         assert!(matches!(parts.last(), Some(Expr::Atom(ax_query::Atom::Repo(_)))), "{narrowed}");
     }
@@ -309,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn a_backslash_at_the_end_stays_what_it_is() {
+    fn trailing_backslash_does_not_escape_the_filter() {
         for query in ["a\\", "a or b\\"] {
             let narrowed = narrowed(query, &parse(query), "repo:x");
             let Expr::And(parts) = parse(&narrowed).expr else { panic!("{query}") };

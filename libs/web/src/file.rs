@@ -1,11 +1,10 @@
-//! The page of one file: numbered lines with the matches of `q`, between the folder tree and the outline.
+//! The file page: numbered lines with the matches of `q`, the directory tree and the outline.
 
 use crate::{
     Visit,
     code::{self, Colours},
     code_host,
-    html::{Html, plural},
-    layout::{self, Head},
+    html::{Name, quantity},
     log,
     search::matches_in,
     tree::{self, Tree},
@@ -15,42 +14,46 @@ use ax_engine::{Stop, matching_lines};
 use ax_model::Fault;
 use ax_proto::search::{Commit, HistoryPart, Line, SearchOptions};
 use ax_query::Atom;
-use ax_query_node_search::{leaf::convert, root::FoundFile};
-use ax_syntax::{Budget, Definition, Kind};
+use ax_query_node_search::{
+    leaf::convert,
+    root::{FoundFile, describe_stale},
+};
+use ax_syntax::{Budget, Definition, Kind, Token};
 use ax_telemetry::blocking;
 use axum::response::Response;
+use maud::{Markup, html};
 use std::{
     collections::HashMap,
     time::{Duration, Instant},
 };
 
-/// Most lines shown; the raw text has all.
+/// Maximum number of lines shown. The raw view has the whole file.
 const MAX_LINES: usize = 50_000;
-/// Most bytes shown; the raw text has all.
+/// Maximum number of bytes shown.
 const MAX_BYTES: usize = 4 << 20;
-/// Most bytes shown of a line, as the engine does; the raw text has all. Browsers cannot show lines of megabytes.
+/// Maximum number of bytes shown per line, as in the engine. Browsers cannot show megabyte lines.
 const MAX_LINE_BYTES: usize = 4096;
-/// Lines of a block, which browsers lay out only when it comes into view. The style sheet knows its height.
-const BLOCK: u64 = 40;
-/// Most definitions of the outline.
+/// Lines per block. Browsers lay out only visible blocks. The style sheet hard-codes their height.
+const BLOCK: usize = 40;
+/// Maximum number of definitions in the outline.
 const MAX_OUTLINE: usize = 1_000;
-/// Most time to find the matches of a version that is not indexed.
+/// Time limit for finding matches in a version that is not indexed.
 const MATCHING_TIME: Duration = Duration::from_secs(1);
 
-/// What the page shows.
+/// The data for a file page.
 struct Shown {
     visit: Visit,
     version: Version,
-    /// Lines that match, by number.
+    /// The matching lines, by line number.
     found: HashMap<u64, Line>,
-    /// Why there are none of them, if the search failed.
+    /// The error, if the search for matches failed.
     unsearched: Option<Fault>,
     tree: Tree,
-    /// Empty unless it is asked for.
+    /// Empty unless the request asks for blame.
     blame: Result<Vec<Commit>, Fault>,
 }
 
-/// Shows the file at `repo` and `path`, in the version of `branch`, `commit` and `blob`.
+/// Shows the file at `repo` and `path`, in the version that `branch`, `commit` and `blob` select.
 pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
     let version = Version::of(&visit).await?;
     let (found, tree, blame) = futures::join!(
@@ -61,20 +64,11 @@ pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
     let unsearched = found.as_ref().err().cloned();
     let found = found.into_iter().flatten().map(|line| (line.number, line)).collect();
     let shown = Shown { visit, version, found, unsearched, tree, blame };
-    let write = move || {
-        layout::page(
-            Head {
-                title: &shown.version.path,
-                query: shown.visit.query(),
-                ..Head::of(&shown.visit.state)
-            },
-            &shown.body(),
-        )
-    };
+    let write = move || shown.visit.page(&shown.version.path, shown.visit.query(), &shown.body());
     Ok(blocking(write).await?)
 }
 
-/// The lines that match `q`; none without a valid one.
+/// Returns the lines that match `q`, or none if `q` is missing or invalid.
 async fn matches(visit: &Visit, version: &Version) -> Result<Vec<Line>, Fault> {
     if version.is_indexed() {
         let options = SearchOptions { max_lines_per_file: MAX_LINES as u32, ..Default::default() };
@@ -98,173 +92,181 @@ async fn blame(visit: &Visit, version: &Version) -> Result<Vec<Commit>, Fault> {
         return Ok(Vec::new());
     }
     let found = history(visit, HistoryPart::Blame, &version.commit, "").await?;
-    let moved =
-        || Fault::new(ax_model::Code::NoHistory, "the file is just being indexed; try again");
+    let moved = || Fault::new(ax_model::Code::NoHistory, "the file is being indexed; try again");
     (found.blob == version.file.blob).then_some(found.commits).ok_or_else(moved)
 }
 
 impl Shown {
-    fn body(&self) -> Html {
+    fn body(&self) -> Markup {
         let Version { repo, path, branch, file, .. } = &self.version;
-        let mut html = Html::default();
-        html.raw("<div class=\"viewer\"><div class=\"text\"><div class=\"bar\">");
-        tree::crumbs(&mut html, repo, branch, path, "/file");
-        self.warnings(&mut html);
-        self.actions(&mut html);
-        html.raw("</div>");
-        match file.skipped.as_str() {
-            "" => self.text(&mut html),
-            why => {
-                _ = html.fill(
-                    "<div class=\"box\"><p>The text of this file is left out: <b>{}</b>.</p></div>",
-                    &[&why],
-                )
+        html! {
+            div class="viewer" {
+                div class="text" {
+                    div class="bar" {
+                        (tree::crumbs(repo, branch, path, "/file"))
+                        (self.warnings())
+                        div class="actions" { (self.summary()) (self.links()) }
+                    }
+                    @match file.skipped.as_str() {
+                        "" => (self.text()),
+                        why => div class="box" {
+                            p { "This file's content is not indexed: " b { (Name(why)) } "." }
+                        },
+                    }
+                }
+                section id="panel" aria-label="Definitions and references" tabindex="-1" hidden {}
+                (outline(file))
+                (self.tree.nav(&self.version))
             }
         }
-        html.raw("</div><section id=\"panel\" aria-label=\"Definitions and uses\" tabindex=\"-1\" hidden></section>");
-        self.outline(&mut html);
-        self.tree.write(&mut html, &self.version);
-        html.raw("</div>");
-        html
     }
 
-    fn warnings(&self, html: &mut Html) {
-        let (version, query) = (&self.version, self.visit.query());
-        if !version.is_indexed() {
-            html.raw("<p class=\"box\">This is an earlier version. ");
-            let present = version.address("/file", &[("q", query)]);
-            match version.age {
-                Age::Deleted => html.raw("The file was moved or deleted since.</p>"),
-                _ => html.fill("<a href=\"{}\">Show the present one</a></p>", &[&present]),
-            };
-        }
-        if let Age::Instead(why) = &version.age {
-            html.raw("<p class=\"box warn\"><b>This is the present version</b>, ");
-            html.fill("whose lines may differ from those of the link: {}.</p>", &[why]);
-        }
+    fn warnings(&self) -> Markup {
+        let version = &self.version;
         let stale = self.visit.state.root.stale_sources_of(&version.repo.name);
-        if let Some(notice) =
-            ax_query_node_search::root::describe_stale(&stale).filter(|_| version.is_indexed())
-        {
-            html.fill(
-                "<p class=\"box warn\"><b>This file may be out of date.</b> {}</p>",
-                &[&notice],
-            );
-        }
-        if let Some(why) = &self.unsearched {
-            html.fill("<p class=\"box warn\">Matches are not marked: {}.</p>", &[&why.message]);
-        }
-        if let Err(why) = &self.blame {
-            html.fill("<p class=\"box warn\">There is no blame: {}.</p>", &[&why.message]);
+        html! {
+            @if !version.is_indexed() {
+                @let present = version.address("/file", &[("q", self.visit.query())]);
+                p class="box" {
+                    "This is an earlier version. "
+                    @match version.age {
+                        Age::Deleted => "The file has since been moved or deleted.",
+                        _ => a href=(present) { "Show the current version" },
+                    }
+                }
+            }
+            @if let Age::Instead(why) = &version.age {
+                p class="box warn" {
+                    b { "This is the current version." }
+                    " Its lines may differ from the linked version, which is unavailable: "
+                    (Name(why)) "."
+                }
+            }
+            @if let Some(notice) = describe_stale(&stale).filter(|_| version.is_indexed()) {
+                p class="box warn" { b { "This file may be out of date." } " " (Name(notice)) }
+            }
+            @if let Some(why) = &self.unsearched {
+                p class="box warn" { "Matches are not highlighted: " (Name(&why.message)) "." }
+            }
+            @if let Err(why) = &self.blame {
+                p class="box warn" { "There is no blame information: " (Name(&why.message)) "." }
+            }
         }
     }
 
-    fn actions(&self, html: &mut Html) {
-        let (version, matches) = (&self.version, self.found.len() as u64);
-        let Version { repo, path, commit, file, .. } = version;
-        html.fill("<div class=\"actions\"><span>{}</span><span>", &[&file.language])
-            .number(file.num_bytes);
-        html.raw(" bytes</span>");
-        if matches > 0 {
-            html.raw("<span>").number(matches).raw(plural(matches, " line matches", " lines match")).raw(
-                " <button class=\"quiet scripted\" data-step=\"-1\" aria-label=\"Previous match\">↑</button> \
-                 <button class=\"quiet scripted\" data-step=\"1\" aria-label=\"Next match\">↓</button></span>",
-            );
+    /// Renders the language, the size and the number of matching lines.
+    fn summary(&self) -> Markup {
+        let (file, matches) = (&self.version.file, self.found.len() as u64);
+        html! {
+            span { (Name(&file.language)) }
+            span { (quantity(file.num_bytes, "byte", "bytes")) }
+            @if matches > 0 {
+                span {
+                    (quantity(matches, "matching line", "matching lines")) " "
+                    button class="quiet scripted" data-step="-1" aria-label="Previous match" { "↑" }
+                    " "
+                    button class="quiet scripted" data-step="1" aria-label="Next match" { "↓" }
+                }
+            }
         }
+    }
+
+    fn links(&self) -> Markup {
+        let version @ Version { repo, path, commit, file, .. } = &self.version;
         let pinned = [("commit", commit.as_str()), ("blob", &file.blob)];
-        html.fill(
-            "<a id=\"permanent\" href=\"{}\">Permanent link</a>",
-            &[&version.address("/file", &pinned)],
-        );
         let has_history = self.visit.state.history.is_some();
-        if has_history && !commit.is_empty() {
-            let (blame, text) = if self.blame.as_ref().is_ok_and(Vec::is_empty) {
-                ("true", "Blame")
-            } else {
-                ("", "No blame")
-            };
-            let link = version.address(
-                "/file",
-                &[pinned, [("q", self.visit.query()), ("blame", blame)]].concat(),
-            );
-            html.fill("<a data-lines=\"#LFROM-LTO\" href=\"{}\">{}</a>", &[&link, &text]);
+        let is_blame_off = self.blame.as_ref().is_ok_and(Vec::is_empty);
+        let (blame, text) = if is_blame_off { ("true", "Blame") } else { ("", "Hide blame") };
+        let toggled = [pinned, [("q", self.visit.query()), ("blame", blame)]].concat();
+        html! {
+            a id="permanent" href=(version.address("/file", &pinned)) { "Permanent link" }
+            @if has_history && !commit.is_empty() {
+                a data-lines="#LFROM-LTO" href=(version.address("/file", &toggled)) { (text) }
+            }
+            @if has_history && (!commit.is_empty() || version.age == Age::Earlier) {
+                a href=(version.address("/log", &pinned[..1])) { "History" }
+            }
+            @if file.skipped.is_empty() && version.is_indexed() {
+                a href=(version.address("/api/v1/file", &[("raw", "true")])) { "Raw" }
+            }
+            @if let Some(link) = code_host::link(&repo.source, commit, path) {
+                a id="host" data-lines=(link.lines) href=(Name(&link.address)) {
+                    "View on " (Name(&link.host))
+                }
+            }
         }
-        if has_history && (!commit.is_empty() || version.age == Age::Earlier) {
-            html.fill("<a href=\"{}\">History</a>", &[&version.address("/log", &pinned[..1])]);
-        }
-        if file.skipped.is_empty() && version.is_indexed() {
-            html.fill(
-                "<a href=\"{}\">Raw</a>",
-                &[&version.address("/api/v1/file", &[("raw", "true")])],
-            );
-        }
-        if let Some(link) = code_host::link(&repo.source, commit, path) {
-            html.fill(
-                "<a id=\"host\" data-lines=\"{}\" href=\"{}\">At {}</a>",
-                &[&link.lines, &link.address, &link.host],
-            );
-        }
-        html.raw("</div>");
     }
 
-    fn text(&self, html: &mut Html) {
-        let file = &self.version.file;
+    fn text(&self) -> Markup {
+        let version @ Version { file, .. } = &self.version;
         let text = String::from_utf8_lossy(&file.text[..file.text.len().min(MAX_BYTES)]);
-        let (tokens, mut at) = (Colours::for_file().of_text(&file.language, &text), 0);
+        let tokens = Colours::for_file().of_text(&file.language, &text);
+        let mut all_lines = text.split_terminator('\n');
+        let lines: Vec<&str> = all_lines.by_ref().take(MAX_LINES).collect();
+        let mut rows = (1u64..).zip(&lines).zip(code::offsets(&lines, 0));
         let mut blame = self.blame.iter().flatten().peekable();
-        html.fill(
-            "<div id=\"source\" class=\"code\" data-name=\"{}\"><div class=\"block\">",
-            &[&self.version.address("/name", &[("blob", &file.blob)])],
-        );
-        for (number, line) in (1u64..).zip(text.split_terminator('\n').take(MAX_LINES)) {
-            if let Some(commit) = blame.next_if(|commit| commit.line == number) {
-                log::commit(html.raw("<p class=\"commit\">"), &self.version, commit).raw("</p>");
+        let name_link = version.address("/name", &[("blob", &file.blob)]);
+        html! {
+            div id="source" class="code" data-name=(name_link) {
+                @for _ in 0..=lines.len() / BLOCK {
+                    div class="block" {
+                        @for ((number, line), at) in rows.by_ref().take(BLOCK) {
+                            @if let Some(commit) = blame.next_if(|commit| commit.line == number) {
+                                p class="commit" { (log::commit(version, commit)) }
+                            }
+                            (self.row(number, line, &tokens, at))
+                        }
+                    }
+                }
             }
-            html.fill(
-                "<div class=\"row\" id=\"L{}\"><a tabindex=\"-1\" href=\"#L{}\">{}</a>",
-                &[&number, &number, &number],
-            );
-            let found = self.found.get(&number);
-            match line.len() <= MAX_LINE_BYTES {
-                true => code::line(html, line, found.map_or(&[], |it| &it.ranges), &tokens, at),
-                false => long_line(html, line, found),
+            @if file.text.len() > MAX_BYTES || all_lines.next().is_some() {
+                p class="note" { "This file is truncated. See Raw or the repository for the rest." }
             }
-            html.raw(if number % BLOCK == 0 {
-                "</div></div><div class=\"block\">"
-            } else {
-                "</div>"
-            });
-            at += line.len() + 1;
-        }
-        html.raw("</div></div>");
-        if file.text.len() > MAX_BYTES || at < text.len() {
-            html.raw("<p class=\"note\">The file is longer than what is shown here. Raw, or the repository, has all of it.</p>");
         }
     }
 
-    fn outline(&self, html: &mut Html) {
-        let file = &self.version.file;
-        let mut all = definitions_of(file);
-        all.retain(|it| !matches!(it.kind, Kind::Field | Kind::Variant));
-        if all.is_empty() {
-            return;
+    /// Renders one numbered line, which begins at byte `at` of the file.
+    fn row(&self, number: u64, line: &str, tokens: &[Token], at: usize) -> Markup {
+        let found = self.found.get(&number);
+        html! {
+            div class="row" id={ "L" (number) } {
+                a tabindex="-1" href={ "#L" (number) } { (number) }
+                @if line.len() <= MAX_LINE_BYTES {
+                    (code::line(line, found.map_or(&[], |it| &it.ranges), tokens, at))
+                } @else {
+                    (long_line(line, found))
+                }
+            }
         }
-        html.raw("<nav id=\"outline\" aria-label=\"Outline\"><details open><summary>Outline</summary><ul>");
-        let (mut line, mut at) = (1, 0);
-        for one in all.iter().take(MAX_OUTLINE) {
-            line +=
-                file.text[at.min(one.start)..one.start].iter().filter(|it| **it == b'\n').count();
-            at = one.start;
-            html.raw(if one.container.is_some() { "<li class=\"inner\">" } else { "<li>" });
-            html.fill(
-                "<a href=\"#L{}\">{} <small>{}</small></a></li>",
-                &[&line, &one.name, &one.kind.as_str()],
-            );
+    }
+}
+
+fn outline(file: &FoundFile) -> Markup {
+    let mut all = definitions_of(file);
+    all.retain(|it| !matches!(it.kind, Kind::Field | Kind::Variant));
+    if all.is_empty() {
+        return Markup::default();
+    }
+    let (mut line, mut at) = (1, 0);
+    let numbered = all.iter().take(MAX_OUTLINE).map(|definition| {
+        let start = definition.start;
+        line += file.text[at.min(start)..start].iter().filter(|it| **it == b'\n').count();
+        at = start;
+        (line, definition)
+    });
+    let left_out = all.len().saturating_sub(MAX_OUTLINE);
+    let items = html! {
+        @for (line, Definition { name, kind, container, .. }) in numbered {
+            li class=[container.is_some().then_some("inner")] {
+                a href={ "#L" (line) } { (Name(name)) " " small { (kind.as_str()) } }
+            }
         }
-        if all.len() > MAX_OUTLINE {
-            html.fill("<li class=\"note\">and {} more</li>", &[&(all.len() - MAX_OUTLINE)]);
+        @if left_out > 0 { li class="note" { "and " (left_out) " more" } }
+    };
+    html! {
+        nav id="outline" aria-label="Outline" {
+            details open { summary { "Outline" } ul { (items) } }
         }
-        html.raw("</ul></details></nav>");
     }
 }
 
@@ -275,14 +277,13 @@ fn definitions_of(file: &FoundFile) -> Vec<Definition> {
     outline.unwrap_or_default().definitions
 }
 
-/// The part of a long line around its matches, or its beginning, after a note, since the part may fill a window.
-fn long_line(html: &mut Html, line: &str, found: Option<&Line>) {
-    html.raw(
-        "<div><p class=\"note\">This is a part of a long line. Raw, or the repository, has all of it.</p>",
-    );
-    match found {
-        Some(found) => code::line(html, &found.text, &found.ranges, &[], 0),
-        None => code::line(html, &line[..line.floor_char_boundary(MAX_LINE_BYTES)], &[], &[], 0),
-    }
-    html.raw("</div>");
+/// Renders the part of a long line around its matches, or its beginning. The note comes first,
+/// because even that part may fill the window.
+fn long_line(line: &str, found: Option<&Line>) -> Markup {
+    let part = match found {
+        Some(found) => code::line(&found.text, &found.ranges, &[], 0),
+        None => code::line(&line[..line.floor_char_boundary(MAX_LINE_BYTES)], &[], &[], 0),
+    };
+    let note = "This long line is truncated. See Raw or the repository for the rest.";
+    html! { div { p class="note" { (note) } (part) } }
 }

@@ -1,38 +1,37 @@
-//! The repositories or languages that a query selects, each with a link to its files.
+//! The results of `select:` queries: repositories, languages or labels that link to their files.
 
 use crate::{
     facets,
-    html::{Html, plural},
+    html::{Name, address, quantity},
 };
 use ax_proto::search::Group;
 use ax_query::{Query, Select};
+use maud::{Markup, html};
 
-/// The list, most files first.
-pub(super) fn list(html: &mut Html, query: &Query, groups: &[Group]) {
-    html.raw("<ul class=\"groups\">");
-    for (place, group) in groups.iter().enumerate() {
-        html.fill("<li id=\"r{}\">", &[&place]);
-        match files_of(query, &group.name) {
-            Some(link) => {
-                html.raw("<a data-result href=\"").link("/", &[("q", &link)]).raw("\">");
-                html.name(&group.name).raw("</a>");
-            }
-            None => {
-                html.raw("no known language");
+/// Renders the groups, which are sorted by descending number of files.
+pub(super) fn list(query: &Query, groups: &[Group]) -> Markup {
+    html! {
+        ul class="groups" {
+            @for (place, group) in groups.iter().enumerate() {
+                li id={ "r" (place) } {
+                    @if let Some(files) = files_of(query, &group.name) {
+                        a data-result href=(address("/", &[("q", &files)])) { (Name(&group.name)) }
+                    } @else {
+                        "Unknown language"
+                    }
+                    span { (quantity(group.num_files, "file", "files")) }
+                }
             }
         }
-        html.raw("<span>").number(group.num_files);
-        html.raw(plural(group.num_files, " file", " files")).raw("</span></li>");
     }
-    html.raw("</ul>");
 }
 
-/// The query for the files of one repository or language; `None` if no filter can select them.
+/// Returns the query for the files in one group, or `None` if no filter can select them.
 fn files_of(query: &Query, name: &str) -> Option<String> {
     let filter = facets::filter_of(query.shape.select, name)?;
     let mut files = query.clone();
     files.shape.select = Select::default();
-    files.shape.count = None; // it counted names, not files
+    files.shape.count = None; // the limit applied to groups, not files
     Some(facets::narrowed(&files.to_string(), &files, &filter))
 }
 
@@ -45,7 +44,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_leads_to_its_files() {
+    fn group_links_to_its_files() {
         let link = |query, name| files_of(&parse(query), name).unwrap();
         assert_eq!(link("select:repo a or b count:3", "r.x"), r"(a or b) repo:^r\.x$");
         assert_eq!(link("a select:lang sort:path", "C++"), "a sort:path lang:\"C++\"");

@@ -1,118 +1,91 @@
-//! Writes HTML so that text from outside cannot become markup: markup must be a `&'static str`, and
-//! everything else is escaped.
+//! Helpers for the `maud` templates: escaping, highlighted ranges, numbers and URLs.
+//!
+//! `html!` escapes every value that it inserts, so untrusted text cannot become markup. Use
+//! `PreEscaped` only for constants.
 
 use ax_model::escape_html;
+use maud::{Markup, Render, html};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-use std::{borrow::Cow, fmt::Display};
+use std::{borrow::Cow, fmt::Display, ops::Range};
 
-/// All characters that are encoded in the value of a query parameter.
+/// The characters that are percent-encoded in the value of a query parameter.
 const VALUE: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'/');
 
-/// A piece of HTML under construction.
-#[derive(Debug, Default, Clone)]
-pub(super) struct Html {
-    text: String,
-}
+/// Untrusted text that must keep its exact characters, such as code or a query. Unlike `maud`, this
+/// wrapper also escapes `'`.
+pub(super) struct Text<'a>(pub(super) &'a str);
 
-impl Html {
-    /// Adds markup. It can only come from the program itself.
-    pub(super) fn raw(&mut self, markup: &'static str) -> &mut Self {
-        self.text.push_str(markup);
-        self
-    }
-
-    /// Adds text, escaped for element content and for quoted attributes.
-    pub(super) fn text(&mut self, text: &str) -> &mut Self {
-        self.text.push_str(&escape_html(text));
-        self
-    }
-
-    /// Adds markup with a value for each `{}` in it. Values are added as names are.
-    pub(super) fn fill(&mut self, markup: &'static str, values: &[&dyn Display]) -> &mut Self {
-        debug_assert_eq!(markup.matches("{}").count(), values.len(), "{markup}");
-        let mut values = values.iter();
-        for piece in markup.split("{}") {
-            self.raw(piece).name(&values.next().map(ToString::to_string).unwrap_or_default());
-        }
-        self
-    }
-
-    /// Adds a name from outside, with invisible characters shown: see [`visible`].
-    pub(super) fn name(&mut self, name: &str) -> &mut Self {
-        self.text(&visible(name))
-    }
-
-    /// Adds a number, with its digits in groups of three.
-    pub(super) fn number(&mut self, number: u64) -> &mut Self {
-        let digits = number.to_string();
-        for (i, digit) in digits.chars().enumerate() {
-            if i > 0 && (digits.len() - i).is_multiple_of(3) {
-                self.text.push(',');
-            }
-            self.text.push(digit);
-        }
-        self
-    }
-
-    /// Adds a number without groups, for attributes.
-    pub(super) fn plain_number(&mut self, number: u64) -> &mut Self {
-        self.text.push_str(&number.to_string());
-        self
-    }
-
-    /// Adds the address of a page: a path and parameters, encoded.
-    pub(super) fn link(
-        &mut self,
-        path: &'static str,
-        params: &[(&'static str, &str)],
-    ) -> &mut Self {
-        self.text(&address(path, params))
-    }
-
-    /// Adds `text` with the given byte ranges marked. Ranges come from other nodes, so those that overlap,
-    /// exceed the text or cut a character are corrected.
-    pub(super) fn marked(&mut self, text: &str, ranges: &[(usize, usize)]) -> &mut Self {
-        self.marked_as(text, ranges, Self::text)
-    }
-
-    /// The same for a name.
-    pub(super) fn marked_name(&mut self, name: &str, ranges: &[(usize, usize)]) -> &mut Self {
-        self.marked_as(name, ranges, Self::name)
-    }
-
-    fn marked_as(
-        &mut self,
-        text: &str,
-        ranges: &[(usize, usize)],
-        write: for<'a> fn(&'a mut Self, &str) -> &'a mut Self,
-    ) -> &mut Self {
-        let mut at = 0;
-        for (start, end) in ranges {
-            let start = text.floor_char_boundary(*start).max(at);
-            let end = text.ceil_char_boundary(*end).max(start);
-            if start == end {
-                continue;
-            }
-            write(self, &text[at..start]).raw("<mark>");
-            write(self, &text[start..end]).raw("</mark>");
-            at = end;
-        }
-        write(self, &text[at..])
-    }
-
-    /// Adds another piece.
-    pub(super) fn add(&mut self, other: &Self) -> &mut Self {
-        self.text.push_str(&other.text);
-        self
-    }
-
-    /// The HTML.
-    pub(super) fn into_string(self) -> String {
-        self.text
+impl Render for Text<'_> {
+    fn render_to(&self, buffer: &mut String) {
+        buffer.push_str(&escape_html(self.0));
     }
 }
 
-/// The address of a page: a path and parameters, encoded. Empty ones are left out.
+/// An untrusted name, path or message. It is escaped like [`Text`], after [`visible`] has replaced
+/// its invisible characters.
+pub(super) struct Name<T>(pub(super) T);
+
+impl<T: Display> Render for Name<T> {
+    fn render_to(&self, buffer: &mut String) {
+        Text(&visible(&self.0.to_string())).render_to(buffer);
+    }
+}
+
+/// Renders `text` with the given byte ranges highlighted.
+pub(super) fn marked(text: &str, ranges: &[(usize, usize)]) -> Markup {
+    marked_with(text, ranges, |part| Text(part).render())
+}
+
+/// Like [`marked`], but renders the text as a [`Name`].
+pub(super) fn marked_name(name: &str, ranges: &[(usize, usize)]) -> Markup {
+    marked_with(name, ranges, |part| Name(part).render())
+}
+
+fn marked_with(text: &str, ranges: &[(usize, usize)], render: fn(&str) -> Markup) -> Markup {
+    html! {
+        @for (part, mark) in split(text, ranges.iter().map(|&(start, end)| (start..end, ()))) {
+            @if mark.is_some() && !part.is_empty() {
+                mark { (render(&text[part])) }
+            } @else {
+                (render(&text[part]))
+            }
+        }
+    }
+}
+
+/// Splits `text` into consecutive byte ranges: the given ranges with their labels, and the gaps
+/// around them with `None`. Ranges can come from other nodes, so this function corrects ranges that
+/// overlap, exceed the text or split a character.
+pub(super) fn split<T>(
+    text: &str,
+    ranges: impl Iterator<Item = (Range<usize>, T)>,
+) -> Vec<(Range<usize>, Option<T>)> {
+    let (mut parts, mut at) = (Vec::new(), 0);
+    for (range, label) in ranges {
+        let start = text.floor_char_boundary(range.start).max(at);
+        let end = text.ceil_char_boundary(range.end).max(start);
+        parts.extend([(at..start, None), (start..end, Some(label))]);
+        at = end;
+    }
+    parts.push((at..text.len(), None));
+    parts
+}
+
+/// Formats a number with thousands separators.
+pub(super) fn number(number: u64) -> String {
+    let mut digits = number.to_string();
+    for at in (1..digits.len()).rev().skip(2).step_by(3) {
+        digits.insert(at, ',');
+    }
+    digits
+}
+
+/// Formats a count with its noun: `1 file`, `1,200 files`.
+pub(super) fn quantity(count: u64, one: &'static str, many: &'static str) -> String {
+    format!("{} {}", number(count), plural(count, one, many))
+}
+
+/// Builds a URL from a path and query parameters. Empty parameters are omitted.
 pub(super) fn address(path: &str, params: &[(&str, &str)]) -> String {
     let mut address = path.to_owned();
     for (i, (name, value)) in params.iter().filter(|(_, value)| !value.is_empty()).enumerate() {
@@ -121,19 +94,25 @@ pub(super) fn address(path: &str, params: &[(&str, &str)]) -> String {
     address
 }
 
-/// A value or a path as an address has it.
+/// Returns the URL of a page about a file or directory, given as `[repo, path, branch]`.
+pub(super) fn file_address(page: &str, file: [&str; 3], more: &[(&str, &str)]) -> String {
+    let [repo, path, branch] = file;
+    address(page, &[&[("repo", repo), ("path", path), ("branch", branch)], more].concat())
+}
+
+/// Percent-encodes a parameter value or a path.
 pub(super) fn encoded(value: &str) -> String {
     utf8_percent_encode(value, VALUE).collect()
 }
 
-/// The word for one, or the word for many.
+/// Picks the singular or the plural form for `count`.
 pub(super) fn plural(count: u64, one: &'static str, many: &'static str) -> &'static str {
     if count == 1 { one } else { many }
 }
 
-/// Replaces invisible characters by their code points: control characters, and those that reverse the
-/// direction of text, which make `photo\u{202e}gpj.exe` look like `photoexe.jpg`.
-pub(super) fn visible(name: &str) -> Cow<'_, str> {
+/// Replaces invisible characters with their code points. These are control characters and bidi
+/// overrides, which can make `photo\u{202e}gpj.exe` look like `photoexe.jpg`.
+fn visible(name: &str) -> Cow<'_, str> {
     if !name.contains(is_hidden) {
         return Cow::Borrowed(name);
     }
@@ -144,7 +123,7 @@ pub(super) fn visible(name: &str) -> Cow<'_, str> {
     Cow::Owned(shown)
 }
 
-/// The joiners U+200C and U+200D count as visible, since some scripts and emoji need them.
+/// The joiners U+200C and U+200D are left alone, because some writing systems and emoji need them.
 fn is_hidden(c: char) -> bool {
     c.is_control()
         || matches!(
@@ -159,42 +138,36 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn of(write: impl FnOnce(&mut Html) -> &mut Html) -> String {
-        let mut html = Html::default();
-        write(&mut html);
-        html.into_string()
-    }
-
     #[test]
     fn text_is_never_markup() {
-        assert_eq!(of(|h| h.text(r#"<b a="x">'&é"#)), "&lt;b a=&quot;x&quot;&gt;&#39;&amp;é");
-        assert_eq!(of(|h| h.text("plain")), "plain");
+        assert_eq!(Text(r#"<b a="x">'&é"#).render().0, "&lt;b a=&quot;x&quot;&gt;&#39;&amp;é");
+        assert_eq!(Text("plain").render().0, "plain");
     }
 
     #[test]
     fn links_are_encoded() {
-        let link = of(|h| h.link("/file", &[("repo", "a/b"), ("path", "x y&z\"é#.rs")]));
+        let link = address("/file", &[("repo", "a/b"), ("path", "x y&z\"é#.rs")]).render().0;
         assert_eq!(link, "/file?repo=a/b&amp;path=x%20y%26z%22%C3%A9%23.rs");
     }
 
     #[test]
     fn numbers_are_grouped() {
-        assert_eq!(of(|h| h.number(0)), "0");
-        assert_eq!(of(|h| h.number(1_234_567)), "1,234,567");
-        assert_eq!(of(|h| h.number(999)), "999");
+        assert_eq!(number(0), "0");
+        assert_eq!(number(1_234_567), "1,234,567");
+        assert_eq!(number(999), "999");
     }
 
     #[test]
-    fn marks_what_matched() {
-        let marked = of(|h| h.marked("a<b>c", &[(1, 4)]));
+    fn matches_are_highlighted() {
+        let marked = marked("a<b>c", &[(1, 4)]).0;
         assert_eq!(marked, "a<mark>&lt;b&gt;</mark>c");
     }
 
     #[test]
-    fn names_show_what_would_hide() {
-        assert_eq!(of(|h| h.name("a\u{202e}gpj\n.txt")), "a\\u{202e}gpj\\u{a}.txt");
-        assert_eq!(of(|h| h.name("é 日本 <")), "é 日本 &lt;");
-        let marked = of(|h| h.marked_name("\u{202e}ab", &[(3, 4)]));
+    fn names_show_invisible_characters() {
+        assert_eq!(Name("a\u{202e}gpj\n.txt").render().0, "a\\u{202e}gpj\\u{a}.txt");
+        assert_eq!(Name("é 日本 <").render().0, "é 日本 &lt;");
+        let marked = marked_name("\u{202e}ab", &[(3, 4)]).0;
         assert_eq!(marked, "\\u{202e}<mark>a</mark>b");
     }
 
@@ -203,9 +176,9 @@ mod tests {
         fn any_ranges_give_well_formed_marks(
             text in ".{0,20}", ranges in proptest::collection::vec((0usize..40, 0usize..40), 0..5),
         ) {
-            let html = of(|h| h.marked(&text, &ranges));
+            let html = marked(&text, &ranges).0;
             let bare = html.replace("<mark>", "").replace("</mark>", "");
-            prop_assert_eq!(bare, of(|h| h.text(&text)));
+            prop_assert_eq!(bare, Text(&text).render().0);
             prop_assert_eq!(html.matches("<mark>").count(), html.matches("</mark>").count());
         }
     }

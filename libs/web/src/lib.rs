@@ -1,8 +1,21 @@
-//! The search pages: HTML from the server. They work without the scripts of `assets/`, which fetch the same HTML and
-//! put it in place. `docs/page.md` describes them for users.
+//! The web UI. Pages are rendered on the server and work without JavaScript. The scripts in
+//! `assets/` fetch the same HTML to update a page in place. `docs/page.md` is the user guide.
+//!
+//! # Adding a page
+//!
+//! 1. Create a module with a handler, `async fn show(visit: Visit) -> Result<Response, Fault>`.
+//!    `log.rs` is a short example. Read data through `visit.state`, which enforces permissions.
+//! 2. Build the body with `maud::html!`. Wrap untrusted names, paths and messages in `html::Name`,
+//!    and code or queries in `html::Text`. Build URLs with `html::address`.
+//! 3. Return `visit.page(title, query, &body)`, or `layout::part(body)` for a fragment that a
+//!    script loads. If the handler returns an error, the user gets the error page.
+//! 4. Register the handler in [`routes`].
+//! 5. Put styles in `assets/ax.css`, and list any new script in `assets.rs`. The Content Security
+//!    Policy blocks inline styles and scripts.
+//! 6. Add the URL to `services/query/tests/all/permissions/world.rs` and to `EVERY_PAGE` in
+//!    `tests/browser/page.test.js`. Describe the page in `docs/page.md`.
 
 mod account;
-mod advice;
 mod assets;
 mod code;
 mod code_host;
@@ -21,6 +34,7 @@ mod search;
 mod sign_in;
 mod start;
 mod suggest;
+mod suggestions;
 mod tree;
 mod version;
 
@@ -35,9 +49,10 @@ use axum::{
     routing::{MethodRouter, get},
 };
 use layout::{Head, Tab};
+use maud::Markup;
 use std::sync::Arc;
 
-/// The routes of the pages, which the node mounts beside the API.
+/// Returns the routes of the web UI, which the query node mounts next to the API.
 pub fn routes() -> Router<HttpState> {
     assets::routes()
         .merge(account::routes())
@@ -63,7 +78,7 @@ struct Visit {
 }
 
 impl Visit {
-    /// What is in the search box.
+    /// Returns the text of the search box.
     fn query(&self) -> &str {
         self.params.text("q").trim()
     }
@@ -71,9 +86,14 @@ impl Visit {
     async fn parsed(&self) -> Result<Arc<ParsedText>, Fault> {
         query_parsing::interpret(self.query(), self.state.root.deadline()).await
     }
+
+    /// Wraps `body` in the shared layout, with `query` in the search box.
+    fn page(&self, title: &str, query: &str, body: &Markup) -> Response {
+        layout::page(Head { title, query, ..Head::of(&self.state) }, body)
+    }
 }
 
-/// A route whose faults are pages, too.
+/// Creates a GET route that renders errors as HTML pages.
 fn page<F>(tab: Tab, show: fn(Visit) -> F) -> MethodRouter<HttpState>
 where
     F: Future<Output = Result<Response, Fault>> + Send + 'static,

@@ -1,55 +1,45 @@
-//! The page of the commits that changed a file.
+//! The history page, which lists the commits that changed a file.
 
 use crate::{
     Visit,
-    html::{Html, address},
-    layout::{self, Head},
+    html::{Name, file_address},
     tree,
     version::{Version, history},
 };
 use ax_model::Fault;
 use ax_proto::search::{Commit, HistoryPart};
 use axum::response::Response;
+use maud::{Markup, html};
 
-/// The commits from `commit` on, or from the head of `branch`.
+/// Lists the commits, starting at `commit` or at the head of `branch`.
 pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
     let version = Version::of(&visit).await?;
     let from =
         Some(visit.params.text("commit")).filter(|it| !it.is_empty()).unwrap_or(&version.commit);
     let log = history(&visit, HistoryPart::Log, from, "").await?;
-    let mut html = Html::default();
-    tree::crumbs(&mut html, &version.repo, &version.branch, &version.path, "/log");
-    html.raw("<section class=\"box\"><h2>History</h2><ul class=\"lines\">");
-    for one in &log.commits {
-        commit(html.raw("<li class=\"commit\">"), &version, one).raw("</li>");
-    }
-    html.raw("</ul></section>");
-    if !log.next.is_empty() {
-        html.fill(
-            "<p class=\"more\"><a href=\"{}\">Look at older commits</a></p>",
-            &[&version.address("/log", &[("commit", &log.next)])],
-        );
-    }
-    Ok(layout::page(
-        Head { title: &format!("History of {}", version.path), ..Head::of(&visit.state) },
-        &html,
-    ))
+    let body = html! {
+        (tree::crumbs(&version.repo, &version.branch, &version.path, "/log"))
+        section class="box" {
+            h2 { "History" }
+            ul class="lines" {
+                @for entry in &log.commits { li class="commit" { (commit(&version, entry)) } }
+            }
+        }
+        @if !log.next.is_empty() {
+            @let link = version.address("/log", &[("commit", &log.next)]);
+            p class="more" { a href=(link) { "Show older commits" } }
+        }
+    };
+    Ok(visit.page(&format!("History of {}", version.path), "", &body))
 }
 
-/// A commit, with a link to the file as it left it.
-pub(super) fn commit<'a>(html: &'a mut Html, version: &Version, commit: &Commit) -> &'a mut Html {
+/// Renders a commit, with a link to the file as of that commit.
+pub(super) fn commit(version: &Version, commit: &Commit) -> Markup {
     let Commit { id, author, date, subject, path, .. } = commit;
-    let link = address(
-        "/file",
-        &[
-            ("repo", &version.repo.name),
-            ("path", path),
-            ("branch", &version.branch),
-            ("commit", id),
-        ],
-    );
-    html.fill(
-        "<a data-result href=\"{}\">{} {}</a> <span>{}, {}</span>",
-        &[&link, &format!("{id:.8}"), subject, author, date],
-    )
+    let file = [version.repo.name.as_str(), path, &version.branch];
+    let link = file_address("/file", file, &[("commit", id)]);
+    html! {
+        a data-result href=(link) { (Name(format!("{id:.8}"))) " " (Name(subject)) } " "
+        span { (Name(author)) ", " (Name(date)) }
+    }
 }

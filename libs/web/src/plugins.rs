@@ -1,9 +1,8 @@
-//! `/plugins`: the catalogue. What each plugin does, asks for and costs, and who has installed it.
+//! `/plugins`: the catalogue, with each plugin's purpose, capabilities, cost and installation.
 
 use crate::{
     Visit,
-    html::Html,
-    layout::{self, Head},
+    html::{Name, address},
 };
 use ax_access::Scope;
 use ax_model::Fault;
@@ -11,91 +10,117 @@ use ax_plugins::api::PluginBody;
 use ax_plugins::{Capability, Manifest, Release};
 use ax_query_node_http::catalogue_body;
 use axum::response::Response;
+use maud::{Markup, html};
 
 pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
     let (call, words) = (&visit.state, visit.params.text("words"));
     if call.gate.is_required() {
         call.caller.require(Scope::Operator)?;
     }
-    let (catalogue, mut html) = (catalogue_body(call, words).await?, Html::default());
-    html.fill(
-        "<section class=\"box plugins\"><h1>Plugins</h1><form action=\"/plugins\"><input name=\"words\" type=\"search\" \
-         aria-label=\"Words of a plugin\" placeholder=\"Name, kind or purpose\" value=\"{}\"> <button>Find</button> ",
-        &[&words],
-    );
-    html.raw("<a href=\"")
-        .link("/api/v1/plugins", &[("words", words), ("csv", "true")])
-        .raw("\">CSV</a> <a href=\"");
-    html.link("/api/v1/plugins", &[("words", words)]).raw("\">JSON</a></form>");
-    match &catalogue.waiting {
-        None => html.raw("<p class=\"note\">Coordination does not answer, so that states and counts are missing.</p>"),
-        Some(some) if !some.is_empty() => html.fill("<p class=\"note\">Still loading the last change: {}.</p>", &[&some.join(", ")]),
-        Some(_) => html.raw("<p class=\"note\">Calls and costs count from when each process loaded the plugin.</p>"),
+    let catalogue = catalogue_body(call, words).await?;
+    let note = match catalogue.waiting.as_deref() {
+        None => "The coordination store is unavailable, so states and counts are missing.",
+        Some([]) => "Calls and costs are measured from when each process loaded the plugin.",
+        Some(waiting) => &format!("Still loading the latest change: {}.", waiting.join(", ")),
     };
-    html.raw(if catalogue.plugins.is_empty() {
-        "<p>No plugin has these words.</p></section>"
-    } else {
-        "</section>"
-    });
-    catalogue.plugins.iter().for_each(|it| plugin(&mut html, it));
-    Ok(layout::page(Head { title: "Plugins", ..Head::of(call) }, &html))
+    let export = |csv| address("/api/v1/plugins", &[("words", words), ("csv", csv)]);
+    let body = html! {
+        section class="box plugins" {
+            h1 { "Plugins" }
+            form action="/plugins" {
+                input name="words" type="search" aria-label="Search plugins"
+                    placeholder="Name, kind or purpose" value=(Name(words));
+                " " button { "Search" }
+                " " a href=(export("true")) { "CSV" } " " a href=(export("")) { "JSON" }
+            }
+            p class="note" { (Name(note)) }
+            @if catalogue.plugins.is_empty() { p { "No plugins match your search." } }
+        }
+        @for entry in &catalogue.plugins { (plugin(entry)) }
+    };
+    Ok(visit.page("Plugins", "", &body))
 }
 
-fn plugin(html: &mut Html, plugin: &PluginBody) {
-    let Manifest { name, version, world, description, capabilities, hosts, .. } = &plugin.manifest;
-    let is_unwell = ["warned", "throttled", "off", "broken"].contains(&plugin.state.as_str());
-    html.fill(
-        "<section class=\"box plugins{}\" id=\"{}\"><h2>{} {} <span class=\"tag\">{}</span> <span class=\"tag\">{}</span> \
-         <span class=\"tag\">{}</span></h2><p>{}</p><dl>",
-        &[&if is_unwell { " warn" } else { "" }, &format!("plugin-{name}"), name, version, &world.name(), &plugin.state, &plugin.review(), description],
-    );
-    let mut row = |title: &str, text: String| {
-        if !text.is_empty() {
-            html.fill("<dt>{}</dt><dd>{}</dd>", &[&title, &text]);
+fn plugin(plugin: &PluginBody) -> Markup {
+    let Manifest { name, version, world, description, .. } = &plugin.manifest;
+    let is_unhealthy = ["warned", "throttled", "off", "broken"].contains(&plugin.state.as_str());
+    let columns = ["Version", "Review", "Interface", "Published", "Author's key", "Digest"];
+    html! {
+        section class={ "box plugins" @if is_unhealthy { " warn" } } id={ "plugin-" (Name(name)) } {
+            h2 {
+                (Name(name)) " " (Name(version))
+                " " span class="tag" { (Name(world.name())) }
+                " " span class="tag" { (Name(&plugin.state)) }
+                " " span class="tag" { (Name(plugin.review())) }
+            }
+            p { (Name(description)) }
+            dl {
+                (setup(plugin))
+                (usage(plugin))
+                (row(if is_unhealthy { "Reason" } else { "Last failure" }, &plugin.reason))
+            }
+            details {
+                summary { "Versions" }
+                table class="list" {
+                    tr { @for column in columns { th { (column) } } }
+                    @for entry in plugin.releases.iter().rev() { (release(entry)) }
+                }
+            }
         }
-    };
+    }
+}
+
+fn setup(PluginBody { manifest, installation, processes, .. }: &PluginBody) -> Markup {
     let words = |all| {
         Some(Capability::list(all).replace(',', ", "))
             .filter(|it| !it.is_empty())
-            .unwrap_or("nothing".to_owned())
+            .unwrap_or("none".to_owned())
     };
-    row("Asks for", words(capabilities));
-    row("Reaches", hosts.join(", "));
-    row("Files", plugin.manifest.files.join(", "));
-    if let Some(it) = &plugin.installation {
-        row("Granted", words(&it.grants));
-        row(
-            "Installed",
-            format!("{} by {}", ax_common::time::format(it.installed_at_ms), it.installed_by),
-        );
+    html! {
+        (row("Requested capabilities", &words(&manifest.capabilities)))
+        (row("Network hosts", &manifest.hosts.join(", ")))
+        (row("Files", &manifest.files.join(", ")))
+        @if let Some(installation) = installation {
+            @let time = ax_common::time::format(installation.installed_at_ms);
+            (row("Granted capabilities", &words(&installation.grants)))
+            (row("Installed", &format!("{time} by {}", installation.installed_by)))
+        }
+        (row("Runs in", &processes.join(", ")))
     }
-    row("Runs in", plugin.processes.join(", "));
-    let PluginBody { installs, calls, failures, searches, .. } = plugin;
-    row(
-        "Counts",
-        format!("installs {installs}, calls {calls}, failures {failures}, searches {searches}"),
-    );
-    if let Some(fuel) = plugin.fuel.checked_div(*calls) {
-        let (ms, megabytes) =
-            (plugin.seconds * 1e3 / *calls as f64, plugin.memory_bytes as f64 / 1e6);
-        row("A call costs", format!("{ms:.2} ms, {fuel} fuel, at most {megabytes:.1} MB"));
-    }
-    row(if is_unwell { "Why" } else { "Last failure" }, plugin.reason.clone());
-    html.raw("</dl><details><summary>Versions</summary><table class=\"list\"><tr><th>Version</th><th>Review</th>\
-              <th>Interface</th><th>Published</th><th>Author's key</th><th>Digest</th></tr>");
-    plugin.releases.iter().rev().for_each(|it| release(html, it));
-    html.raw("</table></details></section>");
 }
 
-fn release(html: &mut Html, release: &Release) {
+fn usage(plugin: &PluginBody) -> Markup {
+    let PluginBody { installs, calls, failures, searches, .. } = plugin;
+    let counts =
+        format!("installs: {installs}, calls: {calls}, failures: {failures}, searches: {searches}");
+    let cost = plugin.fuel.checked_div(*calls).map(|fuel| {
+        let (ms, megabytes) =
+            (plugin.seconds * 1e3 / *calls as f64, plugin.memory_bytes as f64 / 1e6);
+        format!("{ms:.2} ms, {fuel} fuel, at most {megabytes:.1} MB")
+    });
+    html! { (row("Usage", &counts)) (row("Cost per call", &cost.unwrap_or_default())) }
+}
+
+/// Renders one entry of a description list, or nothing if `text` is empty.
+fn row(title: &'static str, text: &str) -> Markup {
+    html! { @if !text.is_empty() { dt { (title) } dd { (Name(text)) } } }
+}
+
+fn release(release: &Release) -> Markup {
     let Release { manifest, signature, digest, published_at_ms, published_by, .. } = release;
-    let published = match signature.author.as_str() {
-        "" => "comes with ax".to_owned(),
+    let author = &signature.author;
+    let published = match author.as_str() {
+        "" => "bundled with ax".to_owned(),
         _ => format!("{} by {published_by}", ax_common::time::format(*published_at_ms)),
     };
-    let (yanked, author) = (if release.yanked { " (yanked)" } else { "" }, &signature.author);
-    html.fill(
-        "<tr><td>{}{}</td><td>{}</td><td>{}</td><td>{}</td><td title=\"{}\">{}</td><td title=\"{}\">{}</td></tr>",
-        &[&manifest.version, &yanked, &release.review.name(), &manifest.interface, &published, author, &format!("{author:.20}"), digest, &format!("{digest:.12}")],
-    );
+    html! {
+        tr {
+            td { (Name(&manifest.version)) @if release.yanked { " (yanked)" } }
+            td { (Name(release.review.name())) }
+            td { (Name(&manifest.interface)) }
+            td { (Name(published)) }
+            td title=(Name(author)) { (Name(format!("{author:.20}"))) }
+            td title=(Name(digest)) { (Name(format!("{digest:.12}"))) }
+        }
+    }
 }

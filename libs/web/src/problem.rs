@@ -1,9 +1,9 @@
-//! The page of an error, with carets under the place in the query.
+//! The error page, which points at the position of an error in the query.
 
 use crate::{
-    advice,
-    html::Html,
+    html::Text,
     layout::{self, Head, Tab},
+    suggestions,
 };
 use ax_model::Fault;
 use ax_proto::search::Advice;
@@ -11,29 +11,27 @@ use ax_query::Suggestion;
 use ax_query_node_http::{retry_after, status_of};
 use axum::response::Response;
 use http::header;
+use maud::{Markup, html};
 
-/// Characters of the query that are shown before and after the place of the error.
+/// How many characters of the query to show before and after the error.
 const AROUND: usize = 60;
 
-/// The page of `fault`, with `query` in the box, and links to what may have been meant.
+/// Renders `fault`, with the query in the search box and links to suggested corrections.
 pub(super) fn page(head: Head<'_>, fault: &Fault) -> Response {
     let Head { tab, query, .. } = head;
     let place = fault.span.filter(|_| fault.field == "q");
     let meant = place.map(|(start, end)| ax_query::corrections(query, start..end, &fault.hint));
     let offer = |one: Suggestion| Advice { text: format!("{}:", one.why), query: one.query };
     let links: Vec<Advice> = meant.into_iter().flatten().map(offer).collect();
-    let mut body = Html::default();
-    body.raw("<h1 class=\"unseen\">Error</h1>");
-    body.raw("<div class=\"box bad\" role=\"alert\"><p><b>").text(fault.code.as_str());
-    body.raw("</b> ").text(&fault.message).raw("</p>");
-    if let Some((start, end)) = fault.span.filter(|_| fault.field == "q") {
-        pointer(&mut body, query, start, end);
-    }
-    if !fault.hint.is_empty() {
-        body.raw("<p>").text(&fault.hint).raw("</p>");
-    }
-    body.raw("</div>");
-    advice::list(&mut body, &links, if tab == Tab::Symbols { "/symbols" } else { "/" });
+    let body = html! {
+        h1 class="unseen" { "Error" }
+        div class="box bad" role="alert" {
+            p { b { (fault.code.as_str()) } " " (Text(&fault.message)) }
+            @if let Some((start, end)) = place { (pointer(query, start, end)) }
+            @if !fault.hint.is_empty() { p { (Text(&fault.hint)) } }
+        }
+        (suggestions::list(&links, if tab == Tab::Symbols { "/symbols" } else { "/" }))
+    };
     let status = status_of(fault.code);
     let mut response = layout::page(Head { status, title: "Error", focus: true, ..head }, &body);
     if let Some(pause) = retry_after(fault.code) {
@@ -43,8 +41,8 @@ pub(super) fn page(head: Head<'_>, fault: &Fault) -> Response {
     response
 }
 
-/// Shows the query around the place, with carets under the place itself.
-fn pointer(body: &mut Html, query: &str, start: usize, end: usize) {
+/// Renders the part of the query around an error, with carets under the error.
+fn pointer(query: &str, start: usize, end: usize) -> Markup {
     let start = query.floor_char_boundary(start);
     let end = query.ceil_char_boundary(end).max(start);
     let before: Vec<char> = query[..start].chars().collect();
@@ -54,11 +52,11 @@ fn pointer(body: &mut Html, query: &str, start: usize, end: usize) {
     let line: String =
         shown_before.iter().copied().chain(inside.chars()).chain(after.chars()).map(flat).collect();
     let carets = "^".repeat(inside.chars().count().max(1));
-    body.raw("<pre tabindex=\"0\">").text(&line).raw("\n").text(&" ".repeat(shown_before.len()));
-    body.raw("<span class=\"caret\">").text(&carets).raw("</span></pre>");
+    let indent = " ".repeat(shown_before.len());
+    html! { pre tabindex="0" { (Text(&line)) "\n" (indent) span class="caret" { (carets) } } }
 }
 
-/// One column per character, whatever it is.
+/// Replaces a control character with a space, so that the carets stay aligned.
 fn flat(character: char) -> char {
     if character.is_control() { ' ' } else { character }
 }
@@ -68,25 +66,24 @@ mod tests {
     use super::*;
 
     fn pointed(query: &str, start: usize, end: usize) -> String {
-        let mut body = Html::default();
-        pointer(&mut body, query, start, end);
-        body.into_string().replace("<pre tabindex=\"0\">", "").replace("</span></pre>", "")
+        let html = pointer(query, start, end).into_string();
+        html.replace("<pre tabindex=\"0\">", "").replace("</span></pre>", "")
     }
 
     #[test]
-    fn carets_stand_under_the_place() {
+    fn carets_are_under_the_error() {
         let shown = pointed("é (a b", 3, 4);
         assert_eq!(shown, "é (a b\n  <span class=\"caret\">^");
     }
 
     #[test]
-    fn an_end_of_text_has_a_place_too() {
+    fn error_at_end_of_query_has_a_caret() {
         assert_eq!(pointed("ab", 2, 2), "ab\n  <span class=\"caret\">^");
         assert_eq!(pointed("ab", 9, 12), "ab\n  <span class=\"caret\">^");
     }
 
     #[test]
-    fn a_long_query_is_shown_around_the_place() {
+    fn long_query_is_truncated_around_the_error() {
         let query = format!("{}({}", "x".repeat(500), "y".repeat(500));
         let shown = pointed(&query, 500, 501);
         assert!(shown.len() < 400, "{}", shown.len());

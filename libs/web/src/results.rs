@@ -1,149 +1,147 @@
-//! A page of matching files.
+//! The search results page.
 
 use crate::{
-    advice,
     code::{self, Colours},
     facets::{self, Facets},
     groups,
-    html::{Html, address, plural},
+    html::{Name, Text, address, file_address, marked_name, quantity},
     layout::{self, Tab},
     search::PAGE,
+    suggestions,
 };
 use ax_proto::search::{FileMatch, Line, Summary};
 use ax_query_node_search::{excerpt, query_parsing::ParsedText};
+use maud::{Markup, html};
 use std::{ops::Range, sync::Arc};
 
-/// Matched lines shown of a file.
+/// Number of matching lines shown per file.
 const LINES_PER_FILE: usize = 3;
-/// Most bytes shown of a line.
+/// Maximum number of bytes shown per line.
 const LINE_BYTES: usize = 240;
 
-/// A longer query is not repeated in the link of each line.
+/// Maximum length of a query that is repeated in each line's link.
 const MAX_LINKED_BYTES: usize = 1024;
 
-/// What a search found.
+/// The data for a results page.
 pub(super) struct Results {
     pub(super) parsed: Arc<ParsedText>,
     pub(super) typed: String,
     pub(super) files: Vec<FileMatch>,
     pub(super) summary: Summary,
     pub(super) facets: Facets,
-    /// The places of the files or groups to show. A script asks for those that its page lacks.
+    /// The positions of the files or groups to show. A script requests only those it lacks.
     pub(super) shown: Range<usize>,
-    /// No link asks for more of them.
+    /// The highest limit that a "Show more" link may request.
     pub(super) most: usize,
     pub(super) context: u32,
 }
 
 impl Results {
-    pub(super) fn body(&self) -> Html {
+    pub(super) fn body(&self) -> Markup {
         let Self { parsed, typed, files, summary, shown, .. } = self;
-        let mut html = Html::default();
-        layout::tabs(&mut html, typed, Tab::Code);
-        advice::partial(&mut html, summary);
-        html.raw("<p class=\"sum\" id=\"summary\">");
-        self.facets.totals(&mut html);
-        html.fill(" · {} ms</p>", &[&format!("{:.1}", summary.elapsed_us as f64 / 1000.0)]);
-        facets::chips(&mut html, parsed, "/");
-        if files.is_empty() && summary.groups.is_empty() {
-            nothing(&mut html, summary);
-        }
-        advice::list(&mut html, &advice::suggestions(summary), "/");
-        if !summary.groups.is_empty() {
-            groups::list(
-                &mut html,
-                &parsed.query,
-                &summary.groups[..summary.groups.len().min(shown.end)],
-            );
-            self.more(&mut html, summary.groups.len(), shown.end * 4, "Show more");
-        } else if !files.is_empty() {
-            html.raw("<div class=\"found\">");
-            self.facets.aside(&mut html, typed, parsed);
-            html.raw("<div id=\"results\">");
-            let colours = Colours::for_results();
-            for (place, found) in files.iter().enumerate().take(shown.end).skip(shown.start) {
-                self.file(&mut html, place, found, &colours);
+        let (groups, elapsed_ms) = (&summary.groups, summary.elapsed_us as f64 / 1000.0);
+        html! {
+            (layout::tabs(typed, Tab::Code))
+            (suggestions::partial(summary))
+            p class="sum" id="summary" { (self.facets.totals()) (format!(" · {elapsed_ms:.1} ms")) }
+            (facets::chips(parsed, "/"))
+            @if files.is_empty() && groups.is_empty() { (nothing(summary)) }
+            (suggestions::list(&suggestions::suggestions(summary), "/"))
+            @if !groups.is_empty() {
+                (groups::list(&parsed.query, &groups[..groups.len().min(shown.end)]))
+                (self.more(groups.len(), shown.end * 4, "Show more"))
+            } @else if !files.is_empty() {
+                div class="found" { (self.facets.aside(typed, parsed)) (self.list()) }
             }
-            self.more(&mut html, files.len(), shown.end + PAGE, "Show more files");
-            html.raw("</div></div>");
         }
-        html
     }
 
-    /// A link to the same page with `next` results, at the first new one.
-    fn more(&self, html: &mut Html, known: usize, next: usize, text: &str) {
+    fn list(&self) -> Markup {
+        let (Self { files, shown, .. }, colours) = (self, Colours::for_results());
+        html! {
+            div id="results" {
+                @for (place, found) in files.iter().enumerate().take(shown.end).skip(shown.start) {
+                    (self.file(place, found, &colours))
+                }
+                (self.more(files.len(), shown.end + PAGE, "Show more files"))
+            }
+        }
+    }
+
+    /// Renders a link to the same page with `next` results, anchored at the first new result.
+    fn more(&self, known: usize, next: usize, text: &str) -> Markup {
         let shown = self.shown.end;
         if known <= shown && !self.summary.more {
-            return;
+            return Markup::default();
         }
-        html.fill("<p class=\"more\">The first {} are shown. ", &[&shown.min(known)]);
         let context = if self.context == 1 { String::new() } else { self.context.to_string() };
-        let link = address(
-            "/",
-            &[
-                ("q", &self.typed),
-                ("context", &context),
-                ("limit", &next.min(self.most).to_string()),
-            ],
-        );
-        match shown < self.most {
-            true => html.fill("<a href=\"{}#r{}\">{}</a></p>", &[&link, &shown, &text]),
-            false => {
-                html.raw("Narrow the search, or list all with <code>ax search --all</code>.</p>")
+        let limit = next.min(self.most).to_string();
+        let link = address("/", &[("q", &self.typed), ("context", &context), ("limit", &limit)]);
+        html! {
+            p class="more" {
+                "Showing the first " (shown.min(known)) ". "
+                @if shown < self.most {
+                    a href={ (link) "#r" (shown) } { (text) }
+                } @else {
+                    "Narrow the search, or list all results with " code { "ax search --all" } "."
+                }
             }
-        };
+        }
     }
 
-    fn file(&self, html: &mut Html, place: usize, found: &FileMatch, colours: &Colours) {
+    fn file(&self, place: usize, found: &FileMatch, colours: &Colours) -> Markup {
         let runs = excerpt::best_runs(found, LINES_PER_FILE, self.context.into());
-        html.fill(
-            "<article class=\"file\" id=\"r{}\"><h2><span class=\"repo\">{}</span> \
-             <a class=\"path\" data-result href=\"{}\">",
-            &[&place, &found.repo, &at_first_match(found, &self.typed, &runs)],
-        );
+        let link = at_first_match(found, &self.typed, &runs);
         let marks: Vec<_> =
             found.path_ranges.iter().map(|it| (it.start as usize, it.end as usize)).collect();
-        html.marked_name(&found.path, &marks).raw("</a>");
-        tags(html, found);
-        html.raw("</h2>");
-        matches(html, &self.typed, found, &runs, colours);
-        html.raw("</article>");
+        html! {
+            article class="file" id={ "r" (place) } {
+                h2 {
+                    span class="repo" { (Name(&found.repo)) } " "
+                    a class="path" data-result href=(link) { (marked_name(&found.path, &marks)) }
+                    (tags(found))
+                }
+                (matches(&self.typed, found, &runs, colours))
+            }
+        }
     }
 }
 
-/// Tags and fields that stand beside a path.
+/// Maximum number of plugin tags and fields shown next to a path.
 const LABELS_PER_FILE: usize = 3;
 
-/// Runs of lines, and a link to the other matches.
+/// Renders the snippets of a file, and a link to its remaining matches.
 pub(super) fn matches(
-    html: &mut Html,
     query: &str,
     found: &FileMatch,
     runs: &[Vec<&Line>],
     colours: &Colours,
-) {
-    let link = address_of(found, query);
-    for run in runs {
-        let run: Vec<Line> = run.iter().map(|line| excerpt::shortened(line, LINE_BYTES)).collect();
-        let text = run.iter().map(|line| line.text.as_str()).collect::<Vec<_>>().join("\n");
-        let (tokens, mut at) = colours.of_lines(&found.language, &text);
-        html.raw("<div class=\"code\">");
-        for Line { number, text, ranges, .. } in &run {
-            html.fill(
-                "<div class=\"row\"><a tabindex=\"-1\" href=\"{}#L{}\">{}</a>",
-                &[&link, number, number],
-            );
-            code::line(html, text, ranges, &tokens, at);
-            html.raw("</div>");
-            at += text.len() + 1;
+) -> Markup {
+    let (link, left) = (address_of(found, query), excerpt::num_left(found, runs));
+    html! {
+        @for run in runs { (snippet(run, &found.language, &link, colours)) }
+        @if left > 0 && !runs.is_empty() {
+            a class="rest" href=(at_first_match(found, query, runs)) {
+                (quantity(left, "more line", "more lines")) " in this file"
+            }
         }
-        html.raw("</div>");
     }
-    let left = excerpt::num_left(found, runs);
-    if left > 0 && !runs.is_empty() {
-        html.fill("<a class=\"rest\" href=\"{}\">", &[&at_first_match(found, query, runs)])
-            .number(left);
-        html.raw(plural(left, " more line in this file</a>", " more lines in this file</a>"));
+}
+
+/// Renders consecutive lines. Each line number links to that line of the file at `link`.
+fn snippet(run: &[&Line], language: &str, link: &str, colours: &Colours) -> Markup {
+    let run: Vec<Line> = run.iter().map(|line| excerpt::shortened(line, LINE_BYTES)).collect();
+    let texts: Vec<&str> = run.iter().map(|line| line.text.as_str()).collect();
+    let (tokens, start) = colours.of_lines(language, &texts.join("\n"));
+    html! {
+        div class="code" {
+            @for (line, at) in run.iter().zip(code::offsets(&texts, start)) {
+                div class="row" {
+                    a tabindex="-1" href={ (link) "#L" (line.number) } { (line.number) }
+                    (code::line(&line.text, &line.ranges, &tokens, at))
+                }
+            }
+        }
     }
 }
 
@@ -153,55 +151,47 @@ fn at_first_match(found: &FileMatch, query: &str, runs: &[Vec<&Line>]) -> String
     address_of(found, query) + &first.map(|line| format!("#L{}", line.number)).unwrap_or_default()
 }
 
-/// With the blob, so that a copy of the link keeps its lines.
+/// Returns the file's URL. It includes the blob ID, so that a shared link keeps its line numbers.
 fn address_of(found: &FileMatch, query: &str) -> String {
     let branch = found.branches.first().map_or("", String::as_str);
     let query = if query.len() <= MAX_LINKED_BYTES { query } else { "" };
-    address(
+    file_address(
         "/file",
-        &[
-            ("repo", &found.repo),
-            ("path", &found.path),
-            ("branch", branch),
-            ("blob", &found.blob),
-            ("q", query),
-        ],
+        [&found.repo, &found.path, branch],
+        &[("blob", &found.blob), ("q", query)],
     )
 }
 
-fn nothing(html: &mut Html, summary: &Summary) {
-    html.raw("<div class=\"box\"><p>");
-    html.raw(if summary.partial {
-        "Nothing was found in what could be searched."
-    } else {
-        "Nothing matches."
-    });
-    html.raw(
-        "</p><p class=\"note\">Words must all stand in one file; <code>or</code> widens, \
-         <code>case:no</code> ignores case, quotes keep spaces. \
-         <a href=\"/\">How to ask</a></p></div>",
-    );
+fn nothing(summary: &Summary) -> Markup {
+    html! {
+        div class="box" {
+            @if summary.partial {
+                p { "No matches in the part of the index that could be searched." }
+            } @else {
+                p { "No matches." }
+            }
+            p class="note" {
+                "All words must appear in the same file. Use " code { "or" } " to match any word, "
+                code { "case:no" } " to ignore case, and quotes to match a phrase. "
+                a href="/" { "Query syntax" }
+            }
+        }
+    }
 }
 
-fn tags(html: &mut Html, found: &FileMatch) {
-    if !found.language.is_empty() {
-        html.raw("<span class=\"tag\">").text(&found.language).raw("</span>");
-    }
-    if let Some(branch) = found.branches.first().filter(|branch| !branch.is_empty()) {
-        html.raw("<span class=\"tag\">").name(branch);
-        if found.branches.len() > 1 {
-            html.raw(" +").plain_number(found.branches.len() as u64 - 1);
+fn tags(found: &FileMatch) -> Markup {
+    let FileMatch { language, branches, labels, num_matched_lines, .. } = found;
+    html! {
+        @if !language.is_empty() { span class="tag" { (Text(language)) } }
+        @if let Some(branch) = branches.first().filter(|branch| !branch.is_empty()) {
+            @let others = branches.len() - 1;
+            span class="tag" { (Name(branch)) @if others > 0 { " +" (others) } }
         }
-        html.raw("</span>");
-    }
-    for label in found.labels.iter().take(LABELS_PER_FILE) {
-        html.fill(
-            "<span class=\"tag\" title=\"{}\">{}</span>",
-            &[label, &crate::facets::label_words(label)],
-        );
-    }
-    if found.num_matched_lines > 0 {
-        html.raw("<span class=\"right\">").number(found.num_matched_lines);
-        html.raw(plural(found.num_matched_lines, " line</span>", " lines</span>"));
+        @for label in labels.iter().take(LABELS_PER_FILE) {
+            span class="tag" title=(Name(label)) { (Name(facets::label_words(label))) }
+        }
+        @if *num_matched_lines > 0 {
+            span class="right" { (quantity(*num_matched_lines, "line", "lines")) }
+        }
     }
 }

@@ -1,42 +1,43 @@
-//! Searches for a page of results, or for the matches of one file.
+//! Runs the search for a results page, or for the matches in one file.
 
 use crate::{
     Visit,
     code::Colours,
     facets::Facets,
-    html::{Html, address},
-    layout::{self, Head},
+    html::file_address,
+    layout,
     results::{self, Results},
     start,
 };
 use ax_model::{Code, Fault};
 use ax_proto::search::{FileMatch, Missing, SearchOptions, Summary};
 use ax_query::{Atom, Count, Location, Matcher, OutputOptions, Query, Select};
-use ax_query_node_http::request_of;
+use ax_query_node_http::parse_search_request;
 use ax_query_node_search::{excerpt, root::is_same_file};
 use ax_telemetry::blocking;
 use axum::response::{IntoResponse as _, Redirect, Response};
 
-/// Files of the first page, and of each addition to it.
+/// Number of files on the first page, and number that "Show more files" adds.
 pub(super) const PAGE: usize = 25;
-/// Most files of a page. Browsers stall on thousands, and nobody reads them.
+/// Maximum number of files on a page. Browsers stall on thousands, and nobody reads that many.
 pub(super) const MAX_FILES: usize = 300;
-/// Most lines of context.
+/// Maximum number of context lines.
 const MAX_CONTEXT: u32 = 10;
-/// Most matched lines that a result is expanded to.
+/// Maximum number of matching lines in an expanded result.
 const MAX_EXPANDED: u32 = 300;
 
-/// Results of `q`, or the start page without it.
+/// Shows the results for `q`, or the start page if `q` is empty.
 pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
     let Visit { state, params, id } = &visit;
     if visit.query().is_empty() {
         return Ok(start::page(state, params.text("after")).await);
     }
-    let mut request = request_of(params, id.clone())?;
+    let mut request = parse_search_request(params, id.clone())?;
     visit.query().clone_into(&mut request.query);
     let parsed = match visit.parsed().await {
         Ok(parsed) => parsed,
-        Err(fault) => return Err(state.root.search(request).await.err().unwrap_or(fault)), // for the query log
+        // Submit the invalid query anyway, so that it appears in the query log.
+        Err(fault) => return Err(state.root.search(request).await.err().unwrap_or(fault)),
     };
     let shape = &parsed.query.shape;
     if let Some(count) = shape.count {
@@ -49,7 +50,7 @@ pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
     let options = request.options.get_or_insert_default();
     let context = if params.text("context").is_empty() { 1 } else { options.context_lines };
     let context = shape.context.map_or(context, |it| it.value).min(MAX_CONTEXT);
-    (options.context_lines, options.max_lines_per_file) = (context, excerpt::CHOICE);
+    (options.context_lines, options.max_lines_per_file) = (context, excerpt::CANDIDATE_LINES);
     let (files, summary) = state.root.first_files(request, limit).await?;
     if let Some(place) = parsed.place.as_ref().filter(|_| params.text("typing").is_empty())
         && let Some(file) = file_of(place, &files)
@@ -61,24 +62,13 @@ pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
         _ => Facets::of_files(&files, &summary),
     };
     let shown = (params.number("from", 0)? as usize).min(limit)..limit;
-    let results = Results {
-        parsed,
-        typed: visit.query().to_owned(),
-        files,
-        summary,
-        facets,
-        shown,
-        most,
-        context,
-    };
+    let typed = visit.query().to_owned();
+    let results = Results { parsed, typed, files, summary, facets, shown, most, context };
     let body = blocking(move || results.body()).await?;
-    Ok(layout::page(
-        Head { title: visit.query(), query: visit.query(), ..Head::of(&visit.state) },
-        &body,
-    ))
+    Ok(visit.page(visit.query(), visit.query(), &body))
 }
 
-/// How many files or groups are shown, and how many can be.
+/// Returns the number of files or groups to show, and the maximum allowed.
 fn bounds(visit: &Visit, shape: &OutputOptions) -> Result<(usize, usize), Fault> {
     let (page, most) = match shape.select {
         Select::Repo | Select::Language | Select::Label => {
@@ -94,7 +84,7 @@ fn bounds(visit: &Visit, shape: &OutputOptions) -> Result<(usize, usize), Fault>
     Ok((limit.min(most), most))
 }
 
-/// One result with all of its matches.
+/// Renders all matches in one file, for a script that expands a result.
 pub(super) async fn lines(visit: Visit) -> Result<Response, Fault> {
     let options =
         SearchOptions { context_lines: 1, max_lines_per_file: MAX_EXPANDED, ..Default::default() };
@@ -102,20 +92,15 @@ pub(super) async fn lines(visit: Visit) -> Result<Response, Fault> {
     let file =
         file.ok_or_else(|| Fault::new(Code::UnknownFile, "the file has changed; search again"))?;
     let write = move || {
-        let (mut html, lines): (_, Vec<_>) = (Html::default(), file.lines.iter().collect());
-        results::matches(
-            &mut html,
-            visit.query(),
-            &file,
-            &excerpt::runs(&lines),
-            &Colours::for_results(),
-        );
-        layout::part(html)
+        let lines: Vec<_> = file.lines.iter().collect();
+        let runs = excerpt::runs(&lines);
+        layout::part(results::matches(visit.query(), &file, &runs, &Colours::for_results()))
     };
     Ok(blocking(write).await?)
 }
 
-/// The matches of `q` in a version of the file at `repo` and `path`. `None` if it has none, or `q` is not valid.
+/// Finds the matches of `q` in version `blob` of the file at `repo` and `path`. Returns `None` if
+/// there are no matches or `q` is invalid.
 pub(super) async fn matches_in(
     visit: &Visit,
     blob: &str,
@@ -137,7 +122,8 @@ pub(super) async fn matches_in(
     }
 }
 
-/// Why a file that is absent from an answer may match all the same. A shard that only lacks recent changes is no reason.
+/// Returns an error if an incomplete search may have missed the file. A shard that only lacks
+/// recent changes is not an error.
 fn unsearched(summary: &Summary) -> Option<Fault> {
     summary.missing.iter().find_map(|Missing { shard, code, reason }| {
         let has_answered = summary.shards.iter().any(|it| it.shard == *shard);
@@ -146,12 +132,12 @@ fn unsearched(summary: &Summary) -> Option<Fault> {
             false if has_answered => return None,
             false => Code::ShardUnavailable,
         };
-        Some(Fault::new(code, format!("shard {shard} was not searched to its end: {reason}")))
+        Some(Fault::new(code, format!("shard {shard} was not fully searched: {reason}")))
     })
 }
 
-/// The file that a pasted place names, if one fits better than all others. Of the versions of a file, the first fits
-/// best.
+/// Returns the file that a pasted location refers to, if one file matches better than all others.
+/// Among versions of the same file, the first is the best match.
 fn file_of<'a>(place: &Location, files: &'a [FileMatch]) -> Option<&'a FileMatch> {
     let fit = |file: &FileMatch| place.fit(&file.repo, &file.path, &file.branches);
     let best = files.first()?;
@@ -167,5 +153,5 @@ fn address_of(file: &FileMatch, place: &Location) -> String {
     let branch = place.branch(&file.branches).or(file.branches.first().map(String::as_str));
     let branch = branch.unwrap_or_default();
     let line = place.line.map_or_else(String::new, |line| format!("#L{line}"));
-    address("/file", &[("repo", &file.repo), ("path", &file.path), ("branch", branch)]) + &line
+    file_address("/file", [&file.repo, &file.path, branch], &[]) + &line
 }

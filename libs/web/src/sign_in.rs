@@ -1,7 +1,7 @@
-//! `/auth`: the way to a provider or a code host, and back.
+//! `/auth`: the redirects to and from an identity provider or a code host.
 
 use crate::{
-    html::{Html, address},
+    html::{Name, address},
     layout::{self, Head},
     problem,
 };
@@ -16,6 +16,7 @@ use axum::{
     routing::get,
 };
 use http::{HeaderValue, header::SET_COOKIE, request::Parts};
+use maud::html;
 use serde_json::json;
 
 pub fn routes() -> Router<HttpState> {
@@ -27,7 +28,9 @@ pub fn routes() -> Router<HttpState> {
         .route("/auth/signed-out", get(signed_out))
 }
 
-/// The answer to a visitor who is not let in: the way to the provider, unless a script has asked.
+/// Responds to a rejected request. A browser that navigates to a page without being signed in is
+/// redirected to the identity provider. Other requests, such as those of scripts, get an error
+/// page.
 pub(super) fn refused(state: &HttpState, request: &Parts, fault: &Fault) -> Response {
     let is_visit = request.method.is_safe()
         && request.headers.get("sec-fetch-mode").is_none_or(|it| it == "navigate");
@@ -91,19 +94,26 @@ async fn finish_link(State(state): State<HttpState>, path: PathParams, request: 
 }
 
 async fn signed_out(State(state): State<HttpState>) -> Response {
-    let mut html = Html::default();
-    html.raw("<div class=\"hero\"><h1>You are signed out</h1><p><a href=\"/auth/login\">Sign in again</a>");
-    if let Some(url) = state.gate.provider_sign_out().await {
-        html.fill(", or <a href=\"{}\">sign out of your provider</a>, too", &[&url]);
-    }
-    layout::page(Head { title: "Signed out", ..Head::default() }, html.raw("</p></div>"))
+    let provider = state.gate.provider_sign_out().await;
+    let body = html! {
+        div class="hero" {
+            h1 { "You are signed out" }
+            p {
+                a href="/auth/login" { "Sign in again" }
+                @if let Some(url) = provider {
+                    ", or " a href=(Name(url)) { "sign out of your identity provider" } " too"
+                }
+            }
+        }
+    };
+    layout::page(Head { title: "Signed out", ..Head::default() }, &body)
 }
 
 fn away((url, cookie): (String, HeaderValue)) -> Response {
     ([(SET_COOKIE, cookie)], Redirect::to(&url)).into_response()
 }
 
-/// With our own address before the path, `//elsewhere` leads nowhere else.
+/// Redirects to the original page. Prefixing our own origin prevents open redirects like `//host`.
 fn back(state: &HttpState, flow: &Flow) -> Response {
     away((state.gate.address(&flow.next), state.gate.end_flow(flow)))
 }
@@ -112,13 +122,15 @@ fn failed(fault: &Fault, again: &'static str) -> Response {
     if fault.code == Code::ProviderFailed {
         tracing::warn!(%fault, "a sign-in failed");
     }
-    let mut html = Html::default();
-    html.raw("<h1 class=\"unseen\">Error</h1><div class=\"box bad\" role=\"alert\">");
-    html.fill("<p><b>{}</b> {}</p><p>{}</p>", &[&fault.code, &fault.message, &fault.hint]);
-    html.raw("<p><a href=\"").raw(again).raw("\">Try again</a></p></div>");
-    let page = layout::page(
-        Head { status: status_of(fault.code), title: "Error", ..Head::default() },
-        &html,
-    );
-    (Extension(fault.code), Extension(Audited::default()), page).into_response()
+    let body = html! {
+        h1 class="unseen" { "Error" }
+        div class="box bad" role="alert" {
+            p { b { (fault.code) } " " (Name(&fault.message)) }
+            p { (Name(&fault.hint)) }
+            p { a href=(again) { "Try again" } }
+        }
+    };
+    let head = Head { status: status_of(fault.code), title: "Error", ..Head::default() };
+    (Extension(fault.code), Extension(Audited::default()), layout::page(head, &body))
+        .into_response()
 }

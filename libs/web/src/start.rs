@@ -1,165 +1,180 @@
-//! The start page: what can be searched, and how to ask.
+//! The start page, which lists the repositories and example queries.
 
 use crate::{
-    html::{Html, plural},
+    html::{Name, Text, address, number, quantity},
     layout::{self, Head},
 };
 use ax_api::repos::{KnownRepository, ProgressBody};
 use ax_query_node_http::{CallerContext, known_repositories};
 use axum::response::Response;
+use maud::{Markup, html};
 
-/// Repositories listed on the page.
+/// Maximum number of repositories per page.
 const SHOWN: u32 = 200;
-/// Characters shown of the reason why an import failed.
+/// Maximum number of characters shown of an import error.
 const REASON_CHARS: usize = 60;
 
-/// Examples of queries, and what they find.
+/// Example queries and their descriptions.
 const HELP: &[(&str, &str)] = &[
-    ("open file", "files with both words, anywhere"),
-    ("\"open file\"", "these words in this order"),
+    ("open file", "files that contain both words"),
+    ("\"open file\"", "an exact phrase"),
     ("/fn \\w+_test\\(/", "a regular expression"),
-    ("sym:main", "definitions of that name"),
-    ("sym:open symkind:method", "of that kind"),
-    ("parse lang:rust", "in files of a language"),
-    ("error file:*.go", "in files by path"),
-    ("todo repo:linux", "in some repositories"),
-    ("fix branch:main", "on some branches"),
-    ("foo or bar", "one or the other"),
-    ("alloc -file:test", "without"),
-    ("case:yes Parse", "exactly these letters"),
-    ("todo sort:recency", "what changed last first"),
-    ("todo select:repo", "the repositories that have it"),
+    ("sym:main", "definitions of a symbol"),
+    ("sym:open symkind:method", "definitions of one kind"),
+    ("parse lang:rust", "filter by language"),
+    ("error file:*.go", "filter by file path"),
+    ("todo repo:linux", "filter by repository"),
+    ("fix branch:main", "filter by branch"),
+    ("foo or bar", "either word"),
+    ("alloc -file:test", "exclude files by path"),
+    ("case:yes Parse", "case-sensitive search"),
+    ("todo sort:recency", "most recently changed first"),
+    ("todo select:repo", "list matching repositories"),
 ];
 
-/// The page, with the repositories whose names come after `after`.
+/// Renders the start page, with the repositories whose names sort after `after`.
 pub(super) async fn page(state: &CallerContext, after: &str) -> Response {
-    let mut html = Html::default();
     let listed = known_repositories(state, after, SHOWN).await;
-    html.raw("<div class=\"hero\"><h1>Search your code</h1>");
-    if let Ok((repositories, page)) = &listed {
-        let registered = state.cluster.as_ref().map(|cluster| cluster.registrations.rows().len());
-        let registered = state.root.num_readable().or(registered);
-        let is_all = after.is_empty() && !page.more;
-        extent(&mut html, repositories, is_all, registered.unwrap_or(0));
-    }
-    html.raw("</div>");
-    html.raw("<div id=\"searches\" class=\"scripted\"></div><div class=\"cols\">");
-    match &listed {
-        Ok(_) if state.root.num_readable() == Some(0) => {
-            html.raw("<section class=\"box\"><h2>Repositories</h2><p>You may not read any yet. ");
-            html.raw("<a href=\"/account\">Your account</a> shows your groups, and the code hosts to link.</p></section>");
+    let registered = state.cluster.as_ref().map(|cluster| cluster.registrations.rows().len());
+    let registered = state.root.num_readable().or(registered).unwrap_or(0);
+    let body = html! {
+        div class="hero" {
+            h1 { "Search your code" }
+            @if let Ok((repositories, page)) = &listed {
+                (extent(repositories, after.is_empty() && !page.more, registered))
+            }
         }
-        Ok((repositories, page)) => {
-            repositories_box(&mut html, repositories, page.more, !page.missing.is_empty());
+        div id="searches" class="scripted" {}
+        div class="cols" {
+            @match &listed {
+                Ok(_) if state.root.num_readable() == Some(0) => (no_access_box()),
+                Ok((all, page)) => (repositories_box(all, page.more, !page.missing.is_empty())),
+                Err(fault) => div class="box warn" {
+                    p { "Could not list the repositories: " (Text(&fault.to_string())) }
+                },
+            }
+            (help_box())
         }
-        Err(fault) => {
-            html.raw("<div class=\"box warn\"><p>The repositories cannot be listed now: ");
-            html.text(&fault.to_string()).raw("</p></div>");
+    };
+    layout::page(Head { focus: true, ..Head::of(state) }, &body)
+}
+
+/// Renders the size of the index. The file count is known only if all repositories are listed.
+fn extent(listed: &[KnownRepository], is_all: bool, registered: usize) -> Markup {
+    let files = listed.iter().map(|repo| repo.num_files).sum();
+    html! {
+        p {
+            @if is_all { (quantity(files, "file", "files")) " in " }
+            @else if listed.len() >= registered { "more than " }
+            (quantity(listed.len().max(registered) as u64, "repository", "repositories"))
         }
     }
-    help_box(&mut html);
-    html.raw("</div>");
-    layout::page(Head { focus: true, ..Head::of(state) }, &html)
 }
 
-/// How much there is to search. The files of repositories that are not listed are unknown here.
-fn extent(html: &mut Html, listed: &[KnownRepository], is_all: bool, registered: usize) {
-    let count = listed.len().max(registered) as u64;
-    html.raw("<p>");
-    if is_all {
-        let files: u64 = listed.iter().map(|repo| repo.num_files).sum();
-        html.number(files).raw(plural(files, " file in ", " files in "));
-    } else if listed.len() >= registered {
-        html.raw("more than ");
+fn no_access_box() -> Markup {
+    html! {
+        section class="box" {
+            h2 { "Repositories" }
+            p {
+                "You do not have access to any repositories yet. "
+                a href="/account" { "Your account" }
+                " shows your groups and the code hosts that you can link."
+            }
+        }
     }
-    html.number(count).raw(plural(count, " repository</p>", " repositories</p>"));
 }
 
-fn repositories_box(html: &mut Html, listed: &[KnownRepository], more: bool, partial: bool) {
-    html.raw("<section class=\"box\"><h2>Repositories</h2>");
-    if partial {
-        html.raw("<p class=\"note\">Some shards did not answer: the list may lack some.</p>");
+fn repositories_box(listed: &[KnownRepository], more: bool, partial: bool) -> Markup {
+    let last = listed.last().map_or("", |repo| repo.name.as_str());
+    html! {
+        section class="box" {
+            h2 { "Repositories" }
+            @if partial {
+                p class="note" { "Some shards did not respond, so this list may be incomplete." }
+            }
+            @if listed.is_empty() {
+                p { "There are no repositories yet. To add one, run:" }
+                pre { "ax repos add https://host/owner/name.git" }
+            } @else {
+                table class="list" {
+                    tr {
+                        th { "Name" } th class="num" { "Files" } th class="num" { "Size" }
+                        th { "State" }
+                    }
+                    @for repo in listed { (repository(repo)) }
+                }
+            }
+            @if more {
+                p class="note" {
+                    a href=(address("/", &[("after", last)])) { "Show more repositories" }
+                    ", or run " code { "ax repos" } " to list them all."
+                }
+            }
+        }
     }
-    if listed.is_empty() {
-        html.raw(
-            "<p>There are none yet. Add one:</p><pre>ax repos add https://host/owner/name.git</pre>",
-        );
-    } else {
-        html.raw(
-            "<table class=\"list\"><tr><th>Name</th><th class=\"num\">Files</th>\
-             <th class=\"num\">Text</th><th>State</th></tr>",
-        );
-        listed.iter().for_each(|repo| repository(html, repo));
-        html.raw("</table>");
-    }
-    if more {
-        let last = listed.last().map_or("", |repo| repo.name.as_str());
-        html.raw("<p class=\"note\">There are more: <a href=\"").link("/", &[("after", last)]);
-        html.raw("\">the next ones</a>; <code>ax repos</code> lists all.</p>");
-    }
-    html.raw("</section>");
 }
 
-fn repository(html: &mut Html, repo: &KnownRepository) {
-    html.raw("<tr><td><a data-result href=\"")
-        .link("/tree", &[("repo", &repo.name)])
-        .raw("\" title=\"");
-    html.text(&repo.source).raw("\">").name(&repo.name).raw("</a></td><td class=\"num\">");
-    html.number(repo.num_files)
-        .raw("</td><td class=\"num\">")
-        .text(&ax_common::format_bytes(repo.num_bytes));
-    html.raw("</td><td>");
-    state_of(html, repo);
-    html.raw("</td></tr>");
+fn repository(repo: &KnownRepository) -> Markup {
+    let link = address("/tree", &[("repo", &repo.name)]);
+    html! {
+        tr {
+            td { a data-result href=(link) title=(Text(&repo.source)) { (Name(&repo.name)) } }
+            td class="num" { (number(repo.num_files)) }
+            td class="num" { (ax_common::format_bytes(repo.num_bytes)) }
+            td { (state_of(repo)) }
+        }
+    }
 }
 
-/// The state of a repository. A running import is shown instead of the result of the last one. An import that is done
-/// may have failed in part: a partial clone lacks files.
-fn state_of(html: &mut Html, repo: &KnownRepository) {
+/// Renders the state of a repository. A running import takes precedence over the last result. A
+/// finished import may have partly failed, for example because a partial clone lacks files.
+fn state_of(repo: &KnownRepository) -> Markup {
     let is_news = |it: &&ProgressBody| it.phase != "done" || !it.failure.is_empty();
     match repo.progress.as_ref().filter(is_news) {
-        Some(progress) if !progress.failure.is_empty() => {
-            failed(html, &progress.failure);
-        }
-        Some(progress) if progress.files_total > 0 => {
-            html.raw("<progress aria-label=\"Import\" max=\"")
-                .plain_number(progress.files_total)
-                .raw("\" value=\"");
-            html.plain_number(progress.files_done).raw("\"></progress> ").text(&progress.phase);
-        }
-        Some(progress) => {
-            html.text(&progress.phase);
-        }
-        None => {
-            html.text(&repo.state);
-            for fact in repo.facts.names() {
-                html.raw(", ").text(fact);
+        Some(progress) if !progress.failure.is_empty() => failed(&progress.failure),
+        Some(ProgressBody { files_total, files_done, phase, .. }) => html! {
+            @if *files_total > 0 {
+                progress aria-label="Import" max=(files_total) value=(files_done) {} " "
             }
-            if repo.num_skipped > 0 {
-                html.raw(", ").number(repo.num_skipped);
-                html.raw(plural(repo.num_skipped, " file", " files")).raw(" without text");
+            (Text(phase))
+        },
+        None => html! {
+            (Text(&repo.state))
+            @for fact in repo.facts.names() { ", " (Text(fact)) }
+            @if repo.num_skipped > 0 {
+                ", " (quantity(repo.num_skipped, "file", "files")) " without indexed text"
+            }
+        },
+    }
+}
+
+/// Renders the start of an import error. The tooltip has the full text.
+fn failed(reason: &str) -> Markup {
+    html! {
+        span class="bad" title=(Name(reason)) {
+            b { "failed" } " "
+            @match reason.char_indices().nth(REASON_CHARS) {
+                Some((end, _)) => { (Name(&reason[..end])) "…" },
+                None => (Name(reason)),
             }
         }
     }
 }
 
-/// The beginning of the reason, which may be long; its title has all of it.
-fn failed(html: &mut Html, reason: &str) {
-    html.raw("<span class=\"bad\" title=\"").name(reason).raw("\"><b>failed</b> ");
-    match reason.char_indices().nth(REASON_CHARS) {
-        Some((end, _)) => html.name(&reason[..end]).raw("…</span>"),
-        None => html.name(reason).raw("</span>"),
-    };
-}
-
-fn help_box(html: &mut Html) {
-    html.raw("<section class=\"box\"><h2>How to ask</h2><table class=\"list\">");
-    for (example, meaning) in HELP {
-        html.raw("<tr><td><a href=\"").link("/", &[("q", example)]);
-        html.raw("\"><code>").text(example).raw("</code></a></td><td>");
-        html.text(meaning).raw("</td></tr>");
+fn help_box() -> Markup {
+    html! {
+        section class="box" {
+            h2 { "Query syntax" }
+            table class="list" {
+                @for (example, meaning) in HELP {
+                    tr {
+                        td { a href=(address("/", &[("q", example)])) { code { (example) } } }
+                        td { (meaning) }
+                    }
+                }
+            }
+        }
     }
-    html.raw("</table></section>");
 }
 
 #[cfg(test)]
@@ -177,17 +192,13 @@ mod tests {
     #[test]
     fn the_extent_is_never_too_small() {
         let listed: Vec<KnownRepository> = vec![KnownRepository::default(); 2];
-        let shown = |is_all, registered| {
-            let mut html = Html::default();
-            extent(&mut html, &listed, is_all, registered);
-            html.into_string()
-        };
+        let shown = |is_all, registered| extent(&listed, is_all, registered).into_string();
         assert_eq!(shown(true, 2), "<p>0 files in 2 repositories</p>");
         assert_eq!(shown(false, 500), "<p>500 repositories</p>");
         assert_eq!(shown(false, 0), "<p>more than 2 repositories</p>");
     }
 
-    /// What broke: a partial clone was called indexed, though most of its files were missing.
+    /// Regression test: a partial clone was shown as indexed, although most files were missing.
     #[test]
     fn an_import_that_lacks_files_has_failed() {
         let shown = |failure: &str| {
@@ -201,9 +212,7 @@ mod tests {
                 progress: Some(progress),
                 ..KnownRepository::default()
             };
-            let mut html = Html::default();
-            state_of(&mut html, &repo);
-            html.into_string()
+            state_of(&repo).into_string()
         };
         assert_eq!(shown(""), "indexed");
         let partial = shown("144 files cannot be read");
@@ -211,16 +220,12 @@ mod tests {
     }
 
     #[test]
-    fn a_long_reason_is_cut_and_kept_whole_in_its_title() {
+    fn long_error_is_truncated_with_full_text_in_tooltip() {
         let reason = format!("AX-R003: {} é", "x".repeat(500));
-        let mut html = Html::default();
-        failed(&mut html, &reason);
-        let html = html.into_string();
+        let html = failed(&reason).into_string();
         let (title, shown) = html.split_once("\"><b>").unwrap();
         assert!(title.ends_with(&reason), "{html}");
         assert!(shown.chars().count() < 100 && shown.contains("x…"), "{html}");
-        let mut html = Html::default();
-        failed(&mut html, "AX-R001");
-        assert!(html.into_string().ends_with("</b> AX-R001</span>"));
+        assert!(failed("AX-R001").into_string().ends_with("</b> AX-R001</span>"));
     }
 }

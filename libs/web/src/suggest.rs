@@ -1,9 +1,9 @@
-//! Completes the word that is being typed: filters, their values, repositories, languages and names of definitions.
+//! Autocompletion for the search box: filters, their values, repositories, languages and symbols.
 
 use crate::{
     Visit,
     facets::{lang_filter, repo_filter},
-    html::Html,
+    html::Name,
     layout,
 };
 use ax_engine::Origin;
@@ -11,36 +11,33 @@ use ax_model::Fault;
 use ax_proto::search::SymbolQuestion;
 use ax_query_node_search::root::{NavigateOptions, Root};
 use axum::response::Response;
+use maud::html;
 use std::time::Duration;
 
-/// Suggestions shown.
+/// Maximum number of suggestions shown.
 const SHOWN: usize = 6;
 
-/// Filters, what each is for, and its values where these are few.
+/// The name and description of each filter, and its values if it has only a few.
 const FILTERS: &[(&str, &str, &str)] = &[
-    ("repo", "in some repositories", ""),
-    ("file", "in files by path", ""),
-    ("lang", "in a language", ""),
-    ("branch", "on some branches", "HEAD"),
-    ("sym", "definitions of a name", ""),
-    (
-        "symkind",
-        "kind of definition",
-        "function method class struct enum trait interface constant type",
-    ),
-    ("content", "not in paths", ""),
-    ("case", "upper and lower case differ", "yes no"),
-    ("sort", "order of files", "recency path size"),
-    ("select", "what is listed", "repo file lang"),
-    ("size", "size of files", ">100k <10k"),
+    ("repo", "filter by repository", ""),
+    ("file", "filter by file path", ""),
+    ("lang", "filter by language", ""),
+    ("branch", "filter by branch", "HEAD"),
+    ("sym", "symbol definitions", ""),
+    ("symkind", "symbol kind", "function method class struct enum trait interface constant type"),
+    ("content", "match contents, not paths", ""),
+    ("case", "case sensitivity", "yes no"),
+    ("sort", "sort order", "recency path size"),
+    ("select", "result type", "repo file lang"),
+    ("size", "file size", ">100k <10k"),
     ("archived", "archived repositories", "no only"),
     ("fork", "forks", "no only"),
 ];
 
-/// What replaces the word, how that is shown, and what it is.
+/// The replacement text, its label and its description.
 type Suggestion = (String, String, String);
 
-/// The options of the list for the word `q`.
+/// Renders the suggestions for the word `q`.
 pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
     let (root, word) = (&visit.state.root, visit.query().to_lowercase());
     let (minus, word) = word.split_at(usize::from(word.starts_with('-')));
@@ -51,14 +48,13 @@ pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
         Some(_) => filters(word),
         None => [filters(word), names(root, "", word).await].concat(),
     };
-    let mut html = Html::default();
-    for (value, shown, kind) in found.iter().filter(|it| it.0 != visit.query()).take(SHOWN) {
-        html.fill(
-            "<li role=\"option\" data-value=\"{}{}\">{} <small>{}</small></li>",
-            &[&minus, value, shown, kind],
-        );
-    }
-    Ok(layout::part(html))
+    Ok(layout::part(html! {
+        @for (value, shown, kind) in found.iter().filter(|it| it.0 != visit.query()).take(SHOWN) {
+            li role="option" data-value={ (minus) (Name(value)) } {
+                (Name(shown)) " " small { (Name(kind)) }
+            }
+        }
+    }))
 }
 
 fn filters(word: &str) -> Vec<Suggestion> {
@@ -75,14 +71,11 @@ async fn repositories(root: &Root, part: &str) -> Result<Vec<Suggestion>, Fault>
     let mut all = root.all_repositories().await?.repositories;
     all.retain(|repo| repo.name.to_lowercase().contains(part.trim_start_matches('^')));
     all.sort_by_key(|repo| (std::cmp::Reverse(repo.rank), repo.name.len()));
-    Ok(all
-        .into_iter()
-        .take(SHOWN)
-        .map(|it| (repo_filter(&it.name), it.name, "repository".into()))
-        .collect())
+    all.truncate(SHOWN);
+    Ok(all.into_iter().map(|it| (repo_filter(&it.name), it.name, "repository".into())).collect())
 }
 
-/// Those with a grammar are the common ones.
+/// Suggests languages. Those with a grammar come first, because they are the most common.
 fn languages(part: &str) -> Vec<Suggestion> {
     let named = ax_syntax::find_language(part);
     let all = ax_syntax::languages().iter();
@@ -113,7 +106,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_value_is_one_of_its_filter() {
+    fn every_suggested_value_is_valid() {
         for (name, _, values) in FILTERS {
             for value in values.split(' ').map(|it| if it.is_empty() { "c" } else { it }) {
                 let query = ax_query::parse(&format!("sym:x {name}:{value}"), &Default::default());

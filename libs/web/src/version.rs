@@ -1,44 +1,44 @@
-//! Finds the version of a file that a link means.
+//! Resolves the version of a file that a link refers to.
 //!
-//! | the link's `blob` or `commit` | shown |
+//! | The link's `blob` or `commit` | The page shows |
 //! |---|---|
-//! | none, or what the branch has | the index's |
-//! | another, which the repository keeps | that, as an earlier version |
-//! | another, which is not at hand | the index's, with a warning |
+//! | is absent, or matches the branch head | the indexed version |
+//! | is in the repository's history | that version, labelled as an earlier version |
+//! | is unavailable | the indexed version, with a warning |
 
-use crate::{Visit, html::address};
+use crate::{Visit, html::file_address};
 use ax_model::{Code, Fault};
 use ax_proto::search::{HistoryPart, HistoryRequest, HistoryResponse, Repository};
-use ax_query_node_http::repo_of;
+use ax_query_node_http::parse_repo_name;
 use ax_query_node_search::root::FoundFile;
 
 /// A version of a file.
 pub(super) struct Version {
-    /// Empty but for its name until the first import is done.
+    /// Only the name is set until the first import has finished.
     pub(super) repo: Repository,
     pub(super) path: String,
     pub(super) branch: String,
-    /// A commit that has it; empty if none is known.
+    /// A commit that contains this version, or empty if none is known.
     pub(super) commit: String,
     pub(super) file: FoundFile,
     pub(super) age: Age,
 }
 
-/// How a version stands to what the branch has now.
+/// How a version relates to the head of the branch.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Age {
     Present,
     Earlier,
-    /// The branch has no such file any more.
+    /// The file no longer exists on the branch.
     Deleted,
-    /// The present one, since the link's is not at hand for this reason.
+    /// The current version is shown, because the linked version is unavailable for this reason.
     Instead(String),
 }
 
 impl Version {
     pub(super) async fn of(visit: &Visit) -> Result<Self, Fault> {
         let Visit { state, params, id } = visit;
-        let (name, path) = (repo_of(params.required("repo")?)?, params.required("path")?);
+        let (name, path) = (parse_repo_name(params.required("repo")?)?, params.required("path")?);
         let (commit, blob) = (params.text("commit"), params.text("blob"));
         let repo = state.root.repository(&name).await.ok().flatten();
         let repo =
@@ -96,27 +96,25 @@ impl Version {
         }
     }
 
-    /// Whether the index has it.
+    /// Returns true if this version is in the index.
     pub(super) fn is_indexed(&self) -> bool {
         matches!(self.age, Age::Present | Age::Instead(_))
     }
 
-    /// The address of a page about this file on its branch.
+    /// Returns the URL of a page about this file on its branch.
     pub(super) fn address(&self, page: &str, more: &[(&str, &str)]) -> String {
-        let file =
-            [("repo", self.repo.name.as_str()), ("path", &self.path), ("branch", &self.branch)];
-        address(page, &[&file, more].concat())
+        file_address(page, [&self.repo.name, &self.path, &self.branch], more)
     }
 }
 
-/// A part of the past of the file at `repo` and `path`.
+/// Fetches an earlier version, the log or the blame of the file at `repo` and `path`.
 pub(super) async fn history(
     visit: &Visit,
     part: HistoryPart,
     commit: &str,
     blob: &str,
 ) -> Result<HistoryResponse, Fault> {
-    let off = || Fault::new(Code::NoHistory, "this server has only what is indexed");
+    let off = || Fault::new(Code::NoHistory, "history is not enabled on this server");
     let (repo, path) = (visit.params.text("repo").into(), visit.params.text("path").into());
     if !visit.state.root.may_read(visit.params.text("repo")) {
         return Err(Fault::new(Code::NoHistory, "the repository is not registered"));

@@ -1,23 +1,25 @@
-//! The allocator of the whole process, and its settings.
+//! The global allocator and its settings.
 
 use std::{ffi::c_char, sync::atomic::AtomicPtr};
 
-/// Indexing allocates from many threads at once, and queries must not wait for it; the system's
-/// allocator keeps much more memory after a large import. This one tells who holds what: `roles::heap`.
+/// Indexing allocates from many threads at once and must not block queries. The system allocator
+/// also retains much more memory after a large import. jemalloc additionally supports heap
+/// profiling (see `ax_server::roles::heap`).
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
-/// The settings that jemalloc starts with; the variable `MALLOC_CONF` can change them.
+/// The initial jemalloc settings. The `MALLOC_CONF` environment variable overrides them.
 ///
-/// A live heap profile needs samples from the start: one allocation per 4 MiB, with its stack (docs/perf.md has
-/// what that costs). Freed pages go back to the system after a second.
+/// Live heap profiles need sampling from startup: one allocation per 4 MiB is recorded with its
+/// stack (see docs/perf.md for the cost). Freed pages are returned to the system after one second.
 ///
-/// Rejected: `JEMALLOC_SYS_WITH_MALLOC_CONF` in `.cargo/config.toml`, which `cargo install --git` does not read.
+/// Setting `JEMALLOC_SYS_WITH_MALLOC_CONF` in `.cargo/config.toml` is not an alternative, because
+/// `cargo install --git` does not read that file.
 ///
 /// # Safety argument
 ///
-/// jemalloc declares `const char *malloc_conf` for programs to define. An [`AtomicPtr`] is laid out as a
-/// pointer, the text ends with a zero byte and lives as long as the program, and nobody writes to either.
+/// jemalloc declares `const char *malloc_conf` for programs to define. An [`AtomicPtr`] has the
+/// same layout as a pointer, the string is NUL-terminated and static, and neither is ever modified.
 #[allow(unsafe_code)]
 #[unsafe(export_name = "malloc_conf")]
 static SETTINGS: AtomicPtr<c_char> = AtomicPtr::new(
@@ -31,9 +33,9 @@ static SETTINGS: AtomicPtr<c_char> = AtomicPtr::new(
 mod tests {
     use jemalloc_pprof::PROF_CTL;
 
-    /// What broke: a binary built outside the repository took no samples.
+    /// Heap sampling must not depend on the build configuration of this repository.
     #[test]
-    fn samples_are_taken_however_the_program_is_built() {
+    fn heap_sampling_is_enabled_in_every_build() {
         let control = PROF_CTL.as_ref().expect("the allocator has read the settings");
         let control = control.blocking_lock();
         assert!(control.activated());

@@ -1,4 +1,4 @@
-//! The commands of `ax`. The arguments of each are in its module.
+//! The top-level `ax` commands. Each command's arguments are defined next to its implementation.
 
 use ax_bench::commands::{PerfArgs, shadow::ShadowArgs};
 use ax_cli::{
@@ -14,86 +14,92 @@ use ax_server_cli::{
 };
 use clap::{Args, Parser, Subcommand};
 
-/// Code search over all your repositories: one binary for every role, the standalone server and the
-/// client.
+/// Code search across all your repositories. This binary contains the client, the standalone server
+/// and every cluster role.
 #[derive(Debug, Parser)]
 #[command(name = "ax", version, max_term_width = 100, disable_help_subcommand = true)]
 pub struct Cli {
-    /// What to do.
+    /// Command to run.
     #[command(subcommand)]
     pub command: Command,
 }
 
-/// The commands.
+/// The top-level commands.
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Search: `ax search 'lang:rust fn main'`. Exit status: 0 found, 1 nothing found, 2 error.
+    /// Search code: `ax search 'lang:rust fn main'`. Exit status: 0 matches found, 1 no matches, 2
+    /// error.
     ///
-    /// On a terminal, control characters are spelt out, as in `\u{1b}`: a file must not steer it. In a
-    /// pipe lines come as they stand in the file, as grep gives them; names and paths are spelt out there
-    /// too, so that each match is one line.
+    /// When printing to a terminal, `ax` escapes control characters (for example, as `\u{1b}`), so
+    /// that file contents cannot inject terminal commands. In a pipe, it prints lines unchanged, as
+    /// grep does. Repository names and paths are always escaped, so that each match stays on one
+    /// line.
     Search(SearchArgs),
-    /// List definitions by name: `ax symbols lock`, `ax symbols '^main$'`, `ax symbols '/^spin_.*/'`. Exit
-    /// status: 0 found, 1 nothing found, 2 error.
+    /// Find symbol definitions by name: `ax symbols lock`, `ax symbols '^main$'`,
+    /// `ax symbols '/^spin_.*/'`. Exit status: 0 matches found, 1 no matches, 2 error.
     Symbols(SymbolsArgs),
-    /// Offer the tools of a server to an agent, by MCP over standard input and output. See docs/agents.md.
+    /// Expose a server's tools to an agent, using MCP over standard input and output. See
+    /// docs/agents.md.
     Mcp(ServerArgs),
     /// List, add, remove and inspect repositories.
     Repos(ReposArgs),
-    /// Index whole organisations of code hosts. See docs/connections.md.
+    /// Index entire organisations from code hosts. See docs/connections.md.
     Connections(ConnectionsArgs),
-    /// Show the cluster: members, shards, lag, imports, changes set aside.
+    /// Show the cluster status: members, shards, lag, imports and quarantined changes.
     Status(StatusArgs),
-    /// Ask something of single shards: rebuild them.
+    /// Rebuild shards.
     Shards(ShardsArgs),
-    /// Take, list, copy, verify, delete and schedule snapshots. See docs/backup.md.
+    /// Create, list, copy, verify, delete and schedule snapshots. See docs/backup.md.
     Snapshot(SnapshotArgs),
-    /// Go back to a snapshot or a point in time, within the cluster or into another store.
+    /// Restore a snapshot or a point in time, in the running cluster or into another store.
     Restore(RestoreCommand),
     /// Erase a leaked secret from the whole cluster. Exit status: 0 complete, 1 copies remain, 2 error. See docs/purge.md.
     Purge(PurgeArgs),
-    /// Build the index anew beside the one that is served, as with more shards, and switch to it.
+    /// Reindex without downtime, for example to add shards: build a new generation and switch to
+    /// it.
     Generation(GenerationArgs),
-    /// Have a process hand its work over and end, and wait for that.
+    /// Tell a process to hand over its work and exit, and wait until it has done so.
     Drain(DrainArgs),
-    /// Take a redundant process away on purpose, and report what searches saw. See docs/drills.md.
+    /// Test failover: take down a redundant process and report the effect on searches. See
+    /// docs/drills.md.
     Drill(DrillArgs),
-    /// Run everything in this one process, on embedded parts.
+    /// Run a standalone server, with all roles in one process and embedded backends.
     Serve(ServeArgs),
-    /// Run the ingest role: repositories to changes.
+    /// Run the ingest role, which reads repositories and writes to the change stream.
     Ingest(RoleArgs),
-    /// Run the indexer role: changes to segments.
+    /// Run the indexer role, which builds index segments from the change stream.
     Indexer(RoleArgs),
-    /// Run the coordinator role: assigns shards, collects garbage.
+    /// Run the coordinator role, which assigns shards and collects garbage.
     Coordinator(RoleArgs),
-    /// Run the query role: answers searches over HTTP and gRPC. `ax query explain Q` says how an answer
-    /// comes about.
+    /// Run the query role, which serves searches over HTTP and gRPC. Use `ax query explain QUERY`
+    /// to see how a query is executed.
     Query(QueryArgs),
-    /// Measure, compare, replay and inspect servers. See docs/perf.md.
+    /// Run and compare benchmarks, replay queries and profile servers. See docs/perf.md.
     Perf(PerfArgs),
-    /// Have a node of a new release answer a share of real queries, too. Exit status: 0 alike, 1 differences, 2 error.
+    /// Test a new release by mirroring a share of real queries to a node that runs it. Exit status:
+    /// 0 no differences, 1 differences found, 2 error.
     Shadow(ShadowArgs),
-    /// Show and change the members of the coordinators' quorum. See docs/quorum.md.
+    /// Show and change the members of the coordinator quorum. See docs/quorum.md.
     Quorum(QuorumArgs),
-    /// Check or show the configuration.
+    /// Validate or show the configuration.
     Config(ConfigArgs),
-    /// Sign in to a server, by way of a browser.
+    /// Sign in to a server using a browser.
     Login(ServerArgs),
-    /// End that sign-in.
+    /// Sign out of a server.
     Logout(ServerArgs),
-    /// Show who a server takes you for, and what you may do.
+    /// Show your identity and permissions on a server.
     Whoami(WhoamiArgs),
-    /// Make, list and revoke API keys for programs. See docs/access.md.
+    /// Create, list and revoke API keys. See docs/access.md.
     Keys(KeysArgs),
-    /// Give people roles, and repositories to read. See docs/permissions.md.
+    /// Grant roles and repository access to users. See docs/permissions.md.
     Grants(GrantsArgs),
-    /// List who has signed in, show what they may do, and sign them out.
+    /// List users, show their permissions, and sign them out.
     People(PeopleArgs),
-    /// Write, try, publish and install plugins. See docs/plugins/README.md.
+    /// Develop, test, publish and install plugins. See docs/plugins/README.md.
     Plugin(PluginArgs),
-    /// Run the command of a plugin: `ax x count-by repo deprecated`.
+    /// Run a plugin command: `ax x count-by repo deprecated`.
     X(CommandArgs),
-    /// Put a change that was set aside back into the stream.
+    /// Retry a quarantined change by appending it to the change stream again.
     Replay(ReplayArgs),
     /// Print the version.
     Version,
@@ -103,18 +109,18 @@ pub enum Command {
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
 pub struct QueryArgs {
-    /// Of the role.
+    /// Options for running the query role.
     #[command(flatten)]
     pub role: RoleArgs,
-    /// What to ask instead of running the role.
+    /// Subcommand to run instead of the query role.
     #[command(subcommand)]
     pub action: Option<QueryAction>,
 }
 
-/// What can be asked of a query.
+/// Subcommands of `ax query`.
 #[derive(Debug, Subcommand)]
 pub enum QueryAction {
-    /// Say how an answer comes about: trigrams, what each condition leaves, what is verified, and what the
-    /// scores of the best files are the sums of.
+    /// Explain how a query is executed: its trigrams, the candidates left after each condition, the
+    /// documents verified, and the score breakdown of the top files.
     Explain(ExplainArgs),
 }

@@ -1,4 +1,7 @@
-//! AutomatosX: every role, the standalone server and the client, in one binary.
+//! The `ax` binary, which contains the client, the standalone server and every cluster role.
+//!
+//! This crate only sets up the allocator, parses the command line and dispatches to the crates that
+//! implement the commands.
 
 mod allocator;
 mod cli;
@@ -54,7 +57,7 @@ fn main() -> ExitCode {
     }
 }
 
-/// The command line. Who typed a flag of grep is told what does the same here.
+/// Parses the command line. If the user passes a grep flag, suggests the `ax` equivalent.
 fn parsed() -> Cli {
     let arguments = ax_cli::query_args::arguments(std::env::args_os());
     Cli::try_parse_from(arguments).unwrap_or_else(|mut error| {

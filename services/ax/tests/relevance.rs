@@ -75,7 +75,10 @@ fn known_items_are_drawn_and_found() {
     // The second run finds index and sets as they were, and says the same.
     let sets = std::fs::read(bench.file("work/sets/words.set")).unwrap();
     let second = text(&bench.run(&["--half", "all", "--json", "two.json"]), 0);
-    assert!(!second.contains("indexing") && !second.contains("counting words"), "{second}");
+    assert!(
+        !second.contains("indexing") && !second.contains("counting word frequencies"),
+        "{second}"
+    );
     assert_eq!(bench.json("two.json"), found);
     assert_eq!(std::fs::read(bench.file("work/sets/words.set")).unwrap(), sets);
 }
@@ -92,7 +95,7 @@ fn a_baseline_is_held_against_later_results() {
     let blind: Vec<_> = signals.iter().flat_map(|signal| ["--param", *signal]).collect();
     let against = ["--baseline", "base.json", "--json", "worse.json"];
     let worse = text(&bench.run(&[&against[..], &blind].concat()), 1);
-    assert!(worse.contains("Verdict: worse by more than noise"), "{worse}");
+    assert!(worse.contains("Verdict: significantly worse than the baseline"), "{worse}");
     assert!(worse.contains("definition: 4 → 0"), "{worse}");
     let change = &bench.json("worse.json")["comparison"]["worse"][0];
     assert_eq!(change["before"], 1, "{change}");
@@ -112,8 +115,8 @@ fn signals_are_left_out_and_parameters_swept() {
     let arguments = ["--ablate", "--sweep", "symbol=0,2", "--sweep", "b=0.5,0.75"];
     let files = ["--json", "out.json", "--html", "out.html"];
     let shown = text(&bench.run(&[&arguments[..], &files].concat()), 0);
-    assert!(shown.contains("Without each signal"), "{shown}");
-    assert!(shown.contains("The best 4 of 4 trials"), "{shown}");
+    assert!(shown.contains("Change in metrics without each signal"), "{shown}");
+    assert!(shown.contains("Best 4 of 4 trials"), "{shown}");
     let found = bench.json("out.json");
     assert_eq!(found["half"], "tune");
     let words = &found["ablations"][0];
@@ -138,7 +141,7 @@ fn nothing_is_tuned_on_the_half_for_testing() {
         for sweep in [&["--coordinate"][..], &["--sweep", "b=0,1"]] {
             let refused = text(&bench.run(&[&["--half", half], sweep].concat()), 2);
             assert!(
-                refused.contains("AX-F002") && refused.contains("half for tuning"),
+                refused.contains("AX-F002") && refused.contains("cannot use the test half"),
                 "{refused}"
             );
         }
@@ -152,13 +155,16 @@ fn sets_by_hand_are_asked_and_checked() {
     let set = |text: &str| std::fs::write(bench.file("hand.set"), text).unwrap();
     set("QueryErrorKind\tlibs:query/src/error.rs\nwilson score\tlibs:query/src/error.rs=1\n");
     let shown = text(&bench.run(&["--set", "hand.set", "--half", "all", "--json", "out.json"]), 0);
-    assert!(shown.contains("Not among the first 50: 1 queries"), "{shown}");
+    assert!(shown.contains("Not in the top 50: 1 query"), "{shown}");
     let found = bench.json("out.json");
     assert_eq!(found["figures"].as_array().unwrap().len(), 1, "nothing is drawn beside it");
     assert_eq!(found["results"]["queries"][1]["ranks"], serde_json::json!([null]));
 
     for (content, expected) in [
-        ("QueryErrorKind\tlibs:query/src/eror.rs\n", "hand.set, line 1: no corpus has"),
+        (
+            "QueryErrorKind\tlibs:query/src/eror.rs\n",
+            "hand.set, line 1: `libs:query/src/eror.rs` is not in any corpus",
+        ),
         ("# note\nwilson libs:a\n", "hand.set, line 2: expected a tab and a file"),
         ("lnag:c\tlibs:query/src/error.rs\n", "hand.set, line 1: `lnag:c`: "),
     ] {

@@ -1,4 +1,4 @@
-//! The configuration of a query node, as resolved values: no files and no environment.
+//! The resolved configuration of a query node. This module reads no files or environment variables.
 
 use ax_plugins::Plugins;
 use ax_query_node_auth::AccessSettings;
@@ -10,92 +10,99 @@ use ax_query_node_search::{
 use ax_store::LocalSegmentSources;
 use std::{net::SocketAddr, path::PathBuf, time::Duration};
 
-/// Everything that shapes a query node. The defaults fit one small machine.
+/// The settings of a query node. The defaults suit a single small machine.
 #[derive(Debug, Clone)]
 pub struct QueryConfig {
-    /// Unique id of this run of the process.
+    /// Unique ID of this run of the process.
     pub node_id: String,
-    /// Where to serve HTTP; `None` serves none.
+    /// HTTP listen address. `None` disables the HTTP listener.
     pub http: Option<SocketAddr>,
-    /// Where to serve `/metrics` to anybody; `None` for nowhere but `http`.
+    /// Extra listen address that serves `/metrics` without authentication. If `None`, metrics are
+    /// served only on `http`.
     pub metrics: Option<SocketAddr>,
-    /// Where to serve gRPC (`Search` and `Leaf`); `None` serves none.
+    /// gRPC listen address, for the `Search` and `Leaf` services. `None` disables gRPC.
     pub grpc: Option<SocketAddr>,
-    /// How others reach the gRPC server, as in `http://10.0.0.7:7081`; empty: the bound address.
+    /// Advertised gRPC URL, such as `http://10.0.0.7:7081`. If empty, the bound address is used.
     pub advertise_grpc: String,
-    /// Who gets in, and to what.
+    /// Authentication and authorisation settings.
     pub access: AccessSettings,
-    /// Origins that requests to `/mcp` may have.
+    /// Allowed origins for requests to `/mcp`.
     pub mcp_origins: Vec<String>,
-    /// How others reach the HTTP server; empty: the bound address.
+    /// Advertised HTTP URL. If empty, the bound address is used.
     pub advertise_http: String,
-    /// Number of shards that the cluster was formed with.
+    /// Number of shards that the cluster was initialised with.
     pub shards: u32,
-    /// Serve every shard here and ask no other node, whatever the members are.
+    /// Whether to serve every shard locally and never query other nodes, regardless of membership.
     pub local_only: bool,
-    /// Whether it joins the members, so that drains and switches count on it.
+    /// Whether the node registers as a cluster member, so that drains and generation switches take
+    /// it into account.
     pub is_member: bool,
-    /// Relative capacity for placement.
+    /// Relative capacity of this node, used for shard placement.
     pub weight: u32,
-    /// Replicas and load slack.
+    /// Shard placement rules: the number of replicas and the allowed load imbalance.
     pub placement: PlacementRules,
-    /// Life of the membership's lease.
+    /// TTL of the membership lease.
     pub member_ttl: Duration,
-    /// Folder of the segment cache.
+    /// Directory of the segment cache.
     pub cache_dir: PathBuf,
-    /// Folder for the last manifest of each shard, with which a node can start while the store is
-    /// unavailable. `None` saves none. Each store needs a folder of its own.
+    /// Directory for the latest manifest of each shard, which lets the node start while the object
+    /// store is unavailable. `None` disables this. Each store needs its own directory.
     pub manifest_dir: Option<PathBuf>,
-    /// Most bytes in the cache. Segments that queries use now may exceed it.
+    /// Maximum size of the segment cache, in bytes. Segments in use by queries may exceed it.
     pub cache_bytes: u64,
-    /// Folders of other roles on this machine, whose segments the cache links instead of fetching them.
+    /// Directories of other roles on this machine. The cache links to their segments instead of
+    /// downloading them.
     pub local_sources: LocalSegmentSources,
-    /// Rules of the result cache.
+    /// Result cache settings.
     pub results: ResultRules,
-    /// File with the ranking's parameters; without one, the defaults.
+    /// File of ranking parameters. If `None`, the defaults are used.
     pub ranking_file: Option<PathBuf>,
-    /// Its rankers and commands, and the registry; `None` for none.
+    /// The plugin host, which provides rankers, commands and the registry. `None` disables plugins.
     pub plugins: Option<Plugins>,
-    /// Whether and where queries are logged.
+    /// Query log settings.
     pub query_log: QueryLogRules,
-    /// How open segments are verified again, to find flipped bits.
+    /// Settings for scrubbing, which re-verifies open segments to detect corruption.
     pub scrub: ScrubRules,
-    /// Poll the store for new manifests this often, in case no hints come. Each poll lists once per open
-    /// shard.
+    /// Interval for polling the store for new manifests, in case publish notifications are missed.
+    /// Each poll makes one list request per open shard.
     pub poll: Duration,
-    /// Answers say that a shard may lack changes once the store has been away, or its indexer has stood still, for
-    /// this long. Shorter faults are made up for by the next refresh.
+    /// How long the store may be unavailable, or a shard's indexer stalled, before responses mark
+    /// the shard as stale. The next refresh makes up for shorter outages.
     pub stale_after: Duration,
     /// How long ingest may be down or failing before responses report it. `None` if the node runs without ingest.
     pub ingest_grace: Option<Duration>,
-    /// Close a shard that is not placed here after it was not requested for this long.
+    /// How long a shard that is not placed on this node stays open after its last request.
     pub idle: Duration,
-    /// Bounds of a request.
+    /// Request limits.
     pub limits: RequestLimits,
-    /// Engine searches that run at once; more wait.
+    /// Maximum number of concurrent engine searches. Further searches are queued.
     pub max_searches: usize,
-    /// Engine searches that wait; more are refused with `AX-A008`. The default is as many as this node's own
-    /// requests can need, so that the leaf refuses none that the root admitted.
+    /// Maximum number of queued engine searches. Further searches are rejected with `AX-A008`. The
+    /// default covers all of this node's own requests, so that the leaf never rejects a search that
+    /// the root admitted.
     pub max_waiting: usize,
-    /// When to ask a second replica.
+    /// When to send a hedged request to a second replica.
     pub hedge: HedgeRule,
     /// Timeout for connecting to another node.
     pub connect_timeout: Duration,
-    /// A node that refused a connection is asked last for this long.
+    /// How long a node is tried last after it refuses a connection.
     pub penalty: Duration,
-    /// How long HTTP connections are kept for their next request.
+    /// Keep-alive timeouts for HTTP connections.
     pub keep_alive: KeepAlive,
-    /// At shutdown: how long `/readyz` fails, while the node still answers, before the listeners close.
+    /// How long the node keeps serving at shutdown, with `/readyz` failing, before its listeners
+    /// close.
     ///
-    /// By default longer than the 6 s in which HAProxy takes a server out, and
-    /// `drain + grace + 5 s` (the process' own end) `< 30 s`, after which Kubernetes kills.
+    /// The default exceeds the 6 s that HAProxy needs to remove a server. It also keeps
+    /// `drain + grace + 5 s` (for the process to exit) under 30 s, after which Kubernetes kills the
+    /// process.
     pub drain: Duration,
-    /// After that, requests in flight have this long to end.
+    /// How long in-flight requests have to finish after the listeners close.
     pub grace: Duration,
 }
 
 impl QueryConfig {
-    /// Defaults for a node of `shards` shards that caches in `cache_dir`.
+    /// Returns the default configuration for a cluster of `shards` shards, with the cache in
+    /// `cache_dir`.
     pub fn new(node_id: impl Into<String>, shards: u32, cache_dir: impl Into<PathBuf>) -> Self {
         let cores = std::thread::available_parallelism().map_or(2, usize::from);
         let cache_dir = cache_dir.into();
@@ -140,8 +147,8 @@ impl QueryConfig {
     }
 }
 
-/// Number of searches that may wait at a leaf: one per shard for each request of its own root, and never
-/// fewer than the requests of other roots need.
+/// Returns the queue size for a leaf: one search per shard for each request that the local root
+/// admits, and at least 1,024 to leave room for requests from other roots.
 pub fn waiting_for(limits: &RequestLimits, shards: u32) -> usize {
     limits.max_requests.saturating_mul(shards as usize).max(1024)
 }

@@ -1,4 +1,5 @@
-//! Keeps every generation open that may be served, and gives each request to one of them. So a switch is one pointer.
+//! Keeps every searchable generation open and routes each request to one of them, so that switching
+//! generations is a single pointer swap.
 
 use crate::{
     Deps, QueryConfig,
@@ -19,12 +20,13 @@ use std::{convert::Infallible, path::PathBuf, sync::Arc, time::Duration};
 use tokio::task::JoinSet;
 use tower::ServiceExt as _;
 
-/// How long a start waits to hear of the generations. Any that is not dropped gives right answers meanwhile.
+/// How long startup waits for the current list of generations. Until it arrives, any generation
+/// that has not been dropped still gives correct results.
 const HEAR_WITHIN: Duration = Duration::from_millis(500);
 
-/// The generations that are open here. Cheap to clone.
+/// The generations that are open on this node. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct Servings(Arc<ArcSwap<Open>>);
+pub(crate) struct OpenGenerations(Arc<ArcSwap<Open>>);
 
 struct Open {
     served: Arc<Serving>,
@@ -37,20 +39,21 @@ struct Keeper {
     open: Vec<(Arc<Serving>, JoinSet<()>)>,
 }
 
-impl Servings {
-    /// Opens the generations. The future follows their changes, and keeps them fresh until it is dropped.
+impl OpenGenerations {
+    /// Opens the generations. The returned future tracks changes to them and keeps them refreshed
+    /// until it is dropped.
     pub fn open(shared: Shared) -> (Self, impl Future<Output = ()>) {
         let mut keeper = Keeper { shared, open: Vec::new() };
         let servings = Self(Arc::new(ArcSwap::from_pointee(keeper.update())));
         (servings.clone(), keeper.follow(servings))
     }
 
-    /// The one that answers.
+    /// Returns the generation that is being served.
     pub fn served(&self) -> Arc<Serving> {
         self.0.load().served.clone()
     }
 
-    /// The one that the value of a header names.
+    /// Returns the generation with the number given in a header value.
     pub fn named(&self, number: &[u8]) -> Result<Arc<Serving>, Fault> {
         let number = String::from_utf8_lossy(number);
         let wanted = number.parse().ok().map(Generation);
@@ -70,46 +73,49 @@ impl Servings {
         })
     }
 
-    /// Those of which the shards that are placed here have been loaded.
+    /// Returns the generations for which all shards placed on this node have been loaded.
     pub fn loaded(&self) -> Vec<u32> {
         let open = self.0.load();
         let warm = open.all.iter().filter(|it| it.readiness.is_loaded());
         warm.map(|it| it.root.sharding().generation.0).collect()
     }
 
-    /// Deletes the cached segments that the newest manifests do not name.
+    /// Deletes cached segments that the latest manifests no longer reference.
     pub async fn erase_old_segments(&self) -> Result<(), Fault> {
         let all = self.0.load().all.clone();
-        // Until then, the cache has no way to tell which segments are needed.
+        // Until the shards are loaded, we cannot determine which segments are still needed.
         if !self.served().readiness.is_loaded() {
             return Err(Fault::new(Code::NotReady, "the node is still loading its shards"));
         }
         let shards: Vec<_> = all.iter().map(|serving| serving.shards.clone()).collect();
         match ax_query_node_search::shards::erase_old_segments(&shards).await {
             Ok(true) => Ok(()),
-            Ok(false) => Err(Fault::new(Code::NotReady, "a search still uses an older segment")),
+            Ok(false) => Err(Fault::new(Code::NotReady, "a search is still using an old segment")),
             Err(error) => Err(Fault::new(error.code(), error.to_string())),
         }
     }
 
-    /// Why this node cannot load one of its shards. Empty if it can load all of them.
+    /// Describes why this node cannot load one of its shards. Returns an empty string if there are
+    /// no failures.
     pub fn load_failure(&self) -> String {
         let open = self.0.load();
         let mut faults = open.all.iter().flat_map(|serving| serving.shards.load_faults());
-        // The message is left out, because it names a temporary file, and each change is a write to coordination.
+        // Omit the error message: it contains a temporary file name, and every change to this text
+        // causes a write to the coordination store.
         faults.next().map_or_else(String::new, |(shard, fault)| {
             format!("{}: shard {shard} cannot be loaded. {}", fault.code, fault.code.meaning())
         })
     }
 
-    /// The routes of the generation that a request names, or of the one that is served.
+    /// Returns a router that dispatches each request to the generation it specifies, or to the
+    /// served generation by default.
     pub fn router(&self) -> Router {
         let servings = self.clone();
         let answer = move |request| servings.clone().answer(request).map(Ok::<_, Infallible>);
         Router::new().fallback_service(tower::service_fn(answer))
     }
 
-    /// `/metrics` alone, for anybody.
+    /// Returns a router that serves only `/metrics`, without authentication.
     pub fn metrics_router(&self) -> Router {
         let servings = self.clone();
         Router::new()
@@ -130,7 +136,7 @@ impl Servings {
 }
 
 impl Keeper {
-    async fn follow(mut self, servings: Servings) {
+    async fn follow(mut self, servings: OpenGenerations) {
         loop {
             save(&self.shared.config, &self.shared.generations.now()).await;
             tokio::select! {
@@ -167,7 +173,8 @@ impl Keeper {
     }
 }
 
-/// Follows the generations. While coordination and the store are away, they are what this disk says.
+/// Watches the list of generations. Falls back to the copy on local disk while both the
+/// coordination store and the object store are unavailable.
 pub(crate) async fn watch(config: &QueryConfig, deps: &Deps) -> GenerationWatch {
     let saved = match file(config) {
         Some(file) => tokio::fs::read(file).await.unwrap_or_default(),
@@ -181,7 +188,8 @@ pub(crate) async fn watch(config: &QueryConfig, deps: &Deps) -> GenerationWatch 
     watch
 }
 
-/// A failure is only logged: it matters only to a start without coordination and store.
+/// Saves the list of generations to disk. Errors are only logged, because the copy is needed only
+/// to start while both stores are unavailable.
 async fn save(config: &QueryConfig, generations: &Generations) {
     let Some((folder, file)) = config.manifest_dir.as_ref().zip(file(config)) else { return };
     if *generations == Generations::first(config.shards) && !file.exists() {
@@ -194,7 +202,7 @@ async fn save(config: &QueryConfig, generations: &Generations) {
         tokio::fs::rename(part, file).await
     };
     if let Err(error) = written.await {
-        tracing::warn!(%error, "the generations cannot be kept on this disk");
+        tracing::warn!(%error, "cannot save the list of generations to local disk");
     }
 }
 

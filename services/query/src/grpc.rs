@@ -1,6 +1,6 @@
-//! The `Search` service: what HTTP offers, over gRPC.
+//! The `Search` service: the gRPC equivalent of the HTTP search API.
 
-use crate::{generations::Servings, leaf_service::span_of};
+use crate::{generations::OpenGenerations, leaf_service::span_of};
 use ax_model::Code;
 use ax_proto::search::{SearchEvent, SearchRequest, SearchResponse, search_server};
 use ax_query_node_auth::{AuditEntry, Gate};
@@ -10,11 +10,12 @@ use std::{pin::Pin, sync::Arc};
 use tonic::{Request, Response, Status};
 use tracing::Instrument;
 
-/// The gRPC service over the root of the generation that is served.
-pub(crate) struct SearchService(pub Servings, pub Arc<Gate>);
+/// The gRPC search service, backed by the root of the served generation.
+pub(crate) struct SearchService(pub OpenGenerations, pub Arc<Gate>);
 
 impl SearchService {
-    /// The root as the caller sees it, whom the metadata names as the headers do over HTTP.
+    /// Authenticates the caller from the request metadata, as HTTP does from headers, and returns a
+    /// root restricted to their permissions.
     async fn root(&self, request: &Request<SearchRequest>) -> Result<Root, Status> {
         let (headers, peer) =
             (request.metadata().as_ref(), request.remote_addr().map(|it| it.ip()));
@@ -65,7 +66,7 @@ impl search_server::Search for SearchService {
         request: Request<SearchRequest>,
     ) -> Result<Response<Self::SearchStreamStream>, Status> {
         let span = span_of(&request, "search_stream");
-        // A connection may carry other calls, so the stream needs a timeout of its own.
+        // The connection may be shared with other calls, so the stream needs its own timeout.
         let timeout = Some(self.0.served().root.limits().reader_timeout);
         let reader = Reader { timeout, ..Default::default() };
         let started = self

@@ -1,6 +1,6 @@
-//! The leaf over gRPC.
+//! The `Leaf` gRPC service, which runs single-shard requests for other nodes.
 
-use crate::generations::Servings;
+use crate::generations::OpenGenerations;
 use ax_api::GENERATION_HEADER;
 use ax_proto::search::{
     FileRequest, FileResponse, LeafEvent, LeafRequest, ListRequest, ListResponse, NavigateRequest,
@@ -17,11 +17,12 @@ use std::{pin::Pin, sync::Arc};
 use tonic::{Request, Response, Status};
 use tracing::Instrument;
 
-/// The gRPC service over the leaves of all generations.
-pub(crate) struct LeafService(pub Servings, pub Arc<Gate>);
+/// The gRPC leaf service, backed by the leaves of all open generations.
+pub(crate) struct LeafService(pub OpenGenerations, pub Arc<Gate>);
 
 impl LeafService {
-    /// A root that names no generation is of a release that knows only the first.
+    /// Checks the peer token and returns the leaf of the requested generation. Roots from older
+    /// releases send no generation, and support only the first.
     fn leaf<T>(&self, request: &Request<T>) -> Result<Leaf, Status> {
         let token = request.metadata().get(PEER_TOKEN).map_or(&[][..], |it| it.as_bytes());
         self.1.check_peer(token).map_err(|fault| to_status(&fault))?;
@@ -30,7 +31,8 @@ impl LeafService {
         self.0.named(number).map(|it| it.leaf.clone()).map_err(|fault| to_status(&fault))
     }
 
-    /// A root that names no set is of a release without permissions. That passes only where everybody reads everything.
+    /// Fills in the set of readable repositories if it is missing, as it is from releases that
+    /// predate permissions. This is allowed only if permissions are not enforced.
     fn complete(&self, readable: &mut Option<Readable>) {
         if !self.1.is_required() {
             readable.get_or_insert_with(|| ax_access::Readable::everything().to_message(false));
@@ -96,7 +98,7 @@ impl leaf_server::Leaf for LeafService {
     }
 }
 
-/// A child of the caller's span, with the caller's correlation id.
+/// Creates a child of the caller's span, with the caller's correlation ID.
 pub(crate) fn span_of<T>(request: &Request<T>, name: &'static str) -> tracing::Span {
     let value = |key: &str| {
         request.metadata().get(key).and_then(|value| value.to_str().ok()).unwrap_or_default()

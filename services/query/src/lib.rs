@@ -1,8 +1,16 @@
-//! The query node: searches any shard straight from the object store through a local cache of
-//! segments, and answers for the whole cluster by asking a replica of every shard. The main type is
-//! [`QueryNode`], which serves HTTP, gRPC and the search page; [`Root`] is the same within a process.
-//! It keeps nothing that cannot be lost, and needs neither coordination nor the change stream to
-//! answer. The search itself is in `ax-query-node-search`, whose modules are re-exported here.
+//! The query node, which serves searches for the whole cluster by querying one replica of each
+//! shard. It reads segments from the object store through a local cache. It holds no durable state,
+//! and can serve queries without the coordination store or the change stream.
+//!
+//! This crate assembles and runs the node: configuration, listeners, the gRPC services, cluster
+//! membership and the open generations. The main type is [`QueryNode`]. The other parts are
+//! separate crates:
+//!
+//! - `ax-query-node-search`: search, shards and caches
+//! - `ax-query-node-auth`: authentication, rate limits and the audit log
+//! - `ax-query-node-http`: the HTTP API
+//! - `ax-query-node-mcp`: the MCP tools
+//! - `ax-query-node-web`: the web UI
 
 pub mod config;
 mod generations;

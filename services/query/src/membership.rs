@@ -1,6 +1,7 @@
-//! Registers this node with coordination, and follows the other query nodes. No query needs any of it.
+//! Registers this node in the coordination store and watches the other query nodes. Queries do not
+//! depend on either.
 
-use crate::{config::QueryConfig, generations::Servings, node::Certificates};
+use crate::{config::QueryConfig, generations::OpenGenerations, node::Certificates};
 use ax_cluster::{Cluster, Member, Membership, Role, Table};
 use ax_model::{Generation, now_ms};
 use ax_query_node_search::peers::{GrpcLeaves, Peer, Peers};
@@ -8,14 +9,14 @@ use std::{net::SocketAddr, sync::Arc, time::Duration};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-/// Pause before joining again while coordination is unavailable.
+/// Delay between attempts to join while the coordination store is unavailable.
 const REJOIN_AFTER: Duration = Duration::from_millis(500);
-/// Time between two looks at which generations are loaded.
+/// Interval between checks of which generations are loaded.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
-/// How long the first opening of shards waits for the members, on which their placement depends.
+/// How long startup waits for the member list before opening shards. Placement depends on it.
 const FIRST_MEMBERS: Duration = Duration::from_secs(2);
 
-/// This node as the other members see it.
+/// Builds this node's membership record.
 pub(crate) fn member_of(
     config: &QueryConfig,
     certificates: &Certificates,
@@ -27,7 +28,7 @@ pub(crate) fn member_of(
         Some(bound) if advertised.is_empty() => format!("http://{bound}"),
         _ => advertised.to_owned(),
     };
-    // Who listens on every interface is reached by the name or address that it told for gRPC.
+    // If HTTP listens on all interfaces, advertise it under the same host as gRPC.
     let http = http.map(|bound| match host_of(&config.advertise_grpc) {
         Some(host) if bound.ip().is_unspecified() => format!("{host}:{}", bound.port()),
         _ => bound.to_string(),
@@ -48,31 +49,31 @@ pub(crate) fn member_of(
     }
 }
 
-/// The host of a URL, with the brackets of an IPv6 address.
+/// Returns the host of a URL, including the brackets of an IPv6 address.
 fn host_of(url: &str) -> Option<String> {
     let url: http::Uri = url.parse().ok()?;
     url.host().map(str::to_owned)
 }
 
-/// Keeps this node a member until dropped, and joins again whenever the lease is lost. Once `leaving` is
-/// cancelled, the member is marked as draining.
+/// Maintains this node's membership until dropped, and rejoins whenever the lease is lost. Once
+/// `leaving` is cancelled, the member is marked as draining.
 pub(crate) async fn stay_member(
     cluster: Cluster,
     member: Member,
     ttl: Duration,
-    servings: Servings,
+    servings: OpenGenerations,
     leaving: CancellationToken,
 ) {
     loop {
         match Membership::join(&cluster, as_of_now(&member, &servings, &leaving), ttl).await {
             Ok(membership) => stay(membership, &servings, &leaving).await,
-            Err(error) => tracing::debug!(%error, "cannot join; trying again"),
+            Err(error) => tracing::debug!(%error, "cannot join the cluster; retrying"),
         }
         tokio::time::sleep(REJOIN_AFTER).await;
     }
 }
 
-async fn stay(mut membership: Membership, servings: &Servings, leaving: &CancellationToken) {
+async fn stay(mut membership: Membership, servings: &OpenGenerations, leaving: &CancellationToken) {
     let mut told = membership.member().clone();
     loop {
         let now = as_of_now(&told, servings, leaving);
@@ -80,7 +81,9 @@ async fn stay(mut membership: Membership, servings: &Servings, leaving: &Cancell
         if now != told {
             match membership.update(now.clone()).await {
                 Ok(()) => told = now,
-                Err(error) => tracing::debug!(%error, "cannot say how this node is; trying again"),
+                Err(error) => {
+                    tracing::debug!(%error, "cannot update this node's membership record; retrying")
+                }
             }
         }
         tokio::select! {
@@ -89,10 +92,10 @@ async fn stay(mut membership: Membership, servings: &Servings, leaving: &Cancell
             () = tokio::time::sleep(LOOK_EVERY) => {}
         }
     }
-    tracing::warn!("membership is lost; queries go on, and it joins again");
+    tracing::warn!("lost cluster membership; still serving queries while rejoining");
 }
 
-fn as_of_now(member: &Member, servings: &Servings, leaving: &CancellationToken) -> Member {
+fn as_of_now(member: &Member, servings: &OpenGenerations, leaving: &CancellationToken) -> Member {
     Member {
         draining: leaving.is_cancelled(),
         generations: servings.loaded(),
@@ -101,7 +104,8 @@ fn as_of_now(member: &Member, servings: &Servings, leaving: &CancellationToken) 
     }
 }
 
-/// Updates the peers when members change. While coordination is unavailable, the last known ones stay.
+/// Updates the peers whenever the members change. While the coordination store is unavailable, the
+/// last known peers remain in use.
 pub(crate) async fn follow(
     mut members: Table<Member>,
     generation: Generation,
@@ -115,7 +119,7 @@ pub(crate) async fn follow(
             for member in rows.values().filter(|member| is_leaf(member)) {
                 match member.level {
                     0 if generation == Generation::FIRST => warm.push(peer_of(member)),
-                    0 => {} // it would answer from the first
+                    0 => {} // a level 0 node would search the first generation
                     _ if member.generations.contains(&generation.0) => warm.push(peer_of(member)),
                     _ => warming.push(peer_of(member)),
                 }
@@ -124,7 +128,7 @@ pub(crate) async fn follow(
             grpc_leaves.retain(&all);
             metrics::gauge!("ax_query_members").set(all.len() as f64);
             if !all.iter().any(|peer| peers.is_me(peer)) {
-                warming.push(peers.me().clone()); // or it would be ready, with nothing loaded
+                warming.push(peers.me().clone()); // otherwise it would be ready with no shards
             }
             peers.set_members_with_warming(warm, warming);
         }
@@ -132,12 +136,14 @@ pub(crate) async fn follow(
     }
 }
 
-/// Waits until the members are known, but not for long.
+/// Waits for the member list, for at most `FIRST_MEMBERS`.
 pub(crate) async fn wait_until_known(members: Option<watch::Receiver<()>>) {
     if let Some(mut members) = members
         && tokio::time::timeout(FIRST_MEMBERS, members.changed()).await.is_err()
     {
-        tracing::warn!("coordination does not answer; serving every shard from here for now");
+        tracing::warn!(
+            "the coordination store is not responding; serving all shards locally for now"
+        );
     }
 }
 

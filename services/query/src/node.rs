@@ -1,8 +1,8 @@
-//! Starts the parts of a query node, and ends them in the right order.
+//! Starts the components of a query node, and shuts them down in the right order.
 
 use crate::{
     config::QueryConfig,
-    generations::{self, Servings},
+    generations::{self, OpenGenerations},
     grpc::SearchService,
     leaf_service::LeafService,
     membership,
@@ -37,71 +37,73 @@ use tokio_util::sync::CancellationToken;
 use tonic::transport::{Server, server::TcpIncoming};
 use tower::util::MapResponseLayer;
 
-/// gRPC calls at once per connection; a root needs one per shard and request.
+/// Maximum concurrent gRPC calls per connection. A root makes one call per shard per request.
 const MAX_CALLS_PER_CONNECTION: usize = 2048;
-/// Largest gRPC request: a query of 64 KiB, a version token of thousands of shards, and some reserve.
+/// Maximum size of a gRPC request: a 64 KiB query, a version token for thousands of shards, and
+/// some headroom.
 const MAX_REQUEST_BYTES: usize = 1 << 20;
-/// The same for a leaf, with a set of a million repositories.
+/// Maximum size of a leaf request, which may also carry a set of a million repositories.
 const MAX_LEAF_REQUEST_BYTES: usize = MAX_REQUEST_BYTES + (16 << 20);
 
-/// What a query node is given by the process it runs in.
+/// The dependencies that the host process supplies to a query node.
 pub struct Deps {
-    /// Where segments and manifests are.
+    /// The object store that holds segments and manifests.
     pub store: Store,
-    /// Coordination. Without it there are no members, no hints and no progress.
+    /// The coordination store. If `None`, there is no membership, and there are no publish
+    /// notifications or ingest progress.
     pub cluster: Option<Cluster>,
-    /// Applies changes to the cluster; without it they are refused.
+    /// Applies changes to the cluster. If `None`, changes are rejected.
     pub admin: Option<Arc<dyn Admin>>,
-    /// The past of files; without it, pages show only what is indexed.
+    /// Source of file history. If `None`, the web UI shows only indexed content.
     pub history: Option<Arc<dyn History>>,
-    /// For `/metrics`.
+    /// Renders the response of `/metrics`.
     pub render_metrics: RenderMetrics,
-    /// Further routes, as those for operators.
+    /// Additional routes, such as those for operators.
     pub operations: Router,
-    /// What changes something needs this token, if there is one.
+    /// The token required for changes, if one is configured.
     pub admin_token: AdminToken,
-    /// What this node shows of itself.
+    /// This node's TLS certificates.
     pub certificates: Certificates,
 }
 
-/// Certificates of the listeners. Without them they are plain.
+/// TLS certificates for the listeners. A listener without certificates uses plaintext.
 #[derive(Debug, Clone, Default)]
 pub struct Certificates {
-    /// Of the HTTP listener, for clients.
+    /// Certificates that the HTTP listener presents to clients.
     pub http: Option<ServerCertificates>,
-    /// Of the gRPC listener, for other nodes and for calls to them.
+    /// Certificates for the gRPC listener and for calls to other nodes.
     pub peers: Option<PeerCertificates>,
 }
 
-/// Why a node could not start.
+/// An error that prevents a node from starting.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
     /// The segment cache cannot be used.
     #[error(transparent)]
     Cache(#[from] CacheError),
-    /// The file of the ranking's parameters, or a setting of access, is invalid.
+    /// The ranking parameter file or an access setting is invalid.
     #[error("{0}")]
     Setting(Fault),
-    /// An address cannot be listened on.
+    /// A listen address cannot be bound.
     #[error("cannot listen on {address}: {source}")]
     Listen {
-        /// The address.
+        /// The listen address.
         address: SocketAddr,
-        /// The system's error.
+        /// The underlying I/O error.
         source: io::Error,
     },
     /// The query log cannot be opened.
-    #[error("the query log {path} cannot be written: {source}", path = path.display())]
+    #[error("cannot write to the query log {path}: {source}", path = path.display())]
     QueryLog {
-        /// The file.
+        /// Path of the log file.
         path: PathBuf,
-        /// The system's error.
+        /// The underlying I/O error.
         source: io::Error,
     },
 }
 
 impl StartError {
-    /// The stable code.
+    /// Returns the stable error code.
     pub fn code(&self) -> Code {
         match self {
             Self::Cache(error) => error.code(),
@@ -111,22 +113,23 @@ impl StartError {
         }
     }
 
-    /// True when another attempt may succeed without anyone's help.
+    /// Checks whether a retry could succeed without intervention.
     pub fn is_retryable(&self) -> bool {
         false
     }
 }
 
-/// A running query node. [`QueryNode::shutdown`] ends it gracefully; dropping it ends it at once.
+/// A running query node. [`QueryNode::shutdown`] stops it gracefully, and dropping it stops it
+/// immediately.
 pub struct QueryNode {
-    servings: Servings,
+    servings: OpenGenerations,
     http: Option<SocketAddr>,
     grpc: Option<SocketAddr>,
     drain: Duration,
     grace: Duration,
-    /// Stops listeners.
+    /// Cancelled to stop the listeners.
     stop: CancellationToken,
-    /// Tells the members that this node is shutting down.
+    /// Cancelled to notify other members that this node is shutting down.
     leaving: CancellationToken,
     servers: JoinSet<()>,
     /// Background tasks, which are aborted when the node is dropped.
@@ -134,13 +137,15 @@ pub struct QueryNode {
 }
 
 impl QueryNode {
-    /// Opens the cache, binds the listeners and starts to follow members and manifests. Must be called
-    /// within a tokio runtime. Returns before the shards are loaded: see [`QueryNode::readiness`].
+    /// Opens the cache, binds the listeners and starts watching members and manifests. Must be
+    /// called within a tokio runtime. Returns before the shards are loaded; see
+    /// [`QueryNode::readiness`].
     pub async fn start(config: QueryConfig, deps: Deps) -> Result<Self, StartError> {
         Self::start_with_leaves(config, deps, None).await
     }
 
-    /// The same, but other nodes are asked through `remote` if it is given, and not over gRPC.
+    /// Starts a node like `start`, but queries other nodes through `remote`, if given, instead of
+    /// gRPC.
     pub async fn start_with_leaves(
         config: QueryConfig,
         deps: Deps,
@@ -172,7 +177,7 @@ impl QueryNode {
         let gate = Gate::new(&config.access, deps.admin_token.clone(), view.as_ref())
             .map_err(StartError::Setting)?;
         background.spawn(gate.clone().follow_accounts());
-        let (servings, following) = Servings::open(Shared {
+        let (servings, following) = OpenGenerations::open(Shared {
             config: config.clone(),
             deps,
             remote,
@@ -211,32 +216,32 @@ impl QueryNode {
         Ok(node)
     }
 
-    /// Where HTTP is served.
+    /// Returns the bound HTTP address, if any.
     pub fn http_addr(&self) -> Option<SocketAddr> {
         self.http
     }
 
-    /// Where gRPC is served.
+    /// Returns the bound gRPC address, if any.
     pub fn grpc_addr(&self) -> Option<SocketAddr> {
         self.grpc
     }
 
-    /// Searches everything, within the process.
+    /// Returns a root for in-process searches, with access to all repositories.
     pub fn root(&self) -> Root {
         self.servings.served().root.with_visibility(Visibility::everything())
     }
 
-    /// What answers the roots of other nodes for a generation.
+    /// Returns the leaf that handles other nodes' requests for `generation`.
     pub fn leaf(&self, generation: Generation) -> Result<Leaf, Fault> {
         Ok(self.servings.named(generation.to_string().as_bytes())?.leaf.clone())
     }
 
-    /// The shards that this node can search.
+    /// Returns the shards that this node can search.
     pub fn shards(&self) -> Arc<Shards> {
         self.servings.served().shards.clone()
     }
 
-    /// Returns a function that cleans this node's disk after a purge.
+    /// Returns a function that deletes old segments from this node's disk after a purge.
     pub fn cleaner(&self) -> impl Fn() -> BoxFuture<'static, Result<(), Fault>> + use<> {
         let servings = self.servings.clone();
         move || {
@@ -245,37 +250,39 @@ impl QueryNode {
         }
     }
 
-    /// Members and placement.
+    /// Returns the known query nodes and the shard placement.
     pub fn peers(&self) -> Arc<Peers> {
         self.servings.served().peers.clone()
     }
 
-    /// Whether this node should get requests.
+    /// Returns this node's readiness state.
     pub fn readiness(&self) -> Arc<Readiness> {
         self.servings.served().readiness.clone()
     }
 
-    /// The HTTP routes, for tests and for other listeners.
+    /// Returns the HTTP router, for use in tests and by other listeners.
     pub fn router(&self) -> Router {
         self.servings.router()
     }
 
-    /// Marks the node as shutting down, in its readiness and its membership. It still answers.
+    /// Marks the node as unready and draining. It continues to serve requests.
     pub fn start_leaving(&self) {
         self.root().query_log().end_live();
         self.leaving.cancel();
     }
 
-    /// Shuts down gracefully. First the node is marked as shutting down, and load balancers and roots have
-    /// `drain` to notice. Then the listeners close, and requests in flight have `grace` to end.
+    /// Shuts down gracefully. The node is first marked as draining, and load balancers and roots
+    /// have `drain` to notice. Then the listeners close, and in-flight requests have `grace` to
+    /// finish.
     pub async fn shutdown(mut self) {
         self.start_leaving();
         tokio::time::sleep(self.drain).await;
         self.stop.cancel();
         let ended = async { while self.servers.join_next().await.is_some() {} };
-        // The HTTP server observes the grace itself; the gRPC server waits for its clients.
+        // The HTTP server enforces the grace period itself, but the gRPC server waits for its
+        // clients.
         if tokio::time::timeout(self.grace, ended).await.is_err() {
-            tracing::warn!("some calls did not end in time and are cut off");
+            tracing::warn!("aborting requests that did not finish within the grace period");
         }
     }
 
@@ -335,7 +342,7 @@ async fn bind(address: SocketAddr) -> Result<(TcpListener, SocketAddr), StartErr
 async fn serve_grpc(
     listener: TcpListener,
     certificates: Option<PeerCertificates>,
-    servings: Servings,
+    servings: OpenGenerations,
     gate: Arc<Gate>,
     stop: CancellationToken,
 ) {
@@ -357,14 +364,15 @@ async fn serve_grpc(
         None => server.serve_with_incoming_shutdown(plaintext_incoming(listener), stop).await,
     };
     if let Err(error) = served {
-        tracing::error!(%error, "the gRPC server ended");
+        tracing::error!(%error, "the gRPC server failed");
     }
 }
 
 /// Accepts gRPC connections without TLS.
 ///
-/// A response consists of several small writes. Without `nodelay`, each waits up to 40 ms for the client to
-/// acknowledge the previous write. The server builder's own `tcp_nodelay` has no effect on a given listener.
+/// A response consists of several small writes. Without `nodelay`, each waits up to 40 ms for the
+/// client to acknowledge the previous write. The server builder's `tcp_nodelay` has no effect when
+/// the caller supplies the listener.
 fn plaintext_incoming(listener: TcpListener) -> TcpIncoming {
     TcpIncoming::from(listener).with_nodelay(Some(true))
 }

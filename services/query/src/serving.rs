@@ -1,4 +1,4 @@
-//! All that a query node has of one generation: its shards, their placement, a leaf, a root and the routes.
+//! The per-generation state of a query node: shards, placement, leaf, root and routes.
 
 use crate::{Deps, QueryConfig, membership};
 use ax_cluster::GenerationWatch;
@@ -25,11 +25,11 @@ use std::sync::Arc;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
-/// What the generations of a node share.
+/// State shared by all generations on a node.
 pub(crate) struct Shared {
     pub config: QueryConfig,
     pub deps: Deps,
-    /// In the place of gRPC.
+    /// A transport to other nodes that replaces gRPC, if set.
     pub remote: Option<RemoteLeaves>,
     pub generations: GenerationWatch,
     pub cluster: Option<ClusterView>,
@@ -41,7 +41,8 @@ pub(crate) struct Shared {
     pub leaving: CancellationToken,
 }
 
-/// One generation on this node. A request gets one at its start, and so never sees another (invariant I13).
+/// One generation on this node. Each request uses a single generation from start to finish
+/// (invariant I13).
 pub(crate) struct Serving {
     pub root: Root,
     pub leaf: Leaf,
@@ -49,12 +50,12 @@ pub(crate) struct Serving {
     pub peers: Arc<Peers>,
     pub readiness: Arc<Readiness>,
     pub router: Router,
-    /// `/metrics` alone, for anybody.
+    /// Serves only `/metrics`, without authentication.
     pub metrics: Router,
 }
 
 impl Shared {
-    /// Begins to load a generation. It is kept fresh until the tasks are dropped.
+    /// Starts loading a generation. It is refreshed until the returned tasks are dropped.
     pub fn serve(&self, sharding: Sharding) -> (Serving, JoinSet<()>) {
         let (Self { config, deps, .. }, generation) = (self, sharding.generation);
         let shards = Arc::new(Shards::new(
@@ -133,7 +134,7 @@ impl Shared {
         (router(state.clone(), fronts, deps.operations.clone()), metrics_router(state))
     }
 
-    /// Follows members and manifests.
+    /// Spawns the background tasks that watch members and manifests.
     fn follow(
         &self,
         serving: &Serving,

@@ -8,10 +8,12 @@ use ax_model::Fault;
 use ax_query_node_search::{cluster_view::ClusterView, root::Root};
 use std::{sync::Arc, time::Duration};
 
-/// The first and the longest time between two searches. Such repositories appear soon after a restore.
+/// Initial and maximum interval between scans. Unregistered repositories appear soon after a
+/// restore.
 const SEARCH_EVERY: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(60)];
 
-/// Updates the list in `view` until it is dropped. `root` must be able to read all repositories.
+/// Updates the list in `view` until the future is dropped. `root` must be able to read all
+/// repositories.
 pub(crate) async fn watch(root: Root, view: Arc<ClusterView>) {
     let mut pause = SEARCH_EVERY[0];
     loop {
@@ -34,7 +36,8 @@ pub(crate) async fn watch(root: Root, view: Arc<ClusterView>) {
 }
 
 async fn find(root: &Root, view: &ClusterView) -> Result<Vec<(String, i64)>, Fault> {
-    // Registrations are missing for a moment while coordination is being filled from the object store.
+    // Registrations are briefly missing while the coordination store is being restored from the
+    // object store.
     if view.kept.rows().values().next().is_none_or(|state| state.missing > 0) {
         return Ok(Vec::new());
     }

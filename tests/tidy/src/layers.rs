@@ -169,11 +169,7 @@ mod tests {
     fn downwards_is_fine() {
         assert_eq!(complaints("ax-engine", &["ax-model", "ax-query", "regex"], &["ax-harness"]), 0);
         assert_eq!(complaints("ax", &["ax-indexer", "ax-query-node", "ax-model"], &[]), 0);
-        assert_eq!(
-            complaints("ax-indexer", &[], &["ax-ingest"]),
-            0,
-            "tests may use neighbours"
-        );
+        assert_eq!(complaints("ax-indexer", &[], &["ax-ingest"]), 0, "tests may use neighbours");
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Queries to a server, and what came of them.
+//! Builds queries, sends them to a server and parses the responses.
 
 use super::error::PerfError;
 use crate::perf::{
@@ -12,20 +12,20 @@ use reqwest::header::HeaderMap;
 use serde::Deserialize;
 use std::time::{Duration, Instant};
 
-/// Time beyond a query's own deadline after which its answer is given up.
+/// How long to wait for a response after the query's own timeout has expired.
 const GRACE: Duration = Duration::from_secs(5);
 
-/// A query as it is sent.
+/// A query that is ready to send.
 #[derive(Debug, Clone)]
 pub struct Query {
-    /// Its text, for people.
+    /// The query text, for display.
     pub text: String,
-    /// Path and parameters.
+    /// The URL path and query string.
     path: String,
 }
 
 impl Query {
-    /// The query of a class for one of its patterns.
+    /// Builds the query for one of a class's patterns.
     pub fn of_class(class: &Class, pattern: &str, load: &Load) -> Self {
         let text = if class.ask.is_of_names() { pattern.to_owned() } else { class.query(pattern) };
         let mut wanted = match class.ask {
@@ -40,7 +40,7 @@ impl Query {
                 let parts: Vec<&str> = pattern.rsplitn(3, ':').collect();
                 let (col, line, file) = match parts.as_slice() {
                     [col, line, file] => (*col, *line, *file),
-                    _ => ("", "", pattern), // the server says what is missing
+                    _ => ("", "", pattern), // the server reports the missing parameters
                 };
                 let (repo, path) = file.split_once(':').unwrap_or((file, ""));
                 let place = [("repo", repo), ("path", path), ("line", line), ("col", col)];
@@ -54,7 +54,7 @@ impl Query {
         Self { text, path }
     }
 
-    /// A query that only counts, and takes no cached answer.
+    /// Builds a count-only query that bypasses the result cache.
     pub fn count(text: &str, timeout: Duration) -> Self {
         Self { text: text.to_owned(), path: path(text, "&count=true", timeout, false) }
     }
@@ -67,7 +67,7 @@ impl Query {
         Self { text, path: format!("/api/v1/{ask}?{pairs}timeout={timeout}ms") }
     }
 
-    /// A query from a log.
+    /// Builds a query from a query log entry.
     pub fn recorded(query: &Recorded, default_timeout: Duration, cache: bool) -> Self {
         let mut wanted = String::new();
         if query.limit > 0 && !query.all {
@@ -100,7 +100,7 @@ fn path(text: &str, wanted: &str, timeout: Duration, cache: bool) -> String {
     format!("/api/v1/search?q={q}{wanted}&timeout={timeout}ms&cache={cache}")
 }
 
-/// Sends queries to one server, over connections that stay open.
+/// A client that sends queries to one server over persistent connections.
 #[derive(Debug, Clone)]
 pub struct QueryClient {
     base: String,
@@ -108,12 +108,12 @@ pub struct QueryClient {
 }
 
 impl QueryClient {
-    /// A client of the server at `base`. `longest` is the longest deadline of its queries.
+    /// Creates a client for the server at `base`. `longest` is the maximum query timeout.
     pub fn new(base: &str, longest: Duration) -> Result<Self, PerfError> {
         Self::with_headers(base, longest, HeaderMap::new())
     }
 
-    /// The same, with headers for each request.
+    /// Like `new`, but adds `headers` to every request.
     pub fn with_headers(
         base: &str,
         longest: Duration,
@@ -130,7 +130,8 @@ impl QueryClient {
         Ok(Self { base: base.trim_end_matches('/').to_owned(), http })
     }
 
-    /// Status and body, and when the last byte came. Parsing is not part of the server's time.
+    /// Returns the status, the body and the time when the last byte arrived. The caller parses the
+    /// body, so that parsing does not add to the measured latency.
     async fn body(&self, query: &Query) -> (Result<(u16, Vec<u8>), String>, Instant) {
         let fetched = async {
             let answer = self.http.get(format!("{}{}", self.base, query.path)).send().await?;
@@ -141,7 +142,7 @@ impl QueryClient {
         (fetched.map_err(|error| failure_kind(&error).to_owned()), Instant::now())
     }
 
-    /// Sends a query. Returns its outcome, and when the answer was complete.
+    /// Sends a query. Returns its outcome and the time when the response was complete.
     pub async fn ask(&self, query: &Query) -> (Outcome, Instant) {
         let (body, done) = self.body(query).await;
         let outcome = match body {
@@ -155,24 +156,25 @@ impl QueryClient {
         (outcome, done)
     }
 
-    /// Sends a query, for an answer that is compared with another server's.
+    /// Sends a query and returns the response in a form that can be compared across servers.
     pub async fn answer(&self, query: &Query) -> Result<Answer, String> {
         match self.body(query).await.0? {
             (200, body) => serde_json::from_slice::<Whole>(&body)
                 .map(Whole::answer)
-                .map_err(|error| format!("unreadable: {error}")),
+                .map_err(|error| format!("invalid response: {error}")),
             (status, body) => Ok(Answer { code: code_of(status, &body), ..Answer::default() }),
         }
     }
 
-    /// The text of a page.
+    /// Fetches `path` as text. Returns `None` if the request fails.
     pub async fn page(&self, path: &str) -> Option<String> {
         let answer = self.http.get(format!("{}{path}", self.base)).send().await.ok()?;
         answer.error_for_status().ok()?.text().await.ok()
     }
 }
 
-/// The kind of a failure. Failures are counted by these texts.
+/// Classifies a transport error. The labels are keys of the `errors` map in result files, so they
+/// must not change.
 fn failure_kind(error: &reqwest::Error) -> &'static str {
     if error.is_timeout() {
         "no answer in time"
@@ -192,7 +194,7 @@ fn code_of(status: u16, body: &[u8]) -> String {
     fault.map_or_else(|_| format!("HTTP {status}"), |fault| fault.code)
 }
 
-/// An answer of which only the summary is read.
+/// A response of which only the summary is deserialised.
 #[derive(Deserialize)]
 struct Counted {
     summary: Summary,
@@ -211,7 +213,7 @@ struct File {
     num_matched_lines: u64,
 }
 
-/// The summary of a search, or of a question about names. The latter has no counts.
+/// The summary of a search or navigation response. Navigation responses have no counts.
 #[derive(Deserialize)]
 struct Summary {
     #[serde(default)]

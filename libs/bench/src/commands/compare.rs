@@ -1,4 +1,4 @@
-//! `ax perf compare`.
+//! `ax perf compare`: checks two benchmark results for regressions.
 
 use super::{
     error::PerfError,
@@ -22,20 +22,20 @@ use std::{path::PathBuf, process::ExitCode};
 /// Arguments of `ax perf compare`.
 #[derive(Debug, Args)]
 pub struct CompareArgs {
-    /// Result before the change.
+    /// Result file from before the change.
     pub before: PathBuf,
-    /// Result after it.
+    /// Result file from after the change.
     pub after: PathBuf,
-    /// Smaller differences do not matter.
+    /// Ignore differences smaller than this.
     #[arg(long, value_name = "PERCENT", default_value = "5%", value_parser = percent)]
     pub threshold: f64,
-    /// An interval of a larger half width tells nothing.
+    /// Report a metric as too noisy if the half-width of its confidence interval exceeds this.
     #[arg(long, value_name = "PERCENT", default_value = "25%", value_parser = percent)]
     pub noise: f64,
-    /// Compare runs of different corpora, workloads or machines nevertheless.
+    /// Compare the runs even if their corpora, workloads or machines differ.
     #[arg(long)]
     pub force: bool,
-    /// Where to write the comparison.
+    /// Output files for the comparison.
     #[command(flatten)]
     pub output: OutputArgs,
 }
@@ -49,7 +49,7 @@ pub fn run(args: &CompareArgs) -> Result<ExitCode, PerfError> {
     let rules = Rules { threshold: args.threshold, noise: args.noise, ..Rules::default() };
     let found = compare::compare(&before, &after, rules, args.force)?;
     for unlike in &found.unlike {
-        eprintln!("not alike: {unlike}");
+        eprintln!("the runs differ: {unlike}");
     }
     let outcome = found.outcome();
     let as_json = json!({"outcome": outcome, "comparison": found});
@@ -65,7 +65,7 @@ pub fn run(args: &CompareArgs) -> Result<ExitCode, PerfError> {
     ];
     let rows: Vec<_> = found.rows.iter().map(table::comparison_cells).collect();
     lines(&header, &rows).iter().for_each(line);
-    line(format_args!("\nall in all: {}", table::outcome_words(outcome)));
+    line(format_args!("\noverall: {}", table::outcome_words(outcome)));
     Ok(match outcome {
         Outcome::NotWorse => ExitCode::SUCCESS,
         Outcome::Worse => ExitCode::from(1),
@@ -76,5 +76,7 @@ pub fn run(args: &CompareArgs) -> Result<ExitCode, PerfError> {
 fn percent(text: &str) -> Result<f64, String> {
     let number = text.trim().trim_end_matches('%').trim().parse::<f64>();
     let number = number.ok().filter(|number| (0.0..=1000.0).contains(number));
-    number.map(|number| number / 100.0).ok_or_else(|| "expected a share as in `5%`".to_owned())
+    number
+        .map(|number| number / 100.0)
+        .ok_or_else(|| "expected a percentage, such as `5%`".to_owned())
 }

@@ -1,4 +1,5 @@
-//! The patterns of a workload: written in it, in a file, or drawn from the corpus.
+//! Loads a workload's patterns, which are listed inline, read from a file or sampled from the
+//! corpus.
 
 use super::error::PerfError;
 use crate::perf::{
@@ -13,18 +14,20 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// Bytes that are read at a place to find a word.
+/// Number of bytes to read at a sampled position when looking for a word.
 const WINDOW: u64 = 512;
-/// Most draws for each word. Binary files, long runs of blanks and words drawn before need more than one.
+/// Maximum number of attempts per word. An attempt fails if it hits a binary file, a long run of
+/// whitespace or a word that was already sampled.
 const TRIES: usize = 50;
 
-/// The patterns of every class; a class without any is an error. Files are relative to `folder`, the workload's.
+/// Returns the patterns of every class, and fails if a class has none. Pattern files are relative
+/// to `folder`, the workload's directory.
 pub fn patterns(workload: &Workload, folder: &Path) -> Result<Vec<Vec<String>>, PerfError> {
     let corpus = workload.corpus.path.as_deref();
     let classes = workload.classes.iter().enumerate();
     classes
         .map(|(number, class)| {
-            // Each class draws words of its own, and the same ones in every run.
+            // Each class has its own seed, so it samples its own words, the same in every run.
             let seed = workload.load.seed.wrapping_add(number as u64);
             let patterns = of_class(class, folder, corpus, seed)?;
             if patterns.is_empty() {
@@ -49,7 +52,8 @@ fn of_class(
             Ok(lines.map(str::to_owned).collect())
         }
         Source::Words { num } => {
-            let corpus = corpus.ok_or_else(|| PerfError::Other("no corpus.path".to_owned()))?;
+            let corpus =
+                corpus.ok_or_else(|| PerfError::Other("corpus.path is not set".to_owned()))?;
             words(corpus, *num, seed).map_err(|error| {
                 let message = format!("corpus.path: {}: {error}", corpus.display());
                 Fault::new(Code::ConfigBadValue, message).in_field("corpus.path").into()
@@ -58,7 +62,8 @@ fn of_class(
     }
 }
 
-/// `num` different words of the text under `folder`, the same for the same text and seed.
+/// Samples `num` distinct words from the files under `folder`. The result depends only on the files
+/// and the seed.
 fn words(folder: &Path, num: usize, seed: u64) -> std::io::Result<Vec<String>> {
     let mut files = Vec::new();
     list(folder, &mut files)?;
@@ -78,10 +83,10 @@ fn words(folder: &Path, num: usize, seed: u64) -> std::io::Result<Vec<String>> {
             }
         }
     }
-    Err(std::io::Error::other(format!("it has only {} different words in reach", words.len())))
+    Err(std::io::Error::other(format!("sampling found only {} distinct words", words.len())))
 }
 
-/// All files and their sizes; git's own folders and links are left out.
+/// Lists files and their sizes recursively, skipping `.git` directories and symbolic links.
 fn list(folder: &Path, files: &mut Vec<(PathBuf, u64)>) -> std::io::Result<()> {
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
@@ -108,7 +113,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn words_are_those_of_the_corpus_and_the_same_each_time() {
+    fn words_are_sampled_deterministically_from_the_corpus() {
         let folder = tempfile::tempdir().unwrap();
         fs::create_dir_all(folder.path().join("a/.git")).unwrap();
         let text = (0..200).map(|n| format!("word_{n} = {n};\n")).collect::<String>();

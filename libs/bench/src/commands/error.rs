@@ -1,24 +1,24 @@
-//! The error of the workbench's commands.
+//! The error type of the benchmark commands.
 
 use ax_client::ApiError;
 use ax_model::Fault;
 use ax_terminal::out::visible;
 
-/// Why a command ended early, ready to be shown.
+/// An error that stops a benchmark command, formatted for display.
 #[derive(Debug, thiserror::Error)]
 pub enum PerfError {
-    /// An error in the input, with a stable code.
-    #[error("{}", format_micros(.0))]
+    /// Invalid input, with a stable error code.
+    #[error("{}", format_fault(.0))]
     Fault(#[from] Fault),
-    /// An error of the server, or on the way to it.
+    /// A server or network error.
     #[error(transparent)]
     Api(#[from] ApiError),
-    /// An error of a file, a tool, or the server that was started.
+    /// An error from a file, an external tool or the server that the command started.
     #[error("{0}")]
     Other(String),
 }
 
-fn format_micros(fault: &Fault) -> String {
+fn format_fault(fault: &Fault) -> String {
     let hint = if fault.hint.is_empty() { String::new() } else { format!("\n{}", fault.hint) };
     visible(&format!("{fault}{hint}")).replace("\\n", "\n")
 }

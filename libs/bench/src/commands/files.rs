@@ -1,21 +1,22 @@
-//! Files that commands read and write.
+//! Writes the output files of the benchmark commands.
 
 use super::error::PerfError;
 use clap::Args;
 use std::path::{Path, PathBuf};
 
-/// Files for a result.
+/// Options that select the output files.
 #[derive(Debug, Clone, Default, Args)]
 pub struct OutputArgs {
-    /// Write everything as JSON, for `compare`.
+    /// Write the full results to this file as JSON. `ax perf compare` reads the results of runs in
+    /// this format.
     #[arg(long, value_name = "FILE")]
     pub json: Option<PathBuf>,
-    /// Write a report with plots: one HTML file that needs no other.
+    /// Write a self-contained HTML report with plots to this file.
     #[arg(long, value_name = "FILE")]
     pub html: Option<PathBuf>,
 }
 
-/// Writes a file, and reports it on standard error.
+/// Writes a file and prints its path to standard error.
 pub fn write(path: &Path, text: &str) -> Result<(), PerfError> {
     std::fs::write(path, text)
         .map_err(|error| PerfError::Other(format!("cannot write {}: {error}", path.display())))?;
@@ -23,7 +24,7 @@ pub fn write(path: &Path, text: &str) -> Result<(), PerfError> {
     Ok(())
 }
 
-/// Writes the files that the options ask for.
+/// Writes the JSON and HTML files that `output` selects.
 pub fn write_outputs(
     output: &OutputArgs,
     json: &impl serde::Serialize,

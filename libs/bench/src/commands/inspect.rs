@@ -1,4 +1,4 @@
-//! `ax perf inspect`: where a running node spends its time, and who holds its memory.
+//! `ax perf inspect`: profiles the CPU or heap usage of a running node.
 
 use super::{error::PerfError, files};
 use ax_client::{ApiError, Client, Reply};
@@ -15,25 +15,27 @@ use std::{path::PathBuf, process::ExitCode, time::Duration};
 /// Arguments of `ax perf inspect`.
 #[derive(Debug, Args)]
 pub struct InspectArgs {
-    /// The node, as in `http://127.0.0.1:7080`: any role's address for health and metrics.
+    /// URL of the node, such as `http://127.0.0.1:7080`. For any role, use the address that serves
+    /// health checks and metrics.
     pub node: String,
-    /// Look at who holds memory, instead of where time goes.
+    /// Profile heap memory instead of CPU time.
     #[arg(long)]
     pub heap: bool,
-    /// For how long.
+    /// How long to profile for.
     #[arg(long, value_name = "TIME", default_value = "10s", value_parser = parse_duration, conflicts_with = "heap")]
     pub seconds: Duration,
-    /// Where to draw the flame graph.
+    /// File to write the flame graph to.
     #[arg(long, short, value_name = "FILE", default_value = "flame.svg")]
     pub output: PathBuf,
-    /// Write the stacks as text too, one `a;b;c COUNT` per line; bytes with `--heap`.
+    /// Also write folded stacks to this file, one `a;b;c COUNT` per line. With `--heap`, COUNT is
+    /// in bytes.
     #[arg(long, value_name = "FILE")]
     pub folded: Option<PathBuf>,
 }
 
-/// Most functions that are listed on the terminal.
+/// Maximum number of functions to print.
 const SHOWN: usize = 10;
-/// Time that the node has after sampling, to unwind stacks and find names.
+/// Time allowed after sampling for the node to unwind stacks and resolve symbols.
 const READING: Duration = Duration::from_secs(120);
 
 /// Runs the command.
@@ -59,14 +61,16 @@ pub async fn run(args: InspectArgs) -> Result<ExitCode, PerfError> {
         }
     }
     if folded.is_empty() {
-        eprintln!("the node was not on any core meanwhile, or holds less than a sample");
+        eprintln!(
+            "no samples: the node was idle, or its heap is smaller than the sampling interval"
+        );
     }
     Ok(ExitCode::SUCCESS)
 }
 
 async fn time(args: &InspectArgs) -> Result<(Measure, String, String), PerfError> {
     let seconds = args.seconds.as_secs_f64();
-    eprintln!("looking for {seconds} s");
+    eprintln!("profiling for {seconds} s");
     let api = Client::with_timeout(&args.node, args.seconds + READING)?;
     let answer = stacks(&api, "/debug/profile", json!({ "seconds": seconds })).await?;
     Ok((Measure::Time, answer, format!("{} for {seconds} s", args.node)))
@@ -75,7 +79,7 @@ async fn time(args: &InspectArgs) -> Result<(Measure, String, String), PerfError
 async fn heap(args: &InspectArgs) -> Result<(Measure, String, String), PerfError> {
     let answer =
         stacks(&Client::with_timeout(&args.node, READING)?, "/debug/heap", json!({})).await?;
-    Ok((Measure::Memory, answer, format!("memory that {} holds", args.node)))
+    Ok((Measure::Memory, answer, format!("heap of {}", args.node)))
 }
 
 async fn stacks(api: &Client, path: &str, body: Value) -> Result<String, ApiError> {

@@ -1,18 +1,18 @@
-//! The queries of a node, as they come.
+//! Streams the queries that a node receives.
 
 use super::error::PerfError;
 use ax_client::{Client, sse::SseParser};
 use futures::{Stream, StreamExt, TryStreamExt, stream};
 
-/// What a node tells.
+/// An event in a node's live query stream.
 pub enum Live {
     /// A line of the query log.
     Query(String),
-    /// So many came faster than they could be read.
+    /// The number of queries that were dropped because the reader fell behind.
     Lost(u64),
 }
 
-/// Follows them until the node ends.
+/// Subscribes to the node's queries. The stream ends when the node shuts down.
 pub async fn follow(
     api: &Client,
 ) -> Result<impl Stream<Item = Result<Live, PerfError>>, PerfError> {
@@ -28,7 +28,7 @@ pub async fn follow(
                 parser.push(&piece).into_iter().filter_map(|event| match event.name.as_str() {
                     "query" => Some(Live::Query(event.data)),
                     "lost" => Some(Live::Lost(event.data.parse().unwrap_or(1))),
-                    _ => None, // an event of a newer server
+                    _ => None, // ignore events added by newer servers
                 });
             stream::iter(known).map(Ok)
         },

@@ -1,4 +1,4 @@
-//! Clients that send the queries of a feed to a server.
+//! Generates load: concurrent clients send the queries of a feed to a server.
 
 use super::{
     ask::{Query, QueryClient},
@@ -14,20 +14,20 @@ use std::{
 };
 use tokio::task::JoinSet;
 
-/// How queries are sent.
+/// Concurrency and timing settings of a load test.
 #[derive(Debug, Clone, Copy)]
 pub struct LoadRules {
-    /// Most queries under way at the same time.
+    /// Maximum number of queries in flight.
     pub clients: usize,
-    /// Time at the beginning that is not measured.
+    /// Initial period that is excluded from the measurement.
     pub warm_up: Duration,
-    /// Warm-up and measurement; `None` ends with the feed.
+    /// Total duration, including the warm-up. If `None`, the test runs until the feed is exhausted.
     pub total: Option<Duration>,
-    /// Queries that found no free client until this long after the end are given up.
+    /// How long after the end a query may still wait for a free client before it counts as failed.
     pub grace: Duration,
 }
 
-/// What all clients share.
+/// State shared by all clients.
 struct Shared {
     feed: Mutex<Feed>,
     queries: Vec<Vec<Query>>,
@@ -37,7 +37,7 @@ struct Shared {
     progress: Progress,
 }
 
-/// Sends queries until the end. Returns the samples without those of the warm-up, and how long was measured.
+/// Runs the load test. Returns the samples taken after the warm-up, and the measured duration.
 pub async fn generate_load(
     feed: Feed,
     queries: Vec<Vec<Query>>,
@@ -71,6 +71,7 @@ async fn run_client(shared: Arc<Shared>) -> Vec<Sample> {
         let late = total.is_some_and(|total| now > total + grace);
         let mut late_us = None;
         let (outcome, done) = if late {
+            // This label is a key of the `errors` map in result files, so it must not change.
             (Outcome::Failed("never asked: all clients were waiting".to_owned()), Instant::now())
         } else {
             tokio::time::sleep_until((shared.began + at).into()).await;
@@ -79,7 +80,7 @@ async fn run_client(shared: Arc<Shared>) -> Vec<Sample> {
             shared.client.ask(query).await
         };
         shared.progress.count(&outcome);
-        // From the intended start, so that waiting for a free client counts.
+        // Measure from the scheduled start, so that latency includes waiting for a free client.
         let took = done.saturating_duration_since(shared.began + at);
         if at >= warm_up {
             samples.push(Sample {

@@ -1,10 +1,10 @@
-//! Facts of the machine that measures, and of the corpus on it.
+//! Collects metadata about the benchmark machine and its copy of the corpus.
 
 use crate::perf::MachineFacts;
 use std::{fs, path::Path};
 use tokio::process::Command;
 
-/// Facts that the kernel tells. Those that it does not tell are left empty.
+/// Reads the machine's details from the kernel. Unavailable values are left empty or zero.
 pub fn facts() -> MachineFacts {
     let read = |path: &str| fs::read_to_string(path).unwrap_or_default();
     let field = |text: &str, name: &str| {
@@ -28,7 +28,8 @@ pub fn facts() -> MachineFacts {
     }
 }
 
-/// Commit of a git work tree; empty for any other folder, or without git.
+/// Returns the `HEAD` commit of a git work tree, or an empty string if `path` is not in one or git
+/// is not installed.
 pub async fn revision(path: &Path) -> String {
     let head = Command::new("git").arg("-C").arg(path).args(["rev-parse", "HEAD"]).output().await;
     let head = head.ok().filter(|head| head.status.success());

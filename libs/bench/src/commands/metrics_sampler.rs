@@ -1,4 +1,4 @@
-//! What a measurement costs the server: processor time, memory and reads, by the server's own metrics.
+//! Tracks the server's CPU time, memory and disk reads during a run, using its metrics endpoint.
 
 use super::ask::QueryClient;
 use crate::perf::{Cost, CostPoint, prometheus};
@@ -14,14 +14,14 @@ use tokio::{
 
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Reads a server's metrics once a second, until it is finished.
+/// A background task that scrapes a server's metrics once a second until `finish` is called.
 pub struct MetricsSampler {
     end: oneshot::Sender<()>,
     task: JoinHandle<Samples>,
 }
 
 impl MetricsSampler {
-    /// Starts at `from`.
+    /// Spawns the task, which takes its first sample at `from`.
     pub fn start(client: QueryClient, from: Instant) -> Self {
         let (end, mut ended) = oneshot::channel();
         let task = tokio::spawn(async move {
@@ -45,9 +45,10 @@ impl MetricsSampler {
         Self { end, task }
     }
 
-    /// Takes a last sample and adds all of them up; `None` when the server has no such metrics, or is not one process.
+    /// Takes a final sample and returns the resource usage. Returns `None` if the server lacks
+    /// these metrics, or if more than one process responded.
     pub async fn finish(self) -> Option<Cost> {
-        let _ = self.end.send(()); // a task that is gone has panicked, which the next line sees
+        let _ = self.end.send(()); // fails only if the task panicked, which the next line handles
         self.task.await.ok()?.cost()
     }
 }
@@ -55,7 +56,7 @@ impl MetricsSampler {
 #[derive(Default)]
 struct Samples {
     points: Vec<CostPoint>,
-    /// The processes that answered, by when they began. Behind a balancer there are several.
+    /// Start times of the processes that responded. There may be several behind a load balancer.
     processes: BTreeSet<String>,
 }
 
@@ -84,9 +85,9 @@ impl Samples {
 mod tests {
     use super::*;
 
-    /// What broke: one node's processor time was subtracted from another's, and the report showed less than none.
+    /// Subtracting one process's CPU time from another's could give a negative cost.
     #[test]
-    fn samples_of_several_processes_are_no_cost() {
+    fn samples_from_several_processes_report_no_cost() {
         for (second, expected) in [(100, Some(2.0)), (200, None)] {
             let mut samples = Samples::default();
             for (began, cpu) in [(100, 1), (second, 3)] {

@@ -1,5 +1,5 @@
-//! `ax perf`: the workbench. Statistics, verdicts and reports are in `ax-perf`; here servers are asked, and
-//! files read and written.
+//! The `ax perf` and `ax shadow` commands. This module sends the queries and does the file I/O.
+//! Statistics, verdicts and reports are in the `perf`, `relevance` and `report` modules.
 
 mod ask;
 mod compare;
@@ -9,9 +9,9 @@ pub mod files;
 mod inspect;
 mod live_queries;
 mod load_generator;
+mod locations;
 mod machine;
 mod metrics_sampler;
-mod places;
 mod progress;
 mod push;
 mod record;
@@ -29,31 +29,34 @@ use std::process::ExitCode;
 /// Arguments of `ax perf`.
 #[derive(Debug, Args)]
 pub struct PerfArgs {
-    /// What to do.
+    /// The subcommand to run.
     #[command(subcommand)]
     pub action: PerfAction,
 }
 
-/// The workbench's commands.
+/// The subcommands of `ax perf`.
 #[derive(Debug, Subcommand)]
 pub enum PerfAction {
-    /// Measure a server under a workload: latencies, throughput, CPU, memory. See docs/perf.md.
+    /// Measure a server's latency, throughput, CPU and memory under a workload. See docs/perf.md.
     Run(run::RunArgs),
-    /// Compare two results of `run`. Exit status: 0 not worse, 1 worse, 2 cannot tell or bad input.
+    /// Compare two results of `run`. Exit status: 0 no regression, 1 regression, 2 inconclusive or
+    /// invalid input.
     Compare(compare::CompareArgs),
-    /// Gather the queries that people ask a node, for `replay`.
+    /// Record the queries that a node receives, for use with `replay`.
     Record(record::RecordArgs),
-    /// Ask recorded queries again, at their times; with `--shadow` compare two servers' answers.
+    /// Replay recorded queries with their original timing. With `--shadow`, compare the responses
+    /// of two servers.
     Replay(replay::ReplayArgs),
-    /// Measure how long after a push its files are found, on a server started for it.
+    /// Measure how long pushed files take to become searchable, using a temporary server.
     Push(push::PushArgs),
-    /// Draw where a running node spends its time, as a flame graph.
+    /// Profile a running node and write a flame graph.
     Inspect(inspect::InspectArgs),
-    /// Measure how good the ranking is, and look for better parameters. See docs/relevance.md.
+    /// Measure ranking quality and tune the ranking parameters. See docs/relevance.md.
     Relevance(relevance::RelevanceArgs),
 }
 
-/// Runs a command. Measuring takes more than one thread: reading one answer must not delay the clock of another.
+/// Runs a subcommand. The runtime is multi-threaded, so that reading one response does not distort
+/// the timing of another.
 pub fn run(args: PerfArgs) -> ExitCode {
     let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
         Ok(runtime) => runtime,

@@ -1,4 +1,4 @@
-//! The progress of a measurement on the terminal: time that is left, and queries answered.
+//! Shows the progress of a run: the remaining time and the number of completed queries.
 
 use crate::perf::collect::Outcome;
 use indicatif::{ProgressBar, ProgressStyle};
@@ -11,10 +11,11 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Time between two updates of what is shown.
+/// Interval between display updates.
 const SHOW_EVERY: Duration = Duration::from_millis(200);
 
-/// Counts queries and shows the counts on a terminal. Elsewhere one line says what begins. Cheap to clone.
+/// A progress bar with query counts. Without a terminal, it prints a single line at the start.
+/// Cheap to clone.
 #[derive(Clone)]
 pub struct Progress(Arc<Inner>);
 
@@ -25,7 +26,8 @@ struct Inner {
 }
 
 impl Progress {
-    /// Shows `what` until `total` has passed, or without an end until it is dropped.
+    /// Shows a bar labelled `what` that spans `total`, or a spinner if `total` is `None`. The
+    /// display is cleared on drop.
     pub fn start(what: &str, began: Instant, total: Option<Duration>) -> Self {
         let seconds = total.map(|total| total.as_secs_f64());
         if !std::io::stderr().is_terminal() {
@@ -54,7 +56,7 @@ impl Progress {
         Self(inner)
     }
 
-    /// Counts a query.
+    /// Records the outcome of a query.
     pub fn count(&self, outcome: &Outcome) {
         let counter = match outcome {
             Outcome::Answered(_) => &self.0.answered,
@@ -74,7 +76,7 @@ impl Inner {
         };
         let failed = if failed > 0 { format!(", {failed} failed") } else { String::new() };
         self.bar.set_position(passed.as_millis() as u64);
-        self.bar.set_message(format!("{left}{answered} answered{failed}"));
+        self.bar.set_message(format!("{left}{answered} completed{failed}"));
     }
 }
 

@@ -1,4 +1,4 @@
-//! `ax perf record`: writes the queries of a node to a file, as they come.
+//! `ax perf record`: streams the queries that a node receives to a file.
 
 use super::{
     error::PerfError,
@@ -13,13 +13,13 @@ use std::{fs::File, io::Write, path::PathBuf, process::ExitCode, time::Duration}
 /// Arguments of `ax perf record`.
 #[derive(Debug, Args)]
 pub struct RecordArgs {
-    /// Node whose queries are gathered; its configuration must say `query_log.live = true`.
+    /// Node to record queries from. It must be configured with `query_log.live = true`.
     #[arg(long, env = "AX_SERVER", default_value = "http://127.0.0.1:7080", value_name = "URL")]
     pub server: String,
-    /// For how long.
+    /// How long to record for.
     #[arg(long, value_name = "TIME", default_value = "60s", value_parser = parse_duration)]
     pub seconds: Duration,
-    /// Where to write the queries.
+    /// File to write the queries to.
     #[arg(long, short, value_name = "FILE")]
     pub output: PathBuf,
 }
@@ -39,14 +39,14 @@ pub async fn run(args: RecordArgs) -> Result<ExitCode, PerfError> {
         match told {
             Live::Query(line) => {
                 queries += 1;
-                file.write_all((line + "\n").as_bytes()).map_err(failed)?; // at once, so that a kill leaves whole lines
+                file.write_all((line + "\n").as_bytes()).map_err(failed)?; // a single write, so a kill leaves no partial line
             }
             Live::Lost(num) => lost += num,
         }
     }
-    eprintln!("{queries} queries in {}", args.output.display());
+    eprintln!("wrote {} to {}", ax_common::plural(queries, "query"), args.output.display());
     if lost > 0 {
-        eprintln!("{lost} queries came faster than they could be read, and are missing");
+        eprintln!("queries dropped because they arrived faster than they could be read: {lost}");
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -1,4 +1,4 @@
-//! `ax perf replay`: recorded queries, asked again.
+//! `ax perf replay`: sends recorded queries to a server.
 
 use super::{
     ask::Query,
@@ -6,7 +6,7 @@ use super::{
     files::OutputArgs,
     load_generator::LoadRules,
     machine,
-    run::{LoadTest, ResultFacts, digest, searched, show},
+    run::{LoadTest, RunMetadata, digest, searched, show},
     shadow,
 };
 use crate::perf::{
@@ -24,34 +24,35 @@ use std::{
 /// Arguments of `ax perf replay`.
 #[derive(Debug, Args)]
 pub struct ReplayArgs {
-    /// A query log, or what `record` wrote.
+    /// A query log, or a file written by `ax perf record`.
     pub file: PathBuf,
-    /// Server to ask.
+    /// Server to send the queries to.
     #[arg(long, env = "AX_SERVER", default_value = "http://127.0.0.1:7080", value_name = "URL")]
     pub server: String,
-    /// Ask faster or slower than it was recorded.
+    /// Replay speed, relative to the recording.
     #[arg(long, value_name = "FACTOR", default_value = "1x", value_parser = factor)]
     pub speed: f64,
-    /// Ask as fast as the clients can, whatever the times.
+    /// Ignore the recorded timing and send queries as fast as possible.
     #[arg(long, conflicts_with = "speed")]
     pub fast: bool,
-    /// Queries under way at the same time, at most.
+    /// Maximum number of concurrent queries.
     #[arg(long, value_name = "N", default_value_t = 16, value_parser = clap::value_parser!(u16).range(1..=4096))]
     pub clients: u16,
-    /// Let the server answer from what it keeps of earlier answers.
+    /// Allow the server to use its result cache.
     #[arg(long)]
     pub cache: bool,
-    /// Ask this server too and compare the answers. Exit status: 0 all alike, 1 differences, 2 error.
+    /// Also send each query to this server and compare the responses. Exit status: 0 all match, 1
+    /// differences, 2 error.
     #[arg(long, value_name = "URL")]
     pub shadow: Option<String>,
-    /// Where to write the result; not with `--shadow`.
+    /// Output files for the result. Not used with `--shadow`.
     #[command(flatten)]
     pub output: OutputArgs,
 }
 
-/// Deadline of queries that were recorded without one.
+/// Timeout for queries that were recorded without one.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(10);
-/// The longest deadline that a server takes.
+/// The maximum timeout that a server accepts.
 pub(super) const LONGEST: Duration = Duration::from_secs(300);
 
 /// Runs the command.
@@ -82,19 +83,20 @@ pub async fn run(args: ReplayArgs) -> Result<ExitCode, PerfError> {
         timeout: LONGEST,
         stages: Vec::new(),
     };
+    let num_queries = ax_common::plural(recorded.len(), "query");
     let what = match speed.and_then(|speed| length(&recorded).map(|length| length / speed)) {
-        Some(seconds) => format!("replaying {} queries over {seconds:.0} s", recorded.len()),
-        None => format!("replaying {} queries", recorded.len()),
+        Some(seconds) => format!("replaying {num_queries} over {seconds:.0} s"),
+        None => format!("replaying {num_queries}"),
     };
     let (collected, measured, cost, started_at_ms) = asked.run(&args.server, &facts, &what).await?;
     let server = ServerFacts { url: args.server.clone(), started_here: false, version };
     let corpus = CorpusFacts { num_files, ..CorpusFacts::default() };
-    let known = ResultFacts { facts, corpus, server, machine, measured, cost, started_at_ms };
+    let known = RunMetadata { facts, corpus, server, machine, measured, cost, started_at_ms };
     show(&known.into_result(collected), &args.output)?;
     Ok(ExitCode::SUCCESS)
 }
 
-/// Seconds between the first and the last query.
+/// Returns the number of seconds between the first and the last query.
 fn length(recorded: &[Recorded]) -> Option<f64> {
     let (first, last) = (recorded.first()?, recorded.last()?);
     Some((last.at_ms - first.at_ms) as f64 / 1e3)
@@ -106,7 +108,7 @@ fn facts(args: &ReplayArgs, queries: &[Query]) -> WorkloadFacts {
         name: "recorded".to_owned(),
         weight: 1.0,
         kind: Kind::Query,
-        ask: Ask::Page(0), // each query says it itself
+        ask: Ask::Page(0), // each recorded query has its own limit
         num_queries: queries.len(),
         digest: digest(queries),
     };
@@ -131,5 +133,5 @@ fn factor(text: &str) -> Result<f64, String> {
     number
         .ok()
         .filter(|number| (0.001..=1000.0).contains(number))
-        .ok_or_else(|| "expected a factor as in `2x` or `0.5x`".to_owned())
+        .ok_or_else(|| "expected a factor, such as `2x` or `0.5x`".to_owned())
 }

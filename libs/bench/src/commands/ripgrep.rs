@@ -1,4 +1,4 @@
-//! Times of ripgrep for the same patterns, taken after the measurement on the same machine.
+//! Times ripgrep as a baseline, on the same patterns and machine, after the main measurement.
 
 use super::{ask::Query, error::PerfError};
 use crate::perf::{
@@ -9,8 +9,8 @@ use crate::perf::{
 use std::{path::Path, process::Stdio, time::Instant};
 use tokio::process::Command;
 
-/// Measures each class of literals or expressions that asks for all matches. Ripgrep knows no page of the
-/// best files, so that other classes cannot be compared.
+/// Times each literal or regex class that requests all matches or a count. Other classes are not
+/// comparable, because ripgrep cannot return a page of top-ranked files.
 pub async fn measure(
     baseline: &Baseline,
     classes: &[Class],
@@ -22,7 +22,11 @@ pub async fn measure(
     let comparable =
         |class: &Class| class.kind != Kind::Query && matches!(class.ask, Ask::All | Ask::Count);
     for (number, class) in classes.iter().enumerate().filter(|(_, class)| comparable(class)) {
-        eprintln!("ripgrep: {} patterns of `{}`", patterns[number].len(), class.name);
+        eprintln!(
+            "ripgrep: {} from `{}`",
+            ax_common::plural(patterns[number].len(), "pattern"),
+            class.name
+        );
         count(&baseline.path, class, "a pattern that warms the page cache").await?;
         let mut theirs = Vec::new();
         for (query, pattern) in patterns[number].iter().enumerate() {
@@ -35,8 +39,8 @@ pub async fn measure(
     Ok(found)
 }
 
-/// Counts matched lines in all files; returns the time in microseconds, the start of the process included.
-/// Files with a NUL byte are left out, as the engine does.
+/// Counts the matching lines in all files. Returns the elapsed microseconds, including process
+/// start-up. Like the engine, ripgrep skips files that contain a NUL byte.
 async fn count(folder: &Path, class: &Class, pattern: &str) -> Result<u64, PerfError> {
     let threads = std::thread::available_parallelism().map_or(1, usize::from).to_string();
     let mut command = Command::new("rg");
@@ -51,7 +55,7 @@ async fn count(folder: &Path, class: &Class, pattern: &str) -> Result<u64, PerfE
     let began = Instant::now();
     let output = command.output().await.map_err(|error| {
         PerfError::Other(format!(
-            "rg does not start: {error}\nInstall ripgrep, or leave out [baseline]."
+            "cannot run rg: {error}\nInstall ripgrep, or remove [baseline] from the workload."
         ))
     })?;
     let took = u64::try_from(began.elapsed().as_micros()).unwrap_or(u64::MAX);
@@ -61,7 +65,7 @@ async fn count(folder: &Path, class: &Class, pattern: &str) -> Result<u64, PerfE
     }
 }
 
-/// Whether a pattern may match a newline, by the rule in docs/query.md.
+/// Checks whether a pattern can match a newline, following the rule in docs/query.md.
 fn crosses_lines(pattern: &str) -> bool {
     ["\\n", "\n", "(?s", "[\\s\\S]"].iter().any(|part| pattern.contains(part))
 }

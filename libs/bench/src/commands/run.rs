@@ -1,4 +1,4 @@
-//! `ax perf run`.
+//! `ax perf run`: measures a server under a workload.
 
 use super::{
     ask::{Query, QueryClient},
@@ -6,9 +6,8 @@ use super::{
     error::PerfError,
     files::{self, OutputArgs},
     load_generator::{LoadRules, generate_load},
-    machine,
+    locations, machine,
     metrics_sampler::MetricsSampler,
-    places,
     progress::Progress,
     ripgrep,
     target::Server,
@@ -40,14 +39,14 @@ use std::{
 /// Arguments of `ax perf run`.
 #[derive(Debug, Args)]
 pub struct RunArgs {
-    /// The workload, as those in tests/bench/workloads. Several files are read as one, as in
-    /// `loadtests/people.toml loadtests/spike.toml`.
+    /// Workload file; see tests/bench/workloads for examples. Multiple files are concatenated, for
+    /// example `loadtests/people.toml loadtests/spike.toml`.
     #[arg(required = true)]
     pub workload: Vec<PathBuf>,
-    /// Lay a setting over the workload, as in `--set corpus.path=/src/linux`; can be given several times.
+    /// Override a workload setting, for example `--set corpus.path=/src/linux`. Can be repeated.
     #[arg(long = "set", value_name = "KEY=VALUE")]
     pub settings: Vec<crate::perf::workload::Setting>,
-    /// Where to write the result.
+    /// Output files for the result.
     #[command(flatten)]
     pub output: OutputArgs,
 }
@@ -66,7 +65,7 @@ pub async fn run(args: RunArgs) -> Result<ExitCode, PerfError> {
     let mut patterns = corpus::patterns(&workload, folder)?;
     let machine = machine::facts();
     let server = Server::of(&workload).await?;
-    places::find(&server.url, &workload, &mut patterns).await?;
+    locations::find(&server.url, &workload, &mut patterns).await?;
     let classes = || workload.classes.iter().zip(&patterns);
     let of_class = |(class, patterns): (&Class, &Vec<String>)| {
         patterns.iter().map(|pattern| Query::of_class(class, pattern, &workload.load)).collect()
@@ -76,7 +75,8 @@ pub async fn run(args: RunArgs) -> Result<ExitCode, PerfError> {
     let searched = searched_corpus(&workload, &server.url).await?;
     if searched.0.num_files == 0 && workload.thresholds != Thresholds::default() {
         return Err(PerfError::Other(format!(
-            "{} has no files, and would keep any threshold\nAdd some with `ax repos add SOURCE --wait`.",
+            "{} has no indexed files, so it would meet any threshold\nAdd a repository with `ax \
+             repos add SOURCE --wait`.",
             server.url
         )));
     }
@@ -91,13 +91,14 @@ pub async fn run(args: RunArgs) -> Result<ExitCode, PerfError> {
     Ok(decide(&result))
 }
 
-/// Prints the verdict of a run with thresholds. Exit status: 0 kept, 1 not kept, 2 the clients were too slow to tell.
+/// Prints the verdict for a run with thresholds. Exit status: 0 met, 1 not met, 2 invalid because
+/// the clients fell behind.
 fn decide(result: &RunResult) -> ExitCode {
     let late = result.late_p99_us.filter(|late| *late > judge::MOST_LATE_US);
     if let Some(late) = late {
         eprintln!(
-            "ax: this machine sent queries up to {} late (p99): the times are partly its own. Run the clients elsewhere, \
-             or ask less",
+            "ax: this machine sent queries up to {} late (p99), so latencies include client-side \
+             delay. Run the clients on another machine, or reduce the load",
             workload::format_micros(late as f64)
         );
     }
@@ -106,21 +107,21 @@ fn decide(result: &RunResult) -> ExitCode {
     }
     let row = |judged: &Judged| {
         let verdict = match (judged.is_kept, judged.decides) {
-            (true, _) => "kept",
-            (false, true) => "NOT KEPT",
-            (false, false) => "not kept, and need not be",
+            (true, _) => "met",
+            (false, true) => "not met",
+            (false, false) => "not met (not required)",
         };
         let Judged { stage, what, limit, found, .. } = judged;
         [stage, what, limit, found, verdict].map(ToString::to_string).to_vec()
     };
     line("");
-    let header = ["stage", "threshold", "at most", "found", ""].map(|name| (name, Align::Left));
+    let header = ["stage", "threshold", "limit", "measured", ""].map(|name| (name, Align::Left));
     lines(&header, &result.judged.iter().map(row).collect::<Vec<_>>()).iter().for_each(line);
     match judge::verdict(result) {
         Verdict::Passed => ExitCode::SUCCESS,
         Verdict::Failed => ExitCode::from(1),
         Verdict::Invalid => {
-            line("invalid: the clients fell behind");
+            line("invalid run: the clients fell behind schedule");
             ExitCode::from(2)
         }
     }
@@ -155,26 +156,26 @@ async fn measure(
     let (corpus, version) = searched;
     let server =
         ServerFacts { url: server.url.clone(), started_here: server.is_started_here(), version };
-    let known = ResultFacts { facts, corpus, server, machine, measured, cost, started_at_ms };
+    let known = RunMetadata { facts, corpus, server, machine, measured, cost, started_at_ms };
     Ok(known.into_result(collected))
 }
 
-/// Queries, and how they are sent.
+/// The queries and settings of a load test.
 pub struct LoadTest {
     /// The queries of each class.
     pub queries: Vec<Vec<Query>>,
-    /// Tells which query is sent when.
+    /// The source of the order and timing of the queries.
     pub feed: Feed,
-    /// How many clients send them, and for how long.
+    /// The number of clients and the duration of the test.
     pub rules: LoadRules,
-    /// The longest deadline of a query.
+    /// The maximum query timeout.
     pub timeout: Duration,
-    /// Parts with rates of their own.
+    /// The stages of the test, each with its own rate.
     pub stages: Vec<Stage>,
 }
 
 impl LoadTest {
-    /// Sends everything to the server at `url`.
+    /// Runs the load test against the server at `url`.
     pub async fn run(
         self,
         url: &str,
@@ -201,26 +202,26 @@ impl LoadTest {
     }
 }
 
-/// What a result says beside its figures.
-pub struct ResultFacts {
-    /// What was asked.
+/// The metadata of a run's result.
+pub struct RunMetadata {
+    /// The workload that was run.
     pub facts: WorkloadFacts,
-    /// The text that was searched.
+    /// The corpus that was searched.
     pub corpus: CorpusFacts,
-    /// The server that answered.
+    /// The server under test.
     pub server: ServerFacts,
-    /// The machine that asked.
+    /// The machine that sent the queries.
     pub machine: MachineFacts,
-    /// How long was measured.
+    /// The duration of the measurement.
     pub measured: Duration,
-    /// What it cost the server.
+    /// The server's resource usage.
     pub cost: Option<crate::perf::Cost>,
-    /// When the measurement began.
+    /// The start of the run, in milliseconds since the Unix epoch.
     pub started_at_ms: u64,
 }
 
-impl ResultFacts {
-    /// The result with these facts and the figures of `collected`.
+impl RunMetadata {
+    /// Combines this metadata with the metrics in `collected`.
     pub fn into_result(self, collected: Collected) -> RunResult {
         let Collected { overall, classes, series, slowest, stages, late_p99_us } = collected;
         RunResult {
@@ -245,8 +246,8 @@ impl ResultFacts {
     }
 }
 
-/// Writes and prints a result. Files come first, because a reader of the printed result that stops early ends
-/// the process.
+/// Writes the output files, then prints the result. The files come first because the process exits
+/// if standard output is closed early.
 pub fn show(result: &RunResult, output: &OutputArgs) -> Result<(), PerfError> {
     files::write_outputs(output, result, || report::run(result))?;
     let side = |name| if name == "class" { Align::Left } else { Align::Right };
@@ -258,7 +259,7 @@ pub fn show(result: &RunResult, output: &OutputArgs) -> Result<(), PerfError> {
     line("");
     for row in &result.baseline {
         line(format_args!(
-            "{}: our time over {}'s: median {:.3}x, worst {:.3}x ({})",
+            "{}: latency relative to {}: median {:.3}x, worst {:.3}x ({})",
             row.class, row.tool, row.ratio_median, row.ratio_worst, row.worst_query
         ));
     }
@@ -268,7 +269,7 @@ pub fn show(result: &RunResult, output: &OutputArgs) -> Result<(), PerfError> {
     Ok(())
 }
 
-/// The facts of the corpus, and the version token of what is searched.
+/// Returns the corpus metadata and the version token of the index.
 async fn searched_corpus(
     workload: &Workload,
     url: &str,
@@ -282,7 +283,7 @@ async fn searched_corpus(
     Ok((CorpusFacts { label, revision, num_files }, version))
 }
 
-/// The number of files that a server has, and the version token of its answer.
+/// Returns the number of files that a server has indexed, and the version token of its response.
 pub async fn searched(url: &str) -> Result<(u64, String), PerfError> {
     let api = Client::new(url)?;
     let counted = api.call(SEARCH, []).query("q", "repo:.").query("count", true).send().await?;
@@ -317,7 +318,7 @@ fn workload_facts(workload: &Workload, queries: &[Vec<Query>]) -> WorkloadFacts 
     }
 }
 
-/// A hash of queries in their order.
+/// Hashes the query texts, in order.
 pub fn digest(queries: &[Query]) -> String {
     let texts: Vec<&str> = queries.iter().map(|query| query.text.as_str()).collect();
     crate::perf::digest(&texts)

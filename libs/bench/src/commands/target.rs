@@ -1,4 +1,4 @@
-//! The server that is measured: one that runs already, or one started for the measurement.
+//! The server under test, which is either already running or started for the benchmark.
 
 use super::error::PerfError;
 use crate::perf::workload::{Target, Workload};
@@ -18,23 +18,26 @@ use std::{
 use tempfile::TempDir;
 use tokio::process::{Child, Command};
 
-/// Longest start of a server, on a machine that does other things too.
+/// How long to wait for a server to start, allowing for a busy machine.
 const READY_WITHIN: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
-/// Longest time without news of definitions: parsing half a gigabyte reports nothing before its end.
+/// How long symbol extraction may go without progress. Parsing half a gigabyte reports no progress
+/// until it finishes.
 const PARSED_WITHIN: Duration = Duration::from_secs(900);
-/// Lines of the log that are shown when the server does not start.
+/// Number of log lines to show when the server fails to start.
 const TAIL: usize = 15;
 
-/// A server to measure. If it was started here, it ends when this is dropped, and its data goes.
+/// A server under test. If this process started it, dropping it kills the server and deletes its
+/// data.
 pub struct Server {
-    /// Its address.
+    /// The server's base URL.
     pub url: String,
     started: Option<(Child, TempDir)>,
 }
 
 impl Server {
-    /// The server that the workload names. One that is started has everything indexed when this returns.
+    /// Returns the workload's target server. If it has to be started, waits until indexing is
+    /// complete.
     pub async fn of(workload: &Workload) -> Result<Self, PerfError> {
         match &workload.target {
             Target::Running { url } => Ok(Self { url: url.clone(), started: None }),
@@ -42,12 +45,12 @@ impl Server {
         }
     }
 
-    /// Whether it was started here.
+    /// Checks whether this process started the server.
     pub fn is_started_here(&self) -> bool {
         self.started.is_some()
     }
 
-    /// Starts a server for `repos` on a fresh folder, and waits until everything is indexed.
+    /// Starts a server for `repos` in a temporary directory, and waits until indexing is complete.
     pub async fn serving(repos: &[String]) -> Result<Self, PerfError> {
         let failed =
             |error: std::io::Error| PerfError::Other(format!("cannot start a server: {error}"));
@@ -81,7 +84,7 @@ impl Server {
                 if let Some((child, folder)) = &mut self.started
                     && let Ok(Some(status)) = child.try_wait()
                 {
-                    return Err(format!("the server ended ({status}):\n{}", tail(folder.path())));
+                    return Err(format!("the server exited ({status}):\n{}", tail(folder.path())));
                 }
             }
             Ok(())
@@ -91,7 +94,7 @@ impl Server {
         ready.map_err(PerfError::Other)
     }
 
-    /// Waits for every repository, with a bar for each on a terminal.
+    /// Waits until every repository is indexed, showing a progress bar for each on a terminal.
     async fn indexed(&self) -> Result<(), PerfError> {
         eprintln!("indexing");
         let api = Client::new(&self.url)?;
@@ -102,10 +105,10 @@ impl Server {
         self.parsed(&api).await
     }
 
-    /// Waits for the definitions, which may come after the text: looking for them takes the cores that are
-    /// to be measured. Gives up once their number has stood still for long.
+    /// Waits for symbol extraction, which can finish after text indexing and would compete with the
+    /// benchmark for CPU. Fails if there is no progress for `PARSED_WITHIN`.
     async fn parsed(&self, api: &Client) -> Result<(), PerfError> {
-        eprintln!("looking for definitions");
+        eprintln!("extracting symbols");
         let bar = ProgressBar::new(0);
         let (mut last, mut moved) = (u64::MAX, Instant::now());
         loop {
@@ -120,7 +123,9 @@ impl Server {
                 (last, moved) = (left, Instant::now());
             } else if moved.elapsed() > PARSED_WITHIN {
                 let seconds = PARSED_WITHIN.as_secs();
-                let why = format!("no definitions were found for {seconds} s; {left} files wait");
+                let why = format!(
+                    "symbol extraction made no progress for {seconds} s; files remaining: {left}"
+                );
                 return Err(PerfError::Other(why));
             }
             tokio::time::sleep(POLL_INTERVAL).await;
@@ -128,7 +133,7 @@ impl Server {
     }
 }
 
-/// Files of all shards whose definitions are still looked for.
+/// Returns the number of files, across all shards, that are waiting for symbol extraction.
 fn unparsed(status: &StatusBody) -> u64 {
     status.shards.iter().filter_map(|shard| shard.here.as_ref()).map(|here| here.num_unparsed).sum()
 }

@@ -1,9 +1,9 @@
-//! The logic of the `ax perf` benchmark tool: workloads, query scheduling, statistics, comparison
-//! of runs, and reports.
+//! The logic behind the `ax perf` speed benchmarks: workloads, query scheduling, statistics and
+//! comparison of runs.
 //!
 //! The main types are [`workload::Workload`], [`Feed`], [`RunResult`] and [`compare::Comparison`].
-//! Functions are pure: they use no clock, network or files, and all randomness is seeded. The `ax`
-//! binary sends the queries.
+//! Functions are pure: they use no clock, network or files, and all randomness is seeded. The
+//! `commands` module sends the queries, and the `report` module renders the HTML reports.
 
 pub mod collect;
 pub mod compare;

@@ -5,8 +5,8 @@
 //! Parameter sweeps ([`sweep`]), signal ablation ([`ablation`]) and comparisons with earlier
 //! results ([`baseline`]) build on these.
 //!
-//! Functions are pure: they use no files or clock, and all randomness is seeded. The crate does not
-//! depend on the search engine.
+//! Functions are pure: they use no files or clock, and all randomness is seeded. This module does
+//! not depend on the search engine.
 
 pub mod ablation;
 pub mod baseline;

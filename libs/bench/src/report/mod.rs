@@ -1,5 +1,5 @@
-//! HTML reports of benchmark runs. Each page is self-contained, has no scripts, and follows the
-//! system's light or dark theme.
+//! Renders the results of the `perf` and `relevance` modules as HTML reports. Each page is
+//! self-contained, has no scripts, and follows the system's light or dark theme.
 
 mod comparison;
 mod page;

@@ -1,4 +1,4 @@
-//! `ax connections add`.
+//! The `ax connections add` command.
 
 use super::{ask, request};
 use ax_api::{connections::NewConnection, endpoints::ADD_CONNECTION};
@@ -14,72 +14,74 @@ use std::{
 /// Arguments of `ax connections add`.
 #[derive(Debug, Args)]
 pub struct AddArgs {
-    /// Its name.
+    /// Name of the connection.
     name: String,
-    /// The kind of host.
+    /// Type of code host.
     #[arg(long, value_parser = ax_hosts::KINDS)]
     kind: String,
-    /// Address of the host, unless it is the public service of that kind.
+    /// URL of the code host. Omit it to use the provider's public service.
     #[arg(long, default_value = "", hide_default_value = true)]
     url: String,
-    /// File on this machine with the token, or with the private key of a GitHub App; - for standard input.
+    /// Local file that contains the access token, or a GitHub App's private key. Use - to read
+    /// standard input.
     #[arg(long, value_name = "FILE")]
     token_file: Option<PathBuf>,
-    /// The account of the token, at Bitbucket and Gerrit.
+    /// Account that owns the token (Bitbucket and Gerrit only).
     #[arg(long = "token-user", default_value = "", hide_default_value = true)]
     user: String,
-    /// Id of a GitHub App.
+    /// GitHub App ID.
     #[arg(long, value_name = "ID", default_value_t, hide_default_value = true)]
     app_id: u64,
-    /// Id of its installation.
+    /// GitHub App installation ID.
     #[arg(long, value_name = "ID", default_value_t, hide_default_value = true)]
     installation_id: u64,
-    /// Include an organisation, workspace or project. This and the like can be given several times.
+    /// Include an organisation, workspace or project. This flag and the other selection flags can
+    /// be repeated.
     #[arg(long = "org", value_name = "NAME")]
     orgs: Vec<String>,
-    /// Include a group with its subgroups.
+    /// Include a group and its subgroups.
     #[arg(long = "group", value_name = "PATH")]
     groups: Vec<String>,
     /// Include a user's repositories.
     #[arg(long = "user", value_name = "NAME")]
     users: Vec<String>,
-    /// Include repositories, as in 'acme/api-*'.
+    /// Include repositories that match a glob, such as 'acme/api-*'.
     #[arg(long = "repo", value_name = "GLOB")]
     repos: Vec<String>,
-    /// Of all these, only those with one of the topics.
+    /// Limit the selection to repositories that have at least one of these topics.
     #[arg(long = "topic", value_name = "TOPIC")]
     topics: Vec<String>,
-    /// A repository of the kind `list`.
+    /// URL of a repository to include, for connections of kind `list`.
     #[arg(long = "address", value_name = "URL")]
     urls: Vec<String>,
     #[command(flatten)]
     exclude: ExcludeArgs,
-    /// Branches to index; all by default.
+    /// Branches to index. Defaults to all branches.
     #[arg(long = "branch", value_name = "GLOB")]
     branches: Vec<String>,
-    /// Time between two listings; 300 by default.
+    /// Interval between syncs with the code host. Defaults to 300.
     #[arg(long, value_name = "SECONDS", default_value_t, hide_default_value = true)]
     sync_seconds: u32,
-    /// Only show the plan, and list the host on request only.
+    /// Show the plan without applying it, and sync only on request.
     #[arg(long)]
     paused: bool,
-    /// Replace the connection of that name, with all its settings and its token.
+    /// Replace an existing connection with the same name, including its settings and token.
     #[arg(long)]
     replace: bool,
 }
 
 #[derive(Debug, Args)]
 struct ExcludeArgs {
-    /// Leave out forks.
+    /// Exclude forks.
     #[arg(long = "exclude-forks")]
     forks: bool,
-    /// Leave out archived repositories.
+    /// Exclude archived repositories.
     #[arg(long = "exclude-archived")]
     archived: bool,
-    /// Leave out what is not public.
+    /// Exclude repositories that are not public.
     #[arg(long = "exclude-private")]
     private: bool,
-    /// Leave out larger repositories.
+    /// Exclude repositories larger than this size.
     #[arg(
         long = "exclude-larger-than",
         value_name = "BYTES",
@@ -87,23 +89,23 @@ struct ExcludeArgs {
         hide_default_value = true
     )]
     larger_than_bytes: u64,
-    /// Leave out repositories, as in '*/old-*'.
+    /// Exclude repositories that match a glob, such as '*/old-*'.
     #[arg(long = "exclude-repo", id = "exclude_repo", value_name = "GLOB")]
     repos: Vec<String>,
-    /// Leave out those with a topic.
+    /// Exclude repositories that have this topic.
     #[arg(long = "exclude-topic", id = "exclude_topic", value_name = "TOPIC")]
     topics: Vec<String>,
 }
 
-/// Adds the connection, and returns its first listing: a wrong token shows there.
+/// Adds the connection and returns its first listing, which reveals an invalid token.
 pub async fn run(api: &Client, args: AddArgs) -> Result<Reply<ConnectionTask>, ApiError> {
-    // The message leaves out the file name, in case somebody has passed the token itself.
+    // The message omits the file name, in case the user passed the token itself by mistake.
     let token = args
         .token_file
         .as_deref()
         .map(token_in)
         .transpose()
-        .map_err(|reason| ApiError::GivenUp(format!("--token-file: {reason}")))?;
+        .map_err(|reason| ApiError::Aborted(format!("--token-file: {reason}")))?;
     let ExcludeArgs { forks, archived, private, larger_than_bytes, repos, topics } = args.exclude;
     let settings = ConnectionSettings {
         kind: args.kind,
@@ -126,7 +128,7 @@ pub async fn run(api: &Client, args: AddArgs) -> Result<Reply<ConnectionTask>, A
     };
     let new = NewConnection { name: args.name, settings, replace: args.replace };
     api.call(ADD_CONNECTION, []).send_body(&new).await?;
-    eprintln!("saved {}; listing its host", new.name);
+    eprintln!("saved {}; fetching its repository list", new.name);
     ask(api, &new.name, request(if args.paused { "plan" } else { "sync" })).await
 }
 
@@ -137,7 +139,7 @@ fn token_in(file: &Path) -> Result<String, Box<dyn std::error::Error>> {
         _ => std::fs::File::open(file)?.read_to_end(&mut bytes)?,
     };
     match decode_saved_text(bytes)?.trim() {
-        "" => Err("it is empty".into()),
+        "" => Err("the file is empty".into()),
         token => Ok(token.to_owned()),
     }
 }

@@ -1,4 +1,4 @@
-//! `ax connections`.
+//! The `ax connections` command, which manages connections to code hosts.
 
 mod add;
 mod print;
@@ -14,7 +14,7 @@ use clap::{Args, Subcommand};
 use serde_json::json;
 use std::{process::ExitCode, time::Duration};
 
-/// After this no ingest begins a task any more.
+/// How long to wait for a task. Ingest does not start tasks that are older than this.
 const TASK_TIMEOUT: Duration =
     Duration::from_millis(ax_cluster::CONNECTION_TASK_MS.cast_unsigned());
 
@@ -23,7 +23,7 @@ const TASK_TIMEOUT: Duration =
 pub struct ConnectionsArgs {
     #[command(subcommand)]
     action: Option<Action>,
-    /// JSON instead of a table.
+    /// Print JSON instead of a table.
     #[arg(long, global = true)]
     json: bool,
     #[command(flatten)]
@@ -32,50 +32,51 @@ pub struct ConnectionsArgs {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// List the connections; the default.
+    /// List connections (default).
     List,
-    /// Add one: `ax connections add acme --kind github --org acme --token-file token.txt`.
+    /// Add a connection: `ax connections add acme --kind github --org acme --token-file token.txt`.
     Add(Box<add::AddArgs>),
-    /// Show its settings, and how its last listing went.
+    /// Show a connection's settings and the result of its last sync.
     Show(Named),
-    /// List the host, and say what would come and go, and which rule leaves each of the others out.
+    /// Preview a sync: show the repositories that would be added or removed, and the rule that
+    /// excludes each skipped repository.
     Plan(SyncArgs),
-    /// List the host now, and add and remove repositories.
+    /// Sync with the code host now, adding and removing repositories.
     Sync(SyncArgs),
-    /// Print what to enter at the host for webhooks, or set them up.
+    /// Print the webhook settings to enter on the code host, or create the webhooks.
     Webhook(WebhookArgs),
-    /// Remove it, with its repositories.
+    /// Remove a connection and its repositories.
     Remove(Named),
 }
 
 #[derive(Debug, Args)]
 struct Named {
-    /// The connection.
+    /// Name of the connection.
     name: String,
 }
 
 #[derive(Debug, Args)]
 struct SyncArgs {
-    /// The connection.
+    /// Name of the connection.
     name: String,
-    /// Also when more than a tenth of its repositories would go.
+    /// Allow the sync to remove more than 10% of the connection's repositories.
     #[arg(long)]
     allow_removals: bool,
 }
 
 #[derive(Debug, Args)]
 struct WebhookArgs {
-    /// The connection.
+    /// Name of the connection.
     name: String,
-    /// The address by which the host reaches `ingest.listen`, as in `https://search.example.org`.
+    /// URL at which the code host can reach `ingest.listen`, such as `https://search.example.org`.
     #[arg(long)]
     url: String,
-    /// Set it up for each organisation or group; the token needs the right to.
+    /// Create a webhook for each organisation or group. The token must have permission to do so.
     #[arg(long)]
     create: bool,
 }
 
-/// Runs the command.
+/// Runs `ax connections`.
 pub async fn run(args: ConnectionsArgs) -> Result<ExitCode, ApiError> {
     let api = Client::new(&args.server.server)?;
     let task = match args.action.unwrap_or(Action::List) {
@@ -97,7 +98,7 @@ pub async fn run(args: ConnectionsArgs) -> Result<ExitCode, ApiError> {
     crate::print(&task, args.json, print::task);
     match task.failure.as_str() {
         "" => Ok(ExitCode::SUCCESS),
-        failure => Err(ApiError::GivenUp(visible(failure).into_owned())),
+        failure => Err(ApiError::Aborted(visible(failure).into_owned())),
     }
 }
 
@@ -125,7 +126,7 @@ impl SyncArgs {
     }
 }
 
-/// Submits a task, and returns it when it has ended.
+/// Submits a task, waits for it to finish, and returns it.
 async fn ask(
     api: &Client,
     name: &str,
@@ -140,7 +141,7 @@ async fn ask(
         Ok(task)
     };
     let late =
-        |_| ApiError::GivenUp("ingest has not done it in time; its log may say why".to_owned());
+        |_| ApiError::Aborted("timed out waiting for the task; check the ingest log".to_owned());
     tokio::time::timeout(TASK_TIMEOUT, ended).await.map_err(late)?
 }
 

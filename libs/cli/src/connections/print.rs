@@ -1,4 +1,4 @@
-//! Connections and their plans, for people.
+//! Human-readable output for connections and their sync plans.
 
 use ax_api::connections::{ConnectionBody, ConnectionsBody};
 use ax_model::now_ms;
@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 /// The number of repositories for each action.
 type Counts = std::collections::BTreeMap<String, u32>;
 
-/// Each action, with the words for its count in a plan, and when it is done.
+/// Each action, with its label in a plan and its label in a completed sync.
 const ACTIONS: [(&str, &str, &str); 9] = [
     ("add", "to add", "added"),
     ("rename", "to rename", "renamed"),
@@ -22,7 +22,7 @@ const ACTIONS: [(&str, &str, &str); 9] = [
     ("wait", "to remove after a second listing", "to remove after a second listing"),
     ("hold", "held", "held"),
     ("keep", "unchanged", "unchanged"),
-    ("skip", "left out", "left out"),
+    ("skip", "skipped", "skipped"),
 ];
 
 pub fn list(answer: &ConnectionsBody) {
@@ -39,7 +39,9 @@ pub fn list(answer: &ConnectionsBody) {
     };
     let all: Vec<_> = answer.connections.iter().map(row).collect();
     if all.is_empty() {
-        return line("no connections; add one: ax connections add NAME --kind github --org ORG");
+        return line(
+            "no connections; add one with `ax connections add NAME --kind github --org ORG`",
+        );
     }
     let header = ["NAME", "KIND", "FROM", "REPOSITORIES", "LISTED", "STATE"];
     let header =
@@ -83,7 +85,8 @@ pub fn task(task: &ConnectionTask) {
     if count(counts, "hold") > 0 {
         let name = task.connection.clone();
         line(format!(
-            "More than a tenth would go. If that is right: ax connections sync {name} --allow-removals"
+            "More than 10% of the repositories would be removed. To confirm, run: ax connections \
+             sync {name} --allow-removals"
         ));
     }
 }
@@ -97,14 +100,17 @@ pub fn guide(place: &str, url: &str, events: &str) {
 }
 
 pub fn removed(it: &ConnectionBody) {
-    line(format!("removed {}; repositories that go with it: {}", it.name, it.num_repositories));
+    line(format!(
+        "removed {}; repositories to be removed with it: {}",
+        it.name, it.num_repositories
+    ));
 }
 
 fn field(name: &str, value: &str) {
     line(format!("{name:<13} {}", visible(value)));
 }
 
-/// Those that are set, as the configuration would have them.
+/// Prints the settings that have a value, in configuration file syntax.
 fn settings(prefix: &str, table: &Value) {
     for (key, value) in table.as_object().into_iter().flatten() {
         match value.to_string().as_str() {
@@ -129,9 +135,13 @@ fn listed(it: &ConnectionBody) -> String {
 fn state(it: &ConnectionBody) -> String {
     match (it.state.failure.as_str(), count(&it.state.counts, "hold")) {
         ("", 0) if it.settings.paused => "paused".to_owned(),
-        ("", 0) if it.state.complete_at_ms == 0 => "waiting for its first listing".to_owned(),
+        ("", 0) if it.state.complete_at_ms == 0 => "waiting for the first sync".to_owned(),
         ("", 0) => "ok".to_owned(),
-        ("", held) => format!("{held} removals held; see ax connections plan {}", it.name),
+        ("", held) => format!(
+            "{} on hold; see `ax connections plan {}`",
+            ax_common::plural(held, "removal"),
+            it.name
+        ),
         (failure, _) => visible(failure).into_owned(),
     }
 }
@@ -143,7 +153,11 @@ fn summary(counts: &Counts, is_plan: bool) -> String {
             format!("{} {}", count(counts, action), if is_plan { planned } else { done })
         })
         .collect();
-    if parts.is_empty() { "the host lists no repositories".to_owned() } else { parts.join(", ") }
+    if parts.is_empty() {
+        "the code host returned no repositories".to_owned()
+    } else {
+        parts.join(", ")
+    }
 }
 
 fn count(counts: &Counts, action: &str) -> u64 {

@@ -1,4 +1,4 @@
-//! The drills: when each is safe, whom it takes away, and when the cluster has recovered. All by the status alone.
+//! Defines each drill's preconditions, target and recovery check, using only the cluster status.
 
 use super::RunArgs;
 use crate::status::troubles;
@@ -29,16 +29,17 @@ impl Drill {
             Self::QueryNode => Description {
                 name: "query-node",
                 role: "query",
-                takes: "a query node other than the one that is asked",
+                takes: "a query node other than the one that this command connects to",
                 needs: "another query node",
-                expects: "the others serve its shards; every search is complete",
+                expects: "the remaining query nodes serve its shards; every search is complete",
             },
             Self::Indexer => Description {
                 name: "indexer",
                 role: "indexer",
                 takes: "the indexer with the most shards",
                 needs: "another indexer",
-                expects: "the others publish its shards in a new epoch; every search is complete",
+                expects: "the remaining indexers publish its shards in a new epoch; every search \
+                          is complete",
             },
             Self::Ingest => Description {
                 name: "ingest",
@@ -50,20 +51,20 @@ impl Drill {
             Self::Leader => Description {
                 name: "leader",
                 role: "coordinator",
-                takes: "the coordinator that leads",
-                needs: "another coordinator; without etcd, a majority of --voters besides it",
-                expects: "another coordinator leads; every search is complete",
+                takes: "the current leader among the coordinators",
+                needs: "another coordinator; without etcd, a majority of --voters must remain",
+                expects: "another coordinator becomes the leader; every search is complete",
             },
         }
     }
 
-    /// The ids of the members of its role.
+    /// Returns the IDs of the members that have this drill's role.
     pub fn members(self, status: &StatusBody) -> Vec<String> {
         let members = status.members.iter().filter(|it| it.role == self.description().role);
         members.map(|member| member.id.clone()).collect()
     }
 
-    /// Fails until `member` is gone.
+    /// Checks that `member` has left the cluster.
     pub fn check_gone(self, status: &StatusBody, member: &str) -> Result<(), String> {
         match self.members(status).iter().any(|id| id == member) {
             true => Err(format!("{member} is still a member")),
@@ -71,31 +72,33 @@ impl Drill {
         }
     }
 
-    /// Fails until `member` is gone and others do its work.
+    /// Checks that `member` has left the cluster and that other members have taken over its work.
     pub fn check_taken_over(self, status: &StatusBody, member: &str) -> Result<(), String> {
         self.check_gone(status, member)?;
         if self == Self::Leader && ["", member].contains(&leader(status)) {
-            return Err("no other coordinator leads".to_owned());
+            return Err("no other coordinator has become the leader".to_owned());
         }
         check_well(status)
     }
 
-    /// Fails until the role has `num_members` again.
+    /// Checks that the role has `num_members` members again and that the cluster is healthy.
     pub fn check_back(self, status: &StatusBody, num_members: usize) -> Result<(), String> {
         match self.members(status).len() {
-            found if found < num_members => Err(format!("{found} of {num_members} processes run")),
+            found if found < num_members => {
+                Err(format!("only {found} of {num_members} processes are running"))
+            }
             _ => check_well(status),
         }
     }
 }
 
-/// The id of the member to take away, or why that is not safe.
+/// Returns the ID of the member to take down, or the reason why the drill is unsafe.
 pub fn choose(status: &StatusBody, args: &RunArgs) -> Result<String, String> {
-    check_well(status).map_err(|why| format!("the cluster is not well: {why}"))?;
+    check_well(status).map_err(|why| format!("the cluster is unhealthy: {why}"))?;
     let Description { role, takes, needs, .. } = args.name.description();
     let mut members = args.name.members(status);
     if members.len() < 2 {
-        return Err(format!("it needs {needs}"));
+        return Err(format!("this drill requires {needs}"));
     }
     if args.name == Drill::Leader {
         check_majority(status, members.len() - 1, args.voters)?;
@@ -104,7 +107,7 @@ pub fn choose(status: &StatusBody, args: &RunArgs) -> Result<String, String> {
         members.retain(|id| id == name || node_of(id) == name);
         if members.len() != 1 {
             return Err(format!(
-                "{} members of the role {role} are called `{name}`",
+                "{} members with the {role} role are named `{name}`; expected exactly one",
                 members.len()
             ));
         }
@@ -115,10 +118,10 @@ pub fn choose(status: &StatusBody, args: &RunArgs) -> Result<String, String> {
     members
         .into_iter()
         .max_by_key(num_shards)
-        .ok_or_else(|| format!("no member fits: it takes {takes}"))
+        .ok_or_else(|| format!("no eligible member: this drill targets {takes}"))
 }
 
-/// The `cluster.node` in the id of a member.
+/// Extracts the `cluster.node` name from a member ID.
 pub fn node_of(id: &str) -> &str {
     id.rsplit_once('-').map_or(id, |(node, _)| node)
 }
@@ -136,11 +139,13 @@ fn check_well(status: &StatusBody) -> Result<(), String> {
     let moving = status.shards.iter().filter(is_moving);
     let mut problems = troubles(status);
     problems.extend(draining.map(|member| format!("{} is draining", member.id)));
-    problems.extend(moving.map(|shard| format!("shard {} is not taken over yet", shard.shard)));
+    problems
+        .extend(moving.map(|shard| format!("shard {} has not been taken over yet", shard.shard)));
     problems.into_iter().next().map_or(Ok(()), Err)
 }
 
-/// Only etcd reports its usage. Of a quorum, the status does not tell the voters that are down.
+/// Checks that a majority of voters would remain. The built-in quorum needs `--voters`, because the
+/// status omits voters that are down. Only etcd reports usage, which is how it is detected.
 fn check_majority(
     status: &StatusBody,
     num_left: usize,
@@ -148,13 +153,13 @@ fn check_majority(
 ) -> Result<(), String> {
     match voters {
         None if status.coordination.usage.is_none() => {
-            Err("without etcd it needs --voters".to_owned())
+            Err("--voters is required when the cluster does not use etcd".to_owned())
         }
         Some(voters) if num_left >= voters => {
-            Err(format!("more coordinators run than the {voters} that vote"))
+            Err(format!("more coordinators are running than the {voters} given in --voters"))
         }
         Some(voters) if num_left <= voters / 2 => {
-            Err(format!("{num_left} of {voters} voters would be no majority"))
+            Err(format!("only {num_left} of {voters} voters would remain, which is not a majority"))
         }
         _ => Ok(()),
     }

@@ -1,4 +1,5 @@
-//! `ax drill`: takes one redundant process away, and checks that searches do not notice.
+//! The `ax drill` command, which takes down a redundant process and checks that searches are
+//! unaffected.
 
 mod catalogue;
 mod probe;
@@ -19,7 +20,7 @@ use std::{process::ExitCode, time::Duration};
 pub struct DrillArgs {
     #[command(subcommand)]
     action: Action,
-    /// JSON instead of text.
+    /// Print JSON instead of text.
     #[arg(long, global = true)]
     json: bool,
     #[command(flatten)]
@@ -28,47 +29,53 @@ pub struct DrillArgs {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// List the drills, with what each needs and expects.
+    /// List the drills, with their requirements and expected results.
     List,
-    /// Run one, and print a report in Markdown. Exit status: 0 as expected, 1 failed or aborted, 2 not begun.
+    /// Run a drill and print a Markdown report. Exit status: 0 passed, 1 failed or aborted, 2 not
+    /// started.
     ///
-    /// The process is drained, which needs the admin token; --inject causes another fault instead. Ctrl-C aborts the
-    /// drill, and so does the first search that fails. Kubernetes starts a drained process again; elsewhere, name a
-    /// command for that with --heal.
+    /// By default, the drill drains the process, which requires the admin token or an operator key.
+    /// Use --inject to cause a different fault. Ctrl-C or the first failed search aborts the drill.
+    /// Kubernetes restarts a drained process automatically; elsewhere, pass a restart command with
+    /// --heal.
     Run(RunArgs),
 }
 
 #[derive(Debug, Args)]
 struct RunArgs {
-    /// Which drill.
+    /// Drill to run.
     name: Drill,
-    /// The process to take away, by its id or `cluster.node`; without it the drill picks one.
+    /// Member ID or `cluster.node` name of the process to take down. By default, the drill picks
+    /// one.
     #[arg(long)]
     member: Option<String>,
-    /// Shell command that kills, pauses or cuts off the process, and returns. It gets DRILL_MEMBER and DRILL_NODE.
+    /// Shell command that kills, pauses or isolates the process, and then exits. DRILL_MEMBER and
+    /// DRILL_NODE are set in its environment.
     #[arg(long, value_name = "COMMAND", requires = "heal")]
     inject: Option<String>,
-    /// Shell command that brings the process back, with the same variables. It also runs after an abort.
+    /// Shell command that restores the process. It receives the same variables, and also runs if
+    /// the drill is aborted.
     #[arg(long, value_name = "COMMAND")]
     heal: Option<String>,
-    /// What is searched for, five times a second.
+    /// Query to run five times per second during the drill.
     #[arg(long, default_value = "file:README")]
     query: String,
-    /// Longest time for each step: a command, the takeover, the return.
+    /// Timeout for each step: a shell command, the takeover and the recovery.
     #[arg(long, value_name = "TIME", default_value = "1m", value_parser = parse_duration)]
     within: Duration,
-    /// How long the fault stays after the takeover.
+    /// How long to leave the fault in place after the takeover.
     #[arg(long, value_name = "TIME", default_value = "10s", value_parser = parse_duration)]
     hold: Duration,
-    /// How many voters the coordinators' quorum has, as `ax quorum` lists them. Not needed with etcd.
+    /// Number of voters in the coordinator quorum, as shown by `ax quorum status`. Not needed with
+    /// etcd.
     #[arg(long, value_name = "NUMBER")]
     voters: Option<usize>,
-    /// Check the preconditions, name the process, and change nothing.
+    /// Check the preconditions and print the target process, without changing anything.
     #[arg(long)]
     dry_run: bool,
 }
 
-/// Runs the command.
+/// Runs `ax drill`.
 pub async fn run(args: DrillArgs) -> Result<ExitCode, ApiError> {
     let Action::Run(options) = &args.action else {
         list(args.json);
@@ -90,11 +97,11 @@ fn list(as_json: bool) {
     }
     for it in drills {
         line(format!(
-            "{}\n  takes away  {}\n  needs       {}\n  expects     {}\n",
+            "{}\n  takes down  {}\n  needs       {}\n  expects     {}\n",
             it.name, it.takes, it.needs, it.expects
         ));
     }
     line(
-        "Each needs a cluster in which `ax status` finds nothing wrong. Try `ax drill run NAME --dry-run`.",
+        "Drills only run when `ax status` reports no problems. Try `ax drill run NAME --dry-run`.",
     );
 }

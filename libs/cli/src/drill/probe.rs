@@ -1,4 +1,4 @@
-//! Searches during a drill, and checks each answer.
+//! Runs searches during a drill and validates each response.
 
 use ax_api::{endpoints::SEARCH, status::StatusBody};
 use ax_client::Client;
@@ -7,18 +7,18 @@ use ax_model::{Generation, Sharding, VersionToken};
 use serde_json::json;
 use std::time::Instant;
 
-/// What can be checked without knowing the files.
+/// The invariants that can be checked without knowing which files are indexed.
 pub const CHECKED: [Invariant; 3] = [Invariant::I6, Invariant::I7, Invariant::I8];
 
 pub struct Probe<'a> {
     api: &'a Client,
     query: &'a str,
     sharding: Sharding,
-    /// Of the last answer. The next one waits for it.
+    /// Version token from the previous response, which the next search waits for.
     token: Option<VersionToken>,
 }
 
-/// How one search went.
+/// The latency and outcome of one search.
 pub struct Sample {
     pub took_ms: u64,
     pub failure: Option<String>,
@@ -51,16 +51,18 @@ impl<'a> Probe<'a> {
             .await;
         let summary = answer.map_err(|error| format!("a search failed: {error}"))?.body.summary;
         let coverage: Coverage = serde_json::from_value(json!(summary))
-            .map_err(|error| format!("an answer cannot be read: {error}"))?;
+            .map_err(|error| format!("cannot parse a search response: {error}"))?;
         if coverage.token().is_some_and(|token| token.generation != self.sharding.generation) {
-            return Err("another generation is served now".to_owned());
+            return Err("the served generation changed during the drill".to_owned());
         }
         coverage
             .check(self.sharding, self.token.as_ref())
             .map_err(|violation| violation.to_string())?;
         self.token = coverage.token();
         match coverage.missing.first() {
-            Some(gap) => Err(format!("an answer was partial: shard {}, {}", gap.shard, gap.code)),
+            Some(gap) => {
+                Err(format!("a search returned partial results: shard {}, {}", gap.shard, gap.code))
+            }
             None => Ok(()),
         }
     }

@@ -1,4 +1,4 @@
-//! What happened in a drill, as JSON or as Markdown.
+//! The report of a drill, as JSON or Markdown.
 
 use super::{
     catalogue::Description,
@@ -16,19 +16,19 @@ pub struct Report {
     #[serde(skip)]
     began: Instant,
     verdict: Verdict,
-    /// Why it failed or was aborted.
+    /// Why the drill failed or was aborted.
     reason: String,
     timeline: Vec<Event>,
     pub searches_before: Searches,
     pub searches_during: Searches,
-    /// What is still wrong at the end; empty when the cluster is as before.
+    /// Any problem that remains after the drill. Empty if the cluster has fully recovered.
     pub left_over: String,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Verdict {
-    /// Of a dry run.
+    /// The preconditions hold. This is the final verdict of a dry run.
     Ready,
     Passed,
     Failed,
@@ -65,15 +65,15 @@ impl Report {
         }
     }
 
-    /// Adds to the timeline, and shows it as progress.
+    /// Adds an event to the timeline and prints it as progress.
     pub fn note(&mut self, text: &str) {
         let after = self.began.elapsed();
-        // Not `eprintln!`, which panics once the terminal is gone: the fault still has to be healed.
+        // `eprintln!` would panic if the terminal has closed, and the fault must still be healed.
         let _ = writeln!(std::io::stderr(), "{:6.1} s  {}", after.as_secs_f64(), one_line(text));
         self.timeline.push(Event { after_ms: after.as_millis() as u64, text: text.to_owned() });
     }
 
-    /// The first verdict stays.
+    /// Records a verdict, unless one has already been recorded.
     pub fn decide(&mut self, verdict: Verdict, reason: &str) {
         if self.verdict == Verdict::Ready {
             (self.verdict, self.reason) = (verdict, reason.to_owned());
@@ -97,18 +97,18 @@ impl Searches {
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let verdict = match self.verdict {
-            Verdict::Ready => "ready, and nothing was changed",
+            Verdict::Ready => "ready (no changes made)",
             Verdict::Passed => "passed",
             Verdict::Failed => "failed",
             Verdict::Aborted => "aborted",
         };
         writeln!(f, "# Drill `{}`: {verdict}\n", self.drill.name)?;
         let facts = [
-            ("Began", &*ax_common::time::format(self.began_at_ms)),
+            ("Started", &*ax_common::time::format(self.began_at_ms)),
             ("Process", &self.member),
             ("Expected", self.drill.expects),
-            ("Instead", &self.reason),
-            ("**Still to mend**", &self.left_over),
+            ("Observed", &self.reason),
+            ("**Still needs fixing**", &self.left_over),
         ];
         for (name, fact) in facts.iter().filter(|(_, fact)| !fact.is_empty()) {
             writeln!(f, "- {name}: {}", one_line(fact))?;
@@ -132,7 +132,7 @@ impl fmt::Display for Report {
                 writeln!(f, "| {when} | {count} | {failed} | {mean_ms} ms | {slowest_ms} ms |")?;
             }
         }
-        writeln!(f, "\nThe summary of each answer was checked against:")?;
+        writeln!(f, "\nThe summary of each response was checked against these invariants:")?;
         CHECKED.iter().try_for_each(|it| write!(f, "\n- {}: {}", it.name(), it.text()))
     }
 }

@@ -1,4 +1,5 @@
-//! The steps of a drill: preconditions, fault, takeover, hold, healing, return. An abort skips to the healing.
+//! Runs the steps of a drill: check preconditions, inject the fault, wait for the takeover, hold,
+//! heal, and wait for recovery. An abort skips to the heal step.
 
 use super::{
     RunArgs,
@@ -23,25 +24,25 @@ use tokio_util::sync::CancellationToken;
 
 const SEARCH_EVERY: Duration = Duration::from_millis(200);
 const STATUS_EVERY: Duration = Duration::from_millis(500);
-/// Searches that have to succeed before the fault.
+/// Number of searches that must succeed before the fault is injected.
 const SEARCHES_BEFORE: usize = 10;
 
 struct Run<'a> {
     api: &'a Client,
     args: &'a RunArgs,
     member: String,
-    /// Of its role, before the fault.
+    /// Number of members with the target's role before the fault.
     num_members: usize,
     report: RefCell<Report>,
-    /// Cancelled by a broken expectation or a signal.
+    /// Cancelled when a check fails or a signal arrives.
     aborted: CancellationToken,
-    /// Cancelled by a second signal: nobody waits for the process to return.
+    /// Cancelled by a signal after an abort, to stop waiting for the process to recover.
     hurried: CancellationToken,
 }
 
-/// An error means that nothing was changed.
+/// Runs a drill and returns its report. If it returns an error, nothing was changed.
 pub async fn run(api: &Client, args: &RunArgs) -> Result<Report, ApiError> {
-    let refused = |why: String| ApiError::GivenUp(format!("the drill was not begun: {why}"));
+    let refused = |why: String| ApiError::Aborted(format!("cannot start the drill: {why}"));
     let status = api.call(GET_STATUS, []).send().await?;
     let member = choose(&status, args).map_err(refused)?;
     let mut report = Report::new(args.name.description(), &member);
@@ -52,7 +53,7 @@ pub async fn run(api: &Client, args: &RunArgs) -> Result<Report, ApiError> {
         sample.failure.map_or(Ok(()), |why| Err(refused(why)))?;
     }
     let num_members = args.name.members(&status).len();
-    report.note(&format!("the cluster is well, with {num_members} processes of this role"));
+    report.note(&format!("the cluster is healthy, with {num_members} processes in this role"));
     if args.dry_run {
         return Ok(report);
     }
@@ -76,17 +77,20 @@ pub async fn run(api: &Client, args: &RunArgs) -> Result<Report, ApiError> {
 impl Run<'_> {
     async fn steps(&self) -> Result<(), ApiError> {
         let (drill, member) = (self.args.name, &self.member);
-        // Never interrupted: the healing must not overtake the fault.
+        // Never cancel this step: the heal command must not run before the fault is injected.
         self.inject().await?;
         let outage = async {
-            self.expect("the cluster is well without it", |it| drill.check_taken_over(it, member))
-                .await;
+            self.expect("the cluster is healthy without the process", |it| {
+                drill.check_taken_over(it, member)
+            })
+            .await;
             sleep(self.args.hold).await;
         };
         self.aborted.run_until_cancelled(outage).await;
-        // A drain cannot be taken back: a command that starts the process is of no use until it has ended.
+        // A drain cannot be undone, and a restart command has no effect until the process exits.
         if self.aborted.is_cancelled() && self.args.inject.is_none() {
-            let gone = self.expect("it has ended", |status| drill.check_gone(status, member));
+            let gone =
+                self.expect("the process has exited", |status| drill.check_gone(status, member));
             self.hurried.run_until_cancelled(gone).await;
         }
         let is_back = |status: &StatusBody| drill.check_back(status, self.num_members);
@@ -95,7 +99,9 @@ impl Run<'_> {
             None => true,
         };
         if is_expected_back {
-            self.hurried.run_until_cancelled(self.expect("all processes are back", is_back)).await;
+            self.hurried
+                .run_until_cancelled(self.expect("all processes are running again", is_back))
+                .await;
         }
         let left_over = self.look(is_back).await.err();
         self.report.borrow_mut().left_over = left_over.unwrap_or_default();
@@ -108,31 +114,33 @@ impl Run<'_> {
             return Ok(());
         }
         match drain::request(self.api, &self.member, false).await {
-            Ok(_) => self.note(&format!("{} is asked to drain", self.member)),
+            Ok(_) => self.note(&format!("requested a drain of {}", self.member)),
             Err(error) if drain::REFUSALS.iter().any(|code| error.is(*code)) => return Err(error),
-            Err(error) => self.fail(&format!("the request to drain may not have arrived: {error}")),
+            Err(error) => {
+                self.fail(&format!("the drain request may not have reached the server: {error}"))
+            }
         }
         Ok(())
     }
 
-    /// Runs the command of an option, and returns whether it succeeded. The report does not quote it, since it may hold
-    /// a secret.
+    /// Runs the shell command given for `option` and returns whether it succeeded. The report omits
+    /// the command, which may contain a secret.
     async fn shell(&self, option: &str, command: &str) -> bool {
-        self.note(&format!("{option} runs for {}", self.member));
+        self.note(&format!("running {option} for {}", self.member));
         let mut shell = Command::new("sh");
         shell
             .args(["-c", command])
             .env("DRILL_MEMBER", &self.member)
             .env("DRILL_NODE", node_of(&self.member));
-        // In a group of its own, Ctrl-C does not stop it half-way.
+        // Use a separate process group, so that Ctrl-C does not interrupt the command.
         shell.stdin(Stdio::null()).stdout(io::stderr()).process_group(0);
         let ended = run_within(shell, self.args.within).await;
         ended.inspect_err(|error| self.fail(&format!("{option} failed: {error}"))).is_ok()
     }
 
-    /// Waits until the status passes `check`, and fails the drill if that takes too long.
+    /// Waits until the status passes `check`, and fails the drill on timeout.
     async fn expect(&self, what: &str, check: impl Fn(&StatusBody) -> Result<(), String>) {
-        let mut last = "the server does not answer".to_owned();
+        let mut last = "the server is not responding".to_owned();
         let reached = timeout(self.args.within, async {
             while let Err(why) = self.look(&check).await {
                 last = why;
@@ -149,7 +157,8 @@ impl Run<'_> {
         check(&self.api.call(GET_STATUS, []).send().await.map_err(|error| error.to_string())?.body)
     }
 
-    /// The last search is waited for: one that hangs must not pass.
+    /// Searches until `done`. Waits for the last search, so that a hung search cannot pass the
+    /// drill.
     async fn search_until(&self, mut probe: Probe<'_>, done: &CancellationToken) {
         while !done.is_cancelled() {
             let sample = probe.search().await;
@@ -162,7 +171,8 @@ impl Run<'_> {
         }
     }
 
-    /// From this call on, Ctrl-C, SIGTERM and a lost terminal abort the drill, and do not end the process.
+    /// Installs handlers so that Ctrl-C, SIGTERM and SIGHUP abort the drill instead of killing the
+    /// process.
     fn watch_signals(&self) -> io::Result<impl Future<Output = Infallible>> {
         let mut interrupt = signal(SignalKind::interrupt())?;
         let mut terminate = signal(SignalKind::terminate())?;
@@ -197,14 +207,15 @@ impl Run<'_> {
     }
 }
 
-/// Kills the command's process group when it takes too long, so that no part of a fault comes after its healing.
+/// Runs a command with a timeout. On timeout, kills its whole process group, so that no part of the
+/// fault can take effect after the heal step.
 async fn run_within(mut command: Command, within: Duration) -> io::Result<()> {
     let mut child = command.spawn()?;
     let Ok(status) = timeout(within, child.wait()).await else {
         if let Some(group) = child.id() {
             killpg(Pid::from_raw(group.cast_signed()), Signal::SIGKILL)?;
         }
-        return Err(io::Error::other(format!("it has not returned within {within:?}")));
+        return Err(io::Error::other(format!("timed out after {within:?}")));
     };
     let status = status?;
     if status.success() { Ok(()) } else { Err(io::Error::other(status.to_string())) }

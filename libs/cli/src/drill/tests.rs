@@ -33,7 +33,7 @@ fn chosen(line: &str, change: fn(&mut Value)) -> Result<String, String> {
 }
 
 #[test]
-fn it_takes_a_process_that_has_work() {
+fn drill_targets_a_process_that_has_work() {
     for (line, member) in [
         ("query-node", "query-a-0"),
         ("indexer", "indexer-a-0"),
@@ -46,14 +46,14 @@ fn it_takes_a_process_that_has_work() {
 }
 
 #[test]
-fn what_is_not_safe_is_refused() {
+fn unsafe_drill_is_refused() {
     let refused =
         |line, change, why| assert!(chosen(line, change).unwrap_err().contains(why), "{why}");
     refused("ingest", |_| {}, "another ingest");
-    refused("query-node --member query-b", |_| {}, "no member fits");
+    refused("query-node --member query-b", |_| {}, "no eligible member");
     refused("indexer --member ingest-a", |_| {}, "0 members");
     refused("leader", |_| {}, "--voters");
-    refused("leader --voters 5", |_| {}, "no majority");
+    refused("leader --voters 5", |_| {}, "not a majority");
     refused("leader --voters 1", |_| {}, "more coordinators");
     refused("indexer", |it| it["store"]["failure"] = json!("away"), "away");
     refused("indexer", |it| it["members"][0]["draining"] = json!(true), "draining");

@@ -1,7 +1,7 @@
-//! Shadow queries: two generations are asked the same, and their counts compared.
+//! Compares two generations by running the same queries on both and checking the match counts.
 //!
-//! The order of files is not compared, since scores depend on the statistics of each shard. Pushes go on meanwhile, so a
-//! count differs only if it does in each of several attempts.
+//! Result order is not compared, because scores depend on per-shard statistics. Pushes continue
+//! during the comparison, so a difference is reported only if it persists across several attempts.
 
 use super::listing::Listing;
 use crate::jobs;
@@ -17,15 +17,16 @@ use std::{
     path::Path,
 };
 
-/// Asked of each repository: its files, its branches, its texts and its definitions.
+/// Built-in queries, counted per repository. They cover files, branches, content and symbols.
 const OF_REPOSITORIES: [&str; 4] =
     ["repo:*", "repo:* branch:HEAD", "content:/import|include|the/", "sym:get"];
 const ATTEMPTS: usize = 8;
 
-/// Matching files and lines, by repository or language; in all under the empty name.
+/// Numbers of matching files and lines by repository or language. Ungrouped totals use the empty
+/// key.
 type Counts = BTreeMap<String, (u64, u64)>;
 
-/// The queries that are always asked, and the distinct ones of a `log`.
+/// Returns the built-in queries, plus the distinct queries in `log`.
 pub(super) fn queries(log: Option<&Path>) -> Result<BTreeSet<String>, ApiError> {
     let mut queries: BTreeSet<_> =
         OF_REPOSITORIES.iter().map(|it| format!("{it} select:repo")).collect();
@@ -39,7 +40,7 @@ pub(super) fn queries(log: Option<&Path>) -> Result<BTreeSet<String>, ApiError> 
     Ok(queries)
 }
 
-/// A line for each count in which a generation differs from the one that is served.
+/// Returns one line for each count that differs between `generation` and the served generation.
 pub(super) async fn differences(
     api: &Client,
     all: &Listing,
@@ -83,7 +84,7 @@ async fn differences_of(
     Ok(lasting)
 }
 
-/// Counts in a state that is at least `version`, and returns the token of that state.
+/// Counts matches at `version` or later. Also returns the version token that was searched.
 async fn count(
     api: &Client,
     generation: u32,
@@ -97,7 +98,7 @@ async fn count(
         .query("count", true)
         .query("all", true);
     let summary = match search.query("timeout", "120s").query("wait_for", version).send().await {
-        // A log also has what people mistyped.
+        // A query log can contain invalid queries.
         Err(ApiError::Refused(why))
             if why.code.starts_with("AX-Q") && why.code != Code::QueryDeadline.as_str() =>
         {
@@ -108,8 +109,9 @@ async fn count(
 
     if summary.partial {
         let why = summary.missing.first().map_or("", |missing| &missing.reason);
-        return Err(ApiError::GivenUp(format!(
-            "nothing can be compared while generation {generation} answers in part: {}\ntry again, or switch with --force",
+        return Err(ApiError::Aborted(format!(
+            "cannot compare while generation {generation} returns partial results: {}\ntry \
+             again, or switch with --force",
             visible(why)
         )));
     }
@@ -126,8 +128,17 @@ async fn count(
 fn differing(generations: [u32; 2], counts: [&Counts; 2]) -> BTreeMap<String, String> {
     let describe = |name: &String| {
         let [a, b] = counts.map(|counts| counts.get(name).copied().unwrap_or_default());
-        let ([first, second], place) = (generations, if name.is_empty() { "all" } else { name });
-        (a != b).then(|| (name.clone(), format!("in {place}, generation {first} has {} files and {} lines, generation {second} has {} and {}", a.0, a.1, b.0, b.1)))
+        let ([first, second], place) = (generations, if name.is_empty() { "total" } else { name });
+        (a != b).then(|| {
+            (
+                name.clone(),
+                format!(
+                    "{place}: generation {first} has {} files and {} \
+                                                 lines, but generation {second} has {} and {}",
+                    a.0, a.1, b.0, b.1
+                ),
+            )
+        })
     };
     counts[0].keys().chain(counts[1].keys()).filter_map(describe).collect()
 }

@@ -1,4 +1,4 @@
-//! The generations as a server lists them.
+//! The server's list of generations.
 
 use ax_api::cluster::{GenerationBody, GenerationsBody};
 use ax_client::ApiError;
@@ -12,36 +12,41 @@ use ax_terminal::{
     },
 };
 
-/// The generations, with the rules for choosing one that a command has not named.
+/// The list of generations, with the rules for choosing a default when the user does not name one.
 pub(super) struct Listing(pub GenerationsBody);
 
 impl Listing {
     pub fn entry(&self, generation: u32) -> Result<&GenerationBody, ApiError> {
         let found = self.0.generations.iter().find(|it| it.generation == generation);
         found.ok_or_else(|| {
-            ApiError::GivenUp(format!(
-                "there is no generation {generation}; `ax generation status` lists them"
+            ApiError::Aborted(format!(
+                "generation {generation} does not exist; run `ax generation status` to list \
+                 generations"
             ))
         })
     }
 
-    /// The one that is `named`, or the newest. Nobody goes to a frozen past without naming it.
+    /// Returns `named`, or else the newest generation. A frozen generation must be named
+    /// explicitly.
     pub fn next(&self, named: Option<u32>) -> Result<u32, ApiError> {
         let newest = self.0.generations.last().map_or(self.0.served, |it| it.generation);
         let unnamed = Some(newest).filter(|it| !self.is_frozen(*it));
         named.or(unnamed).ok_or_else(|| {
-            ApiError::GivenUp(format!(
-                "the newest is frozen: `ax generation switch {newest}` serves it"
+            ApiError::Aborted(format!(
+                "the newest generation is frozen; to serve it anyway, run `ax generation switch \
+                 {newest}`"
             ))
         })
     }
 
-    /// As [`Self::other`]. While the past is served, nobody drops the present without naming it.
+    /// Like [`Self::other`], but requires an explicit number while a frozen generation is served,
+    /// so that the up-to-date generation is not dropped by accident.
     pub fn to_drop(&self, named: Option<u32>) -> Result<u32, ApiError> {
         let other = self.other(named)?;
         if named.is_none() && self.is_frozen(self.0.served) {
-            return Err(ApiError::GivenUp(format!(
-                "what is served is frozen: `ax generation drop {other}` gives up the later pushes"
+            return Err(ApiError::Aborted(format!(
+                "the served generation is frozen; to drop the generation that has the later \
+                 pushes, run `ax generation drop {other}`"
             )));
         }
         Ok(other)
@@ -51,7 +56,7 @@ impl Listing {
         self.entry(generation).is_ok_and(|it| it.state == "frozen")
     }
 
-    /// The one that is `named`, or the only one that is not served.
+    /// Returns `named`, or else the only generation that is not being served.
     pub fn other(&self, named: Option<u32>) -> Result<u32, ApiError> {
         let others: Vec<_> = self
             .0
@@ -62,17 +67,20 @@ impl Listing {
             .collect();
         match (named, &others[..]) {
             (Some(one), _) if one == self.0.served => {
-                Err(ApiError::GivenUp(format!("generation {one} is served")))
+                Err(ApiError::Aborted(format!("generation {one} is currently being served")))
             }
             (Some(one), _) | (None, &[one]) => Ok(one),
-            (None, []) => {
-                Err(ApiError::GivenUp("there is only the generation that is served".to_owned()))
+            (None, []) => Err(ApiError::Aborted(
+                "there are no generations other than the one being served".to_owned(),
+            )),
+            (None, _) => {
+                Err(ApiError::Aborted(format!("specify one of these generations: {others:?}")))
             }
-            (None, _) => Err(ApiError::GivenUp(format!("say which of the generations {others:?}"))),
         }
     }
 
-    /// False when this one or the one that is served is frozen: they are meant to differ.
+    /// Returns false if this generation or the served one is frozen, so they are expected to
+    /// differ.
     pub fn are_in_step(&self, generation: u32) -> bool {
         !self.is_frozen(self.0.served) && !self.is_frozen(generation)
     }
@@ -117,23 +125,23 @@ impl Listing {
     }
 }
 
-/// What keeps it from being served, but for a lag of `max_lag`.
+/// Returns the reason why a generation cannot be served yet, allowing a lag of up to `max_lag`.
 pub fn waits_for(entry: &GenerationBody, max_lag: u64) -> Option<String> {
     match entry.state.as_str() {
-        "restoring" => Some("segments are being copied".to_owned()),
+        "restoring" => Some("copying segments".to_owned()),
         "following" if !entry.failures.is_empty() => entry.failures.first().cloned(),
         "following" if entry.shards_begun < entry.shards as usize => {
             Some(format!("{} of {} shards have an indexer", entry.shards_begun, entry.shards))
         }
         "following" if entry.lag > max_lag => Some(format!(
-            "{} % done, {} changes behind",
+            "{}% done, {} changes behind",
             entry.position * 100 / (entry.position + entry.lag),
             entry.lag
         )),
         "following" if entry.unparsed_bytes > 0 => {
-            Some(format!("{} without symbols yet", format_bytes(entry.unparsed_bytes)))
+            Some(format!("{} waiting for symbol extraction", format_bytes(entry.unparsed_bytes)))
         }
-        _ => entry.loading.first().map(|node| format!("{node} is loading it")),
+        _ => entry.loading.first().map(|node| format!("{node} is loading the generation")),
     }
 }
 

@@ -1,4 +1,4 @@
-//! `ax generation`.
+//! The `ax generation` command, which rebuilds the index without downtime.
 
 mod compare;
 mod listing;
@@ -14,9 +14,9 @@ use serde_json::json;
 use std::{path::PathBuf, process::ExitCode, time::Duration};
 use tokio::time::{Instant, sleep};
 
-/// So many changes are on their way in a generation that has caught up.
+/// Maximum lag, in changes, at which a generation is considered to have caught up.
 const ON_THEIR_WAY: u64 = 1000;
-/// How long a generation may stand still, or a switch be refused, before the command gives up.
+/// How long to tolerate a stalled generation or a rejected switch before giving up.
 const PATIENCE: Duration = Duration::from_secs(120);
 
 /// Arguments of `ax generation`.
@@ -24,7 +24,7 @@ const PATIENCE: Duration = Duration::from_secs(120);
 pub struct GenerationArgs {
     #[command(subcommand)]
     action: Action,
-    /// JSON instead of sentences and tables.
+    /// Print JSON instead of text.
     #[arg(long, global = true)]
     json: bool,
     #[command(flatten)]
@@ -33,63 +33,67 @@ pub struct GenerationArgs {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// Begin to build one, from the change stream or from the segments that are served.
+    /// Start building a new generation from the change stream or from the served segments.
     Start {
-        /// Its number of shards: a multiple of `cluster.shards`. By default as many as are served.
+        /// Number of shards, which must be a multiple of `cluster.shards`. Defaults to the served
+        /// generation's shard count.
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
         shards: Option<u32>,
-        /// Where they go: one of `store.others`, or `own`. By default where those that are served are.
+        /// Object store for the shards: one of `store.others`, or `own`. Defaults to the served
+        /// generation's store.
         #[arg(long, value_name = "URL")]
         store: Option<String>,
-        /// How texts are split into words for ranking: `code`, or `cjk` for Chinese, Japanese and Korean, too. By default
-        /// as those that are served are.
+        /// Tokenizer that splits text into words for ranking: `code`, or `cjk` to also handle
+        /// Chinese, Japanese and Korean. Defaults to the served generation's tokenizer.
         #[arg(long, value_name = "NAME")]
         tokenizer: Option<String>,
-        /// Begin with the texts and definitions that are served, which is quicker. The number of shards must be a
-        /// multiple of theirs.
+        /// Reuse the served generation's file contents and symbols, which is faster. The number of
+        /// shards must be a multiple of the served generation's shard count.
         #[arg(long)]
         from_segments: bool,
     },
-    /// List them, with how far each is.
+    /// List generations and their progress.
     Status,
-    /// Ask one the same as the one that is served. Exit status: 0 alike, 1 differences, 2 error.
+    /// Compare a generation's search results with those of the served generation. Exit status: 0 no
+    /// differences, 1 differences found, 2 error.
     Compare(Candidate),
-    /// Wait until one has caught up, compare it, and serve it unless it differs (exit status 1).
+    /// Wait for a generation to catch up, compare its results, and start serving it. If the results
+    /// differ, exit with status 1 instead of switching.
     Switch {
         #[command(flatten)]
         candidate: Candidate,
-        /// Neither wait nor compare.
+        /// Switch immediately, without waiting or comparing.
         #[arg(long)]
         force: bool,
     },
-    /// Serve the one before the last switch again.
+    /// Switch back to the previously served generation.
     Back {
-        /// Even if it is behind.
+        /// Switch back even if the previous generation has not caught up.
         #[arg(long)]
         force: bool,
     },
-    /// Let a frozen one catch up with the change stream.
+    /// Let a frozen generation catch up with the change stream.
     Resume {
-        /// Its number; by default the one that is served.
+        /// Generation number. Defaults to the served generation.
         generation: Option<u32>,
     },
-    /// Give one up that is not served.
+    /// Delete a generation that is not being served.
     Drop {
-        /// Its number; not needed when there is only one.
+        /// Generation number. Optional if there is only one besides the served generation.
         generation: Option<u32>,
     },
 }
 
 #[derive(Debug, Args)]
 struct Candidate {
-    /// Its number; not needed when there is one new one.
+    /// Generation number. Optional if there is only one new generation.
     generation: Option<u32>,
-    /// Also ask these queries: a query log, or what `ax perf record` wrote.
+    /// Also compare the queries in this file: a query log, or the output of `ax perf record`.
     #[arg(long, value_name = "FILE")]
     queries: Option<PathBuf>,
 }
 
-/// Runs the command.
+/// Runs `ax generation`.
 pub async fn run(args: GenerationArgs) -> Result<ExitCode, ApiError> {
     let api = &Client::with_timeout(&args.server.server, PATIENCE + Duration::from_secs(10))?;
     let answer = api.call(LIST_GENERATIONS, []).send().await?;
@@ -104,7 +108,7 @@ pub async fn run(args: GenerationArgs) -> Result<ExitCode, ApiError> {
             return Ok(ExitCode::SUCCESS);
         }
         Action::Start { shards, store, tokenizer, from_segments } => {
-            let mut begun = jobs::ask(
+            let mut begun = jobs::submit_and_wait(
                 api,
                 Task::StartGeneration(StartGeneration {
                     shards: shards.unwrap_or(0),
@@ -114,7 +118,7 @@ pub async fn run(args: GenerationArgs) -> Result<ExitCode, ApiError> {
                 }),
             )
             .await?;
-            begun.summary += "; `ax generation switch` waits for it and serves it";
+            begun.summary += "; run `ax generation switch` to serve it when it is ready";
             begun
         }
         Action::Compare(Candidate { generation, queries }) => {
@@ -137,7 +141,8 @@ pub async fn run(args: GenerationArgs) -> Result<ExitCode, ApiError> {
                 };
                 if !differences.is_empty() {
                     eprintln!(
-                        "ax: not switched, since the answers differ; --force switches anyway"
+                        "ax: not switching, because the results differ; use --force to switch \
+                         anyway"
                     );
                     return Ok(report(&differences, args.json));
                 }
@@ -146,15 +151,19 @@ pub async fn run(args: GenerationArgs) -> Result<ExitCode, ApiError> {
         }
         Action::Back { force } => {
             let generation = all.0.previous.filter(|it| *it < all.0.served).ok_or_else(|| {
-                ApiError::GivenUp(format!(
-                    "generation {} is served, and there is no switch to undo",
+                ApiError::Aborted(format!(
+                    "generation {} is being served, and there is no switch to undo",
                     all.0.served
                 ))
             })?;
-            jobs::ask(api, Task::SwitchGeneration(SwitchGeneration { generation, force })).await?
+            jobs::submit_and_wait(
+                api,
+                Task::SwitchGeneration(SwitchGeneration { generation, force }),
+            )
+            .await?
         }
         Action::Resume { generation } => {
-            jobs::ask(
+            jobs::submit_and_wait(
                 api,
                 Task::ResumeGeneration(NamedGeneration {
                     generation: generation.unwrap_or(all.0.served),
@@ -163,28 +172,29 @@ pub async fn run(args: GenerationArgs) -> Result<ExitCode, ApiError> {
             .await?
         }
         Action::Drop { generation } => {
-            jobs::ask(
+            jobs::submit_and_wait(
                 api,
                 Task::DropGeneration(NamedGeneration { generation: all.to_drop(generation)? }),
             )
             .await?
         }
     };
-    Ok(jobs::tell(&outcome, args.json))
+    Ok(jobs::print_outcome(&outcome, args.json))
 }
 
-/// Shows a generation's progress until it has about caught up, and the query nodes have loaded it.
+/// Shows a generation's progress until it has nearly caught up and the query nodes have loaded it.
 pub async fn wait_until_built(api: &Client, generation: u32) -> Result<(), ApiError> {
     let (bar, mut well_at) = (jobs::bar("{human_pos} of {human_len} changes"), Instant::now());
     loop {
-        let all = Listing(jobs::patiently(|| api.call(LIST_GENERATIONS, []).send()).await?.body);
+        let all = Listing(jobs::with_retries(|| api.call(LIST_GENERATIONS, []).send()).await?.body);
         let entry = all.entry(generation)?;
         let Some(what) = listing::waits_for(entry, ON_THEIR_WAY) else { return Ok(()) };
         if !listing::is_stalled(entry) {
             well_at = Instant::now();
         } else if well_at.elapsed() > PATIENCE {
-            return Err(ApiError::GivenUp(format!(
-                "generation {generation} stands still: {}\n`ax generation switch` waits for it again",
+            return Err(ApiError::Aborted(format!(
+                "generation {generation} is stalled: {}\nrun `ax generation switch` to resume \
+                 waiting",
                 visible(&what)
             )));
         }
@@ -194,7 +204,7 @@ pub async fn wait_until_built(api: &Client, generation: u32) -> Result<(), ApiEr
     }
 }
 
-/// Asks for the switch, and again while the leader says that it is too early.
+/// Requests a switch, and retries while the leader reports that the generation is not ready.
 pub async fn switch_when_ready(
     api: &Client,
     generation: u32,
@@ -202,7 +212,12 @@ pub async fn switch_when_ready(
 ) -> Result<Outcome, ApiError> {
     let (began, mut said) = (Instant::now(), String::new());
     loop {
-        match jobs::ask(api, Task::SwitchGeneration(SwitchGeneration { generation, force })).await {
+        match jobs::submit_and_wait(
+            api,
+            Task::SwitchGeneration(SwitchGeneration { generation, force }),
+        )
+        .await
+        {
             Err(ApiError::Refused(why))
                 if why.code == Code::GenerationNotReady.as_str() && began.elapsed() < PATIENCE =>
             {
@@ -214,8 +229,8 @@ pub async fn switch_when_ready(
             }
             outcome => {
                 let mut outcome = outcome?;
-                outcome.summary +=
-                    "; `ax generation back` undoes that, `ax generation drop` gives the other up";
+                outcome.summary += "; run `ax generation back` to undo this, or `ax generation \
+                                    drop` to delete the other generation";
                 return Ok(outcome);
             }
         }
@@ -225,7 +240,7 @@ pub async fn switch_when_ready(
 fn report(differences: &[String], as_json: bool) -> ExitCode {
     match differences {
         _ if as_json => line(json!({"differences": differences})),
-        [] => line("both generations answer alike"),
+        [] => line("both generations return the same results"),
         _ => differences.iter().for_each(|difference| line(visible(difference))),
     }
     ExitCode::from(u8::from(!differences.is_empty()))

@@ -1,18 +1,19 @@
-//! Lets people type queries with a minus: `ax search needle -file:test`, `ax search docker rm -f`.
+//! Allows query words to start with a minus: `ax search needle -file:test`,
+//! `ax search docker rm -f`.
 
-mod foreign_flags;
+mod grep_flags;
 
-pub use foreign_flags::{advice, advice_for_refused};
+pub use grep_flags::{advice, advice_for_refused};
 
 use std::ffi::OsString;
 
-/// Stands for a minus that is no flag's until the arguments are parsed. Nobody can type it.
+/// Placeholder that hides a query word's leading minus from clap. Users cannot type it.
 const MINUS: char = '\u{1}';
-/// Short flags of `ax search` and `ax symbols` that stand alone.
+/// Short flags of `ax search` and `ax symbols` that take no value.
 const FLAGS: [char; 3] = ['c', 'i', 'h'];
-/// Those with a number.
+/// Short flags that take a number.
 const NUMBERS: [char; 2] = ['n', 'C'];
-/// Their long flags. One that is typed with a single minus is a mistake, and no part of the query.
+/// Long flags of both commands. With a single minus, they are treated as typos, not query words.
 const LONG_FLAGS: [&str; 13] = [
     "json",
     "limit",
@@ -29,14 +30,14 @@ const LONG_FLAGS: [&str; 13] = [
     "help",
 ];
 
-/// The arguments, in which a minus of the query cannot be taken for a flag's.
+/// Escapes the leading minus of query words, so that clap does not parse them as flags.
 pub fn arguments(all: impl Iterator<Item = OsString>) -> impl Iterator<Item = OsString> {
     let (mut is_search, mut is_free, mut has_word) = (false, false, false);
     all.enumerate().map(move |(place, argument)| {
         is_search |= place == 1 && (argument == "search" || argument == "symbols");
-        is_free |= argument == "--"; // what follows is taken as it stands
+        is_free |= argument == "--"; // later arguments are passed through unchanged
         let text = argument.to_str().filter(|_| is_search && !is_free).unwrap_or_default();
-        // Before the query's first word, these are flags of another program, as in `grep -w` and `grep -ri`.
+        // Before the first query word, these are probably grep flags, such as `-w` or `-ri`.
         let is_foreign = || !has_word && is_of_grep(text);
         if is_of_query(text) && !is_foreign() {
             return text.replacen('-', &MINUS.to_string(), 1).into();
@@ -46,12 +47,12 @@ pub fn arguments(all: impl Iterator<Item = OsString>) -> impl Iterator<Item = Os
     })
 }
 
-/// The words of a query as they were typed.
+/// Joins the query words and restores their minus signs.
 pub fn query(words: &[String]) -> String {
     words.join(" ").replace(MINUS, "-")
 }
 
-/// Whether an argument negates a part of a query, or is a part of a command that is searched for.
+/// Checks whether an argument is a negated query term, or literal text such as the `-f` in `rm -f`.
 fn is_of_query(text: &str) -> bool {
     let Some(rest) = text.strip_prefix('-') else { return false };
     let first = rest.chars().next().unwrap_or('-');
@@ -62,7 +63,7 @@ fn is_of_query(text: &str) -> bool {
     is_arrow || is_filter || first != '-' && !is_flag(rest)
 }
 
-/// Whether an argument is one letter after a minus, or several that are flags of grep.
+/// Checks whether an argument is a single-letter flag, or a short cluster of grep flags.
 fn is_of_grep(text: &str) -> bool {
     let letters = text.strip_prefix('-').unwrap_or_default();
     let is_known = letters.len() <= 3 && letters.chars().all(|c| "EFHIPRachilnorsvwx".contains(c));
@@ -70,7 +71,7 @@ fn is_of_grep(text: &str) -> bool {
         || letters.len() == 1 && letters.as_bytes()[0].is_ascii_alphabetic()
 }
 
-/// Whether what follows one minus is a flag, as in `-n5` and `-ic`, or a long one that lacks a minus.
+/// Checks whether the text after a minus is a short flag (`-n5`, `-ic`) or a mistyped long flag.
 fn is_flag(rest: &str) -> bool {
     let with_number = rest.trim_start_matches(FLAGS);
     let number = with_number.strip_prefix(NUMBERS).unwrap_or(with_number);
@@ -94,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn a_minus_in_a_query_is_no_flag() {
+    fn negated_query_word_is_not_a_flag() {
         for (line, flags, words) in [
             ("ax search needle -file:test", vec![], "needle -file:test"),
             ("ax search -content:x needle -c", vec!["-c"], "-content:x needle"),
@@ -103,7 +104,7 @@ mod tests {
             ("ax symbols -lang:c main", vec![], "-lang:c main"),
             ("ax search needle -node -cache", vec![], "needle -node -cache"),
             ("ax search -i needle -n5 -ic", vec!["-i", "-n5", "-ic"], "needle"),
-            ("ax search -w needle", vec!["-w"], "needle"), // told to be no flag here
+            ("ax search -w needle", vec!["-w"], "needle"), // clap rejects it
             ("ax search -ri needle", vec!["-ri"], "needle"),
             ("ax search -test needle", vec![], "-test needle"),
             ("ax search --> src/main.rs:3:5", vec![], "--> src/main.rs:3:5"),
@@ -111,7 +112,7 @@ mod tests {
             let flags: Vec<String> = flags.into_iter().map(str::to_owned).collect();
             assert_eq!(read(line), (flags, words.to_owned()), "{line}");
         }
-        assert_eq!(read("ax search -json needle").0, ["-json"], "a mistake that is to be told");
+        assert_eq!(read("ax search -json needle").0, ["-json"], "a typo must be reported");
         let other: Vec<_> =
             arguments(["ax", "repos", "-x"].map(OsString::from).into_iter()).collect();
         assert_eq!(other, ["ax", "repos", "-x"]);

@@ -1,4 +1,4 @@
-//! `ax repos apply`: makes the server keep what a file declares.
+//! The `ax repos apply` command, which syncs the registered repositories with a TOML file.
 
 use super::absolute_source;
 use crate::wait::wait_until_gone;
@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{collections::BTreeSet, path::Path};
 
-/// What a file declares.
+/// The contents of a declaration file.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Declared {
@@ -25,9 +25,9 @@ struct Declared {
 struct DeclaredRepository {
     /// Path or URL.
     source: String,
-    /// Made from the source when it is not given.
+    /// Defaults to a name derived from the source.
     name: Option<String>,
-    /// Globs; all branches when there is none.
+    /// Branch globs. An empty list selects all branches.
     #[serde(default)]
     branches: Vec<String>,
     archived: Option<bool>,
@@ -36,7 +36,7 @@ struct DeclaredRepository {
     rank: Option<u32>,
 }
 
-/// What was done, by the names of the repositories.
+/// Repository names, grouped by outcome.
 #[derive(Debug, Default, Serialize)]
 struct Done {
     added: Vec<String>,
@@ -45,10 +45,11 @@ struct Done {
     failed: Vec<String>,
 }
 
-/// Registers what the file declares, and removes what was declared before and is no longer. What people added stays.
+/// Registers the declared repositories and removes those that are no longer declared. Manually
+/// added repositories are not removed.
 pub async fn run(api: &Client, file: &Path, as_json: bool) -> Result<(), ApiError> {
     let declared = read(file).map_err(|reason| {
-        ApiError::GivenUp(format!("{}: {reason}", visible(&file.display().to_string())))
+        ApiError::Aborted(format!("{}: {reason}", visible(&file.display().to_string())))
     })?;
     let known = super::list::all(api).await?;
     let of_before = known.iter().filter(|repo| repo.declared && repo.state != "removing");
@@ -65,7 +66,8 @@ pub async fn run(api: &Client, file: &Path, as_json: bool) -> Result<(), ApiErro
             }
         }
     }
-    // The name of what failed may not be known, and it would be removed for a fault that passes.
+    // Remove nothing after a failure. The failed repository's name may be unknown, so a transient
+    // error could otherwise cause its removal.
     if done.failed.is_empty() {
         let declared: BTreeSet<&String> = done.added.iter().chain(&done.kept).collect();
         for name in before.iter().filter(|name| !declared.contains(name)) {
@@ -76,8 +78,8 @@ pub async fn run(api: &Client, file: &Path, as_json: bool) -> Result<(), ApiErro
     print(&done, as_json);
     match done.failed.len() {
         0 => Ok(()),
-        failed => Err(ApiError::GivenUp(format!(
-            "{failed} of the declared repositories cannot be registered; nothing was removed"
+        failed => Err(ApiError::Aborted(format!(
+            "failed to register {failed} of the declared repositories; nothing was removed"
         ))),
     }
 }
@@ -87,8 +89,12 @@ fn read(file: &Path) -> Result<Declared, String> {
     let text = decode_saved_text(bytes).map_err(|error| error.to_string())?;
     let table: toml::Table = text.parse().map_err(|error| spelt(&error))?;
     if table.is_empty() {
-        // A file that broke off must not take everything out.
-        return Err("it declares nothing; to take all out, write `repositories = []`".to_owned());
+        // A truncated file must not remove every repository.
+        return Err(
+            "the file declares nothing; to remove all declared repositories, write `repositories \
+             = []`"
+                .to_owned(),
+        );
     }
     toml::from_str(&text).map_err(|error| spelt(&error))
 }
@@ -97,7 +103,8 @@ fn spelt(error: &toml::de::Error) -> String {
     error.to_string().trim_end().to_owned()
 }
 
-/// Registers a repository, and returns its name. One that was declared with another source before makes room for it.
+/// Registers a repository and returns its name. Replaces a previously declared repository that has
+/// the same name but a different source.
 async fn register(
     api: &Client,
     repository: DeclaredRepository,
@@ -135,7 +142,9 @@ fn print(done: &Done, as_json: bool) {
         names.iter().for_each(|name| line(format!("{what} {}", visible(name))));
     }
     let (kept, all) = (done.kept.len(), done.kept.len() + done.added.len());
-    line(format!("{all} declared, {kept} of them were there; `ax repos` shows how imports go"));
+    line(format!(
+        "{all} declared, {kept} already registered; run `ax repos` to see import progress"
+    ));
 }
 
 #[cfg(test)]
@@ -143,7 +152,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_declaration_is_read_as_editors_save_it() {
+    fn declaration_accepts_bom_and_crlf_and_rejects_invalid_files() {
         let file = tempfile::NamedTempFile::new().unwrap();
         let text =
             "\u{feff}[[repositories]]\r\nsource = \"https://h/a\"\r\nbranches = [\"main\"]\r\n";
@@ -156,6 +165,6 @@ mod tests {
         std::fs::write(file.path(), "# all\n").unwrap();
         assert!(read(file.path()).unwrap_err().contains("declares nothing"));
         std::fs::write(file.path(), "repositories = []\n").unwrap();
-        assert!(read(file.path()).unwrap().repositories.is_empty(), "takes all of them out");
+        assert!(read(file.path()).unwrap().repositories.is_empty(), "an empty list is valid");
     }
 }

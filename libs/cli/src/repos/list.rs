@@ -1,4 +1,4 @@
-//! The table of `ax repos`, a row for each repository.
+//! The repository table that `ax repos` prints.
 
 use ax_api::{
     endpoints::{GET_CALLER, LIST_REPOSITORIES},
@@ -14,7 +14,7 @@ use ax_terminal::{
 };
 use serde_json::json;
 
-/// Asks for all repositories, a page at a time. Says on standard error what is missing.
+/// Fetches all repositories, page by page. Reports missing shards on standard error.
 pub async fn all(api: &Client) -> Result<Vec<KnownRepository>, ApiError> {
     let mut repositories: Vec<KnownRepository> = Vec::new();
     loop {
@@ -40,7 +40,8 @@ pub async fn run(api: &Client, as_json: bool) -> Result<(), ApiError> {
     if repositories.is_empty() {
         line(match api.call(GET_CALLER, []).send().await {
             Ok(me) if me.num_repositories == Some(0) => {
-                "no repositories that you may read; `ax whoami` shows your groups and grants"
+                "you do not have access to any repositories; run `ax whoami` to see your groups \
+                 and grants"
             }
             _ => "no repositories yet; add one with `ax repos add PATH|URL`",
         });
@@ -57,9 +58,9 @@ fn print_table(repositories: &[KnownRepository]) {
         ("branches", Align::Right),
         ("files", Align::Right),
         ("text", Align::Right),
-        ("left out", Align::Right),
+        ("skipped", Align::Right),
         ("newest commit", Align::Right),
-        ("is", Align::Left),
+        ("attributes", Align::Left),
     ];
     let row = |repo: &KnownRepository| {
         let committed = repo.committed_at_ms;
@@ -78,7 +79,8 @@ fn print_table(repositories: &[KnownRepository]) {
     lines(&header, &rows).iter().for_each(line);
 }
 
-/// The state, with the progress of an import under way. A repository that is being removed is no longer imported.
+/// Formats a repository's state with any import progress. A removal takes precedence over an
+/// import.
 pub fn state(repo: &KnownRepository) -> String {
     let (progress, state) = (&repo.progress.clone().unwrap_or_default(), repo.state.clone());
     let failure = progress.failure.clone();
@@ -94,7 +96,7 @@ pub fn state(repo: &KnownRepository) -> String {
     }
 }
 
-/// The facts of a repository that hold, as in `archived, rank 3`.
+/// Formats a repository's metadata, such as `archived, rank 3`.
 pub fn facts(repo: &KnownRepository) -> String {
     let facts = repo.facts;
     let mut all: Vec<String> = facts.names().map(str::to_owned).collect();
@@ -109,7 +111,7 @@ fn share(progress: &ProgressBody) -> String {
     if progress.phase == "scanning" {
         return describe_files("scanning", done, total);
     }
-    let percent = (done * 100).checked_div(total).map(|percent| format!("{percent} %"));
+    let percent = (done * 100).checked_div(total).map(|percent| format!("{percent}%"));
     let left = Some(progress.remaining_ms).filter(|left| *left > 0);
     let left = left.map(|left| format!("about {} left", format_age(left)));
     percent.into_iter().chain(left).collect::<Vec<_>>().join(", ")
@@ -126,14 +128,14 @@ mod tests {
     }
 
     #[test]
-    fn the_state_says_what_is_being_done() {
+    fn state_includes_progress_and_failure() {
         for (given, shown) in [
             (repo("registered", "", ""), "registered"),
             (repo("indexed", "done", ""), "indexed"),
-            (repo("registered", "emitting", ""), "emitting 25 %"),
+            (repo("registered", "emitting", ""), "emitting 25%"),
             (repo("registered", "scanning", ""), "scanning 1 of 4 files"),
             (repo("registered", "failed", "AX-R001: x"), "failing: AX-R001: x"),
-            (repo("removing", "emitting", ""), "removing 25 %"),
+            (repo("removing", "emitting", ""), "removing 25%"),
             (repo("removing", "failed", "AX-C003: x"), "removing, failing: AX-C003: x"),
         ] {
             assert_eq!(state(&given), shown);

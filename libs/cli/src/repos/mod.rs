@@ -1,4 +1,4 @@
-//! `ax repos`: list, add, apply, remove, show.
+//! The `ax repos` command, which lists, adds, removes and inspects repositories.
 
 mod apply;
 mod list;
@@ -19,87 +19,88 @@ use std::{path::PathBuf, process::ExitCode};
 /// Arguments of `ax repos`.
 #[derive(Debug, Args)]
 pub struct ReposArgs {
-    /// What to do; nothing lists them.
+    /// Subcommand to run. Without one, repositories are listed.
     #[command(subcommand)]
     pub action: Option<ReposAction>,
-    /// JSON instead of a table.
+    /// Print JSON instead of a table.
     #[arg(long, global = true)]
     pub json: bool,
-    /// Which server to ask.
+    /// Server connection options.
     #[command(flatten)]
     pub server: ServerArgs,
 }
 
-/// What to do with repositories.
+/// Subcommands of `ax repos`.
 #[derive(Debug, Subcommand)]
 pub enum ReposAction {
-    /// Keep a repository: a path, or a URL over https, ssh or file.
+    /// Add a repository from a local path, or from an https, ssh or file URL.
     Add {
-        /// Path or URL.
+        /// Path or URL of the repository.
         source: String,
-        /// Name to keep it under; made from the source when not given.
+        /// Name of the repository. By default, it is derived from the source.
         #[arg(long)]
         name: Option<String>,
-        /// Branches to index, as globs; all of them when none is given.
+        /// Branches to index, as globs. Defaults to all branches.
         #[arg(long = "branch", value_name = "GLOB")]
         branches: Vec<String>,
-        /// What is known of it.
+        /// Repository metadata.
         #[command(flatten)]
-        facts: FactArgs,
-        /// Confirm that a registered folder has lost nearly all its files, or is no longer a git repository. Without
-        /// this flag, the index keeps the folder's last state.
+        facts: MetadataArgs,
+        /// Confirm that a registered folder has lost nearly all its files, or is no longer a git
+        /// repository. Without this flag, the index keeps the folder's last state.
         #[arg(long)]
         allow_removals: bool,
-        /// Wait until everything in it is searchable.
+        /// Wait until the whole repository is searchable.
         #[arg(long)]
         wait: bool,
     },
-    /// Keep what a file declares: add what is new in it, and remove what an earlier one had. What was added by
-    /// hand stays. docs/operate.md has an example.
+    /// Sync repositories with a file: add the ones it declares, and remove the ones that are no
+    /// longer declared. Manually added repositories are not removed. See docs/operate.md for an
+    /// example.
     Apply {
-        /// TOML with a table `[[repositories]]` for each.
+        /// TOML file with one `[[repositories]]` table per repository.
         file: PathBuf,
     },
-    /// Forget a repository and everything in it.
+    /// Remove a repository and its files from the index.
     Remove {
-        /// Its name.
+        /// Name of the repository.
         name: String,
-        /// Wait until nothing of it is found any more.
+        /// Wait until the repository no longer appears in search results.
         #[arg(long)]
         wait: bool,
     },
-    /// Show one repository, and every file whose text is left out, with the reason.
+    /// Show a repository's details, and list the files whose content was skipped and why.
     Show {
-        /// Its name.
+        /// Name of the repository.
         name: String,
     },
 }
 
-/// What is known of a repository. Each that is not given stays as it was, or as its code host or its own
-/// git configuration says it.
+/// Repository metadata flags. An omitted flag keeps its current value, or takes it from the code
+/// host or the repository's git configuration.
 #[derive(Debug, Args)]
-pub struct FactArgs {
-    /// Nobody works on it any more; `--archived=no` takes that back.
+pub struct MetadataArgs {
+    /// Mark the repository as archived. Use `--archived=no` to undo this.
     #[arg(long, value_name = "yes|no", num_args = 0..=1, require_equals = true,
         default_missing_value = "yes", value_parser = BoolishValueParser::new(),
         hide_possible_values = true)]
     pub archived: Option<bool>,
-    /// It began as a copy of another one.
+    /// Mark the repository as a fork.
     #[arg(long, value_name = "yes|no", num_args = 0..=1, require_equals = true,
         default_missing_value = "yes", value_parser = BoolishValueParser::new(),
         hide_possible_values = true)]
     pub fork: Option<bool>,
-    /// Everybody may read it at its code host.
+    /// Mark the repository as public on its code host.
     #[arg(long, value_name = "yes|no", num_args = 0..=1, require_equals = true,
         default_missing_value = "yes", value_parser = BoolishValueParser::new(),
         hide_possible_values = true)]
     pub public: Option<bool>,
-    /// How much it weighs among others when files are ranked, as stars do.
+    /// Ranking weight relative to other repositories, similar to a star count.
     #[arg(long, value_name = "N")]
     pub rank: Option<u32>,
 }
 
-/// Runs the command.
+/// Runs `ax repos`.
 pub async fn run(args: ReposArgs) -> ExitCode {
     let done = async {
         let api = Client::new(&args.server.server)?;
@@ -109,7 +110,7 @@ pub async fn run(args: ReposArgs) -> ExitCode {
             Some(ReposAction::Apply { file }) => apply::run(&api, file, args.json).await,
             Some(ReposAction::Remove { name, wait }) => remove(&api, name, *wait, args.json).await,
             Some(ReposAction::Add { source, name, branches, facts, allow_removals, wait }) => {
-                let FactArgs { archived, fork, public, rank } = *facts;
+                let MetadataArgs { archived, fork, public, rank } = *facts;
                 let body = RegisterBody {
                     source: absolute_source(source),
                     name: name.clone(),
@@ -138,8 +139,8 @@ async fn remove(api: &Client, name: &str, wait: bool, as_json: bool) -> Result<(
     }
     match (as_json, wait) {
         (true, _) => line(answer.json),
-        (false, true) => line(format!("{name} is gone")),
-        (false, false) => line(format!("removing {name}; `ax repos` shows how it goes")),
+        (false, true) => line(format!("removed {name}")),
+        (false, false) => line(format!("removing {name}; run `ax repos` to see progress")),
     }
     Ok(())
 }
@@ -155,12 +156,12 @@ async fn add(api: &Client, body: &RegisterBody, wait: bool, as_json: bool) -> Re
     } else if wait {
         line(format!("{name} is searchable"));
     } else {
-        line(format!("adding {name}; `ax repos` shows how it goes"));
+        line(format!("adding {name}; run `ax repos` to see progress"));
     }
     Ok(())
 }
 
-/// Makes a path absolute, and follows its links if it exists. A URL stays as it is.
+/// Makes a path absolute, resolving symlinks if it exists. Returns URLs unchanged.
 pub fn absolute_source(source: &str) -> String {
     let path = match ax_ingest_git::source::SourceLocation::parse(source) {
         Ok(ax_ingest_git::source::SourceLocation::Local(path)) => path,

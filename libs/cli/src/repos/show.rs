@@ -1,4 +1,4 @@
-//! `ax repos show`: one repository, and every file whose text is left out.
+//! The `ax repos show` command, which prints a repository's details and its skipped files.
 
 use super::list::{facts, state};
 use ax_api::{
@@ -13,7 +13,7 @@ use ax_terminal::{
 };
 use serde_json::json;
 
-/// Asks and prints.
+/// Fetches and prints a repository and its skipped files.
 pub async fn run(api: &Client, name: &str, as_json: bool) -> Result<(), ApiError> {
     let mut repo = api.call(GET_REPOSITORY, [name]).send().await?;
     let mut skipped: Vec<SkippedFileBody> = Vec::new();
@@ -54,8 +54,8 @@ fn print_facts(repo: &KnownRepository) {
         ("not indexed", repo.branches_left_out.join(", ")),
         ("files", repo.num_files.to_string()),
         ("text", format_bytes(repo.num_bytes)),
-        ("left out", repo.num_skipped.to_string()),
-        ("is", facts(repo)),
+        ("skipped", repo.num_skipped.to_string()),
+        ("attributes", facts(repo)),
     ];
     for (name, value) in facts.iter().filter(|(_, value)| !value.is_empty()) {
         line(format!("{name:<12} {}", visible(value)));
@@ -66,7 +66,7 @@ fn print_skipped(skipped: &[SkippedFileBody]) {
     if skipped.is_empty() {
         return;
     }
-    line("\nFiles whose text is left out; their paths are searchable all the same:\n");
+    line("\nFiles whose content is not indexed (their paths are still searchable):\n");
     let header = [("reason", Align::Left), ("size", Align::Right), ("path", Align::Left)];
     let row = |file: &SkippedFileBody| {
         vec![file.reason.clone(), format_bytes(file.num_bytes), file.path.clone()]
@@ -75,7 +75,8 @@ fn print_skipped(skipped: &[SkippedFileBody]) {
     lines(&header, &rows).iter().for_each(line);
     if skipped.iter().any(|file| file.reason == "submodule") {
         line(
-            "\nIn a repository on this machine, `git submodule update --init --recursive` brings submodules.",
+            "\nTo index the submodules of a local repository, run `git submodule update --init \
+             --recursive`.",
         );
     }
 }

@@ -1,7 +1,7 @@
-//! `ax search`: prints files as they arrive, best first.
+//! The `ax search` command, which prints matching files as they arrive, best first.
 
 mod print;
-use crate::{ServerArgs, advice::advise, query_args};
+use crate::{ServerArgs, query_args, suggestions::advise};
 use ax_api::endpoints::SEARCH_STREAM;
 use ax_client::{ApiError, Client, Request, sse::SseParser};
 use clap::Args;
@@ -12,54 +12,55 @@ use std::process::ExitCode;
 /// Arguments of `ax search`.
 #[derive(Debug, Args)]
 pub struct SearchArgs {
-    /// Query; several words are joined by spaces. See docs/query.md. Put `--` before a query in which a word
-    /// begins like one of the flags below.
+    /// Search query (see docs/query.md). Multiple arguments are joined with spaces. If a query word
+    /// looks like one of the flags below, put `--` before the query.
     #[arg(required = true)]
     pub query: Vec<String>,
-    /// One JSON object per matching file; per repository or language with `select:`.
+    /// Print one JSON object per matching file, or per repository or language with `select:`.
     #[arg(long)]
     pub json: bool,
-    /// Most files to print. What the query itself says counts instead, as in `count:100`; so do its
-    /// `context:` and `timeout:`.
+    /// Maximum number of files to print. A `count:` in the query overrides this flag.
     #[arg(long, short = 'n', value_name = "N", conflicts_with = "all")]
     pub limit: Option<u32>,
-    /// Every matching file, with every matching line.
+    /// Print every matching file and every matching line.
     #[arg(long)]
     pub all: bool,
-    /// Most matching lines to print of each file [default: 100].
+    /// Maximum number of matching lines to print per file [default: 100].
     #[arg(long, value_name = "N")]
     pub lines: Option<u32>,
-    /// Most matching lines to print in all; the file that passes it is cut.
+    /// Maximum number of matching lines to print in total. The file that reaches the limit is
+    /// truncated.
     #[arg(long, value_name = "N")]
     pub max_lines: Option<u32>,
-    /// Print only how many files and lines match.
+    /// Print only the number of matching files and lines.
     #[arg(long, short = 'c')]
     pub count: bool,
-    /// Find letters in either case, as `case:no` does.
+    /// Search case-insensitively. Equivalent to `case:no`.
     #[arg(long, short = 'i')]
     pub ignore_case: bool,
-    /// Lines of context around each match.
+    /// Number of context lines to print around each match. A `context:` in the query overrides this
+    /// flag.
     #[arg(long, short = 'C', value_name = "N")]
     pub context: Option<u32>,
-    /// Version token to wait for, so that your own push is seen.
+    /// Wait until the index reaches this version token, so that the results include your own push.
     #[arg(long, value_name = "TOKEN")]
     pub wait_for: Option<String>,
-    /// Deadline, as in `500ms` or `5s`.
+    /// Search timeout, such as `500ms` or `5s`. A `timeout:` in the query overrides this flag.
     #[arg(long, value_name = "TIME")]
     pub timeout: Option<String>,
-    /// Search anew, whatever answers are kept, and keep none of this.
+    /// Bypass the result cache: do not read from it or write to it.
     #[arg(long)]
     pub no_cache: bool,
-    /// Where to search.
+    /// Server connection options.
     #[command(flatten)]
     pub server: ServerArgs,
 }
 
-/// Searches and prints. Exit status as grep's: 0 found, 1 nothing found, 2 error.
+/// Runs `ax search`. The exit status follows grep: 0 matches found, 1 no matches, 2 error.
 pub async fn run(args: SearchArgs) -> ExitCode {
     let mut query = query_args::query(&args.query);
     if args.ignore_case {
-        query.insert_str(0, "case:no "); // behind it, a backslash at its end would escape the space
+        query.insert_str(0, "case:no "); // prepend: a trailing backslash would escape the space
     }
     if let Some(advice) = query_args::advice(&args.query) {
         eprintln!("ax: {advice}");
@@ -81,7 +82,7 @@ pub async fn run(args: SearchArgs) -> ExitCode {
     }
 }
 
-/// How a search ended.
+/// The outcome of a search, which determines the exit status.
 #[derive(Default)]
 struct Outcome {
     num_files: u64,
@@ -89,7 +90,8 @@ struct Outcome {
 }
 
 impl Outcome {
-    /// Nothing found in a partial answer is an error: what is missing might hold it.
+    /// Returns the exit status. An empty partial result is an error, because the missing shards
+    /// might contain matches.
     fn exit_code(&self) -> ExitCode {
         match (self.num_files, self.partial) {
             (0, true) => ExitCode::from(2),
@@ -109,14 +111,14 @@ async fn search(args: &SearchArgs, query: &str) -> Result<Outcome, ApiError> {
         let piece = piece.map_err(|error| api.connection_error(&error))?;
         for event in parser.push(&piece) {
             match printer.event(&event) {
-                // The reader of a pipe went away, as `head` does: that is no error.
+                // A closed pipe, as with `ax search | head`, is not an error.
                 Err(Stop::Pipe) => return Ok(Outcome { num_files: 1, partial: false }),
                 Err(Stop::Api(error)) => return Err(error),
                 Ok(()) => {}
             }
         }
     }
-    printer.outcome.ok_or_else(|| ApiError::Unreadable("the answer ended early".to_owned()))
+    printer.outcome.ok_or_else(|| ApiError::Unreadable("the stream ended unexpectedly".to_owned()))
 }
 
 fn request<'a>(api: &'a Client, args: &SearchArgs, query: &str) -> Request<'a, (), String> {
@@ -137,7 +139,7 @@ fn request<'a>(api: &'a Client, args: &SearchArgs, query: &str) -> Request<'a, (
         .query_opt("cache", args.no_cache.then_some(false))
 }
 
-/// The query, and carets under the place that a fault names.
+/// Formats the query with carets under the span that an error refers to.
 fn point_at(query: &str, (start, end): (usize, usize)) -> Option<String> {
     let before = query.get(..start)?;
     let there = query.get(start..end.min(query.len())).unwrap_or_default();
@@ -150,7 +152,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_fault_points_at_its_place() {
+    fn carets_mark_the_error_span() {
         let place = point_at("é lnag:c", (3, 8)).unwrap();
         assert_eq!(place, "  é lnag:c\n    ^^^^^");
         assert_eq!(point_at("abc", (3, 3)).unwrap(), "  abc\n     ^");

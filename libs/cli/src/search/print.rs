@@ -1,7 +1,7 @@
-//! Files on a terminal or in a pipe, as they arrive.
+//! Prints search results to a terminal or pipe as they arrive.
 
 use super::{Outcome, SearchArgs};
-use crate::advice;
+use crate::suggestions;
 use ax_api::search::{FileBody, GroupBody, LineBody, SummaryBody};
 use ax_client::{ApiError, Reply, sse::SseEvent};
 use ax_terminal::{
@@ -12,39 +12,43 @@ use serde::de::DeserializeOwned;
 use serde_json::json;
 use std::io::{self, IsTerminal, Write};
 
-/// Why printing ends early.
+/// The reason why printing stopped early.
 pub enum Stop {
-    /// Nobody reads standard output any more.
+    /// Writing to standard output failed, usually because the pipe was closed.
     Pipe,
-    /// The answer is an error.
+    /// The server returned an error or an invalid response.
     Api(ApiError),
 }
 
 impl From<io::Error> for Stop {
-    fn from(_: io::Error) -> Self {
-        Self::Pipe
+    fn from(error: io::Error) -> Self {
+        if error.kind() == io::ErrorKind::BrokenPipe {
+            Self::Pipe
+        } else {
+            Self::Api(ApiError::Aborted(format!("cannot write to standard output: {error}")))
+        }
     }
 }
 
-/// Prints events as they come.
+/// Prints search events as they arrive.
 pub struct Printer {
     json: bool,
     count: bool,
     headings: bool,
     styles: Styles,
     out: io::BufWriter<io::Stdout>,
-    /// `--max-lines` was given.
+    /// Whether `--max-lines` was given.
     bounds_lines: bool,
-    /// The query itself says how many.
+    /// Whether the query contains `count:`.
     counts: bool,
-    /// Files of which not all matching lines were printed.
+    /// Number of files with more matching lines than were printed.
     num_cut: u64,
-    /// Known after the summary.
+    /// Set when the summary arrives.
     pub outcome: Option<Outcome>,
 }
 
 impl Printer {
-    /// A printer for what was asked.
+    /// Creates a printer for the given arguments.
     pub fn new(args: &SearchArgs) -> Self {
         Self {
             json: args.json,
@@ -59,7 +63,7 @@ impl Printer {
         }
     }
 
-    /// Prints what an event holds.
+    /// Prints one event.
     pub fn event(&mut self, event: &SseEvent) -> Result<(), Stop> {
         match event.name.as_str() {
             "file" => {
@@ -76,14 +80,14 @@ impl Printer {
                 let refusal = refusal.map_err(|error| unreadable(&error))?;
                 return Err(Stop::Api(ApiError::Refused(Box::new(refusal))));
             }
-            _ => {} // an event of a newer server
+            _ => {} // ignore events added by newer servers
         }
         self.out.flush()?;
         Ok(())
     }
 
     fn file(&mut self, file: &FileBody) -> io::Result<()> {
-        // Also in a pipe: a line break in a path would read as another match.
+        // Escape in a pipe too: a newline in a path would look like another match.
         let name = format!("{}:{}", file.repo, file.path);
         let name = visible(&name);
         let lines = &file.lines;
@@ -99,7 +103,8 @@ impl Printer {
         Ok(())
     }
 
-    /// A matched line has a colon after its number, a line of context a dash, as grep does it.
+    /// Prints a line. As in grep, the line number is followed by `:` for a match and `-` for
+    /// context.
     fn line(&mut self, name: &str, line: &LineBody) -> io::Result<()> {
         let ranges: Vec<_> =
             line.ranges.iter().map(|&(start, end)| (start as usize, end as usize)).collect();
@@ -112,7 +117,7 @@ impl Printer {
         writeln!(self.out, "{number}{mark}{text}")
     }
 
-    /// A repository or a language that the query selects.
+    /// Prints the counts for one repository or language of a `select:` query.
     fn group(&mut self, group: &GroupBody) -> io::Result<()> {
         if self.json {
             return writeln!(self.out, "{}", json!(group));
@@ -137,39 +142,43 @@ impl Printer {
             writeln!(self.out, "{least}{files} files, {lines} lines")?;
         } else if self.headings {
             let seconds = summary.elapsed_us as f64 / 1e6;
-            let note = format!("{least}{files} files, {lines} lines in {seconds:.3} s");
+            let note = format!(
+                "{least}{}, {} in {seconds:.3} s",
+                ax_common::plural(files, "file"),
+                ax_common::plural(lines, "line")
+            );
             writeln!(self.out, "{}", paint(self.styles.faint, &note))?;
         }
         self.out.flush()?;
         if !self.count {
-            self.tell_of_more(more);
+            self.print_truncation_notice(more);
         }
-        advice::print_missing_shards(&summary.missing);
-        advice::tell(&summary.advice);
+        suggestions::print_missing_shards(&summary.missing);
+        suggestions::print_suggestions(&summary.advice);
         self.outcome = Some(Outcome { num_files: files, partial });
         Ok(())
     }
 
-    /// Says what matches beside what was printed, and how to get it.
-    fn tell_of_more(&self, more: bool) {
+    /// Reports that the output was truncated, and how to see the rest.
+    fn print_truncation_notice(&self, more: bool) {
         if more && self.bounds_lines {
-            eprintln!("ax: there are more; a larger --max-lines shows them");
+            eprintln!("ax: there are more results; increase --max-lines to see them");
             return;
         } else if more && self.counts {
-            eprintln!("ax: there are more; the query's own count: says how many are shown");
+            eprintln!("ax: there are more results; increase count: in the query to see them");
         } else if more {
-            eprintln!("ax: there are more; --limit N shows N of them, --all shows all");
+            eprintln!("ax: there are more results; use --limit N or --all to see them");
         }
         let files = match self.num_cut {
             0 => return,
             1 => "1 file has",
             num => &format!("{num} files have"),
         };
-        eprintln!("ax: {files} more matching lines; --lines N shows N of each file");
+        eprintln!("ax: {files} more matching lines; use --lines N to show N lines per file");
     }
 }
 
-/// Whether the file has more matching lines than are listed.
+/// Checks whether the file has more matching lines than the response includes.
 fn is_cut(file: &FileBody) -> bool {
     let lines = &file.lines;
     let listed = lines.iter().filter(|line| !line.ranges.is_empty()).count() as u64;
@@ -184,8 +193,8 @@ fn unreadable(error: &serde_json::Error) -> Stop {
     Stop::Api(ApiError::Unreadable(error.to_string()))
 }
 
-/// Colours the matches; ranges that do not fit the text are left out. For a terminal, what would steer
-/// it is spelt out, but for the carriage return that ends a line; a pipe gets the text as it is.
+/// Highlights the matches, ignoring invalid ranges. For a terminal, strips a trailing carriage
+/// return and escapes control characters. For a pipe, leaves the text unchanged.
 fn highlight(text: &str, ranges: &[(usize, usize)], styles: Styles, to_terminal: bool) -> String {
     let text = if to_terminal { text.strip_suffix('\r').unwrap_or(text) } else { text };
     let shown = |text: &'_ str| match to_terminal {
@@ -211,7 +220,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn plain_text_stays_as_it_is() {
+    fn piped_text_is_unchanged() {
         let plain = |text, ranges| highlight(text, ranges, Styles::default(), false);
         assert_eq!(plain("let x = 1;", &[(4, 5)]), "let x = 1;");
         assert_eq!(plain("é", &[(1, 9)]), "é");
@@ -219,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_does_not_steer_the_terminal() {
+    fn control_characters_are_escaped_on_a_terminal() {
         let shown = highlight("a\x1b]0;x\x07\tb\r", &[(1, 3)], Styles::default(), true);
         assert_eq!(shown, "a\\u{1b}]0;x\\u{7}\tb");
     }

@@ -1,4 +1,5 @@
-//! The raw stage: a file, then variables over it, every key checked against the known ones.
+//! Loads the configuration: reads the file, applies environment variables, and rejects unknown
+//! keys.
 
 use crate::{Config, check, secret_files, secrets};
 use ax_model::{Code, Fault};
@@ -9,13 +10,13 @@ use std::{
 };
 use toml::{Table, Value};
 
-/// What variables that set a key start with: `AX_STORE__URL` sets `store.url`.
+/// Prefix of the environment variables that set keys: `AX_STORE__URL` sets `store.url`.
 const PREFIX: &str = "AX_";
 
-/// Tables whose keys are free: settings of a library by its own names, and what operators name.
+/// Tables that accept arbitrary keys: librdkafka properties, and the names of API keys.
 const FREE_TABLES: &[&str] = &["changes.kafka", "keys"];
 
-/// Loads and validates a configuration. `variables` are the process's; the file comes first.
+/// Loads and validates the configuration. The environment `variables` override the file.
 pub fn load(
     file: Option<&Path>,
     variables: impl Iterator<Item = (String, OsString)>,
@@ -23,7 +24,8 @@ pub fn load(
     load_with_defaults(&Config::default(), file, variables)
 }
 
-/// Does the same with other defaults. A key that is set wins over them, even if it is set to the usual default.
+/// Loads the configuration like `load`, but with custom defaults. A key that is set explicitly
+/// overrides `defaults`, even if its value equals the standard default.
 pub fn load_with_defaults(
     defaults: &Config,
     file: Option<&Path>,
@@ -46,8 +48,9 @@ pub fn load_with_defaults(
     Ok(config)
 }
 
-/// The variables of this process that may set a key. Those of others may hold anything, even what is no text.
-#[allow(clippy::disallowed_methods)] // the one door for variables
+/// Returns the `AX_` environment variables of this process. All other variables are ignored, and
+/// need not be valid UTF-8.
+#[allow(clippy::disallowed_methods)] // the only place that reads configuration variables
 pub fn variables() -> impl Iterator<Item = (String, OsString)> {
     let named =
         std::env::vars_os().filter_map(|(name, value)| Some((name.into_string().ok()?, value)));
@@ -66,25 +69,26 @@ fn read(path: &Path) -> Result<Table, Fault> {
         match error.span() {
             Some(span) => {
                 let line = text[..span.start.min(text.len())].lines().count().max(1);
-                fault.at(span.start, span.end).hint(format!("look at line {line}"))
+                fault.at(span.start, span.end).hint(format!("check line {line}"))
             }
             None => fault,
         }
     })
 }
 
-/// Refuses the value of the key at `path`, and shows one of the right type: the default.
+/// Returns the error for a wrongly typed value at `path`. The hint shows the default as an example.
 fn wrong_type(path: &str, message: &str) -> Fault {
     let message = match message.contains(ax_access::KEY_PREFIX) {
         true => {
-            "a key itself stands here; declare it by `hashes = [\"…\"]`, as `ax keys generate` prints"
+            "found a plaintext API key; declare it with `hashes = [\"…\"]`, as printed by `ax \
+             keys generate`"
         }
         false => message,
     };
-    // The parser repeats the value.
+    // The parser's message quotes the value, which would leak a secret.
     let is_secret = path.rsplit('.').next().is_some_and(secrets::is_secret) && path != "keys";
     let message =
-        if is_secret { "expected text in quotes" } else { &ax_model::without_secrets(message) };
+        if is_secret { "expected a quoted string" } else { &ax_model::without_secrets(message) };
     let known = known();
     let (section, key) = path.split_once('.').unwrap_or((path, ""));
     let default = known.get(section).and_then(|section| section.get(key));
@@ -95,7 +99,7 @@ fn wrong_type(path: &str, message: &str) -> Fault {
     Fault::new(Code::ConfigBadValue, format!("{path}: {message}")).in_field(path).hint(hint)
 }
 
-/// Writes `AX_SECTION__KEY=value` into the table, as a value of the known key's type.
+/// Writes `AX_SECTION__KEY=value` into the table, converting the value to the key's type.
 fn set_variable(table: &mut Table, name: &str, value: &OsStr) -> Result<(), Fault> {
     let Some(path) = name.strip_prefix(PREFIX) else { return Ok(()) };
     let path = path.to_lowercase();
@@ -103,13 +107,17 @@ fn set_variable(table: &mut Table, name: &str, value: &OsStr) -> Result<(), Faul
         return refuse_lookalike(name, &path);
     };
     let value = value.to_str().ok_or_else(|| {
-        Fault::new(Code::ConfigBadValue, format!("the value of {name} is not UTF-8")).in_field(name)
+        Fault::new(Code::ConfigBadValue, format!("the value of {name} is not valid UTF-8"))
+            .in_field(name)
     })?;
     let known = known();
     let kind = known.get(section).and_then(|section| section.get(key));
     let typed = parse_as(value, kind).ok_or_else(|| {
-        Fault::new(Code::ConfigBadValue, format!("`{value}` is not of the type of {section}.{key}"))
-            .in_field(name)
+        Fault::new(
+            Code::ConfigBadValue,
+            format!("`{value}` has the wrong type for {section}.{key}"),
+        )
+        .in_field(name)
     })?;
     let section = table.entry(section).or_insert_with(|| Value::Table(Table::new()));
     if let Value::Table(section) = section {
@@ -118,9 +126,9 @@ fn set_variable(table: &mut Table, name: &str, value: &OsStr) -> Result<(), Faul
     Ok(())
 }
 
-/// Refuses a variable that has one underscore where two are needed, which would be ignored otherwise. Other
-/// variables without two underscores are not ours: an orchestrator sets some for each service, under its
-/// name.
+/// Rejects a variable that has one underscore where two are required, because it would be silently
+/// ignored. Other variables without a double underscore are left alone: orchestrators set variables
+/// named after each service.
 fn refuse_lookalike(name: &str, path: &str) -> Result<(), Fault> {
     let known = known();
     let sections = known.iter().filter_map(|(name, keys)| Some((name, keys.as_table()?)));
@@ -129,14 +137,15 @@ fn refuse_lookalike(name: &str, path: &str) -> Result<(), Fault> {
         None => Ok(()),
         Some((section, key)) => {
             let right = format!("{PREFIX}{}__{}", section.to_uppercase(), key.to_uppercase());
-            Err(Fault::new(Code::ConfigUnknownKey, format!("`{name}` names no setting"))
+            Err(Fault::new(Code::ConfigUnknownKey, format!("`{name}` does not match any setting"))
                 .in_field(name)
                 .hint(format!("did you mean {right}, with two underscores?")))
         }
     }
 }
 
-/// Reads `text` as the type of `kind`; an unknown key stays text, and is refused later by name.
+/// Parses `text` as the type of `kind`. The value of an unknown key stays a string, and the key is
+/// rejected later.
 fn parse_as(text: &str, kind: Option<&Value>) -> Option<Value> {
     Some(match kind {
         Some(Value::Integer(_)) => Value::Integer(text.parse().ok()?),
@@ -152,7 +161,7 @@ fn parse_as(text: &str, kind: Option<&Value>) -> Option<Value> {
     })
 }
 
-/// Every known key, with its default.
+/// Returns all known keys with their defaults.
 pub(super) fn known() -> Table {
     to_table(&Config::default())
 }
@@ -160,11 +169,11 @@ pub(super) fn known() -> Table {
 fn to_table(config: &Config) -> Table {
     let mut bytes = toml::ser::Buffer::new();
     let written = config.serialize(toml::Serializer::new(&mut bytes));
-    debug_assert!(written.is_ok(), "a configuration is plain data");
+    debug_assert!(written.is_ok(), "the configuration should serialise to TOML");
     bytes.to_string().parse().unwrap_or_default()
 }
 
-/// Replaces the values of `there` by those of `given`, table by table.
+/// Recursively merges `given` into `there`, overwriting existing values.
 fn overlay(there: &mut Table, given: Table) {
     for (key, value) in given {
         match (there.get_mut(&key), value) {
@@ -194,7 +203,7 @@ fn refuse_unknown(given: &Table, known: &Table, at: &str) -> Result<(), Fault> {
     Ok(())
 }
 
-/// Every key of a table such as `[grants.NAME]`.
+/// Returns the valid keys of a named table such as `[grants.NAME]`.
 fn known_of_named(section: &str) -> Option<Table> {
     match section {
         "connections" => Some(crate::connections::known()),
@@ -206,7 +215,7 @@ fn known_of_named(section: &str) -> Option<Table> {
 
 fn unknown_key(key: &str, known: &Table, path: &str) -> Fault {
     let nearest = known.keys().min_by_key(|known| strsim::damerau_levenshtein(known, key));
-    let fault = Fault::new(Code::ConfigUnknownKey, format!("there is no setting `{path}`"))
+    let fault = Fault::new(Code::ConfigUnknownKey, format!("unknown setting `{path}`"))
         .in_field(path.to_owned());
     match nearest {
         Some(nearest) => {

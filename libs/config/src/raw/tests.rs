@@ -12,7 +12,7 @@ fn load_text(text: impl AsRef<[u8]>, variables: &[(&str, &str)]) -> Result<Confi
 fn defaults_are_valid() {
     let config = load(None, std::iter::empty()).unwrap();
     assert_eq!(config, Config::default());
-    // Load balancers keep idle connections for up to an hour, and answer 502 when the node closes one first.
+    // Load balancers keep idle connections for up to an hour, and return 502 if the node closes first.
     assert!(config.query.keep_alive_seconds > 3600);
 }
 
@@ -34,7 +34,7 @@ fn variables_override_the_file() {
 }
 
 #[test]
-fn what_is_set_wins_over_other_defaults() {
+fn explicit_settings_override_custom_defaults() {
     let mut defaults = Config::default();
     defaults.cluster.shards = 2;
     defaults.telemetry.log_filter = "warn".to_owned();
@@ -49,7 +49,7 @@ fn what_is_set_wins_over_other_defaults() {
 }
 
 #[test]
-fn a_variable_that_is_no_text_is_refused_only_if_it_is_ours() {
+fn non_utf8_variable_is_rejected_only_if_it_sets_a_key() {
     use std::os::unix::ffi::OsStringExt;
     let odd = |name: &str| [(name.to_owned(), OsString::from_vec(vec![0xff]))].into_iter();
     let fault = load(None, odd("AX_STORE__URL")).unwrap_err();
@@ -58,7 +58,7 @@ fn a_variable_that_is_no_text_is_refused_only_if_it_is_ours() {
 }
 
 #[test]
-fn an_unknown_key_is_refused_with_the_nearest() {
+fn unknown_key_error_suggests_the_closest_key() {
     let fault = load_text("[cluster]\nshrads = 3\n", &[]).unwrap_err();
     assert_eq!(fault.code, Code::ConfigUnknownKey);
     assert_eq!(fault.field, "cluster.shrads");
@@ -68,7 +68,7 @@ fn an_unknown_key_is_refused_with_the_nearest() {
 }
 
 #[test]
-fn variables_of_others_are_left_alone_unless_they_read_like_a_key() {
+fn unrelated_variables_are_ignored_unless_they_resemble_a_key() {
     let others = [("AX_QUERY_SERVICE_HOST", "10.0.0.1"), ("AX_BIN", "x"), ("AX_SERVER", "y")];
     assert_eq!(load_text("", &others).unwrap(), Config::default());
     let fault = load_text("", &[("AX_STORE_URL", "x")]).unwrap_err();
@@ -76,7 +76,7 @@ fn variables_of_others_are_left_alone_unless_they_read_like_a_key() {
 }
 
 #[test]
-fn a_value_of_another_type_or_range_is_refused_by_name() {
+fn wrongly_typed_or_out_of_range_value_is_rejected() {
     for (text, variables) in [
         ("[cluster]\nshards = \"many\"\n", &[][..]),
         ("[cluster]\nshards = 0\n", &[]),
@@ -92,9 +92,9 @@ fn a_value_of_another_type_or_range_is_refused_by_name() {
     }
 }
 
-/// What broke: the message said `invalid type: string "5s", expected u64`, and of which key it was nowhere.
+/// The parser's message (`invalid type: string "5s", expected u64`) must be prefixed with the key.
 #[test]
-fn a_value_of_another_type_names_its_key() {
+fn type_error_names_the_key() {
     for (section, line, key) in [
         ("query", "timeout_ms = \"5s\"", "query.timeout_ms"),
         ("cluster", "shards = \"2\"", "cluster.shards"),
@@ -114,7 +114,7 @@ fn a_value_of_another_type_names_its_key() {
 }
 
 #[test]
-fn a_file_is_read_as_editors_save_it() {
+fn file_with_bom_crlf_or_utf16_is_accepted() {
     let text = "\u{feff}[cluster]\r\nshards = 3\r\n";
     let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
     for saved in [text.as_bytes(), &utf16] {
@@ -126,7 +126,7 @@ fn a_file_is_read_as_editors_save_it() {
 }
 
 #[test]
-fn times_that_the_store_may_take_have_bounds() {
+fn store_timeouts_are_range_checked() {
     for (key, least, most) in [
         ("connect_ms", 10, 60_000),
         ("request_seconds", 1, 600),
@@ -139,7 +139,7 @@ fn times_that_the_store_may_take_have_bounds() {
             assert_eq!(fault.field, format!("store.{key}"), "{wrong}");
             assert!(fault.message.contains(&format!("between {least} and {most}")), "{fault:?}");
         }
-        // A longer request needs a longer completion.
+        // `request_seconds` must not exceed `completion_seconds`.
         for right in [least, most.min(Config::default().store.completion_seconds)] {
             load(right).unwrap();
         }
@@ -147,7 +147,7 @@ fn times_that_the_store_may_take_have_bounds() {
 }
 
 #[test]
-fn a_url_that_no_store_has_is_refused() {
+fn unsupported_store_url_is_rejected() {
     let load = |url| load_text("", &[("AX_STORE__URL", url)]);
     for url in ["ftp://bucket", "bucket", "file://relative", "s3://", "s3://bucket/../x"] {
         let fault = load(url).unwrap_err();
@@ -163,7 +163,7 @@ fn a_url_that_no_store_has_is_refused() {
 }
 
 #[test]
-fn settings_of_kafka_that_correctness_rests_on_are_refused() {
+fn reserved_kafka_properties_are_rejected() {
     let fault = load_text("[changes.kafka]\nacks = \"1\"", &[]).unwrap_err();
     assert_eq!((fault.code, fault.field.as_str()), (Code::ConfigBadValue, "changes.kafka"));
     assert!(fault.message.contains("`acks`"), "{fault:?}");
@@ -171,7 +171,7 @@ fn settings_of_kafka_that_correctness_rests_on_are_refused() {
 }
 
 #[test]
-fn a_file_that_is_no_toml_says_where() {
+fn invalid_toml_error_gives_the_line() {
     let fault = load_text("[cluster\nshards = 1", &[]).unwrap_err();
     assert_eq!(fault.code, Code::ConfigUnreadable);
     assert!(fault.hint.contains("line 1"), "{fault:?}");
@@ -180,20 +180,23 @@ fn a_file_that_is_no_toml_says_where() {
 }
 
 #[test]
-fn settings_of_the_kafka_library_are_free() {
+fn additional_kafka_properties_are_accepted() {
     let config = load_text("[changes.kafka]\n\"security.protocol\" = \"ssl\"\n", &[]).unwrap();
     assert_eq!(config.changes.kafka["security.protocol"], "ssl");
 }
 
 #[test]
-fn a_key_in_the_place_of_its_declaration_is_not_repeated() {
+fn plaintext_api_key_is_not_echoed_in_the_error() {
     for text in ["keys.ci = 'axk_s3cret'", "keys.ci.hashes = 'axk_s3cret'"] {
         let message = load_text(text, &[]).unwrap_err().message;
-        assert!(message.contains("a key itself") && !message.contains("s3cret"), "{message}");
+        assert!(
+            message.contains("a plaintext API key") && !message.contains("s3cret"),
+            "{message}"
+        );
     }
 }
 
-/// `section.key` and its default as TOML.
+/// Returns each `section.key` in the reference page, with its default as TOML.
 fn documented() -> Vec<(String, String)> {
     let page = include_str!("../../../../docs/configuration.md");
     let rows = page.lines().filter_map(|line| line.strip_prefix("| `"));
@@ -206,11 +209,11 @@ fn documented() -> Vec<(String, String)> {
 }
 
 #[test]
-fn the_page_has_every_key_with_its_default_and_no_other() {
+fn docs_list_exactly_the_known_keys_and_defaults() {
     let mut keys = Vec::new();
     for (section, table) in known() {
         let table = table.as_table().unwrap();
-        // The page says once that each secret may stand in a file.
+        // The page documents the `_file` variants of secrets once, not per key.
         let is_of_secret =
             |key: &str| key.strip_suffix("_file").is_some_and(|secret| table.contains_key(secret));
         for (key, default) in table.iter().filter(|(key, _)| !is_of_secret(key)) {
@@ -224,5 +227,5 @@ fn the_page_has_every_key_with_its_default_and_no_other() {
     let mut documented = documented();
     keys.sort();
     documented.sort();
-    assert_eq!(documented, keys, "docs/configuration.md on the left, the program on the right");
+    assert_eq!(documented, keys, "docs/configuration.md on the left, the code on the right");
 }

@@ -29,7 +29,7 @@
 //!
 //! # Adding a signal
 //!
-//! 1. Add its weight to the `parameters!` table in `ranking_parameters.rs`.
+//! 1. Add its weight to the `parameters!` table in `parameters.rs`.
 //! 2. Add the same row to the parameter table in docs/ranking.md, and update the formula there. A
 //!    unit test checks that the two tables match.
 //! 3. Compute the signal, and keep it bounded so that scores are comparable across shards. Use

@@ -1,4 +1,4 @@
-//! The JSON of the answers.
+//! Converts navigation results to JSON response bodies.
 
 use ax_api::navigate::{NamesBody, OccurrenceBody, PlaceBody, ReferenceFileBody, SymbolBody};
 use ax_engine::{FileReferences, NameAtPosition, Origin, Symbol};

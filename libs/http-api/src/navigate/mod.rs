@@ -3,7 +3,7 @@
 mod bodies;
 mod question;
 
-pub use question::{options_of, place_question, symbol_question};
+pub use question::{parse_navigate_options, parse_position, symbol_question};
 
 use crate::{CallerContext, error::HttpFault, trace::RequestId};
 use ax_api::navigate::{DefinitionsBody, ReferencesBody, SymbolsBody};
@@ -15,46 +15,46 @@ use axum::{Extension, Json, extract::RawQuery};
 use bodies::{parts, place_body, reference_file_body};
 use question::language_of;
 
-// The parameters of each route.
-pub(super) const OF_SYMBOLS: &[&str] =
+// The query parameters of each route.
+pub(super) const SYMBOLS_PARAMETERS: &[&str] =
     &["q", "repo", "lang", "kind", "limit", "offset", "timeout", "wait_for"];
-pub(super) const OF_DEFINITIONS: &[&str] = &[
+pub(super) const DEFINITIONS_PARAMETERS: &[&str] = &[
     "repo", "path", "branch", "blob", "line", "col", "lang", "limit", "offset", "timeout",
     "wait_for",
 ];
-pub(super) const OF_REFERENCES: &[&str] = &[
+pub(super) const REFERENCES_PARAMETERS: &[&str] = &[
     "symbol", "repo", "path", "branch", "blob", "line", "col", "lang", "lines", "limit", "offset",
     "timeout", "wait_for",
 ];
 
 /// Default number of occurrences per file.
 const DEFAULT_LINES: u32 = 30;
-/// Most occurrences per file.
+/// Maximum number of occurrences per file.
 pub(super) const MAX_LINES: u32 = 1_000;
 
-/// Definitions whose names match `q`.
+/// Finds symbol definitions whose names match `q`.
 pub(super) async fn symbols(
     state: CallerContext,
     Extension(request_id): Extension<RequestId>,
     RawQuery(raw): RawQuery,
 ) -> Result<Json<SymbolsBody>, HttpFault> {
-    let params = Params::strict(raw.as_deref(), OF_SYMBOLS)?;
-    let options = options_of(&params, request_id)?;
+    let params = Params::strict(raw.as_deref(), SYMBOLS_PARAMETERS)?;
+    let options = parse_navigate_options(&params, request_id)?;
     let question = symbol_question(&params, &options).await?;
     let found = state.root.symbols_or_advice(question, &options).await?;
     let (symbols, summary) = parts(found);
     Ok(Json(SymbolsBody { symbols, summary }))
 }
 
-/// Definitions of the name at a place.
+/// Finds the definitions of the identifier at a position.
 pub(super) async fn definitions(
     state: CallerContext,
     Extension(request_id): Extension<RequestId>,
     RawQuery(raw): RawQuery,
 ) -> Result<Json<DefinitionsBody>, HttpFault> {
-    let params = Params::strict(raw.as_deref(), OF_DEFINITIONS)?;
-    let options = options_of(&params, request_id)?;
-    let question = place_question(&params)?;
+    let params = Params::strict(raw.as_deref(), DEFINITIONS_PARAMETERS)?;
+    let options = parse_navigate_options(&params, request_id)?;
+    let question = parse_position(&params)?;
     let language = language_of(&params, &options).await?;
     let line = question.line;
     let place = state.root.place(question, &options).await?;
@@ -65,14 +65,14 @@ pub(super) async fn definitions(
     Ok(Json(DefinitionsBody { name, place: place_body(place, line), definitions, summary }))
 }
 
-/// Uses of the name at a place, or of the name `symbol`.
+/// Finds references to the identifier at a position, or to the name given in `symbol`.
 pub(super) async fn references(
     state: CallerContext,
     Extension(request_id): Extension<RequestId>,
     RawQuery(raw): RawQuery,
 ) -> Result<Json<ReferencesBody>, HttpFault> {
-    let params = Params::strict(raw.as_deref(), OF_REFERENCES)?;
-    let options = options_of(&params, request_id)?;
+    let params = Params::strict(raw.as_deref(), REFERENCES_PARAMETERS)?;
+    let options = parse_navigate_options(&params, request_id)?;
     let language = language_of(&params, &options).await?;
     let (name, place) = match params.text("symbol") {
         "" if params.given("symbol").is_ok() => {
@@ -81,13 +81,14 @@ pub(super) async fn references(
                 .into());
         }
         "" => {
-            let question = place_question(&params)?;
+            let question = parse_position(&params)?;
             let line = question.line;
             let place = state.root.place(question, &options).await?;
             (place.name.clone(), Some((place, line)))
         }
         _ if ["repo", "path", "line", "col"].iter().any(|name| !params.text(name).is_empty()) => {
-            let message = "`symbol` names what is sought, and so does a place: give one of them";
+            let message =
+                "`symbol` cannot be combined with a position (`repo`, `path`, `line` or `col`)";
             return Err(Fault::new(Code::BadRequest, message).in_field("symbol").into());
         }
         name => (name.to_owned(), None),

@@ -1,4 +1,4 @@
-//! Makes questions of code navigation from the parameters of a request.
+//! Builds code navigation requests from query parameters.
 
 use crate::trace::RequestId;
 use ax_api::params::Params;
@@ -15,15 +15,16 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Most time that parsing the text of a question may take.
+/// Maximum time allowed for parsing the queries in a request.
 const PARSE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Put before `q` to parse it as a name.
+/// Prepended to `q` so that it is parsed as a symbol name.
 const SYM_PREFIX: &str = "sym:";
-/// Put before the first word of `q`, to find out whether that is a name.
+/// Prepended to the first word of `q` to check whether that word is a name.
 const WORD_PREFIX: &str = "x ";
 
-/// A search for names: `q` as if it came after `sym:`, and the other filters.
+/// Builds a symbol search from `q`, which is parsed as if it followed `sym:`, and from the filter
+/// parameters.
 pub async fn symbol_question(
     params: &Params,
     options: &NavigateOptions,
@@ -46,16 +47,16 @@ pub async fn symbol_question(
     Ok(NameSearch { question, query })
 }
 
-/// When to give up parsing the texts of a question.
+/// Returns the deadline for parsing the queries in a request.
 fn parse_deadline(options: &NavigateOptions) -> Instant {
     let within = match options.timeout {
-        Duration::ZERO => PARSE_TIMEOUT, // no timeout is given
+        Duration::ZERO => PARSE_TIMEOUT, // no timeout was given
         timeout => timeout.min(PARSE_TIMEOUT),
     };
     options.begun.unwrap_or_else(Instant::now) + within
 }
 
-/// Refuses a `q` that is empty or begins with a filter, which `sym:` would take for a name.
+/// Rejects a `q` that is empty or starts with a filter, which `sym:` would treat as a name.
 async fn begins_with_name(q: &str, deadline: Instant) -> Result<(), Fault> {
     let Some(first) = q.split_whitespace().next() else {
         return query_parsing::parse(q, deadline)
@@ -63,13 +64,14 @@ async fn begins_with_name(q: &str, deadline: Instant) -> Result<(), Fault> {
             .map(drop)
             .map_err(|fault| fault.in_field("q"));
     };
-    // Put after a word, since a setting alone is no query, and a `not` before a word would negate it.
+    // Parse it after a dummy word: an option on its own is not a valid query, and a leading `not`
+    // would negate the word that follows it.
     match query_parsing::parse(&format!("{WORD_PREFIX}{first}"), deadline).await {
         Err(fault) if fault.code == Code::QueryDeadline => Err(fault),
         Err(fault) if fault.code == Code::QueryUnknownFilter => {
             Err(without_prefix(WORD_PREFIX, fault, "q"))
         }
-        Err(_) => Ok(()), // such as the first word of a quoted name
+        Err(_) => Ok(()), // for example, the first word of a quoted name
         Ok(query) => {
             let is_name = |atom: &Atom| matches!(atom, Atom::Text { field: Field::Either, .. });
             let patterns = query.atoms();
@@ -77,37 +79,39 @@ async fn begins_with_name(q: &str, deadline: Instant) -> Result<(), Fault> {
             if names.count() == 2 {
                 return Ok(());
             }
-            let message = format!("`q` begins with `{first}`, which is no name");
-            let hint = "write the name first, filters behind it, as in `lock lang:c`; a name may be in quotes";
+            let message = format!("`q` starts with `{first}`, which is not a symbol name");
+            let hint = "put the name first and any filters after it, as in `lock lang:c`; the \
+                        name may be quoted";
             Err(Fault::new(Code::QueryBadValue, message).in_field("q").hint(hint))
         }
     }
 }
 
-/// Parses a query, and refuses one that is not a name with filters. The fault names `field`.
+/// Parses a query and checks that it is a name followed by filters. Errors refer to `field`.
 async fn check(text: &str, field: &str, deadline: Instant) -> Result<Arc<Query>, Fault> {
     let query = query_parsing::parse(text, deadline)
         .await
         .map_err(|fault| without_prefix(SYM_PREFIX, fault, field))?;
     if SymbolQuery::of(&query).is_none() || query.shape != ax_query::OutputOptions::default() {
-        let message = "`q` is one name, and filters by repo:, file:, lang:, symkind:, archived: and their like behind it";
-        let hint =
-            "as in `lock`, `^lock$`, `/^spin_.*/` or `lock lang:c`; /api/v1/search takes any query";
+        let message = "`q` must be a single symbol name, optionally followed by filters such as \
+                       repo:, file:, lang:, symkind: or archived:";
+        let hint = "for example `lock`, `^lock$`, `/^spin_.*/` or `lock lang:c`; use \
+                    /api/v1/search for other queries";
         return Err(Fault::new(Code::QueryBadValue, message).in_field(field).hint(hint));
     }
     Ok(query)
 }
 
-/// Adapts a fault to `field`, whose text was parsed after `prefix`.
+/// Attributes a parse error to `field`, and shifts its span to exclude `prefix`.
 fn without_prefix(prefix: &str, mut fault: Fault, field: &str) -> Fault {
-    // only `q` was parsed as the caller wrote it, so only there the span is right
+    // Only `q` is parsed exactly as the caller wrote it, so the span is valid only for `q`.
     let shift = |at: usize| at.saturating_sub(prefix.len());
     let shifted = fault.span.map(|(start, end)| (shift(start), shift(end)));
     fault.span = shifted.filter(|_| field == "q");
     fault.in_field(field)
 }
 
-/// The parameter `lang`, if that language exists; empty without it.
+/// Validates and returns the `lang` parameter. Returns an empty string if it is absent.
 pub(super) async fn language_of(
     params: &Params,
     options: &NavigateOptions,
@@ -120,8 +124,8 @@ pub(super) async fn language_of(
     Ok(language.to_owned())
 }
 
-/// A place from its parameters.
-pub fn place_question(params: &Params) -> Result<PlaceQuestion, Fault> {
+/// Parses a position in a file from the query parameters.
+pub fn parse_position(params: &Params) -> Result<PlaceQuestion, Fault> {
     let number = |name: &str| {
         params.required(name)?;
         params.number(name, 1)
@@ -136,8 +140,8 @@ pub fn place_question(params: &Params) -> Result<PlaceQuestion, Fault> {
     })
 }
 
-/// The options of a request. Its deadline counts from this call.
-pub fn options_of(params: &Params, id: RequestId) -> Result<NavigateOptions, Fault> {
+/// Parses the options of a navigation request. The timeout starts with this call.
+pub fn parse_navigate_options(params: &Params, id: RequestId) -> Result<NavigateOptions, Fault> {
     Ok(NavigateOptions {
         limit: params.number("limit", 1)?,
         offset: params.number("offset", 0)?,

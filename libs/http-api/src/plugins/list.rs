@@ -1,4 +1,4 @@
-//! `GET /api/v1/plugins`: the registry, with what the processes say of how each plugin fares.
+//! `GET /api/v1/plugins`: lists the plugin registry, with the status that each process reports.
 
 use crate::{CallerContext, HttpFault};
 use ax_api::params::Params;
@@ -18,9 +18,10 @@ use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use std::{collections::BTreeMap, time::Duration};
 
 pub(crate) const PARAMETERS: &[&str] = &["words", "csv"];
-/// Longest wait for coordination. Without it there are no counts.
+/// Timeout for reading usage reports from the coordination store. If it expires, the list has no
+/// usage counts.
 const REPORTS_WITHIN: Duration = Duration::from_secs(2);
-/// States from good to bad.
+/// Plugin states, ordered from best to worst.
 const STATES: [&str; 5] = ["running", "warned", "throttled", "off", "broken"];
 
 pub(crate) async fn list(
@@ -40,7 +41,7 @@ pub(crate) async fn list(
     Ok((headers, table).into_response())
 }
 
-/// The plugins that have all of the words.
+/// Lists the plugins whose name, world or description contains all of `words`.
 pub async fn catalogue_body(call: &CallerContext, words: &str) -> Result<CatalogueBody, Fault> {
     let host = call.root.plugins()?;
     let catalogue = host.catalogue().await?.with_bundled();
@@ -66,7 +67,7 @@ pub async fn catalogue_body(call: &CallerContext, words: &str) -> Result<Catalog
     Ok(CatalogueBody { catalogue: catalogue.number, plugins, waiting })
 }
 
-/// With a byte order mark, by which spreadsheets know that it is UTF-8.
+/// Encodes the list as CSV, with a byte order mark so that spreadsheets detect UTF-8.
 fn to_csv(body: &CatalogueBody) -> csv::Result<Vec<u8>> {
     let mut table = csv::Writer::from_writer("\u{feff}".as_bytes().to_vec());
     let header = "name version world state review description capabilities installed_by installs calls failures \
@@ -157,7 +158,8 @@ fn listed(catalogue: &Catalogue) -> BTreeMap<String, PluginBody> {
     plugins
 }
 
-/// The reports of the processes that run, and who has not loaded the catalogue of this number.
+/// Returns the reports of running processes, and the members that have not yet loaded catalogue
+/// `number`.
 async fn hear(call: &CallerContext, number: u64) -> Option<(Vec<PluginReport>, Vec<String>)> {
     let cluster = &call.cluster.as_ref()?.cluster;
     let members: Vec<Member> =
@@ -175,7 +177,8 @@ async fn hear(call: &CallerContext, number: u64) -> Option<(Vec<PluginReport>, V
     Some((reports, waiting))
 }
 
-/// A cell that no spreadsheet takes for a formula, also one that ends cells at semicolons or tabs.
+/// Escapes a cell so that spreadsheets do not treat it as a formula, even if they split cells at
+/// semicolons or tabs.
 fn as_text(cell: &str) -> String {
     let guarded = |part: &str| {
         let begin = part.trim_start_matches(|c: char| c.is_whitespace() || c == '"');

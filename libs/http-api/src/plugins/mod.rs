@@ -1,4 +1,4 @@
-//! `/api/v1/plugins`: publishing, installing and trying plugins.
+//! `/api/v1/plugins`: publishes and installs plugins, and runs plugin trials.
 
 pub(super) mod list;
 
@@ -22,10 +22,10 @@ use serde_json::json;
 use std::time::Duration;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-/// A package in base64, and what stands beside it.
+/// Maximum size of an upload: a base64-encoded package, plus 1 MiB for the other fields.
 const MAX_BODY_BYTES: usize = MAX_PACKAGE_BYTES / 3 * 4 + (1 << 20);
 const BODY_TIMEOUT: Duration = Duration::from_secs(120);
-/// Packages that a process holds at once. The others are not read yet.
+/// Limits how many uploads a process holds in memory. Other uploads wait before being read.
 static UPLOADS: Semaphore = Semaphore::const_new(2);
 
 pub(super) async fn publish(
@@ -74,8 +74,10 @@ pub(super) async fn begin_trial(
     let (NewTrial { package, config }, _turn) = upload(request).await?;
     let package = unpacked(package).await?;
     if package.manifest.name != path_param(&path, "plugin") {
-        let message =
-            format!("the manifest has another name than the path: {}", package.manifest.name);
+        let message = format!(
+            "the plugin name in the manifest, `{}`, does not match the name in the URL",
+            package.manifest.name
+        );
         return Err(Fault::new(Code::PluginInvalid, message).into());
     }
     let details = json!({"digest": package.digest});
@@ -87,7 +89,7 @@ pub(super) async fn trial(
     call: CallerContext,
     path: PathParams,
 ) -> Result<Json<TrialBody>, HttpFault> {
-    call.caller.require(ax_access::Scope::Admin)?; // the calls of a filter have what it redacts
+    call.caller.require(ax_access::Scope::Admin)?; // a filter's calls contain unredacted text
     let state = call.root.plugins()?.now();
     let calls = state.and_then(|it| it.slots.get(path_param(&path, "plugin"))?.last_calls());
     Ok(Json(TrialBody { calls: calls.ok_or_else(no_trial)? }))
@@ -102,8 +104,8 @@ pub(super) async fn end_trial(
 }
 
 fn no_trial() -> Fault {
-    Fault::new(Code::UnknownPlugin, "no plugin of that name is being tried")
-        .hint("`ax plugin dev` does that")
+    Fault::new(Code::UnknownPlugin, "no trial is running for this plugin")
+        .hint("run `ax plugin dev` to start one")
 }
 
 async fn upload<T: DeserializeOwned + Send + 'static>(
@@ -111,10 +113,14 @@ async fn upload<T: DeserializeOwned + Send + 'static>(
 ) -> Result<(T, Option<SemaphorePermit<'static>>), Fault> {
     let turn = UPLOADS.acquire().await.ok();
     let body = read_body(request.into_body(), MAX_BODY_BYTES, BODY_TIMEOUT).await?;
-    Ok((blocking(move || json_in(&body, "what `ax plugin publish` sends")).await??, turn))
+    Ok((
+        blocking(move || json_in(&body, "the request body that `ax plugin publish` sends"))
+            .await??,
+        turn,
+    ))
 }
 
 async fn unpacked(package: String) -> Result<Package, Fault> {
-    let bad = |_| Fault::new(Code::BadRequest, "`package` is not base64").in_field("package");
+    let bad = |_| Fault::new(Code::BadRequest, "`package` is not valid base64").in_field("package");
     blocking(move || Package::read(BASE64_STANDARD.decode(package).map_err(bad)?.into())).await?
 }

@@ -1,4 +1,4 @@
-//! `ax snapshot`: by way of a server, or on a store itself.
+//! The `ax snapshot` command, which manages snapshots through a server or directly in a store.
 
 mod print;
 use crate::restore::{self, RestoreArgs};
@@ -22,60 +22,63 @@ use std::{path::PathBuf, process::ExitCode, time::Duration};
 pub struct SnapshotArgs {
     #[command(subcommand)]
     action: Action,
-    /// Work on this store itself, without a server: s3://bucket/prefix, az://…, gs://… or a folder.
+    /// Access this store directly, without a server: s3://bucket/prefix, az://…, gs://… or a
+    /// directory.
     #[arg(long, global = true, value_name = "URL")]
     store: Option<String>,
     #[command(flatten)]
     common: CommonArgs,
 }
 
-/// What `ax restore` takes, too.
+/// Options shared by `ax snapshot` and `ax restore`.
 #[derive(Debug, Args)]
 pub struct CommonArgs {
-    /// Without a server: the configuration file whose section `store` has endpoint and credentials.
+    /// Configuration file whose `store` section provides the endpoint and credentials, for use
+    /// without a server.
     #[arg(long, global = true, env = "AX_CONFIG", value_name = "FILE")]
     config: Option<PathBuf>,
-    /// JSON instead of sentences and tables.
+    /// Print JSON instead of text.
     #[arg(long, global = true)]
     pub json: bool,
-    /// Which server to ask.
+    /// Server connection options.
     #[command(flatten)]
     pub server: ServerArgs,
 }
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// Take a snapshot. In the cluster's own store it costs no copy.
+    /// Create a snapshot. No data is copied if it stays in the cluster's own store.
     Create {
-        /// Its name. Without one it is named by its time, and --keep and --keep-for apply to it.
+        /// Name of the snapshot. If omitted, the snapshot is named after its creation time, and is
+        /// subject to --keep and --keep-for.
         name: Option<String>,
         #[command(flatten)]
         keeping: Keeping,
     },
-    /// List the snapshots. Exit status 1 when one is damaged.
+    /// List snapshots. Exits with status 1 if any snapshot is damaged.
     List,
-    /// Show the shards and repositories of one.
+    /// Show a snapshot's shards and repositories.
     Show(Named),
-    /// Read every segment of one back, and open it.
+    /// Verify a snapshot by reading and opening each of its segments.
     Verify(Named),
-    /// Copy one to another store: only what is not there yet.
+    /// Copy a snapshot to another store, skipping data that is already there.
     Copy {
         #[command(flatten)]
         named: Named,
-        /// The other store.
+        /// Destination store.
         #[arg(long, value_name = "URL")]
         to: String,
     },
-    /// The same as `ax restore`.
+    /// Restore a snapshot. Equivalent to `ax restore`.
     Restore(RestoreArgs),
-    /// Delete one.
+    /// Delete a snapshot.
     Delete(Named),
-    /// Have the coordinator take snapshots regularly. `list` shows the schedule.
+    /// Schedule regular snapshots, which the coordinator takes. Use `list` to see the schedule.
     Schedule {
-        /// Time between two, as in 6h or 1d.
+        /// Interval between snapshots, such as 6h or 1d.
         #[arg(long, value_name = "TIME", value_parser = parse_duration, required_unless_present = "off")]
         every: Option<Duration>,
-        /// Take no more.
+        /// Turn off scheduled snapshots.
         #[arg(long, conflicts_with_all = ["every", "to", "keep", "keep_for"])]
         off: bool,
         #[command(flatten)]
@@ -85,30 +88,31 @@ enum Action {
 
 #[derive(Debug, Args)]
 struct Named {
-    /// The snapshot's name.
+    /// Name of the snapshot.
     name: String,
 }
 
 #[derive(Debug, Args)]
 struct Keeping {
-    /// Copy it to this store, too.
+    /// Also copy the snapshot to this store.
     #[arg(long, value_name = "URL")]
     to: Option<String>,
-    /// Of the snapshots that nobody named, keep only so many, in both stores.
+    /// Maximum number of automatically named snapshots to retain. Applies to both stores.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     keep: Option<u32>,
-    /// Keep only those of them that are younger, as in 30d. The newest always stays.
+    /// Delete automatically named snapshots older than this, such as 30d. The newest is always
+    /// retained.
     #[arg(long, value_name = "TIME", value_parser = parse_duration)]
     keep_for: Option<Duration>,
 }
 
-/// Who does the work.
+/// Where an operation runs: on a server, or in this process with direct access to a store.
 enum Place {
     Server(Client),
     Store(Backups),
 }
 
-/// Runs the command.
+/// Runs `ax snapshot`.
 pub async fn run(
     SnapshotArgs { action, store, common }: SnapshotArgs,
 ) -> Result<ExitCode, ApiError> {
@@ -142,18 +146,18 @@ pub async fn run(
         }
     };
     let outcome = match place {
-        Place::Server(api) => jobs::ask(&api, task).await?,
+        Place::Server(api) => jobs::submit_and_wait(&api, task).await?,
         Place::Store(backups) => {
             let (id, progress) = (uuid::Uuid::new_v4().to_string(), Progress::default());
             let job = Job { id, asked_at_ms: now_ms(), task: Some(task), ..Job::default() };
             crate::local_job::watch(&progress, backups.run(&job, &progress)).await?
         }
     };
-    Ok(jobs::tell(&outcome, common.json))
+    Ok(jobs::print_outcome(&outcome, common.json))
 }
 
 impl CommonArgs {
-    /// The snapshots of the store at `url`, or of the configured one.
+    /// Opens the snapshots in the store at `url`, or in the configured store if `url` is `None`.
     pub fn backups(&self, url: Option<&str>) -> Result<Backups, Fault> {
         let config = ax_config::load(self.config.as_deref(), ax_config::variables())?;
         let open = other_stores::any(config.clone());
@@ -162,7 +166,8 @@ impl CommonArgs {
             None if config.store.url.is_empty() => {
                 return Err(Fault::new(ax_model::Code::BadRequest, "no store to restore from")
                     .hint(
-                        "name it with --from, as in DATA/store of `ax serve`, or with --config",
+                        "specify one with --from (for `ax serve`, this is DATA/store), or with \
+                         --config",
                     ));
             }
             None => backends::unprobed_store(&config).map_err(|error| error.fault)?,
@@ -171,14 +176,16 @@ impl CommonArgs {
     }
 }
 
-/// Refuses a misspelt folder, which would be made, and look like a store without snapshots.
+/// Rejects a directory that does not exist. Otherwise, a typo would create it, and it would look
+/// like a store with no snapshots.
 fn existing(url: &str) -> Result<&str, Fault> {
     let folder = url.trim_start_matches("file://");
     match folder.contains("://") || std::path::Path::new(folder).is_dir() {
         true => Ok(url),
-        false => {
-            Err(Fault::new(ax_model::Code::BadRequest, format!("there is no folder `{folder}`")))
-        }
+        false => Err(Fault::new(
+            ax_model::Code::BadRequest,
+            format!("directory `{folder}` does not exist"),
+        )),
     }
 }
 
@@ -213,7 +220,7 @@ impl Keeping {
     }
 }
 
-/// Zero only for none.
+/// Converts a duration to seconds. Returns zero only for `None`.
 fn seconds(time: Option<Duration>) -> u64 {
     time.map_or(0, |time| time.as_secs().max(1))
 }

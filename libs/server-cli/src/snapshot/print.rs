@@ -1,4 +1,4 @@
-//! Snapshots as tables.
+//! Human-readable output for snapshots and their schedule.
 
 use ax_api::snapshots::{SnapshotDetails, SnapshotList, SnapshotShard, SnapshotSummary};
 use ax_cluster::jobs::Schedule;
@@ -13,12 +13,12 @@ use ax_terminal::{
 
 pub(super) fn list(list: &SnapshotList) {
     match list.snapshots.first() {
-        None => line("no snapshots: `ax snapshot create` takes one"),
+        None => line("no snapshots; create one with `ax snapshot create`"),
         Some(_) => table(list.snapshots.iter()),
     }
     for damage in &list.damaged {
         line(format!(
-            "{}; no garbage is collected until `ax snapshot delete` has removed it",
+            "{}; garbage collection is paused until you remove it with `ax snapshot delete`",
             visible(damage)
         ));
     }
@@ -76,10 +76,10 @@ fn schedule(schedule: &Schedule) -> String {
         said += &format!(", copied to {}", schedule.to);
     }
     if schedule.keep != 0 {
-        said += &format!(", at most {}", schedule.keep);
+        said += &format!(", at most {} retained", schedule.keep);
     }
     if schedule.keep_seconds != 0 {
-        said += &format!(", kept for {}", span(schedule.keep_seconds));
+        said += &format!(", retained for {}", span(schedule.keep_seconds));
     }
     said
 }

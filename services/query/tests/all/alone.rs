@@ -89,7 +89,7 @@ async fn what_its_disk_lacks_or_has_damaged_is_missing_and_it_is_not_ready() {
     let summary = search(&node).await;
     assert_eq!(summary["num_files"], SHARDS - 2, "{summary}");
     let lines = get(&node, "/part/lines?repo=r&path=f0.txt&blob=0&q=needle").await.text;
-    assert!(lines.contains("was not searched to its end"), "the file has not changed: {lines}");
+    assert!(lines.contains("was not fully searched"), "the file has not changed: {lines}");
     let why = node.readiness().why_not().expect("it cannot answer every shard");
     assert!(why.message.contains("2 of 4"), "{why}");
     switch.heal();

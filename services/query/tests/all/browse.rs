@@ -78,11 +78,11 @@ async fn a_link_to_a_version_that_is_gone_shows_the_present_one_and_says_so() {
     let got = get(&node, "/name?repo=r&path=src/main.rs&blob=00ff&line=2&col=5").await;
     assert_eq!(got.headers["location"], "/file?repo=r&path=src/main.rs&blob=00ff#L2");
     let page = get(&node, "/file?repo=r&path=src/main.rs&blob=00ff").await.text;
-    assert!(page.contains("This is the present version") && page.contains("SpinLock"), "{page}");
+    assert!(page.contains("This is the current version") && page.contains("SpinLock"), "{page}");
     let blob = get(&node, "/api/v1/file?repo=r&path=src/main.rs").await.json()["blob"].clone();
     let same =
         get(&node, &format!("/file?repo=r&path=src/main.rs&commit=00&blob={}", text(&blob))).await;
-    assert!(same.status == StatusCode::OK && !same.text.contains("present version"));
+    assert!(same.status == StatusCode::OK && !same.text.contains("current version"));
 }
 
 #[tokio::test]
@@ -110,11 +110,11 @@ async fn a_file_says_why_its_matches_are_not_marked() {
     let (_corpus, node) = shop().await;
     let page = async |q: &str| get(&node, &format!("/file?repo=r&path=src/main.rs&q={q}")).await;
     let marked = page("lock").await.text;
-    assert!(marked.contains("<mark") && !marked.contains("not marked"), "{marked}");
+    assert!(marked.contains("<mark") && !marked.contains("not highlighted"), "{marked}");
     // As many words as a query may have: the search fails, since it adds the repository and the path.
     let words: Vec<_> = (0..1_000).map(|number| format!("w{number}")).collect();
     let unmarked = page(&words.join("+")).await;
     assert_eq!(unmarked.status, StatusCode::OK);
-    assert!(unmarked.text.contains("Matches are not marked: "), "{}", unmarked.text);
+    assert!(unmarked.text.contains("Matches are not highlighted: "), "{}", unmarked.text);
     assert!(unmarked.text.contains("parse_config"), "{}", unmarked.text);
 }

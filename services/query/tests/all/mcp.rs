@@ -93,28 +93,28 @@ search_code {"query": "wideword"} → éwidewordé
 search_code {"query": "hay", "context_lines": 9, "max_tokens": 400} → files 1-20 shown; shortened to fit
 search_code {"query": "total", "path": "x or total"} → note: No file matches `path`
 search_code {"query": "total", "language": "go"} → note: No file matches `language`
-search_code {"query": "total", "repo": "sho"} → there is no repository `sho`|git.x/acme/shop?
-search_code {"query": "total", "repo": "shop", "branch": "old"} → is there, but not indexed|indexed: main
-search_code {"query": "total", "branch": "old"} → is there, but not indexed
+search_code {"query": "total", "repo": "sho"} → repository `sho` not found|git.x/acme/shop?
+search_code {"query": "total", "repo": "shop", "branch": "old"} → exists, but is not indexed|indexed branches: main
+search_code {"query": "total", "branch": "old"} → exists, but is not indexed
 search_code {"query": "INSERT", "repo": "https://git.x/acme/shop.git"} → dump.sql (too-large)
 search_code {"query": "TOTAL", "case_sensitive": true} → Ignoring case, 2 files: mode=query
 search_code {"query": "(", "mode": "regex"} → AX-Q002
 search_code {"pattern": "x"} → unknown field `pattern`, expected one of `query`
 search_code {"query": "needle", "cursor": "20:000000"} → have changed since the last page
-search_code {"query": "needle", "cursor": "next"} → that is no cursor
+search_code {"query": "needle", "cursor": "next"} → invalid cursor
 read_file {"repo": "shop", "path": "./src/cart.rs", "start_line": 2} → 3 lines on main; lines 2-3 shown; complete=yes|2:     // total|3: }
 read_file {"repo": "shop", "path": "wide.txt"} → shortened to fit max_tokens; complete=no|1: éé
 read_file {"repo": "shop", "path": "cart.rs"} → |src/cart.rs?
-read_file {"repo": "shop", "path": "dump.sql"} → left out: too-large
-find_symbol {"name": "Cart::total"} → In `Cart`: 0 of them
+read_file {"repo": "shop", "path": "dump.sql"} → not indexed: too-large
+find_symbol {"name": "Cart::total"} → Definitions in `Cart`: 0.
 find_symbol {"name": "total()"} → 1 definition; complete=yes|# git.x/acme/shop|src/cart.rs:1-3 function total|  fn total() {
-find_symbol {"name": "tota"} → No name is exactly so
+find_symbol {"name": "tota"} → No exact match
 find_symbol {"name": "total", "references": true} → 2 uses in 2 files; complete=yes
 find_symbol {"name": "total", "references": true, "repo": "many"} → 1 use in 1 file; complete=yes|# many
 find_symbol {"name": "nothing"} → try search_code
 list_files {"repo": "shop"} → 5 paths; complete=yes|a b/|dump.sql|long.txt|src/|wide.txt
 list_files {"repo": "shop", "glob": "*.py"} → no path matches `glob`
-list_files {"repo": "shop", "path": "lib"} → no such folder
+list_files {"repo": "shop", "path": "lib"} → no such directory
 list_repos {"query": "ACME"} → 1 of 2 repositories; complete=yes|git.x/acme/shop: 2 files; main@c0ffee
 "#;
 

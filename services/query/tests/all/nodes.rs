@@ -173,7 +173,7 @@ async fn a_shard_that_cannot_be_read_is_named() {
     })
     .await;
     let page = get(&node, "/?q=needle").await.text;
-    assert!(page.contains("This answer is not complete"), "{page}");
+    assert!(page.contains("Results are incomplete"), "{page}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

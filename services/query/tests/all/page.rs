@@ -133,7 +133,7 @@ async fn selected_repositories_are_links_to_their_files() {
     );
     let page = get(&node, "/?q=needle+select:repo&limit=1").await.text;
     let more = "/?q=needle%20select%3Arepo&amp;limit=4#r1\">Show more";
-    assert!(page.contains(more) && page.contains("The first 1 are shown"), "{page}");
+    assert!(page.contains(more) && page.contains("Showing the first 1."), "{page}");
     let page = get(&node, "/?q=needle+count:all").await;
     assert_eq!(page.status, StatusCode::OK);
     assert!(page.text.contains("<article"), "{}", page.text);
@@ -304,7 +304,7 @@ async fn of_a_line_of_megabytes_the_part_that_matches_is_shown() {
     assert!(page.contains("<mark>needle</mark> in the end"), "{link}");
     assert!(page.len() < 20_000 && page.contains("short"), "{} bytes", page.len());
     let page = get(&node, "/file?repo=r.x&path=a%2Bb/long.txt").await.text;
-    assert!(page.contains("start hay") && page.contains("a part of a long line"));
+    assert!(page.contains("start hay") && page.contains("This long line is truncated"));
     assert!(page.len() < 20_000, "{} bytes", page.len());
 }
 

@@ -1,5 +1,5 @@
-//! What users ask a query node to do to the cluster: register and remove repositories, replay changes,
-//! rebuild shards.
+//! Administrative operations of a query node: registering and removing repositories, replaying
+//! changes and rebuilding shards.
 
 use async_trait::async_trait;
 use ax_changes::{ChangeLog, NewRecord};
@@ -17,15 +17,15 @@ use ax_store::{Store, StoreError};
 use std::{future::Future, pin::Pin, sync::Arc};
 use tokio::sync::OnceCell;
 
-/// Connects to the change stream, which is done when it is first needed: a query node starts and answers
-/// without it.
+/// A function that connects to the change stream. It is called on first use, so that a query node
+/// can start and serve searches without the stream.
 pub type ChangeLogOpener = Box<
     dyn Fn() -> Pin<Box<dyn Future<Output = Result<Arc<dyn ChangeLog>, Fault>> + Send>>
         + Send
         + Sync,
 >;
 
-/// Writes what users ask for into the cluster's records and the stream.
+/// An `Admin` implementation that writes to the cluster's records and the change stream.
 pub struct ClusterAdmin {
     cluster: Cluster,
     keeper: Replicator,
@@ -35,7 +35,7 @@ pub struct ClusterAdmin {
 }
 
 impl ClusterAdmin {
-    /// An admin of `cluster`.
+    /// Creates the admin interface for `cluster`.
     pub fn new(cluster: Cluster, store: Store, open_log: ChangeLogOpener) -> Self {
         let keeper = Replicator::new(cluster.clone(), store.clone());
         Self { cluster, keeper, store, open_log, log: OnceCell::new() }
@@ -45,7 +45,8 @@ impl ClusterAdmin {
         self.log.get_or_try_init(|| (self.open_log)()).await
     }
 
-    /// Asks for a rebuild, unless one is on its way. Returns its number, and whether it was on its way already.
+    /// Requests a rebuild, unless one is pending and the shard is not stalled. Returns the
+    /// rebuild's number, and whether it was already pending.
     async fn request_rebuild(
         &self,
         of: Generation,
@@ -73,15 +74,15 @@ impl ClusterAdmin {
         }
     }
 
-    /// How many positions the stream spans for a shard; `None` while the stream cannot be reached. It only
-    /// informs people, so that an error must not stop the rebuild.
+    /// Returns the number of stream positions for a shard, or `None` if the stream is unreachable.
+    /// The value is only informational, so an error must not prevent the rebuild.
     async fn stream_positions(&self, shard: ShardId) -> Option<u64> {
         let bounds = self.log().await.ok()?.bounds(shard).await.ok()?;
         Some(bounds.end.0.saturating_sub(bounds.start.0))
     }
 }
 
-/// The last rebuild that was begun or asked for.
+/// The most recent rebuild that was started or requested.
 struct LastRebuild {
     number: RebuildNumber,
     is_on_its_way: bool,
@@ -94,8 +95,8 @@ fn last_rebuild(manifest: Option<&Manifest>, requested: RebuildNumber) -> LastRe
     LastRebuild { number, is_on_its_way: number > done }
 }
 
-/// Registers a repository, unless another source has its name. A source that could never be read is refused
-/// here, where the user sees it.
+/// Registers a repository, unless its name is taken by another source. An invalid source is
+/// rejected here, so that the user sees the error.
 pub async fn register(keeper: &Replicator, wanted: NewRepository) -> Result<Registration, Fault> {
     let name = match wanted.name {
         Some(name) => name,
@@ -105,7 +106,7 @@ pub async fn register(keeper: &Replicator, wanted: NewRepository) -> Result<Regi
     {
         return Err(Fault::new(
             Code::OutOfScope,
-            format!("the key's `repositories` do not have `{name}`"),
+            format!("`{name}` does not match the API key's `repositories` patterns"),
         ));
     }
     let registration = Registration {
@@ -125,7 +126,7 @@ pub async fn register(keeper: &Replicator, wanted: NewRepository) -> Result<Regi
             Some(there) if source_shown(there) != source_shown(&registration) => {
                 return Err(already_registered(&name, &source_shown(there)));
             }
-            // Another password or token for the same source renews the registration.
+            // The same source with a different password or token updates the registration.
             Some(there) => match renewed(there, &registration) {
                 renewed if renewed == *there && !found.is_lost() => return Ok(renewed),
                 renewed => renewed,
@@ -138,8 +139,8 @@ pub async fn register(keeper: &Replicator, wanted: NewRepository) -> Result<Regi
     }
 }
 
-/// A registration that replaces another one of the same source. It keeps the facts that the new one leaves
-/// open, or a server that starts again with the same `--repo` would forget them.
+/// Merges `wanted` into the existing registration of the same source. Metadata that `wanted` does
+/// not specify is preserved; otherwise, restarting with the same `--repo` would erase it.
 fn renewed(there: &Registration, wanted: &Registration) -> Registration {
     if there.removed {
         return wanted.clone();
@@ -167,12 +168,16 @@ fn source_shown(registration: &Registration) -> String {
 }
 
 fn already_registered(name: &RepoName, source: &str) -> Fault {
-    Fault::new(Code::RepositoryExists, format!("`{name}` is registered already, from {source}"))
-        .in_field("name")
-        .hint("give it another name with --name, or remove the other one first")
+    Fault::new(
+        Code::RepositoryExists,
+        format!("`{name}` is already registered with the source {source}"),
+    )
+    .in_field("name")
+    .hint("choose a different name with --name, or remove the existing repository first")
 }
 
-/// Makes a repository's name from its source: host and path of a URL, or the last folder of a path.
+/// Derives a repository name from its source: the host and path of a URL, or the last component of
+/// a local path.
 pub fn name_from_source(source: &str) -> Result<RepoName, Fault> {
     let shown = without_secrets(source);
     let bare = shown.trim_end_matches('/');
@@ -181,11 +186,11 @@ pub fn name_from_source(source: &str) -> Result<RepoName, Fault> {
         Some(("file", path)) => repo_name(last_folder(path)),
         Some((_, rest)) => {
             let (host, path) = rest.split_once('/').unwrap_or((rest, ""));
-            let host = host.rsplit_once('@').map_or(host, |(_, host)| host); // ssh keeps its user
+            let host = host.rsplit_once('@').map_or(host, |(_, host)| host); // drop the ssh user
             repo_name(&format!("{host}/{path}"))
         }
         None if bare.is_empty() && shown.starts_with('/') => repo_name("root"),
-        // As ssh takes it: git@host:path.
+        // The scp-like ssh syntax: git@host:path.
         None => match bare.split_once('@').and_then(|(_, rest)| rest.split_once(':')) {
             Some((host, path)) => repo_name(&format!("{host}/{path}")),
             None => repo_name(last_folder(bare)),
@@ -197,13 +202,16 @@ fn last_folder(path: &str) -> &str {
     path.rsplit('/').find(|part| !part.is_empty()).unwrap_or(path)
 }
 
-/// Makes a name of `name`. A doubled slash in a URL means the same as one.
+/// Converts `name` to a repository name, collapsing repeated slashes.
 fn repo_name(name: &str) -> Result<RepoName, Fault> {
     let parts: Vec<&str> = name.split('/').filter(|part| !part.is_empty()).collect();
     RepoName::new(parts.join("/")).map_err(|error| {
-        Fault::new(Code::BadRequest, format!("no name can be made of the source: {error}"))
-            .in_field("source")
-            .hint("give it a name with --name, or as `name`")
+        Fault::new(
+            Code::BadRequest,
+            format!("cannot derive a repository name from the source: {error}"),
+        )
+        .in_field("source")
+        .hint("specify a name with --name or the `name` field")
     })
 }
 
@@ -217,7 +225,7 @@ impl Admin for ClusterAdmin {
         loop {
             let found = self.keeper.find_registration(name.as_str()).await?;
             let Some(there) = found.value.clone() else {
-                let message = format!("no repository `{name}` is registered");
+                let message = format!("repository `{name}` is not registered");
                 return Err(Fault::new(Code::UnknownRepository, message).in_field("name"));
             };
             let removed = Registration { removed: true, ..there };
@@ -253,8 +261,9 @@ impl Admin for ClusterAdmin {
     ) -> Result<VersionToken, Fault> {
         let store = self.store.shard(of.generation, shard);
         let Some(change) = store.quarantined(offset).await? else {
-            let message = format!("no change of shard {shard} is set aside at offset {offset}");
-            return Err(Fault::new(Code::BadRequest, message).hint("`ax status` lists them"));
+            let message = format!("shard {shard} has no quarantined change at offset {offset}");
+            return Err(Fault::new(Code::BadRequest, message)
+                .hint("run `ax status` to list the quarantined changes"));
         };
         let value = (!change.value.is_empty()).then_some(change.value);
         let record = NewRecord {
@@ -269,11 +278,13 @@ impl Admin for ClusterAdmin {
         for appended in appended {
             token.raise(appended.partition, Offset(appended.offset.0 + 1));
         }
-        // In this order: a crash in between sets the change aside twice, and loses nothing.
+        // Append before removing: a crash in between may quarantine the change twice, but loses
+        // nothing.
         match store.remove_quarantined(offset).await {
-            // Query nodes need no right to delete. It stays in the list; once more does no harm.
+            // Query nodes may lack delete permission. The change stays listed, and replaying it
+            // again is harmless.
             Err(error @ StoreError::Refused { .. }) => {
-                tracing::warn!(%shard, %offset, %error, "a change was replayed and stays set aside");
+                tracing::warn!(%shard, %offset, %error, "replayed a change, but cannot remove it from quarantine");
             }
             removed => removed?,
         }
@@ -293,7 +304,7 @@ mod tests {
     use ax_model::PartialFacts;
 
     #[test]
-    fn a_renewed_registration_keeps_the_facts_that_it_does_not_say() {
+    fn renewed_registration_preserves_unspecified_metadata() {
         let said = |facts: PartialFacts| facts_to_proto(facts);
         let none = PartialFacts::default();
         let there = Registration {
@@ -312,7 +323,7 @@ mod tests {
         assert_eq!((now.source.as_str(), now.facts), ("https://u:new@h/a", facts));
         assert_eq!(now.heard, there.heard);
         let plain = Registration { source: there.source.clone(), ..Default::default() };
-        assert_eq!(renewed(&there, &plain), there, "as at a restart");
+        assert_eq!(renewed(&there, &plain), there, "a restart should change nothing");
         let removed = Registration { removed: true, ..there };
         assert_eq!(renewed(&removed, &plain), plain);
     }

@@ -1,4 +1,4 @@
-//! The back ends that roles work on, as the configuration names them: coordination, change stream, object store.
+//! Opens the configured backends: the coordination store, the change stream and the object store.
 
 use super::{kafka, other_stores};
 use ax_changes::{
@@ -21,21 +21,21 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Time between two probes of an object store that is unavailable.
+/// Interval between probes while the object store is unavailable.
 const PROBE_AGAIN_AFTER: Duration = Duration::from_secs(1);
 
-/// Where an indexer keeps what it builds and merges.
+/// Returns the directory in which an indexer builds and merges segments.
 pub fn scratch_folder(config: &Config) -> PathBuf {
     config.cluster.data.join("indexer")
 }
 
-/// Where a query node keeps segments.
+/// Returns the directory in which a query node caches segments.
 pub fn cache_folder(config: &Config) -> PathBuf {
     config.cluster.data.join("query")
 }
 
-/// Where a query node keeps the last manifests of the store. Each store has a folder of its own, so that a misspelt
-/// endpoint never shows what another store held.
+/// Returns the directory in which a query node caches the latest manifests. Each store gets its own
+/// directory, so that a misspelt endpoint never serves another store's data.
 pub fn manifest_folder(config: &Config) -> Result<PathBuf, BackendError> {
     let StoreSection { endpoint, url, .. } = &config.store;
     let identity = store_backend(config).map_err(store_failed)?.identity(endpoint, url);
@@ -43,13 +43,13 @@ pub fn manifest_folder(config: &Config) -> Result<PathBuf, BackendError> {
     Ok(cache_folder(config).join("manifests").join(&name[..16]))
 }
 
-/// Why a back end cannot be used.
+/// An error from opening a backend.
 #[derive(Debug, thiserror::Error)]
 #[error("{fault}")]
 pub struct BackendError {
-    /// What is wrong.
+    /// The underlying error.
     pub fault: Fault,
-    /// Whether it may work later.
+    /// Whether a retry may succeed.
     pub retryable: bool,
 }
 
@@ -59,7 +59,7 @@ impl BackendError {
     }
 }
 
-/// Connects to coordination.
+/// Connects to the coordination store.
 pub async fn coordination(config: &Config) -> Result<Arc<dyn Coordination>, BackendError> {
     let failed = |error: ax_coordination::CoordinationError| {
         BackendError::new(error.code(), "coordination", &error, error.is_retryable())
@@ -83,7 +83,7 @@ pub async fn coordination(config: &Config) -> Result<Arc<dyn Coordination>, Back
     Ok(Arc::new(EmbeddedStore::open(raft).await.map_err(failed)?))
 }
 
-/// What `https://` endpoints of etcd need.
+/// Reads the TLS files for etcd's `https://` endpoints.
 fn etcd_tls(section: &CoordinationConfig) -> Result<EtcdTls, BackendError> {
     let read = |key: &str, file: &str| {
         if file.is_empty() {
@@ -116,7 +116,7 @@ pub async fn changes(config: &Config, shards: u32) -> Result<Arc<dyn ChangeLog>,
     Ok(embedded_changes(config, shards).await?)
 }
 
-/// Opens the change stream of a single machine.
+/// Opens the embedded change stream in the data directory.
 pub async fn embedded_changes(
     config: &Config,
     shards: u32,
@@ -128,23 +128,23 @@ pub async fn embedded_changes(
     })?))
 }
 
-/// Opens the object store and probes it: one that does not honour conditional writes is refused. The probe is
-/// repeated for `store.retry_seconds` while the store is unavailable.
+/// Opens and probes the object store, and fails if it does not honour conditional writes. While the
+/// store is unavailable, the probe is retried for `store.retry_seconds`.
 pub async fn store(config: &Config) -> Result<Store, BackendError> {
     let store = unprobed_store(config)?;
     let until = Instant::now() + Duration::from_secs(config.store.retry_seconds);
-    // Even a first attempt that took the whole time is repeated once.
+    // Retry at least once, even if the first attempt used up the whole retry period.
     let mut is_first = true;
     loop {
         match store.probe().await {
             Ok(()) => return Ok(store),
-            // A directory is known to honour conditional writes, and searches must work while its disk is full.
+            // A directory always honours conditional writes, and searches must work on a full disk.
             Err(error @ StoreError::Full { .. }) if store.is_directory() => {
-                tracing::warn!(%error, "the store's disk is full; starting without the probe");
+                tracing::warn!(%error, "the store's disk is full; skipping the probe");
                 return Ok(store);
             }
             Err(error) if error.is_retryable() && (is_first || Instant::now() < until) => {
-                tracing::warn!(%error, "the probe of the object store has failed; trying again");
+                tracing::warn!(%error, "the object store probe failed; retrying");
                 tokio::time::sleep(PROBE_AGAIN_AFTER).await;
             }
             Err(error) => return Err(store_failed(error)),
@@ -153,8 +153,8 @@ pub async fn store(config: &Config) -> Result<Store, BackendError> {
     }
 }
 
-/// Opens the object store without a request. A process that only reads may have no right to write, so that
-/// the probe would fail.
+/// Opens the object store without sending a request. A read-only process may lack write permission,
+/// which would make the probe fail.
 pub fn unprobed_store(config: &Config) -> Result<Store, BackendError> {
     let store =
         store_config(config).and_then(|config| Store::open(&config)).map_err(store_failed)?;
@@ -180,7 +180,8 @@ fn store_config(config: &Config) -> Result<StoreConfig, StoreError> {
     })
 }
 
-/// Where the store is, with the keys that only this kind of place has. Without a URL it is a folder of this node.
+/// Returns the store backend with its provider-specific settings. An empty URL means a local
+/// directory.
 fn store_backend(config: &Config) -> Result<Backend, StoreError> {
     let section = &config.store;
     if section.url.is_empty() {
@@ -216,8 +217,8 @@ fn absolute(path: &Path) -> PathBuf {
     std::path::absolute(path).unwrap_or_else(|_| path.to_owned())
 }
 
-/// Copies the cluster's shape from the object store to coordination, if coordination lost its own. Must come before
-/// [`form_cluster`].
+/// Restores the cluster's shape from the object store if the coordination store has lost it. Must
+/// be called before [`initialise_cluster`].
 pub async fn restore_shape(cluster: &Cluster, store: &Store) -> Result<(), BackendError> {
     let restored = Replicator::new(cluster.clone(), store.clone()).restore_shape().await;
     restored.map_err(|error| {
@@ -225,21 +226,25 @@ pub async fn restore_shape(cluster: &Cluster, store: &Store) -> Result<(), Backe
     })
 }
 
-/// Forms the cluster, or joins the one that exists. A configuration with another number of shards is refused.
-pub async fn form_cluster(cluster: &Cluster, shards: u32) -> Result<Shape, BackendError> {
+/// Initialises the cluster, or joins the existing one. Fails if the shard count does not match.
+pub async fn initialise_cluster(cluster: &Cluster, shards: u32) -> Result<Shape, BackendError> {
     let wanted =
         Shape { id: uuid::Uuid::new_v4().to_string(), generation: Generation::FIRST.0, shards };
     cluster.form(wanted).await.map_err(|error| match error {
         ClusterError::OtherShape { found, wanted, .. } => {
             BackendError { fault: shard_count_mismatch(found, wanted), retryable: false }
         }
-        error => {
-            BackendError::new(error.code(), "forming the cluster", &error, error.is_retryable())
-        }
+        error => BackendError::new(
+            error.code(),
+            "initialising the cluster",
+            &error,
+            error.is_retryable(),
+        ),
     })
 }
 
-/// The shape of a cluster that was formed by another role: one that first restores what the object store knows.
+/// Returns the shape of an existing cluster. Initialisation is left to the other roles, because
+/// they first restore the shape from the object store.
 pub async fn existing_shape(cluster: &Cluster, shards: u32) -> Result<Shape, BackendError> {
     let what = "the cluster's shape";
     let known = cluster
@@ -247,8 +252,8 @@ pub async fn existing_shape(cluster: &Cluster, shards: u32) -> Result<Shape, Bac
         .await
         .map_err(|error| BackendError::new(error.code(), what, &error, error.is_retryable()))?;
     let not_yet = || BackendError {
-        fault: Fault::new(Code::NotReady, "the cluster is not formed yet")
-            .hint("a coordinator, an indexer or ingest forms it"),
+        fault: Fault::new(Code::NotReady, "the cluster has not been initialised yet")
+            .hint("start a coordinator, indexer or ingest process to initialise the cluster"),
         retryable: true,
     };
     let known = known.ok_or_else(not_yet)?;
@@ -261,13 +266,15 @@ pub async fn existing_shape(cluster: &Cluster, shards: u32) -> Result<Shape, Bac
     }
 }
 
-/// The fault of a configuration whose number of shards is not the cluster's.
+/// Returns the error for a configured shard count that differs from the cluster's.
 pub fn shard_count_mismatch(found: u32, wanted: u32) -> Fault {
     let message = format!(
-        "cluster.shards: this cluster was formed with {found} shards; the configuration says {wanted}"
+        "cluster.shards: the cluster was initialised with {found} shards, but the configuration \
+         specifies {wanted}"
     );
     let hint = format!(
-        "set `cluster.shards = {found}`: the number is fixed once a cluster is formed; `ax generation start --shards N` makes more"
+        "set `cluster.shards = {found}`, which cannot change after initialisation; to add \
+         shards, run `ax generation start --shards N`"
     );
     Fault::new(Code::ConfigBadValue, message).in_field("cluster.shards").hint(hint)
 }
@@ -276,9 +283,9 @@ pub fn shard_count_mismatch(found: u32, wanted: u32) -> Fault {
 mod tests {
     use super::*;
 
-    /// With other names, running nodes would lose their last manifests in an update.
+    /// If the names changed, nodes would lose their cached manifests on upgrade.
     #[test]
-    fn the_folder_for_the_last_manifests_keeps_its_name() {
+    fn manifest_cache_directory_name_is_stable() {
         let server = "http://10.0.0.1:9000";
         for (endpoint, url, name) in [
             ("", "", "00263ca9f57f7177"),

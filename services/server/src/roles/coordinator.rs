@@ -1,4 +1,4 @@
-//! `ax coordinator`.
+//! The `ax coordinator` command.
 
 use super::{
     backends, member, ops,
@@ -15,7 +15,8 @@ use ax_store::Store;
 use axum::Router;
 use std::{sync::Arc, time::Duration};
 
-/// A coordinator as the configuration describes it. Beside it, the process keeps the records of access from now on.
+/// Creates a coordinator from the configuration. Also spawns the task that backs up and restores
+/// grants, API keys and users.
 pub fn coordinator(
     config: &Config,
     (cluster, store): (Cluster, Store),
@@ -24,20 +25,22 @@ pub fn coordinator(
     open: OpenLog,
 ) -> Coordinator {
     let scratch = config.cluster.data.join("verify");
-    let _ = std::fs::remove_dir_all(&scratch); // what a killed process left, if anything
+    let _ = std::fs::remove_dir_all(&scratch); // leftovers from a killed process
     tokio::spawn(ax_cluster::access::keep(cluster.clone(), store.clone(), note_failure()));
     Coordinator::new(cluster, store, settings(config, partitions), member)
         .sweeping_blobs(Duration::from_secs(config.coordinator.collect_blobs_seconds), open)
         .with_scratch(scratch)
 }
 
-/// Counts failures, and logs each kind once in a row.
+/// Returns a callback that counts failures, and logs a failure only if its code differs from the
+/// previous one.
 fn note_failure() -> impl FnMut(&Fault) {
     let mut last = None;
     move |fault| {
         metrics::counter!("ax_coordinator_records_errors_total").increment(1);
         if last.replace(fault.code) != Some(fault.code) {
-            tracing::warn!(%fault, "grants and keys are not in both coordination and the object store; trying again");
+            tracing::warn!(%fault, "cannot sync grants and API keys between the coordination \
+                                    store and the object store; retrying");
         }
     }
 }
@@ -54,7 +57,7 @@ fn settings(config: &Config, partitions: u32) -> CoordinatorConfig {
     }
 }
 
-/// Runs the role.
+/// Runs the coordinator role until shutdown.
 pub async fn run(started: Started) -> Result<(), Fault> {
     quorum::with_member(started, coordinate).await
 }

@@ -1,4 +1,4 @@
-//! The folder that a process keeps its data in.
+//! Checks the data directory at startup.
 
 use ax_model::{Code, Fault};
 use std::{
@@ -6,9 +6,9 @@ use std::{
     path::Path,
 };
 
-/// Makes the folder if it is missing, and tries whether it can be written. AX-F006 when not: the back ends
-/// that open files in it would report a broken store. A full disk passes; it may have room again when
-/// something is written.
+/// Creates the directory if necessary, and fails with AX-F006 if it is not writable. Without this
+/// check, the backends would misreport the problem as a broken store. A full disk is accepted,
+/// because space may be available again by the next write.
 pub fn ensure_writable(data: &Path) -> Result<(), Fault> {
     std::fs::create_dir_all(data).map_err(|error| unusable(data, &error))?;
     let probe = data.join(format!(".ax-writable-{}", std::process::id()));
@@ -23,13 +23,13 @@ fn unusable(data: &Path, error: &Error) -> Fault {
     let data = data.display();
     let message = match error.kind() {
         ErrorKind::AlreadyExists | ErrorKind::NotADirectory => {
-            format!("the data folder `{data}` is, or lies in, something that is no folder")
+            format!("the data directory `{data}`, or one of its parents, is not a directory")
         }
-        _ => format!("the data folder `{data}` cannot be written: {error}"),
+        _ => format!("the data directory `{data}` is not writable: {error}"),
     };
     Fault::new(Code::DataFolderUnusable, message)
         .in_field("cluster.data")
-        .hint("give another folder with --data or `cluster.data`, or mend its permissions")
+        .hint("choose another directory with --data or `cluster.data`, or fix the permissions")
 }
 
 #[cfg(test)]
@@ -37,27 +37,27 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_is_no_folder() {
+    fn file_is_rejected_as_data_directory() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("file");
         std::fs::write(&file, b"x").unwrap();
         for data in [file.clone(), file.join("below")] {
             let fault = ensure_writable(&data).unwrap_err();
             assert_eq!(fault.code, Code::DataFolderUnusable);
-            assert!(fault.message.contains("no folder"), "{fault}");
+            assert!(fault.message.contains("is not a directory"), "{fault}");
         }
     }
 
     #[test]
-    fn what_cannot_be_written_says_so() {
-        // Nobody can make files there, not even root.
+    fn unwritable_directory_is_reported() {
+        // Not even root can create files there.
         let fault = ensure_writable(Path::new("/proc/ax-data")).unwrap_err();
         assert_eq!(fault.code, Code::DataFolderUnusable);
         assert!(fault.message.contains("/proc/ax-data"), "{fault}");
     }
 
     #[test]
-    fn a_new_folder_is_made_and_left_empty() {
+    fn missing_directory_is_created_empty() {
         let folder = tempfile::tempdir().unwrap();
         let data = folder.path().join("a/b");
         ensure_writable(&data).unwrap();

@@ -1,4 +1,4 @@
-//! Coordination for a process that starts before it can reach any.
+//! Lets a process start before the coordination store is reachable.
 
 use async_trait::async_trait;
 use ax_coordination::{
@@ -10,19 +10,19 @@ use std::{
     time::Duration,
 };
 
-/// A coordination store that answers with retryable errors until [`connect`](Self::connect) is called. Its
-/// callers do without coordination for a while, and try again.
+/// A coordination store that returns retryable errors until [`connect`](Self::connect) is called.
+/// Until then, callers work without coordination and retry.
 #[derive(Default)]
 pub struct DeferredCoordination(OnceLock<Arc<dyn Coordination>>);
 
 impl DeferredCoordination {
-    /// Sends every call to `store` from now on. Only the first store counts.
+    /// Forwards all future calls to `store`. Has no effect if a store is already connected.
     pub fn connect(&self, store: Arc<dyn Coordination>) {
         let _ = self.0.set(store);
     }
 
     fn connected(&self) -> Result<&Arc<dyn Coordination>, CoordinationError> {
-        let away = || CoordinationError::Unavailable("it has not answered since the start".into());
+        let away = || CoordinationError::Unavailable("not connected since startup".into());
         self.0.get().ok_or_else(away)
     }
 }

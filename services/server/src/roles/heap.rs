@@ -1,8 +1,8 @@
-//! `/debug/heap`: which functions hold the memory of this process, for `ax perf inspect --heap`.
+//! The `/debug/heap` endpoint, which reports memory use by function for `ax perf inspect --heap`.
 //!
-//! jemalloc keeps the stack of one allocation per 4 MiB for as long as the allocation lives. A profile at any time
-//! shows what is held then, whenever it was allocated. Rejected: counting in a wrapper around the allocator, which
-//! knows how much is held, but not by whom.
+//! jemalloc samples one allocation per 4 MiB, and retains its stack trace until it is freed. A
+//! profile therefore shows all live memory, regardless of when it was allocated. A counting wrapper
+//! around the allocator would give the total, but not the functions responsible.
 
 use ax_model::{Code, Fault};
 use ax_query_node_http::HttpFault;
@@ -11,7 +11,8 @@ use jemalloc_pprof::{PROF_CTL, StackProfile};
 use serde::Serialize;
 use std::{collections::HashMap, ffi::c_void};
 
-/// Beginnings of the names of functions that allocate for their caller. Each stack ends at that caller.
+/// Name prefixes of functions that allocate on behalf of their caller. Stacks are truncated at that
+/// caller.
 const ALLOCATING: &[&str] = &[
     "_rj",
     "je_",
@@ -34,13 +35,13 @@ const ALLOCATING: &[&str] = &[
 
 #[derive(Debug, Serialize)]
 struct Heap {
-    /// `a;b;c BYTES` per line, outermost first.
+    /// Folded stacks, one `a;b;c BYTES` per line, with the outermost frame first.
     stacks: String,
-    /// Bytes held, as the samples say.
+    /// Live bytes, estimated from the samples.
     bytes: u64,
 }
 
-/// The route, to be guarded.
+/// Returns the `/debug/heap` route. The caller must add access control.
 pub fn routes() -> Router {
     Router::new().route("/debug/heap", post(heap))
 }
@@ -52,7 +53,7 @@ async fn heap() -> Result<Json<Heap>, HttpFault> {
 
 fn take_profile() -> Result<Heap, Fault> {
     let control = PROF_CTL.as_ref();
-    let control = control.ok_or_else(|| unavailable("the allocator takes no samples"))?;
+    let control = control.ok_or_else(|| unavailable("allocation sampling is disabled"))?;
     let profile = control.blocking_lock().dump_profile();
     let folded = fold(&profile.map_err(|error| unavailable(&error.to_string()))?);
     Ok(Heap { bytes: folded.values().sum(), stacks: ax_flamegraph::write(&folded) })
@@ -77,7 +78,7 @@ fn fold(profile: &StackProfile) -> ax_flamegraph::Folded {
     folded
 }
 
-/// The functions that a return address stands in, outermost first: more than one where they were inlined.
+/// Returns the functions at a return address, outermost first. Inlining can produce several.
 fn functions_at(address: usize) -> Vec<String> {
     let mut found = Vec::new();
     backtrace::resolve(address as *mut c_void, |symbol| {
@@ -92,6 +93,6 @@ fn functions_at(address: usize) -> Vec<String> {
 }
 
 fn unavailable(why: &str) -> Fault {
-    Fault::new(Code::ProfilerUnavailable, format!("no heap profile: {why}"))
-        .hint("start it without `MALLOC_CONF`, or with `prof:true` there")
+    Fault::new(Code::ProfilerUnavailable, format!("cannot take a heap profile: {why}"))
+        .hint("start the process without `MALLOC_CONF`, or include `prof:true` in it")
 }

@@ -1,4 +1,4 @@
-//! Brings the past of files to the search page: from the repositories of this process, or from ingest over HTTP.
+//! Provides file history for the web UI, from local repositories or from ingest over HTTP.
 
 use async_trait::async_trait;
 use ax_cluster::{Cluster, IngestCheckpoint, Registration};
@@ -7,7 +7,7 @@ use ax_model::{Code, ContentHash, Fault};
 use ax_plugins::Plugins;
 use ax_proto::search::{HistoryRequest, HistoryResponse};
 use ax_query_node_auth::AdminToken;
-use ax_query_node_http::{history::History, needing_token};
+use ax_query_node_http::{history::History, require_admin_token};
 use ax_telemetry::blocking;
 use axum::{
     Router,
@@ -21,13 +21,13 @@ use reqwest::Url;
 use std::{net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 use tokio::sync::Semaphore;
 
-/// Questions that are worked on at once, so that imports keep their cores.
+/// Maximum number of concurrent history requests, to leave CPU time for imports.
 const AT_ONCE: usize = 2;
-/// Longest wait for an answer: more than a blame may take.
+/// Request timeout, which is longer than the time limit for a blame.
 const TIMEOUT: Duration = Duration::from_secs(10);
-const AWAY: &str = "ingest does not answer at `query.history_urls`";
+const AWAY: &str = "ingest is unreachable at `query.history_urls`";
 
-/// The repositories that ingest reads in this process, unless `ingest.history` is off.
+/// Returns history backed by this process's repositories, or `None` if `ingest.history` is off.
 pub fn local(config: &Config, cluster: &Cluster, plugins: &Plugins) -> Option<Arc<dyn History>> {
     let data_dir = super::ingest::settings(config).data_dir;
     let local = Local {
@@ -39,7 +39,7 @@ pub fn local(config: &Config, cluster: &Cluster, plugins: &Plugins) -> Option<Ar
     config.ingest.history.then(|| Arc::new(local) as _)
 }
 
-/// The ingest processes of `query.history_urls`.
+/// Returns history backed by the ingest processes in `query.history_urls`, if there are any.
 pub fn remote(config: &Config) -> Option<Arc<dyn History>> {
     let urls = Some(config.query.history_urls.clone()).filter(|urls| !urls.is_empty())?;
     let client = || {
@@ -52,7 +52,8 @@ pub fn remote(config: &Config) -> Option<Arc<dyn History>> {
     Some(Arc::new(Remote { urls, token: token(config).unwrap_or_default(), http }))
 }
 
-/// `POST /history` of ingest. Code hosts reach its port, too: without a token there is no such route.
+/// Returns ingest's `POST /history` route. Code hosts can reach the same port, so the route exists
+/// only if an admin token is set.
 pub fn routes(config: &Config, cluster: &Cluster, plugins: &Plugins) -> Router {
     let Some((history, token)) = local(config, cluster, plugins).zip(token(config)) else {
         return Router::new();
@@ -65,10 +66,10 @@ pub fn routes(config: &Config, cluster: &Cluster, plugins: &Plugins) -> Router {
             .map(|answer| answer.encode_to_vec())
             .map_err(|fault| (StatusCode::GONE, fault.message))
     };
-    Router::new().route("/history", needing_token(post(answer), &AdminToken::new(&token)))
+    Router::new().route("/history", require_admin_token(post(answer), &AdminToken::new(&token)))
 }
 
-/// Made from the admin token, which itself is never sent.
+/// Derives the history token from the admin token, so that the admin token itself is never sent.
 fn token(config: &Config) -> Option<String> {
     let admin = Some(config.cluster.admin_token.trim()).filter(|token| !token.is_empty())?;
     Some(ContentHash::of(format!("history\0{admin}").as_bytes()).to_string())
@@ -88,12 +89,16 @@ impl History for Local {
         let found = found.map(|found| found.value).filter(|found| !found.removed);
         let registration = found.ok_or_else(|| lacks("the repository is not registered"))?;
         let turn = tokio::time::timeout(TIMEOUT, self.turns.clone().acquire_owned()).await;
-        let turn = turn.map_err(|_| lacks("too many people ask for history now"))?;
-        let state = self.plugins.now().ok_or_else(|| lacks("the filters are not loaded yet"))?;
-        let (data_dir, filter) = (self.data_dir.clone(), super::plugins::filter_of(&state));
+        let turn = turn.map_err(|_| lacks("too many concurrent history requests"))?;
+        let state = self
+            .plugins
+            .now()
+            .ok_or_else(|| lacks("the filter plugins have not been loaded yet"))?;
+        let (data_dir, filter) = (self.data_dir.clone(), super::plugins::current_filter(&state));
         let checkpoint =
             self.cluster.get::<IngestCheckpoint>(&request.repo).await.map_err(lacks)?;
-        let checkpoint = checkpoint.ok_or_else(|| lacks("the repository is not imported yet"))?;
+        let checkpoint =
+            checkpoint.ok_or_else(|| lacks("the repository has not been imported yet"))?;
         filter
             .require_none_lost(&ax_ingest::UsedFilters::of([&checkpoint.value]))
             .map_err(|fault| lacks(fault.message))?;
@@ -113,7 +118,7 @@ struct Remote {
 
 #[async_trait]
 impl History for Remote {
-    /// Any of them may have the mirror.
+    /// Queries all ingest processes, because any of them may have the mirror.
     async fn ask(&self, request: HistoryRequest) -> Result<HistoryResponse, Fault> {
         let of_url = async |url: &str| {
             let url =
@@ -126,8 +131,8 @@ impl History for Remote {
     }
 }
 
-/// `url` with each address of its host, which may name many processes, as a headless service does. A certificate is
-/// for a name, so that HTTPS keeps it.
+/// Returns one URL per IP address of the host, which may be a headless service with many processes.
+/// HTTPS URLs are returned unchanged, because the certificate is issued for the name.
 async fn addresses_of(url: &Url) -> Vec<Url> {
     let Some(name) = url.domain().filter(|_| url.scheme() == "http") else {
         return vec![url.clone()];
@@ -140,7 +145,8 @@ async fn addresses_of(url: &Url) -> Vec<Url> {
     found.into_iter().flatten().flatten().filter_map(at).collect()
 }
 
-/// The first that succeeds. Of faults, that of a process which answered says most.
+/// Returns the first successful response. If all calls fail, prefers an error from a process that
+/// responded, because it is more informative.
 async fn first_answer<F>(calls: impl IntoIterator<Item = F>) -> Result<HistoryResponse, Fault>
 where
     F: Future<Output = Result<HistoryResponse, Fault>>,
@@ -157,7 +163,7 @@ where
 }
 
 impl Remote {
-    /// Asks for `url` at the address `at`.
+    /// Sends the request for `url` to the resolved address `at`.
     async fn ask_one(
         &self,
         at: Url,
@@ -180,7 +186,8 @@ impl Remote {
             }
             StatusCode::GONE => Err(lacks(answer.text().await.map_err(away)?)),
             status => Err(lacks(format!(
-                "ingest answers {status}; it needs `ingest.history`, and the `cluster.admin_token` of this node"
+                "ingest returned {status}; check that it has `ingest.history` enabled and the \
+                 same `cluster.admin_token` as this node"
             ))),
         }
     }
@@ -196,7 +203,7 @@ mod tests {
     use std::{future::ready, net::IpAddr};
 
     #[tokio::test]
-    async fn a_name_stands_for_its_addresses_unless_a_certificate_is_for_it() {
+    async fn host_name_is_expanded_to_addresses_except_for_https() {
         let found = addresses_of(&"http://localhost:7083/history".parse().unwrap()).await;
         assert!(!found.is_empty());
         for url in found {
@@ -208,7 +215,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn one_process_with_the_mirror_is_enough_and_a_reason_beats_silence() {
+    async fn first_answer_prefers_success_then_a_specific_error() {
         let (away, lacking) = (|| ready(Err(lacks(AWAY))), || ready(Err(lacks("no mirror"))));
         assert!(first_answer([away(), lacking(), ready(Ok(Default::default()))]).await.is_ok());
         let fault = first_answer([away(), lacking(), away()]).await.unwrap_err();

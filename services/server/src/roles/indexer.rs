@@ -1,4 +1,4 @@
-//! `ax indexer`.
+//! The `ax indexer` command.
 
 use super::{
     backends, member, ops, plugins,
@@ -15,7 +15,7 @@ use ax_store::LocalSegmentSources;
 use axum::Router;
 use std::time::Duration;
 
-/// The settings of an indexer.
+/// Builds the indexer's settings from the configuration.
 pub fn settings(config: &Config) -> IndexerConfig {
     IndexerConfig {
         symbols: config.indexer.symbols,
@@ -28,7 +28,7 @@ pub fn settings(config: &Config) -> IndexerConfig {
     }
 }
 
-/// Runs the role.
+/// Runs the indexer role until shutdown.
 pub async fn run(started: Started) -> Result<(), Fault> {
     let Started { config, telemetry, shutdown } = started;
     let listener = ops::bind("indexer.listen", &config.indexer.listen).await?;

@@ -1,4 +1,4 @@
-//! `ax ingest`.
+//! The `ax ingest` command.
 
 use super::{
     member_id, ops, plugins,
@@ -24,11 +24,11 @@ use tokio::{sync::SetOnce, task::JoinSet};
 use tokio_util::sync::CancellationToken;
 use tower::ServiceExt as _;
 
-/// Longest wait of a push that arrives while ingest starts. It must end before the code host gives up: GitHub
-/// does after 10 s.
+/// How long a push webhook may wait for ingest to start. This must be shorter than the code host's
+/// timeout, which is 10 s on GitHub.
 const PUSH_TIMEOUT: Duration = Duration::from_secs(8);
 
-/// The settings of ingest.
+/// Builds the ingest settings from the configuration.
 pub fn settings(config: &Config) -> IngestConfig {
     let section = &config.ingest;
     let secret = || match section.webhook_secret.as_str() {
@@ -41,7 +41,7 @@ pub fn settings(config: &Config) -> IngestConfig {
         max_file_bytes: section.max_file_bytes,
         default_spread: section.spread,
         max_branches: section.max_branches as usize,
-        // Who may push to any repository could name a hidden one as its submodule.
+        // Anyone with push access could expose a private repository by adding it as a submodule.
         submodules: section.submodules
             && (config.access.submodules || !config.access_settings().is_required()),
         submodule_hosts: section.submodule_hosts.clone(),
@@ -66,7 +66,7 @@ pub fn settings(config: &Config) -> IngestConfig {
     }
 }
 
-/// A path, unless it is empty.
+/// Converts `text` to a path, or returns `None` if it is empty.
 fn path_of(text: &str) -> Option<PathBuf> {
     Some(PathBuf::from(text)).filter(|_| !text.is_empty())
 }
@@ -75,7 +75,7 @@ fn absolute(path: &std::path::Path) -> PathBuf {
     std::path::absolute(path).unwrap_or_else(|_| path.to_owned())
 }
 
-/// Starts ingest in this process. The handle that it returns takes pushes.
+/// Starts ingest in this process. The returned handle accepts push notifications.
 pub async fn start(
     config: &Config,
     (cluster, store, plugins): (&Cluster, &Store, &Plugins),
@@ -93,7 +93,7 @@ pub async fn start(
         blobs: Arc::new(store.clone()),
         records: records.clone(),
         router: Router::new(log.partitions()),
-        generation: Generation::FIRST, // whose shards are the partitions
+        generation: Generation::FIRST, // its shards map one-to-one to partitions
     };
     let (service, handle) = IngestService::new(deps, settings);
     let connections = ConnectionsConfig {
@@ -123,13 +123,14 @@ fn http(config: &Config) -> String {
     format!("http://{}", config.ingest.listen)
 }
 
-/// Keeps this process among the cluster's members, for `ax status`, for rebalancing, and for the freshness of responses.
+/// Maintains this process's cluster membership, which is used by `ax status`, rebalancing and
+/// freshness reporting.
 async fn stay_member(cluster: Cluster, member: Member, ttl: Duration, shutdown: CancellationToken) {
     while !shutdown.is_cancelled() {
         let turn = async {
             match Membership::join(&cluster, member.clone(), ttl).await {
                 Ok(joined) => joined.lost().await,
-                Err(error) => tracing::debug!(%error, "cannot join the members; trying again"),
+                Err(error) => tracing::debug!(%error, "cannot join the cluster; retrying"),
             }
             tokio::time::sleep(ttl / 3).await;
         };
@@ -140,7 +141,7 @@ async fn stay_member(cluster: Cluster, member: Member, ttl: Duration, shutdown: 
     }
 }
 
-/// Runs the role.
+/// Runs the ingest role until shutdown.
 pub async fn run(started: Started) -> Result<(), Fault> {
     let Started { config, telemetry, shutdown } = started;
     let listener = ops::bind("ingest.listen", &config.ingest.listen).await?;
@@ -163,7 +164,8 @@ pub async fn run(started: Started) -> Result<(), Fault> {
     Ok(())
 }
 
-/// Routes that are set later. Pushes wait for them, since code hosts do not repeat a push.
+/// Returns a router that holds requests until `routes` is set, because code hosts do not retry
+/// webhooks.
 fn wait_for_routes(routes: &Arc<SetOnce<axum::Router>>) -> axum::Router {
     let routes = routes.clone();
     axum::Router::new().fallback(move |request: Request| async move {

@@ -1,4 +1,4 @@
-//! The keys of `[changes]` as settings of the Kafka client.
+//! Converts the `[changes]` section to Kafka client settings.
 
 use ax_changes::{
     LogError,
@@ -7,12 +7,12 @@ use ax_changes::{
 use ax_config::ChangesConfig;
 use std::collections::BTreeMap;
 
-/// How to reach the stream of a cluster with so many shards.
+/// Builds the Kafka client settings for a cluster with `shards` shards.
 pub fn config(section: &ChangesConfig, shards: u32) -> Result<KafkaConfig, LogError> {
     let mut kafka = KafkaConfig::new(&section.bootstrap, &section.topic, shards);
     kafka.replication = u16::try_from(section.replication).ok().filter(|n| *n > 0);
     kafka.extra = identity(section);
-    kafka.extra.extend(section.kafka.clone()); // who names a setting of the library means it
+    kafka.extra.extend(section.kafka.clone()); // explicit properties take precedence
     kafka.tokens = (section.sasl == "oauthbearer")
         .then(|| {
             TokenSource::new(TokenConfig {
@@ -27,7 +27,7 @@ pub fn config(section: &ChangesConfig, shards: u32) -> Result<KafkaConfig, LogEr
     Ok(kafka)
 }
 
-/// Encryption, and who we are.
+/// Returns the librdkafka properties for TLS and SASL.
 fn identity(section: &ChangesConfig) -> BTreeMap<String, String> {
     let files = [&section.ca_file, &section.certificate_file];
     let has_tls = section.tls || files.iter().any(|file| !file.is_empty());
@@ -37,7 +37,8 @@ fn identity(section: &ChangesConfig) -> BTreeMap<String, String> {
         (false, _) => "sasl_plaintext",
         (true, _) => "sasl_ssl",
     };
-    // Where systems keep their authorities differs, and the library would only look in the place of its own.
+    // The location of the CA bundle varies by system. Without `probe`, librdkafka would check only
+    // its built-in path.
     let authorities = if section.ca_file.is_empty() { "probe" } else { &section.ca_file };
     let mechanism = section.sasl.to_uppercase();
     let is_user = !mechanism.is_empty() && mechanism != "OAUTHBEARER";
@@ -64,7 +65,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_become_settings_of_the_client() {
+    fn settings_map_to_librdkafka_properties() {
         let plain = ChangesConfig::default();
         assert_eq!(shown(&plain), "");
         let tls = ChangesConfig { tls: true, ..plain.clone() };

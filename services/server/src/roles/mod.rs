@@ -1,5 +1,5 @@
-//! Each role as a process: it connects to the back ends that the configuration names, then runs the service of the
-//! role's crate until shutdown.
+//! Runs each role as a process: connects to the configured backends, and then runs the service from
+//! the role's crate until shutdown.
 
 pub mod admin;
 pub mod backends;
@@ -35,16 +35,16 @@ use std::{
 
 static OWN_MEMBERS: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
-/// Arguments of a role.
+/// Command-line arguments shared by all roles.
 #[derive(Debug, Args)]
 pub struct RoleArgs {
-    /// Configuration file.
+    /// Path to the configuration file.
     #[arg(long, env = "AX_CONFIG", value_name = "FILE")]
     pub config: Option<PathBuf>,
 }
 
-/// The configuration as the role `role` uses it: addresses to listen on are looked up, and the data folder is
-/// there and writable. Mistakes in them are reported here, before anything is opened.
+/// Resolves the listen addresses of `role`, and ensures that its data directory is writable. This
+/// reports configuration errors before any backend is opened.
 pub fn resolve_config(mut config: Config, role: &str) -> Result<Config, Fault> {
     let (ingest, indexer) = (&mut config.ingest.listen, &mut config.indexer.listen);
     let (coordinator, query) = (&mut config.coordinator.listen, &mut config.query.listen);
@@ -66,8 +66,8 @@ pub fn resolve_config(mut config: Config, role: &str) -> Result<Config, Fault> {
     Ok(config)
 }
 
-/// The name under which a process is a member: its node's name and something unique to this run, so
-/// that a process that comes back is not taken for the one that died.
+/// Generates a member ID from the node name and a random suffix, so that a restarted process is not
+/// mistaken for its predecessor.
 pub fn member_id(config: &Config, role: &str) -> String {
     let run = uuid::Uuid::new_v4().simple().to_string();
     let node = if config.cluster.node.is_empty() { role } else { &config.cluster.node };
@@ -76,12 +76,12 @@ pub fn member_id(config: &Config, role: &str) -> String {
     id
 }
 
-/// The names that [`member_id`] has made in this process.
+/// Returns the IDs that [`member_id`] has generated in this process.
 pub fn own_members() -> Vec<String> {
     OWN_MEMBERS.lock().unwrap_or_else(PoisonError::into_inner).clone()
 }
 
-/// What the others see of this process.
+/// Builds the membership record that other nodes see for this process.
 pub fn member(config: &Config, role: Role, name: &str, http: String) -> Member {
     Member {
         id: member_id(config, name),

@@ -1,4 +1,4 @@
-//! Health and metrics of the roles that answer no queries.
+//! Health, metrics and debug endpoints for roles that do not serve queries.
 
 use super::{heap, profile, protection, startup::Startup};
 use ax_config::Config;
@@ -10,14 +10,16 @@ use std::io::ErrorKind;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
-/// Binds `address`, the value of `key`: a setting or an option. A taken port is AX-F004. An address that this
-/// machine does not have, or this user may not use, is AX-F002.
+/// Binds `address`, which comes from the setting or flag `key`. Fails with AX-F004 if the port is
+/// in use, and with AX-F002 if the address is not local or permission is denied.
 pub async fn bind(key: &str, address: &str) -> Result<TcpListener, Fault> {
     TcpListener::bind(address).await.map_err(|error| {
         let (code, or) = match error.kind() {
-            ErrorKind::AddrInUse => (Code::PortTaken, ", or stop who has this one"),
+            ErrorKind::AddrInUse => {
+                (Code::PortTaken, ", or stop the process that is using this one")
+            }
             ErrorKind::PermissionDenied => {
-                (Code::ConfigBadValue, ": ports below 1024 are for privileged users")
+                (Code::ConfigBadValue, "; ports below 1024 require elevated privileges")
             }
             _ => (Code::ConfigBadValue, ""),
         };
@@ -27,7 +29,8 @@ pub async fn bind(key: &str, address: &str) -> Result<TcpListener, Fault> {
     })
 }
 
-/// The routes `/healthz`, `/readyz`, `/metrics`, `/debug/profile` and `/debug/heap`, and those of `more`.
+/// Returns a router with `/healthz`, `/readyz`, `/metrics`, `/debug/profile`, `/debug/heap` and the
+/// routes in `more`.
 pub fn router(
     config: &Config,
     metrics: MetricsHandle,
@@ -45,19 +48,20 @@ pub fn router(
         .merge(more)
 }
 
-/// `/debug/profile` and `/debug/heap`, closed to pages of other sites and to whom has not the admin token.
+/// Returns the `/debug/profile` and `/debug/heap` routes, which reject cross-site requests and
+/// require the admin token.
 pub fn debug_routes(config: &Config, shutdown: &CancellationToken) -> Router {
     let routes = profile::routes(shutdown.clone()).merge(heap::routes());
     guarded_routes(routes, &protection::admin_token(config))
 }
 
-/// Serves until `shutdown`.
+/// Serves `router` until `shutdown` is cancelled.
 pub async fn serve(listener: TcpListener, router: Router, shutdown: CancellationToken) {
     let until = async move { shutdown.cancelled().await };
     let listener = listener.tap_io(|stream| {
-        let _ = stream.set_nodelay(true); // latency only
+        let _ = stream.set_nodelay(true); // a failure only affects latency
     });
     if let Err(error) = axum::serve(listener, router).with_graceful_shutdown(until).await {
-        tracing::error!(%error, "the metrics listener ended");
+        tracing::error!(%error, "the metrics listener failed");
     }
 }

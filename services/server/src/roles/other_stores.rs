@@ -1,5 +1,6 @@
-//! Stores beside the cluster's own, for copies of snapshots and for generations. They are reached with the settings of
-//! `[store]`, but for what the URL says: `s3://backups/ax?region=eu-west-1&endpoint=https://s3.example`.
+//! Opens additional object stores, for snapshot copies and generations. They use the `[store]`
+//! settings, unless the URL overrides them:
+//! `s3://backups/ax?region=eu-west-1&endpoint=https://s3.example`.
 
 use super::backends::unprobed_store;
 use ax_config::Config;
@@ -7,25 +8,28 @@ use ax_model::{Code, Fault};
 use ax_store::{OpenStore, Store};
 use std::sync::Arc;
 
-/// Opens any store, by its URL or as a folder: for a command, which has the rights of who types it.
+/// Returns an opener that accepts any URL or directory. It is meant for CLI commands, which run
+/// with the user's own permissions.
 pub fn any(config: Config) -> OpenStore {
     Arc::new(move |url| {
         open(config.clone(), find(&config.store.others, url).as_deref().unwrap_or(url))
     })
 }
 
-/// Opens only those that the configuration lists. Otherwise a request could send the index anywhere.
+/// Returns an opener that accepts only the stores in `store.others`. Without this restriction, a
+/// request could copy the index to any destination.
 pub fn listed(config: Config) -> OpenStore {
     Arc::new(move |url| {
         let found = find(&config.store.others, url).ok_or_else(|| {
-            Fault::new(Code::BadRequest, format!("`{url}` is not in `store.others`"))
-                .hint("add it there, on every node (docs/backup.md#another-store)")
+            Fault::new(Code::BadRequest, format!("`{url}` is not listed in `store.others`"))
+                .hint("add it to `store.others` on every node (see docs/backup.md#another-store)")
         })?;
         open(config.clone(), &found)
     })
 }
 
-/// `url` with its settings, if it is a listed store or a cluster's folder in one.
+/// Returns `url` with its configured parameters, if it is a listed store or a cluster's directory
+/// in a listed store.
 fn find(listed: &[String], url: &str) -> Option<String> {
     listed.iter().find(|it| *it == url).cloned().or_else(|| {
         listed.iter().find_map(|it| {
@@ -39,7 +43,7 @@ fn find(listed: &[String], url: &str) -> Option<String> {
     })
 }
 
-/// A URL without its settings.
+/// Returns `url` without its query string.
 fn place(url: &str) -> &str {
     url.split_once('?').map_or(url, |(place, _)| place).trim_end_matches('/')
 }
@@ -61,7 +65,8 @@ fn open(mut config: Config, url: &str) -> Result<Store, Fault> {
                 Some(("kms_key", value)) => value.clone_into(&mut store.kms_key),
                 _ => {
                     return Err(refused(format!(
-                        "`{setting}` is none of region=, endpoint=, account= and kms_key="
+                        "unknown parameter `{setting}`; expected region=, endpoint=, account= or \
+                         kms_key="
                     )));
                 }
             }
@@ -75,7 +80,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_listed_stores_and_folders_of_clusters_in_them_are_found() {
+    fn only_listed_stores_and_their_cluster_directories_are_found() {
         let listed = ["s3://b/ax/?region=r".to_owned()];
         let folder = format!("s3://b/ax/cluster-{}", uuid::Uuid::nil());
         assert_eq!(find(&listed, &listed[0]).as_ref(), listed.first());

@@ -1,4 +1,4 @@
-//! The process of a server: telemetry, signals and a runtime around its work.
+//! Sets up a server process: telemetry, signal handling and the async runtime.
 
 use super::{RoleArgs, protection, resolve_config, shutdown};
 use ax_config::Config;
@@ -9,20 +9,20 @@ use ax_terminal::out::{fail, refuse};
 use std::{process::ExitCode, time::Duration};
 use tokio_util::sync::CancellationToken;
 
-/// Longest wait for coordination at the end: the leases end by themselves otherwise.
+/// How long to wait for leases to be revoked on exit. Any remaining leases expire on their own.
 const REVOKE_WITHIN: Duration = Duration::from_secs(2);
 
-/// What every server starts with.
+/// The context that is passed to every role at startup.
 pub struct Started {
-    /// Its configuration.
+    /// The resolved configuration.
     pub config: Config,
-    /// Its logs, metrics and traces.
+    /// Logging, metrics and tracing.
     pub telemetry: Telemetry,
-    /// Cancelled by the first signal.
+    /// A token that is cancelled by the first SIGTERM or SIGINT.
     pub shutdown: CancellationToken,
 }
 
-/// Loads the configuration of the role `name`, and runs it.
+/// Loads the configuration for the role `name`, and runs `work`.
 pub fn run_role<F>(args: &RoleArgs, name: &str, work: impl FnOnce(Started) -> F) -> ExitCode
 where
     F: Future<Output = Result<(), Fault>>,
@@ -34,7 +34,7 @@ where
     }
 }
 
-/// Runs `work` on a server's runtime; a fault ends the process with status 2 and says what to do.
+/// Runs `work` on a new runtime. On failure, prints the error with its hint and returns status 2.
 pub fn run<F>(config: Config, name: &str, work: impl FnOnce(Started) -> F) -> ExitCode
 where
     F: Future<Output = Result<(), Fault>>,
@@ -48,14 +48,14 @@ where
         let node = if config.cluster.node.is_empty() { name } else { &config.cluster.node };
         let telemetry = Telemetry::install(&config.telemetry, name, node)
             .map_err(|error| bad_telemetry(&error))?;
-        tokio::spawn(protection::watch_ends(config.clone()));
+        tokio::spawn(protection::watch_certificate_expiry(config.clone()));
         let shutdown =
             shutdown::on_signal().map_err(|error| Fault::new(Code::Internal, error.to_string()))?;
         let done = work(Started { config, telemetry, shutdown }).await;
         let _ = tokio::time::timeout(REVOKE_WITHIN, LeaseKeeper::all_ended()).await;
         done
     });
-    // Work that ignores the shutdown must not keep the process.
+    // Tasks that ignore the shutdown must not prevent the process from exiting.
     runtime.shutdown_timeout(Duration::from_secs(5));
     match done {
         Ok(()) => ExitCode::SUCCESS,

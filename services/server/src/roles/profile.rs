@@ -1,9 +1,10 @@
-//! `/debug/profile`: samples the stacks of this process, for `ax perf inspect`.
+//! The `/debug/profile` endpoint, which samples this process's stacks for `ax perf inspect`.
 //!
-//! Linux' `perf` samples from outside the process, so that it cannot deadlock or crash it. Rejected:
-//! the `pprof` crate (0.15), whose signal handler asks libgcc for the function of every frame
-//! (`_Unwind_FindEnclosingFunction`), which takes locks that the interrupted thread may hold, as while a
-//! panic unwinds; its frame-pointer and framehop walkers do so too.
+//! Linux `perf` samples from outside the process, so it cannot deadlock or crash the process. The
+//! `pprof` crate (0.15) is unsuitable: its signal handler calls libgcc's
+//! `_Unwind_FindEnclosingFunction` for every frame, even with the frame-pointer and framehop
+//! unwinders. That function takes locks that the interrupted thread may hold, for example while
+//! unwinding a panic.
 
 use ax_model::{Code, Fault};
 use ax_query_node_http::HttpFault;
@@ -13,15 +14,16 @@ use std::{path::Path, process::Stdio};
 use tokio::{process::Command, sync::Semaphore};
 use tokio_util::sync::CancellationToken;
 
-/// Samples per second and core. A prime, so that samples do not fall together with what happens every 10 ms.
+/// Samples per second per core. A prime avoids sampling in lockstep with work that runs every 10
+/// ms.
 const FREQUENCY: &str = "97";
-/// Bytes of the stack that are kept with each sample. They are unwound afterwards, since a release has no
-/// frame pointers. Deeper callers are cut off.
+/// Records 24 KB of stack per sample and unwinds it afterwards, because release builds have no
+/// frame pointers. Callers beyond that depth are truncated.
 const CALL_GRAPH: &str = "dwarf,24576";
-/// Longest profile: each sample of a busy core takes 24 KB.
+/// Maximum duration of a profile. It is limited because each sample of a busy core takes 24 KB.
 const MAX_SECONDS: f64 = 60.0;
 
-/// One profile at a time.
+/// Allows only one profile at a time.
 static PROFILING: Semaphore = Semaphore::const_new(1);
 
 #[derive(Debug, Deserialize)]
@@ -32,12 +34,13 @@ struct ProfileRequest {
 
 #[derive(Debug, Serialize)]
 struct Profile {
-    /// `a;b;c COUNT` per line, outermost first.
+    /// Folded stacks, one `a;b;c COUNT` per line, with the outermost frame first.
     stacks: String,
     samples: u64,
 }
 
-/// The route, to be guarded. A profile under way ends at `shutdown`.
+/// Returns the `/debug/profile` route. The caller must add access control. Cancelling `shutdown`
+/// aborts a running profile.
 pub fn routes(shutdown: CancellationToken) -> Router {
     Router::new().route("/debug/profile", post(profile)).with_state(shutdown)
 }
@@ -49,13 +52,15 @@ async fn profile(
     let wanted: ProfileRequest =
         serde_json::from_slice(&body).map_err(|error| bad(error.to_string()))?;
     if !(wanted.seconds > 0.0 && wanted.seconds <= MAX_SECONDS) {
-        return Err(
-            bad(format!("`seconds` is {}; it is over 0 and up to 60", wanted.seconds)).into()
-        );
+        return Err(bad(format!(
+            "`seconds` must be greater than 0 and at most 60, but is {}",
+            wanted.seconds
+        ))
+        .into());
     }
     let _only = PROFILING
         .try_acquire()
-        .map_err(|_| Fault::new(Code::Overloaded, "somebody looks at this process already"))?;
+        .map_err(|_| Fault::new(Code::Overloaded, "this process is already being profiled"))?;
     let folder = tempfile::tempdir().map_err(|error| failed(&error.to_string()))?;
     let file = folder.path().join("perf.data");
     let profiled = async {
@@ -63,7 +68,8 @@ async fn profile(
         fold(&file).await
     };
     let folded = shutdown.run_until_cancelled(profiled).await;
-    let folded = folded.ok_or_else(|| Fault::new(Code::NotReady, "the process ends"))??;
+    let folded =
+        folded.ok_or_else(|| Fault::new(Code::NotReady, "the process is shutting down"))??;
     Ok(Json(Profile { samples: folded.values().sum(), stacks: ax_flamegraph::write(&folded) }))
 }
 
@@ -76,7 +82,7 @@ async fn record(file: &Path, seconds: f64) -> Result<(), Fault> {
     output_of(command).await.map(drop)
 }
 
-/// Unwinds the recorded stacks. That is real work, so that it has a low priority: queries go first.
+/// Unwinds the recorded stacks. This is CPU-intensive, so it runs at a lower priority than queries.
 async fn fold(file: &Path) -> Result<ax_flamegraph::Folded, Fault> {
     let mut command = Command::new("nice");
     command.args([
@@ -109,6 +115,8 @@ fn bad(message: String) -> Fault {
 }
 
 fn failed(why: &str) -> Fault {
-    Fault::new(Code::ProfilerUnavailable, format!("`perf` did not run here: {why}"))
-        .hint("install Linux' `perf`, and let this user sample its own processes: sysctl kernel.perf_event_paranoid=2")
+    Fault::new(Code::ProfilerUnavailable, format!("cannot run `perf`: {why}")).hint(
+        "install Linux `perf`, and allow this user to profile their own processes: sysctl \
+         kernel.perf_event_paranoid=2",
+    )
 }

@@ -1,4 +1,4 @@
-//! What a process protects itself with: the admin token, and certificates.
+//! Loads the admin token and the TLS certificates, and monitors certificate expiry.
 
 use ax_access::Keys;
 use ax_config::Config;
@@ -8,17 +8,17 @@ use ax_query_node_auth::AdminToken;
 use ax_tls::{CertificateFiles, PeerCertificates, ServerCertificates, TlsError};
 use std::{path::Path, time::Duration};
 
-/// Time between two looks at when certificates end.
+/// Interval between checks of certificate expiry dates.
 const NOTE_EVERY: Duration = Duration::from_secs(60);
 
-/// The token that changes need, or a key.
+/// Returns the credentials that authorise changes: the admin token and the configured API keys.
 pub fn admin_token(config: &Config) -> AdminToken {
-    // The declarations were checked when they were read.
+    // The keys were validated when the configuration was loaded.
     AdminToken::new(&config.cluster.admin_token)
         .or_keys(Keys::new(&config.keys).unwrap_or_default())
 }
 
-/// The certificates of a query node's listeners.
+/// Loads the certificates for a query node's listeners.
 pub fn certificates(config: &Config) -> Result<Certificates, Fault> {
     let (cluster, query) = (&config.cluster, &config.query);
     let files = |certificate: &str, key: &str| {
@@ -38,9 +38,10 @@ fn unusable(section: &str, error: &TlsError) -> Fault {
     Fault::new(Code::ConfigBadValue, format!("{section}: {error}")).in_field(section)
 }
 
-/// Notes when certificates end that this process shows to others, or trusts: all at once, and each minute those that
-/// it reads again. A file that cannot be read is reported by the connection that needs it.
-pub async fn watch_ends(config: Config) {
+/// Records the expiry dates of the certificates that this process presents or trusts. All are
+/// checked at startup, and reloadable ones are checked again every minute. An unreadable file is
+/// ignored here, because the connection that needs it reports the error.
+pub async fn watch_certificate_expiry(config: Config) {
     let note = |files: &[&str]| {
         for file in files {
             let _ = ax_tls::note_end(Path::new(file));
@@ -54,7 +55,7 @@ pub async fn watch_ends(config: Config) {
     }
 }
 
-/// Certificates that stay in use until the process ends, whatever becomes of their files.
+/// Returns the certificate files that are read only at startup, so renewal requires a restart.
 fn read_once(config: &Config) -> Vec<&str> {
     let files: [&str; 5] = [
         &config.changes.ca_file,
@@ -66,7 +67,7 @@ fn read_once(config: &Config) -> Vec<&str> {
     files.into_iter().filter(|file| !file.is_empty()).collect()
 }
 
-/// Certificates for which a new file is enough.
+/// Returns the certificate files that can be renewed without a restart.
 fn read_again(config: &Config) -> Vec<&str> {
     let files: [&str; 4] = [
         &config.cluster.ca_file,
@@ -82,9 +83,9 @@ fn read_again(config: &Config) -> Vec<&str> {
 mod tests {
     use super::*;
 
-    /// What broke: a renewed file ended the alert, while the process went on with the old certificate.
+    /// Renewing a file must not clear the expiry alert while the old certificate is still in use.
     #[test]
-    fn a_renewed_file_counts_only_if_all_its_users_read_it_again() {
+    fn certificate_is_rechecked_only_if_all_its_users_reload_it() {
         let mut config = Config::default();
         config.query.certificate_file = "page.pem".to_owned();
         config.changes.certificate_file = "kafka.pem".to_owned();

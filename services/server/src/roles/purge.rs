@@ -1,4 +1,5 @@
-//! Carries out each role's part of a purge: it follows the leader's orders, and cleans this process's disk.
+//! Performs each role's part of a purge: watches the leader's purge orders and cleans the local
+//! disk.
 
 use super::backends;
 use ax_cluster::{Cluster, PurgeOrder, PurgeReceipt};
@@ -17,12 +18,12 @@ use std::{
 };
 use tokio::sync::watch;
 
-/// Wait before another attempt.
+/// Delay before a retry.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
-/// The file in a role's folder that has the number of the last order that was carried out.
+/// Name of the file in a role's directory that stores the number of the last completed order.
 const MARKER: &str = "last-purge";
 
-/// Deletes mirrors after each purge, for as long as the process runs.
+/// Starts a task that deletes mirrors after each purge. It runs until the process exits.
 pub fn start_for_ingest(config: &Config, cluster: &Cluster, member: &str, ingest: IngestHandle) {
     let data_dir = super::ingest::settings(config).data_dir;
     let follower = Follower::new(cluster, member, Some(data_dir.join(MARKER)));
@@ -32,7 +33,7 @@ pub fn start_for_ingest(config: &Config, cluster: &Cluster, member: &str, ingest
     }));
 }
 
-/// Cleans the segment cache after each purge.
+/// Starts a task that cleans the segment cache after each purge.
 pub fn start_for_query(config: &Config, cluster: &Cluster, member: &str, node: &QueryNode) {
     let marker = backends::cache_folder(config).join(MARKER);
     let clean = node.cleaner();
@@ -40,14 +41,15 @@ pub fn start_for_query(config: &Config, cluster: &Cluster, member: &str, node: &
     tokio::spawn(follower.run(move |_| clean().map(|result| result.map(|()| Vec::new()))));
 }
 
-/// Cleans the scratch folder after each purge. Returns the segments that the indexer has to rewrite.
+/// Starts a task that cleans the scratch directory after each purge. Returns a channel with the
+/// segments that the indexer must rewrite.
 pub fn start_for_indexer(
     config: &Config,
     cluster: &Cluster,
     member: &str,
 ) -> watch::Receiver<BTreeSet<SegmentId>> {
     let scratch = backends::scratch_folder(config);
-    // An indexer empties its folder when it starts, so it needs no marker.
+    // An indexer empties its scratch directory at startup, so it needs no marker.
     tokio::spawn(Follower::new(cluster, member, None).run(move |order| {
         let scratch = scratch.clone();
         let names = order.segments.iter().map(|id| format!("{id}.seg")).collect();
@@ -70,7 +72,8 @@ pub fn start_for_indexer(
     segments
 }
 
-/// Deletes the files with these names below `folder`. The indexer may delete files and folders at the same time.
+/// Recursively deletes the files in `folder` that have one of `names`. Tolerates the indexer
+/// deleting files and directories concurrently.
 fn delete_files(folder: &Path, names: &BTreeSet<String>) -> io::Result<()> {
     let unless_gone = |result: io::Result<()>| match result {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
@@ -87,12 +90,12 @@ fn delete_files(folder: &Path, names: &BTreeSet<String>) -> io::Result<()> {
     unless_gone(entries.and_then(|mut all| all.try_for_each(|it| unless_gone(it.and_then(delete)))))
 }
 
-/// Follows the orders for one role.
+/// A task that executes the purge orders for one role.
 struct Follower {
     cluster: Cluster,
     member: String,
     marker: Option<PathBuf>,
-    /// By repository, the number of the last order that this process has carried out.
+    /// The number of the last order that this process has completed, by repository.
     done: BTreeMap<String, u64>,
 }
 
@@ -101,7 +104,8 @@ impl Follower {
         Self { cluster: cluster.clone(), member: member.to_owned(), marker, done: BTreeMap::new() }
     }
 
-    /// Calls `clean` for each new order until it succeeds. It returns messages about copies that it cannot erase.
+    /// Calls `clean` for each new order, retrying until it succeeds. `clean` returns messages about
+    /// any copies that it cannot erase.
     async fn run<F>(mut self, clean: impl Fn(PurgeOrder) -> F)
     where
         F: Future<Output = Result<Vec<String>, Fault>>,
@@ -125,7 +129,7 @@ impl Follower {
                 Ok(_) => self.mark_done(order),
                 Err(fault) => {
                     if last_failure != fault.message {
-                        tracing::warn!(repo = order.repository, %fault, "the disk is not clean after a purge; trying again");
+                        tracing::warn!(repo = order.repository, %fault, "cannot clean the disk after a purge; retrying");
                     }
                     last_failure = fault.message;
                     tokio::time::sleep(RETRY_AFTER).await;
@@ -159,7 +163,7 @@ impl Follower {
             member = self.member,
             "cleaned the disk after a purge"
         );
-        // Without the marker, the next start only repeats the work.
+        // If the write fails, the next start just repeats the work.
         _ = fs::write(marker, order.number.to_string());
     }
 }

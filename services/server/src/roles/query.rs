@@ -1,4 +1,4 @@
-//! `ax query`.
+//! The `ax query` command.
 
 use super::{
     admin::{ChangeLogOpener, ClusterAdmin},
@@ -28,18 +28,19 @@ use std::{path::PathBuf, pin::pin, sync::Arc, time::Duration};
 use tokio::{task::JoinHandle, time::timeout};
 use tokio_util::sync::CancellationToken;
 
-/// How long a start waits for the object store to tell the cluster's shape, and for coordination to decide
-/// where the configuration differs from it.
+/// Timeout for reading the cluster's shape from the object store at startup, and for checking with
+/// the coordination store if that shape differs from the configuration.
 const SHAPE_TIMEOUT: Duration = Duration::from_secs(3);
-/// How long a start may take before it opens a port for `/healthz`. Most are quicker, and then a balancer that still
-/// believes in the node's last run gets no connection rather than an error, and asks another node.
+/// How long startup may take before the port is opened for `/healthz`. Most starts finish sooner.
+/// Until then, a load balancer that still considers the node healthy gets a refused connection
+/// instead of an error response, and tries another node.
 const HEALTH_AFTER: Duration = Duration::from_millis(500);
-/// Time between two questions to the object store for the cluster's shape.
+/// Interval between attempts to read the cluster's shape from the object store.
 const ASK_STORE_EVERY: Duration = Duration::from_secs(1);
-/// How long requests to the health server may take to end.
+/// How long to wait for the health server's in-flight requests to finish.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The settings of a query node.
+/// Builds a query node's settings from the configuration.
 fn settings(config: &Config, shape: &Shape) -> Result<QueryConfig, Fault> {
     let section = &config.query;
     let id = member_id(config, "query");
@@ -88,7 +89,8 @@ fn settings(config: &Config, shape: &Shape) -> Result<QueryConfig, Fault> {
     limits.max_queued = section.max_queued as usize;
     limits.reader_timeout = Duration::from_millis(section.reader_timeout_ms);
     limits.held_answer_bytes = usize::try_from(section.answer_bytes).unwrap_or(usize::MAX);
-    // One answer is found, then written as JSON beside others that are read.
+    // A response is built and then encoded as JSON, while clients are still reading other
+    // responses.
     limits.max_answer_bytes = limits.max_answer_bytes.min(limits.held_answer_bytes / 4);
     settings.max_waiting = waiting_for(&settings.limits, shape.shards);
     if section.concurrency > 0 {
@@ -97,7 +99,7 @@ fn settings(config: &Config, shape: &Shape) -> Result<QueryConfig, Fault> {
     Ok(settings)
 }
 
-/// Starts a query node that serves every shard itself, within a standalone server.
+/// Starts the query node of a standalone server, which serves all shards itself.
 pub async fn start_local(
     config: &Config,
     telemetry: &Telemetry,
@@ -110,8 +112,8 @@ pub async fn start_local(
     (settings.local_only, settings.is_member) = (true, true);
     settings.grpc = None;
     settings.plugins = Some(plugins.clone());
-    settings.drain = Duration::ZERO; // there is no other node to go to
-    settings.manifest_dir = None; // the store is in the same folder
+    settings.drain = Duration::ZERO; // there is no other node to fail over to
+    settings.manifest_dir = None; // the store is in the same data directory
     on_drain(cluster, &settings.node_id, shutdown);
     let log = log.clone();
     let open: ChangeLogOpener = Box::new(move || {
@@ -164,8 +166,9 @@ fn fault(error: &StartError) -> Fault {
     }
 }
 
-/// Runs the role. The node answers at once, with what the object store and its own disk have. Coordination
-/// may be reached later; it is asked first whether this node fits the cluster.
+/// Runs the query role until shutdown. The node serves immediately from the object store and its
+/// local disk, even if the coordination store is unreachable. Once connected, it checks that its
+/// shard count matches the cluster's before it joins.
 pub async fn run(started: Started) -> Result<(), Fault> {
     let Started { config, telemetry, shutdown } = started;
     let start = Startup::new(&shutdown);
@@ -173,7 +176,7 @@ pub async fn run(started: Started) -> Result<(), Fault> {
     let cluster = Cluster::new(coordination.clone());
     let store = backends::unprobed_store(&config).map_err(|error| error.fault)?;
     let keeper = Replicator::new(cluster.clone(), store.clone());
-    drop(ops::bind("query.listen", &config.query.listen).await?); // its error names the key
+    drop(ops::bind("query.listen", &config.query.listen).await?); // fail early, naming the key
     let work = async {
         let mut shape = pin!(shape_to_serve(&config, &start, &keeper));
         if let Ok(shape) = timeout(HEALTH_AFTER, &mut shape).await {
@@ -208,7 +211,7 @@ pub async fn run(started: Started) -> Result<(), Fault> {
     .await?;
     tokio::select! {
         () = shutdown.cancelled() => {}
-        // The node was no member yet, so that only its own clients have asked it.
+        // The node has not joined the cluster yet, so only its own clients have queried it.
         fault = join_unless_refused(&config, &start, &coordination) => return Err(fault),
         fault = refused_by_store(&shape, &keeper), if shape.id.is_empty() => return Err(fault),
     }
@@ -217,8 +220,8 @@ pub async fn run(started: Started) -> Result<(), Fault> {
     Ok(())
 }
 
-/// Answers `/healthz` and the like until the node does so itself, which can only start once its shape is known. All
-/// else is refused with 503.
+/// A temporary server for `/healthz` and the other operational routes. It runs until the cluster's
+/// shape is known and the node can start. All other requests are rejected with 503.
 struct HealthServer {
     stop: CancellationToken,
     serving: JoinHandle<()>,
@@ -247,7 +250,7 @@ impl HealthServer {
         Ok(Self { serving: tokio::spawn(serving), stop })
     }
 
-    /// Frees the port and closes the connections, whose clients would ask for searches next.
+    /// Frees the port and closes open connections, so that clients do not reuse them for searches.
     async fn stop(mut self) {
         self.stop.cancel();
         if timeout(CLOSE_TIMEOUT, &mut self.serving).await.is_err() {
@@ -257,9 +260,9 @@ impl HealthServer {
     }
 }
 
-/// The shape that this node serves at first: the last one that coordination told, else the object store's, else the
-/// configured one. If the configuration differs from a known shape, coordination decides: the cluster may have been
-/// formed anew.
+/// Returns the shape to serve initially: the locally cached shape, else the backup in the object
+/// store, else the configured shape. If the configuration differs from a known shape, the
+/// coordination store takes precedence, because the cluster may have been recreated.
 async fn shape_to_serve(
     config: &Config,
     start: &Startup,
@@ -283,8 +286,9 @@ async fn shape_to_serve(
     }
 }
 
-/// Returns once the object store tells that the cluster has another shape than the one configured here. Only a node that
-/// began without knowing any shape has to ask: the store may be back long before coordination is.
+/// Returns an error if the object store shows that the cluster has a different shard count, and
+/// otherwise never returns. Only a node that started without a known shape needs this check: the
+/// object store may recover long before the coordination store does.
 async fn refused_by_store(served: &Shape, keeper: &Replicator) -> Fault {
     loop {
         match timeout(SHAPE_TIMEOUT, keeper.shape_backup()).await {
@@ -297,7 +301,7 @@ async fn refused_by_store(served: &Shape, keeper: &Replicator) -> Fault {
     }
 }
 
-/// Connects to coordination, however long that takes, and reads the cluster's shape there.
+/// Connects to the coordination store, retrying indefinitely, and reads the cluster's shape.
 async fn shape_in_coordination(
     config: &Config,
     start: &Startup,
@@ -313,8 +317,9 @@ async fn shape_in_coordination(
     Ok((coordination, shape))
 }
 
-/// Lets the node join the cluster once coordination is reached, and returns only when the node does not fit.
-/// It must end then: its answers would be wrong, and the reason is shown when it starts again.
+/// Lets the node join the cluster once the coordination store is reachable. Returns only on a
+/// permanent error, such as a shard count mismatch. The node must then exit, because its results
+/// would be wrong. The reason is reported when it restarts.
 async fn join_unless_refused(
     config: &Config,
     start: &Startup,

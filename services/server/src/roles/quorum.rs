@@ -1,4 +1,5 @@
-//! `coordination.backend = "quorum"`: each coordinator runs a member, and every role is a client.
+//! Support for `coordination.backend = "quorum"`: each coordinator runs a quorum member, and every
+//! role is a client.
 
 use super::{backends::BackendError, ops, process::Started};
 use ax_config::{Config, address};
@@ -12,19 +13,19 @@ use std::{sync::Arc, time::Duration};
 
 const LISTEN: &str = "coordination.listen";
 
-/// The member that a coordinator runs, if coordination is a quorum.
+/// This coordinator's quorum member, if the coordination backend is `quorum`.
 pub struct OwnMember(Option<Arc<Member>>);
 
 impl OwnMember {
-    /// What it waits for. A coordinator is not ready before its member has caught up, so that a rolling restart never
-    /// takes the majority.
+    /// Returns the condition that the member is waiting for, if any. A coordinator is not ready
+    /// until its member has caught up, so that a rolling restart never loses the majority.
     pub fn waits_for(&self) -> Option<String> {
         self.0.as_ref()?.waits_for()
     }
 }
 
-/// Runs a coordinator's `work`. Its member starts before it and ends after it, since the work needs the quorum to
-/// resign. A member whose log is damaged ends the process.
+/// Runs a coordinator's `work`. The quorum member starts first and stops last, because the
+/// coordinator needs the quorum in order to resign. Fails if the member's log is corrupt.
 pub async fn with_member<F>(
     started: Started,
     work: impl FnOnce(Started, OwnMember) -> F,
@@ -53,7 +54,7 @@ pub async fn connect(config: &Config) -> Result<Arc<dyn Coordination>, BackendEr
     }
 }
 
-/// The settings of a client. Its calls outlast an election.
+/// Builds the quorum client's settings, with a timeout long enough to outlast an election.
 pub fn client_config(config: &Config) -> Result<ClientConfig, Fault> {
     let mut client = ClientConfig::new(config.coordination.members()?, access(config)?);
     client.timeout = client.timeout.max(4 * Duration::from_millis(config.coordination.election_ms));
@@ -64,9 +65,12 @@ async fn start(config: &Config) -> Result<Member, Fault> {
     let (section, access) = (&config.coordination, access(config)?);
     let listen = address::resolve(LISTEN, &section.listen)?;
     if !listen.ip().is_loopback() && access.certificates.is_none() && access.password.is_empty() {
-        let message = format!("{LISTEN}: whoever reaches {listen} could change the cluster");
-        let hint =
-            "set `cluster.ca_file` with a certificate, or `coordination.password`, for all roles";
+        let message = format!(
+            "{LISTEN}: {listen} has no authentication, so anyone who can reach it could modify \
+             the cluster"
+        );
+        let hint = "on all roles, set either `cluster.ca_file` and a certificate, or \
+                    `coordination.password`";
         return Err(Fault::new(Code::ConfigBadValue, message).in_field(LISTEN).hint(hint));
     }
     let (dir, timeout) =

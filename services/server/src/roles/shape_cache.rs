@@ -1,5 +1,5 @@
-//! The last known shape of the cluster, on a query node's own disk. With it a node that starts without coordination
-//! knows whether its configuration is right.
+//! Caches the cluster's last known shape on a query node's disk, so that the node can validate its
+//! configuration when it starts without the coordination store.
 
 use ax_cluster::Shape;
 use ax_model::ContentHash;
@@ -13,7 +13,7 @@ struct CachedShape {
     id: String,
     generation: u32,
     shards: u32,
-    /// Of the other fields: a damaged file counts as none.
+    /// Checksum of the other fields. A corrupt file is treated as missing.
     checksum: String,
 }
 
@@ -25,7 +25,7 @@ impl CachedShape {
     }
 }
 
-/// Reads the shape in `folder`; `None` when the file is missing or damaged.
+/// Reads the cached shape from `folder`. Returns `None` if the file is missing or corrupt.
 pub fn read(folder: &Path) -> Option<Shape> {
     let text = fs::read_to_string(folder.join(FILE)).ok()?;
     let cached: CachedShape = toml::from_str(&text).ok()?;
@@ -33,7 +33,8 @@ pub fn read(folder: &Path) -> Option<Shape> {
     (CachedShape::new(&shape).checksum == cached.checksum).then_some(shape)
 }
 
-/// Writes `shape` to `folder`. A failure is only logged: it matters only to a start without coordination.
+/// Writes `shape` to `folder`. Errors are only logged, because the cache is needed only when the
+/// node starts without the coordination store.
 pub fn write(folder: &Path, shape: &Shape) {
     if read(folder).as_ref() == Some(shape) {
         return;
@@ -44,7 +45,7 @@ pub fn write(folder: &Path, shape: &Shape) {
         .and_then(|()| fs::write(&temporary, text))
         .and_then(|()| fs::rename(&temporary, folder.join(FILE)));
     if let Err(error) = written {
-        tracing::warn!(%error, "the cluster's shape cannot be kept on this disk");
+        tracing::warn!(%error, "cannot cache the cluster's shape on disk");
     }
 }
 
@@ -53,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_kept_is_read_and_what_is_damaged_is_not() {
+    fn shape_round_trips_and_corrupt_file_is_ignored() {
         let folder = tempfile::tempdir().unwrap();
         assert_eq!(read(folder.path()), None);
         let shape = Shape { id: "one".into(), generation: 1, shards: 4 };

@@ -1,4 +1,4 @@
-//! What ends a process in order: `ax drain`, SIGTERM or SIGINT. A second signal ends it at once.
+//! Graceful shutdown on `ax drain`, SIGTERM or SIGINT. A second signal exits immediately.
 
 use ax_cluster::{Cluster, DrainRequest};
 use std::time::Duration;
@@ -9,12 +9,12 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
-/// Longest time that every end of a process waits for coordination.
+/// Timeout for checking for a drain request, which happens on every shutdown.
 const LOOK_WITHIN: Duration = Duration::from_millis(300);
-/// Longest time that the end of a drain does.
+/// Timeout for confirming a drain.
 const CONFIRM_WITHIN: Duration = Duration::from_secs(3);
 
-/// A token that is cancelled by the first signal.
+/// Returns a token that is cancelled by the first SIGTERM or SIGINT.
 pub fn on_signal() -> std::io::Result<CancellationToken> {
     let mut term = signal(SignalKind::terminate())?;
     let mut int = signal(SignalKind::interrupt())?;
@@ -36,20 +36,21 @@ pub fn on_signal() -> std::io::Result<CancellationToken> {
     Ok(shutdown)
 }
 
-/// Listens for a request to drain until the shutdown, also when it is dropped.
+/// A handle to the task that waits for a drain request. The task runs until shutdown, even if the
+/// handle is dropped.
 pub struct Drain {
     cluster: Cluster,
     member: String,
     was_asked: JoinHandle<bool>,
 }
 
-/// Cancels `shutdown` when the member of this id is asked to drain.
+/// Cancels `shutdown` when a drain is requested for `member`.
 pub fn on_drain(cluster: &Cluster, member: &str, shutdown: &CancellationToken) -> Drain {
     let (records, id, shutdown) = (cluster.clone(), member.to_owned(), shutdown.clone());
     let was_asked = tokio::spawn(async move {
         let is_asked = shutdown.run_until_cancelled(records.drain_requested(&id)).await.is_some();
         if is_asked {
-            tracing::info!("asked to drain; shutting down");
+            tracing::info!("drain requested; shutting down");
             shutdown.cancel();
         }
         is_asked
@@ -58,16 +59,18 @@ pub fn on_drain(cluster: &Cluster, member: &str, shutdown: &CancellationToken) -
 }
 
 impl Drain {
-    /// After the shutdown, tells whoever has asked for a drain that the work is handed over.
+    /// Confirms the handover if a drain was requested. Call this after the role has shut down.
     pub async fn confirm(self) {
         let Self { cluster, member, was_asked } = self;
-        // A request may also come when a signal has begun the shutdown.
+        // A request may also arrive after a signal has started the shutdown.
         let came_later = timeout(LOOK_WITHIN, cluster.get::<DrainRequest>(&member));
         if !(matches!(was_asked.await, Ok(true)) || matches!(came_later.await, Ok(Ok(Some(_))))) {
             return;
         }
         if !matches!(timeout(CONFIRM_WITHIN, cluster.confirm_drain(&member)).await, Ok(Ok(()))) {
-            tracing::warn!("the work is handed over, but coordination cannot be told");
+            tracing::warn!(
+                "the handover is complete, but cannot be confirmed in the coordination store"
+            );
         }
     }
 }

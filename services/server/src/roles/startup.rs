@@ -1,5 +1,6 @@
-//! How a role starts: it answers `/healthz` first, says on `/readyz` what it waits for, and ends at the
-//! first signal, however long that is. Back ends and roles may be started in any order.
+//! Role startup. A role serves `/healthz` first, and `/readyz` reports the dependency that it is
+//! waiting for. It waits indefinitely, but exits on the first signal. Backends and roles can
+//! therefore be started in any order.
 
 use super::backends::{self, BackendError};
 use ax_changes::ChangeLog;
@@ -18,40 +19,41 @@ use std::{
 };
 use tokio_util::sync::CancellationToken;
 
-/// Wait between attempts to reach a back end.
+/// Delay between attempts to reach a backend.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
-/// What a role waits for after its start, if anything.
+/// A check that returns the condition a started role is still waiting for, if any.
 type ReadinessCheck = Arc<dyn Fn() -> Option<String> + Send + Sync>;
 
-/// The start of a role, and its answers on `/readyz`. Cheap to clone.
+/// The startup state of a role, as reported by `/readyz`. Cheap to clone.
 #[derive(Clone)]
 pub struct Startup {
-    /// What the start waits for; `None` once it is over.
+    /// The dependency that startup is waiting for, or `None` once startup has finished.
     waits_for: Arc<Mutex<Option<String>>>,
-    /// Asked once the start is over.
+    /// The check that applies once startup has finished.
     readiness: ReadinessCheck,
     shutdown: CancellationToken,
 }
 
-/// The back ends that every role but the query nodes needs before it can do anything.
+/// The backends that every role except the query role needs in order to start.
 pub struct Backends {
-    /// Coordination.
+    /// The cluster's records in the coordination store.
     pub cluster: Cluster,
-    /// The cluster as it was formed.
+    /// The shape that the cluster was initialised with.
     pub shape: Shape,
-    /// The object store, probed.
+    /// The object store, which has passed its probe.
     pub store: Store,
 }
 
 impl Startup {
-    /// A start that has not begun. It ends at `shutdown`.
+    /// Creates the initial startup state. Cancelling `shutdown` aborts startup.
     pub fn new(shutdown: &CancellationToken) -> Self {
-        let waits_for = Arc::new(Mutex::new(Some("its start".to_owned())));
+        let waits_for = Arc::new(Mutex::new(Some("startup".to_owned())));
         Self { waits_for, readiness: Arc::new(|| None), shutdown: shutdown.clone() }
     }
 
-    /// Sets what `/readyz` asks after the start: what the role waits for, if anything.
+    /// Sets the check that `/readyz` runs after startup. The check returns the condition that the
+    /// role is waiting for, or `None` if the role is ready.
     pub fn with_readiness(
         self,
         readiness: impl Fn() -> Option<String> + Send + Sync + 'static,
@@ -59,8 +61,8 @@ impl Startup {
         Self { readiness: Arc::new(readiness), ..self }
     }
 
-    /// Does the work of the start; `None` when the process is told to end before that is done. Afterwards the
-    /// role is ready, unless [`with_readiness`](Self::with_readiness) says what it waits for.
+    /// Runs the startup `work`, or returns `None` if shutdown begins first. Afterwards, the role is
+    /// ready unless the check from [`with_readiness`](Self::with_readiness) reports otherwise.
     pub async fn finish<T>(
         &self,
         work: impl Future<Output = Result<T, Fault>>,
@@ -75,8 +77,8 @@ impl Startup {
         }
     }
 
-    /// Repeats `attempt` until it succeeds, or fails for good. `what` is what `/readyz` says that the role
-    /// waits for.
+    /// Retries `attempt` until it succeeds or fails permanently. Meanwhile, `/readyz` reports that
+    /// the role is waiting for `what`.
     pub async fn retry_until_ready<T, F>(
         &self,
         what: &str,
@@ -90,7 +92,7 @@ impl Startup {
             match attempt().await {
                 Ok(ready) => return Ok(ready),
                 Err(error) if error.retryable => {
-                    tracing::warn!(what, error = %error.fault, "not there yet; trying again");
+                    tracing::warn!(what, error = %error.fault, "a dependency is not available yet; retrying");
                     self.set_waits_for(Some(format!("{what}: {}", error.fault)));
                 }
                 Err(error) => return Err(error.fault),
@@ -99,7 +101,8 @@ impl Startup {
         }
     }
 
-    /// Connects to coordination and the object store, and forms or joins the cluster.
+    /// Connects to the coordination store and the object store, and initialises or joins the
+    /// cluster.
     pub async fn connect(&self, config: &Config) -> Result<Backends, Fault> {
         let coordination =
             self.retry_until_ready("coordination", || backends::coordination(config)).await?;
@@ -109,13 +112,13 @@ impl Startup {
             .await?;
         let shards = config.cluster.shards;
         let shape = self
-            .retry_until_ready("coordination", || backends::form_cluster(&cluster, shards))
+            .retry_until_ready("coordination", || backends::initialise_cluster(&cluster, shards))
             .await?;
         let store = self.retry_until_ready("the object store", || backends::store(config)).await?;
         Ok(Backends { cluster, shape, store })
     }
 
-    /// Does the same, and connects to the change stream.
+    /// Calls `connect`, and then connects to the change stream.
     pub async fn connect_with_changes(
         &self,
         config: &Config,
@@ -128,16 +131,16 @@ impl Startup {
         Ok((backends, log))
     }
 
-    /// The answer of `/readyz`.
+    /// Returns the response for `/readyz`.
     pub fn readyz(&self) -> Response {
         if self.shutdown.is_cancelled() {
-            return (StatusCode::SERVICE_UNAVAILABLE, "it is shutting down\n").into_response();
+            return (StatusCode::SERVICE_UNAVAILABLE, "shutting down\n").into_response();
         }
         let waits_for = self.waits_for.lock().unwrap_or_else(PoisonError::into_inner).clone();
         match waits_for.or_else(|| (self.readiness)()) {
             None => "ready\n".into_response(),
             Some(what) => {
-                (StatusCode::SERVICE_UNAVAILABLE, format!("it waits for {what}\n")).into_response()
+                (StatusCode::SERVICE_UNAVAILABLE, format!("waiting for {what}\n")).into_response()
             }
         }
     }

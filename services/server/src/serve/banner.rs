@@ -1,4 +1,5 @@
-//! The lines that `ax serve` prints once it accepts requests: where it listens, and a first query to try.
+//! The banner that `ax serve` prints once it accepts requests: its address, its data directory and
+//! a sample query.
 
 use ax_config::Config;
 

@@ -1,5 +1,6 @@
-//! Compaction of the embedded change stream: drops changes that a later change of the same key replaces, up to the
-//! position that each shard has published and its rebuild has reached. Kafka's cleaner does the same for its topic.
+//! Compacts the embedded change stream by dropping changes that are superseded by a later change
+//! with the same key. Compaction stops at the position that each shard has published and that its
+//! rebuild has reached. With Kafka, the log cleaner does this instead.
 
 use ax_changes::{ChangeLog, embedded::EmbeddedLog};
 use ax_cluster::{Cluster, Generations, Published};
@@ -8,12 +9,12 @@ use ax_store::Store;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio_util::sync::CancellationToken;
 
-/// Time between two checks.
+/// Interval between checks.
 const INTERVAL: Duration = Duration::from_secs(60);
-/// Records published since the last compaction that make another one worthwhile.
+/// Minimum number of records published since the last compaction before compacting again.
 const MIN_NEW_RECORDS: u64 = 20_000;
 
-/// Compacts until `shutdown`.
+/// Compacts the stream periodically until `shutdown` is cancelled.
 pub async fn run(
     log: Arc<EmbeddedLog>,
     cluster: Cluster,
@@ -27,7 +28,7 @@ pub async fn run(
             () = tokio::time::sleep(INTERVAL) => {}
         }
         let positions = passed(&cluster, &store, log.partitions()).await;
-        let positions = positions.inspect_err(|error| tracing::warn!(%error, "not compacted"));
+        let positions = positions.inspect_err(|error| tracing::warn!(%error, "compaction failed"));
         for (shard, upto) in positions.unwrap_or_default() {
             let before = done.get(&shard).copied().unwrap_or(0);
             if upto < before + MIN_NEW_RECORDS {
@@ -38,13 +39,14 @@ pub async fn run(
                     tracing::debug!(shard, ?compacted, "compacted the change stream");
                     done.insert(shard, upto);
                 }
-                Err(error) => tracing::warn!(shard, %error, "not compacted"),
+                Err(error) => tracing::warn!(shard, %error, "cannot compact the change stream"),
             }
         }
     }
 }
 
-/// By partition: the position that its shards have passed, in all generations that follow the stream.
+/// Returns, for each partition, the lowest compactable position among its shards in all generations
+/// that consume the stream.
 async fn passed(
     cluster: &Cluster,
     store: &Store,
@@ -62,8 +64,8 @@ async fn passed(
     Ok(passed)
 }
 
-/// The position that every reader of the shard has passed for good; zero while the shard's position may
-/// belong to another stream.
+/// Returns the position that every reader of the shard has permanently passed. Returns zero if the
+/// shard has failed, because its position may then belong to another stream.
 fn compactable_position(hint: &Published) -> u64 {
     match &hint.rebuild {
         _ if !hint.failure.is_empty() => 0,
@@ -78,7 +80,7 @@ mod tests {
     use ax_cluster::RebuildProgress;
 
     #[test]
-    fn nothing_is_forgotten_ahead_of_a_rebuild() {
+    fn compaction_does_not_overtake_a_rebuild() {
         let hint = Published { position: 100, ..Default::default() };
         let progress = RebuildProgress { position: 7, target: 100, ..Default::default() };
         assert_eq!(compactable_position(&hint), 100);

@@ -1,5 +1,5 @@
-//! `ax serve`: every role in one process, on embedded back ends. The same libraries as in a cluster, over a
-//! change stream, a coordination store and an object store that live in one folder.
+//! The `ax serve` command, which runs all roles in one process. It uses the same libraries as a
+//! cluster, with an embedded change stream, coordination store and object store in one directory.
 
 mod banner;
 mod compaction;
@@ -28,26 +28,29 @@ use tokio_util::sync::CancellationToken;
 /// Arguments of `ax serve`.
 #[derive(Debug, Args)]
 pub struct ServeArgs {
-    /// Repository to keep: a path or a URL, or NAME=PATH to name it; can be given several times.
+    /// Repository to index: a path or a URL, optionally prefixed with NAME= to name it. Can be
+    /// repeated.
     #[arg(long = "repo", value_name = "[NAME=]PATH|URL")]
     pub repos: Vec<String>,
-    /// Folder for everything that is kept.
+    /// Data directory.
     #[arg(long, value_name = "DIR")]
     pub data: Option<PathBuf>,
-    /// Address of the search page and the API: HOST:PORT, :PORT for every interface, or PORT.
+    /// Listen address for the web UI and the API: HOST:PORT, :PORT for all interfaces, or PORT for
+    /// this machine only.
     #[arg(long, value_name = "ADDRESS")]
     pub listen: Option<String>,
-    /// Configuration file.
+    /// Path to the configuration file.
     #[arg(long, env = "AX_CONFIG", value_name = "FILE")]
     pub config: Option<PathBuf>,
 }
 
-/// Most shards of a new standalone server: more than cores only cost memory.
+/// Upper limit on a standalone server's default shard count. More shards than cores only waste
+/// memory.
 const MAX_SHARDS: usize = 4;
-/// The option for the address.
+/// The flag that sets the listen address.
 const LISTEN: &str = "--listen";
 
-/// Runs the command.
+/// Runs `ax serve` until shutdown.
 pub fn run(args: ServeArgs) -> ExitCode {
     match load_config(&args) {
         Ok(config) => process::run(config, "serve", |started| serve(started, args)),
@@ -55,13 +58,14 @@ pub fn run(args: ServeArgs) -> ExitCode {
     }
 }
 
-/// The configuration: defaults of a single machine, then the file and the variables, then the options.
+/// Loads the configuration. In increasing order of precedence, the sources are the standalone
+/// defaults, the file, environment variables and flags.
 fn load_config(args: &ServeArgs) -> Result<Config, Fault> {
     let mut defaults = Config::default();
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     defaults.cluster.shards = u32::try_from(cores.clamp(1, MAX_SHARDS)).unwrap_or(1);
     if std::io::stderr().is_terminal() {
-        "warn".clone_into(&mut defaults.telemetry.log_filter); // the progress bars say the rest
+        "warn".clone_into(&mut defaults.telemetry.log_filter); // progress bars replace info logs
     }
     let mut config =
         ax_config::load_with_defaults(&defaults, args.config.as_deref(), ax_config::variables())?;
@@ -74,19 +78,19 @@ fn load_config(args: &ServeArgs) -> Result<Config, Fault> {
     roles::resolve_config(config, "serve")
 }
 
-/// The back ends that all roles of the process share.
+/// The backends that all roles in the process share.
 struct SharedBackends {
     cluster: Cluster,
     shape: Shape,
     store: Store,
     log: Arc<dyn ChangeLog>,
-    /// The same log when it is the embedded one, which this process has to compact.
+    /// The same log as `log` if it is embedded, in which case this process must compact it.
     embedded: Option<Arc<EmbeddedLog>>,
 }
 
 async fn serve(started: Started, args: ServeArgs) -> Result<(), Fault> {
     let Started { config, telemetry, shutdown } = started;
-    // The port first, so that a taken one is reported before anything is opened.
+    // Check the port first, so that a conflict is reported before any backend is opened.
     let listen_key = if args.listen.is_some() { LISTEN } else { "query.listen" };
     drop(roles::ops::bind(listen_key, &config.query.listen).await?);
     let shared = open_backends(&config).await?;
@@ -127,7 +131,7 @@ async fn serve(started: Started, args: ServeArgs) -> Result<(), Fault> {
     Ok(())
 }
 
-/// Listens for push webhooks, if there is a secret that they could be signed with.
+/// Listens for push webhooks if a webhook secret is configured.
 async fn take_pushes(
     config: &Config,
     handle: IngestHandle,
@@ -143,17 +147,18 @@ async fn take_pushes(
     Ok(())
 }
 
-/// Opens the back ends, which are in the data folder unless configured otherwise. A folder that another
-/// process uses is a fault.
+/// Opens the backends, which are in the data directory by default. Fails if another process is
+/// using the directory.
 async fn open_backends(config: &Config) -> Result<SharedBackends, Fault> {
     let coordination = backends::coordination(config).await.map_err(|error| error.fault)?;
     let cluster = Cluster::new(coordination);
     let store = backends::store(config).await.map_err(|error| error.fault)?;
     backends::restore_shape(&cluster, &store).await.map_err(|error| error.fault)?;
     let known = cluster.shape().await.map_err(|e| Fault::new(e.code(), e.to_string()))?;
-    // A folder keeps the number of shards that it was made with, whatever machine it is on now.
+    // An existing data directory keeps its original shard count, even on a different machine.
     let shards = known.map_or(config.cluster.shards, |shape| shape.shards);
-    let shape = backends::form_cluster(&cluster, shards).await.map_err(|error| error.fault)?;
+    let shape =
+        backends::initialise_cluster(&cluster, shards).await.map_err(|error| error.fault)?;
     if config.changes.backend == "kafka" {
         let log = backends::changes(config, shape.shards).await.map_err(|error| error.fault)?;
         return Ok(SharedBackends { cluster, shape, store, log, embedded: None });
@@ -184,7 +189,7 @@ fn start_coordinator(
     let shutdown = shutdown.clone();
     work.spawn(async move {
         if let Err(error) = coordinator.run(shutdown).await {
-            tracing::error!(%error, "the coordinator ended");
+            tracing::error!(%error, "the coordinator failed");
         }
     });
 }
@@ -210,13 +215,13 @@ fn start_indexer(
     let shutdown = shutdown.clone();
     work.spawn(async move {
         if let Err(error) = indexer.run(shutdown).await {
-            tracing::error!(%error, "the indexer ended");
+            tracing::error!(%error, "the indexer failed");
         }
     });
 }
 
-/// Registers what `--repo` names. A source that is registered already is kept. Prints names that do not
-/// follow from the source.
+/// Registers the `--repo` arguments, keeping existing registrations of the same source. Prints each
+/// name that differs from the default name for its source.
 async fn register(cluster: &Cluster, store: &Store, arguments: &[String]) -> Result<(), Fault> {
     let keeper = Replicator::new(cluster.clone(), store.clone());
     let known = cluster.list::<Registration>().await;
@@ -229,7 +234,9 @@ async fn register(cluster: &Cluster, store: &Store, arguments: &[String]) -> Res
             eprintln!("repository   {name}  {}", without_secrets(&wanted.source));
         }
         admin::register(&keeper, wanted).await.map_err(|fault| match fault.code {
-            Code::RepositoryExists => fault.hint("give it a name of its own: --repo NAME=PATH"),
+            Code::RepositoryExists => {
+                fault.hint("give the repository a unique name with --repo NAME=PATH")
+            }
             _ => fault,
         })?;
     }

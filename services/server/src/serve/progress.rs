@@ -1,5 +1,5 @@
-//! Progress of imports, shown by `ax serve`: a bar for each repository on a terminal, otherwise a log line
-//! for each change of phase.
+//! Shows import progress for `ax serve`: a progress bar per repository on a terminal, and otherwise
+//! a log line for each phase change.
 
 use ax_cluster::{Cluster, IngestProgress};
 use ax_common::{format_age, format_bytes};
@@ -8,7 +8,7 @@ use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 use std::{collections::BTreeMap, io::IsTerminal};
 use tokio_util::sync::CancellationToken;
 
-/// Shows imports until `shutdown`.
+/// Shows import progress until `shutdown` is cancelled.
 pub async fn show(cluster: Cluster, shutdown: CancellationToken) {
     let mut table = cluster.table::<IngestProgress>();
     let mut screen: Box<dyn Screen> = match std::io::stderr().is_terminal() {
@@ -26,12 +26,12 @@ pub async fn show(cluster: Cluster, shutdown: CancellationToken) {
     }
 }
 
-/// Somewhere to show progress.
+/// An output for progress updates.
 trait Screen: Send {
     fn update(&mut self, progress: &IngestProgress);
 }
 
-/// Bars, one per import under way; a finished import leaves a line.
+/// One progress bar per running import. A finished import is replaced by a summary line.
 #[derive(Default)]
 struct Bars {
     all: MultiProgress,
@@ -49,7 +49,7 @@ impl Screen for Bars {
             let first_time = self.finished.insert(name.clone(), progress.started_at_ms)
                 != Some(progress.started_at_ms);
             if first_time {
-                let _ = self.all.println(summary(progress)); // a terminal that went away
+                let _ = self.all.println(summary(progress)); // the terminal may be closed
             }
             return;
         }
@@ -60,7 +60,7 @@ impl Screen for Bars {
     }
 }
 
-/// Log lines, one per change of phase.
+/// One log line per phase change.
 #[derive(Default)]
 struct Lines {
     phases: BTreeMap<String, String>,
@@ -91,8 +91,9 @@ fn summary(progress: &IngestProgress) -> String {
         return format!("{}: {}", progress.name, progress.failure);
     }
     let took = ax_model::now_ms() - progress.started_at_ms;
-    let (files, bytes) = (progress.files_done, format_bytes(progress.bytes_done));
-    format!("{}: {files} files, {bytes} read in {}", progress.name, format_age(took))
+    let files = ax_common::plural(progress.files_done, "file");
+    let bytes = format_bytes(progress.bytes_done);
+    format!("{}: {files}, {bytes} read in {}", progress.name, format_age(took))
 }
 
 fn details(progress: &IngestProgress) -> String {

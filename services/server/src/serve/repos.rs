@@ -1,4 +1,4 @@
-//! The repositories that `ax serve --repo` asks for, and their names.
+//! Parses the `ax serve --repo` arguments and names the repositories.
 
 use crate::roles::admin::name_from_source;
 use ax_cli::repos::absolute_source;
@@ -6,18 +6,18 @@ use ax_model::{Code, Fault, PartialFacts, RepoName, without_secrets};
 use ax_query_node_http::admin::NewRepository;
 use std::{collections::BTreeMap, path::Path};
 
-/// One `--repo`: `PATH`, `URL`, `NAME=PATH` or `NAME=URL`.
+/// A `--repo` argument: `PATH`, `URL`, `NAME=PATH` or `NAME=URL`.
 struct RepoArgument {
     name: Option<RepoName>,
-    /// A URL, or a path from the root.
+    /// A URL or an absolute path.
     source: String,
-    /// How many folders of the path make its name.
+    /// Number of trailing path components that form the name.
     depth: usize,
 }
 
-/// Reads the values of `--repo` and gives each repository a name of its own. A source that is `registered`
-/// (source by name) keeps its name. Where two folders have the same name, as many of the folders above them
-/// are added as make the names differ.
+/// Parses the `--repo` values and gives each repository a unique name. A source that is already in
+/// `registered` (a map from name to source) keeps its name. If two directories have the same name,
+/// parent directories are prepended until the names differ.
 pub fn name_repositories(
     asked: &[String],
     registered: &BTreeMap<String, String>,
@@ -46,7 +46,7 @@ pub fn name_repositories(
         .collect()
 }
 
-/// Adds one more folder to each name that two sources share, until no name is shared.
+/// Prepends a parent directory to each name that two sources share, until all names are unique.
 fn disambiguate(
     all: &mut [RepoArgument],
     registered: &BTreeMap<String, String>,
@@ -62,7 +62,7 @@ fn disambiguate(
         let longer: Vec<usize> =
             (0..all.len()).filter(|i| all[*i].can_lengthen() && clashes(*i)).collect();
         if longer.is_empty() {
-            return Ok(()); // what still clashes is refused when it is registered
+            return Ok(()); // registration rejects any remaining conflicts
         }
         longer.into_iter().for_each(|i| all[i].depth += 1);
     }
@@ -90,7 +90,8 @@ impl RepoArgument {
     }
 }
 
-/// Reads one value. The text before the first `=` is a name, unless the whole value is an existing path, or a URL.
+/// Parses one value. The text before the first `=` is the name, unless the whole value is an
+/// existing path or a URL.
 fn read(text: &str) -> Result<RepoArgument, Fault> {
     let (name, source) = match text.split_once('=') {
         Some((name, source)) if !name.contains(':') && !Path::new(text).exists() => {
@@ -126,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn folders_of_one_name_are_told_apart() {
+    fn directories_with_the_same_name_are_disambiguated() {
         check(&["/x/api", "/x/web"], &[], &["api", "web"]);
         check(&["/x/a1/api", "/x/a2/api"], &[], &["a1/api", "a2/api"]);
         check(&["/x/a/api", "/y/a/api", "/z/api"], &[], &["x/a/api", "y/a/api", "z/api"]);
@@ -135,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_registered_keeps_its_name() {
+    fn registered_source_keeps_its_name() {
         check(&["/x/a1/api", "/x/a2/api"], &[("api", "/x/a1/api")], &["api", "a2/api"]);
         check(&["/x/a2/api"], &[("api", "/x/a1/api")], &["a2/api"]);
         let old = [("mine", "https://u:old@h/a")];

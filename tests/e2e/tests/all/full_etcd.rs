@@ -44,7 +44,7 @@ async fn a_full_etcd_stops_neither_searches_nor_indexing_and_says_what_to_type()
     eventually(WITHIN, "its shards are named", async || {
         let output = ax::client(front.base(), &["status"]).await?;
         let printed = String::from_utf8(output.stdout)?;
-        ensure!(printed.contains("has ended, and no other has taken it over"), "{printed}");
+        ensure!(printed.contains("has exited, and no other indexer has taken over"), "{printed}");
         let (_, answer) = front.get_text("/api/v1/search", &[("q", "needle")]).await?;
         ensure!(answer.contains("AX-S010"), "{answer}");
         Ok(())

@@ -242,7 +242,7 @@ async fn shadowed(setup: &Setup) -> anyhow::Result<()> {
     let base = setup.server.api().base().to_owned();
     let alike = ["replay", "rec.jsonl", "--server", &base, "--shadow", &base];
     let text = ended(&setup.perf(&alike).await?, 0);
-    ensure!(text.contains("0 different, 0 not asked") && text.contains('@'), "{text}");
+    ensure!(text.contains("0 different, 0 not compared") && text.contains('@'), "{text}");
     // Another server, with one file less.
     let other = GitRepo::init(setup.path("other/project"), "project").await?;
     for number in 1..60 {
@@ -260,9 +260,9 @@ async fn shadowed(setup: &Setup) -> anyhow::Result<()> {
     ensure!(
         shadowed_live(setup, &base.replace("127.0.0.1", "localhost"), 0)
             .await?
-            .contains("3 alike, 0 different")
+            .contains("3 identical, 0 different")
     );
-    ensure!(shadowed_live(setup, &second, 1).await?.contains("0 alike, 3 different"));
+    ensure!(shadowed_live(setup, &second, 1).await?.contains("0 identical, 3 different"));
     let quiet = ax::client(&base, &["shadow", &second, "--for", "100ms"]).await?;
     ensure!(quiet.status.code() == Some(2), "nothing was compared: {quiet:?}");
     Ok(())
@@ -309,7 +309,7 @@ async fn inspected(setup: &Setup) -> anyhow::Result<()> {
     let errors = String::from_utf8_lossy(&output.stderr).into_owned();
     ensure!(!output.status.success(), "{output:?}");
     ensure!(errors.contains("AX-F007") && errors.contains("perf_event_paranoid"), "{errors}");
-    ensure!(errors.contains("did not run here: sampling is not allowed"), "no reason: {errors}");
+    ensure!(errors.contains("cannot run `perf`: sampling is not allowed"), "no reason: {errors}");
     let output =
         setup.perf(&["inspect", &base, "--heap", "-o", "h.svg", "--folded", "h.txt"]).await?;
     ended(&output, 0);
@@ -377,6 +377,9 @@ async fn thresholds_decide_the_exit_status_unless_there_is_nothing_to_search() {
         let target = format!("--set=target.url={}", server.api().base());
         let output = setup.perf(&["run", file, &target]).await.unwrap();
         ended(&output, code);
-        assert_eq!(String::from_utf8_lossy(&output.stderr).contains("has no files"), code == 2);
+        assert_eq!(
+            String::from_utf8_lossy(&output.stderr).contains("has no indexed files"),
+            code == 2
+        );
     }
 }

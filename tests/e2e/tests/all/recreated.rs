@@ -66,7 +66,7 @@ async fn a_topic_made_anew_is_indexed_again_by_itself() {
 
     // One alone, in words.
     let said = ask(front.base(), &["shards", "rebuild", "1"]).await.unwrap();
-    assert!(said.starts_with("shard 1: rebuild 3 is asked for\n"), "{said}");
+    assert!(said.starts_with("shard 1: rebuild 3 was requested\n"), "{said}");
     eventually(WITHIN, "it is rebuilt", async || {
         let head = cluster.shard(1)?.head().await?.context("it was published")?;
         ensure!(head.manifest.rebuilt.0 == 3, "{:?}", head.manifest.rebuild);

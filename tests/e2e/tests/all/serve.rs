@@ -206,6 +206,13 @@ async fn exit_statuses(server: &Standalone) -> anyhow::Result<()> {
     }
     let nowhere = ax_e2e::ax::client("http://127.0.0.1:1", &["search", "x"]).await?;
     ensure!(nowhere.status.code() == Some(2), "no server: {}", nowhere.status);
+    let mut search = tokio::process::Command::new(ax_e2e::ax::binary().await?);
+    search.args(["search", "needle", "--server", server.api().base()]);
+    let full_disk = search.stdout(std::fs::File::create("/dev/full")?).status().await?;
+    ensure!(full_disk.code() == Some(2), "the output cannot be written: {full_disk}");
+    let unitless = server.client(&["search", "needle", "--timeout", "60000"]).await?;
+    let warning = String::from_utf8_lossy(&unitless.stderr);
+    ensure!(unitless.status.success() && warning.contains("write `60000ms`"), "{warning}");
     Ok(())
 }
 
@@ -241,7 +248,7 @@ async fn json_and_counts(server: &Standalone) -> anyhow::Result<()> {
     let counted = stdout(&server.client(&["search", "--count", "content:needle"]).await?)?;
     ensure!(counted.trim() == "3 files, 4 lines", "{counted}");
     let explained = stdout(&server.client(&["query", "explain", "content:needle"]).await?)?;
-    for part in ["FOUND BY", "nee", "dle", "RAREST", "3 files match", "src/main.rs", "words +"] {
+    for part in ["FOUND BY", "nee", "dle", "RAREST", "3 files matched", "src/main.rs", "words +"] {
         ensure!(explained.contains(part), "{part} is not in {explained}");
     }
     Ok(())
@@ -329,15 +336,17 @@ async fn what_is_not_printed(setup: &Setup) -> anyhow::Result<()> {
     setup.repo.commit("many").await?;
     timed("many files", setup.api(), "content:manyword", 61).await?;
     let long = "manyword file:long.txt";
-    let (files, lines) =
-        ("ax: there are more; --limit N", "ax: 1 file has more matching lines; --lines N");
+    let (files, lines) = (
+        "ax: there are more results; use --limit N",
+        "ax: 1 file has more matching lines; use --lines N",
+    );
     for (args, printed, told) in [
         (vec![long], 100, lines),
         (vec!["--lines", "250", long], 250, ""),
         (vec!["--all", long], 250, ""),
-        (vec!["--max-lines", "7", long], 7, "ax: there are more; a larger --max-lines"),
+        (vec!["--max-lines", "7", long], 7, "ax: there are more results; increase --max-lines"),
         (vec!["manyword -file:long.txt"], 50, files),
-        (vec!["manyword -file:long.txt count:9"], 9, "the query's own count:"),
+        (vec!["manyword -file:long.txt count:9"], 9, "increase count: in the query"),
         (vec!["--all", "manyword"], 310, ""),
         (vec!["--limit", "61", "manyword -file:long.txt"], 60, ""),
     ] {

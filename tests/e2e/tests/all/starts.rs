@@ -240,7 +240,7 @@ async fn a_query_node_answers_while_it_waits_for_the_store() {
         let mut node = fixture.node(&format!("new-{started}"), &[]).await?;
         let readyz = format!("{}/readyz", node.api.base());
         let first = node.process.wait_for("answers", SOON, async || get(&readyz).await).await?;
-        ensure!(first.0 == 503 && first.1.contains("it waits for"), "{first:?}");
+        ensure!(first.0 == 503 && first.1.contains("waiting for"), "{first:?}");
         node.alive().await?;
         node.end().await
     })

@@ -1,4 +1,4 @@
-//! Imports that go on while pushes are timed.
+//! Runs background imports while pushes are measured.
 
 use crate::commands::error::PerfError;
 use ax_api::{endpoints::ADD_REPOSITORY, repos::RegisterBody};
@@ -10,11 +10,11 @@ use std::{
 };
 use tokio::task::JoinHandle;
 
-/// Repositories and folders that are imported beside the pushes.
+/// Imports of repositories and directories that run concurrently with the pushes.
 pub struct Imports(Option<JoinHandle<Result<Duration, ApiError>>>);
 
 impl Imports {
-    /// Registers all `sources` with the server at `url` at once.
+    /// Starts importing all `sources` into the server at `url`.
     pub fn begin(url: &str, sources: &[PathBuf]) -> Result<Self, PerfError> {
         if sources.is_empty() {
             return Ok(Self(None));
@@ -26,12 +26,13 @@ impl Imports {
         Ok(Self(Some(tokio::spawn(import(api, sources)))))
     }
 
-    /// Whether there were imports, and all of them can be searched.
+    /// Checks whether the imports have finished. Returns false if there were none.
     pub fn are_over(&self) -> bool {
         self.0.as_ref().is_some_and(JoinHandle::is_finished)
     }
 
-    /// Waits for the imports. Returns how long it took until all could be searched; `None` when there were none.
+    /// Waits for the imports. Returns the time until all were searchable, or `None` if there were
+    /// none.
     pub async fn took(self) -> Result<Option<Duration>, PerfError> {
         let Some(task) = self.0 else { return Ok(None) };
         let took = task.await.map_err(|error| PerfError::Other(error.to_string()))?;

@@ -1,8 +1,9 @@
-//! `ax perf push`: how long after a push its files are found.
+//! `ax perf push`: measures how long pushed files take to become searchable.
 //!
-//! A server is started on a copy of the given repository, which itself stays as it is. A push is the move of
-//! the branch; the clock runs from there until a search finds every file of it. The pauses between pushes are
-//! random: after equal ones, each push would meet the server at the same moment of its polling.
+//! The command starts a server on a copy of the given repository, so the original is not modified.
+//! Each push is timed from the branch update until a search finds all of its files. The pauses
+//! between pushes are random, because with a fixed pause every push would land at the same point in
+//! the server's polling cycle.
 
 mod imports;
 mod repository;
@@ -34,27 +35,29 @@ use std::{
 /// Arguments of `ax perf push`.
 #[derive(Debug, Args)]
 pub struct PushArgs {
-    /// A git repository, or a folder, that is copied and pushed to; it is left alone.
+    /// Git repository or directory to benchmark. Pushes go to a copy, so the original is not
+    /// modified.
     pub repo: PathBuf,
-    /// How often is pushed.
+    /// Number of pushes.
     #[arg(long, value_name = "N", default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     pub pushes: u32,
-    /// New files in each push.
+    /// Number of new files in each push.
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..=1_000))]
     pub files: u32,
-    /// Import this repository or folder meanwhile; can be given several times. Pushes end with the imports.
+    /// Import this repository or directory during the pushes. Pushing stops when the imports
+    /// finish. Can be repeated.
     #[arg(long, value_name = "PATH")]
     pub beside: Vec<PathBuf>,
-    /// Write all times as JSON.
+    /// Write all timings to this file as JSON.
     #[arg(long, value_name = "FILE")]
     pub json: Option<PathBuf>,
 }
 
-/// Time between two searches for what was pushed.
+/// Interval between searches for the pushed files.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
-/// Files that are not found by then are lost.
+/// How long to wait for pushed files to become searchable before failing.
 const FOUND_WITHIN: Duration = Duration::from_secs(120);
-/// Pauses between two pushes, in milliseconds.
+/// Range of the pause between pushes, in milliseconds.
 const PAUSES: std::ops::Range<u64> = 300..2_000;
 
 /// Runs the command.
@@ -71,7 +74,7 @@ pub async fn run(args: PushArgs) -> Result<ExitCode, PerfError> {
     let imports = Imports::begin(&server.url, &args.beside)?;
     for push in 0..args.pushes {
         if imports.are_over() {
-            break; // no import would go on beside the next push
+            break; // further pushes would not overlap with an import
         }
         let marker = format!("axperfpush{:016x}", random.random::<u64>());
         let commit = repository.prepare(push, args.files, &marker).await?;
@@ -86,12 +89,12 @@ pub async fn run(args: PushArgs) -> Result<ExitCode, PerfError> {
     show(&args, &delays)?;
     if let Some(took) = imports.took().await? {
         let (imports, seconds) = (args.beside.len(), took.as_secs_f64());
-        line(format_args!("beside them {imports} imports, searchable after {seconds:.1} s"));
+        line(format_args!("concurrent imports: {imports}, searchable after {seconds:.1} s"));
     }
     Ok(ExitCode::SUCCESS)
 }
 
-/// The time since `began` at which all `files` are found.
+/// Polls until all `files` are searchable, and returns the time elapsed since `began`.
 async fn once_found(
     client: &QueryClient,
     marker: &str,
@@ -99,11 +102,11 @@ async fn once_found(
     began: Instant,
 ) -> Result<Duration, PerfError> {
     let query = Query::count(&format!("content:\"{marker}\" case:yes"), Duration::from_secs(10));
-    let mut last = "no answer".to_owned();
+    let mut last = "no response".to_owned();
     while began.elapsed() < FOUND_WITHIN {
         match client.ask(&query).await {
             (Outcome::Answered(report), done) if report.files == files => return Ok(done - began),
-            (Outcome::Answered(report), _) => last = format!("{} files found", report.files),
+            (Outcome::Answered(report), _) => last = format!("matching files: {}", report.files),
             (Outcome::Failed(code), _) => last = code,
         }
         tokio::time::sleep(POLL_INTERVAL).await;
@@ -119,7 +122,7 @@ fn show(args: &PushArgs, delays: &[Duration]) -> Result<(), PerfError> {
     let times: Vec<u64> = delays.iter().map(micros).collect();
     let figures = latency(&times.iter().copied().collect::<Histogram>());
     line(format_args!(
-        "{} pushes of {} files, from the push until all are found:",
+        "Time from push until searchable (pushes: {}, files per push: {}):",
         delays.len(),
         args.files
     ));

@@ -1,5 +1,5 @@
-//! The repository that is pushed to: a bare one in a temporary folder. Commits are made without a work tree,
-//! so that their time does not depend on the repository's size.
+//! The bare repository that receives the pushes. Commits are created without a work tree, so the
+//! time to create one does not depend on the size of the repository.
 
 use crate::commands::error::PerfError;
 use std::{
@@ -11,15 +11,15 @@ use tokio::{io::AsyncWriteExt, process::Command};
 
 const BRANCH: &str = "refs/heads/main";
 
-/// Removed when dropped.
+/// A bare repository in a temporary directory, which is deleted on drop.
 pub struct Repository {
     folder: TempDir,
     git: PathBuf,
 }
 
 impl Repository {
-    /// Copies the present commit of the repository at `source`. A plain folder becomes one commit with all
-    /// its files.
+    /// Copies the current commit of the repository at `source`. If `source` is a plain directory,
+    /// its files become a single commit.
     pub async fn copy_of(source: &Path) -> Result<Self, PerfError> {
         let failed = |error: std::io::Error| PerfError::Other(error.to_string());
         let source = std::path::absolute(source).map_err(failed)?;
@@ -47,12 +47,13 @@ impl Repository {
         Ok(this)
     }
 
-    /// Where it is.
+    /// Returns the path of the repository.
     pub fn path(&self) -> String {
         self.git.display().to_string()
     }
 
-    /// Makes a commit that adds `files` new files with `marker` in them. No branch has it yet.
+    /// Creates a commit that adds `files` new files containing `marker`. Does not update the
+    /// branch.
     pub async fn prepare(&self, push: u32, files: u32, marker: &str) -> Result<String, PerfError> {
         let mut entries = String::new();
         for file in 0..files {
@@ -67,7 +68,7 @@ impl Repository {
         self.commit(Some(&parent), &format!("push {push}")).await
     }
 
-    /// Moves the branch to a commit, which is the moment of the push.
+    /// Simulates a push by moving the branch to `commit`.
     pub async fn push(&self, commit: &str) -> Result<(), PerfError> {
         self.run(&["update-ref", BRANCH, commit], "").await.map(drop)
     }
@@ -91,7 +92,7 @@ impl Repository {
     }
 }
 
-/// Runs a command to its end, and returns what it printed without the last line break.
+/// Runs a command to completion and returns its standard output, without trailing whitespace.
 async fn finished(mut command: Command, input: &str) -> Result<String, PerfError> {
     let failed = |why: String| PerfError::Other(format!("git: {why}"));
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true);

@@ -1,5 +1,5 @@
-//! The index that is searched in process. It is built from folders once, and used again while they do not change.
-//! `work/index` holds its segments, and a stamp of the files in them, which is written last.
+//! The index for in-process searches. It is built from directories, and reused until they change.
+//! `work/index` holds the segments and a fingerprint of the indexed files, which is written last.
 
 use super::{
     error::{Result, unusable},
@@ -17,22 +17,24 @@ use bytes::Bytes;
 use clap::Args;
 use std::path::{Path, PathBuf};
 
-/// What is searched.
+/// Options that select the corpus to search.
 #[derive(Debug, Args)]
 pub struct CorpusArgs {
-    /// Folder to search, as repository NAME, or by the folder's own name; can be given several times.
+    /// Directory to search, as a repository called NAME (default: the directory's name). Can be
+    /// repeated.
     #[arg(long = "corpus", value_name = "[NAME=]DIR", requires = "work", id = "corpora")]
     pub corpora: Vec<String>,
-    /// Where the index and the drawn sets are kept, and found again while the folders are as they were.
+    /// Directory in which to cache the index and the generated query sets. They are reused until
+    /// the corpus changes.
     #[arg(long, value_name = "DIR")]
     pub work: Option<PathBuf>,
-    /// Index anew, as when extraction of symbols was changed.
+    /// Rebuild the index, for example after a change to symbol extraction.
     #[arg(long)]
     pub rebuild: bool,
 }
 
 impl CorpusArgs {
-    /// Opens the index of the folders; `None` when none are given.
+    /// Opens the index of the corpus directories. Returns `None` if none were given.
     pub fn open(&self) -> Result<Option<Corpus>> {
         match &self.work {
             Some(work) if !self.corpora.is_empty() => {
@@ -43,22 +45,22 @@ impl CorpusArgs {
     }
 }
 
-/// Text per segment, as an indexer cuts them.
+/// Amount of text at which a new segment is started, as in an indexer.
 const SEGMENT_BYTES: u64 = 400 << 20;
 const STAMP: &str = "stamp";
 
-/// An index and what is in it.
+/// An index and its list of files.
 pub struct Corpus {
     pub snapshot: Snapshot,
-    /// Its files, in the order of `Snapshot::documents`.
+    /// The indexed files, in the order of `Snapshot::documents`.
     pub files: Vec<FileId>,
-    /// A hash of all files.
+    /// A hash of the names and contents of all files.
     pub identity: String,
-    /// The folder of the index and the drawn sets.
+    /// The directory that holds the index and the generated query sets.
     pub work: PathBuf,
 }
 
-/// Opens the index of `folders`. Builds it first if there is none, or one of other files.
+/// Opens the index of `folders`, building it first if it is missing or out of date.
 fn open(folders: &[Folder], work: &Path, rebuild: bool) -> Result<Corpus> {
     let index = work.join("index");
     std::fs::create_dir_all(&index).map_err(|error| unusable(&index, &error))?;
@@ -69,7 +71,7 @@ fn open(folders: &[Folder], work: &Path, rebuild: bool) -> Result<Corpus> {
     let known = std::fs::read_to_string(index.join(STAMP)).unwrap_or_default();
     let kept = if known == stamp && !rebuild { segments(&index).ok() } else { None };
     let segments = match kept {
-        Some(segments) => segments, // an index in the format of another version does not open, and is built anew
+        Some(segments) => segments, // an index in another version's format fails to open and is rebuilt
         None => build(&files, &index, &stamp)?,
     };
     describe(Snapshot::new(segments)?, work)
@@ -118,7 +120,7 @@ fn build(
     let progress = Progress::of_bytes("indexing", total);
     let (mut number, mut builder) = (0, new_builder(index, 0)?);
     for (folder, file) in all() {
-        // A file that vanished since it was listed is left out. The stamp will differ next time.
+        // Skip files that were deleted after listing. The stamp will differ on the next run.
         let Ok(raw) = std::fs::read(&file.place) else { continue };
         let Ok(key) = DocKey::new(folder.repo.clone(), file.path.clone()) else { continue };
         builder.put(&key, vec![doc(raw)])?;

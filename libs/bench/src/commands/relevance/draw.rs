@@ -1,5 +1,5 @@
-//! Draws sets from an index, and keeps them in `work/sets/NAME.set`. The first line of a file says what it
-//! was drawn from and how. While that is the same, the set is not drawn again.
+//! Generates query sets from an index and caches them in `work/sets/NAME.set`. The first line of
+//! each file records the corpus and the settings, and the set is reused while they are unchanged.
 
 use super::{
     corpus::Corpus,
@@ -18,35 +18,35 @@ use clap::{Args, ValueEnum};
 use rayon::prelude::*;
 use std::path::{Path, PathBuf};
 
-/// What is drawn.
+/// Options for generating query sets.
 #[derive(Debug, Args)]
 pub struct DrawArgs {
-    /// Known-item sets to draw from the corpus; all four when no set is given.
+    /// Known-item query sets to generate from the corpus. Defaults to all four if no set is given.
     #[arg(long, value_enum, value_delimiter = ',', value_name = "SET,…")]
     pub draw: Vec<DrawnSet>,
-    /// Queries per drawn set.
+    /// Maximum number of queries per generated set.
     #[arg(long, value_name = "N", default_value_t = 200)]
     pub per_set: usize,
-    /// Another seed draws other queries.
+    /// Random seed for sampling queries.
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub seed: u64,
 }
 
-/// A set that can be drawn.
+/// A query set that can be generated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum DrawnSet {
-    /// Names defined in one file only.
+    /// Symbols that are defined in only one file.
     Names,
-    /// The words inside such names.
+    /// The words that make up those symbols.
     Subwords,
-    /// Distinctive words of a file.
+    /// The most distinctive words in a file.
     Words,
-    /// Words of a file's name, and a distinctive one.
+    /// The words in a file's name, plus its most distinctive word.
     Filename,
 }
 
 impl DrawnSet {
-    /// The set's name.
+    /// Returns the set's name.
     pub fn name(self) -> &'static str {
         match self {
             Self::Names => "names",
@@ -57,10 +57,10 @@ impl DrawnSet {
     }
 }
 
-/// Files whose words one thread counts at a time.
+/// Number of files in each parallel word-counting job.
 const FILES_PER_JOB: usize = 256;
 
-/// All four sets, and where they are kept.
+/// Returns all four sets with their file paths, generating them if they are not cached.
 pub fn sets(corpus: &Corpus, draw: Draw) -> Result<Vec<(JudgedSet, PathBuf)>> {
     let folder = corpus.work.join("sets");
     std::fs::create_dir_all(&folder).map_err(|error| unusable(&folder, &error))?;
@@ -74,7 +74,8 @@ pub fn sets(corpus: &Corpus, draw: Draw) -> Result<Vec<(JudgedSet, PathBuf)>> {
     }
     let drawn = draw_all(corpus, draw)?;
     for set in &drawn {
-        let note = "query, tab, what it must find; see docs/relevance.md".to_owned();
+        let note =
+            "each line has a query, a tab and the expected file; see docs/relevance.md".to_owned();
         write(&place(&set.name), print(set, &[origin.clone(), note]).as_bytes())?;
     }
     Ok(drawn.into_iter().map(|set| (place(&set.name), set)).map(|(at, set)| (set, at)).collect())
@@ -83,7 +84,7 @@ pub fn sets(corpus: &Corpus, draw: Draw) -> Result<Vec<(JudgedSet, PathBuf)>> {
 fn kept(name: &str, place: &Path, origin: &str) -> Option<JudgedSet> {
     let text = read_text(place).ok()?;
     let is_same = text.lines().next()?.strip_prefix("# ")? == origin;
-    // a draw may be empty, which a set written by hand must not be
+    // A generated set may be empty, but `parse` rejects empty sets.
     let empty = || JudgedSet { name: name.to_owned(), queries: Vec::new() };
     let has_queries = text.lines().any(|line| !line.starts_with('#'));
     let set = if has_queries { parse(name, &text).ok()? } else { empty() };
@@ -106,7 +107,7 @@ fn draw_all(corpus: &Corpus, draw: Draw) -> Result<Vec<JudgedSet>> {
 }
 
 fn frequencies(corpus: &Corpus) -> Result<Frequencies> {
-    let progress = Progress::of("counting words of files", corpus.files.len() as u64);
+    let progress = Progress::of("counting word frequencies", corpus.files.len() as u64);
     let jobs = corpus.files.par_chunks(FILES_PER_JOB).map(|files| {
         let mut counted = Frequencies::default();
         for file in files {

@@ -1,17 +1,17 @@
-//! The error of `ax perf relevance`.
+//! The error type of `ax perf relevance`.
 
 use ax_client::ApiError;
 use ax_engine::EngineError;
 use ax_model::{Code, Fault};
 use std::path::Path;
 
-/// Why a command ended early.
+/// An error that stops a relevance command.
 #[derive(Debug, thiserror::Error)]
 pub enum RelevanceError {
-    /// An error in the input, or of the machine, with a stable code.
+    /// Invalid input or a local failure, with a stable error code.
     #[error(transparent)]
     Fault(#[from] Fault),
-    /// An error of the server, or on the way to it.
+    /// A server or network error.
     #[error(transparent)]
     Api(#[from] ApiError),
 }
@@ -22,16 +22,16 @@ impl From<EngineError> for RelevanceError {
     }
 }
 
-/// The result of a step.
+/// A result whose error type defaults to `RelevanceError`.
 pub type Result<T, E = RelevanceError> = std::result::Result<T, E>;
 
-/// The error of a file or folder that cannot be written.
+/// Returns the error for a file or directory that cannot be written.
 pub fn unusable(path: &Path, error: &std::io::Error) -> RelevanceError {
     let message = format!("{} cannot be written: {error}", path.display());
     Fault::new(Code::DataFolderUnusable, message).in_field(path.display().to_string()).into()
 }
 
-/// The error of an option with a bad value.
+/// Returns the error for an invalid option value.
 pub fn bad_option(name: &str, what: &str) -> RelevanceError {
     Fault::new(Code::ConfigBadValue, what).in_field(name).into()
 }

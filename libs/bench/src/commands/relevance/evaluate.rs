@@ -1,4 +1,4 @@
-//! Asks an index in process, with any setting of the ranking.
+//! Runs judged queries against an in-process index, with any ranking parameters.
 
 use super::{
     corpus::Corpus,
@@ -21,7 +21,7 @@ use std::{
     thread,
 };
 
-/// All parameters, as a sweep sees them.
+/// Returns the name and range of every ranking parameter, for use in sweeps.
 pub fn knobs() -> Vec<SweptParameter> {
     let knob = |parameter: &ax_engine::Parameter| SweptParameter {
         name: parameter.name.to_owned(),
@@ -31,7 +31,7 @@ pub fn knobs() -> Vec<SweptParameter> {
     RankingParameters::ALL.iter().map(knob).collect()
 }
 
-/// The parameters' defaults with `NAME=VALUE` laid over.
+/// Returns the default parameters with the `NAME=VALUE` overrides applied.
 pub fn setting(changes: &[String]) -> Result<Setting> {
     let bad = |what: String| Fault::new(Code::ConfigBadValue, what).in_field("--param");
     let mut parameters = RankingParameters::default();
@@ -39,7 +39,7 @@ pub fn setting(changes: &[String]) -> Result<Setting> {
         let read =
             change.split_once('=').and_then(|(name, value)| Some((name, value.parse().ok()?)));
         let (name, value) =
-            read.ok_or_else(|| bad(format!("`{change}`: `NAME=VALUE` is expected")))?;
+            read.ok_or_else(|| bad(format!("`{change}`: expected `NAME=VALUE`")))?;
         parameters.set(name, value).map_err(|error| bad(error.to_string()))?;
     }
     let value = |parameter: &ax_engine::Parameter| {
@@ -48,10 +48,10 @@ pub fn setting(changes: &[String]) -> Result<Setting> {
     Ok(RankingParameters::ALL.iter().map(value).collect())
 }
 
-/// The results of all questions.
+/// Runs all queries and returns the results, together with the corpus and parameters used.
 pub fn results(corpus: &Corpus, questions: &[Question], setting: &Setting) -> Result<Results> {
     let all: Vec<&Question> = questions.iter().collect();
-    let progress = Progress::of("asking", all.len() as u64);
+    let progress = Progress::of("running queries", all.len() as u64);
     Ok(Results {
         ax: env!("CARGO_PKG_VERSION").to_owned(),
         corpus: corpus.identity.clone(),
@@ -61,7 +61,7 @@ pub fn results(corpus: &Corpus, questions: &[Question], setting: &Setting) -> Re
     })
 }
 
-/// Asks every question.
+/// Runs the queries in parallel with the given parameters.
 pub fn ask(
     corpus: &Corpus,
     questions: &[&Question],
@@ -79,7 +79,7 @@ pub fn ask(
         let options = SearchOptions {
             limit: DEPTH,
             sort: question.query.shape.sort,
-            // Nearness is scored among the matches that are kept, so as many are kept as for a user's query.
+            // Proximity is scored on retained matches only, so use a normal search's line limit.
             max_lines_per_file: limits.default_lines_per_file as usize,
             ranking: Arc::clone(&ranking),
             ..SearchOptions::default()
@@ -94,8 +94,8 @@ pub fn ask(
     on_all_cores(questions, one)
 }
 
-/// Applies `work` to each of `all`, on threads of its own. A search shares its work out over a pool; one that
-/// began within that pool could wait for another search for ever.
+/// Applies `work` to every item on dedicated threads. A search distributes its work over a thread
+/// pool, so searches that were started inside that pool could deadlock.
 fn on_all_cores<T: Sync, R: Send>(
     all: &[T],
     work: impl Fn(&T) -> Result<R> + Sync,
@@ -125,7 +125,7 @@ fn take<'a, T>(next: &AtomicUsize, all: &'a [T]) -> Option<(usize, &'a T)> {
     all.get(place).map(|item| (place, item))
 }
 
-/// The result of a question with this answer.
+/// Builds a query's result from the ranked list of files that it returned.
 pub fn result(question: &Question, answer: &[FileId], partial: bool) -> QueryResult {
     let expected: Vec<Expected> = question.judged.expected.clone();
     QueryResult {
@@ -137,7 +137,7 @@ pub fn result(question: &Question, answer: &[FileId], partial: bool) -> QueryRes
     }
 }
 
-/// The mean reciprocal rank of all results.
+/// Returns the mean reciprocal rank of `results`.
 pub fn mrr(results: &[QueryResult]) -> f64 {
     let sum: f64 = results.iter().map(|result| result.score(Measure::Mrr)).sum();
     sum / results.len().max(1) as f64

@@ -1,4 +1,4 @@
-//! What else a ranking could be: each signal left out, and other values of its parameters.
+//! Evaluates alternative rankings through signal ablation and parameter sweeps.
 
 use super::{corpus::Corpus, error::Result, evaluate, print, progress::Progress, sets::Question};
 use crate::relevance::{
@@ -11,25 +11,25 @@ use ax_engine::RankingParameters;
 use clap::Args;
 use serde::Serialize;
 
-/// What a run tries beside the ranking as it is.
+/// Options for ablation and parameter tuning.
 #[derive(Debug, Args)]
 pub struct ExploreArgs {
-    /// Measure without each signal in turn.
+    /// Disable each ranking signal in turn and measure the effect.
     #[arg(long, conflicts_with = "server")]
     pub ablate: bool,
-    /// Try these values of a parameter, on the half for tuning; several make a grid.
+    /// Try these values of a parameter on the tuning half. Repeat the flag for a grid search.
     #[arg(long, value_name = "NAME=VALUE,…", conflicts_with_all = ["server", "coordinate"])]
     pub sweep: Vec<String>,
-    /// Look for better parameters, one after another, on the half for tuning.
+    /// Optimise the parameters on the tuning half by coordinate descent.
     #[arg(long, conflicts_with = "server")]
     pub coordinate: bool,
-    /// Most settings that `--coordinate` tries.
+    /// Maximum number of settings that `--coordinate` tries.
     #[arg(long, value_name = "N", default_value_t = 200)]
     pub trials: usize,
 }
 
 impl ExploreArgs {
-    /// Whether parameters are tuned.
+    /// Checks whether the options request parameter tuning.
     pub fn is_sweep(&self) -> bool {
         self.coordinate || !self.sweep.is_empty()
     }
@@ -38,16 +38,17 @@ impl ExploreArgs {
 /// The best setting of a sweep.
 #[derive(Serialize)]
 pub struct Best {
-    /// Each parameter with its value.
+    /// The value of each parameter.
     pub setting: Setting,
-    /// Change of MRR on the half for testing.
+    /// The change in MRR on the test half.
     pub test_gain: Estimate,
 }
 
-/// Ablations, trials, and the best of them.
+/// The ablations, the sweep's trials and the best setting found.
 pub type Explored = (Vec<Ablation>, Vec<Trial>, Option<Best>);
 
-/// Tries what the options ask for, and prints it. `with` are the results of the setting `start`.
+/// Runs the requested ablations and sweeps, and prints their results. `with` holds the results for
+/// the initial setting, `start`.
 pub fn explore(
     args: &ExploreArgs,
     corpus: &Corpus,
@@ -77,7 +78,7 @@ pub fn explore(
     Ok(explored)
 }
 
-/// Each weight at 0 in turn.
+/// Sets each positive weight to 0 in turn and measures the effect.
 fn ablate(
     corpus: &Corpus,
     questions: &[Question],
@@ -88,7 +89,7 @@ fn ablate(
     let value = |name: &str| start.get(name).copied().unwrap_or_default();
     let weights = RankingParameters::ALL.iter().filter(|parameter| parameter.is_weight);
     let weights: Vec<_> = weights.filter(|parameter| value(parameter.name) > 0.0).collect();
-    let progress = Progress::of("leaving out signals", (all.len() * weights.len()) as u64);
+    let progress = Progress::of("ablating signals", (all.len() * weights.len()) as u64);
     let mut found = Vec::new();
     for parameter in weights {
         let mut setting = start.clone();
@@ -126,7 +127,7 @@ fn descend(
     most: usize,
 ) -> Result<(Vec<Trial>, Setting)> {
     let mut descent = Descent::new(evaluate::knobs(), start.clone(), most);
-    let progress = Progress::of("descending", (tuned.len() * most) as u64);
+    let progress = Progress::of("running coordinate descent", (tuned.len() * most) as u64);
     while let Some(setting) = descent.ask() {
         let score = evaluate::mrr(&evaluate::ask(corpus, tuned, setting, &progress)?);
         descent.tell(score);

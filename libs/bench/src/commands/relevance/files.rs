@@ -3,7 +3,7 @@
 use super::error::{Result, unusable};
 use std::path::Path;
 
-/// Writes a file under another name and renames it, so that it is never there in part.
+/// Writes a file atomically, by writing a temporary file and renaming it.
 pub fn write(path: &Path, bytes: &[u8]) -> Result<()> {
     let fresh = path.with_extension("new");
     let written = std::fs::write(&fresh, bytes).and_then(|()| std::fs::rename(&fresh, path));

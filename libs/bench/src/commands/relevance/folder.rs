@@ -1,4 +1,4 @@
-//! Folders on the disk: which files they have, and whether these have changed.
+//! Lists the files in the corpus directories and detects changes to them.
 
 use super::error::{RelevanceError, Result};
 use ax_model::{Code, ContentHash, Fault, RepoName};
@@ -8,29 +8,32 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// A folder that is searched as one repository.
+/// A directory that is indexed as one repository.
 #[derive(Debug)]
 pub struct Folder {
     pub repo: RepoName,
     root: PathBuf,
 }
 
-/// A file of a folder.
+/// A file in a corpus directory.
 #[derive(Debug)]
 pub struct FoundFile {
-    /// Relative to the folder.
+    /// The path relative to the corpus directory.
     pub path: String,
     pub place: PathBuf,
     pub num_bytes: u64,
     modified_ns: i128,
 }
 
-/// Reads `[NAME=]DIR`, each with a name of its own.
+/// Parses `[NAME=]DIR` arguments. The names must be unique.
 pub fn folders(arguments: &[String]) -> Result<Vec<Folder>> {
     let folders: Vec<Folder> = arguments.iter().map(|text| folder(text)).collect::<Result<_>>()?;
     let names: BTreeSet<_> = folders.iter().map(|folder| &folder.repo).collect();
     if names.len() < folders.len() {
-        return Err(bad("two folders have the same name; name them, as in NAME=DIR".to_owned()));
+        return Err(bad(
+            "two directories have the same name; use NAME=DIR to give them distinct names"
+                .to_owned(),
+        ));
     }
     Ok(folders)
 }
@@ -39,7 +42,7 @@ fn folder(text: &str) -> Result<Folder> {
     let named = text.split_once('=').filter(|_| !Path::new(text).is_dir());
     let (name, dir) = named.map_or((None, text), |(name, dir)| (Some(name), dir));
     let root = Path::new(dir).canonicalize().ok().filter(|root| root.is_dir());
-    let root = root.ok_or_else(|| bad(format!("`{dir}` is no folder")))?;
+    let root = root.ok_or_else(|| bad(format!("`{dir}` is not a directory")))?;
     let own = root.file_name().map(|name| name.to_string_lossy().into_owned());
     let name = name.map(str::to_owned).or(own).unwrap_or_default();
     let repo = RepoName::new(name).map_err(|error| bad(format!("`{text}`: {error}")))?;
@@ -47,7 +50,7 @@ fn folder(text: &str) -> Result<Folder> {
 }
 
 impl Folder {
-    /// Its files in order of path, without `.git` and what lies in `except`.
+    /// Lists the files in path order, skipping `.git` and everything under `except`.
     pub fn files(&self, except: &Path) -> Result<Vec<FoundFile>> {
         let wanted = |entry: &walkdir::DirEntry| {
             entry.file_name() != ".git" && !entry.path().starts_with(except)
@@ -57,7 +60,7 @@ impl Folder {
         for entry in walk.into_iter().filter_entry(wanted) {
             let entry = entry.map_err(|error| unreadable(&error))?;
             let path = entry.path().strip_prefix(&self.root).unwrap_or(entry.path());
-            // a name that is not UTF-8 cannot be a key
+            // Document keys must be UTF-8, so skip other paths.
             let (true, Some(path)) = (entry.file_type().is_file(), path.to_str()) else { continue };
             let meta = entry.metadata().map_err(|error| unreadable(&error))?;
             files.push(FoundFile {
@@ -72,7 +75,7 @@ impl Folder {
     }
 }
 
-/// A hash that changes when a file is added, removed or written.
+/// Returns a hash that changes when a file is added, removed or modified.
 pub fn stamp(folders: &[(&Folder, Vec<FoundFile>)]) -> String {
     let mut text = format!("ax {}\n", env!("CARGO_PKG_VERSION"));
     for (folder, files) in folders {
@@ -99,7 +102,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn folders_have_names() {
+    fn corpus_arguments_are_parsed_and_validated() {
         let root = tempfile::tempdir().unwrap();
         let one = root.path().join("one");
         std::fs::create_dir(&one).unwrap();
@@ -118,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stamp_is_of_what_is_searched() {
+    fn stamp_depends_only_on_indexed_files() {
         let root = tempfile::tempdir().unwrap();
         let dir = root.path().join("r");
         for (path, text) in [("a.c", "one"), ("b/c.c", "two"), (".git/x", "y"), ("work/z", "z")] {

@@ -1,4 +1,4 @@
-//! `ax perf relevance generate`: draws known-item sets, and says where they are.
+//! `ax perf relevance generate`: generates known-item query sets and prints their paths.
 
 use super::{
     corpus::CorpusArgs,
@@ -16,10 +16,10 @@ use std::process::ExitCode;
 /// Arguments of `ax perf relevance generate`.
 #[derive(Debug, Args)]
 pub struct GenerateArgs {
-    /// What to draw from.
+    /// The corpus to generate queries from.
     #[command(flatten)]
     pub corpus: CorpusArgs,
-    /// What to draw.
+    /// Options for generating query sets.
     #[command(flatten)]
     pub draw: DrawArgs,
 }
@@ -27,7 +27,7 @@ pub struct GenerateArgs {
 /// Runs the command.
 pub fn run(args: &GenerateArgs) -> Result<ExitCode> {
     let corpus = args.corpus.open()?.ok_or_else(|| {
-        bad_option("--corpus", "give what to draw from: --corpus DIR with --work DIR")
+        bad_option("--corpus", "no corpus given: pass --corpus DIR and --work DIR")
     })?;
     let draw = Draw { seed: args.draw.seed, per_set: args.draw.per_set };
     let rows = draw::sets(&corpus, draw)?.into_iter().map(|(set, place)| {

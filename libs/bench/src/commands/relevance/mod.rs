@@ -1,5 +1,6 @@
-//! `ax perf relevance`: how good the ranking is. Figures, sweeps and reports are in `ax-relevance`; here
-//! folders become an index, queries are asked, in process or of a server, and files are read and written.
+//! `ax perf relevance`: measures ranking quality. This module indexes directories, runs queries
+//! in-process or against a server, and does the file I/O. Metrics and sweeps are in
+//! `crate::relevance`, and reports are in `crate::report`.
 
 mod corpus;
 mod draw;
@@ -23,22 +24,22 @@ use std::process::ExitCode;
 /// Arguments of `ax perf relevance`.
 #[derive(Debug, Args)]
 pub struct RelevanceArgs {
-    /// What to do.
+    /// The subcommand to run.
     #[command(subcommand)]
     pub action: RelevanceAction,
 }
 
-/// The commands.
+/// The subcommands of `ax perf relevance`.
 #[derive(Debug, Subcommand)]
 pub enum RelevanceAction {
-    /// Ask judged queries and print MRR, recall and nDCG. Exit status: 0 done, 1 worse than the baseline
-    /// by more than noise, 2 error.
+    /// Run judged queries and print MRR, recall and nDCG. Exit status: 0 success, 1 significantly
+    /// worse than the baseline, 2 error.
     Run(Box<run::RunArgs>),
-    /// Draw known-item sets from a corpus, and keep them as files.
+    /// Generate known-item query sets from a corpus and save them as files.
     Generate(generate::GenerateArgs),
 }
 
-/// Runs the command. Exit status: 0 done, 1 worse than the baseline, 2 error.
+/// Runs the command. Exit status: 0 success, 1 worse than the baseline, 2 error.
 pub fn run(args: &RelevanceArgs) -> ExitCode {
     let done = match &args.action {
         RelevanceAction::Run(args) => run::run(args),

@@ -1,4 +1,4 @@
-//! Findings on a terminal.
+//! Prints relevance results to the terminal.
 
 use crate::relevance::{
     Estimate, Half, Results, Row,
@@ -12,40 +12,43 @@ use ax_terminal::{
     table::{Align, lines},
 };
 
-/// Rows that a list of queries has on the terminal; all of them are in the JSON.
+/// Maximum number of rows to print in a list of queries. The JSON output has all of them.
 const MOST_ROWS: usize = 25;
-/// Trials that are listed, best first.
+/// Maximum number of trials to print, best first.
 const MOST_TRIALS: usize = 15;
 
-/// Which half is meant, for people.
+/// Returns the display name of a half.
 pub fn half_words(half: Option<Half>) -> &'static str {
     match half {
-        Some(Half::Tune) => "the half for tuning",
-        Some(Half::Test) => "the half for testing",
+        Some(Half::Tune) => "the tuning half",
+        Some(Half::Test) => "the test half",
         None => "all queries",
     }
 }
 
-/// The figures, and the queries that found nothing.
+/// Prints the metrics, and the queries that found no expected file.
 pub fn figures(rows: &[Row], results: &Results, half: Option<Half>) {
-    line(format!("Figures of {}, ± half the 95 % interval", half_words(half)));
+    line(format!(
+        "Metrics for {} (± is the half-width of the 95% confidence interval)",
+        half_words(half)
+    ));
     let header: Vec<_> =
         table::FIGURES.iter().enumerate().map(|(i, name)| (*name, align(i > 0))).collect();
     print(&header, rows.iter().map(table::figure_cells).collect());
     let missed = table::missed(results, half);
     if !missed.is_empty() {
-        line(format!("\nNot among the first 50: {} queries", missed.len()));
+        line(format!("\nNot in the top 50: {}", ax_common::plural(missed.len(), "query")));
         print_some(&[("set", Align::Left), ("query", Align::Left), ("file", Align::Left)], missed);
     }
     let partial = results.queries.iter().filter(|query| query.partial).count();
     if partial > 0 {
-        line(format!("\n{partial} answers were partial: the figures are too low"));
+        line(format!("\nPartial responses: {partial}. The metrics may be too low"));
     }
 }
 
-/// What each signal is worth.
+/// Prints the effect of disabling each signal.
 pub fn ablations(found: &[Ablation]) {
-    line("\nWithout each signal: change of the figures, with 95 % intervals");
+    line("\nChange in metrics without each signal, with 95% confidence intervals");
     let last = table::ABLATION.len() - 1;
     let header: Vec<_> = table::ABLATION
         .iter()
@@ -55,38 +58,38 @@ pub fn ablations(found: &[Ablation]) {
     print(&header, found.iter().map(table::ablation_cells).collect());
 }
 
-/// The best of what was tried.
+/// Prints the best trials of a sweep.
 pub fn trials(trials: &[Trial]) {
     let columns = table::trial_columns(trials);
     let mut best: Vec<&Trial> = trials.iter().collect();
     best.sort_by(|a, b| b.score.total_cmp(&a.score));
     best.truncate(MOST_TRIALS);
-    line(format!("\nThe best {} of {} trials, on the half for tuning", best.len(), trials.len()));
+    line(format!("\nBest {} of {} trials, on the tuning half", best.len(), trials.len()));
     let mut header: Vec<_> = columns.iter().map(|name| (name.as_str(), Align::Right)).collect();
     header.push(("MRR", Align::Right));
     print(&header, best.into_iter().map(|trial| table::trial_cells(trial, &columns)).collect());
 }
 
-/// What the best setting is, and what it gains where it was not tuned.
+/// Prints the best setting and its gain on the test half.
 pub fn best(start: &Setting, best: &Setting, gain: &Estimate) {
     let changed = best.iter().filter(|(name, value)| start.get(*name) != Some(value));
     let changed: Vec<_> =
         changed.map(|(name, value)| format!("{name}={}", table::number(*value))).collect();
     if changed.is_empty() {
-        return line("\nNothing tried is better than the setting it began from");
+        return line("\nNo trial improved on the initial setting");
     }
     line(format!("\nBest: {}", changed.join(" ")));
-    line(format!("MRR on the half for testing: {}", table::difference(gain)));
+    line(format!("MRR on the test half: {}", table::difference(gain)));
 }
 
-/// What changed since the baseline.
+/// Prints the comparison with the baseline.
 pub fn comparison(found: &Comparison) {
     line(format!(
-        "\nAgainst the baseline, on the half for testing ({} queries in common, {} not)",
+        "\nComparison with the baseline on the test half ({} queries in both runs, {} in only one)",
         found.num_common, found.num_single
     ));
     if found.other_corpus {
-        line("The baseline is of other files: compared by force");
+        line("The baseline used a different corpus; comparing anyway because of --force");
     }
     for (name, before, now) in &found.parameters {
         let value = |value: &Option<f32>| value.map_or_else(|| "?".to_owned(), table::number);
@@ -95,11 +98,15 @@ pub fn comparison(found: &Comparison) {
     let header = [("measure", Align::Left), ("difference", Align::Left)];
     print(&header, table::difference_cells(&found.differences));
     for (name, changes) in [("Better", &found.better), ("Worse", &found.worse)] {
-        line(format!("\n{name}: {} queries of both halves", changes.len()));
+        line(format!("\n{name}: {} across both halves", ax_common::plural(changes.len(), "query")));
         let header = ["set", "rank", "query", "file"].map(|name| (name, Align::Left));
         print_some(&header, changes.iter().map(table::change_cells).collect());
     }
-    let verdict = if found.is_worse() { "worse by more than noise" } else { "not worse" };
+    let verdict = if found.is_worse() {
+        "significantly worse than the baseline"
+    } else {
+        "not worse than the baseline"
+    };
     line(format!("\nVerdict: {verdict}"));
 }
 
@@ -114,7 +121,7 @@ fn print_some(header: &[(&str, Align)], mut rows: Vec<Vec<String>>) {
         print(header, rows);
     }
     if more > 0 {
-        line(format!("… and {more} more; --json FILE has them all"));
+        line(format!("… and {more} more; use --json FILE for the full list"));
     }
 }
 

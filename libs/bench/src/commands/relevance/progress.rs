@@ -1,18 +1,19 @@
-//! Progress of long steps: a bar with the time that is left on a terminal, elsewhere a line when a step begins.
+//! Shows the progress of long steps. On a terminal, this is a bar with the remaining time.
+//! Otherwise, one line is printed when a step starts.
 
 use indicatif::{ProgressBar, ProgressStyle};
 use std::io::IsTerminal;
 
-/// The progress of one step, shown until it is dropped.
+/// A progress bar for one step, which is cleared on drop.
 pub struct Progress(ProgressBar);
 
 impl Progress {
-    /// A step over a number of items.
+    /// Starts a step that is measured in items.
     pub fn of(what: &str, total: u64) -> Self {
         Self::new(what, total, "{prefix} {bar:30} {pos}/{len}, {eta} left")
     }
 
-    /// A step over bytes.
+    /// Starts a step that is measured in bytes.
     pub fn of_bytes(what: &str, total: u64) -> Self {
         Self::new(what, total, "{prefix} {bar:30} {bytes}/{total_bytes}, {eta} left")
     }
@@ -29,7 +30,7 @@ impl Progress {
         Self(bar)
     }
 
-    /// Adds to what is done.
+    /// Advances the bar by `num`.
     pub fn add(&self, num: u64) {
         self.0.inc(num);
     }

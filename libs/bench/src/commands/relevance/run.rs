@@ -1,4 +1,4 @@
-//! `ax perf relevance run`: asks judged queries, and prints and writes figures, sweeps and comparisons.
+//! `ax perf relevance run`: runs judged queries, and reports metrics, sweeps and comparisons.
 
 use super::{
     corpus::CorpusArgs,
@@ -29,60 +29,61 @@ use std::{path::PathBuf, process::ExitCode};
 /// Arguments of `ax perf relevance run`.
 #[derive(Debug, Args)]
 pub struct RunArgs {
-    /// What to search.
+    /// The corpus to search.
     #[command(flatten)]
     pub corpus: CorpusArgs,
-    /// Ask this server instead of searching in process; needs `--set`.
+    /// Query this server instead of searching in-process. Requires `--set`.
     #[arg(long, value_name = "URL", conflicts_with_all = ["corpora", "draw"])]
     pub server: Option<String>,
-    /// Set of judged queries; can be given several times. Without any, and with `--draw`, sets are drawn.
+    /// File of judged queries. Can be repeated. Sets are generated from the corpus if you omit this
+    /// flag or pass `--draw`.
     #[arg(long = "set", value_name = "FILE")]
     pub sets: Vec<PathBuf>,
-    /// What to draw.
+    /// Options for generating query sets.
     #[command(flatten)]
     pub draw: DrawArgs,
-    /// Which half of the queries the figures are of.
+    /// Which half of the queries to report metrics for.
     #[arg(long, value_enum)]
     pub half: Option<HalfArg>,
-    /// Set a parameter of the ranking; can be given several times.
+    /// Override a ranking parameter. Can be repeated.
     #[arg(long = "param", value_name = "NAME=VALUE", conflicts_with = "server")]
     pub params: Vec<String>,
-    /// What else to try.
+    /// Options for ablation and parameter tuning.
     #[command(flatten)]
     pub explore: ExploreArgs,
-    /// Keep the results, to compare with later.
+    /// Save the results to this file, for later use with `--baseline`.
     #[arg(long, value_name = "FILE")]
     pub save: Option<PathBuf>,
-    /// Compare with results kept by `--save`.
+    /// Compare with results that were saved with `--save`.
     #[arg(long, value_name = "FILE")]
     pub baseline: Option<PathBuf>,
-    /// Compare even if the files searched are not the same.
+    /// Compare even if the baseline used a different corpus.
     #[arg(long)]
     pub force: bool,
-    /// Write everything found as JSON.
+    /// Write the full results to this file as JSON.
     #[arg(long, value_name = "FILE")]
     pub json: Option<PathBuf>,
-    /// Write a report with plots: one HTML file that needs no other.
+    /// Write a self-contained HTML report with plots to this file.
     #[arg(long, value_name = "FILE")]
     pub html: Option<PathBuf>,
 }
 
-/// A half of the queries, or both.
+/// The values of `--half`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum HalfArg {
-    /// The half that parameters are tuned on.
+    /// The half used for tuning parameters.
     Tune,
-    /// The half that figures are reported of; the default.
+    /// The held-out half used for reporting metrics (default).
     Test,
-    /// Both.
+    /// Both halves.
     All,
 }
 
-/// Everything that a run finds, in the form in which it is written.
+/// The full output of a run, as written by `--json`.
 #[derive(Serialize)]
 struct Found {
     results: Results,
-    /// The half that `figures` are of; none for both.
+    /// The half that `figures` covers, or `None` for both.
     half: Option<Half>,
     figures: Vec<Row>,
     ablations: Vec<Ablation>,
@@ -99,7 +100,7 @@ pub fn run(args: &RunArgs) -> Result<ExitCode> {
     if corpus.is_none() && args.server.is_none() {
         return Err(bad_option(
             "--corpus",
-            "give what to search: --corpus DIR with --work DIR, or --server URL",
+            "nothing to search: pass --corpus DIR and --work DIR, or --server URL",
         ));
     }
     let questions = sets::gather(&args.sets, &args.draw, corpus.as_ref())?;
@@ -120,14 +121,14 @@ pub fn run(args: &RunArgs) -> Result<ExitCode> {
     Ok(ExitCode::from(u8::from(is_worse)))
 }
 
-/// The half that figures are of. A sweep refuses the half for testing: somebody who sees its figures beside a
-/// sweep would soon tune by them.
+/// Returns the half to report metrics for. A sweep rejects the test half, because showing its
+/// metrics next to the trials would invite tuning on it.
 fn half(args: &RunArgs) -> Result<Option<Half>> {
     let is_sweep = args.explore.is_sweep();
     match args.half {
         Some(HalfArg::Test | HalfArg::All) if is_sweep => Err(bad_option(
             "--half",
-            "parameters are tuned on the half for tuning only: leave --half out, or give `tune`",
+            "a sweep cannot use the test half: omit --half, or pass `--half tune`",
         )),
         Some(HalfArg::Tune) => Ok(Some(Half::Tune)),
         None if is_sweep => Ok(Some(Half::Tune)),
@@ -139,7 +140,7 @@ fn half(args: &RunArgs) -> Result<Option<Half>> {
 fn of_server(url: &str, questions: &[Question]) -> Result<Results> {
     Ok(Results {
         ax: env!("CARGO_PKG_VERSION").to_owned(),
-        corpus: "server".to_owned(), // a server does not say which files it has
+        corpus: "server".to_owned(), // a server does not report which files it has indexed
         num_files: 0,
         parameters: Setting::new(),
         queries: server::ask(url, questions)?,

@@ -1,4 +1,4 @@
-//! Asks a server, which ranks by its own parameters and must not answer from its cache.
+//! Runs judged queries against a server, using its ranking parameters and bypassing its cache.
 
 use super::{error::Result, evaluate::result, progress::Progress, sets::Question};
 use crate::relevance::{DEPTH, FileId, QueryResult};
@@ -6,19 +6,20 @@ use ax_api::endpoints::SEARCH;
 use ax_client::{ApiError, Client};
 use futures::{StreamExt, TryStreamExt, stream};
 
-/// Questions under way at once: enough to keep a server with a few cores busy, without overloading it.
+/// Number of concurrent queries: enough to keep a few cores busy without overloading the server.
 const AT_ONCE: usize = 4;
 
-/// Asks every question, on a thread and a runtime of its own, so that it may be called within another runtime.
+/// Runs all queries. Uses its own thread and runtime, so it can be called inside another runtime.
 pub fn ask(url: &str, questions: &[Question]) -> Result<Vec<QueryResult>> {
-    let progress = Progress::of("asking the server", questions.len() as u64);
+    let progress = Progress::of("querying the server", questions.len() as u64);
     let on_thread = || {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        let runtime = runtime.map_err(|error| ApiError::GivenUp(error.to_string()))?;
+        let runtime = runtime.map_err(|error| ApiError::Aborted(error.to_string()))?;
         runtime.block_on(ask_all(url, questions, &progress))
     };
     let done = std::thread::scope(|scope| scope.spawn(on_thread).join());
-    let done = done.unwrap_or_else(|_| Err(ApiError::GivenUp("asking failed".to_owned())));
+    let done =
+        done.unwrap_or_else(|_| Err(ApiError::Aborted("the query thread panicked".to_owned())));
     Ok(done?)
 }
 

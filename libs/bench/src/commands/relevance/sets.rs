@@ -1,4 +1,4 @@
-//! The sets that a run asks, as queries that can be run.
+//! Loads the query sets for a run and parses their queries.
 
 use super::{
     corpus::Corpus,
@@ -11,7 +11,7 @@ use ax_query::{Limits, Query};
 use ax_terminal::files::read_text;
 use std::{collections::HashSet, path::PathBuf};
 
-/// A judged query, parsed.
+/// A judged query together with its parsed form.
 pub struct Question {
     pub set: String,
     pub judged: Judged,
@@ -24,7 +24,7 @@ impl Question {
     }
 }
 
-/// The questions of the sets in `files`, then those of the drawn sets.
+/// Returns the queries from the sets in `files`, followed by those from the generated sets.
 pub fn gather(
     files: &[PathBuf],
     wanted: &DrawArgs,
@@ -52,29 +52,32 @@ pub fn gather(
         questions.extend(read_queries(&place, set)?);
     }
     if questions.is_empty() {
-        let what = "there is nothing to ask: give --set, or a --corpus to draw from";
+        let what = "no queries to run: pass --set, or a --corpus to generate them from";
         return Err(Fault::new(Code::ConfigBadValue, what).in_field("--set").into());
     }
     Ok(questions)
 }
 
-/// Refuses a set that expects files which are not in the corpus: their names are probably misspelt.
+/// Rejects a set that expects files that are not in the corpus. The paths are probably misspelt.
 fn check_files(set: &JudgedSet, corpus: Option<&Corpus>) -> Result<()> {
     let Some(corpus) = corpus else { return Ok(()) };
     let files: HashSet<&FileId> = corpus.files.iter().collect();
     for Judged { expected, line, .. } in &set.queries {
         if let Some(one) = expected.iter().find(|one| !files.contains(&one.file)) {
-            let what = format!("{}, line {line}: no corpus has `{}`", set.name, one.file);
+            let what = format!("{}, line {line}: `{}` is not in any corpus", set.name, one.file);
             let fault = Fault::new(Code::JudgedSetMalformed, what).in_field(set.name.clone());
             return Err(fault
-                .hint("name the folder as the set does, as in --corpus linux=DIR; or mend the path")
+                .hint(
+                    "use the same repository name as the set, such as --corpus linux=DIR, or \
+                     correct the path",
+                )
                 .into());
         }
     }
     Ok(())
 }
 
-/// The queries of a set; a mistake in one names its line in the file at `place`.
+/// Parses the queries of a set. Errors include the file, `place`, and the line number.
 fn read_queries(place: &str, set: JudgedSet) -> Result<Vec<Question>> {
     let read = |judged: Judged| {
         let query = ax_query::parse(&judged.query, &Limits::default())

@@ -1,7 +1,8 @@
-//! `ax shadow` and `ax perf replay --shadow`: two servers are asked the same, and their answers compared.
+//! `ax shadow` and `ax perf replay --shadow`: send the same queries to two servers and compare the
+//! responses.
 //!
-//! The command asks both. Rejected: that a node mirrors its requests. The release before could not, and a slow candidate
-//! would cost the node memory.
+//! The command queries both servers itself, instead of having a node mirror its requests. An older
+//! release may not support mirroring, and a slow candidate would increase the node's memory use.
 
 mod pair;
 mod tally;
@@ -28,28 +29,30 @@ use std::{
 };
 use tally::Tally;
 
-/// Real queries that are compared at the same time. If more come, the node leaves some out.
+/// Maximum number of live queries to compare concurrently. If more arrive, the node drops some from
+/// the stream.
 const AT_ONCE: usize = 8;
 
 /// Arguments of `ax shadow`.
 #[derive(Debug, Args)]
 pub struct ShadowArgs {
-    /// The node on trial: outside the load balancer, with `query.local_only = true`.
+    /// URL of the candidate node. Run it outside the load balancer, with `query.local_only = true`.
     #[arg(value_name = "URL")]
     candidate: String,
-    /// How many of the queries to --server it gets. That node needs `query_log.live = true`.
+    /// Percentage of the queries received by `--server` to send to the candidate. The `--server`
+    /// node needs `query_log.live = true`.
     #[arg(long, value_name = "PERCENT", default_value = "10%", value_parser = percent)]
     share: f64,
-    /// For how long.
+    /// How long to run for.
     #[arg(long = "for", value_name = "TIME", default_value = "5m", value_parser = parse_duration)]
     duration: Duration,
-    /// End sooner, when so many are compared.
+    /// Stop early after comparing this many queries.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     queries: Option<u32>,
-    /// How many of the answers may differ.
+    /// Percentage of responses that are allowed to differ.
     #[arg(long, value_name = "PERCENT", default_value = "0%", value_parser = percent)]
     tolerate: f64,
-    /// JSON instead of sentences.
+    /// Print JSON instead of text.
     #[arg(long)]
     json: bool,
     #[command(flatten)]
@@ -66,13 +69,13 @@ pub async fn run(args: ShadowArgs) -> ExitCode {
     match followed {
         Err(error) => fail(error),
         Ok(()) if tally.has_no_results() => {
-            fail("no query came that both could answer; raise --share or --for")
+            fail("no query succeeded on both servers; increase --share or --for")
         }
         Ok(()) => tally.status(args.tolerate),
     }
 }
 
-/// Compares the answers to recorded queries.
+/// Sends recorded queries to two servers and compares the responses.
 pub(super) async fn replay(
     first: &str,
     second: &str,
@@ -80,7 +83,7 @@ pub(super) async fn replay(
     clients: usize,
 ) -> Result<ExitCode, PerfError> {
     let (pair, mut tally) = (Pair::new(first, second)?, Tally::default());
-    eprintln!("asking {} queries of {first} and {second}", queries.len());
+    eprintln!("sending {} to {first} and {second}", ax_common::plural(queries.len(), "query"));
     let mut answers = stream::iter(queries).map(|query| pair.ask(query, false)).buffered(clients);
     while let Some(answered) = answers.next().await {
         tally.add(answered);
@@ -93,13 +96,14 @@ async fn follow(args: &ShadowArgs, tally: &mut Tally) -> Result<(), PerfError> {
     let ShadowArgs { candidate, share, duration, server: ServerArgs { server }, .. } = args;
     if candidate.trim_end_matches('/') == server.trim_end_matches('/') {
         return Err(PerfError::Other(
-            "that is the present node itself; name the other with --server".into(),
+            "the candidate is the same node as --server; pass the current node with --server"
+                .into(),
         ));
     }
-    Client::new(candidate)?.call(GET_STATUS, []).send().await?; // or a typo shows only after minutes
+    Client::new(candidate)?.call(GET_STATUS, []).send().await?; // fail fast on a mistyped URL
     let (api, pair) = (Client::new(server)?, &Pair::new(server, candidate)?);
     let live = live_queries::follow(&api).await?;
-    eprintln!("{candidate} also gets {share} % of the queries to {server}, for {duration:?}");
+    eprintln!("mirroring {share}% of the queries from {server} to {candidate} for {duration:?}");
     let (bar, began) = (jobs::bar("{elapsed}"), Instant::now());
     let most = args.queries.map_or(usize::MAX, |most| most as usize);
     let drawn = live
@@ -120,21 +124,23 @@ async fn follow(args: &ShadowArgs, tally: &mut Tally) -> Result<(), PerfError> {
     }
     match began.elapsed() >= *duration || tally.num_asked() == most as u64 {
         true => Ok(()),
-        false => Err(PerfError::Other(format!("{server} ended before the time was up"))),
+        false => Err(PerfError::Other(format!("{server} closed the query stream early"))),
     }
 }
 
-/// A query, unless this command asked it.
+/// Returns the query in a live event, unless this command sent it.
 fn real_query(told: Live) -> Option<Query> {
     let Live::Query(line) = told else { return None };
     let logged = serde_json::from_str::<Value>(&line)
         .ok()
         .filter(|it| it["request_id"] != pair::REQUEST_ID)?;
-    // The present node has just cached its answer, so that it has little to do.
+    // Allow caching: the current node has just cached this result, so it does little extra work.
     Some(Query::recorded(&serde_json::from_value::<Recorded>(logged).ok()?, TIMEOUT, true))
 }
 
 fn percent(text: &str) -> Result<f64, String> {
     let number = text.trim().trim_end_matches('%').trim().replace(',', ".").parse().ok();
-    number.filter(|it| (0.0..=100.0).contains(it)).ok_or_else(|| "expected 0% to 100%".to_owned())
+    number
+        .filter(|it| (0.0..=100.0).contains(it))
+        .ok_or_else(|| "expected a percentage from 0% to 100%".to_owned())
 }

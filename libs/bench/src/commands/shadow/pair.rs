@@ -1,4 +1,4 @@
-//! Two servers that are asked the same.
+//! Sends the same query to two servers.
 
 use crate::{
     commands::{
@@ -11,12 +11,12 @@ use crate::{
 use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
 use std::time::Duration;
 
-/// The id of all requests, by which they are told from real ones in a query log.
+/// The ID sent with every shadow request, to distinguish it from real traffic in a query log.
 pub(super) const REQUEST_ID: &str = "ax-shadow";
-/// Pauses before both are asked again. A push reaches two nodes within a second of each other.
+/// Delays between retries. A push reaches two nodes within a second of each other.
 const PAUSES_MS: [u64; 3] = [50, 250, 1000];
 
-/// The present server, and the one on trial.
+/// Clients for the current server and the candidate.
 pub(super) struct Pair([QueryClient; 2]);
 
 impl Pair {
@@ -27,7 +27,8 @@ impl Pair {
         Ok(Self([client(first)?, client(second)?]))
     }
 
-    /// Asks both, and again while a push may be why they differ. An error is never asked again: users would have seen it.
+    /// Queries both servers, and retries while a recent push could explain a difference. Errors are
+    /// never retried, because users would have seen them.
     pub async fn ask(
         &self,
         query: Query,
@@ -61,7 +62,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_other_results_from_other_versions_are_asked_again() {
+    fn retries_only_when_results_and_versions_both_differ() {
         let again = |other| may_differ_by_a_push(&[Answer::default(), other]);
         let later = || Answer { versions: "0@2".into(), ..Answer::default() };
         assert!(again(Answer { num_files: 1, ..later() }));

@@ -1,4 +1,4 @@
-//! Counts in how many answers two servers differ.
+//! Counts the matching and differing responses of two servers.
 
 use crate::{
     commands::ask::Query,
@@ -8,20 +8,20 @@ use ax_terminal::out::{line, visible};
 use serde::Serialize;
 use std::process::ExitCode;
 
-/// Most differences and failures that are shown; the others are counted.
+/// Maximum number of differences, and of failures, to print. The rest are only counted.
 const SHOWN: u64 = 20;
 
 #[derive(Default, Serialize)]
 pub(super) struct Tally {
     alike: u64,
-    /// Of those, how many both refused with the same error.
+    /// Number of queries in `alike` that both servers rejected with the same error.
     refused: u64,
     different: u64,
-    /// One of the two gave no answer, not even an error.
+    /// Number of queries for which a server returned no usable response, not even an error.
     unanswered: u64,
-    /// The first ones.
+    /// The first `SHOWN` differences.
     differences: Vec<Difference>,
-    /// The shards of each server with their versions, at the first query.
+    /// Each server's shard versions at the time of the first query.
     versions: Option<[String; 2]>,
 }
 
@@ -63,14 +63,14 @@ impl Tally {
         self.alike + self.different + self.unanswered
     }
 
-    /// Whether nothing but errors came.
+    /// Checks whether every query failed.
     pub fn has_no_results(&self) -> bool {
         self.alike == self.refused && self.different == 0
     }
 
     pub fn summary(&self) -> String {
         let Self { alike, different, unanswered, .. } = self;
-        format!("{alike} alike, {different} different, {unanswered} not asked of both")
+        format!("{alike} identical, {different} different, {unanswered} not compared")
     }
 
     pub fn print(&self) {
@@ -82,11 +82,12 @@ impl Tally {
         }
         line(self.summary());
         if let Some([a, b]) = &self.versions {
-            line(format_args!("shards and their versions: {a} and {b}"));
+            line(format_args!("shard versions: {a} and {b}"));
         }
     }
 
-    /// 1 when more than `tolerated` percent differ; 2 when that cannot be told.
+    /// Returns exit status 1 if more than `tolerated` percent of the responses differ, 2 if the
+    /// result is inconclusive, and 0 otherwise.
     pub fn status(&self, tolerated: f64) -> ExitCode {
         let is_too_many = |num: u64| num as f64 * 100.0 > tolerated * self.num_asked() as f64;
         if is_too_many(self.different) {
@@ -104,7 +105,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn silence_is_no_agreement() {
+    fn unanswered_queries_do_not_count_as_matches() {
         for (alike, different, unanswered, tolerated, status) in [
             (9, 0, 0, 0.0, 0),
             (99, 1, 0, 0.0, 1),

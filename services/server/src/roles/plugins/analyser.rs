@@ -1,4 +1,4 @@
-//! A plugin as an analyser of the engine.
+//! Adapts a plugin to the engine's `Analyser` trait.
 
 use ax_engine::{AnalysedFile, Analyser, Analysers};
 use ax_plugins::{
@@ -38,7 +38,8 @@ impl Analyser for PluginAnalyser {
 }
 
 impl PluginAnalyser {
-    /// A failure marks the file.
+    /// Converts the plugin's output to a finding. If the plugin failed, the file is labelled as
+    /// failed.
     fn finding(&self, output: Result<Output, Failure>) -> Finding {
         let found = match output {
             Ok(Output::Findings(mut all)) => all.pop(),

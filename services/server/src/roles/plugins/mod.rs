@@ -1,4 +1,4 @@
-//! Connects the plugins of a process with its roles, which know analysers and filters only by traits of their own.
+//! Connects plugins to the roles, which use analysers and filters only through their own traits.
 
 mod analyser;
 mod report;
@@ -14,10 +14,10 @@ use bytes::Bytes;
 use std::sync::Arc;
 use tokio::sync::watch;
 
-/// Follows the catalogue for the worlds that this process calls, and tells the cluster how they fare.
+/// Starts watching the catalogue for plugins in `worlds`, and reports their status to the cluster.
 pub fn start(config: &Config, store: &Store, cluster: &Cluster, worlds: &[World]) -> Plugins {
     let policy = config.plugins.clone();
-    // Half of the cores stay with searches and imports.
+    // Leave half of the cores for searches and imports.
     let threads = std::thread::available_parallelism().map_or(1, usize::from) / 2;
     let compiler = Compiler::new(config.cluster.data.join("compiled"), &policy, threads);
     let plugins =
@@ -27,7 +27,7 @@ pub fn start(config: &Config, store: &Store, cluster: &Cluster, worlds: &[World]
     plugins
 }
 
-/// The analysers in force, for an indexer.
+/// Returns a channel with the active analysers, for an indexer.
 pub fn analysers(plugins: &Plugins) -> watch::Receiver<Option<Analysers>> {
     let of = |state: &Arc<State>| state.catalogue.is_ok().then(|| analyser::all_of(state));
     follow(plugins, of, |state| {
@@ -35,24 +35,24 @@ pub fn analysers(plugins: &Plugins) -> watch::Receiver<Option<Analysers>> {
     })
 }
 
-/// The filters in force, for ingest.
+/// Returns a channel with the active filters, for ingest.
 pub fn filters(plugins: &Plugins) -> watch::Receiver<Option<Filter>> {
     follow(
         plugins,
-        |state| Some(filter_of(state)),
+        |state| Some(current_filter(state)),
         |state| {
             (state.stamp(World::Filter), state.require_filters(), state.filters_ever_installed())
         },
     )
 }
 
-/// The filters of one moment.
-pub fn filter_of(state: &Arc<State>) -> Filter {
+/// Returns the filters in `state`.
+pub fn current_filter(state: &Arc<State>) -> Filter {
     let plugins = state.has_filters().then(|| Arc::new(Filters(state.clone())) as _);
     Filter { plugins, ever_installed: Arc::new(state.filters_ever_installed()) }
 }
 
-/// Sends what `of` makes of the first state, and of each whose `key` is another.
+/// Sends `of(state)` for the first state, and again whenever `key(state)` changes.
 fn follow<T: Send + Sync + 'static, K: PartialEq + Send + 'static>(
     plugins: &Plugins,
     of: fn(&Arc<State>) -> Option<T>,

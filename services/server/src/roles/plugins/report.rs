@@ -1,4 +1,5 @@
-//! Tells the cluster how the plugins of this process fare. A cluster that never had a plugin gets no report.
+//! Reports the status of this process's plugins to the cluster. No report is written if the cluster
+//! has never had a plugin.
 
 use crate::roles::own_members;
 use ax_cluster::{Cluster, ClusterError, Member};
@@ -7,9 +8,9 @@ use ax_plugins::Plugins;
 use ax_proto::plugins::PluginReport;
 use std::time::{Duration, Instant};
 
-/// Time between two reports whose counts differ.
+/// Interval between reports while the counters are changing.
 const EVERY: Duration = Duration::from_secs(2);
-/// An unchanged one is written again after this, since coordination may have lost it.
+/// Interval for rewriting an unchanged report, in case the coordination store has lost it.
 const AGAIN: Duration = Duration::from_secs(20);
 
 pub(super) async fn run(plugins: Plugins, cluster: Cluster) {
@@ -41,7 +42,7 @@ fn report_of(plugins: &Plugins) -> Option<PluginReport> {
     })
 }
 
-/// Each process that starts removes the reports of those that have ended.
+/// Removes the reports of processes that have exited. Each process does this with its first report.
 async fn remove_old(cluster: &Cluster, own: &str) -> Result<(), ClusterError> {
     let (reports, members) =
         (cluster.list::<PluginReport>().await?, cluster.list::<Member>().await?);

@@ -63,7 +63,7 @@ async fn a_data_folder_that_is_none_is_called_so() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("file");
     fs::write(&file, "x").unwrap();
-    refused(&serve(&file, "127.0.0.1:0").await.unwrap(), "AX-F006", "no folder").unwrap();
+    refused(&serve(&file, "127.0.0.1:0").await.unwrap(), "AX-F006", "is not a directory").unwrap();
     let listen = serve(&folder.path().join("data"), "nowhere").await.unwrap();
     refused(&listen, "AX-F002", "localhost:7080").unwrap();
     let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();

@@ -114,5 +114,5 @@ async fn links(cluster: &mut Cluster, repo: &GitRepo) {
         reqwest::Client::new().post(format!("{}/history", cluster.api("ingest").unwrap().base()));
     assert_eq!(stranger.send().await.unwrap().status(), 401);
     cluster.kill9("ingest").unwrap();
-    shows("ingest does not answer", ">later<").await.unwrap();
+    shows("ingest is unreachable", ">later<").await.unwrap();
 }

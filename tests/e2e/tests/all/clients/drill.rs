@@ -23,7 +23,7 @@ async fn a_drill_is_refused_aborted_or_passed() {
     let server = &cluster.api("query-1").unwrap().base().to_owned();
     drill(server, TOKEN, &["ingest"], 2, "another ingest process").await;
     drill(server, "wrong", &["indexer"], 2, "admin token").await;
-    drill(server, "", &["indexer", "--dry-run"], 0, "nothing was changed").await;
+    drill(server, "", &["indexer", "--dry-run"], 0, "no changes made").await;
 
     let heal = "--heal=echo healed $DRILL_NODE";
     let interrupted = ["query-node", "--inject=kill -INT $PPID", heal];
@@ -48,7 +48,7 @@ async fn a_drill_is_refused_aborted_or_passed() {
     let unhealed = ["ingest", "--hold=1ms", "--within=20s", "--json"];
     let report = drill(server, TOKEN, &unhealed, 1, "after 20s").await;
     let report: Value = serde_json::from_str(&report).unwrap();
-    assert_eq!(report["left_over"], "1 of 2 processes run");
+    assert_eq!(report["left_over"], "only 1 of 2 processes are running");
     let (node, _) = report["member"].as_str().unwrap().rsplit_once('-').unwrap();
     assert!(cluster.process(node).unwrap().wait_exit(WITHIN).await.unwrap().success());
 
@@ -57,7 +57,7 @@ async fn a_drill_is_refused_aborted_or_passed() {
         format!("--inject=kill -KILL {}", cluster.process("query-1").unwrap().pid().unwrap());
     let broken = ["query-node", &kill, &format!("{heal}; false")];
     let report = drill(server, "", &broken, 1, "healed query-2").await;
-    assert!(report.contains("Instead: a search failed"), "{report}");
+    assert!(report.contains("Observed: a search failed"), "{report}");
 }
 
 /// Does what Kubernetes does.
@@ -81,7 +81,7 @@ async fn drill(server: &str, token: &str, args: &[&str], status: i32, says: &str
         let done = command.kill_on_drop(true).output().await?;
         let report = String::from_utf8(done.stdout)?;
         let all = String::from_utf8(done.stderr)? + &report;
-        ensure!(all.contains(says) || !all.contains("was not begun"), "{all}");
+        ensure!(all.contains(says) || !all.contains("cannot start the drill"), "{all}");
         assert!(done.status.code() == Some(status) && all.contains(says), "{args:?}: {all}");
         Ok(report)
     });

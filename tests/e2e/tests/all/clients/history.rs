@@ -105,7 +105,7 @@ async fn blame_follows_a_rename_and_a_link_outlives_it() {
 
     let link = [("repo", "shop"), ("path", "old.txt"), ("commit", first.trim())];
     let (_, page) = server.api().get_text("/file", &link).await.unwrap();
-    assert!(page.contains("moved or deleted since") && page.contains(">two<"), "{page}");
+    assert!(page.contains("has since been moved or deleted") && page.contains(">two<"), "{page}");
 
     let of_git = repo.git(&["blame", "-l", "-s", "--root", "new.txt"]).await.unwrap();
     let mut of_git: Vec<_> = of_git.lines().map(|line| &line[..8]).collect();

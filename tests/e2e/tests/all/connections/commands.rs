@@ -44,7 +44,7 @@ async fn an_operator_plans_syncs_and_removes() {
     says(api, &add, "6 to add").await;
     says(api, &format!("{add} --exclude-forks"), "AX-H007").await;
     says(api, &format!("{add} --exclude-forks --replace"), "r5  exclude.forks").await;
-    says(api, "sync acme", "5 added, 1 left out").await;
+    says(api, "sync acme", "5 added, 1 skipped").await;
     count(5).await;
     says(api, "show acme --json", r#""num_repositories":5"#).await;
 
@@ -56,7 +56,7 @@ async fn an_operator_plans_syncs_and_removes() {
     says(api, "plan acme", "2 to remove after a second listing").await;
     says(api, "sync acme", "2 to remove after a second listing").await;
     says(api, "sync acme", "2 held").await;
-    says(api, "show acme", "2 removals held").await;
+    says(api, "show acme", "2 removals on hold").await;
     says(api, "sync acme --allow-removals", "2 removed").await;
     count(2).await;
 
@@ -73,7 +73,9 @@ async fn an_operator_plans_syncs_and_removes() {
     let settings = json!({"kind": "github", "url": host.url, "orgs": ["acme"], "token_file": host.token_file()});
     let post = reqwest::Client::new().post(format!("{}/api/v1/connections", api.base()));
     let refused = post.json(&json!({"name": "file", "settings": settings})).send().await.unwrap();
-    assert!(refused.text().await.unwrap().contains("only the configuration may name a file"));
+    assert!(
+        refused.text().await.unwrap().contains("can only be set in the server's configuration")
+    );
 
     api.register(host.folder.path().join("repo").to_str().unwrap(), "by-hand").await.unwrap();
     count(3).await;
@@ -82,7 +84,7 @@ async fn an_operator_plans_syncs_and_removes() {
         assert!(ran.status.success(), "{ran:?}");
     };
     ax(&["snapshot", "create", "before"]).await;
-    says(api, "remove acme", "go with it: 2").await;
+    says(api, "remove acme", "to be removed with it: 2").await;
     count(1).await;
     says(api, "list", "no connections").await;
     ax(&["restore", "before"]).await;

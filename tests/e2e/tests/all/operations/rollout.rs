@@ -60,7 +60,9 @@ async fn no_query_fails_while_every_role_is_replaced() {
     refused(front, "drain ingest", "AX-A016").await;
     a_crash_is_no_hand_over(&mut rollout.rehearsal).await;
     for name in ["query-1", "indexer-2", "coordinator-2"] {
-        assert!(ax(front, &format!("drain {name}")).await.contains("has handed its work over"));
+        assert!(
+            ax(front, &format!("drain {name}")).await.contains("handed over its work and exited")
+        );
         assert!(
             rollout
                 .rehearsal

@@ -95,7 +95,7 @@ async fn a_generation_that_answers_otherwise_is_served_only_by_force() {
     let api = server.api();
     ax(api, "generation start").await;
     let (status, said) = try_ax(api, "generation switch").await;
-    assert!(status == 1 && said.contains("in shop, generation 1 has 12 files"), "{said}");
+    assert!(status == 1 && said.contains("shop: generation 1 has 12 files"), "{said}");
     shows(api, 1, &documents).await;
     let status = ax(api, "generation status").await;
     assert!(status.contains("served") && status.contains("following"), "{status}");
@@ -150,7 +150,8 @@ async fn scheduled_snapshots_are_copied_and_a_failure_is_said() {
     let (api, there) = (server.api(), backup.display());
     refused(api, &format!("snapshot create --to {there}/../elsewhere"), "store.others").await;
     refused(api, "snapshot create ../up", "AX-A001").await;
-    refused(api, &format!("snapshot list --store {there}"), "no folder").await;
+    refused(api, &format!("snapshot list --store {there}"), &format!("`{there}` does not exist"))
+        .await;
 
     fs::create_dir(&backup).unwrap();
     fs::write(backup.join("g1"), "in the way").unwrap();
@@ -171,7 +172,7 @@ async fn scheduled_snapshots_are_copied_and_a_failure_is_said() {
     let verify = format!("snapshot verify {name} --store {there}");
     refused(api, &verify, segment.file_name().to_str().unwrap()).await;
     refused(api, &format!("restore {name} --from {there}"), "AX-S002").await;
-    refused(api, "generation drop", "only the generation that is served").await;
+    refused(api, "generation drop", "no generations other than the one being served").await;
     ax(api, &format!("snapshot copy {name} --to {there}")).await;
     ax(api, &verify).await;
     api.wait_for_count("get_early", 12, WITHIN).await.unwrap();

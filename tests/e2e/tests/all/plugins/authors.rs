@@ -31,7 +31,7 @@ async fn a_plugin_is_begun_tested_and_profiled() {
         );
     }
     ann.is_refused("plugin new My_rust", "is not empty").await;
-    ann.is_refused("plugin build", "`ax plugin new` makes one").await;
+    ann.is_refused("plugin build", "to create a plugin, run `ax plugin new`").await;
 
     // As an editor of Windows saves them.
     let (mut tagger, saved) =
@@ -43,7 +43,7 @@ async fn a_plugin_is_begun_tested_and_profiled() {
         saved(&format!("{:#}", json!({"input": {"analyse": [{"path": "a"}, {"path": "b"}]}}))),
     )
     .unwrap();
-    assert!(ann.try_to("plugin test --in plugin").await.1.contains("nothing is expected yet"));
+    assert!(ann.try_to("plugin test --in plugin").await.1.contains("has no expected output"));
     ann.ax("plugin test --in plugin --update").await;
     let outcome: Value =
         serde_json::from_str(&ann.ax("plugin test --in plugin --json").await).unwrap();
@@ -63,7 +63,8 @@ async fn a_plugin_is_begun_tested_and_profiled() {
     let (status, printed) = ann.try_to("plugin test --in plugin").await;
     assert!(
         status == 1
-            && printed.contains(r#"expected.findings[0].tags[0] is "one", and the output "other""#),
+            && printed
+                .contains(r#"expected.findings[0].tags[0] is "one", but the output is "other""#),
         "{printed}"
     );
 
@@ -77,7 +78,8 @@ async fn a_plugin_is_begun_tested_and_profiled() {
     ann.write(&moody);
     let (status, printed) = ann.try_to("plugin test --in plugin --update").await;
     assert!(
-        status == 1 && printed.contains("file 1 gives another output when it is alone"),
+        status == 1
+            && printed.contains("file 1 produces different output when it is the only file"),
         "{printed}"
     );
 }
@@ -126,7 +128,7 @@ async fn each_save_is_swapped_in_and_its_calls_can_be_replayed() {
 
     kill(Pid::from_raw(dev.id().unwrap() as i32), Signal::SIGINT).unwrap();
     assert!(dev.wait().await.unwrap().success());
-    ann.is_refused("x guest", "there is no such command").await;
+    ann.is_refused("x guest", "unknown command").await;
     // A terminal that is closed, also after somebody else has ended the trial.
     for is_removed in [false, true] {
         let mut dev = ann.command("plugin dev --in plugin").await.spawn().unwrap();
@@ -136,7 +138,7 @@ async fn each_save_is_swapped_in_and_its_calls_can_be_replayed() {
         }
         kill(Pid::from_raw(dev.id().unwrap() as i32), Signal::SIGHUP).unwrap();
         assert!(dev.wait().await.unwrap().success());
-        ann.is_refused("x guest", "there is no such command").await;
+        ann.is_refused("x guest", "unknown command").await;
     }
     shop.server.no_panics().unwrap();
     drop(shop);

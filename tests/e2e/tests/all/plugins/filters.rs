@@ -211,10 +211,10 @@ async fn a_trial_of_a_filter_leaves_nothing_behind_and_replaces_none() {
         assert!(send(Method::POST).await.is_success());
         let said = ann.ax("plugin remove guest").await;
         assert!(
-            said.contains("trial of guest has ended")
-                && said.contains("is removed") == is_installed,
+            said.contains("Ended the trial of guest")
+                && said.contains("has been removed") == is_installed,
             "{said}"
         );
     }
-    ann.is_refused("plugin install ", "name of the plugin is empty").await;
+    ann.is_refused("plugin install ", "plugin name is empty").await;
 }

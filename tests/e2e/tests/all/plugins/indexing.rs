@@ -55,7 +55,7 @@ async fn an_analyser_comes_is_upgraded_and_goes_without_a_restart() {
     ann.finds("tag:*", "").await;
     ann.ax("plugin enable tagger").await;
     ann.finds("tag:*", "d.md").await;
-    assert!(ann.ax("plugin remove tagger").await.contains("tagger is removed"));
+    assert!(ann.ax("plugin remove tagger").await.contains("tagger has been removed"));
     ann.finds("bravo -tag:*", "a.py b.py c.txt d.md").await;
     shop.server.no_panics().unwrap();
 }

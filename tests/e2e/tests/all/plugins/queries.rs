@@ -144,7 +144,7 @@ async fn a_command_finds_what_its_caller_may_read() {
     assert_eq!(reader.get_text("/plugins", &[]).await.unwrap().0, 403);
     nobody.is_refused("x lister needle", "AX-A014").await;
     admin.is_refused("x lister (", "AX-W005: lister: AX-Q001").await;
-    admin.is_refused("x tagger", "there are: lister").await;
+    admin.is_refused("x tagger", "available commands: lister").await;
     admin.ax("plugin install lister --grant log").await;
     admin
         .is_refused("x lister needle", "the `search` capability, which it has not been granted")

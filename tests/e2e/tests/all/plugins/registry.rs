@@ -23,7 +23,7 @@ async fn the_catalogue_keeps_text_as_text_and_loses_no_change() {
     let (_, page) = ann.api.get_text("/plugins", &[]).await.unwrap();
     assert!(
         page.contains("&lt;script&gt;é")
-            && page.contains("comes with ax")
+            && page.contains("bundled with ax")
             && !page.contains("<script>é"),
         "{page}"
     );

@@ -1,17 +1,17 @@
-//! What else could be asked, as commands to copy.
+//! Prints the server's query suggestions as commands that the user can copy.
 
 use ax_api::search::{AdviceBody, MissingBody};
 use ax_terminal::out::visible;
 
-/// Prints the advice of a summary on standard error.
-pub fn tell(advice: &[AdviceBody]) {
+/// Prints the suggestions from a search summary to standard error.
+pub fn print_suggestions(advice: &[AdviceBody]) {
     for AdviceBody { text, query } in advice {
         eprintln!("{}", advise(text, query));
     }
 }
 
-/// Prints the shards that were not searched. It leaves out entries about ingest being down, because
-/// the advice reports that once.
+/// Prints the shards that were not searched. Skips entries about ingest being down, because the
+/// suggestions already report that once.
 pub fn print_missing_shards(missing: &[MissingBody]) {
     for MissingBody { shard, code, reason } in missing {
         if code != ax_model::Code::IngestDown.as_str() {
@@ -20,8 +20,8 @@ pub fn print_missing_shards(missing: &[MissingBody]) {
     }
 }
 
-/// The same as [`tell`] for `ax symbols`, whose queries have no `sym:`.
-pub fn tell_of_names(advice: &[AdviceBody]) {
+/// Like [`print_suggestions`], but for `ax symbols`, whose queries omit the `sym:` prefix.
+pub fn print_symbol_suggestions(advice: &[AdviceBody]) {
     for AdviceBody { text, query } in advice {
         match query.strip_prefix("sym:") {
             Some(name) => eprintln!("{}", with_command(text, "symbols", name)),
@@ -30,7 +30,7 @@ pub fn tell_of_names(advice: &[AdviceBody]) {
     }
 }
 
-/// A sentence for the person who asked, and the command that does what it says.
+/// Formats a suggestion, followed by the `ax search` command that applies it.
 pub fn advise(text: &str, query: &str) -> String {
     with_command(text, "search", query)
 }
@@ -44,7 +44,7 @@ fn with_command(text: &str, command: &str, query: &str) -> String {
     format!("ax: {text}\n  ax {command} {dashes}{}", visible(&in_shell(query)))
 }
 
-/// One word of a POSIX shell, whatever the text has.
+/// Quotes arbitrary text as a single POSIX shell word.
 fn in_shell(text: &str) -> String {
     format!("'{}'", text.replace('\'', r"'\''"))
 }

@@ -1,17 +1,17 @@
-//! Finds places where words are used, for queries that ask for definitions. Such a query has the place of an
-//! editor's caret, which depends on the server's repositories.
+//! Finds source locations for go-to-definition queries. These queries take a cursor position, which
+//! depends on the repositories that the server has indexed.
 
 use super::error::PerfError;
 use crate::perf::workload::{Ask, Source, Workload};
 use ax_api::endpoints::FIND_REFERENCES;
 use ax_client::Client;
 
-/// Files with references that are asked for. The last one is taken: the first is as a rule where the word is
-/// defined.
+/// Number of files to request references from. The last file is used, because the first usually
+/// contains the definition.
 const FILES: u32 = 10;
 
-/// Replaces each word by a place where it is used, as `REPO:PATH:LINE:COL`, in classes that ask for
-/// definitions. Leaves out numbers, which name nothing, and words that the server finds nowhere.
+/// In go-to-definition classes, replaces each sampled word with the location of a reference to it,
+/// as `REPO:PATH:LINE:COL`. Drops numbers, which are not identifiers, and words without references.
 pub async fn find(
     url: &str,
     workload: &Workload,
@@ -29,7 +29,8 @@ pub async fn find(
         }
         if places.is_empty() {
             let name = &class.name;
-            let message = format!("class `{name}` has no queries: {url} knows no use of its words");
+            let message =
+                format!("class `{name}` has no queries: {url} found no references to its words");
             return Err(PerfError::Other(message));
         }
         *patterns = places;

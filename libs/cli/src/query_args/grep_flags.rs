@@ -1,27 +1,27 @@
-//! Flags of grep and ripgrep that `ax search` does not have, and what does the same here.
+//! Suggests `ax search` equivalents for unsupported grep and ripgrep flags.
 
 use super::MINUS;
 
-/// What stands in the advice for the word that is searched for, and for the flag's value.
+/// Placeholders in a suggestion for the search term and the flag's value.
 const WORD: &str = "WORD";
 const VALUE: &str = "VALUE";
 
-/// The flags' letters, what they do there, and what does it here.
+/// Short grep flags, their meaning, and the equivalent `ax search` arguments.
 const FLAGS: &[(&str, &str, &str)] = &[
     ("w", "whole words", r"'/\bWORD\b/'"),
     ("x", "whole lines", "'/^WORD$/'"),
     ("EPe", "a regular expression", "'/WORD/'"),
-    ("F", "a text as it stands", "'\"WORD\"'"),
+    ("F", "a literal string", "'\"WORD\"'"),
     ("A", "lines after a match", "WORD -C VALUE"),
     ("B", "lines before a match", "WORD -C VALUE"),
-    ("m", "the first matches", "WORD --lines VALUE"),
-    ("l", "names of files only", "WORD type:file"),
-    ("t", "files of a language", "WORD lang:VALUE"),
-    ("g", "files by name", "WORD file:VALUE"),
-    ("v", "what does not match", "'-WORD'"),
+    ("m", "the first matches in each file", "WORD --lines VALUE"),
+    ("l", "file names only", "WORD type:file"),
+    ("t", "files in one language", "WORD lang:VALUE"),
+    ("g", "a file name filter", "WORD file:VALUE"),
+    ("v", "an inverted match", "'-WORD'"),
 ];
 
-/// Long flags, and the short ones of the same meaning. Exclusion has none.
+/// Long grep flags and their short forms. `--exclude` has no short form and is handled separately.
 const LONG_FLAGS: &[(&str, char)] = &[
     ("word-regexp", 'w'),
     ("line-regexp", 'x'),
@@ -37,38 +37,41 @@ const LONG_FLAGS: &[(&str, char)] = &[
     ("invert-match", 'v'),
 ];
 
-/// Flags that ask for what is done anyway.
+/// Grep flags whose behaviour is already the default.
 const UNNEEDED: [char; 7] = ['r', 'R', 'H', 'n', 'I', 'a', 's'];
 
-/// What is typed right after `-t`, and is no word then.
+/// Language names that make an argument such as `-tgo` a flag rather than a negated word.
 const LANGUAGES: [&str; 14] =
     ["c", "cpp", "cs", "css", "go", "html", "java", "js", "json", "md", "php", "py", "rust", "ts"];
 
-/// What to type for the first of the words that is such a flag: a sentence without its full stop. A word that begins with
-/// a minus leaves files out.
+/// Returns a suggestion, without a full stop, if the first negated word looks like a grep flag. In
+/// a query, a leading minus excludes the files that contain the word.
 pub fn advice(words: &[String]) -> Option<String> {
     let (place, flag) =
         words.iter().enumerate().find_map(|(at, word)| Some((at, word.strip_prefix(MINUS)?)))?;
     let (before, after) = (&words[..place], &words[place + 1..]);
     let searched = before.iter().chain(after).find(|word| !word.contains([MINUS, ':']))?;
     let instead = instead_of(flag, searched, after.first())?;
-    Some(format!("-{flag} leaves out files with `{flag}`. {instead}"))
+    Some(format!("-{flag} excludes files that contain `{flag}`. {instead}"))
 }
 
-/// What to type for a flag that was refused, as in `ax search -w WORD`.
+/// Returns a suggestion for a flag that the parser rejected, as in `ax search -w WORD`.
 pub fn advice_for_refused(flag: &str) -> Option<String> {
     let Some(long) = flag.strip_prefix("--") else {
         let letters = flag.strip_prefix('-')?;
         let is_unneeded = letters.starts_with(UNNEEDED);
-        let unneeded = "All files are searched, and lines are numbered: leave it out".to_owned();
+        let unneeded =
+            "Omit this flag: ax always searches all files and prints line numbers".to_owned();
         return if is_unneeded { Some(unneeded) } else { instead_of(letters, WORD, None) };
     };
     match long.split(['=', ' ']).next()? {
         "exclude" | "exclude-dir" => {
-            Some("To leave files out, type: ax search WORD -file:VALUE".to_owned())
+            Some("To exclude files, use: ax search WORD -file:VALUE".to_owned())
         }
-        // As in `-n WORD`.
-        "limit" => Some("-n is the number of files; lines are numbered anyway".to_owned()),
+        // The user probably typed `-n WORD`, as in grep.
+        "limit" => {
+            Some("-n limits the number of files; line numbers are always printed".to_owned())
+        }
         long => {
             let (_, letter) = LONG_FLAGS.iter().find(|(known, _)| *known == long)?;
             instead_of(&letter.to_string(), WORD, None)
@@ -82,7 +85,7 @@ fn instead_of(flag: &str, word: &str, next: Option<&String>) -> Option<String> {
     let own = flag[letter.len_utf8()..].trim_start_matches('=');
     let takes_value = here.contains(VALUE);
     let is_number = !own.is_empty() && own.bytes().all(|byte| byte.is_ascii_digit());
-    // `-test` and `-main` are words; `-tgo` and `-A3` are flags with their value.
+    // `-test` and `-main` are negated words; `-tgo` and `-A3` are flags with a value.
     let is_flag =
         own.is_empty() || is_number && takes_value || letter == 't' && LANGUAGES.contains(&own);
     let value = match own {
@@ -90,7 +93,7 @@ fn instead_of(flag: &str, word: &str, next: Option<&String>) -> Option<String> {
         own => own,
     };
     let here = here.replace(WORD, word).replace(VALUE, value);
-    is_flag.then(|| format!("For {what}, type: ax search {here}"))
+    is_flag.then(|| format!("For {what}, use: ax search {here}"))
 }
 
 #[cfg(test)]
@@ -98,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn flags_of_grep_have_something_here() {
+    fn grep_flags_get_a_suggestion() {
         for (typed, expected) in [
             ("Order \u{1}w", r"ax search '/\bOrder\b/'"),
             ("\u{1}A3 kafka", "ax search kafka -C 3"),
@@ -116,13 +119,13 @@ mod tests {
             assert_eq!(advice(&words), None, "{typed}");
         }
         let refused = advice_for_refused("-w").unwrap();
-        assert_eq!(refused, r"For whole words, type: ax search '/\bWORD\b/'");
+        assert_eq!(refused, r"For whole words, use: ax search '/\bWORD\b/'");
         assert_eq!(advice_for_refused("--frob"), None);
         for (flag, expected) in [
-            ("-r", "leave it out"),
+            ("-r", "searches all files and prints line numbers"),
             ("--include=*.go", "WORD file:VALUE"),
             ("--exclude-dir", "WORD -file:VALUE"),
-            ("--limit <N>", "lines are numbered anyway"),
+            ("--limit <N>", "line numbers are always printed"),
         ] {
             assert!(advice_for_refused(flag).unwrap().ends_with(expected), "{flag}");
         }
