@@ -3,23 +3,11 @@
 
 use crate::{
     Digest, Globs, HostRights, Readable, Rights, Rule,
+    entry::Entry,
     readable::{Id, id_of},
 };
 use parking_lot::Mutex;
 use std::{collections::HashMap, sync::Arc};
-
-/// The attributes of a repository that grants and code host permissions are matched against.
-#[derive(Debug, Clone, Default)]
-pub struct Entry {
-    /// Repository name.
-    pub name: String,
-    /// Name of the connection that registered the repository.
-    pub connection: String,
-    /// Code host and the repository's id on that host, as in `github.com/42`.
-    pub host_id: String,
-    /// Whether the repository is public on its code host.
-    pub is_public: bool,
-}
 
 /// A snapshot of the registered repositories. A compiled set never contains an unregistered
 /// repository.

@@ -46,6 +46,7 @@
 //! `github.com/acme/s*`, the set shrinks to `sdk`.
 
 mod catalogue;
+mod entry;
 mod globs;
 mod key;
 mod keys;
@@ -54,7 +55,8 @@ mod rights;
 mod rule;
 mod scope;
 
-pub use catalogue::{Catalogue, Entry};
+pub use catalogue::Catalogue;
+pub use entry::Entry;
 pub use globs::Globs;
 pub use key::{KEY_PREFIX, Key, id_of_hash};
 pub use keys::{DeclaredKey, Holder, Keys, check_name, start_of_day};

@@ -4,7 +4,7 @@
 //! outcome. An entry that cannot be written goes to the regular log, and the change still proceeds.
 //! Otherwise, a full disk would block revocations.
 
-use crate::settings::bad;
+use crate::config_error::bad;
 use ax_model::Fault;
 use ax_query_node_search::query_log::{FileRules, LogFile};
 use ax_telemetry::blocking;

@@ -19,6 +19,7 @@ mod admin_token;
 mod audit;
 mod authenticate;
 mod caller;
+mod config_error;
 mod cookies;
 mod keys;
 mod oauth;
@@ -30,7 +31,8 @@ mod rate;
 mod settings;
 
 pub use admin_token::{AdminToken, bearer_token};
-pub use settings::{AccessSection, AccessSettings, CodeHostSection, OidcSection, ProxySection};
+pub use proxy::ProxySection;
+pub use settings::{AccessSection, AccessSettings, CodeHostSection, OidcSection};
 
 pub use audit::{AuditEntry, AuditLog, Audited};
 pub(crate) use ax_query_node_search::seal::Encryptor;
@@ -84,7 +86,7 @@ impl Gate {
         settings.check()?;
         let (access, view) = (&settings.access, view.filter(|_| admin_token.is_set()));
         if settings.is_required() && view.is_none() {
-            return Err(settings::bad(
+            return Err(config_error::bad(
                 "cluster.admin_token",
                 "sign-in requires both an admin token and a coordination store",
             ));
@@ -229,7 +231,7 @@ fn authorities(file: &str) -> Result<Vec<Certificate>, Fault> {
     if file.is_empty() {
         return Ok(Vec::new());
     }
-    let bad = |why: String| settings::bad("access.ca_file", format!("{file}: {why}"));
+    let bad = |why: String| config_error::bad("access.ca_file", format!("{file}: {why}"));
     let bytes = std::fs::read(file).map_err(|error| bad(error.to_string()))?;
     let text = ax_model::decode_saved_text(bytes).map_err(|error| bad(error.to_string()))?;
     let all = Certificate::from_pem_bundle(text.as_bytes()).ok().filter(|all| !all.is_empty());

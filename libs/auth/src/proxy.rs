@@ -1,11 +1,32 @@
 //! Identifies users from the headers of a trusted authenticating proxy.
 
-use crate::{ProxySection, people::person, settings::bad};
+use crate::{config_error::bad, people::person};
 use ax_model::{Code, Fault};
 use ax_proto::access::Person;
 use http::{HeaderMap, HeaderName};
 use ipnet::IpNet;
+use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
+
+/// The `[proxy]` section: sign-in through an authenticating proxy.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct ProxySection {
+    /// IP addresses or networks of the proxies whose headers are trusted.
+    pub peers: Vec<String>,
+    /// The header that identifies the user.
+    pub user_header: String,
+    /// The header that lists the user's groups, separated by commas. Unset by default, because a
+    /// proxy that does not set this header would forward the client's own value.
+    pub groups_header: String,
+}
+
+impl Default for ProxySection {
+    fn default() -> Self {
+        let (user_header, groups_header) = ("X-Forwarded-User".to_owned(), String::new());
+        Self { peers: Vec::new(), user_header, groups_header }
+    }
+}
 
 pub(super) struct Proxy {
     peers: Vec<IpNet>,

@@ -1,6 +1,9 @@
 //! The configuration sections for authentication and authorisation.
 
-use crate::proxy::Proxy;
+use crate::{
+    config_error::bad,
+    proxy::{Proxy, ProxySection},
+};
 use ax_access::Rule;
 use ax_hosts::AccountHost;
 use ax_model::{Code, Fault};
@@ -77,19 +80,6 @@ pub struct OidcSection {
     pub trust_email: bool,
 }
 
-/// The `[proxy]` section: sign-in through an authenticating proxy.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub struct ProxySection {
-    /// IP addresses or networks of the proxies whose headers are trusted.
-    pub peers: Vec<String>,
-    /// The header that identifies the user.
-    pub user_header: String,
-    /// The header that lists the user's groups, separated by commas. Unset by default, because a
-    /// proxy that does not set this header would forward the client's own value.
-    pub groups_header: String,
-}
-
 /// A `[code_hosts.NAME]` section: a code host on which users can link their accounts.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -138,13 +128,6 @@ impl Default for OidcSection {
             groups_claim,
             trust_email: false,
         }
-    }
-}
-
-impl Default for ProxySection {
-    fn default() -> Self {
-        let (user_header, groups_header) = ("X-Forwarded-User".to_owned(), String::new());
-        Self { peers: Vec::new(), user_header, groups_header }
     }
 }
 
@@ -233,10 +216,6 @@ pub(super) fn secure_url(text: &str) -> Option<Url> {
     let is_here = host == "localhost" || host.parse::<IpAddr>().is_ok_and(|it| it.is_loopback());
     let is_plain = url.username().is_empty() && url.password().is_none();
     (is_plain && (url.scheme() == "https" || url.scheme() == "http" && is_here)).then_some(url)
-}
-
-pub(super) fn bad(key: &str, why: impl std::fmt::Display) -> Fault {
-    Fault::new(Code::ConfigBadValue, format!("{key}: {why}")).in_field(key)
 }
 
 fn in_section(section: &str, fault: Fault) -> Fault {

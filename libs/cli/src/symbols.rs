@@ -11,7 +11,7 @@ use ax_terminal::{
     table::{Align, lines},
 };
 use clap::Args;
-use serde_json::json;
+
 use std::process::ExitCode;
 
 /// Arguments of `ax symbols`.
@@ -67,10 +67,10 @@ async fn ask(args: &SymbolsArgs) -> Result<Reply<SymbolsBody>, ApiError> {
         .await
 }
 
-fn print(args: &SymbolsArgs, answer: &SymbolsBody) -> ExitCode {
+fn print(args: &SymbolsArgs, answer: &Reply<SymbolsBody>) -> ExitCode {
     let symbols = &answer.symbols;
     if args.json {
-        symbols.iter().for_each(|symbol| line(json!(symbol)));
+        answer.json_items("symbols").iter().for_each(line);
     } else if !symbols.is_empty() {
         table(symbols).iter().for_each(line);
     }
@@ -107,6 +107,7 @@ fn table(symbols: &[SymbolBody]) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::json;
 
     #[test]
     fn newline_in_path_is_escaped_in_table() {

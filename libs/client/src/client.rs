@@ -1,7 +1,7 @@
 //! The HTTP client, which turns failed requests into actionable errors.
 
-use crate::{ApiError, Refusal, Request, logins};
-use ax_api::{Endpoint, Method};
+use crate::{ApiError, Refusal, logins};
+use ax_api::Method;
 use ax_model::Code;
 use reqwest::header::{self, HeaderMap, HeaderValue};
 use serde_json::Value;
@@ -56,24 +56,6 @@ impl Client {
         });
         let http = http.map_err(|error| ApiError::Unusable(innermost(&error)))?;
         Ok(Self { base, http, timeout })
-    }
-
-    /// Starts a request to an endpoint. `path` holds the values of its path parameters.
-    pub fn call<Body, Response, const N: usize>(
-        &self,
-        endpoint: Endpoint<Body, Response, N>,
-        path: [&str; N],
-    ) -> Request<'_, Body, Response> {
-        Request::new(self, endpoint.method, fill_path(endpoint.path, &path))
-    }
-
-    /// Starts a request to a path that is not part of the versioned API, such as `/debug/heap`.
-    pub fn call_path<Body, Response>(
-        &self,
-        method: Method,
-        path: &str,
-    ) -> Request<'_, Body, Response> {
-        Request::new(self, method, path.to_owned())
     }
 
     pub(crate) fn start(
@@ -215,7 +197,7 @@ fn too_large(message: String) -> ApiError {
 }
 
 /// Replaces the parameters in the path of an endpoint with their values.
-fn fill_path(template: &str, values: &[&str]) -> String {
+pub(crate) fn fill_path(template: &str, values: &[&str]) -> String {
     let mut values = values.iter();
     let segments = template.split('/').map(|segment| {
         let value = if segment.starts_with('{') { values.next() } else { None };

@@ -1,7 +1,7 @@
 //! A typed request and its response.
 
-use crate::{ApiError, Client, tolerant};
-use ax_api::Method;
+use crate::{ApiError, Client, client::fill_path, tolerant};
+use ax_api::{Endpoint, Method};
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 use std::{marker::PhantomData, ops::Deref};
@@ -31,8 +31,28 @@ pub struct Reply<T> {
     pub json: Value,
 }
 
+impl Client {
+    /// Starts a request to an endpoint. `path` holds the values of its path parameters.
+    pub fn call<Body, Response, const N: usize>(
+        &self,
+        endpoint: Endpoint<Body, Response, N>,
+        path: [&str; N],
+    ) -> Request<'_, Body, Response> {
+        Request::new(self, endpoint.method, fill_path(endpoint.path, &path))
+    }
+
+    /// Starts a request to a path that is not part of the versioned API, such as `/debug/heap`.
+    pub fn call_path<Body, Response>(
+        &self,
+        method: Method,
+        path: &str,
+    ) -> Request<'_, Body, Response> {
+        Request::new(self, method, path.to_owned())
+    }
+}
+
 impl<'a, Body, Response> Request<'a, Body, Response> {
-    pub(crate) fn new(client: &'a Client, method: Method, path: String) -> Self {
+    fn new(client: &'a Client, method: Method, path: String) -> Self {
         let untyped =
             UntypedRequest { client, method, path, query: Vec::new(), headers: Vec::new() };
         Self { untyped, bodies: PhantomData }
@@ -99,6 +119,13 @@ impl<T: DeserializeOwned> Reply<T> {
         let body =
             tolerant::from_value(&json).map_err(|error| ApiError::Unreadable(error.to_string()))?;
         Ok(Self { body, json })
+    }
+}
+
+impl<T> Reply<T> {
+    /// Returns the items of a list field as the server sent them, to pass them on unchanged.
+    pub fn json_items(&self, field: &str) -> &[Value] {
+        self.json[field].as_array().map_or(&[], Vec::as_slice)
     }
 }
 

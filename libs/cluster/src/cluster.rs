@@ -1,6 +1,6 @@
 //! Reading and writing records.
 
-use crate::{Record, Shape, Table};
+use crate::{Record, Shape};
 use ax_coordination::{
     CasOutcome, Coordination, CoordinationError, Expect, Guard, LeaseId, Revision, UsageWatch,
     Write, WriteOp,
@@ -106,7 +106,7 @@ impl Cluster {
         Some(self.generation).filter(|it| R::IS_OF_GENERATION && *it != Generation::FIRST)
     }
 
-    fn key<R: Record>(&self, id: &str) -> String {
+    pub(crate) fn key<R: Record>(&self, id: &str) -> String {
         match self.scope::<R>() {
             Some(generation) => format!("g{generation}/{}{id}", R::PREFIX),
             None => [R::PREFIX, id].concat(),
@@ -232,11 +232,6 @@ impl Cluster {
     /// Starts polling the store's space usage in the background.
     pub fn usage(&self) -> UsageWatch {
         UsageWatch::follow(self.store.clone())
-    }
-
-    /// Returns a live copy of all records of a type.
-    pub fn table<R: Record>(&self) -> Table<R> {
-        Table::follow(self.store.clone(), self.key::<R>(""))
     }
 }
 

@@ -1,6 +1,6 @@
 //! A live copy of all records of one type.
 
-use crate::{Record, cluster::decode};
+use crate::{Cluster, Record, cluster::decode};
 use ax_coordination::{Coordination, CoordinationError, Event, Listing};
 use parking_lot::Mutex;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
@@ -25,6 +25,13 @@ pub struct Table<R> {
 /// When the watch was lost, or `None` while it is working.
 type LostAt = Mutex<Option<Instant>>;
 
+impl Cluster {
+    /// Returns a live copy of all records of a type.
+    pub fn table<R: Record>(&self) -> Table<R> {
+        Table::follow(self.store().clone(), self.key::<R>(""))
+    }
+}
+
 impl<R> Clone for Table<R> {
     fn clone(&self) -> Self {
         Self { rows: self.rows.clone(), lost_at: self.lost_at.clone(), stop: self.stop.clone() }
@@ -33,7 +40,7 @@ impl<R> Clone for Table<R> {
 
 impl<R: Record> Table<R> {
     /// Starts watching the keys under `prefix`.
-    pub(crate) fn follow(store: Arc<dyn Coordination>, prefix: String) -> Self {
+    fn follow(store: Arc<dyn Coordination>, prefix: String) -> Self {
         let (publish, rows) = watch::channel(None);
         let stop = CancellationToken::new();
         let lost_at = Arc::<LostAt>::default();

@@ -23,7 +23,7 @@ pub fn parse_duration(text: &str) -> Option<Duration> {
 /// without a unit is a multiple of `default_unit`, or is rejected if there is none.
 pub fn parse_timeout(text: &str, default_unit: Option<Duration>) -> Option<Duration> {
     let (number, unit) = split(text, &UNITS[..3], default_unit)?;
-    let number: u64 = number.parse().ok().filter(|_| !number.starts_with('+'))?;
+    let number: u64 = number.parse().ok()?;
     let ms = number.checked_mul(unit.as_millis().try_into().ok()?)?;
     (ms > 0).then(|| Duration::from_millis(ms))
 }

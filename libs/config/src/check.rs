@@ -1,7 +1,10 @@
 //! Validates the ranges and combinations of settings that their types cannot enforce.
 
-use crate::{Config, address};
-use ax_model::{Code, Fault};
+use crate::{
+    Config, address,
+    value_checks::{bad, one_of, within},
+};
+use ax_model::Fault;
 use ax_store::{Backend, StoreError};
 
 /// Validates the configuration. The error names the invalid key.
@@ -198,22 +201,4 @@ fn store_url(url: &str) -> Result<(), Fault> {
         Err(StoreError::Config { message, .. }) => Err(bad("store.url", message)),
         Err(error) => Err(bad("store.url", error.to_string())),
     }
-}
-
-pub(super) fn within(key: &str, value: u64, least: u64, most: u64) -> Result<(), Fault> {
-    if (least..=most).contains(&value) {
-        return Ok(());
-    }
-    Err(bad(key, format!("{value} is not between {least} and {most}")))
-}
-
-fn one_of(key: &str, value: &str, known: &[&str]) -> Result<(), Fault> {
-    if known.contains(&value) {
-        return Ok(());
-    }
-    Err(bad(key, format!("`{value}` is not one of: {}", known.join(", "))))
-}
-
-pub(super) fn bad(key: &str, message: String) -> Fault {
-    Fault::new(Code::ConfigBadValue, format!("{key}: {message}")).in_field(key)
 }

@@ -2,7 +2,7 @@
 
 use crate::{
     address,
-    check::{bad, within},
+    value_checks::{bad, within},
 };
 use ax_coordination::embedded::quorum::MemberConfig;
 use ax_model::Fault;

@@ -12,6 +12,7 @@ mod plugins;
 mod raw;
 mod secret_files;
 pub mod secrets;
+mod value_checks;
 
 pub use coordination::CoordinationConfig;
 pub use raw::{load, load_with_defaults, variables};

@@ -1,6 +1,6 @@
 //! Validates the `[plugins]` section.
 
-use crate::check::within;
+use crate::value_checks::within;
 use ax_model::{Code, Fault};
 use ax_plugins::{Policy, Signature};
 

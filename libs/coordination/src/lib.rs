@@ -15,6 +15,6 @@ mod usage;
 pub use lease::LeaseKeeper;
 pub use store::{
     CasOutcome, Coordination, CoordinationError, Entry, Event, Expect, Guard, LeaseId, Listing,
-    MAX_KEY_BYTES, MAX_VALUE_BYTES, Revision, Watch, Write, WriteOp,
+    MAX_KEY_BYTES, MAX_VALUE_BYTES, Revision, Usage, Watch, Write, WriteOp,
 };
-pub use usage::{Usage, UsageWatch};
+pub use usage::UsageWatch;

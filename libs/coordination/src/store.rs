@@ -1,6 +1,5 @@
 //! The trait that both back ends implement. `tests/contract/` verifies its guarantees.
 
-use crate::Usage;
 use ax_model::Code;
 use bytes::Bytes;
 use std::{path::PathBuf, time::Duration};
@@ -160,6 +159,22 @@ impl Event {
             Self::Deleted { revision, .. } => *revision,
         }
     }
+}
+
+/// The space usage of a store that has a quota.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Usage {
+    /// Size on disk, in bytes.
+    pub num_bytes: u64,
+    /// Bytes actually in use. The store reuses the remainder before it grows.
+    pub used_bytes: u64,
+    /// The size on disk at which the store rejects writes, or `None` if unknown.
+    pub quota_bytes: Option<u64>,
+    /// Whether the store is out of space. If so, it rejects writes until an operator frees space
+    /// and clears the alarm.
+    pub is_full: bool,
+    /// The newest revision.
+    pub revision: Revision,
 }
 
 /// An error from the coordination store.

@@ -1,6 +1,6 @@
 //! Monitors a store's availability and free space.
 
-use crate::{Coordination, CoordinationError, Revision};
+use crate::{Coordination, CoordinationError, store::Usage};
 use std::{sync::Arc, time::Duration};
 use tokio::sync::watch;
 use tokio_util::sync::{CancellationToken, DropGuard};
@@ -9,22 +9,6 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 const POLL_EVERY: Duration = Duration::from_secs(5);
 /// Polling interval while the store is unavailable.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
-
-/// The space usage of a store that has a quota.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Usage {
-    /// Size on disk, in bytes.
-    pub num_bytes: u64,
-    /// Bytes actually in use. The store reuses the remainder before it grows.
-    pub used_bytes: u64,
-    /// The size on disk at which the store rejects writes, or `None` if unknown.
-    pub quota_bytes: Option<u64>,
-    /// Whether the store is out of space. If so, it rejects writes until an operator frees space
-    /// and clears the alarm.
-    pub is_full: bool,
-    /// The newest revision.
-    pub revision: Revision,
-}
 
 /// The last known usage of a store, polled in the background until dropped.
 pub struct UsageWatch {

@@ -9,7 +9,6 @@
 mod builder;
 mod error;
 mod grams;
-mod mask;
 mod merge;
 mod navigate;
 mod rank;
@@ -29,7 +28,6 @@ pub use builder::{
     reuse::KnownSegment,
 };
 pub use error::EngineError;
-pub use mask::Mask;
 pub use merge::{
     MergePolicy, convert, merge, merge_with_reuse, plan_expunging, plan_merges, plan_settling,
 };
@@ -48,6 +46,7 @@ pub use snapshot::{
     Snapshot,
     browse::{FolderQuery, FoundPath, Letters},
     each_definition::DefinedName,
+    mask::Mask,
 };
 pub use types::{
     BuildOptions, BuiltSegment, Doc, Extraction, FileHit, FileView, GroupBy, GroupCount, LiveDoc,

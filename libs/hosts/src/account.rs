@@ -5,7 +5,7 @@ use crate::{
     client::MAX_PAGES,
     hosts::{self, AccountApi, Host, Scope},
     http::{Answer, Http, Request},
-    settings::bad,
+    validation::bad,
 };
 use ax_model::Fault;
 use ax_proto::connections::ConnectionSettings;
@@ -34,7 +34,8 @@ impl AccountHost {
     /// Creates a client without sending any request. `kind` and `url` are as for a connection.
     pub fn new(kind: &str, url: &str, authorities: Vec<Certificate>) -> Result<Self, Fault> {
         let (settings, host, api) = Self::checked(kind, url)?;
-        let http = Http::new(&host.api(&settings), authorities).map_err(|error| error.fault)?;
+        let http =
+            Http::new(&host.api(&settings.for_host()), authorities).map_err(|error| error.fault)?;
         Ok(Self { settings, host, api, http })
     }
 

@@ -13,6 +13,7 @@ pub mod plan;
 mod rules;
 mod settings;
 mod token;
+mod validation;
 
 pub use account::{Account, AccountHost};
 pub use client::{Client, Identity, Listed, Listing};

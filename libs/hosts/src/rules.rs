@@ -2,7 +2,7 @@
 
 use crate::{
     hosts::{Repository, Scope},
-    settings::bad,
+    validation::bad,
 };
 use ax_model::{Fault, RepoName};
 use ax_proto::connections::{ConnectionSettings, Exclusions};

@@ -1,10 +1,11 @@
 //! Validates connection settings.
 
 use crate::{
-    hosts::{self, Host, KINDS},
+    hosts::{self, Host, HostSettings, KINDS},
     rules::{Rules, compile},
+    validation::{bad, web_address},
 };
-use ax_model::{Code, Fault, without_secrets};
+use ax_model::{Fault, without_secrets};
 use ax_proto::connections::ConnectionSettings;
 use reqwest::Url;
 use std::time::Duration;
@@ -72,6 +73,11 @@ impl Settings {
         !self.given.token.is_empty() || !self.given.token_file.is_empty()
     }
 
+    pub(crate) fn for_host(&self) -> HostSettings<'_> {
+        let (base, server, has_token) = (self.base(), self.server(), self.has_token());
+        HostSettings { given: &self.given, exclude: &self.rules.exclude, base, server, has_token }
+    }
+
     fn check_token(&self) -> Result<(), Fault> {
         let ConnectionSettings { kind, token, token_file, app_id, installation_id, .. } =
             &self.given;
@@ -99,7 +105,10 @@ impl Settings {
         if !self.given.urls.is_empty() {
             return Err(bad("urls", "only allowed for kind `list`"));
         }
-        if self.has_token() && self.given.user.is_empty() && host.git_user(self).is_empty() {
+        if self.has_token()
+            && self.given.user.is_empty()
+            && host.git_user(&self.for_host()).is_empty()
+        {
             return Err(bad(
                 "user",
                 format!("{kind} requires the name of the account that owns the token"),
@@ -111,7 +120,8 @@ impl Settings {
                 "no repositories are included; set `orgs`, `groups`, `users` or `repos`",
             ));
         }
-        if self.rules.sources.iter().any(|it| host.listings(self, &it.scope).is_empty()) {
+        if self.rules.sources.iter().any(|it| host.listings(&self.for_host(), &it.scope).is_empty())
+        {
             return Err(bad(
                 "repos",
                 format!("globs for {kind} must start with an owner, for example acme/**"),
@@ -164,25 +174,4 @@ impl Settings {
             None => Ok(()),
         }
     }
-}
-
-/// Parses an HTTP(S) URL, rejecting the parts that could hold a secret: credentials, query and
-/// fragment.
-pub(crate) fn web_address(key: &str, text: &str) -> Result<Url, Fault> {
-    let is_plain = |url: &Url| {
-        matches!(url.scheme(), "http" | "https")
-            && !url.authority().contains('@')
-            && url.query().is_none()
-            && url.fragment().is_none()
-    };
-    let url = Url::parse(text).ok().filter(is_plain);
-    url.ok_or_else(|| {
-        bad(key, "expected https://host[/path], without a username, password or query")
-    })
-}
-
-pub(crate) fn bad(key: &str, message: impl std::fmt::Display) -> Fault {
-    Fault::new(Code::BadRequest, format!("{key}: {message}"))
-        .in_field(key)
-        .hint("see docs/connections.md")
 }

@@ -1,7 +1,7 @@
 //! `ax plugin debug`: replays fixtures, or the calls that a server recorded during `ax plugin dev`.
 
 use crate::{
-    file_error,
+    files::file_error,
     fixture::{self, Fixture},
     project::{Loaded, ProjectArgs},
 };

@@ -1,7 +1,10 @@
 //! Test fixtures. A fixture is a JSON file that describes one call: the input, the host's responses
 //! and the expected output. Recorded calls use the same format.
 
-use crate::{file_error, project::Loaded, read_text, write};
+use crate::{
+    files::{file_error, read_text, write},
+    project::Loaded,
+};
 use ax_model::Fault;
 use ax_plugins::{
     interface::{Input, Output},

@@ -2,7 +2,7 @@
 //! every process has applied the change.
 
 use crate::{list, publish, setting};
-use ax_client::{ApiError, Client};
+use ax_client::{ApiError, Client, Reply};
 use ax_model::{Code, Fault};
 use ax_plugins::{
     Capability, Change, Install, Review, World,
@@ -10,7 +10,7 @@ use ax_plugins::{
 };
 use ax_terminal::out::{line, visible};
 use clap::Args;
-use serde_json::json;
+use serde_json::{Value, json};
 use std::{
     collections::BTreeSet,
     time::{Duration, Instant},
@@ -126,9 +126,9 @@ impl NameArgs {
         }
         let plugin = wait(&api, &name, changed.catalogue).await?;
         if json {
-            line(json!(plugin))
+            line(plugin.as_ref().map_or(&Value::Null, |plugin| &plugin.json))
         } else {
-            line(visible(&outcome(&name, plugin.as_ref())))
+            line(visible(&outcome(&name, plugin.as_deref())))
         }
         match plugin {
             Some(plugin) if plugin.state == "broken" => Err(ApiError::Aborted(format!(
@@ -141,19 +141,25 @@ impl NameArgs {
 }
 
 /// Waits until every process has loaded catalogue version `catalogue`, then returns the plugin.
-async fn wait(api: &Client, name: &str, catalogue: u64) -> Result<Option<PluginBody>, ApiError> {
+async fn wait(
+    api: &Client,
+    name: &str,
+    catalogue: u64,
+) -> Result<Option<Reply<PluginBody>>, ApiError> {
     let (began, mut say_after) = (Instant::now(), SAY_AFTER);
     loop {
-        let all = list::fetch(api, name).await?.body;
+        let all = list::fetch(api, name).await?;
         if all.waiting.is_none() {
             eprintln!(
                 "Cannot check which processes have applied the change: the coordination store is \
                  unavailable."
             );
         }
-        let waiting = all.waiting.unwrap_or_default();
+        let waiting = all.waiting.as_deref().unwrap_or_default();
         if waiting.is_empty() && all.catalogue >= catalogue {
-            return Ok(all.plugins.into_iter().find(|plugin| plugin.manifest.name == name));
+            let mut plugins = all.plugins.iter().zip(all.json_items("plugins"));
+            let found = plugins.find(|(plugin, _)| plugin.manifest.name == name);
+            return Ok(found.map(|(body, json)| Reply { body: body.clone(), json: json.clone() }));
         }
         let waiting = waiting.join(", ");
         if began.elapsed() > GIVE_UP_AFTER {

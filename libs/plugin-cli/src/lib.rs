@@ -7,6 +7,7 @@
 pub mod command;
 mod debug;
 mod dev;
+mod files;
 mod fixture;
 mod install;
 mod list;
@@ -17,12 +18,11 @@ mod publish;
 mod test;
 use ax_cli::ServerArgs;
 use ax_client::ApiError;
-use ax_model::{Code, Fault};
 use ax_plugins::Change;
 use ax_terminal::out;
 use clap::{Args, Subcommand};
 use project::ProjectArgs;
-use std::{fmt::Display, path::Path, process::ExitCode};
+use std::process::ExitCode;
 
 /// Arguments of `ax plugin`.
 #[derive(Debug, Args)]
@@ -114,23 +114,6 @@ async fn act(args: PluginArgs) -> Result<ExitCode, ApiError> {
         Action::Review(args) => install::review(args, server, json).await?,
     }
     Ok(ExitCode::SUCCESS)
-}
-
-/// Returns a function that converts an error into a `Fault` that names `path`.
-fn file_error<E: Display>(path: &Path) -> impl Fn(E) -> Fault {
-    move |error| Fault::new(Code::PluginInvalid, format!("{}: {error}", path.display()))
-}
-
-/// Reads a text file in any of the encodings that editors commonly save.
-fn read_text(path: &Path) -> Result<String, Fault> {
-    ax_model::decode_saved_text(std::fs::read(path).map_err(file_error(path))?)
-        .map_err(file_error(path))
-}
-
-/// Writes a file, creating its parent directories if necessary.
-fn write(path: &Path, bytes: impl AsRef<[u8]>) -> Result<(), Fault> {
-    let folder = path.parent().map_or(Ok(()), std::fs::create_dir_all);
-    folder.and_then(|()| std::fs::write(path, bytes)).map_err(file_error(path))
 }
 
 /// Parses the `KEY=VALUE` argument of `--set`.

@@ -14,7 +14,7 @@ use ax_terminal::{
     },
 };
 use clap::Args;
-use serde_json::json;
+
 use std::collections::BTreeSet;
 
 #[derive(Debug, Args)]
@@ -31,10 +31,13 @@ pub(super) async fn fetch(api: &Client, words: &str) -> Result<Reply<CatalogueBo
 }
 
 pub(super) async fn installed(server: &str, json: bool) -> Result<(), ApiError> {
-    let mut all = fetch(&Client::new(server)?, "").await?.body;
-    all.plugins.retain(|plugin| plugin.state != "available");
+    let mut all = fetch(&Client::new(server)?, "").await?;
+    let listed = all.plugins.iter().zip(all.json_items("plugins"));
+    let installed = listed.filter(|(plugin, _)| plugin.state != "available");
+    all.json["plugins"] = installed.map(|(_, json)| json.clone()).collect();
+    all.body.plugins.retain(|plugin| plugin.state != "available");
     if json {
-        line(json!(all));
+        line(all.json);
         return Ok(());
     }
     let row = |it: &PluginBody| {

@@ -1,6 +1,6 @@
 //! `ax plugin new`: creates a plugin from a template in `libs/plugin-cli/templates`.
 
-use crate::write;
+use crate::files::write;
 use ax_model::{Code, Fault};
 use ax_plugins::{Manifest, interface::WIT};
 use ax_terminal::out::line;

@@ -1,9 +1,9 @@
 //! `ax plugin profile`: shows which of a plugin's functions use the most fuel.
 
 use crate::{
+    files::write,
     fixture::{self, Fixture},
     project::ProjectArgs,
-    write,
 };
 use ax_flamegraph::{Folded, Measure};
 use ax_model::Fault;

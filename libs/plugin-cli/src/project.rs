@@ -1,6 +1,6 @@
 //! Builds a plugin project with its language's toolchain, and loads the result as a server would.
 
-use crate::{file_error, read_text, write};
+use crate::files::{file_error, read_text, write};
 use ax_common::format_bytes;
 use ax_model::{Code, ContentHash, Fault};
 use ax_plugins::{Compiler, Limits, Manifest, Package, sandbox::Program};

@@ -1,7 +1,7 @@
 //! `ax plugin publish` and `ax plugin key`.
 
 use crate::{
-    file_error,
+    files::file_error,
     project::{ProjectArgs, note_if_long},
 };
 use ax_client::{ApiError, Client};

@@ -21,17 +21,19 @@ mod registry;
 pub mod sandbox;
 mod signature;
 mod state;
+mod world;
 
 pub use catalogue::{Catalogue, Change, Install, Installation, Release, Review};
 pub use compile::{Compiler, compile_as_child};
 pub use filters::Filtered;
 pub use host::{HostSettings, Plugins};
-pub use manifest::{Capability, Manifest, WantedLimits, World};
+pub use manifest::{Manifest, WantedLimits};
 pub use package::{MAX_PACKAGE_BYTES, Package};
 pub use plugin::{Plugin, Searcher};
 pub use policy::{Limits, Policy};
 pub use signature::{AuthorKey, Signature};
 pub use state::{Slot, State};
+pub use world::{Capability, World};
 
 use ax_model::{Code, Fault};
 

@@ -1,8 +1,9 @@
 //! The syntax tree of a query.
 
-use std::ops::Range;
-
-use crate::{FactFilter, KindFilter, LabelFilter, Matcher, OutputOptions, Pattern, SizeRange};
+use crate::{
+    FactFilter, KindFilter, LabelFilter, Matcher, OutputOptions, Pattern, SizeRange,
+    span::QuerySpan,
+};
 
 /// A parsed query. `Display` prints its canonical form, which parses to an equal query.
 #[derive(Debug, Clone, PartialEq)]
@@ -92,34 +93,6 @@ pub struct LangFilter {
     pub name: String,
     /// Position of the value in the query, for errors about unknown languages.
     pub place: QuerySpan,
-}
-
-/// The byte range `[start, end)` in the query text. All spans compare equal, so that positions do
-/// not affect the equality of queries.
-#[derive(Debug, Clone, Copy, Default)]
-pub struct QuerySpan {
-    /// First byte.
-    pub start: usize,
-    /// One past the last byte.
-    pub end: usize,
-}
-
-impl PartialEq for QuerySpan {
-    fn eq(&self, _: &Self) -> bool {
-        true
-    }
-}
-
-impl Eq for QuerySpan {}
-
-impl std::hash::Hash for QuerySpan {
-    fn hash<H: std::hash::Hasher>(&self, _: &mut H) {}
-}
-
-impl From<Range<usize>> for QuerySpan {
-    fn from(range: Range<usize>) -> Self {
-        Self { start: range.start, end: range.end }
-    }
 }
 
 impl Query {

@@ -3,6 +3,7 @@
 use std::fmt::{self, Display, Formatter, Write};
 
 use crate::matcher::may_be_name;
+use crate::quote::quoted;
 use crate::{Atom, CaseMode, Expr, Field, Matcher, MatcherSyntax, Pattern, PatternSyntax, Query};
 
 /// Words that the grammar treats as operators.
@@ -123,21 +124,6 @@ fn literal(f: &mut Formatter<'_>, text: &str) -> fmt::Result {
         && text.starts_with(|c: char| c.is_alphanumeric() || c == '_')
         && !KEYWORDS.iter().any(|keyword| keyword.eq_ignore_ascii_case(text));
     if is_plain { f.write_str(text) } else { quoted(f, text) }
-}
-
-pub(crate) fn quoted(f: &mut Formatter<'_>, text: &str) -> fmt::Result {
-    f.write_char('"')?;
-    for c in text.chars() {
-        match c {
-            '"' | '\\' => write!(f, "\\{c}")?,
-            '\n' => f.write_str("\\n")?,
-            '\r' => f.write_str("\\r")?,
-            '\t' => f.write_str("\\t")?,
-            c if c.is_control() => write!(f, "\\u{{{:x}}}", u32::from(c))?,
-            c => f.write_char(c)?,
-        }
-    }
-    f.write_char('"')
 }
 
 fn regex(f: &mut Formatter<'_>, source: &str) -> fmt::Result {

@@ -9,9 +9,11 @@ use std::fmt::{self, Display, Formatter};
 
 use ax_model::RepositoryFacts;
 
-use crate::QueryError;
-use crate::filter::Filter;
-use crate::settings::{ValueSpans, choose};
+use crate::{
+    QueryError,
+    choice::{ValueSpans, choose},
+    filter::Filter,
+};
 
 /// A condition on one attribute of a file's repository.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]

@@ -6,8 +6,9 @@
 //!    example.
 //! 2. `libs/query/src/parser.rs`: parse its value. If the value needs its own type, add it to
 //!    `libs/query/src/values.rs`.
-//! 3. `libs/query/src/ast.rs` and `libs/query/src/resolve.rs`: add variants of [`crate::Atom`] and
-//!    `RawAtom`. Print the atom in `libs/query/src/display.rs`.
+//! 3. `libs/query/src/ast.rs` and `libs/query/src/raw.rs`: add variants of [`crate::Atom`] and
+//!    `RawAtom`. Convert the atom in `libs/query/src/resolve.rs`, and print it in
+//!    `libs/query/src/display.rs`.
 //! 4. `libs/query/src/suggestions/relaxed.rs`: define whether it is case-sensitive, and what to
 //!    suggest when there are no results.
 //! 5. `libs/engine/src/search/compile.rs`: define how it selects files. In

@@ -43,7 +43,7 @@ impl Display for LabelFilter {
         write!(f, "{}:", self.name)?;
         let is_plain = |c: char| c.is_alphanumeric() || "-_.".contains(c);
         if !self.is_prefix && !self.value.chars().all(is_plain) {
-            return crate::display::quoted(f, &self.value);
+            return crate::quote::quoted(f, &self.value);
         }
         for c in self.value.chars() {
             let is_special = !is_plain(c) && (c.is_ascii_punctuation() || c.is_whitespace());

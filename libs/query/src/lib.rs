@@ -7,6 +7,7 @@
 
 mod ast;
 mod automaton_size;
+mod choice;
 mod compose;
 mod cost;
 mod display;
@@ -22,15 +23,18 @@ mod name_value;
 mod output_options;
 mod parser;
 mod pattern;
+mod quote;
+mod raw;
 mod resolve;
 mod rewrite;
 mod scanner;
 mod settings;
+mod span;
 mod suggestions;
 mod unsupported;
 mod values;
 
-pub use ast::{Atom, CaseMode, Expr, Field, LangFilter, Query, QuerySpan};
+pub use ast::{Atom, CaseMode, Expr, Field, LangFilter, Query};
 pub use error::{QueryError, QueryErrorKind};
 pub use fact_filter::{Fact, FactFilter};
 pub use filter::nearest;
@@ -40,6 +44,7 @@ pub use matcher::{Matcher, MatcherSyntax};
 pub use output_options::{Count, OutputOptions, Select, Sort, Spanned};
 pub use parser::parse;
 pub use pattern::{Pattern, PatternSyntax};
+pub use span::QuerySpan;
 pub use suggestions::{
     Interpretation, Location, Suggestion, conditions, corrections, interpret, location, relaxed,
 };

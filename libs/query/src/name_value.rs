@@ -1,13 +1,16 @@
 //! Parses the values of `repo:`, `file:` and `branch:`: a quoted string, a regex, a glob, a rooted
 //! path, or a git ref.
 
-use crate::QueryErrorKind::Regex;
-use crate::filter::Filter;
-use crate::glob::{GlobError, rooted_glob_to_regex};
-use crate::matcher::{HEAD, guess_syntax, may_be_name};
-use crate::resolve::RawMatcher;
-use crate::scanner::{RegexLiteral, Scanner, Word};
-use crate::{MatcherSyntax, QueryError, unsupported};
+use crate::{
+    MatcherSyntax, QueryError,
+    QueryErrorKind::Regex,
+    filter::Filter,
+    glob::{GlobError, rooted_glob_to_regex},
+    matcher::{HEAD, guess_syntax, may_be_name},
+    raw::RawMatcher,
+    scanner::{RegexLiteral, Scanner, Word},
+    unsupported,
+};
 
 /// Parses the value of a path filter. As on GitHub, a glob after `path:` matches at any depth.
 pub(crate) fn read_path(scanner: &mut Scanner<'_>, name: &str) -> Result<RawMatcher, QueryError> {

@@ -12,16 +12,20 @@
 
 use std::ops::Range;
 
-use crate::QueryErrorKind::{BadValue, Empty, Syntax, TooLarge, Unavailable, UnknownFilter};
-use crate::fact_filter::{self, Fact, FactFilter, FactValues};
-use crate::filter::{Filter, Setting, nearest_name};
-use crate::name_value;
-use crate::resolve::{RawAtom, RawExpr, RawPattern, resolve};
-use crate::scanner::{Keyword, RegexLiteral, Scanner, Word};
-use crate::settings::{Settings, ValueSpans, no_kind, out_of_range};
-use crate::unsupported;
-use crate::values::{KindFilter, SizeRange};
-use crate::{Field, LabelFilter, LangFilter, Limits, Query, QueryError};
+use crate::{
+    Field, LabelFilter, LangFilter, Limits, Query, QueryError,
+    QueryErrorKind::{BadValue, Empty, Syntax, TooLarge, Unavailable, UnknownFilter},
+    choice::{ValueSpans, out_of_range},
+    fact_filter::{self, Fact, FactFilter, FactValues},
+    filter::{Filter, Setting, nearest_name},
+    name_value,
+    raw::{RawAtom, RawExpr, RawPattern},
+    resolve::resolve,
+    scanner::{Keyword, RegexLiteral, Scanner, Word},
+    settings::{Settings, no_kind},
+    unsupported,
+    values::{KindFilter, SizeRange},
+};
 
 /// Parses a query and compiles its patterns.
 ///

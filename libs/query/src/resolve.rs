@@ -2,100 +2,17 @@
 
 use std::ops::Range;
 
-use crate::QueryErrorKind::{BadValue, Regex, TooLarge};
-use crate::cost::{Budget, LimitExceeded};
-use crate::fact_filter::FactFilter;
-use crate::matcher::MatcherError;
-use crate::pattern::{BadRegex, ParsedRegex};
-use crate::scanner::RegexLiteral;
-use crate::settings::Settings;
-use crate::values::{KindFilter, SizeRange};
-use crate::{Atom, CaseMode, Expr, Field, LangFilter, Limits, Matcher, MatcherSyntax, Pattern};
-use crate::{LabelFilter, Query, QueryError, rewrite};
-
-/// A query as written, before settings are applied and patterns are compiled.
-#[derive(Debug)]
-pub(crate) enum RawExpr {
-    And(Vec<RawExpr>),
-    Or(Vec<RawExpr>),
-    Not(Box<RawExpr>),
-    Atom(RawAtom),
-}
-
-/// A condition as written.
-#[derive(Debug)]
-pub(crate) enum RawAtom {
-    Text(RawPattern, Field),
-    Sym(RawPattern, Vec<KindFilter>),
-    /// A `symkind:` filter and its span. [`rewrite::apply_settings`] moves it into the patterns
-    /// that it restricts.
-    SymKind(KindFilter, Range<usize>),
-    Size(SizeRange),
-    Fact(FactFilter),
-    Label(LabelFilter),
-    Repo(RawMatcher),
-    File(RawMatcher),
-    Branch(RawMatcher),
-    Lang(LangFilter),
-}
-
-/// A pattern whose case sensitivity has not been decided yet.
-#[derive(Debug)]
-pub(crate) enum RawPattern {
-    Literal { text: String, span: Range<usize> },
-    Regex { regex: ParsedRegex, literal: RegexLiteral },
-}
-
-impl Default for RawPattern {
-    fn default() -> Self {
-        Self::Literal { text: String::new(), span: 0..0 }
-    }
-}
-
-/// The value of a repository, path or branch filter.
-#[derive(Debug)]
-pub(crate) struct RawMatcher {
-    pub value: RegexLiteral,
-    pub syntax: MatcherSyntax,
-    /// Whether the value also matches literally.
-    pub literal_too: bool,
-}
-
-impl RawExpr {
-    pub(crate) fn and(mut members: Vec<RawExpr>) -> Option<RawExpr> {
-        if members.len() > 1 { Some(RawExpr::And(members)) } else { members.pop() }
-    }
-
-    pub(crate) fn or(mut members: Vec<RawExpr>) -> Option<RawExpr> {
-        if members.len() > 1 { Some(RawExpr::Or(members)) } else { members.pop() }
-    }
-
-    fn any_pattern(&self, test: &impl Fn(&RawPattern) -> bool) -> bool {
-        match self {
-            RawExpr::And(members) | RawExpr::Or(members) => {
-                members.iter().any(|member| member.any_pattern(test))
-            }
-            RawExpr::Not(inner) => inner.any_pattern(test),
-            RawExpr::Atom(RawAtom::Text(pattern, _) | RawAtom::Sym(pattern, _)) => test(pattern),
-            RawExpr::Atom(_) => false,
-        }
-    }
-}
-
-impl RawPattern {
-    pub(crate) fn regex(literal: RegexLiteral, limits: &Limits) -> Result<Self, QueryError> {
-        let regex = ParsedRegex::parse(literal.source.clone(), limits)
-            .map_err(|error| bad_regex(&error, &literal))?;
-        Ok(Self::Regex { regex, literal })
-    }
-
-    fn has_upper(&self) -> bool {
-        match self {
-            Self::Literal { text, .. } => text.chars().any(char::is_uppercase),
-            Self::Regex { regex, .. } => regex.has_upper(),
-        }
-    }
-}
+use crate::{
+    Atom, CaseMode, Expr, Limits, Matcher, MatcherSyntax, Pattern, Query, QueryError,
+    QueryErrorKind::{BadValue, Regex, TooLarge},
+    cost::{Budget, LimitExceeded},
+    matcher::MatcherError,
+    pattern::BadRegex,
+    raw::{RawAtom, RawExpr, RawMatcher, RawPattern, bad_regex},
+    rewrite,
+    scanner::RegexLiteral,
+    settings::Settings,
+};
 
 /// Applies the settings and compiles the patterns.
 pub(crate) fn resolve(
@@ -241,19 +158,4 @@ fn bad_matcher(error: &MatcherError, value: &RegexLiteral, syntax: MatcherSyntax
                 .hint("close it, or put the name in quotes")
         }
     }
-}
-
-fn bad_regex(error: &BadRegex, literal: &RegexLiteral) -> QueryError {
-    let kind = if error.too_deep { TooLarge } else { Regex };
-    let message = format!("invalid regular expression: {}", error.message);
-    let span = literal.place(marked(&error.span, &literal.source));
-    QueryError::new(kind, span, message)
-        .hint("put the text in quotes to search for it literally; use \\/ for a slash in a regex")
-}
-
-/// Returns the span, widened to one character if it is empty.
-fn marked(span: &Range<usize>, source: &str) -> Range<usize> {
-    let next = source.get(span.start..).and_then(|rest| rest.chars().next());
-    let len = next.map_or(0, char::len_utf8);
-    span.start..span.end.max(span.start + len)
 }

@@ -1,11 +1,13 @@
 //! Applies settings to the raw syntax tree: which fields bare patterns search, and which `sym:`
 //! patterns a `symkind:` restricts.
 
-use crate::resolve::{RawAtom, RawExpr, RawPattern};
-use crate::scanner::RegexLiteral;
-use crate::settings::{PatternScope, ResolvedSettings};
-use crate::values::KindFilter;
-use crate::{Field, Limits, QueryError};
+use crate::{
+    Field, Limits, QueryError,
+    raw::{RawAtom, RawExpr, RawPattern},
+    scanner::RegexLiteral,
+    settings::{PatternScope, ResolvedSettings},
+    values::KindFilter,
+};
 
 /// Applies the query-wide settings, and moves each `symkind:` into the `sym:` patterns of its
 /// conjunction, including nested ones. A `symkind:` without any such pattern is left in place.

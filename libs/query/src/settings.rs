@@ -1,14 +1,16 @@
 //! Query-wide settings: `case:` and the output options. Each setting can have only one value.
 
-use std::fmt::Display;
-use std::ops::Range;
-use std::time::Duration;
+use std::{fmt::Display, ops::Range, time::Duration};
 
-use crate::QueryErrorKind::{BadValue, Unavailable};
-use crate::filter::{Filter, Setting, nearest};
-use crate::output_options::Spanned;
-use crate::values::{self, KindFilter};
-use crate::{CaseMode, Count, OutputOptions, QueryError, Select, Sort};
+use crate::{
+    CaseMode, Count, OutputOptions, QueryError,
+    QueryErrorKind::{BadValue, Unavailable},
+    Select, Sort,
+    choice::{ValueSpans, choose, out_of_range},
+    filter::{Filter, Setting},
+    output_options::Spanned,
+    values::{self, KindFilter},
+};
 
 /// The settings parsed so far.
 #[derive(Debug, Default)]
@@ -64,15 +66,6 @@ pub(crate) struct ResolvedSettings {
     /// The symbol kinds required by `select:symbol.KIND`.
     pub kinds: Option<KindFilter>,
     pub shape: OutputOptions,
-}
-
-/// The position of a filter and its value in the query.
-#[derive(Debug, Clone)]
-pub(crate) struct ValueSpans {
-    /// The filter's name and value.
-    pub whole: Range<usize>,
-    /// The value alone.
-    pub value: Range<usize>,
 }
 
 impl Settings {
@@ -233,48 +226,6 @@ fn selected_of(value: &str, at: &ValueSpans) -> Result<Selected, QueryError> {
 pub(crate) fn no_kind(span: Range<usize>) -> QueryError {
     QueryError::new(BadValue, span, "invalid symbol kind")
         .hint("give one kind or a comma-separated list, as in symkind:function,method")
-}
-
-/// Returns the error for a value that a filter does not accept.
-pub(crate) fn out_of_range(filter: Filter, accepted: &str, span: &Range<usize>) -> QueryError {
-    let message = format!("{}: must be {accepted}", filter.name());
-    let hint =
-        format!("for example, {}; to search for the text, put it in quotes", filter.example());
-    QueryError::new(BadValue, span.clone(), message).hint(hint)
-}
-
-/// Looks up `value` in `known`. The error lists only the first few names, as the rest are aliases.
-pub(crate) fn choose<T: Clone>(
-    filter: Filter,
-    value: &str,
-    at: &ValueSpans,
-    known: &[(&str, T)],
-) -> Result<T, QueryError> {
-    let found = known.iter().find(|(name, _)| name.eq_ignore_ascii_case(value));
-    if let Some((_, found)) = found {
-        return Ok(found.clone());
-    }
-    let names = known.iter().map(|(name, _)| *name);
-    let nearest = nearest(&value.to_ascii_lowercase(), names.clone());
-    let num_proposed = match filter {
-        Filter::Setting(Setting::Select) => 5,
-        Filter::Archived | Filter::Fork => 3,
-        Filter::Public => 2,
-        _ => 4,
-    };
-    let names: Vec<&str> = names.take(num_proposed).collect();
-    let error = out_of_range(filter, &one_of(&names), &at.value);
-    Err(match nearest {
-        Some(name) => error.hint(format!("did you mean {}:{name} ?", filter.name())),
-        None => error,
-    })
-}
-
-fn one_of(names: &[&str]) -> String {
-    match names {
-        [first @ .., last] => format!("{} or {last}", first.join(", ")),
-        [] => String::new(),
-    }
 }
 
 fn fill<T: PartialEq>(

@@ -96,7 +96,7 @@ fn num_bytes(text: &str) -> Option<u64> {
 
 /// Parses a non-zero duration with a unit, such as `500ms`, `2s` or `1m`.
 pub(crate) fn time(text: &str) -> Option<Duration> {
-    ax_common::parse_timeout(&text.to_ascii_lowercase(), None)
+    ax_common::parse_timeout(&text.to_ascii_lowercase(), None).filter(|_| !text.starts_with('+'))
 }
 
 /// Parses `all` or a positive number.

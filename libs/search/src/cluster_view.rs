@@ -1,7 +1,7 @@
 //! A local copy of the coordination store's records, which remains readable during an outage of
 //! that store.
 
-use crate::source_freshness::SourceFreshness;
+use crate::stale_sources::SourceFreshness;
 use ax_cluster::{
     Assignment, Cluster, IngestProgress, KeptState, Member, Published, Registration, Table,
     UsageWatch, jobs::Job,

@@ -31,3 +31,4 @@ pub mod seal;
 pub mod segment_cache;
 pub mod shards;
 pub mod source_freshness;
+mod stale_sources;

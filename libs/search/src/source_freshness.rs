@@ -2,44 +2,16 @@
 //!
 //! A background task keeps the list up to date, so a search only reads it. The list is usually empty.
 
-use crate::cluster_view::ClusterView;
-use arc_swap::ArcSwap;
+pub use crate::stale_sources::SourceFreshness;
+
+use crate::{cluster_view::ClusterView, stale_sources::stale};
 use ax_cluster::{IngestProgress, Role};
 use ax_model::{Code, now_ms};
 use ax_proto::search::StaleSource;
-use parking_lot::Mutex;
 use std::{sync::Arc, time::Duration};
 
 /// Interval between updates of the list.
 const UPDATE_EVERY: Duration = Duration::from_secs(1);
-
-/// The current causes of staleness.
-#[derive(Default)]
-pub struct SourceFreshness {
-    stale: ArcSwap<Vec<StaleSource>>,
-    unregistered: Mutex<Vec<StaleSource>>,
-}
-
-impl SourceFreshness {
-    /// Returns the cluster-wide causes, followed by the per-repository causes, oldest first.
-    pub fn stale(&self) -> arc_swap::Guard<Arc<Vec<StaleSource>>> {
-        self.stale.load()
-    }
-
-    /// Returns the names of the repositories that are indexed but not registered.
-    pub fn unregistered(&self) -> Vec<String> {
-        self.unregistered.lock().iter().map(|source| source.repo.clone()).collect()
-    }
-
-    /// Replaces the list of unregistered repositories. Each entry has its last update time in Unix
-    /// milliseconds.
-    pub fn set_unregistered(&self, repositories: Vec<(String, i64)>) {
-        let code = Code::RepositoryUnregistered;
-        let sources =
-            repositories.into_iter().map(|(name, at_ms)| stale(name, code.as_str(), at_ms));
-        *self.unregistered.lock() = sources.collect();
-    }
-}
 
 /// Updates `view.sources` until the future is dropped. A cause is listed only after it has lasted
 /// for `grace`.
@@ -85,10 +57,6 @@ fn failing(progress: &IngestProgress) -> Option<StaleSource> {
     // servers.
     let code = progress.failure.split(':').next().filter(|code| code.starts_with("AX-"));
     Some(stale(progress.name.clone(), code.unwrap_or_default(), since_ms))
-}
-
-fn stale(repo: String, code: &str, since_ms: i64) -> StaleSource {
-    StaleSource { repo, code: code.to_owned(), since_ms }
 }
 
 fn to_ms(time: Duration) -> i64 {

@@ -3,6 +3,7 @@
 //!
 //! Commands that only use the HTTP API are in `ax-cli`.
 
+mod common_args;
 pub mod config;
 mod local_job;
 pub mod mcp;

@@ -1,6 +1,6 @@
 //! The `ax restore` command, which restores a snapshot or a point in time.
 
-use crate::snapshot::CommonArgs;
+use crate::common_args::CommonArgs;
 use ax_cli::{generation, jobs};
 use ax_client::{ApiError, Client};
 use ax_cluster::jobs::{Outcome, Restore, job::Task};

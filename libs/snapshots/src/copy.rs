@@ -1,7 +1,7 @@
 //! Copies snapshots between stores. Segments keep their names, so copied snapshots share segments
 //! just as the originals do.
 
-use crate::{Progress, take::exists};
+use crate::{Progress, errors::exists};
 use ax_model::{ContentHash, Fault, Generation, SegmentEntry};
 use ax_store::{Snapshot, Store};
 

@@ -5,6 +5,7 @@
 //! segments from garbage collection.
 
 mod copy;
+mod errors;
 mod expire;
 mod progress;
 pub mod report;

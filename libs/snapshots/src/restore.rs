@@ -6,7 +6,9 @@
 //! has expired deletions that the shard still needs.
 
 use crate::{
-    Backups, Progress, at_time, copy, named,
+    Backups, Progress, at_time, copy,
+    errors::taken,
+    named,
     settings::{self, write_all},
     take::{not_kept, shape_of},
 };
@@ -300,12 +302,4 @@ fn entry_of(snapshot: &Snapshot, state: State) -> GenerationEntry {
 
 fn state_of(wanted: &Restore) -> State {
     if wanted.frozen { State::Frozen } else { State::Following }
-}
-
-pub(crate) fn taken() -> Fault {
-    Fault::new(
-        Code::RestoreRefused,
-        "the target store already contains a cluster or part of another snapshot",
-    )
-    .hint("restore into an empty prefix, or omit --into to restore into the running cluster")
 }

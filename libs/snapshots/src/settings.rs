@@ -142,7 +142,7 @@ pub(crate) async fn restore_schedule(
 /// Writes records to the store of a new cluster. Fails if another record has the same name and number.
 pub(crate) async fn write_all<R: Replicated>(store: &Store, records: Vec<R>) -> Result<(), Fault> {
     let write = |record| async move {
-        if write_to(store, R::KIND, &record).await? { Ok(()) } else { Err(crate::restore::taken()) }
+        if write_to(store, R::KIND, &record).await? { Ok(()) } else { Err(crate::errors::taken()) }
     };
     stream::iter(records.into_iter().map(Ok)).try_for_each_concurrent(AT_ONCE, write).await
 }

@@ -3,6 +3,7 @@
 //! Each shard contributes one manifest. A key belongs to exactly one shard, so every file is
 //! captured as it was at that moment.
 
+use crate::errors::exists;
 use ax_cluster::{Generations, Registration, Shape, replication::read_all};
 use ax_common::time;
 use ax_model::{Code, Fault, Generation, Manifest, now_ms};
@@ -175,11 +176,6 @@ pub(crate) fn check_name(name: &str) -> Result<(), Fault> {
     let message = "a snapshot name must have 1 to 128 characters from a-z, A-Z, 0-9, `.`, `_` \
                    and `-`, and start with a letter or digit";
     Err(Fault::new(Code::BadRequest, message).in_field("name"))
-}
-
-pub(crate) fn exists(name: &str) -> Fault {
-    Fault::new(Code::SnapshotExists, format!("a snapshot named `{name}` already exists"))
-        .hint("choose another name, or delete the existing snapshot")
 }
 
 pub(crate) fn not_kept(at_ms: i64) -> Fault {

@@ -6,7 +6,8 @@
 //! produces hundreds of thousands of manifests.
 
 use crate::{
-    Link, ShardStore, StoreError, layout,
+    Link, ShardStore, StoreError,
+    layout::{self, ArchiveId},
     manifest::{self, Kind, packed},
 };
 use ax_model::{Manifest, ManifestVersion};
@@ -17,17 +18,6 @@ use futures::{StreamExt, TryStreamExt, stream};
 const MAX_LINKS: usize = 1000;
 /// Number of manifests read concurrently.
 const AT_ONCE: usize = 8;
-
-/// The name of an archive. Times are in milliseconds since the Unix epoch.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct ArchiveId {
-    /// The version of the first manifest.
-    pub first: ManifestVersion,
-    /// The time when the first manifest was written.
-    pub from_ms: i64,
-    /// The time when the last manifest was superseded.
-    pub until_ms: i64,
-}
 
 impl ShardStore {
     /// Returns the manifest that was current at `at_ms` by its writer's clock, or `None` if the

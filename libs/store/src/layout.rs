@@ -18,7 +18,6 @@
 //! marker                                                  marks an external store that holds generations
 //! ```
 
-use crate::{ArchiveId, RecordId};
 use ax_model::{Epoch, Generation, ManifestVersion, Offset, SegmentId, ShardId, StoredBlob};
 use object_store::path::Path;
 use uuid::Uuid;
@@ -46,6 +45,41 @@ pub fn epoch_of_segment(id: &SegmentId) -> Option<Epoch> {
 pub(crate) fn is_segment_id(id: &str) -> bool {
     let safe = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     !id.is_empty() && id.len() <= MAX_SEGMENT_ID && id.chars().all(safe)
+}
+
+/// The name of an archive. Times are in milliseconds since the Unix epoch.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ArchiveId {
+    /// The version of the first manifest.
+    pub first: ManifestVersion,
+    /// The time when the first manifest was written.
+    pub from_ms: i64,
+    /// The time when the last manifest was superseded.
+    pub until_ms: i64,
+}
+
+/// The ID of a record in the store. It is a hash, because the name may be too long for a file name.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct RecordId([u8; 16]);
+
+impl RecordId {
+    /// Returns the ID of the record with this name.
+    pub fn of(name: &str) -> Self {
+        let mut id = [0; 16];
+        id.copy_from_slice(&blake3::hash(name.as_bytes()).as_bytes()[..16]);
+        Self(id)
+    }
+
+    pub(crate) fn from_hex(hex: &str) -> Option<Self> {
+        let number = u128::from_str_radix(hex, 16).ok().filter(|_| hex.len() == 32)?;
+        Some(Self(number.to_be_bytes()))
+    }
+}
+
+impl std::fmt::Display for RecordId {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{:032x}", u128::from_be_bytes(self.0))
+    }
 }
 
 /// The paths of one shard's objects.

@@ -9,7 +9,6 @@ mod backends;
 mod blobs;
 pub mod chain;
 pub mod collector;
-mod config;
 mod error;
 #[cfg(feature = "test-support")]
 pub mod faults;
@@ -18,7 +17,6 @@ mod layout;
 mod local_sources;
 pub mod manifest;
 mod objects;
-mod other_stores;
 mod packing;
 mod plugins;
 mod probe;
@@ -29,22 +27,22 @@ mod shard;
 mod snapshots;
 mod store;
 
-pub use archive::ArchiveId;
-pub use backends::{AzureConfig, Backend, GoogleConfig, S3Config};
+pub use backends::{
+    AzureConfig, Backend, GoogleConfig, S3Config,
+    config::{Secret, StoreConfig},
+};
 pub use blobs::{BlobSweep, BlobWriter, SweptBlobs};
 pub use chain::{Link, rebuild::RebuildStart};
 pub use collector::{CollectPolicy, CollectReport, Collector, Pins};
-pub use config::{Secret, StoreConfig};
 pub use error::StoreError;
 pub use head_repair::HeadState;
-pub use layout::{epoch_of_segment, segment_id};
+pub use layout::{ArchiveId, RecordId, epoch_of_segment, segment_id};
 pub use local_sources::{LocalSegmentSources, local_folder, matches_entry};
 pub use objects::RetryPolicy;
-pub use other_stores::OpenStore;
 pub use packing::Compression;
 pub use quarantine::Quarantined;
-pub use records::{RecordId, RecordVersion, StoredRecord};
+pub use records::{RecordVersion, StoredRecord};
 pub use segments::ListedSegment;
 pub use shard::ShardStore;
 pub use snapshots::{Snapshot, Snapshots, is_snapshot_name};
-pub use store::Store;
+pub use store::{Store, other_stores::OpenStore};

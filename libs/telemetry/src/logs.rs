@@ -29,13 +29,18 @@ pub(crate) fn filter(directives: &str) -> Result<EnvFilter, TelemetryError> {
 }
 
 /// Modules that were released under another log target: the old prefix, and the current one.
-const MOVED_MODULES: [(&str, &str); 9] = [
+const MOVED_MODULES: &[(&str, &str)] = &[
     ("ax_query_node::", "ax_query_node_search::"),
     ("ax_query_node::access", "ax_query_node_auth"),
     ("ax_query_node::http", "ax_query_node_http"),
     ("ax_query_node::page", "ax_query_node_web"),
     ("ax_query_node::mcp", "ax_query_node_mcp"),
     ("ax_ingest::", "ax_ingest_git::"),
+    ("ax_ingest::snapshot", "ax_ingest_git::tree_diff"),
+    ("ax_ingest::service::show", "ax_ingest::service::progress_report"),
+    ("ax_query_node::root::checked", "ax_query_node_search::root::permission_check"),
+    ("ax_cluster::replication::overtaken", "ax_cluster::replication::stale_writer"),
+    ("ax_engine::priority", "ax_engine::scheduling::priority"),
     ("ax::config", "ax_config"),
     ("ax::roles", "ax_server::roles"),
     ("ax::serve", "ax_server::serve"),

@@ -6,13 +6,15 @@ use crate::{
     groups,
     html::{Name, Text, address, file_address, marked_name, quantity},
     layout::{self, Tab},
-    search::PAGE,
     suggestions,
 };
 use ax_proto::search::{FileMatch, Line, Summary};
 use ax_query_node_search::{excerpt, query_parsing::ParsedText};
 use maud::{Markup, html};
 use std::{ops::Range, sync::Arc};
+
+/// Number of files on the first page, and number that "Show more files" adds.
+pub(super) const PAGE: usize = 25;
 
 /// Number of matching lines shown per file.
 const LINES_PER_FILE: usize = 3;

@@ -6,7 +6,7 @@ use crate::{
     facets::Facets,
     html::file_address,
     layout,
-    results::{self, Results},
+    results::{self, PAGE, Results},
     start,
 };
 use ax_model::{Code, Fault};
@@ -17,8 +17,6 @@ use ax_query_node_search::{excerpt, root::is_same_file};
 use ax_telemetry::blocking;
 use axum::response::{IntoResponse as _, Redirect, Response};
 
-/// Number of files on the first page, and number that "Show more files" adds.
-pub(super) const PAGE: usize = 25;
 /// Maximum number of files on a page. Browsers stall on thousands, and nobody reads that many.
 pub(super) const MAX_FILES: usize = 300;
 /// Maximum number of context lines.

@@ -14,7 +14,6 @@ mod compact;
 mod config;
 mod generations;
 mod jobs;
-mod purge;
 mod reconcile;
 mod schedule;
 mod service;

@@ -10,7 +10,6 @@
 //! The coordinator assigns shards, `ax-engine` defines the segment format, and `ax-store` makes
 //! publishing manifests safe.
 
-mod announce;
 mod assignments;
 mod batch_collector;
 mod build;
@@ -20,17 +19,10 @@ mod deps;
 mod error;
 pub mod fold;
 mod grace_period;
-mod lost_texts;
-mod prepare_reader;
 pub mod rebuild;
-mod seed;
-mod segment_repair;
 mod service;
-mod slow_store_calls;
 mod stale_writes;
-mod stall_detector;
 mod status;
-mod store_check;
 mod stream_completeness;
 mod trace;
 mod worker;

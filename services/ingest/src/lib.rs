@@ -23,6 +23,7 @@ pub mod plan;
 pub mod ports;
 mod published_offsets;
 pub mod purge;
+mod purged_blobs;
 mod registration;
 mod scheduler;
 mod service;

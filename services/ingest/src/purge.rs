@@ -1,7 +1,7 @@
 //! Ingest's part of a purge: deletes local copies of the repository, and checks whether the source
 //! still has the content.
 
-use crate::{IngestError, IngestHandle, history};
+use crate::{IngestError, IngestHandle, history, purged_blobs::parse_ids};
 use ax_ingest_git::{
     SourceError,
     source::{Mirror, Submodules},
@@ -9,7 +9,6 @@ use ax_ingest_git::{
 use ax_model::{Fault, RepoName, without_secrets};
 use ax_proto::cluster::{PurgeOrder, Registration};
 use ax_telemetry::blocking;
-use gix::ObjectId;
 use std::{
     collections::BTreeSet,
     io::{self, ErrorKind},
@@ -44,15 +43,6 @@ pub async fn clean(
     ingest.discard_copies(repository).await.map_err(|error| error.fault())?;
     let data_dir = data_dir.to_owned();
     Ok(Vec::from_iter(blocking(move || check_source(&data_dir, &registration, &order)).await?))
-}
-
-/// Returns the blobs that were purged from a repository.
-pub(crate) fn blobs_of(registration: &Registration) -> BTreeSet<ObjectId> {
-    parse_ids(registration.purged.iter().flat_map(ax_cluster::purged_blobs))
-}
-
-fn parse_ids<'a>(ids: impl Iterator<Item = &'a String>) -> BTreeSet<ObjectId> {
-    ids.filter_map(|hex| ObjectId::from_hex(hex.as_bytes()).ok()).collect()
 }
 
 /// Deletes a directory if it exists, and logs any failure.

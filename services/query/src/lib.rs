@@ -13,13 +13,16 @@
 //! - `ax-query-node-web`: the web UI
 
 pub mod config;
+mod deps;
 mod generations;
 mod grpc;
 mod leaf_service;
 mod membership;
 mod node;
+mod peer_discovery;
 mod serving;
 mod unregistered;
 
 pub use config::QueryConfig;
-pub use node::{Certificates, Deps, QueryNode, StartError};
+pub use deps::{Certificates, Deps};
+pub use node::{QueryNode, StartError};

@@ -2,19 +2,17 @@
 
 use crate::{
     config::QueryConfig,
+    deps::{Certificates, Deps},
     generations::{self, OpenGenerations},
     grpc::SearchService,
     leaf_service::LeafService,
     membership,
     serving::Shared,
 };
-use ax_cluster::Cluster;
 use ax_model::{Code, Fault, Generation};
 use ax_proto::search::{leaf_server::LeafServer, search_server::SearchServer};
-use ax_query_node_auth::{AdminToken, Gate};
-use ax_query_node_http::{
-    RenderMetrics, Shutdown, Timeouts, admin::Admin, history::History, readiness::Readiness, serve,
-};
+use ax_query_node_auth::Gate;
+use ax_query_node_http::{Shutdown, Timeouts, readiness::Readiness, serve};
 use ax_query_node_search::{
     cluster_view::ClusterView,
     grpc_error::add_missing_fault,
@@ -26,9 +24,8 @@ use ax_query_node_search::{
     segment_cache::{CacheError, SegmentCache},
     shards::Shards,
 };
-use ax_store::Store;
 use ax_telemetry::blocking;
-use ax_tls::{PeerCertificates, ServerCertificates};
+use ax_tls::PeerCertificates;
 use axum::Router;
 use futures::future::BoxFuture;
 use std::{io, net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
@@ -44,36 +41,6 @@ const MAX_CALLS_PER_CONNECTION: usize = 2048;
 const MAX_REQUEST_BYTES: usize = 1 << 20;
 /// Maximum size of a leaf request, which may also carry a set of a million repositories.
 const MAX_LEAF_REQUEST_BYTES: usize = MAX_REQUEST_BYTES + (16 << 20);
-
-/// The dependencies that the host process supplies to a query node.
-pub struct Deps {
-    /// The object store that holds segments and manifests.
-    pub store: Store,
-    /// The coordination store. If `None`, there is no membership, and there are no publish
-    /// notifications or ingest progress.
-    pub cluster: Option<Cluster>,
-    /// Applies changes to the cluster. If `None`, changes are rejected.
-    pub admin: Option<Arc<dyn Admin>>,
-    /// Source of file history. If `None`, the web UI shows only indexed content.
-    pub history: Option<Arc<dyn History>>,
-    /// Renders the response of `/metrics`.
-    pub render_metrics: RenderMetrics,
-    /// Additional routes, such as those for operators.
-    pub operations: Router,
-    /// The token required for changes, if one is configured.
-    pub admin_token: AdminToken,
-    /// This node's TLS certificates.
-    pub certificates: Certificates,
-}
-
-/// TLS certificates for the listeners. A listener without certificates uses plaintext.
-#[derive(Debug, Clone, Default)]
-pub struct Certificates {
-    /// Certificates that the HTTP listener presents to clients.
-    pub http: Option<ServerCertificates>,
-    /// Certificates for the gRPC listener and for calls to other nodes.
-    pub peers: Option<PeerCertificates>,
-}
 
 /// An error that prevents a node from starting.
 #[derive(Debug, thiserror::Error)]

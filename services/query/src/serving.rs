@@ -1,6 +1,6 @@
 //! The per-generation state of a query node: shards, placement, leaf, root and routes.
 
-use crate::{Deps, QueryConfig, membership};
+use crate::{Deps, QueryConfig, peer_discovery};
 use ax_cluster::GenerationWatch;
 use ax_model::Sharding;
 use ax_query_node_auth::Gate;
@@ -155,10 +155,10 @@ impl Shared {
         tasks.spawn(scrub::run(shards.clone(), self.config.scrub));
         let placed = members.map(|members| {
             let placed = peers.changes();
-            tasks.spawn(membership::follow(members, generation, peers.clone(), remote));
+            tasks.spawn(peer_discovery::follow(members, generation, peers.clone(), remote));
             placed
         });
-        tasks.spawn(refresher.run(membership::wait_until_known(placed)));
+        tasks.spawn(refresher.run(peer_discovery::wait_until_known(placed)));
         tasks
     }
 }

@@ -2,10 +2,10 @@
 
 use ax_tidy::{
     Complaints, Manifest, Tree, builds_are_alike_everywhere, catalogue_and_code_agree,
-    commands_do_not_know_their_list, contracts_are_commented, coordination_knows_no_nouns,
-    dependencies_point_down, disabled_targets_have_no_tests, dist_optimises_every_crate,
-    every_crate_is_described, files_are_short, mentioned_codes_exist, metrics_are_documented,
-    modules_are_in_their_folders, no_loose_ends, no_machine_paths, no_sleep_in_tests, no_unwrap,
+    contracts_are_commented, coordination_knows_no_nouns, dependencies_point_down,
+    disabled_targets_have_no_tests, dist_optimises_every_crate, every_crate_is_described,
+    files_are_short, mentioned_codes_exist, metrics_are_documented, modules_are_in_their_folders,
+    no_loose_ends, no_machine_paths, no_sleep_in_tests, no_unwrap,
     tests_with_prerequisites_are_run,
 };
 
@@ -51,11 +51,6 @@ fn no_path_of_a_machine_is_committed() {
 #[test]
 fn modules_are_where_their_parts_are() {
     check(|tree| modules_are_in_their_folders(&tree.files));
-}
-
-#[test]
-fn only_main_uses_the_list_of_commands() {
-    check(|tree| commands_do_not_know_their_list(&tree.files));
 }
 
 #[test]

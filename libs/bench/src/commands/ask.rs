@@ -15,6 +15,12 @@ use std::time::{Duration, Instant};
 /// How long to wait for a response after the query's own timeout has expired.
 const GRACE: Duration = Duration::from_secs(5);
 
+/// Timeout for queries that were recorded without one.
+pub(super) const TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The maximum timeout that a server accepts.
+pub(super) const LONGEST: Duration = Duration::from_secs(300);
+
 /// A query that is ready to send.
 #[derive(Debug, Clone)]
 pub struct Query {

@@ -1,7 +1,7 @@
 //! `ax perf replay`: sends recorded queries to a server.
 
 use super::{
-    ask::Query,
+    ask::{LONGEST, Query, TIMEOUT},
     error::PerfError,
     files::OutputArgs,
     load_generator::LoadRules,
@@ -49,11 +49,6 @@ pub struct ReplayArgs {
     #[command(flatten)]
     pub output: OutputArgs,
 }
-
-/// Timeout for queries that were recorded without one.
-pub(super) const TIMEOUT: Duration = Duration::from_secs(10);
-/// The maximum timeout that a server accepts.
-pub(super) const LONGEST: Duration = Duration::from_secs(300);
 
 /// Runs the command.
 pub async fn run(args: ReplayArgs) -> Result<ExitCode, PerfError> {

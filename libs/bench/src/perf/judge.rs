@@ -1,30 +1,14 @@
 //! Decides whether a run is valid, and whether it met its thresholds.
 
+pub use super::result::Judged;
+
 use crate::perf::{
     Figures, RunResult,
     workload::{Thresholds, format_micros},
 };
-use serde::{Deserialize, Serialize};
 
 /// Maximum p99 send delay of idle clients, in microseconds. Above it, they were starved of CPU.
 pub const MOST_LATE_US: u64 = 20_000;
-
-/// A threshold and the value measured against it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Judged {
-    /// Stage label, such as `200/s`. Empty if the threshold applies to the whole run.
-    pub stage: String,
-    /// Name of the metric.
-    pub what: String,
-    /// The threshold.
-    pub limit: String,
-    /// The measured value.
-    pub found: String,
-    /// Whether the threshold was met.
-    pub is_kept: bool,
-    /// Whether this affects the verdict. Stages above `thresholds.up_to_rate` are informational.
-    pub decides: bool,
-}
 
 /// The verdict of a run with thresholds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

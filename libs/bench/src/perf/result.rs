@@ -2,10 +2,7 @@
 //! microseconds unless the field name gives another unit. `at_us` and `at_seconds` are relative to
 //! the start of the measurement.
 
-use crate::perf::{
-    judge::Judged,
-    workload::{Ask, Kind},
-};
+use crate::perf::workload::{Ask, Kind};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -49,6 +46,23 @@ pub struct RunResult {
     /// The p99 send delay in an open loop, over queries that did not have to wait for a client.
     #[serde(default)]
     pub late_p99_us: Option<u64>,
+}
+
+/// A threshold and the value measured against it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Judged {
+    /// Stage label, such as `200/s`. Empty if the threshold applies to the whole run.
+    pub stage: String,
+    /// Name of the metric.
+    pub what: String,
+    /// The threshold.
+    pub limit: String,
+    /// The measured value.
+    pub found: String,
+    /// Whether the threshold was met.
+    pub is_kept: bool,
+    /// Whether this affects the verdict. Stages above `thresholds.up_to_rate` are informational.
+    pub decides: bool,
 }
 
 /// The results of one stage of an open loop.

@@ -30,7 +30,7 @@ use crate::{Appended, Bounds, ChangeLog, LogError, LogReader, NewRecord};
 use ax_model::{Offset, ShardId};
 use client::Client;
 use identity::Identity;
-use native::leader_epoch::{self, Truncation};
+use native::truncation::{self, Truncation};
 use parking_lot::Mutex;
 use producer::Producer;
 use rdkafka::error::KafkaResult;
@@ -242,7 +242,7 @@ impl Shared {
         let config = self.config.clone();
         let ask = move || {
             let place = config.place(partition, position, Some(leader_epoch));
-            leader_epoch::check_truncation(&config, place, config.request_timeout)
+            truncation::check_truncation(&config, place, config.request_timeout)
         };
         match blocking(ask).await {
             Ok(Truncation::None) => Ok(()),

@@ -4,7 +4,7 @@ use ax_api::{
     endpoints::{GET_CALLER, LIST_REPOSITORIES},
     repos::{KnownRepository, ProgressBody},
 };
-use ax_client::{ApiError, Client};
+use ax_client::{ApiError, Client, Reply};
 use ax_common::{format_age, format_bytes};
 use ax_model::now_ms;
 use ax_terminal::{
@@ -12,15 +12,16 @@ use ax_terminal::{
     out::{line, visible},
     table::{Align, lines},
 };
-use serde_json::json;
 
 /// Fetches all repositories, page by page. Reports missing shards on standard error.
-pub async fn all(api: &Client) -> Result<Vec<KnownRepository>, ApiError> {
-    let mut repositories: Vec<KnownRepository> = Vec::new();
+pub async fn all(api: &Client) -> Result<Vec<Reply<KnownRepository>>, ApiError> {
+    let mut repositories: Vec<Reply<KnownRepository>> = Vec::new();
     loop {
         let after = repositories.last().map_or("", |last| &last.name);
-        let page = api.call(LIST_REPOSITORIES, []).query("after", after).send().await?.body;
-        repositories.extend(page.repositories);
+        let page = api.call(LIST_REPOSITORIES, []).query("after", after).send().await?;
+        for repository in page.json_items("repositories") {
+            repositories.push(Reply::from_json(repository.clone())?);
+        }
         for missing in &page.missing {
             eprintln!("ax: not listed: shard {}: {}", missing.shard, visible(&missing.reason));
         }
@@ -34,7 +35,7 @@ pub async fn all(api: &Client) -> Result<Vec<KnownRepository>, ApiError> {
 pub async fn run(api: &Client, as_json: bool) -> Result<(), ApiError> {
     let repositories = all(api).await?;
     if as_json {
-        repositories.iter().for_each(|repo| line(json!(repo)));
+        repositories.iter().for_each(|repo| line(&repo.json));
         return Ok(());
     }
     if repositories.is_empty() {
@@ -51,7 +52,7 @@ pub async fn run(api: &Client, as_json: bool) -> Result<(), ApiError> {
     Ok(())
 }
 
-fn print_table(repositories: &[KnownRepository]) {
+fn print_table(repositories: &[Reply<KnownRepository>]) {
     let header = [
         ("repository", Align::Left),
         ("state", Align::Left),
@@ -62,7 +63,7 @@ fn print_table(repositories: &[KnownRepository]) {
         ("newest commit", Align::Right),
         ("attributes", Align::Left),
     ];
-    let row = |repo: &KnownRepository| {
+    let row = |repo: &Reply<KnownRepository>| {
         let committed = repo.committed_at_ms;
         vec![
             repo.name.clone(),
@@ -120,6 +121,7 @@ fn share(progress: &ProgressBody) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::json;
 
     fn repo(state: &str, phase: &str, failure: &str) -> KnownRepository {
         serde_json::from_value(json!({"state": state, "progress":

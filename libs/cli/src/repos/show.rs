@@ -11,26 +11,26 @@ use ax_terminal::{
     out::{line, visible},
     table::{Align, lines},
 };
-use serde_json::json;
 
 /// Fetches and prints a repository and its skipped files.
 pub async fn run(api: &Client, name: &str, as_json: bool) -> Result<(), ApiError> {
     let mut repo = api.call(GET_REPOSITORY, [name]).send().await?;
-    let mut skipped: Vec<SkippedFileBody> = Vec::new();
+    let (mut skipped, mut skipped_json) = (Vec::<SkippedFileBody>::new(), Vec::new());
     loop {
         let after = skipped.last().map_or("", |last| &last.path);
         let page = match api.call(LIST_SKIPPED, [name]).query("after", after).send().await {
             // The repository is registered, but nothing has been indexed yet.
             Err(error) if error.is(ax_model::Code::UnknownRepository) => break,
-            page => page?.body,
+            page => page?,
         };
-        skipped.extend(page.skipped);
-        if !page.more {
+        skipped_json.extend_from_slice(page.json_items("skipped"));
+        skipped.extend(page.body.skipped);
+        if !page.body.more {
             break;
         }
     }
     if as_json {
-        repo.json["skipped"] = json!(skipped);
+        repo.json["skipped"] = skipped_json.into();
         line(repo.json);
         return Ok(());
     }

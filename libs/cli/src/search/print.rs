@@ -9,7 +9,7 @@ use ax_terminal::{
     style::{Styles, paint},
 };
 use serde::de::DeserializeOwned;
-use serde_json::json;
+
 use std::io::{self, IsTerminal, Write};
 
 /// The reason why printing stopped early.
@@ -119,9 +119,6 @@ impl Printer {
 
     /// Prints the counts for one repository or language of a `select:` query.
     fn group(&mut self, group: &GroupBody) -> io::Result<()> {
-        if self.json {
-            return writeln!(self.out, "{}", json!(group));
-        }
         let name = &group.name;
         let name = if name.is_empty() { "(no known language)" } else { &visible(name) };
         let (files, lines) = (&group.num_files, &group.num_lines);
@@ -133,8 +130,10 @@ impl Printer {
         let partial = summary.partial;
         let more = summary.more;
         let least = if more { "at least " } else { "" };
-        for group in if self.count { &[][..] } else { &summary.groups } {
-            self.group(group)?;
+        if !self.count {
+            for (group, json) in summary.groups.iter().zip(summary.json_items("groups")) {
+                if self.json { writeln!(self.out, "{json}")? } else { self.group(group)? }
+            }
         }
         if self.count && self.json {
             writeln!(self.out, "{}", summary.json)?;

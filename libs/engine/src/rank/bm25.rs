@@ -13,7 +13,7 @@
 //! rare the query words are. `count` comes from the document's digest, which stores the logarithm
 //! of the term frequency.
 
-use super::{Terms, name_match::Identifiers};
+use super::{Terms, terms::Identifiers};
 use crate::{
     RankingParameters, Result, Segment, Snapshot, Stop,
     words::{FieldReader, Identifier, MAX_WHOLE, identifiers_of, spaced},

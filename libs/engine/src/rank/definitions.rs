@@ -6,7 +6,7 @@
 //! about 0.5 for `spin`. The score is then reduced if the spelling or word order differs, or if the
 //! symbol is not a type.
 
-use super::{name_match::Identifiers, prior::RepositoryPriors, query_terms::QueryTerms};
+use super::{prior::RepositoryPriors, query_terms::QueryTerms, terms::Identifiers};
 use crate::{
     Mask, RankingParameters, Result,
     grams::Units,

@@ -12,7 +12,7 @@
 //! All 64 bits are in use. To add a feature, narrow another field first.
 
 use crate::{Segment, rank::file_role, segment::docs::flag, util::prefetch::prefetch_start};
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::Ordering;
 
 const MS_PER_DAY: i64 = 24 * 60 * 60 * 1_000;
 const MAX_DEPTH: u8 = 10;
@@ -64,16 +64,6 @@ pub(super) struct DocFacts {
     pub(super) roles: u8,
     /// The document flags that are in [`RANKED_FLAGS`].
     pub(super) flags: u8,
-}
-
-/// The packed features of a segment's documents. Zero means not computed yet.
-#[derive(Debug)]
-pub(crate) struct KnownFacts(Vec<AtomicU64>);
-
-impl KnownFacts {
-    pub(crate) fn new(num_docs: u32) -> Self {
-        Self((0..num_docs).map(|_| AtomicU64::new(0)).collect())
-    }
 }
 
 impl DocFacts {

@@ -1,7 +1,7 @@
 //! Second-phase ranking signals: file name and proximity, each from 0 to 1. They are added only to
 //! verified documents, and reorder the best candidates from the first phase.
 
-use super::{name_match::Identifiers, query_terms::QueryTerms};
+use super::{query_terms::QueryTerms, terms::Identifiers};
 use crate::{RankingParameters, Signal};
 
 /// Maximum number of matches per pattern, and of patterns, used to compute proximity.

@@ -53,7 +53,6 @@ mod query_terms;
 mod terms;
 
 pub(crate) use definitions::Definition;
-pub(crate) use doc_facts::KnownFacts;
 pub(crate) use matches::{Matched, Spans};
 pub(crate) use terms::Terms;
 
@@ -63,9 +62,9 @@ use crate::{
 };
 use bm25::Bm25Scorer;
 use definitions::DefinitionSearch;
-use name_match::Identifiers;
 use prior::{Prior, RepositoryPriors};
 use query_terms::QueryTerms;
+use terms::Identifiers;
 
 /// Scores documents for one query.
 pub(crate) struct Ranking<'a> {

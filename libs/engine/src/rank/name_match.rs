@@ -3,16 +3,13 @@
 //! The comparison ignores case, separators and word boundaries: `websocket reader` covers
 //! `WebSocketReader`, and `file writer` covers `filewriter`. A plural `s` in the name is allowed.
 
-use super::Terms;
+use super::{Terms, terms::Identifiers};
 use crate::words::parts_of;
 
 /// Limits on the number of query words, and on the parts and bytes of a name, that are compared.
 const MAX_WORDS: usize = 32;
 const MAX_PARTS: usize = 32;
 const MAX_BYTES: usize = 128;
-
-/// A set of query identifiers, with one bit per identifier.
-pub(crate) type Identifiers = u16;
 
 /// The words of a query.
 #[derive(Debug, Default)]

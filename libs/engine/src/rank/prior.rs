@@ -2,8 +2,8 @@
 
 use super::{
     doc_facts::{DocFacts, LARGEST},
-    name_match::Identifiers,
     query_terms::QueryTerms,
+    terms::Identifiers,
 };
 use crate::{
     RankingParameters, Segment, Signal, rank::file_role::role, segment::docs::flag,

@@ -1,9 +1,6 @@
 //! The words of a query and the weight of each of its identifiers.
 
-use super::{
-    Terms,
-    name_match::{Identifiers, Words},
-};
+use super::{Terms, name_match::Words, terms::Identifiers};
 use crate::rank::file_role::role;
 
 /// Weight factor for identifiers that only narrow the search: keywords and the repository name.

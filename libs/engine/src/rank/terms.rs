@@ -1,8 +1,10 @@
 //! The identifiers of a query, and their parts.
 
-use super::name_match::Identifiers;
 use crate::words::{Identifier, identifiers_of};
 use ax_query::{Pattern, PatternSyntax};
+
+/// A set of query identifiers, with one bit per identifier.
+pub(crate) type Identifiers = u16;
 
 /// Maximum number of query identifiers used for ranking.
 const MAX_IDENTIFIERS: usize = Identifiers::BITS as usize;

@@ -3,7 +3,7 @@
 
 use super::{
     collect::{CollectLimits, Collected, LineRange, RANKED_LINES, collect_lines},
-    evaluate::Document,
+    document::Document,
     finder::FinderCache,
     stop_poller::StopPoller,
 };

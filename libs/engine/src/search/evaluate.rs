@@ -2,9 +2,9 @@
 
 use super::{
     Candidate, Search,
-    candidates::SegmentPlan,
     collect::{CollectLimits, LineRange, RANKED_LINES, collect_lines, collect_text},
     compile::PlanNode,
+    document::Document,
     hit::Hit,
     scratch::Scratch,
     stop_poller::StopPoller,
@@ -13,21 +13,6 @@ use crate::{
     Result, Segment,
     util::prefetch::{prefetch, prefetch_pages},
 };
-
-/// One document under evaluation.
-pub(super) struct Document<'a, 's> {
-    pub(super) search: &'a Search<'s>,
-    pub(super) segment: &'a Segment,
-    pub(super) plan: &'a SegmentPlan,
-    pub(super) doc: u32,
-    pub(super) text: &'a [u8],
-    /// Maximum number of lines for which match ranges are recorded.
-    pub(super) max_lines: usize,
-    /// The first block of the next document, for prefetching.
-    following: &'a [u8],
-    /// Number of bytes that the thread had read before this document.
-    bytes_before: u64,
-}
 
 impl Search<'_> {
     /// Returns the first block to read for each candidate; empty if unknown. As with paths, the

@@ -1,7 +1,7 @@
 //! Builds the result for a matching document: its score and the lines to show.
 
 use super::{
-    Candidate, Search, best_lines::lines_with_all, evaluate::Document, scratch::Scratch,
+    Candidate, Search, best_lines::lines_with_all, document::Document, scratch::Scratch,
     snippets::line_at,
 };
 use crate::{

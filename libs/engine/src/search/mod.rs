@@ -15,6 +15,7 @@ mod bit_streams;
 mod candidates;
 mod collect;
 mod compile;
+mod document;
 mod evaluate;
 pub(crate) mod explain;
 pub(crate) mod finder;

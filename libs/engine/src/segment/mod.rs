@@ -12,7 +12,6 @@ pub(crate) mod syntax_ranges;
 use crate::{
     Result,
     grams::{GramIndex, Units},
-    rank::KnownFacts,
     segment::{
         blocks::Blocks,
         docs::Docs,
@@ -32,7 +31,7 @@ use ax_model::{
 };
 use std::{
     path::{Path, PathBuf},
-    sync::{Arc, OnceLock},
+    sync::{Arc, OnceLock, atomic::AtomicU64},
 };
 use tantivy::directory::OwnedBytes;
 
@@ -261,4 +260,14 @@ fn check_blocks(docs: &Docs, blocks: &Blocks) -> Result<()> {
         }
     }
     if block == blocks.num() { Ok(()) } else { Err(bad()) }
+}
+
+/// The packed features of a segment's documents. Zero means not computed yet.
+#[derive(Debug)]
+pub(crate) struct KnownFacts(pub(crate) Vec<AtomicU64>);
+
+impl KnownFacts {
+    pub(crate) fn new(num_docs: u32) -> Self {
+        Self((0..num_docs).map(|_| AtomicU64::new(0)).collect())
+    }
 }

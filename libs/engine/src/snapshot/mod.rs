@@ -6,6 +6,7 @@
 pub(crate) mod browse;
 pub(crate) mod current_repositories;
 pub(crate) mod each_definition;
+pub(crate) mod mask;
 
 use crate::{
     FileView, LiveDoc, Mask, Result, Segment, SkippedDoc, Stats,

@@ -82,7 +82,8 @@ impl Client {
     /// system's. Sends no requests.
     pub fn new(settings: Settings, authorities: Vec<Certificate>) -> Result<Self, Fault> {
         let remote = settings.host.map(|host| {
-            Http::new(&host.api(&settings), authorities).map(|http| Remote { host, http })
+            Http::new(&host.api(&settings.for_host()), authorities)
+                .map(|http| Remote { host, http })
         });
         let remote = remote.transpose().map_err(|error| error.fault)?;
         Ok(Self {
@@ -102,7 +103,7 @@ impl Client {
     /// Lists the repositories that the settings select. The result is partial if a request fails.
     pub async fn list(&self) -> Listing {
         let mut listing = match &self.remote {
-            None => Listing { repositories: hosts::list::listed(&self.settings), failure: None },
+            None => Listing { repositories: list_urls(&self.settings), failure: None },
             Some(remote) => {
                 let pages = &mut *self.pages.lock().await;
                 Walk {
@@ -135,7 +136,7 @@ impl Client {
         {
             return Ok(None);
         }
-        let users = [host.map_or("", |host| host.git_user(&self.settings)), &given.user];
+        let users = [host.map_or("", |host| host.git_user(&self.settings.for_host())), &given.user];
         let user = users.into_iter().find(|it| !it.is_empty()).unwrap_or("oauth2");
         Ok(self.token().await?.map(|token| (user.to_owned(), token)))
     }
@@ -263,7 +264,7 @@ impl Walk<'_> {
 
     async fn scope(&mut self, scope: &Scope, is_whole: bool) -> Result<(), HostError> {
         let Remote { host, http } = self.remote;
-        for first in host.listings(&self.client.settings, scope) {
+        for first in host.listings(&self.client.settings.for_host(), scope) {
             let (FirstPage::Exact(path) | FirstPage::Wider(path)) = &first;
             let (mut next, mut seen, mut full) = (Some(http.url(path)?), HashSet::new(), MIN_PAGE);
             while let Some(url) = next {
@@ -328,11 +329,28 @@ impl Walk<'_> {
             source: format!(
                 "{}/{}",
                 settings.base(),
-                self.remote.host.clone_path(settings, &repo.path)
+                self.remote.host.clone_path(&settings.for_host(), &repo.path)
             ),
             facts,
             excluded_by: settings.rules.against(repo, is_whole).or(closed).or(unusable),
             name,
         });
     }
+}
+
+/// Lists the repositories of a static list, which needs no API requests.
+fn list_urls(settings: &Settings) -> Vec<Listed> {
+    let one = |url: &String| {
+        let name = hosts::list::name_of(url)?;
+        let repo = Repository { path: name.split_once('/')?.1.to_owned(), ..Repository::default() };
+        let excluded_by = settings.rules.against(&repo, true);
+        Some(Listed {
+            host_id: name.clone(),
+            name,
+            source: url.clone(),
+            facts: repo.facts,
+            excluded_by,
+        })
+    };
+    settings.given.urls.iter().filter_map(one).collect()
 }

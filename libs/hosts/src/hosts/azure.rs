@@ -1,8 +1,9 @@
 //! Azure DevOps. An owner is an organisation (a collection, if self-hosted) or
 //! `organisation/project`. Listings are not paginated.
 
-use super::{FirstPage, Host, Page, Repository, Scope, basic, escape, escape_path, text};
-use crate::Settings;
+use super::{
+    FirstPage, Host, HostSettings, Page, Repository, Scope, basic, escape, escape_path, text,
+};
 use ax_model::PartialFacts;
 use reqwest::Url;
 use serde_json::{Value, json};
@@ -18,19 +19,19 @@ impl Host for Azure {
         &["topics", "archived"]
     }
 
-    fn api(&self, settings: &Settings) -> String {
-        settings.base().to_owned()
+    fn api(&self, settings: &HostSettings<'_>) -> String {
+        settings.base.to_owned()
     }
 
     fn authorization(&self, _: &str, token: &str) -> String {
         basic("", token)
     }
 
-    fn git_user(&self, _: &Settings) -> &'static str {
+    fn git_user(&self, _: &HostSettings<'_>) -> &'static str {
         "pat"
     }
 
-    fn listings(&self, _: &Settings, scope: &Scope) -> Vec<FirstPage> {
+    fn listings(&self, _: &HostSettings<'_>, scope: &Scope) -> Vec<FirstPage> {
         let of = |owner| format!("{}/_apis/git/repositories?api-version=6.0", escape_path(owner));
         Vec::from_iter(scope.owner().map(of).map(FirstPage::Exact))
     }
@@ -61,7 +62,7 @@ impl Host for Azure {
         })
     }
 
-    fn clone_path(&self, _: &Settings, path: &str) -> String {
+    fn clone_path(&self, _: &HostSettings<'_>, path: &str) -> String {
         let (project, name) = path.rsplit_once('/').unwrap_or_default();
         format!("{}/_git/{}", escape_path(project), escape(name))
     }

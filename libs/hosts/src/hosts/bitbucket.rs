@@ -2,9 +2,9 @@
 //! is a workspace access token.
 
 use super::{
-    FirstPage, Hook, Host, Page, Repository, Scope, WebhookGuide, basic, escape, escape_path, text,
+    FirstPage, Hook, Host, HostSettings, Page, Repository, Scope, WebhookGuide, basic, escape,
+    escape_path, text,
 };
-use crate::Settings;
 use ax_model::PartialFacts;
 use reqwest::{Method, Url};
 use serde_json::{Value, json};
@@ -20,10 +20,10 @@ impl Host for Bitbucket {
         &["topics", "archived"]
     }
 
-    fn api(&self, settings: &Settings) -> String {
-        match settings.server() {
+    fn api(&self, settings: &HostSettings<'_>) -> String {
+        match settings.server {
             "bitbucket.org" => "https://api.bitbucket.org/2.0".to_owned(),
-            _ => format!("{}/2.0", settings.base()),
+            _ => format!("{}/2.0", settings.base),
         }
     }
 
@@ -31,11 +31,11 @@ impl Host for Bitbucket {
         if user.is_empty() { format!("Bearer {token}") } else { basic(user, token) }
     }
 
-    fn git_user(&self, settings: &Settings) -> &'static str {
+    fn git_user(&self, settings: &HostSettings<'_>) -> &'static str {
         if settings.given.user.is_empty() { "x-token-auth" } else { "x-bitbucket-api-token-auth" }
     }
 
-    fn listings(&self, _: &Settings, scope: &Scope) -> Vec<FirstPage> {
+    fn listings(&self, _: &HostSettings<'_>, scope: &Scope) -> Vec<FirstPage> {
         let of =
             |workspace| FirstPage::Exact(format!("repositories/{}?pagelen=100", escape(workspace)));
         Vec::from_iter(scope.owner().map(of))

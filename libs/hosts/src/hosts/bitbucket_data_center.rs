@@ -1,10 +1,9 @@
 //! Bitbucket Data Center. Project keys take the place of organisation names.
 
 use super::{
-    FirstPage, Host, Page, Repository, Scope, WebhookGuide, escape, escape_path, id_of, text,
-    with_parameter,
+    FirstPage, Host, HostSettings, Page, Repository, Scope, WebhookGuide, escape, escape_path,
+    id_of, text, with_parameter,
 };
-use crate::Settings;
 use ax_model::PartialFacts;
 use reqwest::Url;
 use serde_json::{Value, json};
@@ -16,15 +15,15 @@ impl Host for DataCenter {
         &["topics", "size"]
     }
 
-    fn api(&self, settings: &Settings) -> String {
-        format!("{}/rest/api/1.0", settings.base())
+    fn api(&self, settings: &HostSettings<'_>) -> String {
+        format!("{}/rest/api/1.0", settings.base)
     }
 
-    fn git_user(&self, _: &Settings) -> &'static str {
+    fn git_user(&self, _: &HostSettings<'_>) -> &'static str {
         ""
     }
 
-    fn listings(&self, _: &Settings, scope: &Scope) -> Vec<FirstPage> {
+    fn listings(&self, _: &HostSettings<'_>, scope: &Scope) -> Vec<FirstPage> {
         vec![FirstPage::Exact(match scope {
             Scope::Org(key) => format!("projects/{}/repos?limit=100", escape(key)),
             Scope::User(user) => format!("projects/~{}/repos?limit=100", escape(user)),
@@ -65,7 +64,7 @@ impl Host for DataCenter {
         Some(page)
     }
 
-    fn clone_path(&self, _: &Settings, path: &str) -> String {
+    fn clone_path(&self, _: &HostSettings<'_>, path: &str) -> String {
         format!("scm/{}.git", escape_path(path))
     }
 

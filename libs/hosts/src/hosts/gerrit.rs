@@ -1,7 +1,9 @@
 //! Gerrit. An owner is a project name prefix, and a project's name serves as its ID.
 
-use super::{FirstPage, Host, Page, Repository, Scope, basic, escape, escape_path, with_parameter};
-use crate::Settings;
+use super::{
+    FirstPage, Host, HostSettings, Page, Repository, Scope, basic, escape, escape_path,
+    with_parameter,
+};
 use ax_model::PartialFacts;
 use reqwest::Url;
 use serde_json::Value;
@@ -13,19 +15,19 @@ impl Host for Gerrit {
         &["topics", "size", "forks", "private"]
     }
 
-    fn api(&self, settings: &Settings) -> String {
-        settings.base().to_owned()
+    fn api(&self, settings: &HostSettings<'_>) -> String {
+        settings.base.to_owned()
     }
 
     fn authorization(&self, user: &str, token: &str) -> String {
         basic(user, token)
     }
 
-    fn git_user(&self, _: &Settings) -> &'static str {
+    fn git_user(&self, _: &HostSettings<'_>) -> &'static str {
         ""
     }
 
-    fn listings(&self, settings: &Settings, scope: &Scope) -> Vec<FirstPage> {
+    fn listings(&self, settings: &HostSettings<'_>, scope: &Scope) -> Vec<FirstPage> {
         let prefix = scope.owner().map(|it| format!("&p={}%2F", escape(it))).unwrap_or_default();
         // Set no limit, because older Gerrit versions do not indicate that more results exist.
         vec![FirstPage::Exact(format!("{}projects/?type=CODE{prefix}", signed_in(settings)))]
@@ -56,12 +58,12 @@ impl Host for Gerrit {
         })
     }
 
-    fn clone_path(&self, settings: &Settings, path: &str) -> String {
+    fn clone_path(&self, settings: &HostSettings<'_>, path: &str) -> String {
         format!("{}{}", signed_in(settings), escape_path(path))
     }
 }
 
 /// Returns the path prefix for authenticated requests. Gerrit ignores credentials outside `a/`.
-fn signed_in(settings: &Settings) -> &'static str {
-    if settings.has_token() { "a/" } else { "" }
+fn signed_in(settings: &HostSettings<'_>) -> &'static str {
+    if settings.has_token { "a/" } else { "" }
 }

@@ -2,10 +2,9 @@
 //! the last page.
 
 use super::{
-    AccountApi, FirstPage, Hook, Host, Page, Scope, WebhookGuide, escape, escape_path, github,
-    stars,
+    AccountApi, FirstPage, Hook, Host, HostSettings, Page, Scope, WebhookGuide, escape,
+    escape_path, github, stars,
 };
-use crate::Settings;
 use reqwest::{Method, Url};
 use serde_json::{Value, json};
 
@@ -18,19 +17,19 @@ pub(crate) fn is_closed(repo: &Value) -> bool {
 }
 
 impl Host for Gitea {
-    fn api(&self, settings: &Settings) -> String {
-        format!("{}/api/v1", settings.base())
+    fn api(&self, settings: &HostSettings<'_>) -> String {
+        format!("{}/api/v1", settings.base)
     }
 
     fn authorization(&self, _: &str, token: &str) -> String {
         format!("token {token}")
     }
 
-    fn git_user(&self, _: &Settings) -> &'static str {
+    fn git_user(&self, _: &HostSettings<'_>) -> &'static str {
         "oauth2"
     }
 
-    fn listings(&self, _: &Settings, scope: &Scope) -> Vec<FirstPage> {
+    fn listings(&self, _: &HostSettings<'_>, scope: &Scope) -> Vec<FirstPage> {
         let owner = match scope {
             Scope::Org(org) => format!("orgs/{}", escape(org)),
             Scope::User(user) => format!("users/{}", escape(user)),

@@ -4,10 +4,9 @@
 use super::{
     AccountApi,
     FirstPage::{self, Exact, Wider},
-    Hook, Host, Page, Repository, Scope, WebhookGuide, escape, escape_path, id_of, stars, text,
-    texts,
+    Hook, Host, HostSettings, Page, Repository, Scope, WebhookGuide, escape, escape_path, id_of,
+    stars, text, texts,
 };
-use crate::Settings;
 use ax_model::PartialFacts;
 use reqwest::{Method, Url};
 use serde_json::{Value, json};
@@ -22,20 +21,20 @@ impl Host for GitHub {
         Some("https://github.com")
     }
 
-    fn api(&self, settings: &Settings) -> String {
-        match settings.server() {
+    fn api(&self, settings: &HostSettings<'_>) -> String {
+        match settings.server {
             server if server == "github.com" || server.ends_with(".ghe.com") => {
                 format!("https://api.{server}")
             }
-            _ => format!("{}/api/v3", settings.base()),
+            _ => format!("{}/api/v3", settings.base),
         }
     }
 
-    fn git_user(&self, _: &Settings) -> &'static str {
+    fn git_user(&self, _: &HostSettings<'_>) -> &'static str {
         "x-access-token"
     }
 
-    fn listings(&self, settings: &Settings, scope: &Scope) -> Vec<FirstPage> {
+    fn listings(&self, settings: &HostSettings<'_>, scope: &Scope) -> Vec<FirstPage> {
         let of_token = Wider(format!("user/repos?{ORDER}"));
         match scope {
             _ if settings.given.app_id > 0 => {
@@ -44,7 +43,7 @@ impl Host for GitHub {
             Scope::Org(org) => vec![Exact(format!("orgs/{}/repos?type=all&{ORDER}", escape(org)))],
             Scope::User(user) => {
                 let public = Exact(format!("users/{}/repos?{ORDER}", escape(user)));
-                [public].into_iter().chain(settings.has_token().then_some(of_token)).collect()
+                [public].into_iter().chain(settings.has_token.then_some(of_token)).collect()
             }
             Scope::All => vec![of_token],
         }

@@ -2,10 +2,9 @@
 //! page.
 
 use super::{
-    AccountApi, FirstPage, Hook, Host, Page, Repository, Scope, WebhookGuide, escape, id_of, stars,
-    text, texts,
+    AccountApi, FirstPage, Hook, Host, HostSettings, Page, Repository, Scope, WebhookGuide, escape,
+    id_of, stars, text, texts,
 };
-use crate::Settings;
 use ax_model::PartialFacts;
 use reqwest::{Method, Url};
 use serde_json::{Value, json};
@@ -17,15 +16,15 @@ impl Host for GitLab {
         Some("https://gitlab.com")
     }
 
-    fn api(&self, settings: &Settings) -> String {
-        format!("{}/api/v4", settings.base())
+    fn api(&self, settings: &HostSettings<'_>) -> String {
+        format!("{}/api/v4", settings.base)
     }
 
-    fn git_user(&self, _: &Settings) -> &'static str {
+    fn git_user(&self, _: &HostSettings<'_>) -> &'static str {
         "oauth2"
     }
 
-    fn listings(&self, settings: &Settings, scope: &Scope) -> Vec<FirstPage> {
+    fn listings(&self, settings: &HostSettings<'_>, scope: &Scope) -> Vec<FirstPage> {
         let start = match scope {
             Scope::Org(group) => format!(
                 "groups/{}/projects?include_subgroups=true&with_shared=false&",
@@ -34,7 +33,7 @@ impl Host for GitLab {
             Scope::User(user) => format!("users/{}/projects?", escape(user)),
             Scope::All => "projects?membership=true&pagination=keyset&".to_owned(),
         };
-        let sizes = settings.rules.exclude.larger_than_bytes > 0;
+        let sizes = settings.exclude.larger_than_bytes > 0;
         vec![FirstPage::Exact(format!(
             "{start}order_by=id&sort=asc&per_page=100&statistics={sizes}"
         ))]

@@ -14,8 +14,9 @@ mod github;
 mod gitlab;
 pub(crate) mod list;
 
-use crate::{Settings, settings::web_address};
+use crate::validation::web_address;
 use ax_model::{Code, Fault, PartialFacts};
+use ax_proto::connections::{ConnectionSettings, Exclusions};
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::{Method, Url};
@@ -60,7 +61,7 @@ pub(crate) trait Host: Sync {
     }
 
     /// Returns the base URL of the API.
-    fn api(&self, settings: &Settings) -> String;
+    fn api(&self, settings: &HostSettings<'_>) -> String;
 
     /// Returns the value of the `Authorization` header.
     fn authorization(&self, _user: &str, token: &str) -> String {
@@ -68,10 +69,10 @@ pub(crate) trait Host: Sync {
     }
 
     /// Returns the git username for the token. Empty if it must be the token owner's name.
-    fn git_user(&self, settings: &Settings) -> &'static str;
+    fn git_user(&self, settings: &HostSettings<'_>) -> &'static str;
 
     /// Returns the listings that together cover `scope`. Empty if the scope cannot be listed.
-    fn listings(&self, settings: &Settings, scope: &Scope) -> Vec<FirstPage>;
+    fn listings(&self, settings: &HostSettings<'_>, scope: &Scope) -> Vec<FirstPage>;
 
     /// Parses the response from `url`. Returns `None` if any part is malformed.
     fn page(&self, scope: &Scope, url: &Url, body: &Value) -> Option<Page>;
@@ -94,7 +95,7 @@ pub(crate) trait Host: Sync {
 
     /// Returns the clone path, relative to the host's URL. Clone URLs in API responses are ignored,
     /// so that a response cannot send git and the token to another server.
-    fn clone_path(&self, _settings: &Settings, path: &str) -> String {
+    fn clone_path(&self, _settings: &HostSettings<'_>, path: &str) -> String {
         format!("{}.git", escape_path(path))
     }
 
@@ -112,6 +113,15 @@ pub(crate) trait Host: Sync {
     fn accounts(&self) -> Option<AccountApi> {
         None
     }
+}
+
+/// The part of [`crate::Settings`] that a [`Host`] needs to build its requests.
+pub(crate) struct HostSettings<'a> {
+    pub given: &'a ConnectionSettings,
+    pub exclude: &'a Exclusions,
+    pub base: &'a str,
+    pub server: &'a str,
+    pub has_token: bool,
 }
 
 pub(crate) struct AccountApi {

@@ -197,7 +197,10 @@ impl Program {
         store.set_epoch_deadline(epochs);
         store.epoch_deadline_callback(move |mut store| {
             store.data().require_time()?;
-            profile::sample(&mut store);
+            if let Some(mut profile) = store.data_mut().profile.take() {
+                profile.sample(&store, || imports::fuel_used(&store));
+                store.data_mut().profile = Some(profile);
+            }
             Ok(UpdateDeadline::Continue(epochs))
         });
         let _alarm = timer::set(engine, deadline);

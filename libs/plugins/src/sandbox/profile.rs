@@ -1,9 +1,8 @@
 //! Fuel profiler. It samples the stack at function entries and loop iterations, and attributes the
 //! fuel used until the next sample to that stack.
 
-use super::imports::Host;
 use std::collections::BTreeMap;
-use wasmtime::{StoreContextMut, WasmBacktrace};
+use wasmtime::{AsContext, WasmBacktrace};
 
 /// Number of samples after which the sampling interval roughly doubles.
 const LOOKS_PER_STAGE: u64 = 20_000;
@@ -18,6 +17,23 @@ pub(super) struct Profile {
 }
 
 impl Profile {
+    /// Samples the stack if a sample is due. `fuel_used` returns the fuel used by the call so far.
+    pub(super) fn sample(&mut self, store: impl AsContext, fuel_used: impl FnOnce() -> u64) {
+        self.num_chances += 1;
+        // Use an odd interval, so that sampling does not alias with a loop of two or four calls.
+        let every = (1 << (self.num_looks / LOOKS_PER_STAGE).min(30)) | 1;
+        if self.num_chances.is_multiple_of(every) {
+            self.num_looks += 1;
+            let stack = WasmBacktrace::capture(store);
+            let names = stack.frames().iter().rev().map(|frame| {
+                frame
+                    .func_name()
+                    .map_or_else(|| format!("function {}", frame.func_index()), str::to_owned)
+            });
+            self.turn_to(names.collect(), fuel_used());
+        }
+    }
+
     fn turn_to(&mut self, stack: Vec<String>, used: u64) {
         let (before, used_before) = std::mem::replace(&mut self.last, (stack, used));
         *self.stacks.entry(before).or_default() += used.saturating_sub(used_before);
@@ -34,25 +50,6 @@ impl Profile {
         }
         folded
     }
-}
-
-/// Samples the stack if the call is being profiled.
-pub(super) fn sample(store: &mut StoreContextMut<'_, Host>) {
-    let Some(mut profile) = store.data_mut().profile.take() else { return };
-    profile.num_chances += 1;
-    // Use an odd interval, so that sampling does not alias with a loop of two or four calls.
-    let every = (1 << (profile.num_looks / LOOKS_PER_STAGE).min(30)) | 1;
-    if profile.num_chances.is_multiple_of(every) {
-        profile.num_looks += 1;
-        let stack = WasmBacktrace::capture(&*store);
-        let names = stack.frames().iter().rev().map(|frame| {
-            frame
-                .func_name()
-                .map_or_else(|| format!("function {}", frame.func_index()), str::to_owned)
-        });
-        profile.turn_to(names.collect(), super::imports::fuel_used(store));
-    }
-    store.data_mut().profile = Some(profile);
 }
 
 /// Demangles a function name.

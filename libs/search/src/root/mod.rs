@@ -13,6 +13,7 @@ mod paging;
 mod permission_check;
 mod plugins;
 mod request;
+mod search_plugins;
 mod stale;
 mod stream;
 mod suggestions;

@@ -1,7 +1,11 @@
 //! Applies plugins to a search. Rankers rescore the top files. A search by tag or field is complete
 //! only once the analysers have processed all files.
 
-use super::{ResolvedSearch, Root, merge::best_first};
+use super::{
+    ResolvedSearch, Root,
+    merge::best_first,
+    search_plugins::{RANKED, SearchPlugins},
+};
 use ax_model::{Code, Fault};
 use ax_plugins::{
     Plugins, Slot, World,
@@ -10,21 +14,11 @@ use ax_plugins::{
 use ax_proto::search::{self as pb, Advice, FileMatch};
 use ax_query::{Atom, Select, Sort};
 use ax_telemetry::blocking;
-use std::{fmt, time::Duration};
+use std::time::Duration;
 
-/// Number of top files passed to a ranker.
-const RANKED: u32 = 200;
 /// Extra time to wait after a ranker's deadline, to allow for starting and interrupting its thread.
 const GRACE: Duration = Duration::from_millis(5);
 const DAY_MS: i64 = 24 * 3600 * 1000;
-
-/// The plugins that apply to one search.
-#[derive(Clone, Default)]
-pub(super) struct SearchPlugins {
-    rankers: Vec<Slot>,
-    /// The stamp of the installed analysers, if the query uses tags or fields.
-    pub(super) analysers: Option<u64>,
-}
 
 impl Root {
     /// Returns the plugins of this process.
@@ -61,11 +55,6 @@ impl Root {
 }
 
 impl SearchPlugins {
-    /// Returns the number of files to collect for rankers, or zero if no ranker is active.
-    pub(super) fn num_ranked(&self) -> u32 {
-        if self.rankers.iter().any(|it| it.plugin().is_ok()) { RANKED } else { 0 }
-    }
-
     /// Applies each ranker in turn and reorders the files. Returns a notice for each ranker that
     /// failed.
     pub(super) async fn rank(
@@ -93,19 +82,6 @@ impl SearchPlugins {
             files.iter_mut().for_each(|file| file.signals = Vec::new());
         }
         advice
-    }
-
-    /// Returns a notice if the query uses tags or fields but no analyser is installed.
-    pub(super) fn about_labels(&self) -> Option<Advice> {
-        let text = "Tags and fields require an analyser plugin, and none is installed: see \
-                    docs/plugins. Git tags are not indexed; use branch:NAME to search a branch.";
-        (self.analysers == Some(0)).then(|| Advice { text: text.to_owned(), query: String::new() })
-    }
-}
-
-impl fmt::Debug for SearchPlugins {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_list().entries(self.rankers.iter().map(|it| &it.id)).finish()
     }
 }
 

@@ -3,7 +3,7 @@
 use super::{
     limits::{ClusterLimits, RequestLimits},
     merge::Bounds,
-    plugins::SearchPlugins,
+    search_plugins::SearchPlugins,
 };
 use ax_model::{Code, Fault, Generation, ShardId, VersionToken};
 use ax_proto::search::{LeafRequest, SearchOptions, SearchRequest};

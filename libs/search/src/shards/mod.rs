@@ -12,7 +12,7 @@ mod view;
 
 pub use error::ShardError;
 pub use purge::erase_old_segments;
-pub use refresh::{RefreshRules, ShardRefresher};
+pub use refresh::ShardRefresher;
 pub use view::{ShardView, ViewId};
 
 use crate::segment_cache::{CacheError, OpenSegment, SegmentCache};
@@ -46,6 +46,19 @@ const RETRY_AFTER: Duration = Duration::from_secs(1);
 /// How long to wait for the store before opening a shard from the local disk. This is longer than a
 /// busy store takes, but shorter than a query's timeout.
 const STORE_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Settings for refreshing and closing views.
+#[derive(Debug, Clone, Copy)]
+pub struct RefreshRules {
+    /// The generation being served.
+    pub generation: Generation,
+    /// Interval between polls of the store.
+    pub poll: Duration,
+    /// How long a shard may be out of date before responses report it as stale.
+    pub stale_after: Duration,
+    /// Idle time after which a shard that is placed on other nodes is closed.
+    pub idle: Duration,
+}
 
 /// All shards of a generation. Each shard is opened on first use.
 pub struct Shards {

@@ -1,10 +1,10 @@
 //! Keeps views up to date by watching publish notifications and polling the store.
 
-use super::{Shards, offer_copies, open_spans::OpenSpans, view::since};
+use super::{RefreshRules, Shards, offer_copies, open_spans::OpenSpans, view::since};
 use crate::{cluster_view::ClusterView, peers::Peers};
 use ax_cluster::{Cause, Published, Table, shard_key};
-use ax_model::{Code, Generation, ManifestVersion, ShardId};
-use std::{sync::Arc, time::Duration};
+use ax_model::{Code, ManifestVersion, ShardId};
+use std::sync::Arc;
 use tokio::{
     sync::{Semaphore, watch},
     task::JoinSet,
@@ -13,19 +13,6 @@ use tokio::{
 /// Number of concurrent shard refreshes: enough to hide the store's latency without saturating its
 /// bandwidth.
 const REFRESHES: usize = 8;
-
-/// Settings for refreshing and closing views.
-#[derive(Debug, Clone, Copy)]
-pub struct RefreshRules {
-    /// The generation being served.
-    pub generation: Generation,
-    /// Interval between polls of the store.
-    pub poll: Duration,
-    /// How long a shard may be out of date before responses report it as stale.
-    pub stale_after: Duration,
-    /// Idle time after which a shard that is placed on other nodes is closed.
-    pub idle: Duration,
-}
 
 /// Opens the shards placed on this node, and refreshes all open shards. Each shard has its own
 /// task, so a large download or a store failure does not delay other shards.

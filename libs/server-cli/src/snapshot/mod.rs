@@ -1,21 +1,22 @@
 //! The `ax snapshot` command, which manages snapshots through a server or directly in a store.
 
 mod print;
+pub use crate::common_args::CommonArgs;
+
 use crate::restore::{self, RestoreArgs};
 use ax_api::{
     endpoints::{GET_SNAPSHOT, LIST_SNAPSHOTS},
     snapshots::{SnapshotDetails, SnapshotList},
 };
-use ax_cli::{ServerArgs, jobs};
+use ax_cli::jobs;
 use ax_client::{ApiError, Client, Reply};
 use ax_cluster::jobs::{CopySnapshot, CreateSnapshot, Job, NamedSnapshot, Schedule, job::Task};
-use ax_model::{Fault, now_ms};
-use ax_server::roles::{backends, other_stores};
+use ax_model::now_ms;
 use ax_snapshots::{Backups, Progress, report};
 use ax_terminal::options::parse_duration;
 use clap::{Args, Subcommand};
 use serde_json::json;
-use std::{path::PathBuf, process::ExitCode, time::Duration};
+use std::{process::ExitCode, time::Duration};
 
 /// Arguments of `ax snapshot`.
 #[derive(Debug, Args)]
@@ -28,21 +29,6 @@ pub struct SnapshotArgs {
     store: Option<String>,
     #[command(flatten)]
     common: CommonArgs,
-}
-
-/// Options shared by `ax snapshot` and `ax restore`.
-#[derive(Debug, Args)]
-pub struct CommonArgs {
-    /// Configuration file whose `store` section provides the endpoint and credentials, for use
-    /// without a server.
-    #[arg(long, global = true, env = "AX_CONFIG", value_name = "FILE")]
-    config: Option<PathBuf>,
-    /// Print JSON instead of text.
-    #[arg(long, global = true)]
-    pub json: bool,
-    /// Server connection options.
-    #[command(flatten)]
-    pub server: ServerArgs,
 }
 
 #[derive(Debug, Subcommand)]
@@ -154,39 +140,6 @@ pub async fn run(
         }
     };
     Ok(jobs::print_outcome(&outcome, common.json))
-}
-
-impl CommonArgs {
-    /// Opens the snapshots in the store at `url`, or in the configured store if `url` is `None`.
-    pub fn backups(&self, url: Option<&str>) -> Result<Backups, Fault> {
-        let config = ax_config::load(self.config.as_deref(), ax_config::variables())?;
-        let open = other_stores::any(config.clone());
-        let store = match url {
-            Some(url) => open(existing(url)?)?,
-            None if config.store.url.is_empty() => {
-                return Err(Fault::new(ax_model::Code::BadRequest, "no store to restore from")
-                    .hint(
-                        "specify one with --from (for `ax serve`, this is DATA/store), or with \
-                         --config",
-                    ));
-            }
-            None => backends::unprobed_store(&config).map_err(|error| error.fault)?,
-        };
-        Ok(Backups { store: store.with_others(open), scratch: std::env::temp_dir() })
-    }
-}
-
-/// Rejects a directory that does not exist. Otherwise, a typo would create it, and it would look
-/// like a store with no snapshots.
-fn existing(url: &str) -> Result<&str, Fault> {
-    let folder = url.trim_start_matches("file://");
-    match folder.contains("://") || std::path::Path::new(folder).is_dir() {
-        true => Ok(url),
-        false => Err(Fault::new(
-            ax_model::Code::BadRequest,
-            format!("directory `{folder}` does not exist"),
-        )),
-    }
 }
 
 impl Place {

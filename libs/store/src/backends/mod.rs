@@ -10,7 +10,8 @@
 //! 4. `libs/store/src/lib.rs`: export the settings type.
 //! 5. `libs/config/src/lib.rs`: add its keys to `StoreSection`, and validate them in
 //!    `libs/config/src/check.rs`.
-//! 6. `services/server/src/roles/backends.rs`: convert the keys to settings in `store_backend`.
+//! 6. `services/server/src/roles/backends/mod.rs`: convert the keys to settings in
+//!    `store_backend`.
 //! 7. `tests/servers/`: add a script like `s3.sh` that runs a test server, and install the server
 //!    in `install.sh`.
 //! 8. `tests/harness/src/`: add a type that starts the server, as in `s3.rs`, with tests in
@@ -21,6 +22,7 @@
 //!     needs. A test checks the keys.
 
 mod azure;
+pub(crate) mod config;
 pub(crate) mod directory;
 mod google;
 mod http;

@@ -11,7 +11,8 @@
 //! that.
 
 use crate::{
-    Store, StoreError, layout,
+    Store, StoreError,
+    layout::{self, RecordId},
     manifest::{Frame, Kind, MAX_BYTES},
     objects::{Created, exists_but_missing},
 };
@@ -44,30 +45,6 @@ pub struct StoredRecord {
     pub number: u64,
     /// The content, or `None` if the record was deleted.
     pub value: Option<Bytes>,
-}
-
-/// The ID of a record in the store. It is a hash, because the name may be too long for a file name.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct RecordId([u8; 16]);
-
-impl RecordId {
-    /// Returns the ID of the record with this name.
-    pub fn of(name: &str) -> Self {
-        let mut id = [0; 16];
-        id.copy_from_slice(&blake3::hash(name.as_bytes()).as_bytes()[..16]);
-        Self(id)
-    }
-
-    pub(crate) fn from_hex(hex: &str) -> Option<Self> {
-        let number = u128::from_str_radix(hex, 16).ok().filter(|_| hex.len() == 32)?;
-        Some(Self(number.to_be_bytes()))
-    }
-}
-
-impl std::fmt::Display for RecordId {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{:032x}", u128::from_be_bytes(self.0))
-    }
 }
 
 impl Store {

@@ -1,7 +1,7 @@
 //! Syncs one connection. Lists the host's repositories on schedule, after a webhook, after a token
 //! change, and on request.
 
-use super::{Connections, LastFailure, TICK, lock_name, registrations::Pending, tasks};
+use super::{Connections, LastFailure, TICK, lock_name, registrations::Pending};
 use crate::IngestHandle;
 use ax_cluster::{CONNECTION_TASK_MS, ClusterError, Lock};
 use ax_coordination::{Expect, LeaseKeeper};
@@ -321,7 +321,7 @@ impl Follower {
         }
         set_held(&self.name, held);
         self.state.failure.clear();
-        (self.state.complete_at_ms, self.state.counts) = (now_ms(), tasks::counts(steps));
+        (self.state.complete_at_ms, self.state.counts) = (now_ms(), counts(steps));
     }
 
     async fn save(&mut self) -> Result<(), Fault> {
@@ -337,6 +337,14 @@ impl Follower {
     fn without_token(&self) -> ConnectionSettings {
         ConnectionSettings { token: String::new(), ..self.client.settings().given.clone() }
     }
+}
+
+pub(super) fn counts(steps: &[Step]) -> BTreeMap<String, u32> {
+    let mut counts = BTreeMap::new();
+    for step in steps {
+        *counts.entry(step.action.name()).or_default() += 1;
+    }
+    counts
 }
 
 /// Hashes the settings that select repositories. Changes to other settings cannot explain a

@@ -1,12 +1,11 @@
 //! Runs operator tasks on a connection. Tasks are idempotent, so the next follower can restart
 //! them.
 
-use super::follower::{Follower, Planned};
+use super::follower::{Follower, Planned, counts};
 use ax_coordination::Expect;
 use ax_hosts::plan::{Action, Step};
 use ax_model::{Code, Fault, now_ms};
 use ax_proto::connections::{ConnectionTask, PlanEntry};
-use std::collections::BTreeMap;
 
 /// Half of the coordination store's maximum value size.
 const MAX_ENTRY_BYTES: usize = 512 << 10;
@@ -74,14 +73,6 @@ impl Follower {
         }
         Ok((steps, None))
     }
-}
-
-pub(super) fn counts(steps: &[Step]) -> BTreeMap<String, u32> {
-    let mut counts = BTreeMap::new();
-    for step in steps {
-        *counts.entry(step.action.name()).or_default() += 1;
-    }
-    counts
 }
 
 fn entries(steps: Vec<Step>) -> Vec<PlanEntry> {

@@ -8,7 +8,7 @@ mod reachable;
 
 pub(crate) use reachable::find_path;
 
-use crate::{Filter, purge};
+use crate::{Filter, purged_blobs};
 use ax_ingest_git::{
     content,
     source::{GitRepo, Mirror, SourceLocation, thread_handle},
@@ -95,7 +95,7 @@ pub fn read(
 fn is_purged(registration: &Registration, path: &str, blob: ObjectId) -> bool {
     let mut paths = registration.purged.iter().flat_map(|purged| &purged.paths);
     paths.any(|purged| ax_cluster::is_within(path, &purged.path))
-        || purge::blobs_of(registration).contains(&blob)
+        || purged_blobs::blobs_of(registration).contains(&blob)
 }
 
 /// Opens a local repository, or the mirror of a remote.

@@ -13,7 +13,7 @@ use super::{
 use crate::{
     IngestConfig, IngestError, checkpoint,
     plan::{self, Known, Step},
-    purge,
+    purged_blobs,
 };
 use ax_ingest_git::{
     SourceError,
@@ -295,7 +295,7 @@ impl Worker {
             control,
             name: &self.name,
             source: &self.registration.source,
-            purged: purge::blobs_of(&self.registration),
+            purged: purged_blobs::blobs_of(&self.registration),
             snapshot,
             log_id,
             known,

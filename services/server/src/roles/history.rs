@@ -29,7 +29,7 @@ const AWAY: &str = "ingest is unreachable at `query.history_urls`";
 
 /// Returns history backed by this process's repositories, or `None` if `ingest.history` is off.
 pub fn local(config: &Config, cluster: &Cluster, plugins: &Plugins) -> Option<Arc<dyn History>> {
-    let data_dir = super::ingest::settings(config).data_dir;
+    let data_dir = super::ingest_settings::settings(config).data_dir;
     let local = Local {
         cluster: cluster.clone(),
         plugins: plugins.clone(),

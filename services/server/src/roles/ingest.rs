@@ -1,6 +1,9 @@
 //! The `ax ingest` command.
 
+pub use super::ingest_settings::settings;
+
 use super::{
+    ingest_settings::path_of,
     member_id, ops, plugins,
     process::Started,
     shutdown::{Drain, on_drain},
@@ -10,7 +13,7 @@ use ax_changes::ChangeLog;
 use ax_cluster::{Cluster, Member, Membership, Role, replication::Replicator};
 use ax_config::Config;
 use ax_ingest::{
-    Access, Deps, IngestConfig, IngestHandle, IngestService, WebhookSecrets,
+    Deps, IngestHandle, IngestService,
     cluster::ClusterRecords,
     connections::{Connections, ConnectionsConfig},
     sharing, webhook,
@@ -19,7 +22,7 @@ use ax_model::{Fault, Generation, Router};
 use ax_plugins::{Plugins, World};
 use ax_store::Store;
 use axum::{extract::Request, http::StatusCode, response::IntoResponse as _};
-use std::{path::PathBuf, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 use tokio::{sync::SetOnce, task::JoinSet};
 use tokio_util::sync::CancellationToken;
 use tower::ServiceExt as _;
@@ -27,53 +30,6 @@ use tower::ServiceExt as _;
 /// How long a push webhook may wait for ingest to start. This must be shorter than the code host's
 /// timeout, which is 10 s on GitHub.
 const PUSH_TIMEOUT: Duration = Duration::from_secs(8);
-
-/// Builds the ingest settings from the configuration.
-pub fn settings(config: &Config) -> IngestConfig {
-    let section = &config.ingest;
-    let secret = || match section.webhook_secret.as_str() {
-        "" => Vec::new(),
-        secret => vec![secret.to_owned()],
-    };
-    IngestConfig {
-        data_dir: config.cluster.data.join("ingest"),
-        exclude: vec![absolute(&config.cluster.data)],
-        max_file_bytes: section.max_file_bytes,
-        default_spread: section.spread,
-        max_branches: section.max_branches as usize,
-        // Anyone with push access could expose a private repository by adding it as a submodule.
-        submodules: section.submodules
-            && (config.access.submodules || !config.access_settings().is_required()),
-        submodule_hosts: section.submodule_hosts.clone(),
-        local_poll: Duration::from_millis(section.poll_local_ms),
-        remote_poll: Duration::from_secs(section.poll_remote_seconds),
-        max_concurrent: section.concurrency as usize,
-        fetch_timeout: Duration::from_secs(section.fetch_seconds),
-        access: Access {
-            ssh_command: section.ssh_command.clone(),
-            ca_file: path_of(&section.ca_file),
-            credentials_file: path_of(&section.credentials_file),
-            idle_timeout: Duration::from_secs(section.silence_seconds),
-            connection: None,
-        },
-        webhooks: WebhookSecrets {
-            github: secret(),
-            gitlab: secret(),
-            gitea: secret(),
-            bitbucket: secret(),
-        },
-        ..IngestConfig::default()
-    }
-}
-
-/// Converts `text` to a path, or returns `None` if it is empty.
-fn path_of(text: &str) -> Option<PathBuf> {
-    Some(PathBuf::from(text)).filter(|_| !text.is_empty())
-}
-
-fn absolute(path: &std::path::Path) -> PathBuf {
-    std::path::absolute(path).unwrap_or_else(|_| path.to_owned())
-}
 
 /// Starts ingest in this process. The returned handle accepts push notifications.
 pub async fn start(

@@ -10,9 +10,9 @@ pub mod heap;
 mod history;
 pub mod indexer;
 pub mod ingest;
+mod ingest_settings;
 mod kafka;
 pub mod ops;
-pub mod other_stores;
 pub mod plugins;
 pub mod process;
 pub mod profile;
@@ -23,6 +23,8 @@ pub mod quorum;
 mod shape_cache;
 pub mod shutdown;
 pub mod startup;
+
+pub use backends::other_stores;
 
 use ax_cluster::{Member, Role};
 use ax_config::{Config, address};

@@ -25,7 +25,7 @@ const MARKER: &str = "last-purge";
 
 /// Starts a task that deletes mirrors after each purge. It runs until the process exits.
 pub fn start_for_ingest(config: &Config, cluster: &Cluster, member: &str, ingest: IngestHandle) {
-    let data_dir = super::ingest::settings(config).data_dir;
+    let data_dir = super::ingest_settings::settings(config).data_dir;
     let follower = Follower::new(cluster, member, Some(data_dir.join(MARKER)));
     tokio::spawn(follower.run(move |order| {
         let (ingest, data_dir) = (ingest.clone(), data_dir.clone());

@@ -1,14 +1,16 @@
 //! Support for `coordination.backend = "quorum"`: each coordinator runs a quorum member, and every
 //! role is a client.
 
-use super::{backends::BackendError, ops, process::Started};
-use ax_config::{Config, address};
-use ax_coordination::{
-    Coordination, CoordinationError,
-    embedded::quorum::{Access, ClientConfig, Member, MemberConfig, QuorumClient},
+pub use super::backends::quorum_client::{client_config, connect};
+
+use super::{
+    backends::quorum_client::{access, fault},
+    ops,
+    process::Started,
 };
+use ax_config::{Config, address};
+use ax_coordination::embedded::quorum::{Member, MemberConfig};
 use ax_model::{Code, Fault};
-use ax_tls::{CertificateFiles, PeerCertificates, Port};
 use std::{sync::Arc, time::Duration};
 
 const LISTEN: &str = "coordination.listen";
@@ -45,22 +47,6 @@ where
     done
 }
 
-/// Connects to the quorum's leader.
-pub async fn connect(config: &Config) -> Result<Arc<dyn Coordination>, BackendError> {
-    let config = client_config(config).map_err(|fault| BackendError { fault, retryable: false })?;
-    match QuorumClient::connect(config).await {
-        Ok(client) => Ok(Arc::new(client)),
-        Err(error) => Err(BackendError { fault: fault(&error), retryable: error.is_retryable() }),
-    }
-}
-
-/// Builds the quorum client's settings, with a timeout long enough to outlast an election.
-pub fn client_config(config: &Config) -> Result<ClientConfig, Fault> {
-    let mut client = ClientConfig::new(config.coordination.members()?, access(config)?);
-    client.timeout = client.timeout.max(4 * Duration::from_millis(config.coordination.election_ms));
-    Ok(client)
-}
-
 async fn start(config: &Config) -> Result<Member, Fault> {
     let (section, access) = (&config.coordination, access(config)?);
     let listen = address::resolve(LISTEN, &section.listen)?;
@@ -78,27 +64,4 @@ async fn start(config: &Config) -> Result<Member, Fault> {
     let member = MemberConfig::new(dir, section.advertised()?, section.members()?, timeout);
     let listener = ops::bind(LISTEN, &listen.to_string()).await?;
     Member::start(MemberConfig { access, ..member }, listener).await.map_err(|error| fault(&error))
-}
-
-fn access(config: &Config) -> Result<Access, Fault> {
-    let cluster = &config.cluster;
-    let open = || {
-        let files = CertificateFiles {
-            certificate: cluster.certificate_file.clone().into(),
-            key: cluster.key_file.clone().into(),
-        };
-        PeerCertificates::open_for(Port::Quorum, cluster.ca_file.clone().into(), files).map_err(
-            |error| Fault::new(error.code(), format!("cluster: {error}")).in_field("cluster"),
-        )
-    };
-    Ok(Access {
-        certificates: (!cluster.ca_file.is_empty()).then(open).transpose()?,
-        password: config.coordination.password.clone(),
-        admin_token: cluster.admin_token.clone(),
-        ..Access::default()
-    })
-}
-
-fn fault(error: &CoordinationError) -> Fault {
-    Fault::new(error.code(), format!("coordination: {error}"))
 }

@@ -148,18 +148,6 @@ fn parents(path: &str) -> impl Iterator<Item = &str> {
     path.match_indices('/').map(|(at, _)| &path[..at])
 }
 
-/// `cli.rs` lists the commands of `ax`, and each command's module has its arguments. A module that took
-/// something from the list would depend on every other one.
-pub fn commands_do_not_know_their_list(files: &[File]) -> Complaints {
-    let what =
-        "only main.rs uses the list of commands; put what is shared into a module of its own";
-    complain(files, what, |file, line| {
-        file.path.starts_with("services/ax/src/")
-            && file.path != "services/ax/src/main.rs"
-            && has_word(&line.code, &["cli"])
-    })
-}
-
 /// `cargo install --git` reads no `.cargo/config.toml` of the repository: a setting there would make another
 /// program than a build in the checkout.
 pub fn builds_are_alike_everywhere(files: &[File]) -> Complaints {

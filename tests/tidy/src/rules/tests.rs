@@ -85,15 +85,6 @@ fn modules_beside_their_folders() {
 }
 
 #[test]
-fn the_list_of_commands() {
-    let text = "mod cli;\nuse crate::{\n    cli::Cli,\n};\n// cli.rs\nlet client = 1;\n";
-    let rule = commands_do_not_know_their_list;
-    assert_eq!(lines(rule, "services/server/src/serve/mod.rs", text), [1, 3]);
-    assert!(lines(rule, "services/ax/src/main.rs", text).is_empty());
-    assert!(lines(rule, "libs/http-api/src/lib.rs", text).is_empty());
-}
-
-#[test]
 fn settings_of_a_build() {
     let complaints = |path: &str| builds_are_alike_everywhere(&[File::new(path, "")]).len();
     assert_eq!(complaints(".cargo/config.toml"), 1);

@@ -7,10 +7,9 @@
 mod pair;
 mod tally;
 use super::{
-    ask::Query,
+    ask::{Query, TIMEOUT},
     error::PerfError,
     live_queries::{self, Live},
-    replay::TIMEOUT,
 };
 use ax_api::endpoints::GET_STATUS;
 use ax_cli::{ServerArgs, jobs, query_log::Recorded};

@@ -2,9 +2,8 @@
 
 use crate::{
     commands::{
-        ask::{Query, QueryClient},
+        ask::{LONGEST, Query, QueryClient},
         error::PerfError,
-        replay::LONGEST,
     },
     perf::replay::{Answer, difference},
 };

@@ -19,6 +19,7 @@ pub mod bootstrap;
 pub mod leader_epoch;
 pub mod oauth;
 pub mod topic_id;
+pub mod truncation;
 
 use rdkafka::bindings as c;
 use rdkafka::error::{KafkaError, KafkaResult, RDKafkaErrorCode};

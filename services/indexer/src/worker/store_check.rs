@@ -11,7 +11,11 @@
 //! used instead because it is recorded in the manifest, so every query node marks its responses as
 //! partial until the shard is complete.
 
-use crate::{IndexerError, segment_repair::DamagedSegments, worker::Worker};
+use super::{
+    Worker,
+    segment_repair::{DamagedSegments, lasting_segments},
+};
+use crate::IndexerError;
 use ax_cluster::{Published, RebuildRequest, shard_key};
 use ax_coordination::Expect;
 use ax_model::{Code, Epoch, Fault, Manifest, ManifestVersion, SegmentEntry, SegmentId, now_ms};
@@ -261,15 +265,4 @@ async fn still_needed(
         entries.retain(|entry| lasting.iter().any(|it| it.id == entry.id));
     }
     Ok(entries)
-}
-
-/// Returns the segments that the shard will keep. During a rebuild, these are the rebuild's
-/// segments, because they will replace the served ones.
-pub(crate) fn lasting_segments(manifest: &Manifest) -> Vec<&SegmentEntry> {
-    manifest
-        .rebuild
-        .as_ref()
-        .map_or(&manifest.segments, |rebuild| &rebuild.segments)
-        .iter()
-        .collect()
 }

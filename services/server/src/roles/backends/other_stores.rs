@@ -2,7 +2,7 @@
 //! settings, unless the URL overrides them:
 //! `s3://backups/ax?region=eu-west-1&endpoint=https://s3.example`.
 
-use super::backends::unprobed_store;
+use super::unprobed_store;
 use ax_config::Config;
 use ax_model::{Code, Fault};
 use ax_store::{OpenStore, Store};

@@ -6,10 +6,10 @@
 //! next owner starts over from a later manifest. The same owner reuses its uploads when it retries,
 //! because the collector does not delete uploads from the current epoch.
 
+use super::Worker;
 use crate::{
     IndexerError,
     compaction::{Rewriter, Scratch},
-    worker::Worker,
 };
 use ax_engine::{BuildOptions, Snapshot};
 use ax_model::{Manifest, Offset, OffsetRange, RebuildNumber, SegmentEntry, SegmentId, now_ms};

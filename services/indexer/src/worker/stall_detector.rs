@@ -2,7 +2,8 @@
 //! if it has pending changes and its position has not advanced for
 //! [`crate::IndexerConfig::stalled_after`]. This is reported as a failure until the next publish.
 
-use crate::{status::report, worker::Worker};
+use super::Worker;
+use crate::status::report;
 use ax_cluster::Published;
 use ax_model::{Code, Offset};
 use std::{

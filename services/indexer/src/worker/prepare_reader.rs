@@ -7,11 +7,11 @@
 //! | during a rebuild | continues from the position in the last manifest |
 //! | after an activation or a resumption | needs no special handling |
 
+use super::Worker;
 use crate::{
     IndexerError,
     rebuild::{self, Decision, Opened},
     stream_completeness::Needed,
-    worker::Worker,
 };
 use ax_changes::{LogError, LogReader};
 use ax_cluster::{replication::Replicator, shard_key};

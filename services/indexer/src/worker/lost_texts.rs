@@ -4,7 +4,8 @@
 //! file. Ingest only stores the files that are currently in the repository. A blob that is still
 //! missing afterwards belongs to an old version, and its change is quarantined.
 
-use crate::{IndexerError, worker::Worker};
+use super::Worker;
+use crate::IndexerError;
 use ax_cluster::Overtaken;
 use ax_model::Offset;
 use parking_lot::Mutex;

@@ -6,7 +6,9 @@
 //! Purges share the snapshot queue, so that no snapshot includes segments that a purge is about to
 //! delete.
 
-use crate::{OpenLog, purge};
+mod purge;
+
+use crate::OpenLog;
 use ax_cluster::{
     Cluster, ClusterError, Generations, Published, Registration, SCHEDULED_JOB, Shape,
     jobs::{Failure, Job, Outcome, job::Task},

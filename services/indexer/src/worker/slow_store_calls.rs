@@ -1,7 +1,7 @@
 //! Reports slow object store calls. S3 can take minutes to complete a large upload, so a call is
 //! not abandoned while it may still succeed.
 
-use crate::worker::Worker;
+use super::Worker;
 use ax_model::Code;
 use ax_store::{Link, StoreError};
 use std::future::Future;

@@ -10,6 +10,15 @@
 //! No record is ever skipped or applied twice, because the position and the data are committed in
 //! the same conditional PUT.
 
+mod announce;
+mod lost_texts;
+mod prepare_reader;
+mod seed;
+mod segment_repair;
+mod slow_store_calls;
+mod stall_detector;
+mod store_check;
+
 use crate::{
     IndexerConfig, IndexerDeps, IndexerError,
     batch_collector::BatchCollector,
@@ -17,14 +26,9 @@ use crate::{
     compaction::{self, Merged, Scratch},
     fold::{self, Folded, Poison},
     grace_period::grace_ends,
-    lost_texts::LostTexts,
-    prepare_reader::PostponedRebuild,
     rebuild::{self, Opened},
-    seed::Seeding,
-    segment_repair::DamagedSegments,
     stale_writes::StaleWriteDetector,
     status::{HintWriter, Lag, LagClock, report},
-    store_check::Verified,
     stream_completeness::StreamCompleteness,
     trace::{BatchTrace, RecentCauses},
 };
@@ -35,8 +39,13 @@ use ax_model::{
     Epoch, Offset, RebuildNumber, SEGMENT_FORMAT, ShardId, Sharding, Tokenizer, now_ms,
 };
 use ax_store::{Link, Quarantined, ShardStore};
+use lost_texts::LostTexts;
 use parking_lot::Mutex;
+use prepare_reader::PostponedRebuild;
+use seed::Seeding;
+use segment_repair::DamagedSegments;
 use std::{sync::Arc, time::Duration};
+use store_check::Verified;
 use tokio_util::sync::CancellationToken;
 use tracing::Instrument;
 

@@ -1,6 +1,9 @@
 //! Opens the configured backends: the coordination store, the change stream and the object store.
 
-use super::{kafka, other_stores};
+pub mod other_stores;
+pub(super) mod quorum_client;
+
+use super::kafka;
 use ax_changes::{
     ChangeLog,
     embedded::{EmbeddedConfig as LogConfig, EmbeddedLog},
@@ -66,7 +69,7 @@ pub async fn coordination(config: &Config) -> Result<Arc<dyn Coordination>, Back
     };
     let section = &config.coordination;
     if section.is_quorum() {
-        return super::quorum::connect(config).await;
+        return quorum_client::connect(config).await;
     }
     if section.backend == "etcd" {
         let etcd = EtcdConfig {

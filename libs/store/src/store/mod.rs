@@ -1,11 +1,14 @@
 //! The top-level handle to an object store.
 
+pub(crate) mod other_stores;
+
 use crate::{
     Compression, RetryPolicy, ShardStore, StoreConfig, StoreError, layout::ShardLayout,
-    objects::Objects, other_stores::OtherStores, probe,
+    objects::Objects, probe,
 };
 use ax_model::{Generation, ShardId};
 use object_store::ObjectStore;
+use other_stores::OtherStores;
 use std::{sync::Arc, time::Duration};
 
 /// A handle to an object store. Cheap to clone.

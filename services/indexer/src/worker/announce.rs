@@ -1,7 +1,8 @@
 //! Reports a worker's progress and failures, through metrics and through the shard's publish
 //! notification (`hint` in the code) in the coordination store.
 
-use crate::{IndexerError, status::report, worker::Worker};
+use super::Worker;
+use crate::{IndexerError, status::report};
 use ax_cluster::{Published, shard_key};
 use ax_model::now_ms;
 use ax_store::{Link, ShardStore};

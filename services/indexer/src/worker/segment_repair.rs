@@ -3,7 +3,8 @@
 //! The shard's publish notification lists the damaged segments. Query nodes upload their copies
 //! when they see it, `ax status` reports the damage, and no snapshot is taken in the meantime.
 
-use crate::{IndexerError, store_check::lasting_segments, worker::Worker};
+use super::Worker;
+use crate::IndexerError;
 use ax_model::{Code, Manifest, SegmentEntry, SegmentId};
 use ax_store::{LocalSegmentSources, ShardStore, local_folder, matches_entry};
 use ax_telemetry::blocking;
@@ -147,4 +148,15 @@ async fn replace(
     // delete the new object here.
     store.erase_segment(&entry.id).await?;
     Ok(true)
+}
+
+/// Returns the segments that the shard will keep. During a rebuild, these are the rebuild's
+/// segments, because they will replace the served ones.
+pub(crate) fn lasting_segments(manifest: &Manifest) -> Vec<&SegmentEntry> {
+    manifest
+        .rebuild
+        .as_ref()
+        .map_or(&manifest.segments, |rebuild| &rebuild.segments)
+        .iter()
+        .collect()
 }

@@ -1,0 +1,36 @@
+//! The rankers and analysers that are selected for one search.
+
+use ax_plugins::Slot;
+use ax_proto::search::Advice;
+use std::fmt;
+
+/// Number of top files passed to a ranker.
+pub(super) const RANKED: u32 = 200;
+
+/// The plugins that apply to one search.
+#[derive(Clone, Default)]
+pub(super) struct SearchPlugins {
+    pub(super) rankers: Vec<Slot>,
+    /// The stamp of the installed analysers, if the query uses tags or fields.
+    pub(super) analysers: Option<u64>,
+}
+
+impl SearchPlugins {
+    /// Returns the number of files to collect for rankers, or zero if no ranker is active.
+    pub(super) fn num_ranked(&self) -> u32 {
+        if self.rankers.iter().any(|it| it.plugin().is_ok()) { RANKED } else { 0 }
+    }
+
+    /// Returns a notice if the query uses tags or fields but no analyser is installed.
+    pub(super) fn about_labels(&self) -> Option<Advice> {
+        let text = "Tags and fields require an analyser plugin, and none is installed: see \
+                    docs/plugins. Git tags are not indexed; use branch:NAME to search a branch.";
+        (self.analysers == Some(0)).then(|| Advice { text: text.to_owned(), query: String::new() })
+    }
+}
+
+impl fmt::Debug for SearchPlugins {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_list().entries(self.rankers.iter().map(|it| &it.id)).finish()
+    }
+}

@@ -1,0 +1,52 @@
+//! Converts the configuration to the settings of the ingest service.
+
+use ax_config::Config;
+use ax_ingest::{Access, IngestConfig, WebhookSecrets};
+use std::{path::PathBuf, time::Duration};
+
+/// Builds the ingest settings from the configuration.
+pub fn settings(config: &Config) -> IngestConfig {
+    let section = &config.ingest;
+    let secret = || match section.webhook_secret.as_str() {
+        "" => Vec::new(),
+        secret => vec![secret.to_owned()],
+    };
+    IngestConfig {
+        data_dir: config.cluster.data.join("ingest"),
+        exclude: vec![absolute(&config.cluster.data)],
+        max_file_bytes: section.max_file_bytes,
+        default_spread: section.spread,
+        max_branches: section.max_branches as usize,
+        // Anyone with push access could expose a private repository by adding it as a submodule.
+        submodules: section.submodules
+            && (config.access.submodules || !config.access_settings().is_required()),
+        submodule_hosts: section.submodule_hosts.clone(),
+        local_poll: Duration::from_millis(section.poll_local_ms),
+        remote_poll: Duration::from_secs(section.poll_remote_seconds),
+        max_concurrent: section.concurrency as usize,
+        fetch_timeout: Duration::from_secs(section.fetch_seconds),
+        access: Access {
+            ssh_command: section.ssh_command.clone(),
+            ca_file: path_of(&section.ca_file),
+            credentials_file: path_of(&section.credentials_file),
+            idle_timeout: Duration::from_secs(section.silence_seconds),
+            connection: None,
+        },
+        webhooks: WebhookSecrets {
+            github: secret(),
+            gitlab: secret(),
+            gitea: secret(),
+            bitbucket: secret(),
+        },
+        ..IngestConfig::default()
+    }
+}
+
+/// Converts `text` to a path, or returns `None` if it is empty.
+pub(crate) fn path_of(text: &str) -> Option<PathBuf> {
+    Some(PathBuf::from(text)).filter(|_| !text.is_empty())
+}
+
+fn absolute(path: &std::path::Path) -> PathBuf {
+    std::path::absolute(path).unwrap_or_else(|_| path.to_owned())
+}
