@@ -4,7 +4,7 @@
 use crate::{
     Digest, Globs, HostRights, Readable, Rights, Rule,
     entry::Entry,
-    readable::{Id, id_of},
+    readable::{Id, hash_name},
 };
 use parking_lot::Mutex;
 use std::{collections::HashMap, sync::Arc};
@@ -23,7 +23,7 @@ pub struct Catalogue {
 impl Catalogue {
     /// Builds a catalogue of the given repositories.
     pub fn new(entries: impl Iterator<Item = Entry>) -> Self {
-        let mut entries: Vec<_> = entries.map(|it| (id_of(&it.name), it)).collect();
+        let mut entries: Vec<_> = entries.map(|it| (hash_name(&it.name), it)).collect();
         entries.sort_unstable_by_key(|it| it.0);
         let mut by_host_id: HashMap<_, Vec<_>> = HashMap::new();
         for (at, (_, entry)) in (0..).zip(&entries).filter(|it| !it.1.1.host_id.is_empty()) {

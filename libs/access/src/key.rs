@@ -30,7 +30,7 @@ impl Key {
     /// Parses a key. Returns `None` if it is truncated or mistyped.
     pub fn parse(text: &str) -> Option<Self> {
         let (id, rest) = text.strip_prefix(KEY_PREFIX)?.split_once('_')?;
-        let key = Self::new(bytes_of(id)?, bytes_of(rest.get(..64)?)?);
+        let key = Self::new(decode_hex(id)?, decode_hex(rest.get(..64)?)?);
         key.reveal().eq_ignore_ascii_case(text).then_some(key)
     }
 
@@ -61,10 +61,10 @@ impl Key {
 /// Extracts the id from a [`Key::hash`]. Returns `None` if `text` is not a valid hash.
 pub fn id_of_hash(text: &str) -> Option<&str> {
     let (id, hash) = text.split_once(':')?;
-    bytes_of::<4>(id).and(bytes_of::<32>(hash)).map(|_| id)
+    decode_hex::<4>(id).and(decode_hex::<32>(hash)).map(|_| id)
 }
 
-fn bytes_of<const N: usize>(digits: &str) -> Option<[u8; N]> {
+fn decode_hex<const N: usize>(digits: &str) -> Option<[u8; N]> {
     hex::decode(digits).ok()?.try_into().ok()
 }
 

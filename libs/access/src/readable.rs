@@ -51,7 +51,7 @@ impl Readable {
 
     /// Checks whether the repository `name` may be read.
     pub fn has(&self, name: &str) -> bool {
-        self.set.as_ref().is_none_or(|set| contains(set.ids.as_chunks().0, id_of(name)))
+        self.set.as_ref().is_none_or(|set| contains(set.ids.as_chunks().0, hash_name(name)))
     }
 
     /// Returns the digest of the set, or `None` if access is unrestricted.
@@ -126,7 +126,7 @@ fn contains(ids: &[Id], id: Id) -> bool {
     value(at) == wanted
 }
 
-pub(crate) fn id_of(name: &str) -> Id {
+pub(crate) fn hash_name(name: &str) -> Id {
     let mut id = Id::default();
     id.copy_from_slice(&blake3::hash(name.as_bytes()).as_bytes()[..size_of::<Id>()]);
     id
@@ -139,7 +139,7 @@ mod tests {
     #[test]
     fn a_set_has_its_members_and_no_others() {
         for size in [0, 1, 2, 7, 3000] {
-            let mut ids: Vec<_> = (0..size).map(|it| id_of(&it.to_string())).collect();
+            let mut ids: Vec<_> = (0..size).map(|it| hash_name(&it.to_string())).collect();
             ids.sort_unstable();
             let set = Readable::of_sorted(ids.concat().into());
             assert!((0..2 * size + 9).all(|it| set.has(&it.to_string()) == (it < size)), "{size}");
@@ -148,7 +148,7 @@ mod tests {
 
     #[test]
     fn no_message_but_one_means_everything() {
-        let set = Readable::of_sorted(id_of("a").to_vec().into()).at(7);
+        let set = Readable::of_sorted(hash_name("a").to_vec().into()).at(7);
         let read = |message: Option<pb::Readable>| {
             Readable::from_message(message.as_ref(), |_| None).map_err(|fault| fault.code)
         };
@@ -157,7 +157,8 @@ mod tests {
             assert_eq!(read(Some(readable.to_message(true))), Ok(readable));
         }
         assert_eq!(read(Some(set.to_message(false))), Err(Code::UnknownSet));
-        let other = pb::Readable { ids: Some(id_of("b").to_vec().into()), ..set.to_message(false) };
+        let other =
+            pb::Readable { ids: Some(hash_name("b").to_vec().into()), ..set.to_message(false) };
         for message in [None, Some(pb::Readable::default()), Some(other)] {
             assert_eq!(read(message), Err(Code::BadRequest));
         }

@@ -11,9 +11,10 @@
 //! 1. Add its types to a module of this crate, and the endpoint to `endpoints.rs`.
 //! 2. Write the handler in `libs/http-api/src`, and attach it to the endpoint in `operations.rs`
 //!    there, with its scope and query parameters. Describe new parameters in `openapi.rs`.
-//! 3. Write the command in `libs/cli/src`, and add it to `services/ax/src/cli.rs` and `main.rs`.
-//! 4. Document the route in `docs/api.md`, and call it in
-//!    `tests/e2e/tests/all/clients/openapi.rs`.
+//! 3. Write the command in `libs/cli/src`. A subcommand goes into its parent's module. Add a new
+//!    top-level command to `services/ax/src/cli.rs`, and dispatch it in `main.rs`.
+//! 4. Document the route in `docs/api.md`. `tests/e2e/tests/all/clients/openapi.rs` calls every
+//!    `GET` by itself, but needs a request for any other method.
 
 pub mod access;
 pub mod cluster;

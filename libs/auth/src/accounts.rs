@@ -14,7 +14,7 @@
 use crate::{
     Caller, CodeHostSection, Flow, Gate,
     oauth::{Client, Secret, failed},
-    oidc::code_of,
+    oidc::authorization_code,
 };
 use ax_access::HostRights;
 use ax_api::{access::AccountBody, params::Params};
@@ -116,7 +116,7 @@ impl Gate {
     pub(super) fn host_rights(&self, records: &AccessRecords, person: &str) -> Vec<HostRights> {
         let rights = |(name, host): (&String, &CodeHost)| {
             let account = &records.accounts.get(&format!("{person}/{name}"))?.value;
-            let losses = changes_of(records, account)
+            let losses = pending_host_changes(records, account)
                 .filter(|it| it.is_loss && !(it.account.is_empty() && it.repository.is_empty()));
             // Only withhold repositories that the account can read. Otherwise, the user's version
             // tokens would reveal changes to hidden repositories.
@@ -170,7 +170,10 @@ impl Gate {
         let flow = self.flow(headers, params.text("state"), &new.id())?;
         let secret = Secret { text: &host.secret().await?, is_posted: true };
         let tokens = Tokens::of(
-            &host.client.redeem(&host.host.endpoints()[1], secret, code_of(params)?, &flow).await?,
+            &host
+                .client
+                .redeem(&host.host.endpoints()[1], secret, authorization_code(params)?, &flow)
+                .await?,
         )?;
         let new = HostAccount { tokens: self.sealed(&new, &tokens), ..new };
         // Leave a slow listing to the background sync, so that a load balancer does not time out
@@ -218,12 +221,16 @@ impl Gate {
                     .people
                     .get(&it.person)
                     .is_some_and(|person| self.is_recent(&person.value))
-                && (it.listed_at_ms + every_ms <= now || changes_of(&records, it).next().is_some())
+                && (it.listed_at_ms + every_ms <= now
+                    || pending_host_changes(&records, it).next().is_some())
         };
         let mut due: Vec<_> =
             records.accounts.values().filter(|it| is_due(&it.value)).cloned().collect();
         due.sort_by_cached_key(|it| {
-            (changes_of(&records, &it.value).all(|it| it.account.is_empty()), it.value.listed_at_ms)
+            (
+                pending_host_changes(&records, &it.value).all(|it| it.account.is_empty()),
+                it.value.listed_at_ms,
+            )
         });
         due.truncate(AT_ONCE[1]);
         due
@@ -349,7 +356,7 @@ impl From<Fault> for Failure {
 
 /// Returns the permission changes that webhooks have reported for an account since its last listing
 /// started.
-fn changes_of<'a>(
+fn pending_host_changes<'a>(
     records: &'a AccessRecords,
     account: &'a HostAccount,
 ) -> impl Iterator<Item = &'a HostChange> {

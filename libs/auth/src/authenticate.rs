@@ -194,13 +194,13 @@ impl Gate {
             .map(|it| &it.value)
             .filter(|it| self.is_recent(it) && it.signed_out_at_ms < made_at_ms);
         let person = person.ok_or_else(|| {
-            let days = self.settings.access.owner_days;
+            let days = ax_common::plural(self.settings.access.owner_days, "day");
             Key::refused(&format!(
-                "the owner of this credential has not signed in for {days} days, or was signed out"
+                "the owner of this credential has not signed in for {days}, or was signed out"
             ))
             .hint("sign in to the web UI")
         })?;
-        let rights = self.rights_of(records, person).narrowed(scope, repositories);
+        let rights = self.user_permissions(records, person).narrowed(scope, repositories);
         Ok(caller(&person.name, credential, Some(person.clone()), rights))
     }
 
@@ -216,7 +216,7 @@ impl Gate {
             let what = format!("{:?}", (&person.id, &person.groups, known.map(|it| it.number)));
             self.once_a_minute(&what, async move { gate.note_person(&seen).await });
         }
-        let rights = self.rights_of(&records, &person);
+        let rights = self.user_permissions(&records, &person);
         Ok(caller(&person.name.clone(), Credential::Proxy, Some(person), rights))
     }
 

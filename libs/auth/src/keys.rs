@@ -143,7 +143,7 @@ fn checked(caller: &Caller, wanted: NewKey) -> Result<ApiKey, Fault> {
 
 fn check_room(records: &AccessRecords, new: &ApiKey) -> Result<(), Fault> {
     let of_owner = || records.keys.values().map(|it| &it.value).filter(|it| it.owner == new.owner);
-    if of_owner().filter(|it| it.name == new.name && state_of(it) == "active").count() >= 2 {
+    if of_owner().filter(|it| it.name == new.name && key_state(it) == "active").count() >= 2 {
         let fault = Fault::new(
             Code::AccessConflict,
             format!("two active keys are already named `{}`", new.name),
@@ -162,7 +162,7 @@ fn check_room(records: &AccessRecords, new: &ApiKey) -> Result<(), Fault> {
     Ok(())
 }
 
-fn state_of(key: &ApiKey) -> &'static str {
+fn key_state(key: &ApiKey) -> &'static str {
     match key.expires_at_ms <= now_ms() {
         _ if key.revoked => "revoked",
         true => "expired",
@@ -176,7 +176,7 @@ fn shown(records: &AccessRecords, key: &ApiKey) -> KeyBody {
     KeyBody {
         owner: records.people.get(&owner).map_or(owner, |it| it.value.name.clone()),
         used_at_ms: records.uses.get(&id).map_or(0, |it| it.value.at_ms),
-        state: state_of(key).to_owned(),
+        state: key_state(key).to_owned(),
         made_by: key.made_by.clone(),
         id,
         name,

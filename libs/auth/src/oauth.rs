@@ -84,7 +84,7 @@ impl Client {
         flow: &Flow,
     ) -> Result<String, Fault> {
         let challenge = URL_SAFE_NO_PAD.encode(digest(&SHA256, flow.verifier.as_bytes()));
-        let mut url = endpoint_of(endpoint)?;
+        let mut url = parse_endpoint(endpoint)?;
         url.query_pairs_mut().extend_pairs([
             ("response_type", "code"),
             ("client_id", &self.id),
@@ -135,7 +135,7 @@ impl Client {
         secret: Secret<'a>,
         mut form: Vec<(&str, &'a str)>,
     ) -> Result<Value, Fault> {
-        let (mut request, text) = (self.http.post(endpoint_of(endpoint)?), secret.text.trim());
+        let (mut request, text) = (self.http.post(parse_endpoint(endpoint)?), secret.text.trim());
         let is_refresh = form.contains(&("grant_type", "refresh_token"));
         form.push(("redirect_uri", &self.redirect_uri));
         if secret.is_posted || text.is_empty() {
@@ -151,17 +151,17 @@ impl Client {
     }
 }
 
-pub(super) fn endpoint_of(text: &str) -> Result<Url, Fault> {
+pub(super) fn parse_endpoint(text: &str) -> Result<Url, Fault> {
     secure_url(text).ok_or_else(|| failed("an endpoint URL is missing or does not use TLS"))
 }
 
 /// Sends a request and returns the JSON object in the response. Errors include only the OAuth error
 /// code from the body, because the rest may echo secrets.
-pub(super) async fn json_of(request: RequestBuilder) -> Result<Value, Fault> {
+pub(super) async fn fetch_json(request: RequestBuilder) -> Result<Value, Fault> {
     json_unless(request, None).await
 }
 
-/// Works like `json_of`, but also treats the error code `refused` as a rejected sign-in.
+/// Works like `fetch_json`, but also treats the error code `refused` as a rejected sign-in.
 async fn json_unless(request: RequestBuilder, refused: Option<&str>) -> Result<Value, Fault> {
     let mut response =
         request.header(ACCEPT, "application/json").send().await.map_err(unreachable)?;
@@ -179,7 +179,7 @@ async fn json_unless(request: RequestBuilder, refused: Option<&str>) -> Result<V
             Err(refusal(error))
         }
         Some(error) if refused == Some(error) => Err(refusal(error)),
-        Some(error) => Err(failed(format!("it returned `{}`", code_of(error)))
+        Some(error) => Err(failed(format!("it returned `{}`", sanitize_error_code(error)))
             .hint("check the client id, client secret and redirect URI")),
         None if status.is_success() && answer.is_object() => Ok(answer),
         None => Err(failed(format!(
@@ -193,11 +193,11 @@ async fn json_unless(request: RequestBuilder, refused: Option<&str>) -> Result<V
 pub(super) fn refusal(error: &str) -> Fault {
     Fault::new(
         Code::SignInRefused,
-        format!("the provider rejected the sign-in: `{}`", code_of(error)),
+        format!("the provider rejected the sign-in: `{}`", sanitize_error_code(error)),
     )
 }
 
-fn code_of(error: &str) -> &str {
+fn sanitize_error_code(error: &str) -> &str {
     let is_code =
         error.len() <= 40 && error.bytes().all(|it| it.is_ascii_lowercase() || it == b'_');
     if is_code { error } else { "an unknown error" }

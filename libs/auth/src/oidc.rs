@@ -3,7 +3,7 @@
 
 use crate::{
     Flow, Gate, OidcSection,
-    oauth::{Client, Secret, endpoint_of, failed, json_of, refusal},
+    oauth::{Client, Secret, failed, fetch_json, parse_endpoint, refusal},
     people::person,
 };
 use ax_access::Key;
@@ -54,7 +54,7 @@ impl Gate {
         params: &Params,
     ) -> Result<(Person, Key, Flow), Fault> {
         let flow = self.flow(headers, params.text("state"), PURPOSE)?;
-        let person = self.provider()?.person(code_of(params)?, &flow).await?;
+        let person = self.provider()?.person(authorization_code(params)?, &flow).await?;
         let secret = self.begin_session(&person).await?;
         Ok((person, secret, flow))
     }
@@ -63,7 +63,8 @@ impl Gate {
     pub async fn provider_sign_out(&self) -> Option<String> {
         let provider = self.provider.as_ref()?;
         let mut url =
-            endpoint_of(text(&*provider.description().await.ok()?, "end_session_endpoint")).ok()?;
+            parse_endpoint(text(&*provider.description().await.ok()?, "end_session_endpoint"))
+                .ok()?;
         url.query_pairs_mut().append_pair("client_id", &provider.client.id);
         Some(url.into())
     }
@@ -76,7 +77,7 @@ impl Gate {
 }
 
 /// Extracts the authorisation code from the parameters of a callback.
-pub(super) fn code_of(params: &Params) -> Result<&str, Fault> {
+pub(super) fn authorization_code(params: &Params) -> Result<&str, Fault> {
     match params.text("error") {
         "" => params.required("code"),
         error @ "invalid_scope" => Err(refusal(error)
@@ -107,7 +108,7 @@ impl Provider {
         }
         let issuer = self.section.issuer.trim().trim_end_matches('/');
         let description =
-            json_of(self.client.http.get(format!("{issuer}/.well-known/openid-configuration")))
+            fetch_json(self.client.http.get(format!("{issuer}/.well-known/openid-configuration")))
                 .await?;
         let named = text(&description, "issuer");
         if named.trim_end_matches('/') != issuer {
@@ -136,16 +137,16 @@ impl Provider {
         let secret = Secret { text: &self.section.client_secret, is_posted };
         let tokens =
             self.client.redeem(text(&description, "token_endpoint"), secret, code, flow).await?;
-        let keys = json_of(http.get(endpoint_of(text(&description, "jwks_uri"))?)).await?;
+        let keys = fetch_json(http.get(parse_endpoint(text(&description, "jwks_uri"))?)).await?;
         let issuer = text(&description, "issuer");
         let mut claims =
             verified(text(&tokens, "id_token"), &keys, [issuer, &self.client.id, &flow.nonce])?;
         // Some providers return groups and email addresses only from the UserInfo endpoint.
-        let userinfo = endpoint_of(text(&description, "userinfo_endpoint")).ok();
+        let userinfo = parse_endpoint(text(&description, "userinfo_endpoint")).ok();
         if let Some(url) =
             userinfo.filter(|_| self.groups(&claims).is_none() || claims["email"].is_null())
         {
-            let more = json_of(http.get(url).bearer_auth(text(&tokens, "access_token"))).await?;
+            let more = fetch_json(http.get(url).bearer_auth(text(&tokens, "access_token"))).await?;
             if more["sub"] != claims["sub"] {
                 return Err(failed("the UserInfo response is for a different user"));
             }

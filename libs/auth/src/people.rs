@@ -125,7 +125,7 @@ impl Gate {
             }
         };
         self.update(&session.id, add).await?;
-        let mut older = self.sessions_of(&person.id);
+        let mut older = self.active_sessions(&person.id);
         older.retain(|it| it.of_browser == of_browser && it.id != session.id);
         older.sort_by_key(|it| std::cmp::Reverse(it.expires_at_ms));
         for old in older.iter().skip(MAX_SESSIONS - 1) {
@@ -135,7 +135,7 @@ impl Gate {
     }
 
     /// Returns a user's unexpired sessions.
-    pub fn sessions_of(&self, person: &str) -> Vec<Session> {
+    pub fn active_sessions(&self, person: &str) -> Vec<Session> {
         let Some(records) = self.watch().map(|it| it.read()) else { return Vec::new() };
         let all = records.sessions.values().map(|it| &it.value);
         all.filter(|it| it.person == person && it.expires_at_ms > now_ms()).cloned().collect()
@@ -143,7 +143,7 @@ impl Gate {
 
     /// Ends one of the caller's sessions.
     pub async fn end_session(&self, caller: &Caller, id: &str) -> Result<(), Fault> {
-        match self.sessions_of(caller.person_id()).iter().any(|it| it.id == id) {
+        match self.active_sessions(caller.person_id()).iter().any(|it| it.id == id) {
             true => self.delete::<Session>(id).await,
             false => Ok(()),
         }
@@ -168,7 +168,7 @@ impl Gate {
         for id in keys {
             self.revoke(&id).await?;
         }
-        for session in self.sessions_of(&person.id) {
+        for session in self.active_sessions(&person.id) {
             self.delete::<Session>(&session.id).await?;
         }
         for id in accounts {

@@ -104,7 +104,7 @@ impl Compiled {
 
 impl Gate {
     /// Returns a user's permissions, from grants and from linked code host accounts.
-    pub fn rights_of(&self, records: &AccessRecords, person: &Person) -> Rights {
+    pub fn user_permissions(&self, records: &AccessRecords, person: &Person) -> Rights {
         Rights::of_person(
             person,
             &self.permissions.rules(records),

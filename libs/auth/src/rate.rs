@@ -66,9 +66,10 @@ impl Rates {
         }
         checked.map(drop).map_err(|_| {
             headers.insert(header::RETRY_AFTER, seconds.into());
+            let requests = ax_common::plural(most, "request");
             Fault::new(
                 Code::RateLimited,
-                format!("the rate limit of {most} requests per minute was exceeded"),
+                format!("the rate limit of {requests} per minute was exceeded"),
             )
             .hint(format!("try again in {seconds} s, or raise `access.requests_per_minute`"))
         })

@@ -249,14 +249,14 @@ pub trait ChangeLog: Send + Sync + 'static {
 
     /// Returns the partition's current leader epoch, or `None` if the log cannot be truncated.
     /// Store the epoch with a position that has already been reached, so that
-    /// [`ChangeLog::check_kept`] can detect truncation later.
+    /// [`ChangeLog::check_not_truncated`] can detect truncation later.
     async fn leader_epoch(&self, _partition: ShardId) -> Result<Option<u32>, LogError> {
         Ok(None)
     }
 
     /// Fails with [`LogError::Truncated`] unless the partition still has the records that preceded
     /// `position` in `leader_epoch`.
-    async fn check_kept(
+    async fn check_not_truncated(
         &self,
         _partition: ShardId,
         _position: Offset,

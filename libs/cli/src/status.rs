@@ -111,9 +111,10 @@ pub fn troubles(status: &StatusBody) -> Vec<String> {
     let failure = non_empty(&status.snapshot_failure);
     troubles.extend(failure.map(|why| format!("the last scheduled snapshot failed: {why}")));
     if let count @ 1.. = coordination.missing {
+        let records = ax_common::plural(count, "record");
         troubles.push(format!(
-            "the coordination store lost its data: restoring {count} registrations and \
-             checkpoints from the object store"
+            "the coordination store lost its data: restoring {records} (registrations and \
+             checkpoints) from the object store"
         ));
     }
     if coordination.seen {

@@ -2,7 +2,7 @@
 
 use crate::{
     Cluster, ClusterError, DrainRequest, Generations, Lock, Member, Role,
-    level::{CONFIRMED_DRAINS, require_level_of},
+    level::{CONFIRMED_DRAINS, require_job_support},
     role_name,
 };
 use ax_coordination::{Expect, LeaseKeeper};
@@ -53,7 +53,7 @@ impl Cluster {
             let fault = Fault::new(Code::NotFound, format!("no member or node is named `{name}`"));
             return Err(fault.hint("run `ax status` to list members"));
         }
-        named.iter().try_for_each(require_level_of)?;
+        named.iter().try_for_each(require_job_support)?;
         let generations = self.list::<ax_proto::cluster::Generations>().await?.pop();
         let served =
             generations.map_or(Generation::FIRST, |all| Generations(all.value).served().generation);

@@ -89,7 +89,7 @@ impl Generations {
 
     /// Returns the shard in another generation whose segments seed `shard`. Returns `None` if
     /// `shard` starts empty, including when the source generation has since been dropped.
-    pub fn source_of(&self, of: Sharding, shard: ShardId) -> Option<(Generation, ShardId)> {
+    pub fn seed_shard(&self, of: Sharding, shard: ShardId) -> Option<(Generation, ShardId)> {
         let source = self.servable(Generation(self.entry(of.generation)?.source)).ok()?;
         let source = self.sharding(source);
         Some((source.generation, of.parent_in(source, shard)?))
@@ -248,10 +248,10 @@ mod tests {
         };
         assert_eq!(all.add(of(6)).unwrap_err().field, "shards");
         let third = all.add(of(8)).unwrap();
-        assert_eq!(all.source_of(third, ShardId(7)), Some((Generation(2), ShardId(3))));
-        assert_eq!(all.source_of(all.served(), ShardId(0)), None);
+        assert_eq!(all.seed_shard(third, ShardId(7)), Some((Generation(2), ShardId(3))));
+        assert_eq!(all.seed_shard(all.served(), ShardId(0)), None);
         all.set_state(Generation(2), &[State::Following], State::Dropped, 1).unwrap();
-        assert_eq!(all.source_of(third, ShardId(7)), None);
+        assert_eq!(all.seed_shard(third, ShardId(7)), None);
     }
 
     #[test]

@@ -51,7 +51,7 @@ impl Cluster {
 impl Generations {
     /// Returns the minimum level that an indexer needs for a generation. An older indexer would
     /// silently write it in a different format.
-    pub fn level_of(&self, generation: Generation) -> u32 {
+    pub fn required_level(&self, generation: Generation) -> u32 {
         match generation {
             _ if self.schema(generation).tokenizer != Tokenizer::Code.name() => SCHEMAS,
             Generation::FIRST => 0,
@@ -71,7 +71,7 @@ fn is_downgrade_task(task: &Task) -> bool {
     }
 }
 
-pub(crate) fn require_level_of(member: &Member) -> Result<(), Fault> {
+pub(crate) fn require_job_support(member: &Member) -> Result<(), Fault> {
     require(member, JOBS)
 }
 

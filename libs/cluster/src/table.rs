@@ -129,7 +129,7 @@ async fn follow_once<R: Record>(
             match event {
                 Event::Put(entry) => set_row::<R>(&mut rows, entry.key, &entry.value),
                 Event::Deleted { key, .. } => {
-                    rows.remove(id_of::<R>(&key));
+                    rows.remove(record_id::<R>(&key));
                 }
             }
         }
@@ -142,15 +142,15 @@ async fn follow_once<R: Record>(
 fn set_row<R: Record>(rows: &mut BTreeMap<String, R>, key: String, value: &bytes::Bytes) {
     match decode::<R>(&key, value) {
         Ok(row) => {
-            rows.insert(id_of::<R>(&key).to_owned(), row);
+            rows.insert(record_id::<R>(&key).to_owned(), row);
         }
         Err(error) => {
             tracing::warn!(%error, "skipping an unreadable record");
-            rows.remove(id_of::<R>(&key));
+            rows.remove(record_id::<R>(&key));
         }
     }
 }
 
-fn id_of<R: Record>(key: &str) -> &str {
+fn record_id<R: Record>(key: &str) -> &str {
     key.split_once(R::PREFIX).map_or(key, |(_, id)| id)
 }

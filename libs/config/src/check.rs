@@ -2,7 +2,7 @@
 
 use crate::{
     Config, address,
-    value_checks::{bad, one_of, within},
+    value_checks::{bad, check_allowed, within},
 };
 use ax_model::Fault;
 use ax_store::{Backend, StoreError};
@@ -91,9 +91,13 @@ fn listeners(config: &Config) -> [(&'static str, &str); 5] {
 
 fn backends(config: &Config) -> Result<(), Fault> {
     store_url(&config.store.url)?;
-    one_of("store.compression", &config.store.compression, &["zstd", "none"])?;
-    one_of("changes.backend", &config.changes.backend, &["embedded", "kafka"])?;
-    one_of("coordination.backend", &config.coordination.backend, &["embedded", "etcd", "quorum"])?;
+    check_allowed("store.compression", &config.store.compression, &["zstd", "none"])?;
+    check_allowed("changes.backend", &config.changes.backend, &["embedded", "kafka"])?;
+    check_allowed(
+        "coordination.backend",
+        &config.coordination.backend,
+        &["embedded", "etcd", "quorum"],
+    )?;
     config.coordination.check_quorum()?;
     if config.changes.backend == "kafka" && config.changes.bootstrap.is_empty() {
         return Err(bad("changes.bootstrap", "Kafka requires at least one broker".to_owned()));
@@ -168,7 +172,7 @@ fn identity(config: &Config) -> Result<(), Fault> {
         ("ca_file", &cluster.ca_file),
     )?;
     let known = ["", "plain", "scram-sha-256", "scram-sha-512", "oauthbearer"];
-    one_of("changes.sasl", &changes.sasl, &known)?;
+    check_allowed("changes.sasl", &changes.sasl, &known)?;
     needs("changes", ("sasl", &changes.sasl), ("username", &changes.username))?;
     if changes.sasl == "oauthbearer" {
         needs("changes", ("sasl", &changes.sasl), ("token_url", &changes.token_url))?;

@@ -25,7 +25,7 @@ pub fn read(config: &mut Config) -> Result<(), Fault> {
                 .in_field(key)
                 .hint("set only one of them"));
         }
-        *secret = secret_of(file).map_err(|reason| {
+        *secret = read_secret(file).map_err(|reason| {
             Fault::new(Code::ConfigUnreadable, format!("{file}: {reason}"))
                 .in_field(format!("{key}_file"))
         })?;
@@ -35,7 +35,7 @@ pub fn read(config: &mut Config) -> Result<(), Fault> {
 
 /// Returns the contents of a file without trailing newlines. An empty file is an error, because an
 /// empty secret could disable authentication.
-fn secret_of(file: &str) -> Result<String, String> {
+fn read_secret(file: &str) -> Result<String, String> {
     let bytes = std::fs::read(file).map_err(|error| error.to_string())?;
     let text = decode_saved_text(bytes).map_err(|error| error.to_string())?;
     match text.trim_end_matches('\n') {

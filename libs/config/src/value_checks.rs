@@ -9,7 +9,7 @@ pub(super) fn within(key: &str, value: u64, least: u64, most: u64) -> Result<(),
     Err(bad(key, format!("{value} is not between {least} and {most}")))
 }
 
-pub(super) fn one_of(key: &str, value: &str, known: &[&str]) -> Result<(), Fault> {
+pub(super) fn check_allowed(key: &str, value: &str, known: &[&str]) -> Result<(), Fault> {
     if known.contains(&value) {
         return Ok(());
     }

@@ -34,7 +34,7 @@ impl Measure {
     fn amount(self, number: u64) -> String {
         match self {
             Self::Time => format!("{number} samples"),
-            Self::Memory => format!("{:.1} MB", number as f64 / 1e6),
+            Self::Memory => ax_common::format_bytes(number),
             Self::Fuel => format!("{number} fuel"),
         }
     }

@@ -85,8 +85,8 @@ impl Rules {
             match matched.assignment.name.as_str() {
                 "linguist-generated" => flags.generated = is_true(state),
                 "linguist-vendored" => flags.vendored = is_true(state),
-                "linguist-language" => flags.language = language_of(state),
-                _ => flags.encoding = encoding_of(state).or(flags.encoding),
+                "linguist-language" => flags.language = parse_language(state),
+                _ => flags.encoding = parse_encoding(state).or(flags.encoding),
             }
         }
         flags
@@ -102,12 +102,12 @@ fn is_true(state: StateRef<'_>) -> bool {
     }
 }
 
-fn language_of(state: StateRef<'_>) -> Option<&'static str> {
+fn parse_language(state: StateRef<'_>) -> Option<&'static str> {
     let StateRef::Value(value) = state else { return None };
     ax_syntax::find_language(value.as_bstr().to_str().ok()?).map(|language| language.name)
 }
 
-fn encoding_of(state: StateRef<'_>) -> Option<Charset> {
+fn parse_encoding(state: StateRef<'_>) -> Option<Charset> {
     let StateRef::Value(value) = state else { return None };
     Charset::find(value.as_bstr())
 }

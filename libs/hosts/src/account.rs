@@ -77,7 +77,7 @@ impl AccountHost {
     pub async fn account(&self, token: &str) -> Result<Account, HostError> {
         let http = self.http.another().await; // each account has its own rate limit
         let user = self.get(&http, &http.url("user")?, token).await?.json();
-        let id = hosts::id_of(&user["id"])
+        let id = hosts::parse_id(&user["id"])
             .ok_or_else(|| HostError::failed("the host's response contains no account ID"))?;
         let login = user["login"].as_str().or(user["username"].as_str()).unwrap_or(&id).to_owned();
         let (mut url, mut repositories) = (http.url(self.api.repositories)?, Vec::new());

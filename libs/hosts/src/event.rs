@@ -1,7 +1,7 @@
 //! Parses repository events from webhooks. Performs no I/O. Ingest has already verified the
 //! signature.
 
-use crate::hosts::{gitea, id_of};
+use crate::hosts::{gitea, parse_id};
 use reqwest::{Url, header::HeaderMap};
 use serde_json::Value;
 
@@ -37,7 +37,8 @@ pub struct PermissionChange {
 
 impl PermissionChange {
     fn new(account: &Value, repository: &Value, is_loss: bool) -> Self {
-        let [account, repository] = [account, repository].map(|it| id_of(it).unwrap_or_default());
+        let [account, repository] =
+            [account, repository].map(|it| parse_id(it).unwrap_or_default());
         Self { account, repository, is_loss }
     }
 
@@ -81,9 +82,9 @@ impl Event {
             server: repo["html_url"]
                 .as_str()
                 .or(body["sender"]["html_url"].as_str())
-                .and_then(server_of),
+                .and_then(url_authority),
             permissions: PermissionChange::of_github(event, body),
-            id: id_of(&repo["id"]),
+            id: parse_id(&repo["id"]),
             path: repo["full_name"].as_str().map(str::to_owned),
             // Events for labels, comments and stars also use the action "deleted".
             is_deleted: event == "repository" && body["action"] == "deleted",
@@ -106,9 +107,9 @@ impl Event {
         let by_level = project["visibility_level"].as_u64().map(|level| level == 20);
         let path = body["path_with_namespace"].as_str().or(project["path_with_namespace"].as_str());
         Self {
-            server: server_of(project["web_url"].as_str().unwrap_or(instance)),
+            server: url_authority(project["web_url"].as_str().unwrap_or(instance)),
             permissions: PermissionChange::of_gitlab(event, body),
-            id: id_of(&project["id"]).or(id_of(&body["project_id"])),
+            id: parse_id(&project["id"]).or(parse_id(&body["project_id"])),
             path: path.map(str::to_owned),
             is_deleted: event == "project_destroy",
             is_public: body["project_visibility"]
@@ -132,9 +133,9 @@ impl Event {
             .zip(repo["project"]["public"].as_bool())
             .map(|(own, all)| own || all);
         Self {
-            server: link.and_then(server_of),
+            server: link.and_then(url_authority),
             permissions: None,
-            id: id_of(repo.get("uuid").unwrap_or(&repo["id"])),
+            id: parse_id(repo.get("uuid").unwrap_or(&repo["id"])),
             path: repo["full_name"].as_str().map(str::to_owned).or(in_project),
             is_deleted: event == "repo:deleted",
             is_public: repo["is_private"].as_bool().map(|private| !private).or(is_open),
@@ -150,7 +151,7 @@ impl Event {
     }
 }
 
-fn server_of(url: &str) -> Option<String> {
+fn url_authority(url: &str) -> Option<String> {
     Url::parse(url).ok().map(|url| url.authority().to_owned())
 }
 

@@ -41,7 +41,7 @@ impl Rules {
         let orgs = given.orgs.iter().chain(&given.groups).cloned().map(Scope::Org);
         let owners = orgs.chain(given.users.iter().cloned().map(Scope::User));
         let mut sources: Vec<_> = owners.map(|scope| Source { scope, is_whole: true }).collect();
-        for scope in given.repos.iter().map(|glob| scope_of(glob)) {
+        for scope in given.repos.iter().map(|glob| listing_scope(glob)) {
             if sources.iter().all(|known| known.scope.owner() != scope.owner()) {
                 sources.push(Source { scope, is_whole: false });
             }
@@ -90,7 +90,7 @@ impl Rules {
 }
 
 /// Returns the scope whose listing contains every repository that `glob` can match.
-fn scope_of(glob: &str) -> Scope {
+fn listing_scope(glob: &str) -> Scope {
     let literal = glob.split(['*', '?', '[', '{']).next().unwrap_or_default();
     literal.rsplit_once('/').map_or(Scope::All, |(owner, _)| Scope::Org(owner.to_owned()))
 }

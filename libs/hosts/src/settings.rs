@@ -145,7 +145,7 @@ impl Settings {
                     "URLs must not contain a username or password; use `user` and a token instead",
                 ));
             }
-            if hosts::list::name_of(url).is_none() {
+            if hosts::list::name_from_address(url).is_none() {
                 return Err(bad("urls", format!("`{url}` is not a valid remote repository URL")));
             }
         }

@@ -22,7 +22,8 @@ pub struct NewRepository {
     pub declared: bool,
     /// Whether the operator has confirmed that nearly all files were deleted on purpose.
     pub allow_removals: bool,
-    /// Globs that restrict the name, which must match at least one. Empty means unrestricted.
+    /// Globs that the caller's key is restricted to. The repository name must match at least one
+    /// glob. An empty list allows any name.
     pub within: Vec<String>,
 }
 

@@ -21,7 +21,8 @@ impl From<Fault> for HttpFault {
 impl IntoResponse for HttpFault {
     fn into_response(self) -> Response {
         let Self(fault) = self;
-        let mut response = (status_of(fault.code), Json(FaultBody::from(&fault))).into_response();
+        let mut response =
+            (status_for_code(fault.code), Json(FaultBody::from(&fault))).into_response();
         if let Some(pause) = retry_after(fault.code) {
             response.headers_mut().insert(header::RETRY_AFTER, pause);
         }
@@ -42,7 +43,7 @@ pub fn retry_after(code: Code) -> Option<HeaderValue> {
 }
 
 /// Returns the HTTP status for an error code.
-pub fn status_of(code: Code) -> StatusCode {
+pub fn status_for_code(code: Code) -> StatusCode {
     StatusCode::from_u16(code.http_status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
 }
 
@@ -53,8 +54,11 @@ mod tests {
     #[test]
     fn every_code_maps_to_an_http_error_status() {
         for code in Code::ALL {
-            assert_eq!(status_of(*code).as_u16(), code.http_status());
-            assert!(status_of(*code).is_client_error() || status_of(*code).is_server_error());
+            assert_eq!(status_for_code(*code).as_u16(), code.http_status());
+            assert!(
+                status_for_code(*code).is_client_error()
+                    || status_for_code(*code).is_server_error()
+            );
         }
     }
 }

@@ -31,8 +31,8 @@ pub(super) async fn file(
     if params.switch("raw")? {
         return raw_text(file);
     }
-    let stale = state.root.stale_sources_of(repo.as_str()).into_iter().map(StaleBody::from);
-    Ok(Json(body_of(&repo, path, file, stale.collect())).into_response())
+    let stale = state.root.repo_stale_sources(repo.as_str()).into_iter().map(StaleBody::from);
+    Ok(Json(file_text_body(&repo, path, file, stale.collect())).into_response())
 }
 
 /// Parses a repository name from a request parameter.
@@ -53,7 +53,12 @@ fn raw_text(file: FoundFile) -> Result<Response, HttpFault> {
     Ok((headers, file.text).into_response())
 }
 
-fn body_of(repo: &RepoName, path: &str, file: FoundFile, stale: Vec<StaleBody>) -> FileTextBody {
+fn file_text_body(
+    repo: &RepoName,
+    path: &str,
+    file: FoundFile,
+    stale: Vec<StaleBody>,
+) -> FileTextBody {
     let has_text = file.skipped.is_empty();
     FileTextBody {
         repo: repo.to_string(),

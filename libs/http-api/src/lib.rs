@@ -46,7 +46,7 @@ pub mod status_report;
 mod trace;
 mod write_timeout;
 
-pub use error::{HttpFault, status_of};
+pub use error::{HttpFault, status_for_code};
 pub use keep_alive::KeepAlive;
 pub use serve::{Shutdown, Timeouts, serve};
 
@@ -58,7 +58,7 @@ pub use path_params::path_param;
 pub use people::me;
 pub use plugins::list::catalogue_body;
 pub use repos::known_repositories;
-pub use request_body::body_of;
+pub use request_body::read_request_body;
 pub use search::parse_search_request;
 pub use trace::RequestId;
 

@@ -50,7 +50,7 @@ pub(super) async fn follow(
                 .filter(|it| it.seen_at_ms.max(it.signed_out_at_ms) >= began_ms)
                 .unwrap_or(person);
             latest.signed_out_at_ms < began_ms
-                && gate.rights_of(&records, latest).scope == Scope::Admin
+                && gate.user_permissions(&records, latest).scope == Scope::Admin
         }
         _ => {
             gate.authenticate(&headers, peer).await.is_ok_and(|it| it.rights.scope == Scope::Admin)

@@ -44,8 +44,11 @@ pub(super) async fn show(
     path: PathParams,
 ) -> Result<Json<CallerBody>, HttpFault> {
     let person = named(&call, &path)?;
-    let rights =
-        call.gate.watch().map(|it| call.gate.rights_of(&it.read(), &person)).ok_or_else(unknown)?;
+    let rights = call
+        .gate
+        .watch()
+        .map(|it| call.gate.user_permissions(&it.read(), &person))
+        .ok_or_else(unknown)?;
     Ok(Json(described(&call, Some(&person), &rights).await?))
 }
 

@@ -89,7 +89,7 @@ async fn list_all(shards: &Shards) -> QuarantinedChanges {
 
 async fn list_in_time(shards: &Shards, shard: ShardId) -> Result<(Vec<Quarantined>, usize), Fault> {
     let store =
-        shards.store_of(shard).map_err(|error| Fault::new(error.code(), error.to_string()))?;
+        shards.shard_store(shard).map_err(|error| Fault::new(error.code(), error.to_string()))?;
     match tokio::time::timeout(GOOD_FOR, list_one(store)).await {
         Ok(listed) => listed.map_err(|error| Fault::new(error.code(), error.to_string())),
         Err(_) => Err(Fault::new(

@@ -2,7 +2,7 @@
 
 use crate::{
     CallerContext, HttpState, PathParams, admin::NewRepository, coordination::require_admin,
-    error::HttpFault, file::parse_repo_name, request_body::body_of,
+    error::HttpFault, file::parse_repo_name, request_body::read_request_body,
 };
 use ax_access::{Globs, Scope};
 use ax_api::{
@@ -128,7 +128,7 @@ pub(super) async fn register(
     state: CallerContext,
     request: Request,
 ) -> Result<Response, HttpFault> {
-    let wanted = read_registration(&body_of(request).await?)?;
+    let wanted = read_registration(&read_request_body(request).await?)?;
     let (scope, within) = (state.caller.rights.scope, state.caller.rights.within().to_vec());
     // Grants match on the name and on `public`, so a caller who could set them could read any
     // repository that ingest can fetch.

@@ -17,7 +17,7 @@ pub(super) async fn parse_json_body<T: serde::de::DeserializeOwned>(
     request: Request,
     example: &str,
 ) -> Result<T, Fault> {
-    json_in(&body_of(request).await?, example)
+    json_in(&read_request_body(request).await?, example)
 }
 
 /// Parses `body` as JSON, ignoring any byte order mark.
@@ -34,7 +34,7 @@ pub(super) fn json_in<T: serde::de::DeserializeOwned>(
 }
 
 /// Reads a request body with the default size and time limits.
-pub async fn body_of(request: Request) -> Result<Bytes, Fault> {
+pub async fn read_request_body(request: Request) -> Result<Bytes, Fault> {
     read_body(request.into_body(), MAX_BODY_BYTES, BODY_TIMEOUT).await
 }
 

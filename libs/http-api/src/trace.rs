@@ -21,7 +21,7 @@ pub(super) async fn trace_request(mut request: Request, next: Next) -> Response 
     let started = Instant::now();
     let id = request_id(header(request.headers(), REQUEST_ID).to_owned());
     request.extensions_mut().insert(RequestId(id.clone()));
-    let route = route_of(&request);
+    let route = route_pattern(&request);
     let method = request.method().clone();
     let span = tracing::info_span!("http", %method, route, request_id = id);
     let traceparent = header(request.headers(), ax_telemetry::propagation::TRACEPARENT);
@@ -47,7 +47,7 @@ fn header<'a>(headers: &'a HeaderMap, name: &str) -> &'a str {
 }
 
 /// Returns the route pattern. Raw paths have too many values to use as a metric label.
-fn route_of(request: &Request) -> String {
+fn route_pattern(request: &Request) -> String {
     let path = request.extensions().get::<MatchedPath>();
     path.map_or_else(|| "unknown".to_owned(), |path| path.as_str().to_owned())
 }

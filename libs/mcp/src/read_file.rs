@@ -76,7 +76,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fa
     let on = branch.map(|branch| format!(" on {branch}")).unwrap_or_default();
     let asked = if end < total { format!(", requested up to line {end}") } else { String::new() };
     let stale =
-        ax_query_node_search::root::describe_stale(&state.root.stale_sources_of(&scope.repo));
+        ax_query_node_search::root::describe_stale(&state.root.repo_stale_sources(&scope.repo));
     let answer = Answer {
         totals: format!("{}{on}{asked}", counted(total as u64, "line", true)),
         unit: "lines",

@@ -80,7 +80,7 @@ const FILLERS: &str = "the and for that this with from when \
 pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fault> {
     let (root, cursor, limit) =
         (&state.root, Cursor::read(&args.cursor, &state.root)?, limit_or(args.limit, 20));
-    let query = query_of(root, &args).await?;
+    let query = build_query(root, &args).await?;
     let is_own = args.mode == Mode::Query && args.branch.is_empty(); // the query picks branches
     let scope = Scope::of(state, &args.repo, if is_own { "*" } else { &args.branch }).await?;
     let filters = scope.filters(&args.path, &args.language)?;
@@ -142,7 +142,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fa
     Ok(answer.ranked(&cursor, limit, args.max_tokens))
 }
 
-async fn query_of(root: &Root, args: &Arguments) -> Result<Query, Fault> {
+async fn build_query(root: &Root, args: &Arguments) -> Result<Query, Fault> {
     let text = |pattern, field| Expr::Atom(Atom::Text { pattern, field });
     let expr = match args.mode {
         _ if args.query.is_empty() => None,

@@ -136,7 +136,7 @@ impl DocKey {
     }
 
     /// Returns the prefix shared by all encoded keys in `repo`.
-    pub fn prefix_of(repo: &RepoName) -> Vec<u8> {
+    pub fn repo_prefix(repo: &RepoName) -> Vec<u8> {
         Self::of_repo(repo.clone()).encode()
     }
 }
@@ -194,7 +194,7 @@ mod tests {
 
     #[test]
     fn keys_of_one_repository_share_a_prefix_that_no_other_has() {
-        let prefix = DocKey::prefix_of(&RepoName::new("a").unwrap());
+        let prefix = DocKey::repo_prefix(&RepoName::new("a").unwrap());
         let other = DocKey::new(RepoName::new("ab").unwrap(), "x").unwrap();
         assert!(!other.encode().starts_with(&prefix));
     }

@@ -53,7 +53,7 @@ impl RepositoryInfo {
     /// Returns the sorted branches that currently contain a document, given the branches `named` in
     /// it as of `as_of`. Returns `None` if this record is older than the document or describes a
     /// plain directory.
-    pub fn branches_of(&self, named: &[impl AsRef<str>], as_of: u32) -> Option<Vec<&str>> {
+    pub fn containing_branches(&self, named: &[impl AsRef<str>], as_of: u32) -> Option<Vec<&str>> {
         if self.branches.is_empty() || as_of > self.history.number {
             return None;
         }

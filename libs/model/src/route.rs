@@ -29,7 +29,7 @@ impl Router {
     }
 
     /// Returns the shard for a document. `spread` is clamped to `1..=shards`.
-    pub fn shard_of(&self, key: &DocKey, spread: u32) -> ShardId {
+    pub fn shard_for_key(&self, key: &DocKey, spread: u32) -> ShardId {
         let spread = u64::from(spread.clamp(1, self.shards));
         let within = xxh3_64(key.path.as_bytes()) % spread;
         self.nth_of_repo(&key.repo, within)
@@ -69,7 +69,7 @@ mod tests {
         let repo = RepoName::new("linux").unwrap();
         let key = DocKey::new(repo.clone(), "kernel/fork.c").unwrap();
         assert_eq!(router.home_of_repo(&repo), ShardId(GOLDEN_HOME));
-        assert_eq!(router.shard_of(&key, 8), ShardId(GOLDEN_SHARD));
+        assert_eq!(router.shard_for_key(&key, 8), ShardId(GOLDEN_SHARD));
     }
 
     const GOLDEN_HOME: u32 = 0;
@@ -84,7 +84,7 @@ mod tests {
             let repo = RepoName::new(repo).unwrap();
             let homes = router.shards_of_repo(&repo, spread);
             let key = DocKey::new(repo.clone(), path).unwrap();
-            prop_assert!(homes.contains(&router.shard_of(&key, spread)));
+            prop_assert!(homes.contains(&router.shard_for_key(&key, spread)));
             prop_assert_eq!(homes[0], router.home_of_repo(&repo));
             let mut distinct = homes.clone();
             distinct.sort();

@@ -34,7 +34,7 @@ impl Sharding {
     }
 
     /// Returns the partition that a shard reads. A partition's first shard has the same number.
-    pub fn partition_of(&self, shard: ShardId) -> ShardId {
+    pub fn partition_for_shard(&self, shard: ShardId) -> ShardId {
         ShardId(shard.0 % self.partitions)
     }
 
@@ -59,9 +59,10 @@ impl Sharding {
         }
         let mut of_stream = VersionToken::new(Generation::FIRST);
         for (shard, position) in token.positions {
-            of_stream.raise(self.partition_of(shard), position);
+            of_stream.raise(self.partition_for_shard(shard), position);
         }
-        let position = |shard| Some((shard, *of_stream.positions.get(&self.partition_of(shard))?));
+        let position =
+            |shard| Some((shard, *of_stream.positions.get(&self.partition_for_shard(shard))?));
         VersionToken {
             generation: self.generation,
             positions: self.all().filter_map(position).collect(),
@@ -81,8 +82,9 @@ mod tests {
         let mut kept = [0; 6];
         for n in 0..600 {
             let key = DocKey::new(RepoName::new("r").unwrap(), format!("f{n}")).unwrap();
-            let partition = Router::new(2).shard_of(&key, 2);
-            let readers = SPLIT.all().filter(|shard| SPLIT.partition_of(*shard) == partition);
+            let partition = Router::new(2).shard_for_key(&key, 2);
+            let readers =
+                SPLIT.all().filter(|shard| SPLIT.partition_for_shard(*shard) == partition);
             let keepers: Vec<_> = readers.filter(|shard| SPLIT.keeps(*shard, &key)).collect();
             assert_eq!(keepers.len(), 1);
             kept[keepers[0].0 as usize] += 1;
@@ -98,7 +100,7 @@ mod tests {
             for shard in finer.all().filter(|shard| finer.keeps(*shard, &key)) {
                 let parent = finer.parent_in(SPLIT, shard).unwrap();
                 assert!(SPLIT.keeps(parent, &key));
-                assert_eq!(SPLIT.partition_of(parent), finer.partition_of(shard));
+                assert_eq!(SPLIT.partition_for_shard(parent), finer.partition_for_shard(shard));
             }
         }
         assert_eq!(Sharding { shards: 8, ..SPLIT }.parent_in(SPLIT, ShardId(0)), None);

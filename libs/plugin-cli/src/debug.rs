@@ -90,7 +90,7 @@ fn print(fixture: &Fixture, run: &Run, waits: bool) {
                 show(format!("at fuel {fuel}: {call} {argument} failed:"), json!(error))
             }
             _ if *call == ax_plugins::Capability::Log => {
-                show(format!("at fuel {fuel}: log"), argument.clone())
+                show(format!("at fuel {fuel}: the plugin logged"), argument.clone())
             }
             (None, answer) => {
                 show(format!("at fuel {fuel}: {call} {argument} returned"), answer.clone())

@@ -8,7 +8,7 @@ use crate::{
 use ax_model::Fault;
 use ax_plugins::{
     interface::{Input, Output},
-    sandbox::{Call, Grants, Run, Step},
+    sandbox::{CallOptions, Grants, Run, Step},
 };
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -83,7 +83,7 @@ impl Fixture {
             })?);
             step.error.map_or(Ok(step.answer), Err)
         });
-        plugin.program.call(input, Call { grants, outside, is_recorded: true, is_profiled })
+        plugin.program.call(input, CallOptions { grants, outside, is_recorded: true, is_profiled })
     }
 
     /// Describes how a run differs from the expected result. Returns `None` if it matches.

@@ -106,8 +106,8 @@ impl ProjectArgs {
             .ok_or_else(|| Fault::new(Code::ConfigUnreadable, "HOME is not set"))?;
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         let compiler = Compiler::new(home.join("compiled"), &policy, cores).incremental();
-        let compiled = match compiler.kept(&package.digest, &package.manifest).await {
-            Some(kept) => kept,
+        let compiled = match compiler.cached(&package.digest, &package.manifest).await {
+            Some(cached) => cached,
             None => {
                 note_if_long(&package);
                 compiler.compile_and_keep(&package).await?

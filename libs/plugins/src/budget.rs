@@ -31,7 +31,7 @@ pub(crate) enum BudgetState {
 pub(crate) struct Budget {
     time: Duration,
     num_failures: u64,
-    standing: BudgetState,
+    budget_state: BudgetState,
     minute: Minute,
     last_call: Instant,
 }
@@ -69,22 +69,22 @@ impl Budget {
         Self {
             time,
             num_failures,
-            standing: BudgetState::Running,
+            budget_state: BudgetState::Running,
             minute: Minute::from(now),
             last_call: now,
         }
     }
 
-    pub(crate) fn standing(&mut self, now: Instant) -> BudgetState {
+    pub(crate) fn budget_state(&mut self, now: Instant) -> BudgetState {
         if now >= self.minute.began + MINUTE {
             self.minute = Minute::from(now);
-            self.standing = match self.standing {
+            self.budget_state = match self.budget_state {
                 BudgetState::Running | BudgetState::Warned => BudgetState::Running,
                 BudgetState::Throttled => BudgetState::Warned,
                 BudgetState::Off => BudgetState::Off,
             };
         }
-        self.standing
+        self.budget_state
     }
 
     /// Admits a call to a throttled ranker or command if enough time has passed since the last one.
@@ -108,23 +108,23 @@ impl Budget {
         has_failed: bool,
         now: Instant,
     ) -> Option<String> {
-        let standing = self.standing(now);
+        let budget_state = self.budget_state(now);
         let minute = &mut self.minute;
         minute.time += time;
         minute.num_calls += 1;
         minute.num_failures += u64::from(has_failed);
         let why = match minute.num_failures {
-            _ if standing == BudgetState::Off => return None,
+            _ if budget_state == BudgetState::Off => return None,
             _ if minute.time > self.time => {
                 format!("the plugin used more than {:?} of CPU time in one minute", self.time)
             }
             num if num > self.num_failures && num * 2 > minute.num_calls => {
-                format!("{num} calls failed in one minute")
+                format!("{} failed in one minute", ax_common::plural(num, "call"))
             }
             _ => return None,
         };
         self.minute = Minute::from(now);
-        self.standing = match standing {
+        self.budget_state = match budget_state {
             BudgetState::Running => BudgetState::Warned,
             BudgetState::Warned => BudgetState::Throttled,
             BudgetState::Throttled | BudgetState::Off => BudgetState::Off,
@@ -152,9 +152,9 @@ mod tests {
                 let steps: Vec<_> =
                     (0..num_calls).map(|_| budget.spend(time, has_failed, now)).collect();
                 assert_eq!(steps.iter().position(Option::is_some), Some(num_calls - 1));
-                assert_eq!(budget.standing(now), expected);
+                assert_eq!(budget.budget_state(now), expected);
             }
-            assert_eq!(budget.standing(now + MINUTE * 9), Off);
+            assert_eq!(budget.budget_state(now + MINUTE * 9), Off);
         }
     }
 
@@ -164,7 +164,7 @@ mod tests {
         let mut budget = budget(now);
         (0..2).for_each(|_| drop(budget.spend(much, false, now)));
         assert!(budget.take_turn(now + PAUSE) && !budget.take_turn(now + PAUSE * 3 / 2));
-        let standings = [0, 1, 2].map(|minutes| budget.standing(now + MINUTE * minutes));
+        let standings = [0, 1, 2].map(|minutes| budget.budget_state(now + MINUTE * minutes));
         assert_eq!(standings, [Throttled, Warned, Running]);
     }
 

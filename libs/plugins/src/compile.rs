@@ -6,7 +6,7 @@
 //! other CPUs and releases.
 
 use crate::{
-    Manifest, Package, Policy, catalogue::MAX_INSTALLED, invalid, package::digest_of, printable,
+    Manifest, Package, Policy, catalogue::MAX_INSTALLED, invalid, package::sha256_hex, printable,
     sandbox::Compiled, signature::secret_in,
 };
 use aws_lc_rs::hmac;
@@ -64,7 +64,7 @@ impl Compiler {
 
     /// Returns the cached code for this digest and manifest, if it exists and its signature is
     /// valid.
-    pub async fn kept(&self, digest: &str, manifest: &Manifest) -> Option<Compiled> {
+    pub async fn cached(&self, digest: &str, manifest: &Manifest) -> Option<Compiled> {
         let (this, digest) = (self.clone(), with_manifest(digest, manifest));
         blocking(move || this.read(&digest).ok().map(Compiled)).await.ok()?
     }
@@ -90,8 +90,8 @@ impl Compiler {
         let _turn = self.turn.acquire().await;
         // The prefix ensures that this name cannot collide with a digest.
         let name = format!("functions-{}", package.manifest.name);
-        let (this, kept) = (self.clone(), name.clone());
-        let read = move || this.is_incremental.then(|| this.read(&kept).unwrap_or_default());
+        let (this, cached) = (self.clone(), name.clone());
+        let read = move || this.is_incremental.then(|| this.read(&cached).unwrap_or_default());
         let functions = blocking(read).await?;
         let running = self.run_child(package, functions.as_deref());
         let running = tokio::time::timeout(Duration::from_secs(self.seconds), running);
@@ -182,7 +182,7 @@ impl Compiler {
 /// Hashes the digest and manifest together, so that a cache hit also proves that the catalogue's
 /// manifest belongs to the package.
 fn with_manifest(digest: &str, manifest: &Manifest) -> String {
-    digest_of(serde_json::json!([digest, manifest]).to_string().as_bytes())
+    sha256_hex(serde_json::json!([digest, manifest]).to_string().as_bytes())
 }
 
 /// Encodes the length of the function cache, or -1 if there is none. In both directions, the pipe

@@ -3,7 +3,7 @@
 
 use crate::{
     Plugin, State, World,
-    interface::{Input, Output, Span, Text, Verdict, text_of},
+    interface::{Input, Output, Span, Text, Verdict, to_plugin_text},
     sandbox::Failure,
 };
 use ax_model::{Code, Fault, SkipReason};
@@ -52,7 +52,11 @@ impl State {
             let (mut texts, mut shown) = (Vec::new(), Vec::new());
             for (path, left) in files.iter_mut().filter(|(path, _)| slot.concerns(path)) {
                 let Ok(text) = &*left else { continue };
-                texts.push(Text { repo: repo.to_owned(), path: path.clone(), text: text_of(text) });
+                texts.push(Text {
+                    repo: repo.to_owned(),
+                    path: path.clone(),
+                    text: to_plugin_text(text),
+                });
                 shown.push((&*path, left));
             }
             if texts.is_empty() {

@@ -154,8 +154,8 @@ impl Plugins {
         let release = Release::new(&package, signature, (who, now_ms()));
         let known = self.catalogue().await?;
         known.clone().with_bundled().add(release.clone(), policy)?; // fail before compiling
-        let compiled = match compiler.kept(digest, &package.manifest).await {
-            Some(kept) => kept,
+        let compiled = match compiler.cached(digest, &package.manifest).await {
+            Some(cached) => cached,
             None => compiler.compile_and_keep(&package).await?,
         };
         let capabilities = package.manifest.capabilities.clone();
@@ -291,8 +291,8 @@ impl Plugins {
             if let Some(Ok(same)) = same {
                 return Ok(same.clone());
             }
-            let compiled = match compiler.kept(&release.digest, &release.manifest).await {
-                Some(kept) => kept,
+            let compiled = match compiler.cached(&release.digest, &release.manifest).await {
+                Some(cached) => cached,
                 None => {
                     let package = registry::package(&self.0.store, &release.digest).await?;
                     if package.manifest != release.manifest {

@@ -40,7 +40,7 @@ pub(crate) async fn get(url: &str, max_bytes: u64, deadline: Instant) -> Result<
     let response = request.timeout(deadline.saturating_duration_since(Instant::now())).send().await;
     let response = response.map_err(reason)?;
     let status = response.status().as_u16();
-    let body = body_of(response, max_bytes as usize).await?;
+    let body = read_response_body(response, max_bytes as usize).await?;
     Ok(Response { status, body: String::from_utf8_lossy(&body).into_owned() })
 }
 
@@ -49,7 +49,7 @@ pub(crate) fn client(builder: impl Fn() -> reqwest::ClientBuilder) -> Result<Cli
     builder().build().or_else(|_| builder().tls_certs_only([]).build()).map_err(reason)
 }
 
-pub(crate) async fn body_of(
+pub(crate) async fn read_response_body(
     mut response: reqwest::Response,
     max_bytes: usize,
 ) -> Result<Vec<u8>, String> {

@@ -2,7 +2,7 @@
 //! and the signature is in the manifest's annotations. This needs only four requests from the OCI
 //! distribution specification, plus token authentication.
 
-use crate::{MAX_PACKAGE_BYTES, Package, Signature, http, invalid, package::digest_of};
+use crate::{MAX_PACKAGE_BYTES, Package, Signature, http, invalid, package::sha256_hex};
 use ax_model::{Code, Fault};
 use bytes::Bytes;
 use reqwest::{
@@ -94,7 +94,7 @@ impl Remote {
         let body = Bytes::from(manifest.to_string());
         self.send(Method::PUT, self.url(&format!("manifests/{tag}"))?, MANIFEST, body.clone())
             .await?;
-        Ok(format!("sha256:{}", digest_of(&body)))
+        Ok(format!("sha256:{}", sha256_hex(&body)))
     }
 
     /// Downloads a package, and verifies its digest and signature.
@@ -126,8 +126,8 @@ impl Remote {
         let response = self
             .send(Method::GET, self.url(&format!("{kind}/{name}"))?, MANIFEST, Bytes::new())
             .await?;
-        let bytes = http::body_of(response, max_bytes).await.map_err(failed)?;
-        match name.strip_prefix("sha256:").is_none_or(|digest| digest == digest_of(&bytes)) {
+        let bytes = http::read_response_body(response, max_bytes).await.map_err(failed)?;
+        match name.strip_prefix("sha256:").is_none_or(|digest| digest == sha256_hex(&bytes)) {
             true => Ok(bytes),
             false => Err(invalid(format!(
                 "the content from the registry does not match the digest {name}"
@@ -138,7 +138,7 @@ impl Remote {
     /// Uploads a blob, and returns its descriptor.
     async fn upload(&mut self, media_type: &str, bytes: Bytes) -> Result<Value, Fault> {
         let (digest, size, binary) =
-            (format!("sha256:{}", digest_of(&bytes)), bytes.len(), "application/octet-stream");
+            (format!("sha256:{}", sha256_hex(&bytes)), bytes.len(), "application/octet-stream");
         let begun =
             self.send(Method::POST, self.url("blobs/uploads/")?, binary, Bytes::new()).await?;
         let mut url = self.url(
@@ -219,9 +219,10 @@ impl Remote {
             .filter(|_| is_safe)
             .fold(self.client.get(url), |request, it| request.header(AUTHORIZATION, it));
         let response = request.send().await.map_err(|error| failed(http::reason(error)))?;
-        let body: Value =
-            serde_json::from_slice(&http::body_of(response, MAX_JSON_BYTES).await.map_err(failed)?)
-                .unwrap_or_default();
+        let body: Value = serde_json::from_slice(
+            &http::read_response_body(response, MAX_JSON_BYTES).await.map_err(failed)?,
+        )
+        .unwrap_or_default();
         Ok(body["token"]
             .as_str()
             .or(body["access_token"].as_str())

@@ -42,12 +42,12 @@ impl Package {
             invalid("the file is not a plugin: expected a component with an embedded manifest")
                 .hint("build the plugin with `ax plugin build`")
         })?;
-        Ok(Self { manifest: Manifest::parse(text)?, digest: digest_of(&bytes), bytes })
+        Ok(Self { manifest: Manifest::parse(text)?, digest: sha256_hex(&bytes), bytes })
     }
 
     /// Packages a component, or a core module with interface metadata embedded by `wit-bindgen`.
     pub fn of_code(manifest: &str, code: Vec<u8>) -> Result<Self, Fault> {
-        let mut bytes = if code.starts_with(COMPONENT) { code } else { component_of(&code)? };
+        let mut bytes = if code.starts_with(COMPONENT) { code } else { encode_component(&code)? };
         // Append a custom section: ID 0, its length in LEB128, its name, and the manifest.
         bytes.push(0);
         let mut len = SECTION.len() + manifest.len();
@@ -79,11 +79,11 @@ impl Package {
     }
 }
 
-pub(crate) fn digest_of(bytes: &[u8]) -> String {
+pub(crate) fn sha256_hex(bytes: &[u8]) -> String {
     hex::encode(Sha256::digest(bytes))
 }
 
-fn component_of(module: &[u8]) -> Result<Vec<u8>, Fault> {
+fn encode_component(module: &[u8]) -> Result<Vec<u8>, Fault> {
     ComponentEncoder::default()
         .validate(true)
         .module(module)

@@ -6,7 +6,7 @@ use crate::{
     http,
     interface::{Answer, Input, Output},
     printable,
-    sandbox::{Call, Cause, Failure, Grants, Outside, Program, Run},
+    sandbox::{CallOptions, Cause, Failure, Grants, HostCallback, Program, Run},
 };
 use ax_proto::plugins::PluginUse;
 use nix::sys::{
@@ -90,26 +90,29 @@ impl Plugin {
         searcher: Option<Searcher>,
     ) -> (Result<Output, Failure>, bool) {
         let is_of_queries = self.manifest.world.is_of_queries();
-        let standing = self.standing();
-        let is_refused = match standing {
+        let budget_state = self.budget_state();
+        let is_refused = match budget_state {
             BudgetState::Throttled => {
                 is_of_queries && !self.budget.lock().take_turn(Instant::now())
             }
             other => other == BudgetState::Off,
         };
         if is_refused {
-            let failure =
-                Failure::new(Cause::Budget, format!("the plugin is {}", self.why_not(standing)));
+            let failure = Failure::new(
+                Cause::Budget,
+                format!("the plugin is {}", self.why_not(budget_state)),
+            );
             self.count_failure(&failure);
             return (Err(failure), false);
         }
         let _turn =
-            (standing == BudgetState::Throttled && !is_of_queries).then(|| self.turn.lock());
+            (budget_state == BudgetState::Throttled && !is_of_queries).then(|| self.turn.lock());
         let (outside, is_recorded) = (self.outside(searcher), self.calls.is_some());
         let before = processor_time();
-        let run = self
-            .program
-            .call(input, Call { outside, is_recorded, ..Call::with(self.grants.clone()) });
+        let run = self.program.call(
+            input,
+            CallOptions { outside, is_recorded, ..CallOptions::with(self.grants.clone()) },
+        );
         let time = processor_time().saturating_sub(before);
         self.count(&run);
         self.spend(input, &run, time);
@@ -152,12 +155,12 @@ impl Plugin {
 
     /// Returns the reason why the plugin is switched off, or `None` if it is not.
     pub(crate) fn why_off(&self) -> Option<String> {
-        (self.standing() == BudgetState::Off).then(|| self.why_not(BudgetState::Off))
+        (self.budget_state() == BudgetState::Off).then(|| self.why_not(BudgetState::Off))
     }
 
     /// Returns the plugin's state and usage statistics.
     pub(crate) fn used(&self) -> PluginUse {
-        let state = self.standing().name().to_owned();
+        let state = self.budget_state().name().to_owned();
         PluginUse { state, ..self.used.lock().clone() }
     }
 
@@ -166,18 +169,18 @@ impl Plugin {
         Some(self.calls.as_ref()?.lock().iter().cloned().collect())
     }
 
-    fn standing(&self) -> BudgetState {
-        self.budget.lock().standing(Instant::now())
+    fn budget_state(&self) -> BudgetState {
+        self.budget.lock().budget_state(Instant::now())
     }
 
-    fn why_not(&self, standing: BudgetState) -> String {
+    fn why_not(&self, budget_state: BudgetState) -> String {
         format!(
             "{} because it exceeded its budget",
-            if standing == BudgetState::Off { "switched off" } else { "throttled" }
+            if budget_state == BudgetState::Off { "switched off" } else { "throttled" }
         )
     }
 
-    fn outside(&self, mut searcher: Option<Searcher>) -> Outside {
+    fn outside(&self, mut searcher: Option<Searcher>) -> HostCallback {
         let (runtime, max_bytes) = (self.runtime.clone(), self.limits().answer_bytes);
         Box::new(move |capability, argument, deadline| {
             if capability == Capability::Http {
@@ -227,8 +230,8 @@ impl Plugin {
         let is_free = failure.is_none() && !self.manifest.world.is_of_queries();
         let time = if is_free { Duration::ZERO } else { time };
         let Some(why) = self.budget.lock().spend(time, has_failed, Instant::now()) else { return };
-        let (plugin, state) = (&self.manifest.name, self.standing().name());
-        if self.standing() == BudgetState::Off {
+        let (plugin, state) = (&self.manifest.name, self.budget_state().name());
+        if self.budget_state() == BudgetState::Off {
             tracing::error!(
                 plugin,
                 why,

@@ -6,7 +6,7 @@
 //! catalogue := {"format":1,"sha256":"<of the bytes of BODY>","catalogue":BODY}
 //! ```
 
-use crate::{Catalogue, MAX_PACKAGE_BYTES, Package, bundled, package::digest_of};
+use crate::{Catalogue, MAX_PACKAGE_BYTES, Package, bundled, package::sha256_hex};
 use ax_model::{Code, Fault};
 use ax_store::Store;
 
@@ -81,7 +81,7 @@ pub(crate) async fn package(store: &Store, digest: &str) -> Result<Package, Faul
             format!("plugins/components/{digest}.wasm is missing or corrupt in the store"),
         )
     };
-    Package::read(bytes.filter(|it| digest_of(it) == digest).ok_or_else(lost)?)
+    Package::read(bytes.filter(|it| sha256_hex(it) == digest).ok_or_else(lost)?)
 }
 
 async fn read(store: &Store, number: u64) -> Result<Option<Catalogue>, Fault> {
@@ -97,7 +97,7 @@ async fn read(store: &Store, number: u64) -> Result<Option<Catalogue>, Fault> {
 }
 
 fn head(body: &[u8]) -> String {
-    format!(r#"{{"format":1,"sha256":"{}","catalogue":"#, digest_of(body))
+    format!(r#"{{"format":1,"sha256":"{}","catalogue":"#, sha256_hex(body))
 }
 
 pub(crate) fn damaged(number: u64, how: &str) -> Fault {

@@ -52,20 +52,20 @@ impl AuthorKey {
 impl Signature {
     /// Checks whether `text` is a well-formed public key.
     pub fn is_author(text: &str) -> bool {
-        key_of(text).is_some()
+        parse_author_key(text).is_some()
     }
 
     /// Verifies that the author signed `digest`.
     pub fn verify(&self, digest: &str) -> Result<(), Fault> {
         let verified = || {
-            let (key, value) = (key_of(&self.author)?, BASE64.decode(&self.value).ok()?);
+            let (key, value) = (parse_author_key(&self.author)?, BASE64.decode(&self.value).ok()?);
             UnparsedPublicKey::new(&ED25519, key).verify(&signed(digest), &value).ok()
         };
         verified().ok_or_else(|| invalid("the signature does not match this file and author"))
     }
 }
 
-fn key_of(author: &str) -> Option<[u8; 32]> {
+fn parse_author_key(author: &str) -> Option<[u8; 32]> {
     BASE64.decode(author.strip_prefix(PREFIX)?).ok()?.try_into().ok()
 }
 

@@ -1,6 +1,6 @@
 //! A snapshot of the plugins that are active in a process.
 
-use crate::{Capability, Catalogue, Manifest, Plugin, World, package::digest_of, sandbox::Grants};
+use crate::{Capability, Catalogue, Manifest, Plugin, World, package::sha256_hex, sandbox::Grants};
 use ax_model::{Code, Fault};
 use ax_proto::plugins::PluginUse;
 use globset::GlobSet;
@@ -50,7 +50,8 @@ impl State {
     /// zero if there are none, and otherwise at least two. It is odd if all of them are on trial.
     pub fn stamp(&self, world: World) -> u64 {
         let ids: Vec<_> = self.of(world).map(|it| it.id.as_str()).collect();
-        let hash = u64::from_str_radix(&digest_of(ids.join(" ").as_bytes())[..16], 16).unwrap_or(0);
+        let hash =
+            u64::from_str_radix(&sha256_hex(ids.join(" ").as_bytes())[..16], 16).unwrap_or(0);
         let is_odd = self.of(world).all(|it| it.is_on_trial);
         if ids.is_empty() { 0 } else { hash.max(2) & !1 | u64::from(is_odd) }
     }
@@ -87,7 +88,7 @@ impl Slot {
     ) -> Self {
         let config: BTreeMap<_, _> =
             manifest.config.clone().into_iter().chain(config.clone()).collect();
-        let settings = digest_of(
+        let settings = sha256_hex(
             serde_json::json!([capabilities, Vec::from_iter(&config), attempt])
                 .to_string()
                 .as_bytes(),

@@ -10,7 +10,7 @@ use ax_model::Fault;
 use ax_plugins::{
     Capability, Manifest, Package, Plugin, Policy, World,
     interface::{File, Hit, Input, Output, Question, Signal, Text, VERSION, VERSIONS, WIT},
-    sandbox::{Call, Cause, Compiled, Grants, Program},
+    sandbox::{CallOptions, Cause, Compiled, Grants, Program},
 };
 use guests::{FOR_EVER, Guest, guest};
 use sha2::{Digest, Sha256};
@@ -68,7 +68,8 @@ fn fifty_hostile_plugins_are_contained() {
         let (cause, message) = match load(&package, &policy) {
             Err(fault) => ("refused", fault.message),
             Ok((program, grants)) => {
-                let run = program.call(&input_of(package.manifest.world), Call::with(grants));
+                let run =
+                    program.call(&input_of(package.manifest.world), CallOptions::with(grants));
                 assert!(run.steps.len() <= 20 && run.memory_bytes <= policy.memory_bytes, "{name}");
                 if let Some(over) = run.took.checked_sub(program.limits().time) {
                     println!("{name}: ended {over:.2?} after its deadline");
@@ -82,7 +83,7 @@ fn fifty_hostile_plugins_are_contained() {
         if !causes.split(' ').any(|it| it == cause) || message.contains(char::is_control) {
             wrong.push(format!("{name}: {cause}, not {causes}: {message}"));
         }
-        let beside = neighbour.call(&input_of(World::Ranker), Call::with(granted.clone()));
+        let beside = neighbour.call(&input_of(World::Ranker), CallOptions::with(granted.clone()));
         assert_eq!(beside.output, Ok(Output::Scores(vec![14.0])), "after {name}");
     }
     assert!(wrong.is_empty(), "{wrong:#?}");
@@ -97,7 +98,8 @@ fn calls_at_once_end_each_at_its_own_deadline() {
         for _ in 0..4 {
             scope.spawn(|| {
                 for _ in 0..5 {
-                    let run = program.call(&input_of(World::Command), Call::with(grants.clone()));
+                    let run =
+                        program.call(&input_of(World::Command), CallOptions::with(grants.clone()));
                     assert_eq!(run.output.unwrap_err().cause, Cause::Deadline);
                     assert!(run.took >= program.limits().time, "another call's alarm has ended it");
                 }
@@ -118,7 +120,7 @@ fn a_long_fill_or_copy_is_ended_on_its_way() {
             load(&package, &Policy { call_ms: 1, ..Policy::default() }).unwrap();
         // On a busy machine the alarm's thread may not run in time. If a fill could not be ended, no run would be.
         let is_ended_early = |_| {
-            let run = program.call(&input_of(World::Command), Call::with(grants.clone()));
+            let run = program.call(&input_of(World::Command), CallOptions::with(grants.clone()));
             run.output.map_err(|it| it.cause) == Err(Cause::Deadline) && run.fuel < 250_000_000
         };
         assert!((0..100).any(is_ended_early), "{instruction}");
@@ -129,15 +131,15 @@ fn a_long_fill_or_copy_is_ended_on_its_way() {
 fn a_capability_is_refused_by_name() {
     let (program, grants) = loaded(&guests::lister());
     let only_log = Grants { capabilities: [Capability::Log].into(), ..(*grants).clone() };
-    let run = program.call(&input_of(World::Command), Call::with(only_log.into()));
+    let run = program.call(&input_of(World::Command), CallOptions::with(only_log.into()));
     assert_eq!(
         run.output.unwrap_err().message,
         "the plugin used the `search` capability, which it has not been granted"
     );
     assert_eq!(run.steps[0].argument, "word");
     let (program, grants) = loaded(&guests::fetcher("a.example"));
-    let run =
-        program.call(&Input::Run(vec!["https://b.example/a.example".into()]), Call::with(grants));
+    let run = program
+        .call(&Input::Run(vec!["https://b.example/a.example".into()]), CallOptions::with(grants));
     assert!(
         run.output
             .unwrap_err()
@@ -163,7 +165,8 @@ fn nothing_stays_from_one_call_for_the_next() {
         "(i32.store8 (i32.const 100) (i32.add (i32.load8_u (i32.const 100)) (i32.const 49)))
         (call $pair (i32.const 4) (i32.const 100) (i32.const 1))";
     let (program, grants) = loaded(&guest("command", counts, ""));
-    let runs = [0, 1].map(|_| program.call(&input_of(World::Command), Call::with(grants.clone())));
+    let runs =
+        [0, 1].map(|_| program.call(&input_of(World::Command), CallOptions::with(grants.clone())));
     assert!(
         runs.iter()
             .all(|it| it.output == Ok(Output::Printed("1".into())) && it.fuel == runs[0].fuel)
@@ -179,8 +182,10 @@ fn a_profile_gives_each_function_its_fuel() {
     };
     let body = "(call $light (i32.const 1000)) (call $heavy (i32.const 9000))";
     let (program, grants) = loaded(&guest("command", body, &(spin("light") + &spin("heavy"))));
-    let run =
-        program.call(&input_of(World::Command), Call { is_profiled: true, ..Call::with(grants) });
+    let run = program.call(
+        &input_of(World::Command),
+        CallOptions { is_profiled: true, ..CallOptions::with(grants) },
+    );
     assert_eq!(run.stacks.values().sum::<u64>(), run.fuel);
     let percent = |stack: &str| (run.stacks[stack] * 100 + run.fuel / 2) / run.fuel;
     assert_eq!([percent("main;light"), percent("main;heavy")], [10, 90], "{:?}", run.stacks);
@@ -286,7 +291,8 @@ fn packages_of_each_published_interface_give_what_they_gave() {
     let outcome = |package: &Package, input: &Input| {
         let (program, grants) =
             load(package, &Policy { ranker_ms: 10_000, ..Policy::default() }).unwrap();
-        let run = program.call(input, Call { is_recorded: true, ..Call::with(grants) });
+        let run =
+            program.call(input, CallOptions { is_recorded: true, ..CallOptions::with(grants) });
         let steps: Vec<_> = run.steps.iter().map(|it| (it.call, &it.argument)).collect();
         serde_json::json!({"output": run.output.unwrap(), "host": steps})
     };

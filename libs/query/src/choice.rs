@@ -36,14 +36,14 @@ pub(crate) fn choose<T: Clone>(
         _ => 4,
     };
     let names: Vec<&str> = names.take(num_proposed).collect();
-    let error = out_of_range(filter, &one_of(&names), &at.value);
+    let error = out_of_range(filter, &join_alternatives(&names), &at.value);
     Err(match nearest {
         Some(name) => error.hint(format!("did you mean {}:{name} ?", filter.name())),
         None => error,
     })
 }
 
-fn one_of(names: &[&str]) -> String {
+fn join_alternatives(names: &[&str]) -> String {
     match names {
         [first @ .., last] => format!("{} or {last}", first.join(", ")),
         [] => String::new(),

@@ -84,8 +84,8 @@ impl Settings {
         let wrong = |accepted| out_of_range(filter, accepted, &at.value);
         match setting {
             Setting::Case => fill(&mut self.case, filter, choose(filter, value, at, CASES)?, at),
-            Setting::Type => fill(&mut self.kind, filter, kind_of(value, at)?, at),
-            Setting::Select => fill(&mut self.select, filter, selected_of(value, at)?, at),
+            Setting::Type => fill(&mut self.kind, filter, parse_type_value(value, at)?, at),
+            Setting::Select => fill(&mut self.select, filter, parse_select(value, at)?, at),
             Setting::Sort => {
                 let sort = choose(filter, value, at, Sort::NAMES)?;
                 fill(&mut self.sort, filter, sort, at)
@@ -96,7 +96,9 @@ impl Settings {
             }
             // Sourcegraph adds this to every query. We search everything anyway.
             Setting::Context if value.eq_ignore_ascii_case("global") => Ok(()),
-            Setting::Context => fill(&mut self.context, filter, lines_of(value, at)?, at),
+            Setting::Context => {
+                fill(&mut self.context, filter, parse_context_lines(value, at)?, at)
+            }
             Setting::Timeout => {
                 let time = values::time(value);
                 let time =
@@ -169,7 +171,7 @@ const KINDS: &[(&str, Kind)] = &[
 
 /// Parses a number of context lines. A value that looks like the name of a Sourcegraph search
 /// context gets a specific error.
-fn lines_of(value: &str, at: &ValueSpans) -> Result<u32, QueryError> {
+fn parse_context_lines(value: &str, at: &ValueSpans) -> Result<u32, QueryError> {
     if value.starts_with(|c: char| c == '@' || c.is_alphabetic()) {
         let message = format!(
             "search contexts such as {value} are not supported: context: takes a number of lines"
@@ -185,7 +187,7 @@ fn lines_of(value: &str, at: &ValueSpans) -> Result<u32, QueryError> {
     })
 }
 
-fn kind_of(value: &str, at: &ValueSpans) -> Result<Kind, QueryError> {
+fn parse_type_value(value: &str, at: &ValueSpans) -> Result<Kind, QueryError> {
     let hint = match value.to_ascii_lowercase().as_str() {
         "path" => "to search paths only, use file:NAME",
         "commit" | "diff" => {
@@ -197,7 +199,7 @@ fn kind_of(value: &str, at: &ValueSpans) -> Result<Kind, QueryError> {
     Err(QueryError::new(BadValue, at.value.clone(), message).hint(hint))
 }
 
-fn selected_of(value: &str, at: &ValueSpans) -> Result<Selected, QueryError> {
+fn parse_select(value: &str, at: &ValueSpans) -> Result<Selected, QueryError> {
     if let Some((name, kind)) = value.split_once('.')
         && name.eq_ignore_ascii_case("symbol")
     {

@@ -13,7 +13,7 @@ pub(crate) fn origin_to_wire(origin: &Origin) -> pb::Origin {
 }
 
 /// Converts an `Origin` from protobuf. A missing message yields an empty origin.
-pub(crate) fn origin_of(origin: Option<pb::Origin>) -> Origin {
+pub(crate) fn origin_from_proto(origin: Option<pb::Origin>) -> Origin {
     let pb::Origin { repo, path, branch, language, scopes, imports } = origin.unwrap_or_default();
     Origin { repo, path, branch, language, scopes, imports }
 }
@@ -26,9 +26,9 @@ pub(crate) fn place_to_wire(place: NameAtPosition) -> pb::Place {
 }
 
 /// Converts the identifier at a position from protobuf.
-pub(crate) fn place_of(place: pb::Place) -> NameAtPosition {
+pub(crate) fn place_from_proto(place: pb::Place) -> NameAtPosition {
     let pb::Place { name, column, end_column, blob, origin } = place;
-    NameAtPosition { name, column, end_column, blob, origin: origin_of(origin) }
+    NameAtPosition { name, column, end_column, blob, origin: origin_from_proto(origin) }
 }
 
 /// Converts a shard's symbol definitions to protobuf.
@@ -63,7 +63,7 @@ fn symbol_to_wire(symbol: Symbol) -> pb::Symbol {
 
 /// Converts a symbol from protobuf. An unknown match class from a newer release is treated as the
 /// lowest.
-pub(crate) fn symbol_of(symbol: pb::Symbol) -> Symbol {
+pub(crate) fn symbol_from_proto(symbol: pb::Symbol) -> Symbol {
     let class = NameClass::ALL.into_iter().find(|class| class.as_str() == symbol.r#match);
     Symbol {
         repo: symbol.repo,
@@ -113,7 +113,7 @@ fn file_to_wire(file: FileReferences) -> pb::ReferenceFile {
 }
 
 /// Converts a file's references from protobuf.
-pub(crate) fn file_of(file: pb::ReferenceFile) -> FileReferences {
+pub(crate) fn file_from_proto(file: pb::ReferenceFile) -> FileReferences {
     let occurrence = |one: pb::Occurrence| {
         let pb::Occurrence { line, column, end_column, text, indent, is_definition } = one;
         Occurrence { line, column, end_column, text, indent, is_definition }
@@ -157,8 +157,8 @@ mod tests {
             blob: "b".into(),
             origin: origin.clone(),
         };
-        assert_eq!(place_of(place_to_wire(place.clone())), place);
-        assert_eq!(origin_of(None), Origin::default());
+        assert_eq!(place_from_proto(place_to_wire(place.clone())), place);
+        assert_eq!(origin_from_proto(None), Origin::default());
         for class in NameClass::ALL {
             let symbol = Symbol {
                 repo: "r".into(),
@@ -177,7 +177,7 @@ mod tests {
                 other_case: true,
                 penalty: 4,
             };
-            assert_eq!(symbol_of(symbol_to_wire(symbol.clone())), symbol);
+            assert_eq!(symbol_from_proto(symbol_to_wire(symbol.clone())), symbol);
         }
         let occurrence = Occurrence {
             line: 1,
@@ -198,6 +198,6 @@ mod tests {
             num_occurrences: 9,
             penalty: 1,
         };
-        assert_eq!(file_of(file_to_wire(file.clone())), file);
+        assert_eq!(file_from_proto(file_to_wire(file.clone())), file);
     }
 }

@@ -14,7 +14,7 @@ pub(crate) async fn delete(store: &Store, name: &str) -> Result<(), Fault> {
     };
     let snapshots = store.snapshots();
     snapshots.delete(name).await?;
-    if crate::take::shape_of(store).await?.is_some() {
+    if crate::take::read_shape(store).await?.is_some() {
         return Ok(());
     }
     for manifest in manifests {

@@ -10,7 +10,7 @@ use crate::{
     errors::taken,
     named,
     settings::{self, write_all},
-    take::{not_kept, shape_of},
+    take::{not_retained_error, read_shape},
 };
 use ax_cluster::{
     Connection, GenerationEntry, GenerationState as State, Generations, IngestCheckpoint,
@@ -39,7 +39,7 @@ impl Backups {
     ) -> Result<Outcome, Fault> {
         let (from, snapshot) = self.find(wanted).await?;
         let partitions = snapshot.sharding.partitions;
-        if shape_of(&self.store).await?.is_none_or(|shape| shape.id != snapshot.cluster) {
+        if read_shape(&self.store).await?.is_none_or(|shape| shape.id != snapshot.cluster) {
             let message = "the snapshot belongs to a different cluster";
             return Err(Fault::new(Code::RestoreRefused, message).hint("restore it with --into"));
         }
@@ -48,7 +48,7 @@ impl Backups {
             all.add(GenerationEntry {
                 job: job.to_owned(),
                 store: store.clone(),
-                ..entry_of(&snapshot, State::Restoring)
+                ..generation_entry(&snapshot, State::Restoring)
             })
         };
         let generation = Generations::update(&self.store, partitions, add).await?.generation;
@@ -56,7 +56,7 @@ impl Backups {
         let all = Generations::read(&self.store, partitions).await?;
         if all.servable(generation).is_err() {
             let seeded = seed(&from, &snapshot, (&self.store, generation), progress).await;
-            let state = if seeded.is_ok() { state_of(wanted) } else { State::Dropped };
+            let state = if seeded.is_ok() { restored_state(wanted) } else { State::Dropped };
             let ended = Generations::update(&self.store, partitions, |all| {
                 all.set_state(generation, &[State::Restoring], state, now_ms())
             })
@@ -93,7 +93,7 @@ impl Backups {
     ) -> Result<Outcome, Fault> {
         let (from, snapshot) = self.find(wanted).await?;
         let to = self.store.other(url)?;
-        if shape_of(&to).await?.is_some() {
+        if read_shape(&to).await?.is_some() {
             return Err(taken());
         }
         let Sharding { generation, partitions, .. } = snapshot.sharding;
@@ -105,7 +105,8 @@ impl Backups {
         }
         restore_repositories(&from, &snapshot, wanted, &to).await?;
         let notes = restore_settings(&from, &snapshot, wanted, &to).await?;
-        let restored = Generations::only(partitions, entry_of(&snapshot, state_of(wanted)));
+        let restored =
+            Generations::only(partitions, generation_entry(&snapshot, restored_state(wanted)));
         Generations::update(&to, partitions, |all| {
             all.clone_from(&restored);
             Ok(())
@@ -148,7 +149,7 @@ impl Backups {
         if copy::is_whole(&from, &snapshot).await? {
             Ok((from, snapshot))
         } else {
-            Err(not_kept(wanted.at_ms))
+            Err(not_retained_error(wanted.at_ms))
         }
     }
 }
@@ -189,7 +190,7 @@ async fn restore_repositories(
     to: &Store,
 ) -> Result<(), Fault> {
     let mut registrations = snapshot.registrations.clone();
-    if !wanted.frozen && is_store_of(from, snapshot).await? {
+    if !wanted.frozen && is_source_store(from, snapshot).await? {
         registrations.extend(
             read_all::<Registration>(from, u64::MAX).await?.into_iter().filter(|it| !it.removed),
         );
@@ -213,7 +214,7 @@ async fn restore_settings(
     wanted: &Restore,
     to: &Store,
 ) -> Result<Vec<String>, Fault> {
-    let is_own = is_store_of(from, snapshot).await?;
+    let is_own = is_source_store(from, snapshot).await?;
     let current = if is_own { Some(settings::read(from).await?) } else { None };
     let Some(restored) = current.as_ref().or(snapshot.settings.as_ref()) else {
         return Ok(vec![
@@ -255,8 +256,8 @@ async fn restore_settings(
     Ok(notes)
 }
 
-async fn is_store_of(store: &Store, snapshot: &Snapshot) -> Result<bool, Fault> {
-    Ok(shape_of(store).await?.is_some_and(|shape| shape.id == snapshot.cluster))
+async fn is_source_store(store: &Store, snapshot: &Snapshot) -> Result<bool, Fault> {
+    Ok(read_shape(store).await?.is_some_and(|shape| shape.id == snapshot.cluster))
 }
 
 async fn register_again(
@@ -288,7 +289,7 @@ async fn register_again(
     Ok(names)
 }
 
-fn entry_of(snapshot: &Snapshot, state: State) -> GenerationEntry {
+fn generation_entry(snapshot: &Snapshot, state: State) -> GenerationEntry {
     GenerationEntry {
         generation: snapshot.sharding.generation.0,
         shards: snapshot.sharding.shards,
@@ -300,6 +301,6 @@ fn entry_of(snapshot: &Snapshot, state: State) -> GenerationEntry {
     }
 }
 
-fn state_of(wanted: &Restore) -> State {
+fn restored_state(wanted: &Restore) -> State {
     if wanted.frozen { State::Frozen } else { State::Following }
 }

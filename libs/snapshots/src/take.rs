@@ -113,22 +113,22 @@ async fn is_pinned_in_time(store: &Store, snapshot: &Snapshot) -> Result<bool, F
 
 /// Returns the cluster that owns a store, or `None` if the store is empty or only holds copied
 /// snapshots.
-pub(crate) async fn shape_of(store: &Store) -> Result<Option<Shape>, Fault> {
+pub(crate) async fn read_shape(store: &Store) -> Result<Option<Shape>, Fault> {
     Ok(read_all::<Shape>(store, u64::MAX).await?.pop())
 }
 
 async fn gather(store: &Store, at_ms: Option<i64>) -> Result<Snapshot, Fault> {
-    let shape = shape_of(store).await?.ok_or_else(|| {
+    let shape = read_shape(store).await?.ok_or_else(|| {
         Fault::new(Code::UnknownSnapshot, "this store does not belong to a cluster").hint(
             "check the store URL; from a backup store, you can only restore a snapshot by name",
         )
     })?;
     let latest_ms = at_ms.unwrap_or(i64::MAX);
     let generations = Generations::read(store, shape.shards).await?;
-    let sharding = generations.served_at(latest_ms).ok_or_else(|| not_kept(latest_ms))?;
+    let sharding = generations.served_at(latest_ms).ok_or_else(|| not_retained_error(latest_ms))?;
     let shown_ms =
         generations.frozen_as_of_ms(sharding.generation).or(at_ms).unwrap_or_else(now_ms);
-    let read = |shard| manifest_of(store.shard(sharding.generation, shard), at_ms);
+    let read = |shard| load_manifest(store.shard(sharding.generation, shard), at_ms);
     let manifests: Vec<_> =
         stream::iter(sharding.all()).map(read).buffered(AT_ONCE).try_collect().await?;
     Ok(Snapshot {
@@ -149,7 +149,7 @@ async fn gather(store: &Store, at_ms: Option<i64>) -> Result<Snapshot, Fault> {
 
 /// Returns a shard's manifest at `at_ms`, or its latest one. A missing manifest is an error,
 /// because the restored shard would look complete but empty.
-async fn manifest_of(shard: ShardStore, at_ms: Option<i64>) -> Result<Manifest, Fault> {
+async fn load_manifest(shard: ShardStore, at_ms: Option<i64>) -> Result<Manifest, Fault> {
     let Some(at_ms) = at_ms else {
         let lacking = || {
             Fault::new(
@@ -164,8 +164,8 @@ async fn manifest_of(shard: ShardStore, at_ms: Option<i64>) -> Result<Manifest, 
         return Ok(shard.head().await?.ok_or_else(lacking)?.manifest.clone());
     };
     match shard.manifest_at(at_ms).await {
-        Err(StoreError::Collected { .. }) => Err(not_kept(at_ms)),
-        found => found?.ok_or_else(|| not_kept(at_ms)),
+        Err(StoreError::Collected { .. }) => Err(not_retained_error(at_ms)),
+        found => found?.ok_or_else(|| not_retained_error(at_ms)),
     }
 }
 
@@ -178,7 +178,7 @@ pub(crate) fn check_name(name: &str) -> Result<(), Fault> {
     Err(Fault::new(Code::BadRequest, message).in_field("name"))
 }
 
-pub(crate) fn not_kept(at_ms: i64) -> Fault {
+pub(crate) fn not_retained_error(at_ms: i64) -> Fault {
     Fault::new(
         Code::UnknownSnapshot,
         format!("no index data is available for {}", time::format(at_ms)),

@@ -77,7 +77,7 @@ impl ShardStore {
     pub(crate) async fn archives(&self) -> Result<Vec<ArchiveId>, StoreError> {
         let found = self.objects.list(&self.layout.archives(), None).await?;
         let mut ids: Vec<_> =
-            found.iter().filter_map(|meta| layout::archive_of(&meta.location)).collect();
+            found.iter().filter_map(|meta| layout::parse_archive_path(&meta.location)).collect();
         ids.sort_unstable();
         Ok(ids)
     }

@@ -148,19 +148,19 @@ impl ShardLayout {
 }
 
 /// Parses the number at the end of a path. Returns `None` for an unrecognised object.
-pub(crate) fn number_of(path: &Path, ending: &str) -> Option<u64> {
+pub(crate) fn parse_path_number(path: &Path, ending: &str) -> Option<u64> {
     let digits = path.filename()?.strip_suffix(ending)?;
     (digits.len() == 20).then(|| digits.parse().ok()).flatten()
 }
 
 /// Parses the segment ID from a path. Returns `None` for an unrecognised object.
-pub(crate) fn segment_of(path: &Path) -> Option<SegmentId> {
+pub(crate) fn parse_segment_path(path: &Path) -> Option<SegmentId> {
     let id = path.filename()?.strip_suffix(".seg")?;
     is_segment_id(id).then(|| SegmentId(id.to_owned()))
 }
 
 /// Parses the archive ID from a path. Returns `None` for an unrecognised object.
-pub(crate) fn archive_of(path: &Path) -> Option<ArchiveId> {
+pub(crate) fn parse_archive_path(path: &Path) -> Option<ArchiveId> {
     let (first, times) = path.filename()?.strip_suffix(".pb")?.split_once('-')?;
     let (from, until) = times.split_once('-')?;
     let first = ManifestVersion(first.parse().ok()?);
@@ -200,11 +200,11 @@ pub(crate) fn blob_folders() -> [Path; 2] {
 }
 
 /// Parses the blob hash and era from a path. Returns `None` for an unrecognised object.
-pub(crate) fn blob_of(path: &Path) -> Option<([u8; 32], u64)> {
+pub(crate) fn parse_blob_path(path: &Path) -> Option<([u8; 32], u64)> {
     let parts: Vec<_> = path.parts().collect();
     let (hash, era) = match parts.as_slice() {
         [folder, _, hash] if folder.as_ref() == "blobs" => (hash, 0),
-        [folder, _, hash, _] if folder.as_ref() == "copies" => (hash, number_of(path, "")?),
+        [folder, _, hash, _] if folder.as_ref() == "copies" => (hash, parse_path_number(path, "")?),
         _ => return None,
     };
     let hash = blake3::Hash::from_hex(hash.as_ref()).ok()?;
@@ -233,9 +233,9 @@ pub(crate) fn record_version(kind: &str, id: RecordId, number: u64) -> Path {
 }
 
 /// Parses the record ID and version number from a path. Returns `None` for an unrecognised object.
-pub(crate) fn record_version_of(path: &Path) -> Option<(RecordId, u64)> {
+pub(crate) fn parse_record_path(path: &Path) -> Option<(RecordId, u64)> {
     let folder = path.parts().rev().nth(1)?;
-    Some((RecordId::from_hex(folder.as_ref())?, number_of(path, ".pb")?))
+    Some((RecordId::from_hex(folder.as_ref())?, parse_path_number(path, ".pb")?))
 }
 
 pub(crate) fn catalogues() -> Path {
@@ -268,28 +268,28 @@ mod tests {
     fn names_are_part_of_the_format() {
         let name = SHARD.manifest(ManifestVersion(42));
         assert_eq!(name.as_ref(), "g1/s00007/manifests/00000000000000000042.pb");
-        assert_eq!(number_of(&name, ".pb"), Some(42));
+        assert_eq!(parse_path_number(&name, ".pb"), Some(42));
         let name = SHARD.segment(&SegmentId("a-1".into()));
         assert_eq!(name.as_ref(), "g1/s00007/segments/a-1.seg");
-        assert_eq!(segment_of(&name), Some(SegmentId("a-1".into())));
+        assert_eq!(parse_segment_path(&name), Some(SegmentId("a-1".into())));
         let (of, hash) = (StoredBlob { hash: [0xab; 32], num_bytes: 1 }, "ab".repeat(32));
         assert_eq!(blob(&of, 0).as_ref(), format!("blobs/ab/{hash}"));
         assert_eq!(blob(&of, 7).as_ref(), format!("copies/ab/{hash}/00000000000000000007"));
         for era in [0, 7] {
-            assert_eq!(blob_of(&blob(&of, era)), Some((of.hash, era)));
+            assert_eq!(parse_blob_path(&blob(&of, era)), Some((of.hash, era)));
         }
         let id = RecordId::of("acme/api");
         let name = record_version("shapes", id, 42);
         let folder = "records/shapes/11c2d919fd6c85afac01ebb43028dc39";
         assert_eq!(name.as_ref(), format!("{folder}/00000000000000000042.pb"));
-        assert_eq!(record_version_of(&name), Some((id, 42)));
+        assert_eq!(parse_record_path(&name), Some((id, 42)));
     }
 
     #[test]
     fn other_names_are_not_ours() {
         for name in ["x/42.pb", "x/0000000000000000004x.pb", "x/00000000000000000042", ""] {
-            assert_eq!(number_of(&Path::from(name), ".pb"), None, "{name}");
-            assert_eq!(blob_of(&Path::from(name)), None, "{name}");
+            assert_eq!(parse_path_number(&Path::from(name), ".pb"), None, "{name}");
+            assert_eq!(parse_blob_path(&Path::from(name)), None, "{name}");
         }
         for id in ["", ".", "..", "a/b", "a b", "é", &"x".repeat(129)] {
             assert!(!is_segment_id(id), "{id}");

@@ -187,7 +187,7 @@ impl Objects {
     /// could lose the directory entry.
     pub(crate) async fn make_durable(&self, path: &Path) -> Result<(), StoreError> {
         match &self.local {
-            Some(dir) => dir.sync_folder_of(path).await,
+            Some(dir) => dir.sync_parent_dir(path).await,
             None => Ok(()),
         }
     }

@@ -8,7 +8,8 @@ impl Store {
     /// Returns the number of the newest catalogue, or zero if there is none.
     pub async fn newest_catalogue(&self) -> Result<u64, StoreError> {
         let found = self.objects.list(&layout::catalogues(), None).await?;
-        let numbers = found.iter().filter_map(|meta| layout::number_of(&meta.location, ".json"));
+        let numbers =
+            found.iter().filter_map(|meta| layout::parse_path_number(&meta.location, ".json"));
         Ok(numbers.max().unwrap_or(0))
     }
 

@@ -45,7 +45,8 @@ impl ShardStore {
         limit: usize,
     ) -> Result<(Vec<Offset>, usize), StoreError> {
         let found = self.objects.list(&self.layout.quarantine(), None).await?;
-        let numbers = found.iter().filter_map(|meta| layout::number_of(&meta.location, ".pb"));
+        let numbers =
+            found.iter().filter_map(|meta| layout::parse_path_number(&meta.location, ".pb"));
         let mut offsets: Vec<_> = numbers.map(Offset).collect();
         offsets.sort_unstable();
         let total = offsets.len();

@@ -139,7 +139,7 @@ impl ShardStore {
     /// collected. Manifests below it are invalid.
     pub async fn boundary(&self) -> Result<ManifestVersion, StoreError> {
         let found = self.objects.list(&self.layout.boundaries(), None).await?;
-        let numbers = found.iter().filter_map(|meta| layout::number_of(&meta.location, ""));
+        let numbers = found.iter().filter_map(|meta| layout::parse_path_number(&meta.location, ""));
         Ok(ManifestVersion(numbers.max().unwrap_or(0)))
     }
 
@@ -335,7 +335,8 @@ impl ShardStore {
     ) -> Result<Option<ManifestVersion>, StoreError> {
         let after = from.0.checked_sub(1).map(|v| self.layout.manifest(ManifestVersion(v)));
         let found = self.objects.list(&self.layout.manifests(), after.as_ref()).await?;
-        let numbers = found.iter().filter_map(|meta| layout::number_of(&meta.location, ".pb"));
+        let numbers =
+            found.iter().filter_map(|meta| layout::parse_path_number(&meta.location, ".pb"));
         Ok(numbers.map(ManifestVersion).filter(|version| *version >= from).max())
     }
 

@@ -238,10 +238,10 @@ fn nest(mut found: Vec<Found>, text: &[u8]) -> Vec<Definition> {
         while open.last().is_some_and(|(whole, ..)| !encloses(whole, &one.whole)) {
             open.pop();
         }
-        let name = text_of(text, &one.name);
+        let name = lossy_text(text, &one.name);
         let enclosing = open.last();
         let container = match &one.container {
-            Some(range) => Some(text_of(text, range)),
+            Some(range) => Some(lossy_text(text, range)),
             None => enclosing.map(|(.., name)| name.clone()),
         };
         let in_type =
@@ -269,7 +269,7 @@ fn encloses(outer: &Range<usize>, inner: &Range<usize>) -> bool {
     inner.end <= outer.end && inner != outer
 }
 
-fn text_of(text: &[u8], range: &Range<usize>) -> String {
+fn lossy_text(text: &[u8], range: &Range<usize>) -> String {
     String::from_utf8_lossy(text.get(range.clone()).unwrap_or_default()).into_owned()
 }
 

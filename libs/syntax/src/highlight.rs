@@ -38,7 +38,7 @@ pub fn highlight(language: &Language, text: &[u8], budget: &Budget) -> Vec<Token
     let (mut cursor, mut tokens) = (tree.walk(), Vec::new());
     loop {
         let node = cursor.node();
-        let kind = kind_of(node, text);
+        let kind = token_kind(node, text);
         tokens.extend(kind.map(|kind| (node.byte_range(), kind)));
         let is_within = kind.is_none() && cursor.goto_first_child();
         if !is_within && !step_over(&mut cursor) {
@@ -56,7 +56,7 @@ fn step_over(cursor: &mut TreeCursor<'_>) -> bool {
     true
 }
 
-fn kind_of(node: Node<'_>, text: &[u8]) -> Option<TokenKind> {
+fn token_kind(node: Node<'_>, text: &[u8]) -> Option<TokenKind> {
     let name = node.kind();
     if !node.is_named() {
         let word = name.trim_start_matches(['#', '@']);

@@ -29,7 +29,7 @@ enum Class {
 pub fn subwords(text: &str) -> impl Iterator<Item = Subword> + '_ {
     let mut from = 0;
     std::iter::from_fn(move || {
-        let start = from + text[from..].find(|c| class_of(c) != Class::Other)?;
+        let start = from + text[from..].find(|c| classify_char(c) != Class::Other)?;
         from = start + word_len(&text[start..]);
         Some(Subword { text: text[start..from].to_lowercase(), place: start..from })
     })
@@ -37,9 +37,9 @@ pub fn subwords(text: &str) -> impl Iterator<Item = Subword> + '_ {
 
 /// Checks whether [`subwords`] starts a word at byte `at`, which must be a character boundary.
 pub fn starts_subword(text: &str, at: usize) -> bool {
-    let mut rest = text[at..].chars().map(class_of);
+    let mut rest = text[at..].chars().map(classify_char);
     let Some(first) = rest.next().filter(|class| *class != Class::Other) else { return false };
-    match text[..at].chars().next_back().map(class_of) {
+    match text[..at].chars().next_back().map(classify_char) {
         None | Some(Class::Other) => true,
         Some(before) => splits(before, first, rest.next()),
     }
@@ -47,10 +47,10 @@ pub fn starts_subword(text: &str, at: usize) -> bool {
 
 /// Returns the length in bytes of the first word in `text`.
 fn word_len(text: &str) -> usize {
-    let mut chars = text.char_indices().map(|(at, c)| (at, class_of(c))).peekable();
+    let mut chars = text.char_indices().map(|(at, c)| (at, classify_char(c))).peekable();
     while let Some((_, class)) = chars.next() {
         let Some(&(at, next)) = chars.peek() else { break };
-        let after = text[at..].chars().nth(1).map(class_of);
+        let after = text[at..].chars().nth(1).map(classify_char);
         if splits(class, next, after) {
             return at;
         }
@@ -70,7 +70,7 @@ fn splits(class: Class, next: Class, after: Option<Class>) -> bool {
     }
 }
 
-fn class_of(c: char) -> Class {
+fn classify_char(c: char) -> Class {
     match c {
         c if c.is_lowercase() => Class::Lower,
         c if c.is_uppercase() => Class::Upper,

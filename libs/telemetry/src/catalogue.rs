@@ -35,7 +35,7 @@ impl Metric {
 
     /// Checks whether a process with `role` exports the metric. `serve` runs all roles in one
     /// process.
-    pub fn is_of(&self, role: &str) -> bool {
+    pub fn is_exported_by(&self, role: &str) -> bool {
         role == "serve" || [role, "any"].contains(&self.role)
     }
 }
@@ -67,6 +67,10 @@ mod tests {
         let requests =
             metrics().find(|metric| metric.name == "ax_query_http_requests_total").unwrap();
         assert_eq!(requests.labels().collect::<Vec<_>>(), ["route", "status"]);
-        assert!(requests.is_of("query") && requests.is_of("serve") && !requests.is_of("indexer"));
+        assert!(
+            requests.is_exported_by("query")
+                && requests.is_exported_by("serve")
+                && !requests.is_exported_by("indexer")
+        );
     }
 }

@@ -41,6 +41,8 @@ const MOVED_MODULES: &[(&str, &str)] = &[
     ("ax_query_node::root::checked", "ax_query_node_search::root::permission_check"),
     ("ax_cluster::replication::overtaken", "ax_cluster::replication::stale_writer"),
     ("ax_engine::priority", "ax_engine::scheduling::priority"),
+    ("ax_indexer::", "ax_indexer::worker::"),
+    ("ax_coordinator::", "ax_coordinator::jobs::"),
     ("ax::config", "ax_config"),
     ("ax::roles", "ax_server::roles"),
     ("ax::serve", "ax_server::serve"),

@@ -104,7 +104,7 @@ pub(crate) fn install(role: &str) -> Result<MetricsHandle, TelemetryError> {
         .set_buckets_for_metric(Matcher::Suffix("_seconds".to_owned()), SECONDS)
         .and_then(PrometheusBuilder::install_recorder)
         .map_err(|error| TelemetryError::Installed(error.to_string()))?;
-    catalogue::metrics().filter(|metric| metric.is_of(role)).for_each(begin);
+    catalogue::metrics().filter(|metric| metric.is_exported_by(role)).for_each(begin);
     crate::process::begin();
     // The recorder buffers every sample until upkeep runs, and many servers are never scraped.
     let (recorder, mut ticks) = (handle.clone(), tokio::time::interval(UPKEEP_INTERVAL));

@@ -89,7 +89,7 @@ fn text(path: &Path) -> Result<String, TlsError> {
 ///
 /// Fails if the file cannot be read or contains no certificates.
 pub fn note_end(path: &Path) -> Result<(), TlsError> {
-    if let Some(end) = end_of(path)? {
+    if let Some(end) = expiry_time(path)? {
         let file = path.display().to_string();
         metrics::gauge!("ax_certificate_expires_seconds", "file" => file).set(end as f64);
     }
@@ -103,7 +103,7 @@ pub fn note_end(path: &Path) -> Result<(), TlsError> {
 /// # Errors
 ///
 /// Fails if the file cannot be read or contains no certificates.
-pub fn end_of(path: &Path) -> Result<Option<u64>, TlsError> {
+pub fn expiry_time(path: &Path) -> Result<Option<u64>, TlsError> {
     let (mut ends, mut is_of_authorities) = (Vec::new(), true);
     for certificate in certificates(path)? {
         let Ok(certificate) = Certificate::from_der(&certificate) else { continue };

@@ -7,7 +7,7 @@ mod peers;
 mod reloaded;
 mod server;
 
-pub use certificates::{CertificateFiles, TlsError, end_of, note_end};
+pub use certificates::{CertificateFiles, TlsError, expiry_time, note_end};
 pub use peers::{COORDINATOR_NAME, NODE_NAME, PEER_NAME, PeerCertificates, Port, has_name};
 pub use server::ServerCertificates;
 pub use tokio_rustls::client::TlsStream;

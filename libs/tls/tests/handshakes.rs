@@ -2,7 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "its helpers fail as a test does")]
 
 use ax_harness::{Authority, Identity, eventually};
-use ax_tls::{CertificateFiles, PEER_NAME, PeerCertificates, ServerCertificates, end_of};
+use ax_tls::{CertificateFiles, PEER_NAME, PeerCertificates, ServerCertificates, expiry_time};
 use std::{
     io,
     path::Path,
@@ -99,9 +99,9 @@ fn a_chain_ends_with_its_first_certificate_and_authorities_with_their_last() {
     for (first, expected) in [(old.file(), new.file()), (leaf.clone(), leaf)] {
         let text = [first, new.file()].map(|file| std::fs::read_to_string(file).unwrap()).concat();
         std::fs::write(&both, text).unwrap();
-        assert_eq!(end_of(&both).unwrap(), end_of(&expected).unwrap(), "{expected:?}");
+        assert_eq!(expiry_time(&both).unwrap(), expiry_time(&expected).unwrap(), "{expected:?}");
     }
-    assert!(end_of(&old.file()).unwrap() < end_of(&new.file()).unwrap());
+    assert!(expiry_time(&old.file()).unwrap() < expiry_time(&new.file()).unwrap());
 }
 
 #[test]

@@ -13,7 +13,7 @@ use ax_api::{
 };
 use ax_model::{Code, Fault};
 use ax_query_node_auth::{Audited, Credential};
-use ax_query_node_http::{CallerContext, HttpState, body_of, me};
+use ax_query_node_http::{CallerContext, HttpState, me, read_request_body};
 use axum::{
     Json, Router,
     extract::{Request, State},
@@ -49,7 +49,7 @@ where
         };
         let done = async {
             let fields = Params::lenient(Some(&String::from_utf8_lossy(
-                &body_of(Request::new(body)).await?,
+                &read_request_body(Request::new(body)).await?,
             )))?;
             state.gate.check_form(&call.caller, &head.headers, fields.text("token"))?;
             act(call.clone(), fields).await
@@ -255,7 +255,7 @@ fn new_key_fields(call: &CallerContext) -> Markup {
 }
 
 fn logins(call: &CallerContext) -> Markup {
-    let mut sessions = call.gate.sessions_of(call.caller.person_id());
+    let mut sessions = call.gate.active_sessions(call.caller.person_id());
     sessions.retain(|it| !it.of_browser);
     if sessions.is_empty() {
         return Markup::default();

@@ -124,7 +124,7 @@ impl Facets {
     fn items(&self, values: &Counts, select: Select, query: &str, parsed: &Query) -> Markup {
         html! {
             @for (value, count) in values.iter().take(SHOWN) {
-                @let filter = filter_of(select, value).unwrap_or_default();
+                @let filter = facet_filter(select, value).unwrap_or_default();
                 @let link = address("/", &[("q", &narrowed(query, parsed, &filter))]);
                 @let text = if select == Select::Label { &label_words(value) } else { value };
                 li {
@@ -205,7 +205,7 @@ fn counted<'a>(values: impl Iterator<Item = &'a String>) -> Counts {
 }
 
 /// Returns the filter for a repository, language or label, if there is one.
-pub(super) fn filter_of(select: Select, name: &str) -> Option<String> {
+pub(super) fn facet_filter(select: Select, name: &str) -> Option<String> {
     match select {
         Select::Repo => Some(repo_filter(name)),
         Select::Language if !name.is_empty() => Some(lang_filter(name)),

@@ -79,7 +79,7 @@ async fn matches(visit: &Visit, version: &Version) -> Result<Vec<Line>, Fault> {
     let file = version.file.clone();
     let find = move || {
         let has_names = parsed.query.atoms().iter().any(|it| matches!(it.0, Atom::Sym { .. }));
-        let definitions = if has_names { definitions_of(&file) } else { Vec::new() };
+        let definitions = if has_names { outline_definitions(&file) } else { Vec::new() };
         let stop = Stop::at(Instant::now() + MATCHING_TIME);
         matching_lines(&parsed.query, &file.text, &definitions, MAX_LINES, &stop)
             .map_err(|error| Fault::new(error.code(), error.to_string()))
@@ -123,7 +123,7 @@ impl Shown {
 
     fn warnings(&self) -> Markup {
         let version = &self.version;
-        let stale = self.visit.state.root.stale_sources_of(&version.repo.name);
+        let stale = self.visit.state.root.repo_stale_sources(&version.repo.name);
         html! {
             @if !version.is_indexed() {
                 @let present = version.address("/file", &[("q", self.visit.query())]);
@@ -220,7 +220,9 @@ impl Shown {
                 }
             }
             @if file.text.len() > MAX_BYTES || all_lines.next().is_some() {
-                p class="note" { "This file is truncated. See Raw or the repository for the rest." }
+                p class="note" {
+                    "This file is truncated. To see it all, select Raw or clone the repository."
+                }
             }
         }
     }
@@ -242,7 +244,7 @@ impl Shown {
 }
 
 fn outline(file: &FoundFile) -> Markup {
-    let mut all = definitions_of(file);
+    let mut all = outline_definitions(file);
     all.retain(|it| !matches!(it.kind, Kind::Field | Kind::Variant));
     if all.is_empty() {
         return Markup::default();
@@ -270,7 +272,7 @@ fn outline(file: &FoundFile) -> Markup {
     }
 }
 
-fn definitions_of(file: &FoundFile) -> Vec<Definition> {
+fn outline_definitions(file: &FoundFile) -> Vec<Definition> {
     let budget = Budget { max_bytes: code::MAX_BYTES, timeout: Duration::from_millis(300) };
     let language = ax_syntax::find_language(&file.language);
     let outline = language.and_then(|it| ax_syntax::outline(it, &file.text, &budget).ok()?);
@@ -284,6 +286,6 @@ fn long_line(line: &str, found: Option<&Line>) -> Markup {
         Some(found) => code::line(&found.text, &found.ranges, &[], 0),
         None => code::line(&line[..line.floor_char_boundary(MAX_LINE_BYTES)], &[], &[], 0),
     };
-    let note = "This long line is truncated. See Raw or the repository for the rest.";
+    let note = "This long line is truncated. To see it all, select Raw or clone the repository.";
     html! { div { p class="note" { (note) } (part) } }
 }

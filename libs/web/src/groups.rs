@@ -14,7 +14,7 @@ pub(super) fn list(query: &Query, groups: &[Group]) -> Markup {
         ul class="groups" {
             @for (place, group) in groups.iter().enumerate() {
                 li id={ "r" (place) } {
-                    @if let Some(files) = files_of(query, &group.name) {
+                    @if let Some(files) = group_files_query(query, &group.name) {
                         a data-result href=(address("/", &[("q", &files)])) { (Name(&group.name)) }
                     } @else {
                         "Unknown language"
@@ -27,8 +27,8 @@ pub(super) fn list(query: &Query, groups: &[Group]) -> Markup {
 }
 
 /// Returns the query for the files in one group, or `None` if no filter can select them.
-fn files_of(query: &Query, name: &str) -> Option<String> {
-    let filter = facets::filter_of(query.shape.select, name)?;
+fn group_files_query(query: &Query, name: &str) -> Option<String> {
+    let filter = facets::facet_filter(query.shape.select, name)?;
     let mut files = query.clone();
     files.shape.select = Select::default();
     files.shape.count = None; // the limit applied to groups, not files
@@ -45,9 +45,9 @@ mod tests {
 
     #[test]
     fn group_links_to_its_files() {
-        let link = |query, name| files_of(&parse(query), name).unwrap();
+        let link = |query, name| group_files_query(&parse(query), name).unwrap();
         assert_eq!(link("select:repo a or b count:3", "r.x"), r"(a or b) repo:^r\.x$");
         assert_eq!(link("a select:lang sort:path", "C++"), "a sort:path lang:\"C++\"");
-        assert_eq!(files_of(&parse("a select:lang"), ""), None);
+        assert_eq!(group_files_query(&parse("a select:lang"), ""), None);
     }
 }

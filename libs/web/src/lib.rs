@@ -4,7 +4,9 @@
 //! # Adding a page
 //!
 //! 1. Create a module with a handler, `async fn show(visit: Visit) -> Result<Response, Fault>`.
-//!    `log.rs` is a short example. Read data through `visit.state`, which enforces permissions.
+//!    `log.rs` is a short example. `visit.state.root` searches only the repositories that the caller
+//!    may read, but nothing else checks a scope. To show cluster data, such as the status, first
+//!    require the `operator` scope, as `plugins.rs` does.
 //! 2. Build the body with `maud::html!`. Wrap untrusted names, paths and messages in `html::Name`,
 //!    and code or queries in `html::Text`. Build URLs with `html::address`.
 //! 3. Return `visit.page(title, query, &body)`, or `layout::part(body)` for a fragment that a
@@ -13,7 +15,8 @@
 //! 5. Put styles in `assets/ax.css`, and list any new script in `assets.rs`. The Content Security
 //!    Policy blocks inline styles and scripts.
 //! 6. Add the URL to `services/query/tests/all/permissions/world.rs` and to `EVERY_PAGE` in
-//!    `tests/browser/page.test.js`. Describe the page in `docs/page.md`.
+//!    `tests/browser/page.test.js`. If the page requires a scope, also add it to the list in
+//!    `permissions/callers.rs`. Describe the page in `docs/page.md`.
 
 mod account;
 mod assets;

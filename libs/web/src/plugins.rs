@@ -94,9 +94,9 @@ fn usage(plugin: &PluginBody) -> Markup {
     let counts =
         format!("installs: {installs}, calls: {calls}, failures: {failures}, searches: {searches}");
     let cost = plugin.fuel.checked_div(*calls).map(|fuel| {
-        let (ms, megabytes) =
-            (plugin.seconds * 1e3 / *calls as f64, plugin.memory_bytes as f64 / 1e6);
-        format!("{ms:.2} ms, {fuel} fuel, at most {megabytes:.1} MB")
+        let ms = plugin.seconds * 1e3 / *calls as f64;
+        let memory = ax_common::format_bytes(plugin.memory_bytes);
+        format!("{ms:.2} ms, {fuel} fuel, at most {memory}")
     });
     html! { (row("Usage", &counts)) (row("Cost per call", &cost.unwrap_or_default())) }
 }

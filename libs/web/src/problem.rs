@@ -8,7 +8,7 @@ use crate::{
 use ax_model::Fault;
 use ax_proto::search::Advice;
 use ax_query::Suggestion;
-use ax_query_node_http::{retry_after, status_of};
+use ax_query_node_http::{retry_after, status_for_code};
 use axum::response::Response;
 use http::header;
 use maud::{Markup, html};
@@ -32,7 +32,7 @@ pub(super) fn page(head: Head<'_>, fault: &Fault) -> Response {
         }
         (suggestions::list(&links, if tab == Tab::Symbols { "/symbols" } else { "/" }))
     };
-    let status = status_of(fault.code);
+    let status = status_for_code(fault.code);
     let mut response = layout::page(Head { status, title: "Error", focus: true, ..head }, &body);
     if let Some(pause) = retry_after(fault.code) {
         response.headers_mut().insert(header::RETRY_AFTER, pause);

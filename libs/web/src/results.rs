@@ -119,7 +119,7 @@ pub(super) fn matches(
     runs: &[Vec<&Line>],
     colours: &Colours,
 ) -> Markup {
-    let (link, left) = (address_of(found, query), excerpt::num_left(found, runs));
+    let (link, left) = (result_url(found, query), excerpt::num_left(found, runs));
     html! {
         @for run in runs { (snippet(run, &found.language, &link, colours)) }
         @if left > 0 && !runs.is_empty() {
@@ -150,11 +150,11 @@ fn snippet(run: &[&Line], language: &str, link: &str, colours: &Colours) -> Mark
 fn at_first_match(found: &FileMatch, query: &str, runs: &[Vec<&Line>]) -> String {
     let matched = runs.iter().flatten().filter(|line| !line.ranges.is_empty());
     let first = matched.min_by_key(|line| line.number != found.definition_line);
-    address_of(found, query) + &first.map(|line| format!("#L{}", line.number)).unwrap_or_default()
+    result_url(found, query) + &first.map(|line| format!("#L{}", line.number)).unwrap_or_default()
 }
 
 /// Returns the file's URL. It includes the blob ID, so that a shared link keeps its line numbers.
-fn address_of(found: &FileMatch, query: &str) -> String {
+fn result_url(found: &FileMatch, query: &str) -> String {
     let branch = found.branches.first().map_or("", String::as_str);
     let query = if query.len() <= MAX_LINKED_BYTES { query } else { "" };
     file_address(

@@ -51,9 +51,9 @@ pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
     (options.context_lines, options.max_lines_per_file) = (context, excerpt::CANDIDATE_LINES);
     let (files, summary) = state.root.first_files(request, limit).await?;
     if let Some(place) = parsed.place.as_ref().filter(|_| params.text("typing").is_empty())
-        && let Some(file) = file_of(place, &files)
+        && let Some(file) = best_matching_file(place, &files)
     {
-        return Ok(Redirect::to(&address_of(file, place)).into_response());
+        return Ok(Redirect::to(&location_url(file, place)).into_response());
     }
     let facets = match params.text("facets") {
         "all" => Facets::of_all(&state.root, &parsed.query).await?,
@@ -136,7 +136,7 @@ fn unsearched(summary: &Summary) -> Option<Fault> {
 
 /// Returns the file that a pasted location refers to, if one file matches better than all others.
 /// Among versions of the same file, the first is the best match.
-fn file_of<'a>(place: &Location, files: &'a [FileMatch]) -> Option<&'a FileMatch> {
+fn best_matching_file<'a>(place: &Location, files: &'a [FileMatch]) -> Option<&'a FileMatch> {
     let fit = |file: &FileMatch| place.fit(&file.repo, &file.path, &file.branches);
     let best = files.first()?;
     let is_rival = |file: &FileMatch| {
@@ -147,7 +147,7 @@ fn file_of<'a>(place: &Location, files: &'a [FileMatch]) -> Option<&'a FileMatch
     (is_only && !place.has_other_owner(&best.repo)).then_some(best)
 }
 
-fn address_of(file: &FileMatch, place: &Location) -> String {
+fn location_url(file: &FileMatch, place: &Location) -> String {
     let branch = place.branch(&file.branches).or(file.branches.first().map(String::as_str));
     let branch = branch.unwrap_or_default();
     let line = place.line.map_or_else(String::new, |line| format!("#L{line}"));

@@ -8,7 +8,7 @@ use crate::{
 use ax_api::params::Params;
 use ax_model::{Code, Fault};
 use ax_query_node_auth::{Audited, Flow};
-use ax_query_node_http::{CallerContext, HttpState, PathParams, path_param, status_of};
+use ax_query_node_http::{CallerContext, HttpState, PathParams, path_param, status_for_code};
 use axum::{
     Extension, Router,
     extract::State,
@@ -130,7 +130,7 @@ fn failed(fault: &Fault, again: &'static str) -> Response {
             p { a href=(again) { "Try again" } }
         }
     };
-    let head = Head { status: status_of(fault.code), title: "Error", ..Head::default() };
+    let head = Head { status: status_for_code(fault.code), title: "Error", ..Head::default() };
     (Extension(fault.code), Extension(Audited::default()), layout::page(head, &body))
         .into_response()
 }

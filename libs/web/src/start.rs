@@ -121,14 +121,14 @@ fn repository(repo: &KnownRepository) -> Markup {
             td { a data-result href=(link) title=(Text(&repo.source)) { (Name(&repo.name)) } }
             td class="num" { (number(repo.num_files)) }
             td class="num" { (ax_common::format_bytes(repo.num_bytes)) }
-            td { (state_of(repo)) }
+            td { (render_state(repo)) }
         }
     }
 }
 
 /// Renders the state of a repository. A running import takes precedence over the last result. A
 /// finished import may have partly failed, for example because a partial clone lacks files.
-fn state_of(repo: &KnownRepository) -> Markup {
+fn render_state(repo: &KnownRepository) -> Markup {
     let is_news = |it: &&ProgressBody| it.phase != "done" || !it.failure.is_empty();
     match repo.progress.as_ref().filter(is_news) {
         Some(progress) if !progress.failure.is_empty() => failed(&progress.failure),
@@ -212,7 +212,7 @@ mod tests {
                 progress: Some(progress),
                 ..KnownRepository::default()
             };
-            state_of(&repo).into_string()
+            render_state(&repo).into_string()
         };
         assert_eq!(shown(""), "indexed");
         let partial = shown("144 files cannot be read");

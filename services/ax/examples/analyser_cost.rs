@@ -14,8 +14,8 @@ use ax_model::{
 };
 use ax_plugins::{
     Package, Policy,
-    interface::{File, Input, Output, text_of},
-    sandbox::{Call, Compiled, Grants, Program},
+    interface::{File, Input, Output, to_plugin_text},
+    sandbox::{CallOptions, Compiled, Grants, Program},
 };
 use ax_proto::manifest::Finding;
 use bytes::Bytes;
@@ -93,14 +93,17 @@ fn sandboxed(path: &str) -> Result<Labels> {
         });
         File {
             path: it.path.to_owned(),
-            text: text_of(it.text),
+            text: to_plugin_text(it.text),
             definitions: definitions.collect(),
             ..File::default()
         }
     };
     Ok(Box::new(move |files| {
         match program
-            .call(&Input::Analyse(files.iter().map(file).collect()), Call::with(grants.clone()))
+            .call(
+                &Input::Analyse(files.iter().map(file).collect()),
+                CallOptions::with(grants.clone()),
+            )
             .output
         {
             Ok(Output::Findings(all)) => all.iter().map(|it| it.labels()).collect(),

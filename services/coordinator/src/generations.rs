@@ -43,7 +43,8 @@ impl Jobs {
             })
         };
         let Sharding { generation, shards, .. } = self.update(add).await?;
-        Ok(outcome(generation.0, &format!("is being built with {shards} shards")))
+        let shards = ax_common::plural(shards, "shard");
+        Ok(outcome(generation.0, &format!("is being built with {shards}")))
     }
 
     pub(crate) async fn switch_generation(
@@ -159,7 +160,7 @@ impl Jobs {
         ahead.extend(cluster.list::<Published>().await?);
         let mut goals = vec![0; to.partitions as usize];
         for hint in ahead {
-            let goal = &mut goals[to.partition_of(ShardId(hint.value.shard)).0 as usize];
+            let goal = &mut goals[to.partition_for_shard(ShardId(hint.value.shard)).0 as usize];
             *goal = (hint.value.position + hint.value.lag).max(*goal);
         }
         let mut hints = cluster.table::<Published>();
@@ -179,13 +180,13 @@ fn why_behind(
     needs_symbols: bool,
 ) -> Option<String> {
     sharding.all().find_map(|shard| {
-        let goal = goals[sharding.partition_of(shard).0 as usize];
+        let goal = goals[sharding.partition_for_shard(shard).0 as usize];
         let why = match hints.get(&shard_key(shard.0)) {
             None => "has no indexer yet".to_owned(),
             Some(hint) if !hint.failure.is_empty() => format!("is stalled: {}", hint.failure),
             Some(hint) if hint.rebuild.is_some() => "is being rebuilt".to_owned(),
             Some(hint) if hint.position < goal => {
-                format!("is {} changes behind", goal - hint.position)
+                format!("is {} behind", ax_common::plural(goal - hint.position, "change"))
             }
             Some(hint) if needs_symbols && hint.unparsed_bytes > 0 => {
                 "is still missing symbol definitions".to_owned()

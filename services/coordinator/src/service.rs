@@ -172,7 +172,7 @@ impl Coordinator {
                     is_restored: all
                         .entry(sharding.generation)
                         .is_some_and(|it| it.restored_as_of_ms != 0),
-                    level: all.level_of(sharding.generation),
+                    level: all.required_level(sharding.generation),
                     term: leadership.term(),
                     guard: leadership.guard(),
                 })

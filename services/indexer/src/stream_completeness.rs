@@ -179,7 +179,7 @@ impl EmissionSummary {
             if start > began {
                 return Err(LogError::OutOfRange { partition: shard, position: began, start, end });
             }
-            log.check_kept(shard, position, *epoch).await?;
+            log.check_not_truncated(shard, position, *epoch).await?;
         }
         Ok(())
     }

@@ -11,7 +11,7 @@ pub(crate) fn follow(cluster: &Cluster) -> watch::Receiver<PublishedOffsets> {
     let (offsets_tx, offsets) = watch::channel(PublishedOffsets::new());
     tokio::spawn(async move {
         loop {
-            offsets_tx.send_replace(offsets_of(&published.rows()));
+            offsets_tx.send_replace(offsets_from_rows(&published.rows()));
             tokio::select! {
                 () = offsets_tx.closed() => return,
                 () = published.changed() => {}
@@ -25,7 +25,7 @@ pub(crate) fn follow(cluster: &Cluster) -> watch::Receiver<PublishedOffsets> {
 /// published: it serves the same data until the rebuild finishes, so waiting for it is pointless.
 /// The same applies to a shard whose stream was recreated, because it waits for everything to be
 /// re-emitted before it rebuilds.
-fn offsets_of(rows: &Rows<Published>) -> PublishedOffsets {
+fn offsets_from_rows(rows: &Rows<Published>) -> PublishedOffsets {
     let is_recreated = |hint: &Published| hint.failure.starts_with(Code::LogRecreated.as_str());
     let offset = |hint: &Published| match hint.rebuild.is_some() || is_recreated(hint) {
         true => u64::MAX,
@@ -50,6 +50,6 @@ mod tests {
         let end = u64::MAX;
         let expected =
             PublishedOffsets::from([(ShardId(0), 7), (ShardId(1), end), (ShardId(2), end)]);
-        assert_eq!(offsets_of(&Arc::new(rows)), expected);
+        assert_eq!(offsets_from_rows(&Arc::new(rows)), expected);
     }
 }

@@ -5,7 +5,7 @@ use gix::ObjectId;
 use std::collections::BTreeSet;
 
 /// Returns the blobs that were purged from a repository.
-pub(crate) fn blobs_of(registration: &Registration) -> BTreeSet<ObjectId> {
+pub(crate) fn purged_blob_ids(registration: &Registration) -> BTreeSet<ObjectId> {
     parse_ids(registration.purged.iter().flat_map(ax_cluster::purged_blobs))
 }
 

@@ -178,7 +178,7 @@ async fn check(
 ) -> Result<Offset, LogError> {
     let start = check_bounds(log, partition, epoch, watermark).await?;
     if let Some(epoch) = epoch {
-        log.check_kept(partition, watermark.end, epoch).await?;
+        log.check_not_truncated(partition, watermark.end, epoch).await?;
     }
     Ok(start)
 }
@@ -213,7 +213,7 @@ pub async fn starts(log: &dyn ChangeLog, epochs: &LeaderEpochs) -> Result<Vec<Of
 }
 
 /// Returns the leader epochs of the shards that `records` are routed to.
-pub async fn epochs_of(
+pub async fn epochs_for_records(
     log: &dyn ChangeLog,
     records: &[NewRecord],
 ) -> Result<LeaderEpochs, LogError> {

@@ -1,6 +1,6 @@
 //! The `Search` service: the gRPC equivalent of the HTTP search API.
 
-use crate::{generations::OpenGenerations, leaf_service::span_of};
+use crate::{generations::OpenGenerations, leaf_service::grpc_span};
 use ax_model::Code;
 use ax_proto::search::{SearchEvent, SearchRequest, SearchResponse, search_server};
 use ax_query_node_auth::{AuditEntry, Gate};
@@ -56,7 +56,7 @@ impl search_server::Search for SearchService {
         &self,
         request: Request<SearchRequest>,
     ) -> Result<Response<SearchResponse>, Status> {
-        let span = span_of(&request, "search");
+        let span = grpc_span(&request, "search");
         let answer = self.root(&request).await?.search(request.into_inner()).instrument(span).await;
         answer.map(Response::new).map_err(|fault| to_status(&fault))
     }
@@ -65,7 +65,7 @@ impl search_server::Search for SearchService {
         &self,
         request: Request<SearchRequest>,
     ) -> Result<Response<Self::SearchStreamStream>, Status> {
-        let span = span_of(&request, "search_stream");
+        let span = grpc_span(&request, "search_stream");
         // The connection may be shared with other calls, so the stream needs its own timeout.
         let timeout = Some(self.0.served().root.limits().reader_timeout);
         let reader = Reader { timeout, ..Default::default() };

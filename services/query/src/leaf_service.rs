@@ -10,7 +10,7 @@ use ax_query_node_auth::Gate;
 use ax_query_node_search::{
     grpc_error::to_status,
     leaf::Leaf,
-    peers::{PEER_TOKEN, REQUEST_ID, ShardQuestion, ShardReply},
+    peers::{PEER_TOKEN, REQUEST_ID, ShardNavigateRequest, ShardReply},
 };
 use futures::{Stream, StreamExt, stream};
 use std::{pin::Pin, sync::Arc};
@@ -40,7 +40,7 @@ impl LeafService {
     }
 }
 
-fn events_of(reply: ShardReply) -> impl Stream<Item = Result<LeafEvent, Status>> {
+fn reply_events(reply: ShardReply) -> impl Stream<Item = Result<LeafEvent, Status>> {
     stream::iter(reply.files.into_iter().map(Event::File))
         .chain(stream::iter([Event::Summary(reply.summary)]))
         .map(|event| Ok(LeafEvent { event: Some(event) }))
@@ -57,10 +57,10 @@ impl leaf_server::Leaf for LeafService {
     ) -> Result<Response<Self::SearchShardStream>, Status> {
         let leaf = self.leaf(&request)?;
         self.complete(&mut request.get_mut().readable);
-        let span = span_of(&request, "leaf_search");
+        let span = grpc_span(&request, "leaf_search");
         let search = leaf.search_shard(request.into_inner());
         let reply = search.instrument(span).await.map_err(|fault| to_status(&fault))?;
-        Ok(Response::new(Box::pin(events_of(reply))))
+        Ok(Response::new(Box::pin(reply_events(reply))))
     }
 
     async fn list_shard(
@@ -69,7 +69,7 @@ impl leaf_server::Leaf for LeafService {
     ) -> Result<Response<ListResponse>, Status> {
         let leaf = self.leaf(&request)?;
         self.complete(&mut request.get_mut().readable);
-        let span = span_of(&request, "leaf_list");
+        let span = grpc_span(&request, "leaf_list");
         let list = leaf.list_shard(request.into_inner()).instrument(span).await;
         list.map(Response::new).map_err(|fault| to_status(&fault))
     }
@@ -80,7 +80,7 @@ impl leaf_server::Leaf for LeafService {
     ) -> Result<Response<FileResponse>, Status> {
         let leaf = self.leaf(&request)?;
         self.complete(&mut request.get_mut().readable);
-        let span = span_of(&request, "leaf_file");
+        let span = grpc_span(&request, "leaf_file");
         let file = leaf.get_file(request.into_inner()).instrument(span).await;
         file.map(Response::new).map_err(|fault| to_status(&fault))
     }
@@ -91,15 +91,15 @@ impl leaf_server::Leaf for LeafService {
     ) -> Result<Response<NavigateResponse>, Status> {
         let leaf = self.leaf(&request)?;
         self.complete(&mut request.get_mut().readable);
-        let span = span_of(&request, "leaf_navigate");
-        let question = ShardQuestion { query: None, request: request.into_inner() };
+        let span = grpc_span(&request, "leaf_navigate");
+        let question = ShardNavigateRequest { query: None, request: request.into_inner() };
         let answer = leaf.navigate(question).instrument(span).await;
         answer.map(Response::new).map_err(|fault| to_status(&fault))
     }
 }
 
 /// Creates a child of the caller's span, with the caller's correlation ID.
-pub(crate) fn span_of<T>(request: &Request<T>, name: &'static str) -> tracing::Span {
+pub(crate) fn grpc_span<T>(request: &Request<T>, name: &'static str) -> tracing::Span {
     let value = |key: &str| {
         request.metadata().get(key).and_then(|value| value.to_str().ok()).unwrap_or_default()
     };

@@ -12,7 +12,7 @@ const REJOIN_AFTER: Duration = Duration::from_millis(500);
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 
 /// Builds this node's membership record.
-pub(crate) fn member_of(
+pub(crate) fn membership_record(
     config: &QueryConfig,
     certificates: &Certificates,
     http: Option<SocketAddr>,
@@ -24,7 +24,7 @@ pub(crate) fn member_of(
         _ => advertised.to_owned(),
     };
     // If HTTP listens on all interfaces, advertise it under the same host as gRPC.
-    let http = http.map(|bound| match host_of(&config.advertise_grpc) {
+    let http = http.map(|bound| match url_host(&config.advertise_grpc) {
         Some(host) if bound.ip().is_unspecified() => format!("{host}:{}", bound.port()),
         _ => bound.to_string(),
     });
@@ -45,7 +45,7 @@ pub(crate) fn member_of(
 }
 
 /// Returns the host of a URL, including the brackets of an IPv6 address.
-fn host_of(url: &str) -> Option<String> {
+fn url_host(url: &str) -> Option<String> {
     let url: http::Uri = url.parse().ok()?;
     url.host().map(str::to_owned)
 }

@@ -171,7 +171,8 @@ impl QueryNode {
         };
         node.listen(&config, &certificates, gate).await?;
         if let Some(cluster) = cluster.filter(|_| config.is_member) {
-            let member = membership::member_of(&config, &certificates, node.http, node.grpc);
+            let member =
+                membership::membership_record(&config, &certificates, node.http, node.grpc);
             node._background.spawn(membership::stay_member(
                 cluster,
                 member,

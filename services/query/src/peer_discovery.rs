@@ -23,10 +23,12 @@ pub(crate) async fn follow(
             let (mut warm, mut warming) = (Vec::new(), Vec::new());
             for member in rows.values().filter(|member| is_leaf(member)) {
                 match member.level {
-                    0 if generation == Generation::FIRST => warm.push(peer_of(member)),
+                    0 if generation == Generation::FIRST => warm.push(member_to_peer(member)),
                     0 => {} // a level 0 node would search the first generation
-                    _ if member.generations.contains(&generation.0) => warm.push(peer_of(member)),
-                    _ => warming.push(peer_of(member)),
+                    _ if member.generations.contains(&generation.0) => {
+                        warm.push(member_to_peer(member))
+                    }
+                    _ => warming.push(member_to_peer(member)),
                 }
             }
             let all = [&warm[..], &warming].concat();
@@ -56,7 +58,7 @@ fn is_leaf(member: &Member) -> bool {
     member.role() == Role::Query && !member.grpc.is_empty()
 }
 
-fn peer_of(member: &Member) -> Peer {
+fn member_to_peer(member: &Member) -> Peer {
     Peer {
         id: member.id.clone(),
         grpc: member.grpc.clone(),

@@ -48,7 +48,7 @@ fn belongs(shards: u32, shard: ShardId, change: &Change) -> bool {
     let router = Router::new(shards);
     matches!(&change.body, ChangeBody::DeleteRepository)
         || matches!(&change.body, ChangeBody::Repository(info) if info.is_copy)
-        || (1..=shards).any(|spread| router.shard_of(&change.key, spread) == shard)
+        || (1..=shards).any(|spread| router.shard_for_key(&change.key, spread) == shard)
 }
 
 async fn read(reader: &mut dyn LogReader) -> anyhow::Result<Vec<Record>> {
@@ -97,7 +97,7 @@ impl Fold {
 
 /// The branches that show a version, by what the record of its repository says of additions since.
 fn branches_now(version: FileVersion, info: Option<&RepositoryInfo>) -> BTreeSet<String> {
-    match info.and_then(|info| info.branches_of(&version.branches, version.as_of)) {
+    match info.and_then(|info| info.containing_branches(&version.branches, version.as_of)) {
         Some(shown) => shown.into_iter().map(str::to_owned).collect(),
         None => version.branches.into_iter().collect(),
     }

@@ -8,7 +8,7 @@ use ax_model::{
     BlobId, Content, ContentHash, DocKey, FileKind, FileVersion, Generation, Offset, OffsetRange,
     RepoName, SegmentId, ShardId,
 };
-use ax_query::grams::{GramLimits, grams_of, plan as plan_of};
+use ax_query::grams::{GramLimits, folded_trigrams, plan as plan_of};
 use ax_query::{Atom, Expr, Limits, parse};
 use bytes::Bytes;
 use regex_automata::meta::Regex;
@@ -67,7 +67,7 @@ pub fn plan(data: &[u8]) {
     let plan = plan_of(pattern.hir(), &limits);
     assert!(plan.num_grams() <= limits.max_grams, "{plan}");
     if let Some(found) = regex.find(text) {
-        let grams: HashSet<_> = grams_of(text).collect();
+        let grams: HashSet<_> = folded_trigrams(text).collect();
         assert!(plan.matches(&|gram| grams.contains(&gram)), "{found:?} is lost by {plan}");
     }
 }

@@ -4,7 +4,7 @@ use super::error::PerfError;
 use crate::perf::{
     collect::{Outcome, ServerReport},
     replay::Answer,
-    workload::{Ask, Class, Load},
+    workload::{Class, Load, RequestMode},
 };
 use ax_cli::query_log::Recorded;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
@@ -35,14 +35,16 @@ impl Query {
     pub fn of_class(class: &Class, pattern: &str, load: &Load) -> Self {
         let text = if class.ask.is_of_names() { pattern.to_owned() } else { class.query(pattern) };
         let mut wanted = match class.ask {
-            Ask::Page(limit) => format!("&limit={limit}"),
-            Ask::All => "&all=true".to_owned(),
-            Ask::Count => "&count=true".to_owned(),
-            Ask::Symbols => return Self::of_names("symbols", &[("q", pattern)], text, load),
-            Ask::References => {
+            RequestMode::Page(limit) => format!("&limit={limit}"),
+            RequestMode::All => "&all=true".to_owned(),
+            RequestMode::Count => "&count=true".to_owned(),
+            RequestMode::Symbols => {
+                return Self::of_names("symbols", &[("q", pattern)], text, load);
+            }
+            RequestMode::References => {
                 return Self::of_names("references", &[("symbol", pattern)], text, load);
             }
-            Ask::Definitions => {
+            RequestMode::Definitions => {
                 let parts: Vec<&str> = pattern.rsplitn(3, ':').collect();
                 let (col, line, file) = match parts.as_slice() {
                     [col, line, file] => (*col, *line, *file),
@@ -157,7 +159,7 @@ impl QueryClient {
                 Ok(answer) => Outcome::Answered(answer.summary.report()),
                 Err(_) => Outcome::Failed("unreadable".to_owned()),
             },
-            Ok((status, body)) => Outcome::Failed(code_of(status, &body)),
+            Ok((status, body)) => Outcome::Failed(parse_error_code(status, &body)),
         };
         (outcome, done)
     }
@@ -168,7 +170,9 @@ impl QueryClient {
             (200, body) => serde_json::from_slice::<Whole>(&body)
                 .map(Whole::answer)
                 .map_err(|error| format!("invalid response: {error}")),
-            (status, body) => Ok(Answer { code: code_of(status, &body), ..Answer::default() }),
+            (status, body) => {
+                Ok(Answer { code: parse_error_code(status, &body), ..Answer::default() })
+            }
         }
     }
 
@@ -191,7 +195,7 @@ fn failure_kind(error: &reqwest::Error) -> &'static str {
     }
 }
 
-fn code_of(status: u16, body: &[u8]) -> String {
+fn parse_error_code(status: u16, body: &[u8]) -> String {
     #[derive(Deserialize)]
     struct Fault {
         code: String,

@@ -2,7 +2,7 @@
 //! depends on the repositories that the server has indexed.
 
 use super::error::PerfError;
-use crate::perf::workload::{Ask, Source, Workload};
+use crate::perf::workload::{RequestMode, Source, Workload};
 use ax_api::endpoints::FIND_REFERENCES;
 use ax_client::Client;
 
@@ -19,7 +19,7 @@ pub async fn find(
 ) -> Result<(), PerfError> {
     let api = Client::new(url)?;
     for (class, patterns) in workload.classes.iter().zip(patterns) {
-        if class.ask != Ask::Definitions || !matches!(class.source, Source::Words { .. }) {
+        if class.ask != RequestMode::Definitions || !matches!(class.source, Source::Words { .. }) {
             continue;
         }
         let mut places = Vec::new();

@@ -1,11 +1,11 @@
 //! Collects metadata about the benchmark machine and its copy of the corpus.
 
-use crate::perf::MachineFacts;
+use crate::perf::MachineMetadata;
 use std::{fs, path::Path};
 use tokio::process::Command;
 
 /// Reads the machine's details from the kernel. Unavailable values are left empty or zero.
-pub fn facts() -> MachineFacts {
+pub fn facts() -> MachineMetadata {
     let read = |path: &str| fs::read_to_string(path).unwrap_or_default();
     let field = |text: &str, name: &str| {
         let line = text.lines().find(|line| line.starts_with(name))?;
@@ -19,7 +19,7 @@ pub fn facts() -> MachineFacts {
         read("/proc/sys/kernel/osrelease").trim()
     );
     let load = read("/proc/loadavg");
-    MachineFacts {
+    MachineMetadata {
         cores: std::thread::available_parallelism().map_or(1, usize::from),
         memory_bytes: kilobytes * 1024,
         kernel,

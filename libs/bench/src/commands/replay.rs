@@ -10,8 +10,8 @@ use super::{
     shadow,
 };
 use crate::perf::{
-    ClassFacts, CorpusFacts, Feed, ServerFacts, WorkloadFacts,
-    workload::{Ask, Kind},
+    ClassMetadata, CorpusMetadata, Feed, ServerMetadata, WorkloadMetadata,
+    workload::{Kind, RequestMode},
 };
 use ax_cli::query_log::Recorded;
 use clap::Args;
@@ -84,8 +84,8 @@ pub async fn run(args: ReplayArgs) -> Result<ExitCode, PerfError> {
         None => format!("replaying {num_queries}"),
     };
     let (collected, measured, cost, started_at_ms) = asked.run(&args.server, &facts, &what).await?;
-    let server = ServerFacts { url: args.server.clone(), started_here: false, version };
-    let corpus = CorpusFacts { num_files, ..CorpusFacts::default() };
+    let server = ServerMetadata { url: args.server.clone(), started_here: false, version };
+    let corpus = CorpusMetadata { num_files, ..CorpusMetadata::default() };
     let known = RunMetadata { facts, corpus, server, machine, measured, cost, started_at_ms };
     show(&known.into_result(collected), &args.output)?;
     Ok(ExitCode::SUCCESS)
@@ -97,13 +97,13 @@ fn length(recorded: &[Recorded]) -> Option<f64> {
     Some((last.at_ms - first.at_ms) as f64 / 1e3)
 }
 
-fn facts(args: &ReplayArgs, queries: &[Query]) -> WorkloadFacts {
+fn facts(args: &ReplayArgs, queries: &[Query]) -> WorkloadMetadata {
     let name = args.file.file_stem().unwrap_or_else(|| Path::new("replay").as_os_str());
-    let class = ClassFacts {
+    let class = ClassMetadata {
         name: "recorded".to_owned(),
         weight: 1.0,
         kind: Kind::Query,
-        ask: Ask::Page(0), // each recorded query has its own limit
+        ask: RequestMode::Page(0), // each recorded query has its own limit
         num_queries: queries.len(),
         digest: digest(queries),
     };
@@ -111,7 +111,7 @@ fn facts(args: &ReplayArgs, queries: &[Query]) -> WorkloadFacts {
         true => "closed loop, each recorded query once".to_owned(),
         false => format!("open loop, as recorded, {}x", args.speed),
     };
-    WorkloadFacts {
+    WorkloadMetadata {
         name: format!("replay of {}", name.to_string_lossy()),
         pace,
         clients: args.clients.into(),

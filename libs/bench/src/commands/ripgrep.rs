@@ -4,7 +4,7 @@ use super::{ask::Query, error::PerfError};
 use crate::perf::{
     BaselineResult, ClassResult,
     collect::beside,
-    workload::{Ask, Baseline, Class, Kind},
+    workload::{Baseline, Class, Kind, RequestMode},
 };
 use std::{path::Path, process::Stdio, time::Instant};
 use tokio::process::Command;
@@ -19,8 +19,9 @@ pub async fn measure(
     queries: &[Vec<Query>],
 ) -> Result<Vec<BaselineResult>, PerfError> {
     let mut found = Vec::new();
-    let comparable =
-        |class: &Class| class.kind != Kind::Query && matches!(class.ask, Ask::All | Ask::Count);
+    let comparable = |class: &Class| {
+        class.kind != Kind::Query && matches!(class.ask, RequestMode::All | RequestMode::Count)
+    };
     for (number, class) in classes.iter().enumerate().filter(|(_, class)| comparable(class)) {
         eprintln!(
             "ripgrep: {} from `{}`",

@@ -14,8 +14,8 @@ use super::{
 };
 use crate::{
     perf::{
-        ClassFacts, CorpusFacts, Draw, Feed, MachineFacts, RunResult, Schedule, ServerFacts,
-        WorkloadFacts,
+        ClassMetadata, CorpusMetadata, Draw, Feed, MachineMetadata, RunResult, Schedule,
+        ServerMetadata, WorkloadMetadata,
         collect::{Collected, collect},
         judge::{self, Judged, Verdict},
         table,
@@ -130,8 +130,8 @@ fn decide(result: &RunResult) -> ExitCode {
 async fn measure(
     load: &Load,
     queries: Vec<Vec<Query>>,
-    facts: WorkloadFacts,
-    (server, searched, machine): (&Server, (CorpusFacts, String), MachineFacts),
+    facts: WorkloadMetadata,
+    (server, searched, machine): (&Server, (CorpusMetadata, String), MachineMetadata),
 ) -> Result<RunResult, PerfError> {
     let sizes: Vec<(f64, usize)> =
         facts.classes.iter().map(|class| (class.weight, class.num_queries)).collect();
@@ -155,7 +155,7 @@ async fn measure(
     let (collected, measured, cost, started_at_ms) = asked.run(&server.url, &facts, &what).await?;
     let (corpus, version) = searched;
     let server =
-        ServerFacts { url: server.url.clone(), started_here: server.is_started_here(), version };
+        ServerMetadata { url: server.url.clone(), started_here: server.is_started_here(), version };
     let known = RunMetadata { facts, corpus, server, machine, measured, cost, started_at_ms };
     Ok(known.into_result(collected))
 }
@@ -179,7 +179,7 @@ impl LoadTest {
     pub async fn run(
         self,
         url: &str,
-        facts: &WorkloadFacts,
+        facts: &WorkloadMetadata,
         what: &str,
     ) -> Result<(Collected, Duration, Option<crate::perf::Cost>, u64), PerfError> {
         let client = QueryClient::new(url, self.timeout)?;
@@ -205,13 +205,13 @@ impl LoadTest {
 /// The metadata of a run's result.
 pub struct RunMetadata {
     /// The workload that was run.
-    pub facts: WorkloadFacts,
+    pub facts: WorkloadMetadata,
     /// The corpus that was searched.
-    pub corpus: CorpusFacts,
+    pub corpus: CorpusMetadata,
     /// The server under test.
-    pub server: ServerFacts,
+    pub server: ServerMetadata,
     /// The machine that sent the queries.
-    pub machine: MachineFacts,
+    pub machine: MachineMetadata,
     /// The duration of the measurement.
     pub measured: Duration,
     /// The server's resource usage.
@@ -273,14 +273,14 @@ pub fn show(result: &RunResult, output: &OutputArgs) -> Result<(), PerfError> {
 async fn searched_corpus(
     workload: &Workload,
     url: &str,
-) -> Result<(CorpusFacts, String), PerfError> {
+) -> Result<(CorpusMetadata, String), PerfError> {
     let (num_files, version) = searched(url).await?;
     let revision = match &workload.corpus.path {
         Some(path) => machine::revision(path).await,
         None => String::new(),
     };
     let label = workload.corpus.label.clone();
-    Ok((CorpusFacts { label, revision, num_files }, version))
+    Ok((CorpusMetadata { label, revision, num_files }, version))
 }
 
 /// Returns the number of files that a server has indexed, and the version token of its response.
@@ -290,9 +290,9 @@ pub async fn searched(url: &str) -> Result<(u64, String), PerfError> {
     Ok((counted.summary.num_files, counted.body.summary.version))
 }
 
-fn workload_facts(workload: &Workload, queries: &[Vec<Query>]) -> WorkloadFacts {
+fn workload_facts(workload: &Workload, queries: &[Vec<Query>]) -> WorkloadMetadata {
     let load = &workload.load;
-    let classes = workload.classes.iter().zip(queries).map(|(class, queries)| ClassFacts {
+    let classes = workload.classes.iter().zip(queries).map(|(class, queries)| ClassMetadata {
         name: class.name.clone(),
         weight: class.weight,
         kind: class.kind,
@@ -300,7 +300,7 @@ fn workload_facts(workload: &Workload, queries: &[Vec<Query>]) -> WorkloadFacts 
         num_queries: queries.len(),
         digest: digest(queries),
     });
-    WorkloadFacts {
+    WorkloadMetadata {
         name: workload.name.clone(),
         pace: match load.pace {
             Pace::Closed => "closed loop".to_owned(),

@@ -1,7 +1,7 @@
 //! Computes the statistics of a run from its per-query samples.
 
 use crate::perf::{
-    BaselineResult, ClassResult, Figures, Histogram, Latency, Samples, Slice, SlowQuery,
+    BaselineResult, ClassResult, Histogram, Latency, QueryStats, Samples, Slice, SlowQuery,
     StageResult, workload::Stage,
 };
 use std::{collections::BTreeMap, time::Duration};
@@ -68,7 +68,7 @@ impl Default for Outcome {
 #[derive(Debug, Clone)]
 pub struct Collected {
     /// Statistics across all classes.
-    pub overall: Figures,
+    pub overall: QueryStats,
     /// Per-class results, in workload order.
     pub classes: Vec<ClassResult>,
     /// Statistics for each time slice.
@@ -141,8 +141,8 @@ fn report(sample: &Sample) -> Option<&ServerReport> {
     }
 }
 
-fn figures<'a>(samples: impl Iterator<Item = &'a Sample>, seconds: f64) -> Figures {
-    let mut figures = Figures::default();
+fn figures<'a>(samples: impl Iterator<Item = &'a Sample>, seconds: f64) -> QueryStats {
+    let mut figures = QueryStats::default();
     let mut times = Histogram::default();
     for sample in samples {
         figures.asked += 1;

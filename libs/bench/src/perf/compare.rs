@@ -12,7 +12,7 @@
 //! | otherwise | too noisy |
 
 use crate::perf::{
-    ClassResult, Figures, RunResult,
+    ClassResult, QueryStats, RunResult,
     result::FORMAT,
     stats::{Blocks, Interval, quantile_differences, rate_difference, share_difference},
 };
@@ -153,7 +153,7 @@ pub fn unlike(a: &RunResult, b: &RunResult) -> Vec<String> {
     check("clients", wa.clients.to_string(), wb.clients.to_string());
     check("cache", wa.cache.to_string(), wb.cache.to_string());
     let classes = |result: &RunResult| {
-        let one = |c: &crate::perf::ClassFacts| {
+        let one = |c: &crate::perf::ClassMetadata| {
             format!("{} {} {:?} {}", c.name, c.weight, c.ask, c.digest)
         };
         result.workload.classes.iter().map(one).collect::<Vec<_>>().join(", ")
@@ -287,8 +287,8 @@ fn verdict(difference: f64, interval: Interval, sign: f64, rules: Rules) -> Verd
 
 /// Compares the combined rate of errors and partial results. Any statistically significant increase
 /// is a regression, regardless of the threshold.
-fn error_row(class: &str, before: &Figures, after: &Figures, rules: Rules) -> Row {
-    let failed = |figures: &Figures| (figures.num_errors() + figures.partial, figures.asked);
+fn error_row(class: &str, before: &QueryStats, after: &QueryStats, rules: Rules) -> Row {
+    let failed = |figures: &QueryStats| (figures.num_errors() + figures.partial, figures.asked);
     let (a, b) = (failed(before), failed(after));
     let interval = share_difference(a, b, Z);
     let share = |(part, all): (u64, u64)| part as f64 / all.max(1) as f64;

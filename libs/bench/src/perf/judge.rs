@@ -3,7 +3,7 @@
 pub use super::result::Judged;
 
 use crate::perf::{
-    Figures, RunResult,
+    QueryStats, RunResult,
     workload::{Thresholds, format_micros},
 };
 
@@ -44,7 +44,12 @@ pub fn verdict(result: &RunResult) -> Verdict {
     }
 }
 
-fn judged(thresholds: &Thresholds, figures: &Figures, stage: &str, decides: bool) -> Vec<Judged> {
+fn judged(
+    thresholds: &Thresholds,
+    figures: &QueryStats,
+    stage: &str,
+    decides: bool,
+) -> Vec<Judged> {
     let (latency, asked) = (&figures.latency, figures.asked.max(1) as f64);
     let judged = |what: &str, limit: String, found: String, is_kept: bool| {
         let (what, stage) = (what.to_owned(), stage.to_owned());
@@ -84,10 +89,10 @@ mod tests {
     use crate::perf::{Latency, StageResult};
     use std::time::Duration;
 
-    fn figures(p95: u64, errors: u64) -> Figures {
+    fn figures(p95: u64, errors: u64) -> QueryStats {
         let errors = (errors > 0).then(|| ("AX-A008".to_owned(), errors)).into_iter().collect();
         let latency = Latency { p95, ..Default::default() };
-        Figures { asked: 1000, answered: 990, errors, latency, ..Default::default() }
+        QueryStats { asked: 1000, answered: 990, errors, latency, ..Default::default() }
     }
 
     fn thresholds() -> Thresholds {
@@ -95,7 +100,7 @@ mod tests {
         Thresholds { p95, errors: Some(0.001), ..Default::default() }
     }
 
-    fn run(overall: Figures, stages: Vec<StageResult>, thresholds: &Thresholds) -> RunResult {
+    fn run(overall: QueryStats, stages: Vec<StageResult>, thresholds: &Thresholds) -> RunResult {
         let mut result = RunResult { overall, stages, ..Default::default() };
         result.judged = judge(thresholds, &result);
         result

@@ -24,9 +24,9 @@ pub use draw::{Draw, Pick};
 pub use feed::{Due, Feed};
 pub use histogram::Histogram;
 pub use result::{
-    BaselineResult, ClassFacts, ClassResult, CorpusFacts, Cost, CostPoint, FORMAT, Figures,
-    Latency, MachineFacts, RunResult, Samples, ServerFacts, Slice, SlowQuery, StageResult,
-    WorkloadFacts,
+    BaselineResult, ClassMetadata, ClassResult, CorpusMetadata, Cost, CostPoint, FORMAT, Latency,
+    MachineMetadata, QueryStats, RunResult, Samples, ServerMetadata, Slice, SlowQuery, StageResult,
+    WorkloadMetadata,
 };
 pub use schedule::Schedule;
 

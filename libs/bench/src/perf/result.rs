@@ -2,7 +2,7 @@
 //! microseconds unless the field name gives another unit. `at_us` and `at_seconds` are relative to
 //! the start of the measurement.
 
-use crate::perf::workload::{Ask, Kind};
+use crate::perf::workload::{Kind, RequestMode};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -16,17 +16,17 @@ pub struct RunResult {
     /// Start time of the run, in milliseconds since the Unix epoch.
     pub started_at_ms: u64,
     /// The workload.
-    pub workload: WorkloadFacts,
+    pub workload: WorkloadMetadata,
     /// The corpus that was searched.
-    pub corpus: CorpusFacts,
+    pub corpus: CorpusMetadata,
     /// The server under test.
-    pub server: ServerFacts,
+    pub server: ServerMetadata,
     /// The client machine.
-    pub machine: MachineFacts,
+    pub machine: MachineMetadata,
     /// Duration of the measurement.
     pub seconds: f64,
     /// Statistics across all classes.
-    pub overall: Figures,
+    pub overall: QueryStats,
     /// Per-class results.
     pub classes: Vec<ClassResult>,
     /// The server's resource usage, or `None` if the server does not report it.
@@ -75,7 +75,7 @@ pub struct StageResult {
     /// Scheduled rate, in queries per second.
     pub rate: f64,
     /// Statistics for the stage.
-    pub figures: Figures,
+    pub figures: QueryStats,
 }
 
 /// The format version that this build writes.
@@ -83,7 +83,7 @@ pub const FORMAT: u32 = 1;
 
 /// Workload metadata. Runs are comparable only if pace, clients, cache and classes match.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-pub struct WorkloadFacts {
+pub struct WorkloadMetadata {
     /// Name of the workload.
     pub name: String,
     /// Description of the pacing, such as `closed loop` or `open loop, 50/s, even`.
@@ -99,12 +99,12 @@ pub struct WorkloadFacts {
     /// Seed for all random numbers.
     pub seed: u64,
     /// The query classes.
-    pub classes: Vec<ClassFacts>,
+    pub classes: Vec<ClassMetadata>,
 }
 
 /// Metadata about a query class.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct ClassFacts {
+pub struct ClassMetadata {
     /// Name of the class.
     pub name: String,
     /// Frequency relative to the other classes.
@@ -112,7 +112,7 @@ pub struct ClassFacts {
     /// How patterns become queries.
     pub kind: Kind,
     /// The kind of results requested.
-    pub ask: Ask,
+    pub ask: RequestMode,
     /// Number of distinct queries.
     pub num_queries: usize,
     /// A hash of all queries.
@@ -121,7 +121,7 @@ pub struct ClassFacts {
 
 /// Metadata about the corpus that was searched.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CorpusFacts {
+pub struct CorpusMetadata {
     /// The corpus label from the workload.
     pub label: String,
     /// Commit of the corpus directory, or empty if the directory is not a git work tree.
@@ -132,7 +132,7 @@ pub struct CorpusFacts {
 
 /// Metadata about the server under test.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ServerFacts {
+pub struct ServerMetadata {
     /// URL of the server.
     pub url: String,
     /// Whether the server was started for this run.
@@ -143,7 +143,7 @@ pub struct ServerFacts {
 
 /// Metadata about the client machine, which also runs the server if the server is local.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-pub struct MachineFacts {
+pub struct MachineMetadata {
     /// Number of CPU cores.
     pub cores: usize,
     /// Total memory.
@@ -158,7 +158,7 @@ pub struct MachineFacts {
 
 /// Query counts, throughput and latency.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-pub struct Figures {
+pub struct QueryStats {
     /// Number of queries sent.
     pub asked: u64,
     /// Number of queries that returned complete or partial results.
@@ -173,7 +173,7 @@ pub struct Figures {
     pub latency: Latency,
 }
 
-impl Figures {
+impl QueryStats {
     /// Returns the total number of failures.
     pub fn num_errors(&self) -> u64 {
         self.errors.values().sum()
@@ -203,7 +203,7 @@ pub struct ClassResult {
     /// Name of the class.
     pub name: String,
     /// Statistics for the class.
-    pub figures: Figures,
+    pub figures: QueryStats,
     /// Raw latency samples, for comparisons and plots.
     pub samples: Samples,
 }

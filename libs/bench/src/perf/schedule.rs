@@ -60,11 +60,11 @@ impl Schedule {
         self.asked += 1;
         let uniform: f64 = self.rng.random();
         self.drawn += -(1.0 - uniform).ln(); // inverse transform sampling; 1 - u is never 0
-        Duration::from_secs_f64(self.time_of(number))
+        Duration::from_secs_f64(self.due_time(number))
     }
 
     /// Returns the time, in seconds, by which `number` queries have become due.
-    fn time_of(&self, number: f64) -> f64 {
+    fn due_time(&self, number: f64) -> f64 {
         match self.changes.iter().rfind(|change| change.before <= number) {
             Some(change) => change.at_seconds + (number - change.before) / change.rate,
             None => number / self.rate,

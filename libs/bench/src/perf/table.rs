@@ -1,7 +1,7 @@
 //! Formats results as table cells. The caller aligns the columns.
 
 use crate::perf::{
-    Figures, RunResult,
+    QueryStats, RunResult,
     compare::{Outcome, Row, Verdict},
     workload::format_micros,
 };
@@ -15,7 +15,7 @@ pub const NONE: &str = "–";
 
 /// Returns one row per class, plus a total row if there are several classes.
 pub fn class_rows(result: &RunResult) -> Vec<Vec<String>> {
-    let row = |name: &str, figures: &Figures| {
+    let row = |name: &str, figures: &QueryStats| {
         let latency = &figures.latency;
         let times = [latency.p50, latency.p90, latency.p95, latency.p99, latency.max];
         let mut cells = vec![name.to_owned(), figures.asked.to_string()];
@@ -45,13 +45,20 @@ pub fn facts(result: &RunResult) -> Vec<(&'static str, String)> {
         ("revision", result.corpus.revision.clone()),
         ("files", nonzero(result.corpus.num_files)),
         ("ax", result.ax.clone()),
-        ("pace", format!("{}, {} clients", result.workload.pace, result.workload.clients)),
+        (
+            "pace",
+            format!(
+                "{}, {}",
+                result.workload.pace,
+                ax_common::plural(result.workload.clients, "client")
+            ),
+        ),
         ("result cache", if result.workload.cache { "allowed" } else { "off" }.to_owned()),
         (
             "machine",
             format!(
-                "{} cores, {}, {}, {}",
-                machine.cores,
+                "{}, {}, {}, {}",
+                ax_common::plural(machine.cores, "core"),
                 ax_common::format_bytes(machine.memory_bytes),
                 machine.processor,
                 machine.kernel

@@ -1,11 +1,11 @@
 //! Checks the verdicts of comparisons over many seeds.
 
 use ax_bench::perf::{
-    ClassFacts, ClassResult, CorpusFacts, FORMAT, Figures, MachineFacts, RunResult, Samples,
-    ServerFacts, WorkloadFacts,
+    ClassMetadata, ClassResult, CorpusMetadata, FORMAT, MachineMetadata, QueryStats, RunResult,
+    Samples, ServerMetadata, WorkloadMetadata,
     compare::{Outcome, Rules, Verdict, compare, latency_rows, read},
     stats::Blocks,
-    workload::{Ask, Kind},
+    workload::{Kind, RequestMode},
 };
 use rand::{Rng, SeedableRng, seq::SliceRandom};
 use rand_chacha::ChaCha8Rng;
@@ -108,20 +108,20 @@ fn intervals_cover() {
 /// A run of one class, with these times and failures.
 fn run(label: &str, times: &[(u64, u64)], failed: u64) -> RunResult {
     let asked = times.len() as u64 + failed;
-    let mut figures = Figures { asked, answered: times.len() as u64, ..Figures::default() };
+    let mut figures = QueryStats { asked, answered: times.len() as u64, ..QueryStats::default() };
     figures.errors.insert("AX-S001".into(), failed);
     let at_us = times.iter().map(|(at, _)| *at).collect();
     let took_us = times.iter().map(|(_, took)| *took).collect();
     let samples = Samples { at_us, took_us, query: vec![0; times.len()] };
-    let class = ClassFacts {
+    let class = ClassMetadata {
         name: "x".into(),
         weight: 1.0,
         kind: Kind::Query,
-        ask: Ask::Count,
+        ask: RequestMode::Count,
         num_queries: 1,
         digest: "d".into(),
     };
-    let workload = WorkloadFacts {
+    let workload = WorkloadMetadata {
         name: "w".into(),
         pace: "closed loop".into(),
         clients: 1,
@@ -136,9 +136,9 @@ fn run(label: &str, times: &[(u64, u64)], failed: u64) -> RunResult {
         ax: "0".into(),
         started_at_ms: 0,
         workload,
-        corpus: CorpusFacts { label: label.into(), ..CorpusFacts::default() },
-        server: ServerFacts::default(),
-        machine: MachineFacts::default(),
+        corpus: CorpusMetadata { label: label.into(), ..CorpusMetadata::default() },
+        server: ServerMetadata::default(),
+        machine: MachineMetadata::default(),
         seconds: 60.0,
         overall: figures.clone(),
         classes: vec![ClassResult { name: "x".into(), figures, samples }],

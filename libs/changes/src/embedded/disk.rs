@@ -32,11 +32,11 @@ enum State {
 impl Disk {
     /// Opens the file at `path`, or durably creates it and its directory.
     pub fn open(path: &Path, cache_bytes: usize) -> Result<Self, LogError> {
-        let folder = folder_of(path);
+        let folder = parent_dir(path);
         fs::create_dir_all(folder).map_err(|error| io_error(folder, &error))?;
         let database =
             builder(cache_bytes).create(path).map_err(|error| cannot_open(path, error))?;
-        let _ = fs::remove_file(copy_of(path)); // May be left over from a crash during `rewrite`.
+        let _ = fs::remove_file(rewrite_path(path)); // May be left over from a crash during `rewrite`.
         let inode = Mutex::new(sync_name(path)?);
         let state = Mutex::new(State::Open(Arc::new(database)));
         Ok(Self { path: path.to_owned(), cache_bytes, inode, state })
@@ -73,7 +73,7 @@ impl Disk {
     ) -> Result<(), LogError> {
         let mut inode = self.inode.lock().unwrap_or_else(PoisonError::into_inner);
         self.check_in_place(*inode)?;
-        let (old, path) = (self.database()?, copy_of(&self.path));
+        let (old, path) = (self.database()?, rewrite_path(&self.path));
         let replace = || -> Result<Database, redb::Error> {
             let (from, new) = (old.begin_read()?, builder(self.cache_bytes).create(&path)?);
             transact(&new, |to| copy(&from, to))?;
@@ -175,18 +175,18 @@ fn is_full(kind: ErrorKind) -> bool {
     matches!(kind, ErrorKind::StorageFull | ErrorKind::QuotaExceeded | ErrorKind::FileTooLarge)
 }
 
-fn folder_of(path: &Path) -> &Path {
+fn parent_dir(path: &Path) -> &Path {
     path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
 
 /// Returns the temporary path at which [`Disk::rewrite`] builds the new file.
-fn copy_of(path: &Path) -> PathBuf {
+fn rewrite_path(path: &Path) -> PathBuf {
     path.with_extension("rewriting")
 }
 
 /// Syncs the file's directory entry to disk, and returns the file's device and inode.
 fn sync_name(path: &Path) -> Result<(u64, u64), LogError> {
-    let folder = folder_of(path);
+    let folder = parent_dir(path);
     let synced = File::open(folder).and_then(|folder| folder.sync_all());
     synced.map_err(|error| io_error(folder, &error))?;
     inode(path).map_err(|error| io_error(path, &error))

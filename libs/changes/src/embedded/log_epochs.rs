@@ -71,7 +71,7 @@ impl LogEpochs {
 
     /// Returns the partition's end offset at the end of epoch `number`, or `None` if that is the
     /// current epoch.
-    pub fn end_of(&self, number: u32, partition: u32) -> Option<Offset> {
+    pub fn epoch_end_offset(&self, number: u32, partition: u32) -> Option<Offset> {
         let (_, next) = self.ends.range(number.saturating_add(1)..).next()?;
         next.get(partition as usize).copied().map(Offset)
     }

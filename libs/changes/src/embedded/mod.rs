@@ -154,14 +154,14 @@ impl ChangeLog for EmbeddedLog {
         Ok(Some(self.shared.epochs.current()))
     }
 
-    async fn check_kept(
+    async fn check_not_truncated(
         &self,
         partition: ShardId,
         position: Offset,
         leader_epoch: u32,
     ) -> Result<(), LogError> {
         self.shared.check_partition(partition)?;
-        match self.shared.epochs.end_of(leader_epoch, partition.0) {
+        match self.shared.epochs.epoch_end_offset(leader_epoch, partition.0) {
             Some(end) if position > end => Err(LogError::Truncated { partition, position, end }),
             _ => Ok(()),
         }

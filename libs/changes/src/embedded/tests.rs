@@ -161,12 +161,12 @@ async fn a_file_put_back_from_a_copy_is_noticed_however_long_it_has_grown() {
     let log = open(400);
     log.append(vec![put("c", "3"); 20]).await.unwrap();
     for (epoch, end) in kept {
-        log.check_kept(P, end, epoch).await.unwrap();
+        log.check_not_truncated(P, end, epoch).await.unwrap();
     }
-    let error = log.check_kept(P, Offset(12), 300).await.unwrap_err();
+    let error = log.check_not_truncated(P, Offset(12), 300).await.unwrap_err();
     let cut = LogError::Truncated { partition: P, position: Offset(12), end: Offset(7) };
     assert_eq!(error, cut);
-    log.check_kept(P, Offset(27), 400).await.unwrap();
+    log.check_not_truncated(P, Offset(27), 400).await.unwrap();
 }
 
 #[tokio::test]

@@ -148,14 +148,14 @@ impl ChangeLog for KafkaLog {
         self.shared.leader_epoch(partition).await
     }
 
-    async fn check_kept(
+    async fn check_not_truncated(
         &self,
         partition: ShardId,
         position: Offset,
         leader_epoch: u32,
     ) -> Result<(), LogError> {
         self.shared.check_partition(partition)?;
-        self.shared.check_kept(partition, position, leader_epoch).await
+        self.shared.check_not_truncated(partition, position, leader_epoch).await
     }
 
     async fn warning(&self) -> Result<Option<String>, LogError> {
@@ -229,7 +229,7 @@ impl Shared {
         }
     }
 
-    async fn check_kept(
+    async fn check_not_truncated(
         &self,
         partition: ShardId,
         position: Offset,

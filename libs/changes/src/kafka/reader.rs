@@ -257,7 +257,7 @@ impl KafkaReader {
         }
         let (partition, position) = (self.partition, self.position);
         if let Some(epoch) = self.leader_epoch
-            && let Err(error) = self.shared.check_kept(partition, position, epoch).await
+            && let Err(error) = self.shared.check_not_truncated(partition, position, epoch).await
         {
             return error;
         }
@@ -290,7 +290,7 @@ impl KafkaReader {
             if let (Some(known), Some(found)) = (self.leader_epoch, found)
                 && found > known
             {
-                match self.shared.check_kept(self.partition, at, known).await {
+                match self.shared.check_not_truncated(self.partition, at, known).await {
                     Err(cut @ LogError::Truncated { .. }) => {
                         self.disconnect();
                         // Return the records before the epoch change first, then the error.

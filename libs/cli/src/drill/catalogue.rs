@@ -104,7 +104,7 @@ pub fn choose(status: &StatusBody, args: &RunArgs) -> Result<String, String> {
         check_majority(status, members.len() - 1, args.voters)?;
     }
     if let Some(name) = &args.member {
-        members.retain(|id| id == name || node_of(id) == name);
+        members.retain(|id| id == name || node_name(id) == name);
         if members.len() != 1 {
             return Err(format!(
                 "{} members with the {role} role are named `{name}`; expected exactly one",
@@ -122,7 +122,7 @@ pub fn choose(status: &StatusBody, args: &RunArgs) -> Result<String, String> {
 }
 
 /// Extracts the `cluster.node` name from a member ID.
-pub fn node_of(id: &str) -> &str {
+pub fn node_name(id: &str) -> &str {
     id.rsplit_once('-').map_or(id, |(node, _)| node)
 }
 

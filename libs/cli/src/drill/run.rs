@@ -3,7 +3,7 @@
 
 use super::{
     RunArgs,
-    catalogue::{choose, node_of},
+    catalogue::{choose, node_name},
     probe::Probe,
     report::{Report, Verdict},
 };
@@ -53,7 +53,8 @@ pub async fn run(api: &Client, args: &RunArgs) -> Result<Report, ApiError> {
         sample.failure.map_or(Ok(()), |why| Err(refused(why)))?;
     }
     let num_members = args.name.members(&status).len();
-    report.note(&format!("the cluster is healthy, with {num_members} processes in this role"));
+    let processes = ax_common::plural(num_members, "process");
+    report.note(&format!("the cluster is healthy, with {processes} in this role"));
     if args.dry_run {
         return Ok(report);
     }
@@ -131,7 +132,7 @@ impl Run<'_> {
         shell
             .args(["-c", command])
             .env("DRILL_MEMBER", &self.member)
-            .env("DRILL_NODE", node_of(&self.member));
+            .env("DRILL_NODE", node_name(&self.member));
         // Use a separate process group, so that Ctrl-C does not interrupt the command.
         shell.stdin(Stdio::null()).stdout(io::stderr()).process_group(0);
         let ended = run_within(shell, self.args.within).await;

@@ -51,7 +51,7 @@ pub(super) async fn differences(
     for (done, query) in (0..).zip(queries) {
         jobs::advance(&bar, (done, queries.len() as u64));
         lines.extend(
-            differences_of(api, all, generation, query)
+            compare_query(api, all, generation, query)
                 .await?
                 .into_values()
                 .map(|it| format!("{query}: {it}")),
@@ -60,7 +60,7 @@ pub(super) async fn differences(
     Ok(lines)
 }
 
-async fn differences_of(
+async fn compare_query(
     api: &Client,
     all: &Listing,
     generation: u32,
@@ -133,9 +133,12 @@ fn differing(generations: [u32; 2], counts: [&Counts; 2]) -> BTreeMap<String, St
             (
                 name.clone(),
                 format!(
-                    "{place}: generation {first} has {} files and {} \
-                                                 lines, but generation {second} has {} and {}",
-                    a.0, a.1, b.0, b.1
+                    "{place}: generation {first} has {} and {}, but generation {second} has {} \
+                     and {}",
+                    ax_common::plural(a.0, "file"),
+                    ax_common::plural(a.1, "line"),
+                    b.0,
+                    b.1
                 ),
             )
         })

@@ -134,9 +134,9 @@ pub fn waits_for(entry: &GenerationBody, max_lag: u64) -> Option<String> {
             Some(format!("{} of {} shards have an indexer", entry.shards_begun, entry.shards))
         }
         "following" if entry.lag > max_lag => Some(format!(
-            "{}% done, {} changes behind",
+            "{}% done, {} behind",
             entry.position * 100 / (entry.position + entry.lag),
-            entry.lag
+            ax_common::plural(entry.lag, "change")
         )),
         "following" if entry.unparsed_bytes > 0 => {
             Some(format!("{} waiting for symbol extraction", format_bytes(entry.unparsed_bytes)))

@@ -51,7 +51,7 @@ pub fn advice(words: &[String]) -> Option<String> {
         words.iter().enumerate().find_map(|(at, word)| Some((at, word.strip_prefix(MINUS)?)))?;
     let (before, after) = (&words[..place], &words[place + 1..]);
     let searched = before.iter().chain(after).find(|word| !word.contains([MINUS, ':']))?;
-    let instead = instead_of(flag, searched, after.first())?;
+    let instead = suggest_equivalent(flag, searched, after.first())?;
     Some(format!("-{flag} excludes files that contain `{flag}`. {instead}"))
 }
 
@@ -62,7 +62,7 @@ pub fn advice_for_refused(flag: &str) -> Option<String> {
         let is_unneeded = letters.starts_with(UNNEEDED);
         let unneeded =
             "Omit this flag: ax always searches all files and prints line numbers".to_owned();
-        return if is_unneeded { Some(unneeded) } else { instead_of(letters, WORD, None) };
+        return if is_unneeded { Some(unneeded) } else { suggest_equivalent(letters, WORD, None) };
     };
     match long.split(['=', ' ']).next()? {
         "exclude" | "exclude-dir" => {
@@ -74,12 +74,12 @@ pub fn advice_for_refused(flag: &str) -> Option<String> {
         }
         long => {
             let (_, letter) = LONG_FLAGS.iter().find(|(known, _)| *known == long)?;
-            instead_of(&letter.to_string(), WORD, None)
+            suggest_equivalent(&letter.to_string(), WORD, None)
         }
     }
 }
 
-fn instead_of(flag: &str, word: &str, next: Option<&String>) -> Option<String> {
+fn suggest_equivalent(flag: &str, word: &str, next: Option<&String>) -> Option<String> {
     let letter = flag.chars().next()?;
     let (_, what, here) = FLAGS.iter().find(|(letters, ..)| letters.contains(letter))?;
     let own = flag[letter.len_utf8()..].trim_start_matches('=');

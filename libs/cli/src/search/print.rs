@@ -121,8 +121,18 @@ impl Printer {
     fn group(&mut self, group: &GroupBody) -> io::Result<()> {
         let name = &group.name;
         let name = if name.is_empty() { "(no known language)" } else { &visible(name) };
-        let (files, lines) = (&group.num_files, &group.num_lines);
-        writeln!(self.out, "{}: {files} files, {lines} lines", paint(self.styles.path, name))
+        let totals = self.format_totals(group.num_files, group.num_lines);
+        writeln!(self.out, "{}: {totals}", paint(self.styles.path, name))
+    }
+
+    /// Formats the numbers of matching files and lines.
+    fn format_totals(&self, files: u64, lines: u64) -> String {
+        if self.headings {
+            format!("{}, {}", ax_common::plural(files, "file"), ax_common::plural(lines, "line"))
+        } else {
+            // Scripts parse "N files, M lines", so piped output keeps the plural even for 1.
+            format!("{files} files, {lines} lines")
+        }
     }
 
     fn summary(&mut self, summary: &Reply<SummaryBody>) -> io::Result<()> {
@@ -138,7 +148,8 @@ impl Printer {
         if self.count && self.json {
             writeln!(self.out, "{}", summary.json)?;
         } else if self.count {
-            writeln!(self.out, "{least}{files} files, {lines} lines")?;
+            let totals = self.format_totals(files, lines);
+            writeln!(self.out, "{least}{totals}")?;
         } else if self.headings {
             let seconds = summary.elapsed_us as f64 / 1e6;
             let note = format!(

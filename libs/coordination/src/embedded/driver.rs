@@ -65,7 +65,7 @@ impl Driver {
         let (requests_tx, requests) = mpsc::channel(QUEUE);
         let (revision_tx, revision) = watch::channel(Revision::default());
         let (health_tx, health) = watch::channel(Health::Healthy);
-        let (standing_tx, standing) = watch::channel(MemberState::default());
+        let (standing_tx, member_state) = watch::channel(MemberState::default());
         let (ended_tx, ended) = watch::channel(());
         let (opened_tx, opened) = oneshot::channel();
         let stop = CancellationToken::new();
@@ -73,7 +73,7 @@ impl Driver {
         let driver = DriverThread {
             requests,
             revision: revision_tx,
-            standing: standing_tx,
+            member_state: standing_tx,
             network,
             health: Arc::new(health_tx),
             stop: stop.clone(),
@@ -90,7 +90,7 @@ impl Driver {
             || CoordinationError::Broken("the driver thread died while opening the log".into());
         let outcome = opened.await.map_err(|_| died())?;
         outcome.map_err(|error| error.into_coordination(&dir))?;
-        let handle = Handle { requests: requests_tx, revision, health, standing, timeout };
+        let handle = Handle { requests: requests_tx, revision, health, member_state, timeout };
         Ok(Self { handle, stop, ended })
     }
 
@@ -118,7 +118,7 @@ fn spawn(run: impl FnOnce() + Send + 'static) -> Result<(), CoordinationError> {
 struct DriverThread {
     requests: mpsc::Receiver<Request>,
     revision: watch::Sender<Revision>,
-    standing: watch::Sender<MemberState>,
+    member_state: watch::Sender<MemberState>,
     network: Option<Network>,
     health: Arc<watch::Sender<Health>>,
     stop: CancellationToken,
@@ -161,7 +161,7 @@ impl DriverThread {
         // dropped.
         let _end = EndGuard(self.health.clone());
         while let Err(error) = self.serve(&mut node).await {
-            self.standing.send_modify(MemberState::withdraw);
+            self.member_state.send_modify(MemberState::withdraw);
             if !error.is_disk_failure() {
                 return self.give_up(&error);
             }
@@ -216,7 +216,7 @@ impl DriverThread {
     /// Publishes the node's revision to watches, and its status to the quorum service.
     fn publish(&self, node: &Node) {
         if self.network.is_some() {
-            self.standing.send_if_modified(|known| known.update(node.standing()));
+            self.member_state.send_if_modified(|known| known.update(node.member_state()));
         }
         let revision = node.revision();
         self.revision.send_if_modified(|known| {

@@ -28,7 +28,7 @@ pub(super) struct Handle {
     pub(super) requests: mpsc::Sender<Request>,
     pub(super) revision: watch::Receiver<Revision>,
     pub(super) health: watch::Receiver<Health>,
-    pub(super) standing: watch::Receiver<MemberState>,
+    pub(super) member_state: watch::Receiver<MemberState>,
     pub(super) timeout: Duration,
 }
 
@@ -63,12 +63,12 @@ impl Handle {
     }
 
     /// Queues `work` for the node. It is dropped if the disk is failing or the store has stopped.
-    pub(super) async fn tell(&self, work: impl FnOnce(&mut Node) + Send + 'static) {
+    pub(super) async fn submit(&self, work: impl FnOnce(&mut Node) + Send + 'static) {
         let _ = self.requests.send(Request::Run(Box::new(work))).await;
     }
 
-    /// Like [`tell`](Self::tell), but also drops `work` if the queue is full.
-    pub(super) fn try_tell(&self, work: impl FnOnce(&mut Node) + Send + 'static) {
+    /// Like [`submit`](Self::tell), but also drops `work` if the queue is full.
+    pub(super) fn try_submit(&self, work: impl FnOnce(&mut Node) + Send + 'static) {
         let _ = self.requests.try_send(Request::Run(Box::new(work)));
     }
 

@@ -56,7 +56,7 @@ async fn list_once(store: &EtcdStore, prefix: &str) -> Result<Pages, Error> {
             outcome => outcome?,
         };
         if pages.revision == 0 {
-            pages.revision = revision_of(&page)?;
+            pages.revision = response_revision(&page)?;
         }
         pages.kvs.extend(page.take_kvs());
         match pages.kvs.last() {
@@ -79,7 +79,7 @@ async fn read_page(
     .await
 }
 
-fn revision_of(page: &GetResponse) -> Result<i64, Error> {
+fn response_revision(page: &GetResponse) -> Result<i64, Error> {
     let header =
         page.header().ok_or_else(|| Error::Internal("the response has no header".to_owned()))?;
     Ok(header.revision())

@@ -14,14 +14,14 @@ pub(super) async fn usage(store: &EtcdStore) -> Result<Usage, CoordinationError>
         let mut client = store.client.maintenance_client();
         async move { client.status().await }
     });
-    let usage = usage_of(&status.await.map_err(call::into_error)?);
+    let usage = usage_from_status(&status.await.map_err(call::into_error)?);
     metrics::gauge!("ax_coordination_etcd_bytes").set(usage.num_bytes as f64);
     metrics::gauge!("ax_coordination_etcd_used_bytes").set(usage.used_bytes as f64);
     metrics::gauge!("ax_coordination_etcd_full").set(if usage.is_full { 1.0 } else { 0.0 });
     Ok(usage)
 }
 
-fn usage_of(status: &StatusResponse) -> Usage {
+fn usage_from_status(status: &StatusResponse) -> Usage {
     let bytes = |bytes: i64| u64::try_from(bytes).unwrap_or(0);
     Usage {
         num_bytes: bytes(status.db_size()),

@@ -52,7 +52,7 @@ impl SegmentBuilder {
         let began = Instant::now();
         let until = analysis.left.map(|left| began + left);
         for analyser in &analysis.analysers.all {
-            for (place, finding) in self.findings_of(&**analyser, chunk, definitions, until) {
+            for (place, finding) in self.run_analyser(&**analyser, chunk, definitions, until) {
                 chunk[place]
                     .findings
                     .push(Finding { analyser: analyser.id().to_owned(), ..finding });
@@ -70,7 +70,7 @@ impl SegmentBuilder {
     }
 
     /// Runs one analyser on all cores. Returns each finding with its document's index in the chunk.
-    fn findings_of(
+    fn run_analyser(
         &self,
         analyser: &dyn Analyser,
         chunk: &[PendingDoc],

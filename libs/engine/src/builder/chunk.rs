@@ -82,7 +82,7 @@ impl SegmentBuilder {
         unknown.for_each(|it| it.language = languages::detect(&it.path, &it.text));
         for pending in chunk {
             let name = pending.language.map_or("", |language| language.name);
-            self.docs[pending.doc as usize].language = self.tables.languages.number_of(name);
+            self.docs[pending.doc as usize].language = self.tables.languages.intern(name);
             pending.language = pending.language.filter(|language| language.has_definitions());
         }
     }
@@ -148,7 +148,7 @@ pub(super) fn add_names(
 ) {
     for (doc, of_doc) in names.drain(..) {
         for (symbol, kind) in of_doc {
-            symbols.add(doc, NewSymbol { kind: kinds.number_of(&kind), ..symbol });
+            symbols.add(doc, NewSymbol { kind: kinds.intern(&kind), ..symbol });
         }
     }
 }
@@ -196,7 +196,7 @@ fn extract(
     let shared: Vec<OnceLock<Definitions>> = chunk.iter().map(|_| OnceLock::new()).collect();
     let parse = |pending: &PendingDoc| {
         give_way();
-        definitions_of(pending)
+        extract_definitions(pending)
     };
     let extract = |digester: &mut Digester, (pending, source): (&PendingDoc, DefinitionSource)| {
         let definitions = match source {
@@ -234,7 +234,7 @@ fn digest(
     }
 }
 
-fn definitions_of(pending: &PendingDoc) -> Definitions {
+fn extract_definitions(pending: &PendingDoc) -> Definitions {
     let Some(language) = pending.language else { return Definitions::default() };
     let extract = || languages::extract(language, &pending.text);
     // If the parser panics, the text is still indexed, but without definitions.

@@ -31,13 +31,13 @@ pub(crate) fn counts_as(stored: &str, wanted: &str) -> bool {
 
 /// Returns the symbol kinds that satisfy every filter.
 pub(crate) fn kinds(filters: &[KindFilter]) -> Vec<Kind> {
-    let of_each: Vec<Vec<Kind>> = filters.iter().map(kinds_of).collect();
+    let of_each: Vec<Vec<Kind>> = filters.iter().map(parse_kinds).collect();
     let is_in_all = |kind: &Kind| of_each.iter().all(|kinds| kinds.contains(kind));
     Kind::ALL.iter().copied().filter(is_in_all).collect()
 }
 
-fn kinds_of(filter: &KindFilter) -> Vec<Kind> {
-    filter.names.iter().filter_map(|name| kind_of(name)).collect()
+fn parse_kinds(filter: &KindFilter) -> Vec<Kind> {
+    filter.names.iter().filter_map(|name| parse_kind(name)).collect()
 }
 
 /// Symbol kind names used by other search engines and programming languages.
@@ -57,7 +57,7 @@ const KIND_ALIASES: &[(&str, Kind)] = &[
     ("object", Kind::Class),
 ];
 
-fn kind_of(name: &str) -> Option<Kind> {
+fn parse_kind(name: &str) -> Option<Kind> {
     let alias = || KIND_ALIASES.iter().find(|(alias, _)| *alias == name).map(|(_, kind)| *kind);
     Kind::from_name(name).or_else(alias)
 }
@@ -79,7 +79,7 @@ pub fn check_names(query: &Query) -> std::result::Result<(), QueryError> {
 
 fn check_kinds(filters: &[KindFilter]) -> std::result::Result<(), QueryError> {
     for filter in filters {
-        if let Some(name) = filter.names.iter().find(|name| kind_of(name).is_none()) {
+        if let Some(name) = filter.names.iter().find(|name| parse_kind(name).is_none()) {
             return Err(unknown_kind(name, filter.place));
         }
     }

@@ -164,7 +164,7 @@ impl SegmentBuilder {
     /// Deletes all earlier data for the repository.
     pub fn delete_repository(&mut self, repo: &RepoName) {
         self.repositories.remove(repo);
-        self.keys.delete_repository(DocKey::prefix_of(repo));
+        self.keys.delete_repository(DocKey::repo_prefix(repo));
     }
 
     /// Sets the repository record, replacing any older one. `history.rewritten` never decreases,

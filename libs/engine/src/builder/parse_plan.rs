@@ -135,7 +135,7 @@ fn copied(
     segment: &KnownSegment,
     texts: &[(usize, SourceText<'_>)],
 ) -> FxHashMap<usize, Definitions> {
-    let copied: Result<_> = segment.definitions_of(texts);
+    let copied: Result<_> = segment.reusable_definitions(texts);
     copied.unwrap_or_else(|error| {
         tracing::warn!(%error, "cannot read definitions from a local segment; parsing instead");
         FxHashMap::default()

@@ -103,13 +103,13 @@ impl SegmentBuilder {
         let id = self.docs.len() as u32;
         self.docs.push(DocRecord {
             key: number,
-            repo: self.tables.repos.number_of(key.repo.as_str()),
+            repo: self.tables.repos.intern(key.repo.as_str()),
             text: self.text_bytes..end,
             first_block: 0,
-            branches: self.tables.branch_sets.number_of(&version.branches.join("\0")),
+            branches: self.tables.branch_sets.intern(&version.branches.join("\0")),
             as_of: version.as_of,
             language: 0, // set when the chunk is indexed, like `first_block`
-            encoding: self.tables.encodings.number_of(&version.encoding),
+            encoding: self.tables.encodings.intern(&version.encoding),
             kind: version.kind,
             skip,
             flags,

@@ -77,7 +77,7 @@ impl KnownSegment {
 
     /// Returns the definitions of the `texts` that are in this segment, keyed by text number.
     /// Returns an empty map if parsing them is cheaper than scanning the symbol table.
-    pub(crate) fn definitions_of(
+    pub(crate) fn reusable_definitions(
         &self,
         texts: &[(usize, SourceText<'_>)],
     ) -> Result<FxHashMap<usize, Definitions>> {

@@ -72,7 +72,11 @@ impl GramSorter {
         }
     }
 
-    /// Returns the units added since the last run as a sorted run: `(gram:leb128 count:leb128 delta:leb128*)*`.
+    /// Encodes the buffered (trigram, unit) pairs as a run sorted by trigram, and clears the buffer.
+    ///
+    /// For each trigram, the run contains the trigram, the number of units that contain it, and
+    /// those units in ascending order. Each unit is stored as the difference from the previous
+    /// unit, starting from zero. All numbers are LEB128-encoded.
     pub(crate) fn take_run(&mut self) -> Vec<u8> {
         self.sort();
         let mut run = Vec::with_capacity(self.pairs.len() * 2);

@@ -31,9 +31,9 @@ impl GramIndex {
         match formula {
             GramQuery::All => Ok(Units::All),
             GramQuery::None => Ok(Units::Some(Vec::new())),
-            GramQuery::Gram(_) => self.all_of(std::slice::from_ref(formula), most),
-            GramQuery::And(members) => self.all_of(members, most),
-            GramQuery::Or(members) => self.one_of(members),
+            GramQuery::Gram(_) => self.intersect_all(std::slice::from_ref(formula), most),
+            GramQuery::And(members) => self.intersect_all(members, most),
+            GramQuery::Or(members) => self.union_all(members),
         }
     }
 
@@ -166,7 +166,7 @@ impl GramIndex {
     }
 
     /// Intersects `members`, starting with the rarest trigram and leaving disjunctions until last.
-    fn all_of(&self, members: &[GramQuery], most: usize) -> Result<Units> {
+    fn intersect_all(&self, members: &[GramQuery], most: usize) -> Result<Units> {
         let (mut lists, mut others) = (Vec::with_capacity(members.len()), Vec::new());
         for member in members.chunks(MAX_ANNOUNCED).inspect(|some| self.announce(some)).flatten() {
             match self.as_one_list(member)? {
@@ -214,7 +214,7 @@ impl GramIndex {
         Ok(Some(only))
     }
 
-    fn one_of(&self, members: &[GramQuery]) -> Result<Units> {
+    fn union_all(&self, members: &[GramQuery]) -> Result<Units> {
         let mut all = BitSet::none(self.num_units);
         for member in members {
             match self.evaluate(member)? {

@@ -59,7 +59,7 @@ const MAX_ANNOUNCED: usize = 8;
 const BITMAP: u32 = 1 << 31;
 
 /// Returns the names of the two sections that hold the index for `field`.
-fn sections_of(field: &str) -> (String, String) {
+fn section_names(field: &str) -> (String, String) {
     (format!("grams/{field}/keys"), format!("grams/{field}/lists"))
 }
 
@@ -83,7 +83,7 @@ pub(crate) struct GramIndex {
 impl GramIndex {
     /// Opens the index of `field`, and checks that its keys are in order.
     pub(crate) fn open(sections: &Sections, field: &'static str, num_units: u32) -> Result<Self> {
-        let (keys, lists) = sections_of(field);
+        let (keys, lists) = section_names(field);
         let (keys, lists) = (sections.get(&keys)?, sections.get(&lists)?);
         let of_keys = keys.chunks(KEYS_PER_SAMPLE * KEY_BYTES).map(|it| u32_at(it, 0).unwrap_or(0));
         let samples = successors(Some(of_keys.collect()), |below: &Vec<u32>| {
@@ -196,7 +196,7 @@ struct GramWriter<'a> {
 
 impl<'a> GramWriter<'a> {
     fn begin(out: &'a mut SectionWriter, field: &str, num_units: u32) -> Self {
-        out.begin(sections_of(field).1);
+        out.begin(section_names(field).1);
         Self { out, keys: Vec::new(), list: Vec::new(), num_units, written: 0 }
     }
 
@@ -211,7 +211,7 @@ impl<'a> GramWriter<'a> {
 
     fn finish(mut self, field: &str) -> Result<()> {
         self.key(u32::MAX, 0)?;
-        self.out.section(sections_of(field).0, &self.keys)
+        self.out.section(section_names(field).0, &self.keys)
     }
 
     fn key(&mut self, gram: u32, count: u32) -> Result<()> {

@@ -139,7 +139,8 @@ fn copy(part: &LiveSegment, how: Copying, builder: &mut SegmentBuilder) -> Resul
     for key in &part.segment.deletions {
         builder.delete_repository(&keys.decode(*key)?.repo);
     }
-    let is_copy = how.share.is_some_and(|(sharding, shard)| shard != sharding.partition_of(shard));
+    let is_copy =
+        how.share.is_some_and(|(sharding, shard)| shard != sharding.partition_for_shard(shard));
     for info in &part.segment.repositories {
         builder.repository(&RepositoryInfo { is_copy: info.is_copy || is_copy, ..info.clone() });
     }
@@ -193,7 +194,7 @@ fn read(
     let text = record.skip.map_or(Ok(text), Err);
     let unparsed = record.flags & flag::UNPARSED != 0;
     let known = Definitions {
-        symbols: symbols_of(part, doc, symbols)?,
+        symbols: doc_symbols(part, doc, symbols)?,
         marks: segment.marks.bytes(doc)?.to_vec(),
         given_up: record.flags & flag::NO_SYMBOLS != 0,
         unparsed,
@@ -204,7 +205,7 @@ fn read(
     Ok((Doc { version, text, committed_at_ms: record.committed_at_ms }, known))
 }
 
-fn symbols_of(
+fn doc_symbols(
     part: &LiveSegment,
     doc: u32,
     symbols: &[(u32, DefinitionLocation)],

@@ -69,7 +69,7 @@ fn of_atom(atom: &Atom) -> Result<Condition<'_>> {
             Box::new(|it| range.holds(it.part.segment.docs.num_bytes(it.place.doc)))
         }
         Atom::Fact(filter) => Box::new(|it| {
-            filter.holds(&it.part.repositories.facts_of(facts(it.part, it.place.doc).repo))
+            filter.holds(&it.part.repositories.repo_metadata(facts(it.part, it.place.doc).repo))
         }),
         Atom::Label(filter) => Box::new(|it| it.part.segment.findings.has(it.place.doc, filter)),
         Atom::Text { .. } => Box::new(|_| false), // `SymbolQuery::of` rejects text patterns

@@ -44,7 +44,8 @@ impl<'a, 'q> DefinitionFilter<'a, 'q> {
         });
         let repos: Option<Vec<bool>> = query.restricts_repositories().then(|| {
             let is_wanted = |name: &String| {
-                !stop.is_due() && query.wants_repository(name, part.repositories.facts_of(name))
+                !stop.is_due()
+                    && query.wants_repository(name, part.repositories.repo_metadata(name))
             };
             strings.repos.iter().map(is_wanted).collect()
         });

@@ -44,7 +44,7 @@ const MODIFIERS: [&str; 4] = ["pub", "pub(crate)", "pub(super)", "global"];
 const STRING_IMPORTS: [&str; 5] = ["require(", "require(\"", " from '", " from \"", "@import("];
 
 /// Returns the modules that `text` imports, with the components of each name joined by slashes.
-pub(super) fn imports_of(text: &[u8]) -> Vec<String> {
+pub(super) fn parse_imports(text: &[u8]) -> Vec<String> {
     let mut found = Vec::new();
     let mut goes_on = 0;
     let text = &text[..text.len().min(MAX_TEXT_BYTES)];
@@ -106,7 +106,7 @@ mod tests {
 
     #[track_caller]
     fn check(text: &str, expected: &[&str]) {
-        assert_eq!(imports_of(text.as_bytes()), expected, "{text}");
+        assert_eq!(parse_imports(text.as_bytes()), expected, "{text}");
     }
 
     #[test]
@@ -129,12 +129,12 @@ mod tests {
     #[test]
     fn a_list_without_an_end_is_bounded() {
         let text = format!("import (\n{}", "word\n".repeat(10_000));
-        assert_eq!(imports_of(text.as_bytes()), ["word"]);
+        assert_eq!(parse_imports(text.as_bytes()), ["word"]);
         let many: String = (0..1_000).map(|i| format!("import m{i}\n")).collect();
-        assert_eq!(imports_of(many.as_bytes()).len(), MAX_IMPORTS);
+        assert_eq!(parse_imports(many.as_bytes()).len(), MAX_IMPORTS);
         let line: String = (0..1_000_000).map(|i| format!("require(m{i}),")).collect();
-        assert_eq!(imports_of(line.as_bytes()).len(), MAX_IMPORTS);
+        assert_eq!(parse_imports(line.as_bytes()).len(), MAX_IMPORTS);
         let text = format!("{}\nimport late", " ".repeat(MAX_TEXT_BYTES));
-        assert!(imports_of(text.as_bytes()).is_empty());
+        assert!(parse_imports(text.as_bytes()).is_empty());
     }
 }

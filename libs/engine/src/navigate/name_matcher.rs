@@ -9,7 +9,7 @@ use crate::{
 };
 use ax_query::{
     Pattern, PatternSyntax,
-    grams::{Gram, GramLimits, GramQuery, fold, grams_of, plan},
+    grams::{Gram, GramLimits, GramQuery, fold, folded_trigrams, plan},
 };
 use memchr::{memchr, memchr2, memmem};
 use regex_automata::meta::Regex;
@@ -200,7 +200,7 @@ fn required_grams(formula: &GramQuery) -> Vec<Gram> {
 }
 
 fn holds(name: &[u8], gram: Gram) -> bool {
-    grams_of(name).any(|there| there == gram)
+    folded_trigrams(name).any(|there| there == gram)
 }
 
 /// Builds a case-sensitive finder for a plain-text pattern. If a name matches the pattern but not

@@ -110,7 +110,7 @@ impl NameScan<'_> {
         }
         let Some(beginnings) = &matcher.beginnings else {
             let all =
-                self.search_units(&self.units_of(matcher.units(&symbols.grams)?), |_| true)?;
+                self.search_units(&self.unit_numbers(matcher.units(&symbols.grams)?), |_| true)?;
             return self.report(all, found).map(drop);
         };
         let is_first = |class: NameClass| class <= NameClass::Prefix;
@@ -128,14 +128,14 @@ impl NameScan<'_> {
         }
         let first = self.search_units(&units, is_first)?;
         if self.report(first, found)?.is_continue() && !matcher.anchored {
-            let units = self.units_of(matcher.units_within(&symbols.grams)?);
+            let units = self.unit_numbers(matcher.units_within(&symbols.grams)?);
             let others = self.search_units(&units, |class| !is_first(class))?;
             let _ = self.report(others, found)?;
         }
         Ok(())
     }
 
-    fn units_of(&self, units: Units) -> Vec<u32> {
+    fn unit_numbers(&self, units: Units) -> Vec<u32> {
         match units {
             Units::All => (0..self.symbols.num_units()).collect(),
             Units::Some(units) => units,

@@ -1,6 +1,6 @@
 //! Finds the identifier at a position in a file.
 
-use super::{identifier, imports::imports_of, position, proximity::Origin};
+use super::{identifier, imports::parse_imports, position, proximity::Origin};
 use crate::{Result, Segment, Snapshot};
 use ax_model::DocKey;
 
@@ -47,11 +47,12 @@ impl Snapshot {
         let record = segment.docs.record(doc)?;
         let mut place =
             NameAtPosition { blob: record.blob.to_string(), ..NameAtPosition::default() };
-        let Some(line) = position::line_of(segment, doc, query.line) else {
+        let Some(line) = position::line_range(segment, doc, query.line) else {
             return Ok(Some(place));
         };
         let bytes = &text[line.clone()];
-        let name = position::byte_of(bytes, query.column).and_then(|at| identifier::at(bytes, at));
+        let name =
+            position::column_offset(bytes, query.column).and_then(|at| identifier::at(bytes, at));
         let Some(name) = name else { return Ok(Some(place)) };
         place.name = String::from_utf8_lossy(&bytes[name.clone()]).into_owned();
         place.column = position::column(bytes, name.start);
@@ -62,7 +63,7 @@ impl Snapshot {
             branch: query.branch.unwrap_or_default().to_owned(),
             language: segment.docs.strings.language(record.language).to_owned(),
             scopes: scopes(segment, doc, line.start + name.start)?,
-            imports: imports_of(text),
+            imports: parse_imports(text),
         };
         Ok(Some(place))
     }
@@ -75,7 +76,7 @@ fn scopes(segment: &Segment, doc: u32, at: usize) -> Result<Vec<String>> {
     let at = u32::try_from(at).unwrap_or(u32::MAX);
     let Some(marks) = segment.marks.of(doc)? else { return Ok(Vec::new()) };
     let mut scopes: Vec<String> = Vec::new();
-    let around = marks.scopes_at(at).into_iter().chain(marks.end_of(at).map(|_| at));
+    let around = marks.scopes_at(at).into_iter().chain(marks.definition_end(at).map(|_| at));
     for start in around {
         let name = identifier::from(segment.text(doc), start as usize);
         let container = container(segment, doc, start, name)?;

@@ -41,7 +41,7 @@ pub(super) fn line_at(segment: &Segment, doc: u32, at: usize) -> LineAt {
 }
 
 /// Returns the byte range of line `number`, or `None` if it is past the end of the text.
-pub(super) fn line_of(segment: &Segment, doc: u32, number: u64) -> Option<Range<usize>> {
+pub(super) fn line_range(segment: &Segment, doc: u32, number: u64) -> Option<Range<usize>> {
     let (text, blocks) = (segment.text(doc), segment.blocks_of(doc));
     let text_start = segment.docs.text(doc).start;
     let wanted = number.checked_sub(1)?;
@@ -76,7 +76,7 @@ pub(super) fn column(line: &[u8], at: usize) -> u32 {
 
 /// Returns the byte offset of a column. The column just past the last character maps to the end of
 /// the line; later columns return `None`.
-pub(super) fn byte_of(line: &[u8], column: u32) -> Option<usize> {
+pub(super) fn column_offset(line: &[u8], column: u32) -> Option<usize> {
     let mut left = column.checked_sub(1)? as usize;
     let mut at = 0;
     for chunk in line.utf8_chunks() {
@@ -115,10 +115,10 @@ mod tests {
         let line = "é = \u{1f41f}x".as_bytes();
         for (at, expected) in [(0, 1), (2, 2), (3, 3), (5, 5), (9, 6), (10, 7)] {
             assert_eq!(column(line, at), expected, "byte {at}");
-            assert_eq!(byte_of(line, expected), Some(at), "column {expected}");
+            assert_eq!(column_offset(line, expected), Some(at), "column {expected}");
         }
-        assert_eq!((byte_of(line, 0), byte_of(line, 8)), (None, None));
-        assert_eq!((column(b"\xffab", 2), byte_of(b"\xffab", 3)), (3, Some(2)));
+        assert_eq!((column_offset(line, 0), column_offset(line, 8)), (None, None));
+        assert_eq!((column(b"\xffab", 2), column_offset(b"\xffab", 3)), (3, Some(2)));
     }
 
     #[test]

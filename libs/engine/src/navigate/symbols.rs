@@ -243,7 +243,7 @@ impl Candidate<'_> {
         let text = segment.text(place.doc);
         let bytes = &text[line.range.clone()];
         let marks = segment.marks.of(place.doc)?;
-        let end = marks.and_then(|marks| marks.end_of(place.start));
+        let end = marks.and_then(|marks| marks.definition_end(place.start));
         // Use the last byte of the definition, because its exclusive end may be on the next line.
         let last = end.map(|end| (end as usize).saturating_sub(1).max(start));
         let end_line =

@@ -16,7 +16,7 @@
 use super::{Terms, terms::Identifiers};
 use crate::{
     RankingParameters, Result, Segment, Snapshot, Stop,
-    words::{FieldReader, Identifier, MAX_WHOLE, identifiers_of, spaced},
+    words::{FieldReader, Identifier, MAX_WHOLE, query_identifiers, spaced},
 };
 use std::{borrow::Cow, cell::OnceCell};
 use tantivy::{
@@ -180,7 +180,7 @@ fn as_indexed<'a>(snapshot: &Snapshot, identifier: &'a Identifier) -> Cow<'a, [I
     let tokenizer = snapshot.parts.last().map(|part| part.segment.tokenizer());
     match spaced(tokenizer.unwrap_or_default(), &identifier.typed) {
         Cow::Borrowed(_) => Cow::Borrowed(std::slice::from_ref(identifier)),
-        Cow::Owned(text) => Cow::Owned(identifiers_of(&text)),
+        Cow::Owned(text) => Cow::Owned(query_identifiers(&text)),
     }
 }
 

@@ -91,7 +91,8 @@ struct Found {
 impl DefinitionSearch<'_> {
     /// Returns the best definition in each document, in document order.
     pub(super) fn find(&self) -> Result<Vec<Definition>> {
-        let kinds = self.part.segment.docs.strings.symbol_kinds.iter().map(|it| self.weight_of(it));
+        let kinds =
+            self.part.segment.docs.strings.symbol_kinds.iter().map(|it| self.kind_weight(it));
         let (mut found, mut is_any_done) =
             (Found { places: Vec::new(), num_before: 0, kinds: kinds.collect() }, false);
         let (terms, mut all) = (self.asked.terms, Vec::new());
@@ -260,7 +261,7 @@ impl DefinitionSearch<'_> {
         })
     }
 
-    fn weight_of(&self, kind: &str) -> f32 {
+    fn kind_weight(&self, kind: &str) -> f32 {
         let RankingParameters { function, member, variable, .. } = *self.parameters;
         match Kind::ALL.iter().find(|it| it.as_str() == kind) {
             Some(Kind::Class | Kind::Struct | Kind::Union | Kind::Enum) => 1.0,

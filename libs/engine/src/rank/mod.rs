@@ -34,7 +34,8 @@
 //!    unit test checks that the two tables match.
 //! 3. Compute the signal, and keep it bounded so that scores are comparable across shards. Use
 //!    `prior.rs` for file or repository metadata, `Ranking::score` for other index data, or
-//!    `matches::signals` if it needs the matches in the text.
+//!    `matches::signals` if it needs the matches in the text. `prior.rs` reads per-file features
+//!    from `doc_facts.rs`, which has no spare bits; features of a path come from `file_role.rs`.
 //! 4. Include it in the explain output. First-phase signals are listed separately from scoring, in
 //!    `Ranking::signals` and `Prior::signals`. Everything that `matches::signals` returns is
 //!    already included. The listed signals must add up to the score.

@@ -4,7 +4,7 @@
 //! `WebSocketReader`, and `file writer` covers `filewriter`. A plural `s` in the name is allowed.
 
 use super::{Terms, terms::Identifiers};
-use crate::words::parts_of;
+use crate::words::identifier_parts;
 
 /// Limits on the number of query words, and on the parts and bytes of a name, that are compared.
 const MAX_WORDS: usize = 32;
@@ -53,7 +53,7 @@ impl<'a> Words<'a> {
     }
 
     /// Checks whether some identifier consists only of words in `wanted`.
-    pub(super) fn has_one_of(&self, wanted: &[&str]) -> bool {
+    pub(super) fn has_identifier_within(&self, wanted: &[&str]) -> bool {
         let is_wanted = |word: &[u8]| wanted.iter().any(|it| it.as_bytes() == word);
         let bits =
             (0..).zip(&self.words).filter(|it| is_wanted(it.1)).fold(0, |all, it| all | 1 << it.0);
@@ -75,7 +75,7 @@ impl<'a> Words<'a> {
         }
         let (mut letters, mut ends) = ([0; MAX_BYTES], [0; MAX_PARTS]);
         let (mut len, mut num_parts) = (0, 0);
-        for part in parts_of(name) {
+        for part in identifier_parts(name) {
             let Some(place) =
                 letters.get_mut(len..len + part.len()).filter(|_| num_parts < MAX_PARTS)
             else {

@@ -56,7 +56,7 @@ impl RepositoryPriors {
                 let name = &all.strings.repos[repo];
                 RepositoryPrior {
                     own: asked.naming(name),
-                    ..RepositoryPrior::of(&part.repositories.facts_of(name))
+                    ..RepositoryPrior::of(&part.repositories.repo_metadata(name))
                 }
             });
         }

@@ -27,7 +27,10 @@ pub(super) struct QueryTerms<'a> {
 impl<'a> QueryTerms<'a> {
     pub(super) fn new(terms: &'a Terms, shares: &[f32]) -> Self {
         let words = Words::of(terms);
-        let roles = ROLES.iter().filter(|it| words.has_one_of(it.1)).fold(0, |all, it| all | it.0);
+        let roles = ROLES
+            .iter()
+            .filter(|it| words.has_identifier_within(it.1))
+            .fold(0, |all, it| all | it.0);
         // Give every identifier some weight, even one that is too long to be indexed.
         let shares = shares.iter().map(|share| share.max(0.01)).collect();
         Self { terms, words, shares, keywords: terms.keywords(), roles }

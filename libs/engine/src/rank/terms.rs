@@ -1,6 +1,6 @@
 //! The identifiers of a query, and their parts.
 
-use crate::words::{Identifier, identifiers_of};
+use crate::words::{Identifier, query_identifiers};
 use ax_query::{Pattern, PatternSyntax};
 
 /// A set of query identifiers, with one bit per identifier.
@@ -60,7 +60,7 @@ impl Terms {
     #[cfg(test)]
     pub(super) fn of(text: &str) -> Self {
         let term = |identifier| Term { identifier, is_symbol: false };
-        Self { identifiers: identifiers_of(text).into_iter().map(term).collect() }
+        Self { identifiers: query_identifiers(text).into_iter().map(term).collect() }
     }
 
     /// Returns the definition keywords around a name, as in `class Foo` or `type Foo struct`.
@@ -79,7 +79,7 @@ impl Terms {
             PatternSyntax::Literal => pattern.source().to_owned(),
             PatternSyntax::Regex => without_escapes(pattern.source()),
         };
-        for identifier in identifiers_of(&source) {
+        for identifier in query_identifiers(&source) {
             let term = Term { identifier, is_symbol };
             if self.identifiers.len() < MAX_IDENTIFIERS && !self.identifiers.contains(&term) {
                 self.identifiers.push(term);
@@ -128,7 +128,7 @@ mod tests {
 
     #[test]
     fn escapes_are_no_words() {
-        let found = identifiers_of(&without_escapes(r"\bkmalloc\s*\("));
+        let found = query_identifiers(&without_escapes(r"\bkmalloc\s*\("));
         assert_eq!(found.iter().flat_map(Identifier::parts).collect::<Vec<_>>(), ["kmalloc"]);
     }
 }

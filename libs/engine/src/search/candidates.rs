@@ -95,7 +95,7 @@ impl SegmentPlan {
                         false
                     }
                     RepoAtom::Name(matcher) => matcher.is_match(name.as_bytes()),
-                    RepoAtom::Fact(filter) => filter.holds(&part.repositories.facts_of(name)),
+                    RepoAtom::Fact(filter) => filter.holds(&part.repositories.repo_metadata(name)),
                 }
             };
             strings.repos.iter().enumerate().map(holds).collect::<Vec<_>>()
@@ -308,7 +308,7 @@ impl CandidateSelector<'_> {
         } else if self.part.mask.is_none()
             && let Some(blocks) = segment.content_grams.evaluate_bitmaps(&atom.grams)?
         {
-            let docs = segment.blocks.docs_of(&segment.blocks.lasts_of(&blocks));
+            let docs = segment.blocks.docs_for_blocks(&segment.blocks.last_blocks(&blocks));
             return Ok(Some((blocks, BitSet::of_ascending(num_docs, docs))));
         } else {
             self.part.blocks_with(&atom.grams)?
@@ -318,7 +318,7 @@ impl CandidateSelector<'_> {
             let docs = BitSet::of_ascending(num_docs, units);
             return Ok(Some((docs.clone(), docs)));
         }
-        let docs = BitSet::of_ascending(num_docs, segment.blocks.docs_of(&units));
+        let docs = BitSet::of_ascending(num_docs, segment.blocks.docs_for_blocks(&units));
         Ok(Some((BitSet::of_ascending(units.last().map_or(0, |last| last + 1), units), docs)))
     }
 
@@ -458,7 +458,7 @@ impl TextCandidates {
 
 impl SegmentPlan {
     /// Returns the matches of a symbol pattern in one document.
-    pub(super) fn symbols_of(&self, i: usize, doc: u32) -> &[SymbolHit] {
+    pub(super) fn symbol_hits(&self, i: usize, doc: u32) -> &[SymbolHit] {
         let hits = &self.symbols[i];
         let start = hits.partition_point(|hit| hit.doc < doc);
         let len = hits[start..].partition_point(|hit| hit.doc == doc);

@@ -226,7 +226,7 @@ impl Document<'_, '_> {
         scratch: &mut Scratch,
         shown: Option<&mut Vec<usize>>,
     ) -> bool {
-        let hits = self.plan.symbols_of(i, self.doc);
+        let hits = self.plan.symbol_hits(i, self.doc);
         let place = self.search.plan.texts.len() + i;
         if let (Some(shown), false) = (shown, hits.is_empty()) {
             let found = &mut scratch.found[place];

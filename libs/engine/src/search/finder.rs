@@ -218,14 +218,14 @@ impl RegexFinder {
             .utf8_empty(false)
             .which_captures(WhichCaptures::Implicit)
             .nfa_size_limit(Some(NFA_BYTES))
-            .hybrid_cache_capacity(share_of(num));
+            .hybrid_cache_capacity(lazy_dfa_bytes(num));
         let regex = Regex::builder().configure(config).build_from_hir(hir);
         Ok(Self::of(regex.map_err(|error| EngineError::refused(&error))?, hir, num))
     }
 
     fn of(regex: Regex, hir: &Hir, num: usize) -> Self {
         let weight = num_threads(hir).max(1);
-        let (hir, lazy_bytes) = (hir.clone(), share_of(num));
+        let (hir, lazy_bytes) = (hir.clone(), lazy_dfa_bytes(num));
         let required = RequiredBytes::of(&hir);
         let inner_literal = inner_literal(&hir).and_then(|it| LiteralFinder::in_either_case(&it));
         Self {
@@ -295,7 +295,7 @@ impl RegexFinder {
     }
 }
 
-fn share_of(num: usize) -> usize {
+fn lazy_dfa_bytes(num: usize) -> usize {
     (LAZY_BYTES / num.max(1)).clamp(MIN_LAZY_BYTES, MAX_LAZY_BYTES)
 }
 

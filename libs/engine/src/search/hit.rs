@@ -47,7 +47,7 @@ impl Hit {
 }
 
 /// Returns the file results of `hits`; empty if matches are only being counted.
-pub(super) fn files_of(hits: Vec<Hit>) -> Vec<FileHit> {
+pub(super) fn into_file_hits(hits: Vec<Hit>) -> Vec<FileHit> {
     let files: Vec<_> = hits.into_iter().filter_map(|hit| hit.file).collect();
     announced(files.into_iter(), |it| prefetch(slice::from_ref(&**it))).map(|file| *file).collect()
 }

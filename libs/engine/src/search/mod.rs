@@ -349,7 +349,7 @@ impl<'a> Search<'a> {
             groups,
             num_files: hits.len() as u64,
             num_lines: hits.iter().map(|hit| hit.num_lines).sum(),
-            files: hit::files_of(hits),
+            files: hit::into_file_hits(hits),
             more,
             timed_out: self.stopped.load(Ordering::Relaxed),
             num_candidates: tally.num_candidates,

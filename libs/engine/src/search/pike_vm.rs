@@ -64,7 +64,7 @@ pub(super) fn find(
                 found = Some((start, at)); // the remaining threads have lower priority
                 break;
             }
-            let target = if at < range.end { target_of(nfa.state(state), text[at]) } else { None };
+            let target = if at < range.end { next_state(nfa.state(state), text[at]) } else { None };
             if let Some(target) = target {
                 follow(nfa, (target, start), text, at + 1, (next, stack, seen, *list));
             }
@@ -75,7 +75,7 @@ pub(super) fn find(
 }
 
 /// Returns the state that `state` moves to on `byte`.
-fn target_of(state: &State, byte: u8) -> Option<StateID> {
+fn next_state(state: &State, byte: u8) -> Option<StateID> {
     match state {
         State::ByteRange { trans } => trans.matches_byte(byte).then_some(trans.next),
         State::Sparse(transitions) => transitions.matches_byte(byte),

@@ -109,7 +109,7 @@ fn longest_run(hir: &Hir) -> Option<Run> {
         HirKind::Concat(members) => {
             members.iter().filter_map(longest_run).max_by_key(|run| run.len)
         }
-        HirKind::Repetition(repetition) if repetition.min > 0 => match class_of(&repetition.sub) {
+        HirKind::Repetition(repetition) if repetition.min > 0 => match as_class(&repetition.sub) {
             Some(class) => Run::of(class, repetition.min),
             None => longest_run(&repetition.sub),
         },
@@ -117,10 +117,10 @@ fn longest_run(hir: &Hir) -> Option<Run> {
     }
 }
 
-fn class_of(hir: &Hir) -> Option<&Class> {
+fn as_class(hir: &Hir) -> Option<&Class> {
     match hir.kind() {
         HirKind::Class(class) => Some(class),
-        HirKind::Capture(capture) => class_of(&capture.sub),
+        HirKind::Capture(capture) => as_class(&capture.sub),
         _ => None,
     }
 }

@@ -148,12 +148,12 @@ impl Blocks {
     }
 
     /// Returns the document of each block. A tight loop lets the CPU overlap the cache misses.
-    pub(crate) fn docs_of(&self, blocks: &[u32]) -> Vec<u32> {
+    pub(crate) fn docs_for_blocks(&self, blocks: &[u32]) -> Vec<u32> {
         blocks.iter().map(|block| self.doc(*block)).collect()
     }
 
     /// Returns the last block of each document that contains one of `blocks`.
-    pub(crate) fn lasts_of(&self, blocks: &BitSet) -> Vec<u32> {
+    pub(crate) fn last_blocks(&self, blocks: &BitSet) -> Vec<u32> {
         blocks.ends_of_stretches(&self.lasts).to_vec()
     }
 

@@ -160,7 +160,7 @@ impl Docs {
         for doc in 0..num {
             let record = docs.record(doc)?;
             let follows = record.text.start == text_end && record.first_block >= block;
-            if record.key >= num_keys || !follows || !docs.strings.has_all_of(&record) {
+            if record.key >= num_keys || !follows || !docs.strings.has_valid_indexes(&record) {
                 return Err(bad("record has an out-of-range reference"));
             }
             docs.filtered.push([record.repo, record.language]);
@@ -273,7 +273,7 @@ pub(crate) struct Interner {
 
 impl Interner {
     /// Returns the index of `text`, interning it if it is new.
-    pub(crate) fn number_of(&mut self, text: &str) -> u32 {
+    pub(crate) fn intern(&mut self, text: &str) -> u32 {
         if let Some(number) = self.numbers.get(text) {
             return *number;
         }
@@ -348,7 +348,7 @@ impl Strings {
         })
     }
 
-    fn has_all_of(&self, doc: &DocRecord) -> bool {
+    fn has_valid_indexes(&self, doc: &DocRecord) -> bool {
         (doc.repo as usize) < self.repos.len()
             && (doc.language as usize) < self.languages.len()
             && (doc.encoding as usize) < self.encodings.len()

@@ -151,7 +151,7 @@ impl DocSyntaxRanges {
     }
 
     /// Returns the end of the definition whose name starts at `start`.
-    pub(crate) fn end_of(&self, start: u32) -> Option<u32> {
+    pub(crate) fn definition_end(&self, start: u32) -> Option<u32> {
         let place = self.extents.binary_search_by_key(&start, |extent| extent.start).ok()?;
         Some(self.extents[place].end)
     }
@@ -198,8 +198,8 @@ mod tests {
         assert_eq!(marks.scopes_at(at("// b")), [at("a {")]);
         assert_eq!(marks.scopes_at(at("c()")), [at("a {")]);
         assert!(marks.scopes_at(0).is_empty());
-        assert_eq!(marks.end_of(at("c()")), Some(at(" }\n}") + 2));
-        assert_eq!(marks.end_of(1), None);
+        assert_eq!(marks.definition_end(at("c()")), Some(at(" }\n}") + 2));
+        assert_eq!(marks.definition_end(1), None);
         let prose = ["// b", "b\n", "e\""];
         assert!(prose.iter().all(|part| marks.is_prose(at(part))));
         assert!(["mod", "d(", "f()", "c()"].iter().all(|part| !marks.is_prose(at(part))));

@@ -73,7 +73,7 @@ impl Letters {
 
     /// Returns the byte ranges of the matched letters in `path`, in ascending order.
     pub fn ranges(&mut self, path: &str) -> Vec<(usize, usize)> {
-        let part = if self.fit(name_of(path)).is_some() { name_of(path) } else { path };
+        let part = if self.fit(base_name(path)).is_some() { base_name(path) } else { path };
         let (start, mut found) = (path.len() - part.len(), Vec::new());
         self.pattern.indices(Utf32Str::new(part, &mut self.chars), &mut self.matcher, &mut found);
         let chars = (0..).zip(part.char_indices()).filter(|(number, _)| found.contains(number));
@@ -84,8 +84,8 @@ impl Letters {
     fn score(&mut self, path: &str) -> Option<u32> {
         let composed = (!path.is_ascii()).then(|| path.nfc().collect::<String>());
         let path = composed.as_deref().unwrap_or(path);
-        let fit = self.fit(path)? + self.fit(name_of(path)).unwrap_or(0);
-        let len = (path.len() + 4 * name_of(path).len()).min(LENGTHS as usize - 1) as u32;
+        let fit = self.fit(path)? + self.fit(base_name(path)).unwrap_or(0);
+        let len = (path.len() + 4 * base_name(path).len()).min(LENGTHS as usize - 1) as u32;
         Some((fit + 1).saturating_mul(LENGTHS) - len)
     }
 
@@ -119,7 +119,8 @@ impl Snapshot {
         let mut best = BinaryHeap::new();
         for part in &self.parts {
             let (keys, mut is_shown) = (&part.segment.keys, part.shown_on(branch));
-            let all = repo.map_or(0..keys.num(), |repo| keys.with_prefix(&DocKey::prefix_of(repo)));
+            let all =
+                repo.map_or(0..keys.num(), |repo| keys.with_prefix(&DocKey::repo_prefix(repo)));
             for key in all.take_while(|key| key % KEYS_PER_CHECK > 0 || !stop.is_due()) {
                 let names =
                     std::str::from_utf8(keys.bytes(key)).ok().and_then(|it| it.split_once('\0'));
@@ -143,7 +144,7 @@ impl Snapshot {
 impl LiveSegment {
     fn folder(&self, query: &FolderQuery<'_>, limit: usize, stop: &Stop) -> Vec<&[u8]> {
         let (keys, mut is_shown) = (&self.segment.keys, self.shown_on(query.branch));
-        let of_repo = DocKey::prefix_of(query.repo);
+        let of_repo = DocKey::repo_prefix(query.repo);
         let seek = |path: &[u8]| keys.seek(&[&of_repo, path].concat(), 0).unwrap_or_else(|at| at);
         let behind = |folder: &[u8]| seek(&[folder, b"\xff"].concat()); // 0xff never occurs in UTF-8
         let (folder, after) = (query.folder.as_bytes(), query.after.as_bytes());
@@ -176,6 +177,6 @@ impl LiveSegment {
     }
 }
 
-fn name_of(path: &str) -> &str {
+fn base_name(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path)
 }

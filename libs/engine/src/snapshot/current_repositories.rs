@@ -44,17 +44,17 @@ impl CurrentRepositories {
     }
 
     /// Returns the branch that the repository's HEAD points to, or an empty string if unknown.
-    pub(crate) fn default_branch_of(&self, repo: &str) -> &str {
+    pub(crate) fn repo_default_branch(&self, repo: &str) -> &str {
         self.repos.get(repo).map_or("", |info| &info.default_branch)
     }
 
     /// Returns a repository's metadata, or the defaults if the repository is unknown.
-    pub(crate) fn facts_of(&self, repo: &str) -> RepositoryFacts {
+    pub(crate) fn repo_metadata(&self, repo: &str) -> RepositoryFacts {
         self.repos.get(repo).map_or_else(RepositoryFacts::default, |info| info.facts)
     }
 
     /// Returns the sorted names of the branches that contain a document.
-    pub(crate) fn branches_of<'a>(&'a self, docs: &'a Docs, doc: u32) -> Vec<&'a str> {
+    pub(crate) fn containing_branches<'a>(&'a self, docs: &'a Docs, doc: u32) -> Vec<&'a str> {
         self.shown(docs, BranchKey::of(docs, doc))
     }
 
@@ -91,7 +91,7 @@ impl CurrentRepositories {
     fn shown<'a>(&'a self, docs: &'a Docs, key: BranchKey) -> Vec<&'a str> {
         let named: Vec<&str> = docs.strings.branches(key.set).collect();
         let info = self.repos.get(key.repo_name(docs));
-        info.and_then(|info| info.branches_of(&named, key.as_of)).unwrap_or(named)
+        info.and_then(|info| info.containing_branches(&named, key.as_of)).unwrap_or(named)
     }
 }
 

@@ -138,7 +138,7 @@ impl Snapshot {
         let doc = match branch {
             Some(branch) => docs.iter().find(|doc| shows(doc, branch)),
             None => {
-                let default = self.repositories.default_branch_of(key.repo.as_str());
+                let default = self.repositories.repo_default_branch(key.repo.as_str());
                 docs.iter().find(|doc| shows(doc, default)).or(docs.first())
             }
         };
@@ -223,7 +223,7 @@ impl LiveSegment {
 
     /// Returns the branches that contain a document.
     pub(crate) fn branches(&self, doc: u32) -> Vec<&str> {
-        self.repositories.branches_of(&self.segment.docs, doc)
+        self.repositories.containing_branches(&self.segment.docs, doc)
     }
 
     /// Returns a predicate that checks whether a document is on `branch` (the default if empty).
@@ -244,7 +244,7 @@ impl LiveSegment {
         let docs = &self.segment.docs;
         let mut branches = self.branch_names(doc);
         let repo = &docs.strings.repos[docs.repo(doc) as usize];
-        let default = self.repositories.default_branch_of(repo);
+        let default = self.repositories.repo_default_branch(repo);
         if let Some(place) = branches.iter().position(|name| name == default) {
             branches[..=place].rotate_right(1);
         }
@@ -259,7 +259,7 @@ impl LiveSegment {
         found: &mut Vec<SkippedDoc>,
     ) -> Result<()> {
         let keys = &self.segment.keys;
-        let of_repo = keys.with_prefix(&DocKey::prefix_of(repo));
+        let of_repo = keys.with_prefix(&DocKey::repo_prefix(repo));
         let docs = of_repo
             .filter(|key| keys.path(*key) > after.as_bytes())
             .flat_map(|key| keys.docs(key))
@@ -308,7 +308,7 @@ impl Segment {
         rewritten: &'a [(&RepoName, u32)],
     ) -> impl Iterator<Item = u32> + 'a {
         rewritten.iter().flat_map(|(repo, number)| {
-            let keys = self.keys.with_prefix(&DocKey::prefix_of(repo));
+            let keys = self.keys.with_prefix(&DocKey::repo_prefix(repo));
             let docs = keys.flat_map(|key| self.keys.docs(key));
             docs.filter(|doc| self.docs.as_of(*doc) < *number)
         })

@@ -100,7 +100,7 @@ impl Symbols {
 
     /// Returns the name at sorted index `number`.
     pub(crate) fn name(&self, number: u32) -> Result<Vec<u8>> {
-        let mut unit = self.unit_of(number)?;
+        let mut unit = self.unit_containing(number)?;
         while let Some(found) = unit.next_name()? {
             if found.number == number {
                 return Ok(found.name.to_vec());
@@ -110,7 +110,7 @@ impl Symbols {
     }
 
     /// Returns the run that contains the name at sorted index `number`.
-    fn unit_of(&self, number: u32) -> Result<Unit<'_>> {
+    fn unit_containing(&self, number: u32) -> Result<Unit<'_>> {
         let unit = number / NAMES_PER_UNIT as u32;
         if unit >= self.num_units {
             return Err(corrupt("name index is out of range"));
@@ -120,7 +120,7 @@ impl Symbols {
 
     /// Returns the definitions of the name at sorted index `number`.
     pub(crate) fn places(&self, number: u32) -> Result<Vec<DefinitionLocation>> {
-        let mut unit = self.unit_of(number)?;
+        let mut unit = self.unit_containing(number)?;
         while let Some(named) = unit.next_name()? {
             if named.number == number {
                 let mut places = Vec::new();

@@ -35,10 +35,10 @@ struct RawPlace {
 impl SymbolsBuilder {
     /// Adds a definition in `doc`, or drops it if its name cannot be stored.
     pub(crate) fn add(&mut self, doc: u32, symbol: NewSymbol) {
-        let Some(name) = self.names.number_of(&symbol.name) else {
+        let Some(name) = self.names.intern_name(&symbol.name) else {
             return;
         };
-        let container = symbol.container.and_then(|container| self.names.number_of(&container));
+        let container = symbol.container.and_then(|container| self.names.intern_name(&container));
         let container = container.map_or(0, |number| number + 1);
         self.places.push(RawPlace { name, doc, start: symbol.start, container, kind: symbol.kind });
     }
@@ -73,7 +73,7 @@ struct Names {
 }
 
 impl Names {
-    fn number_of(&mut self, name: &[u8]) -> Option<u32> {
+    fn intern_name(&mut self, name: &[u8]) -> Option<u32> {
         if name.is_empty() || name.len() > MAX_NAME_BYTES || name.contains(&b'\n') {
             return None;
         }

@@ -127,7 +127,7 @@ impl Identifier {
 }
 
 /// Returns the identifiers in a query, in order, except those too long or short to be indexed.
-pub(crate) fn identifiers_of(text: &str) -> Vec<Identifier> {
+pub(crate) fn query_identifiers(text: &str) -> Vec<Identifier> {
     let bytes = text.as_bytes();
     let lower = |range: Range<usize>| {
         let mut word = String::new();
@@ -152,7 +152,7 @@ pub(crate) fn identifiers_of(text: &str) -> Vec<Identifier> {
 }
 
 /// Returns the parts of the identifiers in `name`. One that cannot be split is returned whole.
-pub(crate) fn parts_of(name: &[u8]) -> impl Iterator<Item = &[u8]> {
+pub(crate) fn identifier_parts(name: &[u8]) -> impl Iterator<Item = &[u8]> {
     Identifiers::new(name).flat_map(move |identifier| {
         let mut parts = IdentifierWords::of(name, identifier.clone(), 0).peekable();
         let whole = parts.peek().is_none().then_some(identifier);
@@ -327,7 +327,7 @@ mod tests {
 
     fn check(text: &str, expected: &[&str]) {
         let mut words: Vec<String> = Vec::new();
-        for identifier in identifiers_of(text) {
+        for identifier in query_identifiers(text) {
             words.push(identifier.whole.clone());
             words.extend(identifier.strict_parts().map(str::to_owned));
         }

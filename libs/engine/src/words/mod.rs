@@ -7,7 +7,9 @@ mod line_tokenizer;
 mod section_directory;
 
 pub(crate) use bigrams::spaced;
-pub(crate) use identifiers::{Digester, Identifier, MAX_WHOLE, identifiers_of, parts_of};
+pub(crate) use identifiers::{
+    Digester, Identifier, MAX_WHOLE, identifier_parts, query_identifiers,
+};
 
 use crate::{
     EngineError, Result,

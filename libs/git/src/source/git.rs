@@ -177,7 +177,7 @@ pub fn thread_handle(repo: &gix::ThreadSafeRepository) -> gix::Repository {
 }
 
 /// Returns the tree of a commit, if both objects exist.
-pub(super) fn tree_of(repo: &gix::Repository, commit: ObjectId) -> Option<ObjectId> {
+pub(super) fn commit_tree(repo: &gix::Repository, commit: ObjectId) -> Option<ObjectId> {
     let data = crate::tree_diff::read_verified(repo, commit, Kind::Commit).ok()?;
     let tree = CommitRefIter::from_bytes(&data, repo.object_hash()).tree_id().ok()?;
     repo.find_header(tree).ok().map(|_| tree)

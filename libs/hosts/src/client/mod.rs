@@ -184,7 +184,7 @@ impl Client {
             let body = answer.json();
             let mut hooks = body.get("values").unwrap_or(&body).as_array().into_iter().flatten();
             if let Some(hook) = hooks.find(|it| it["url"] == url || it["config"]["url"] == url) {
-                return Ok(hosts::id_of(hook.get("uuid").unwrap_or(&hook["id"])));
+                return Ok(hosts::parse_id(hook.get("uuid").unwrap_or(&hook["id"])));
             }
             let Some(next) = body["next"].as_str().map(str::to_owned).or(answer.next_link()) else {
                 break;
@@ -341,7 +341,7 @@ impl Walk<'_> {
 /// Lists the repositories of a static list, which needs no API requests.
 fn list_urls(settings: &Settings) -> Vec<Listed> {
     let one = |url: &String| {
-        let name = hosts::list::name_of(url)?;
+        let name = hosts::list::name_from_address(url)?;
         let repo = Repository { path: name.split_once('/')?.1.to_owned(), ..Repository::default() };
         let excluded_by = settings.rules.against(&repo, true);
         Some(Listed {

@@ -2,7 +2,7 @@
 
 use super::{
     FirstPage, Host, HostSettings, Page, Repository, Scope, WebhookGuide, escape, escape_path,
-    id_of, text, with_parameter,
+    parse_id, text, with_parameter,
 };
 use ax_model::PartialFacts;
 use reqwest::Url;
@@ -43,7 +43,7 @@ impl Host for DataCenter {
     fn page(&self, _: &Scope, url: &Url, body: &Value) -> Option<Page> {
         let mut page = Page::of(&body["values"], |repo| {
             Some(Repository {
-                id: id_of(&repo["id"])?,
+                id: parse_id(&repo["id"])?,
                 path: format!(
                     "{}/{}",
                     text(&repo["project"]["key"])?.to_lowercase(),

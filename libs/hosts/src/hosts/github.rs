@@ -4,7 +4,7 @@
 use super::{
     AccountApi,
     FirstPage::{self, Exact, Wider},
-    Hook, Host, HostSettings, Page, Repository, Scope, WebhookGuide, escape, escape_path, id_of,
+    Hook, Host, HostSettings, Page, Repository, Scope, WebhookGuide, escape, escape_path, parse_id,
     stars, text, texts,
 };
 use ax_model::PartialFacts;
@@ -84,7 +84,7 @@ impl Host for GitHub {
 
 pub(super) fn repository(repo: &Value) -> Option<Repository> {
     Some(Repository {
-        id: id_of(&repo["id"])?,
+        id: parse_id(&repo["id"])?,
         path: text(&repo["full_name"])?,
         facts: PartialFacts {
             archived: repo["archived"].as_bool(),

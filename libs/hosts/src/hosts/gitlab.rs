@@ -3,7 +3,7 @@
 
 use super::{
     AccountApi, FirstPage, Hook, Host, HostSettings, Page, Repository, Scope, WebhookGuide, escape,
-    id_of, stars, text, texts,
+    parse_id, stars, text, texts,
 };
 use ax_model::PartialFacts;
 use reqwest::{Method, Url};
@@ -46,7 +46,7 @@ impl Host for GitLab {
     fn page(&self, _: &Scope, _: &Url, body: &Value) -> Option<Page> {
         Page::of(body, |project| {
             Some(Repository {
-                id: id_of(&project["id"])?,
+                id: parse_id(&project["id"])?,
                 path: text(&project["path_with_namespace"])?,
                 facts: PartialFacts {
                     archived: project["archived"].as_bool(),

@@ -4,7 +4,7 @@ use ax_model::RepoName;
 use reqwest::Url;
 
 /// Derives the `host/path` name from a URL or a `user@host:path` address.
-pub(crate) fn name_of(address: &str) -> Option<String> {
+pub(crate) fn name_from_address(address: &str) -> Option<String> {
     let url = match address.contains("://") {
         true => Url::parse(address),
         false => address

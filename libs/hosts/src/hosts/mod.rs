@@ -231,7 +231,7 @@ pub(crate) struct Repository {
 }
 
 /// Reads an ID that may be either a JSON number or a string.
-pub(crate) fn id_of(value: &Value) -> Option<String> {
+pub(crate) fn parse_id(value: &Value) -> Option<String> {
     value.as_u64().map(|id| id.to_string()).or_else(|| text(value))
 }
 

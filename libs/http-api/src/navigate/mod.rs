@@ -13,7 +13,7 @@ use ax_proto::search::{ReferenceQuestion, SymbolQuestion};
 use ax_query_node_search::root::{NavigateAnswer, within};
 use axum::{Extension, Json, extract::RawQuery};
 use bodies::{parts, place_body, reference_file_body};
-use question::language_of;
+use question::language_param;
 
 // The query parameters of each route.
 pub(super) const SYMBOLS_PARAMETERS: &[&str] =
@@ -55,7 +55,7 @@ pub(super) async fn definitions(
     let params = Params::strict(raw.as_deref(), DEFINITIONS_PARAMETERS)?;
     let options = parse_navigate_options(&params, request_id)?;
     let question = parse_position(&params)?;
-    let language = language_of(&params, &options).await?;
+    let language = language_param(&params, &options).await?;
     let line = question.line;
     let place = state.root.place(question, &options).await?;
     let wanted = SymbolQuestion { name: place.name.clone(), language, ..Default::default() };
@@ -73,7 +73,7 @@ pub(super) async fn references(
 ) -> Result<Json<ReferencesBody>, HttpFault> {
     let params = Params::strict(raw.as_deref(), REFERENCES_PARAMETERS)?;
     let options = parse_navigate_options(&params, request_id)?;
-    let language = language_of(&params, &options).await?;
+    let language = language_param(&params, &options).await?;
     let (name, place) = match params.text("symbol") {
         "" if params.given("symbol").is_ok() => {
             return Err(Fault::new(Code::BadRequest, "`symbol` is empty")

@@ -112,7 +112,7 @@ fn without_prefix(prefix: &str, mut fault: Fault, field: &str) -> Fault {
 }
 
 /// Validates and returns the `lang` parameter. Returns an empty string if it is absent.
-pub(super) async fn language_of(
+pub(super) async fn language_param(
     params: &Params,
     options: &NavigateOptions,
 ) -> Result<String, Fault> {

@@ -32,7 +32,9 @@ impl Output {
 }
 
 fn one_each(returned: usize, given: usize) -> Result<(), String> {
-    require(returned == given, &format!("the plugin returned {returned} results for {given} files"))
+    let results = ax_common::plural(returned, "result");
+    let files = ax_common::plural(given, "file");
+    require(returned == given, &format!("the plugin returned {results} for {files}"))
 }
 
 fn findings(found: &Findings, text: &str) -> Result<(), String> {

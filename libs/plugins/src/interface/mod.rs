@@ -105,7 +105,7 @@ impl Output {
 
 /// Converts bytes to the text passed to a plugin. Each invalid UTF-8 byte becomes `?`, which
 /// preserves all offsets.
-pub fn text_of(bytes: &[u8]) -> String {
+pub fn to_plugin_text(bytes: &[u8]) -> String {
     if let Ok(text) = std::str::from_utf8(bytes) {
         return text.to_owned();
     }

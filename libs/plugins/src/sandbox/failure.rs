@@ -76,7 +76,7 @@ impl Failure {
                 Cause::Stack,
                 format!("the plugin exceeded its stack limit of {} bytes", limits.stack_bytes),
             ),
-            Some(_) => Self::new(Cause::Trap, root + &functions_of(error)),
+            Some(_) => Self::new(Cause::Trap, root + &format_backtrace(error)),
             // Wasmtime's error type is private, so match on the message. A test covers the wording.
             None if root.starts_with("too much data is being copied") => Self::new(
                 Cause::Answer,
@@ -88,7 +88,7 @@ impl Failure {
 }
 
 /// Formats the three innermost stack frames, skipping Rust's panic machinery.
-fn functions_of(error: &wasmtime::Error) -> String {
+fn format_backtrace(error: &wasmtime::Error) -> String {
     let frames = error.downcast_ref::<WasmBacktrace>().map_or(&[][..], WasmBacktrace::frames);
     let names = frames.iter().filter_map(|it| it.func_name()).map(super::profile::readable);
     let is_own = |name: &String| {

@@ -1,7 +1,7 @@
 //! Host functions that plugins can import. All of them are linked, because interpreters import
 //! their entire world. A call fails unless its capability has been granted.
 
-use super::{Call, Cause, Failure, limiter::Limiter, profile::Profile};
+use super::{CallOptions, Cause, Failure, limiter::Limiter, profile::Profile};
 use crate::{
     Capability, Limits, http,
     interface::{Answer, Response, VERSION},
@@ -33,7 +33,7 @@ pub struct Grants {
 
 /// A callback that runs a search or HTTP request before a deadline. It uses the JSON format of a
 /// [`Step`].
-pub type Outside = Box<dyn FnMut(Capability, &Value, Instant) -> Result<Value, String> + Send>;
+pub type HostCallback = Box<dyn FnMut(Capability, &Value, Instant) -> Result<Value, String> + Send>;
 
 /// One call to the host.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -56,7 +56,7 @@ pub struct Step {
 
 /// Host-side state of one plugin call.
 pub(super) struct Host {
-    call: Call,
+    call: CallOptions,
     limits: Limits,
     deadline: Instant,
     num_lines: u64,
@@ -69,7 +69,7 @@ pub(super) struct Host {
 type Context<'a> = StoreContextMut<'a, Host>;
 
 impl Host {
-    pub(super) fn new(call: Call, limits: Limits, deadline: Instant) -> Self {
+    pub(super) fn new(call: CallOptions, limits: Limits, deadline: Instant) -> Self {
         let (limiter, profile) = (Limiter::new(limits), call.is_profiled.then(Profile::default));
         Self {
             call,

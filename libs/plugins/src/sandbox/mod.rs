@@ -10,7 +10,7 @@ mod profile;
 mod timer;
 
 pub use failure::{Cause, Failure};
-pub use imports::{Grants, Outside, Step};
+pub use imports::{Grants, HostCallback, Step};
 
 use crate::{
     Limits, World,
@@ -50,11 +50,11 @@ pub struct Program {
 }
 
 /// Options for a plugin call.
-pub struct Call {
+pub struct CallOptions {
     /// The resources that the plugin may access.
     pub grants: Arc<Grants>,
     /// Handles the plugin's searches and HTTP requests.
-    pub outside: Outside,
+    pub outside: HostCallback,
     /// Whether to record all host calls, not just log lines.
     pub is_recorded: bool,
     /// Whether to profile fuel use. This makes the call about 100 times slower.
@@ -106,7 +106,7 @@ impl Compiled {
     }
 }
 
-impl Call {
+impl CallOptions {
     /// Creates default call options, with no access to search or HTTP.
     pub fn with(grants: Arc<Grants>) -> Self {
         // The frozen fixtures in `tests/plugins/published` contain this exact message.
@@ -145,12 +145,13 @@ impl Program {
     pub fn check(&self, world: World, grants: Arc<Grants>) -> Result<(), Fault> {
         // The first instantiation may take longer than a ranker's timeout.
         let limits = Limits { time: self.limits.time.max(Duration::from_secs(2)), ..self.limits };
-        let (checked, _) = self.enter(limits, Call::with(grants), |store, instance| match world {
-            World::Analyser => analyse(store, instance).map(drop),
-            World::Filter => check(store, instance).map(drop),
-            World::Ranker => rank(store, instance).map(drop),
-            World::Command => run(store, instance).map(drop),
-        });
+        let (checked, _) =
+            self.enter(limits, CallOptions::with(grants), |store, instance| match world {
+                World::Analyser => analyse(store, instance).map(drop),
+                World::Filter => check(store, instance).map(drop),
+                World::Ranker => rank(store, instance).map(drop),
+                World::Command => run(store, instance).map(drop),
+            });
         checked.map_err(|failure| {
             invalid(format!(
                 "the component cannot be started as a plugin for the `{}` world: {failure}",
@@ -160,7 +161,7 @@ impl Program {
     }
 
     /// Calls the plugin, blocking until it returns.
-    pub fn call(&self, input: &Input, call: Call) -> Run {
+    pub fn call(&self, input: &Input, call: CallOptions) -> Run {
         let began = Instant::now();
         let (output, mut store) =
             self.enter(self.limits, call, |store, instance| invoke(store, instance, input));
@@ -183,7 +184,7 @@ impl Program {
     fn enter<T>(
         &self,
         limits: Limits,
-        call: Call,
+        call: CallOptions,
         work: impl FnOnce(&mut Store<Host>, Instance) -> wasmtime::Result<T>,
     ) -> (Result<T, Failure>, Store<Host>) {
         let (engine, deadline) = (self.prepared.engine(), Instant::now() + limits.time);

@@ -33,10 +33,11 @@ fn of_three(letters: Gram) -> GramQuery {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::grams::grams_of;
+    use crate::grams::folded_trigrams;
 
     fn holds(literal: &[u8], text: &str) -> bool {
-        plan_in_either_case(literal).matches(&|gram| grams_of(text.as_bytes()).any(|it| it == gram))
+        plan_in_either_case(literal)
+            .matches(&|gram| folded_trigrams(text.as_bytes()).any(|it| it == gram))
     }
 
     #[test]

@@ -67,6 +67,6 @@ pub fn fold(byte: u8) -> u8 {
 }
 
 /// Returns the case-folded trigrams of a text in order, including duplicates.
-pub fn grams_of(text: &[u8]) -> impl Iterator<Item = Gram> + '_ {
+pub fn folded_trigrams(text: &[u8]) -> impl Iterator<Item = Gram> + '_ {
     text.windows(3).map(|bytes| [fold(bytes[0]), fold(bytes[1]), fold(bytes[2])])
 }

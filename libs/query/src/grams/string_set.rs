@@ -26,8 +26,8 @@ impl StringSet {
     /// Expands a class to its strings, or returns `None` if there are too many.
     pub(super) fn of_class(class: &Class, limits: &GramLimits) -> Option<Self> {
         let set = match class {
-            Class::Unicode(class) => chars_of(class, limits)?,
-            Class::Bytes(class) => bytes_of(class, limits)?,
+            Class::Unicode(class) => expand_unicode_class(class, limits)?,
+            Class::Bytes(class) => expand_byte_class(class, limits)?,
         };
         (set.len() <= limits.max_class).then_some(Self(set))
     }
@@ -91,7 +91,7 @@ fn max_unfolded(limits: &GramLimits) -> usize {
     limits.max_class * 2 + 8
 }
 
-fn chars_of(class: &ClassUnicode, limits: &GramLimits) -> Option<BTreeSet<Vec<u8>>> {
+fn expand_unicode_class(class: &ClassUnicode, limits: &GramLimits) -> Option<BTreeSet<Vec<u8>>> {
     let total: usize = class.iter().map(|range| range.len()).sum();
     if total > max_unfolded(limits) {
         return None;
@@ -101,7 +101,7 @@ fn chars_of(class: &ClassUnicode, limits: &GramLimits) -> Option<BTreeSet<Vec<u8
     Some(chars.map(folded).collect())
 }
 
-fn bytes_of(class: &ClassBytes, limits: &GramLimits) -> Option<BTreeSet<Vec<u8>>> {
+fn expand_byte_class(class: &ClassBytes, limits: &GramLimits) -> Option<BTreeSet<Vec<u8>>> {
     let total: usize = class.iter().map(|range| range.len()).sum();
     if total > max_unfolded(limits) {
         return None;

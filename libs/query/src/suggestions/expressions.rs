@@ -15,7 +15,7 @@ pub(super) fn readings(text: &str, query: &Query) -> Vec<Suggestion> {
     let is_quoted = |source: &str| text.contains(&format!("\"{source}\""));
     let of = |pattern: &Pattern| match is_quoted(pattern.source()) {
         true => None,
-        false => regex_of(text, pattern),
+        false => literal_to_regex(text, pattern),
     };
     let whole = whole(text);
     let begins_with_group = Parts::of(text).core.trim().starts_with('(');
@@ -51,7 +51,7 @@ fn whole(text: &str) -> Option<String> {
 }
 
 /// Converts a literal to a regex if it looks like one.
-fn regex_of(text: &str, pattern: &Pattern) -> Option<Pattern> {
+fn literal_to_regex(text: &str, pattern: &Pattern) -> Option<Pattern> {
     if pattern.syntax() != PatternSyntax::Literal {
         return None;
     }

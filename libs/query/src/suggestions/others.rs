@@ -36,7 +36,7 @@ pub(super) fn other_readings(text: &str, query: &Query) -> Vec<Suggestion> {
     found.extend(without_star.map(|query| Suggestion::new(star, query)));
     found.extend(sentences::readings(text, query));
     let folders = replaced(query, &|atom| match atom {
-        Atom::File(matcher) => folder_of(text, matcher).map(Atom::File),
+        Atom::File(matcher) => directory_matcher(text, matcher).map(Atom::File),
         _ => None,
     });
     let folder = "Slashes enclose a regular expression. Match the directory instead";
@@ -116,7 +116,7 @@ fn word_before_star(pattern: &Pattern) -> Option<&str> {
 }
 
 /// Returns a matcher for the directory that a plain word between slashes may refer to.
-fn folder_of(text: &str, matcher: &Matcher) -> Option<Matcher> {
+fn directory_matcher(text: &str, matcher: &Matcher) -> Option<Matcher> {
     let name = matcher.source();
     let is_plain = name.chars().all(|c| c.is_alphanumeric() || matches!(c, '_' | '-'));
     let is_enclosed = text.contains(&format!(":/{name}/"));

@@ -155,7 +155,7 @@ fn repository_in(text: &str) -> Option<String> {
 /// punctuation.
 fn in_order(line: &str) -> Option<String> {
     let line = without_number(line).unwrap_or(line);
-    let words: Vec<&str> = words_of(line).take(MOST_WORDS).collect();
+    let words: Vec<&str> = split_words(line).take(MOST_WORDS).collect();
     (words.len() > 1).then(|| format!("/{}/", words.join(r"\W+")))
 }
 
@@ -166,14 +166,14 @@ fn without_number(line: &str) -> Option<&str> {
     Some(&line[NUMBER.as_ref()?.find(line)?.end()..]).filter(|rest| !rest.is_empty())
 }
 
-fn words_of(text: &str) -> impl Iterator<Item = &str> {
+fn split_words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| !word.is_empty())
 }
 
 /// Suggests alternative interpretations of the text patterns.
 fn loose(query: &Query) -> Vec<Suggestion> {
     let files = replaced(query, &|atom| match atom {
-        Atom::Text { pattern, .. } => file_of(pattern).map(Atom::File),
+        Atom::Text { pattern, .. } => glob_matcher(pattern).map(Atom::File),
         _ => None,
     });
     let of_regexes = |change: &dyn Fn(&Pattern) -> Option<Pattern>| {
@@ -221,11 +221,11 @@ fn loose(query: &Query) -> Vec<Suggestion> {
 }
 
 /// Returns a file name matcher for a bare glob such as `*.sh`.
-fn file_of(pattern: &Pattern) -> Option<Matcher> {
+fn glob_matcher(pattern: &Pattern) -> Option<Matcher> {
     let glob = pattern.source().trim_start_matches('/');
     let is_glob = glob.contains(['*', '?'])
         && glob.chars().all(|c| c.is_alphanumeric() || "_-./*?".contains(c))
-        && words_of(glob).next().is_some()
+        && split_words(glob).next().is_some()
         && pattern.syntax() == PatternSyntax::Literal
         && guess_syntax(glob) == MatcherSyntax::Glob;
     let matcher = is_glob.then(|| {
@@ -257,10 +257,10 @@ fn wildcards(word: &str) -> Option<String> {
 fn names(query: &Query) -> Vec<Suggestion> {
     let simple = replaced(query, &|atom| match atom {
         Atom::Sym { pattern, kinds } => {
-            Some(Atom::Sym { pattern: name_of(pattern)?, kinds: kinds.clone() })
+            Some(Atom::Sym { pattern: symbol_pattern(pattern)?, kinds: kinds.clone() })
         }
         Atom::Text { pattern, .. } if !pattern.source().contains(char::is_whitespace) => {
-            Some(Atom::Sym { pattern: name_of(pattern)?, kinds: Vec::new() })
+            Some(Atom::Sym { pattern: symbol_pattern(pattern)?, kinds: Vec::new() })
         }
         _ => None,
     });
@@ -304,13 +304,13 @@ fn without_each(query: &Query) -> Vec<Suggestion> {
 
 /// Converts `Type.method`, `Type::method`, `method()` or `with*` to a pattern for symbol names,
 /// which are unqualified.
-fn name_of(pattern: &Pattern) -> Option<Pattern> {
+fn symbol_pattern(pattern: &Pattern) -> Option<Pattern> {
     let source = pattern.source();
     if pattern.syntax() != PatternSyntax::Literal {
         return None;
     }
     let name = source.trim_end_matches("()").rsplit(['.', ':', '#', '>']).next()?;
-    if words_of(name).next() == Some(name) && name != source {
+    if split_words(name).next() == Some(name) && name != source {
         return Some(Pattern::of_literal(name.to_owned(), pattern.case_sensitive()));
     }
     compiled(pattern, &format!("^{}$", wildcards(source)?))
@@ -359,7 +359,7 @@ fn as_words(query: &Query) -> Option<Query> {
                 let pattern = Pattern::of_literal(word.to_owned(), pattern.case_sensitive());
                 Expr::Atom(Atom::Text { pattern, field: *field })
             };
-            words_of(pattern.source()).map(word).collect()
+            split_words(pattern.source()).map(word).collect()
         }
         _ => vec![expr],
     };
@@ -376,7 +376,7 @@ fn is_of_words(pattern: &Pattern) -> bool {
     let source = pattern.source();
     pattern.syntax() == PatternSyntax::Literal
         && !source.contains(char::is_control)
-        && words_of(source).next().is_some_and(|word| word != source)
+        && split_words(source).next().is_some_and(|word| word != source)
 }
 
 fn is_case_sensitive(atom: &Atom) -> bool {

@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use ax_query::grams::{GramLimits, GramQuery, grams_of, plan};
+use ax_query::grams::{GramLimits, GramQuery, folded_trigrams, plan};
 use ax_query::{Atom, Expr, Limits, Pattern, parse};
 use proptest::prelude::*;
 
@@ -67,7 +67,7 @@ fn case_variants_that_differ_in_bytes_are_alternatives() {
 }
 
 fn holds(plan: &GramQuery, text: &[u8]) -> bool {
-    let grams: HashSet<_> = grams_of(text).collect();
+    let grams: HashSet<_> = folded_trigrams(text).collect();
     plan.matches(&|gram| grams.contains(&gram))
 }
 
@@ -230,7 +230,7 @@ proptest! {
     #[test]
     fn a_plan_is_no_weaker_than_a_literal_needs(text in "[a-zA-Zé]{3,12}", other in "[a-zé]{0,12}") {
         let plan = plan(pattern(&format!("\"{text}\" case:yes")).hir(), &GramLimits::default());
-        let all = grams_of(text.as_bytes()).all(|gram| grams_of(other.as_bytes()).any(|one| one == gram));
+        let all = folded_trigrams(text.as_bytes()).all(|gram| folded_trigrams(other.as_bytes()).any(|one| one == gram));
         prop_assert_eq!(holds(&plan, other.as_bytes()), all);
     }
 }

@@ -39,7 +39,7 @@ pub fn encode_response(
         write_value(&SummaryBody::from(answer.summary.unwrap_or_default()), &mut end)?;
         end.push(b'}');
         let files = Arc::new(answer.files);
-        let mut parts = parts_of(&files).into_iter();
+        let mut parts = split_by_size(&files).into_iter();
         let is_light =
             parts.as_slice().iter().map(|it| it.num_bytes).sum::<usize>() <= BYTES_IN_TASK;
         let own = if is_light { parts.next() } else { None };
@@ -79,7 +79,7 @@ impl Part {
 
 /// Splits `files` into one or more parts. Parts are balanced by size, not file count, because the
 /// best files have the most lines.
-fn parts_of(files: &[FileMatch]) -> Vec<Part> {
+fn split_by_size(files: &[FileMatch]) -> Vec<Part> {
     let sizes: Vec<usize> = files.iter().map(guess).collect();
     let all: usize = sizes.iter().sum();
     let share = all.div_ceil((all / BYTES_PER_THREAD).clamp(1, *MAX_THREADS));

@@ -11,7 +11,7 @@ pub use admission::Admission;
 
 use crate::{
     grpc_error::LeafError,
-    peers::{Leaves, Peer, ShardQuestion, ShardReply, ShardSearch},
+    peers::{Leaves, Peer, ShardNavigateRequest, ShardReply, ShardSearch},
     query_parsing,
     ranking::{ActiveRanking, Ranking},
     result_cache::{RankingInputs, ResultCache, ResultKey, is_cacheable},
@@ -116,7 +116,7 @@ impl Leaf {
         started: Instant,
     ) -> Result<ShardReply, Fault> {
         let (wanted, today) = (request.options.unwrap_or_default(), request.today);
-        let deadline = started + timeout_of(&wanted);
+        let deadline = started + effective_timeout(&wanted);
         let query = match parsed {
             Some(query) => query,
             None => query_parsing::parse(&request.query, deadline).await?,
@@ -127,7 +127,7 @@ impl Leaf {
             let ranking = self.ranking.active();
             let cache_entry = self.results.as_deref().filter(|_| !wanted.no_cache);
             let cache_entry = cache_entry.map(|results| {
-                (results, key_of(&view, readable, (&ranking, today), &query, &wanted))
+                (results, result_key(&view, readable, (&ranking, today), &query, &wanted))
             });
             // A cache hit needs almost no CPU, so it does not wait for a permit.
             if let Some(reply) = cache_entry.as_ref().and_then(|(results, key)| results.get(key)) {
@@ -162,7 +162,7 @@ impl Leaf {
                     tracing::warn!(%shard, %error, "a segment is corrupt; reopening the shard");
                     self.shards.close_damaged(&view);
                 }
-                Err(error) => return Err(fault_of(&error)),
+                Err(error) => return Err(engine_fault(&error)),
             }
         }
         unreachable!("the loop only exits by returning")
@@ -214,7 +214,7 @@ impl Leaf {
             false => list_repositories(snapshot, &request, limit),
         };
         let done = self.run_engine(&view, &readable, None, None, work).await?;
-        let (list, of_set) = done.map_err(|error| fault_of(&error))?;
+        let (list, of_set) = done.map_err(|error| engine_fault(&error))?;
         Ok(ListResponse { answer: Some(self.origin(&view, of_set)), ..list })
     }
 
@@ -229,7 +229,7 @@ impl Leaf {
             snapshot.file(&key, branch)
         };
         let done = self.run_engine(&view, &readable, None, None, work).await?;
-        let (found, of_set) = done.map_err(|error| fault_of(&error))?;
+        let (found, of_set) = done.map_err(|error| engine_fault(&error))?;
         Ok(convert::file(found, self.origin(&view, of_set)))
     }
 }
@@ -270,7 +270,7 @@ impl Leaves for Leaf {
     async fn navigate(
         &self,
         _me: &Peer,
-        question: ShardQuestion,
+        question: ShardNavigateRequest,
         _deadline: Instant,
     ) -> Result<NavigateResponse, LeafError> {
         Ok(Leaf::navigate(self, question).await?)
@@ -329,7 +329,7 @@ fn drop_last_path(page: &mut Vec<SkippedDoc>) {
     }
 }
 
-fn key_of(
+fn result_key(
     view: &ShardView,
     readable: &Readable,
     (ranking, today): (&ActiveRanking, u32),
@@ -340,7 +340,7 @@ fn key_of(
     ResultKey::new(view.id(), readable.digest(), ranking, query, wanted)
 }
 
-fn timeout_of(wanted: &Wanted) -> Duration {
+fn effective_timeout(wanted: &Wanted) -> Duration {
     match wanted.timeout_ms {
         0 => DEFAULT_TIMEOUT,
         ms => Duration::from_millis(ms.into()),
@@ -388,6 +388,6 @@ fn is_damage(error: &EngineError) -> bool {
     error.code() == Code::SegmentCorrupt
 }
 
-fn fault_of(error: &EngineError) -> Fault {
+fn engine_fault(error: &EngineError) -> Fault {
     Fault::new(error.code(), error.to_string())
 }

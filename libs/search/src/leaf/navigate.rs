@@ -1,9 +1,9 @@
 //! Code navigation in one shard.
 
-use super::{DEFAULT_TIMEOUT, Leaf, fault_of, is_damage};
+use super::{DEFAULT_TIMEOUT, Leaf, engine_fault, is_damage};
 use crate::{
-    navigate_proto::{origin_of, place_to_wire, references_to_wire, symbols_to_wire},
-    peers::ShardQuestion,
+    navigate_proto::{origin_from_proto, place_to_wire, references_to_wire, symbols_to_wire},
+    peers::ShardNavigateRequest,
     query_parsing,
 };
 use ax_engine::{EngineError, PlaceQuery, ReferenceQuery, Snapshot, Stop, SymbolQuery};
@@ -29,8 +29,11 @@ enum ParsedQuestion {
 
 impl Leaf {
     /// Handles one navigation request. Dropping the future cancels it.
-    pub async fn navigate(&self, question: ShardQuestion) -> Result<NavigateResponse, Fault> {
-        let ShardQuestion { query, request } = question;
+    pub async fn navigate(
+        &self,
+        question: ShardNavigateRequest,
+    ) -> Result<NavigateResponse, Fault> {
+        let ShardNavigateRequest { query, request } = question;
         let (started, readable) = (Instant::now(), self.masks.readable(request.readable.as_ref())?);
         let timeout = match request.timeout_ms {
             0 => DEFAULT_TIMEOUT,
@@ -57,7 +60,7 @@ impl Leaf {
                     tracing::warn!(%shard, %error, "a segment is corrupt; reopening the shard");
                     self.shards.close_damaged(&view);
                 }
-                Err(error) => return Err(fault_of(&error)),
+                Err(error) => return Err(engine_fault(&error)),
             }
         }
         unreachable!("the loop only exits by returning")
@@ -122,7 +125,7 @@ impl ParsedQuestion {
                 if let Some(repo) = non_empty(&symbols.repo) {
                     query = query.in_repository(repo);
                 }
-                let origin = origin_of(symbols.origin.clone());
+                let origin = origin_from_proto(symbols.origin.clone());
                 let found = snapshot.symbols(&query, &origin, symbols.limit as usize, stop)?;
                 Ok(symbols_to_wire(found))
             }
@@ -135,7 +138,7 @@ impl ParsedQuestion {
                     limit: references.limit as usize,
                     max_per_file: references.max_per_file as usize,
                 };
-                let origin = origin_of(references.origin.clone());
+                let origin = origin_from_proto(references.origin.clone());
                 Ok(references_to_wire(snapshot.references(&query, &origin, stop)?))
             }
         }

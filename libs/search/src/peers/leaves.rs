@@ -59,7 +59,7 @@ impl ShardSearch {
 
 /// A code navigation request from the root to one shard.
 #[derive(Debug, Clone)]
-pub struct ShardQuestion {
+pub struct ShardNavigateRequest {
     /// The query of a symbol search, if the root has parsed it. The local leaf runs it directly.
     pub query: Option<Arc<Query>>,
     /// The request, including the query text. A remote leaf receives only this field.
@@ -115,7 +115,7 @@ pub trait Leaves: Send + Sync + 'static {
     async fn navigate(
         &self,
         peer: &Peer,
-        question: ShardQuestion,
+        question: ShardNavigateRequest,
         deadline: Instant,
     ) -> Result<NavigateResponse, LeafError>;
 }
@@ -252,7 +252,7 @@ impl Leaves for GrpcLeaves {
     async fn navigate(
         &self,
         peer: &Peer,
-        question: ShardQuestion,
+        question: ShardNavigateRequest,
         deadline: Instant,
     ) -> Result<NavigateResponse, LeafError> {
         let request = question.request;

@@ -5,8 +5,8 @@ mod health;
 mod leaves;
 
 pub use leaves::{
-    GrpcLeaves, Leaves, MAX_MESSAGE_BYTES, PEER_TOKEN, REQUEST_ID, ReplyBuilder, ShardQuestion,
-    ShardReply, ShardSearch,
+    GrpcLeaves, Leaves, MAX_MESSAGE_BYTES, PEER_TOKEN, REQUEST_ID, ReplyBuilder,
+    ShardNavigateRequest, ShardReply, ShardSearch,
 };
 
 use crate::placement::{Candidate, Placement, PlacementRules, place};
@@ -125,7 +125,7 @@ impl Peers {
             .collect();
         let placement = place(self.shards, &candidates, self.rules);
         let here = match members.iter().position(|member| self.is_me(member)) {
-            Some(member) => placement.shards_of(member),
+            Some(member) => placement.member_shards(member),
             None if members.is_empty() => (0..self.shards).map(ShardId).collect(),
             None => Vec::new(),
         };
@@ -140,7 +140,7 @@ impl Peers {
         let health = self.health.lock();
         let mut peers: Vec<Peer> = known
             .placement
-            .replicas_of(shard)
+            .shard_replicas(shard)
             .iter()
             .map(|member| self.as_seen_from_here(&known.members[*member]))
             .collect();

@@ -52,12 +52,12 @@ pub struct Placement {
 impl Placement {
     /// Returns the replicas of `shard` in order of preference. Empty if there are no members or the
     /// shard does not exist.
-    pub fn replicas_of(&self, shard: ShardId) -> &[usize] {
+    pub fn shard_replicas(&self, shard: ShardId) -> &[usize] {
         self.replicas.get(shard.0 as usize).map_or(&[], Vec::as_slice)
     }
 
     /// Returns the shards that have a replica on `member`, in shard order.
-    pub fn shards_of(&self, member: usize) -> Vec<ShardId> {
+    pub fn member_shards(&self, member: usize) -> Vec<ShardId> {
         (0u32..)
             .zip(&self.replicas)
             .filter(|(_, replicas)| replicas.contains(&member))
@@ -126,11 +126,11 @@ impl<'a> PlacementBuilder<'a> {
     /// placed.
     fn capacity(&self, ranks: usize) -> Vec<usize> {
         let total = (self.replicas.len() * ranks) as f64;
-        let weights: f64 = self.members.iter().map(weight_of).sum();
+        let weights: f64 = self.members.iter().map(member_weight).sum();
         self.members
             .iter()
             .map(|member| {
-                let share = total * weight_of(member) / weights;
+                let share = total * member_weight(member) / weights;
                 (share * self.rules.load_factor.max(1.0)).ceil() as usize
             })
             .collect()
@@ -152,10 +152,10 @@ fn rank(shard: u32, members: &[Candidate]) -> Vec<usize> {
 fn score(shard: u32, member: &Candidate) -> f64 {
     let hash = xxh3_64_with_seed(member.id.as_bytes(), u64::from(shard));
     let uniform = ((hash >> 11) as f64 + 0.5) / (1u64 << 53) as f64;
-    -weight_of(member) / uniform.ln()
+    -member_weight(member) / uniform.ln()
 }
 
-fn weight_of(member: &Candidate) -> f64 {
+fn member_weight(member: &Candidate) -> f64 {
     f64::from(member.weight.max(1))
 }
 

@@ -7,7 +7,7 @@ fn members(count: usize) -> Vec<Candidate> {
 }
 
 fn loads(placement: &Placement, members: usize) -> Vec<usize> {
-    (0..members).map(|member| placement.shards_of(member).len()).collect()
+    (0..members).map(|member| placement.member_shards(member).len()).collect()
 }
 
 /// Replicas by id, so that placements over different members compare.
@@ -16,7 +16,7 @@ fn by_id(shards: u32, members: &[Candidate]) -> Vec<Vec<String>> {
     (0..shards)
         .map(|shard| {
             placement
-                .replicas_of(ShardId(shard))
+                .shard_replicas(ShardId(shard))
                 .iter()
                 .map(|member| members[*member].id.clone())
                 .collect()
@@ -39,11 +39,11 @@ fn moved(before: &[Vec<String>], after: &[Vec<String>], except: &str) -> usize {
 #[test]
 fn nobody_and_one_member() {
     let rules = PlacementRules::default();
-    assert_eq!(place(4, &[], rules).replicas_of(ShardId(0)), &[] as &[usize]);
+    assert_eq!(place(4, &[], rules).shard_replicas(ShardId(0)), &[] as &[usize]);
     let alone = place(4, &members(1), rules);
-    assert_eq!(alone.replicas_of(ShardId(3)), &[0]);
-    assert_eq!(alone.replicas_of(ShardId(4)), &[] as &[usize]);
-    assert_eq!(alone.shards_of(0).len(), 4);
+    assert_eq!(alone.shard_replicas(ShardId(3)), &[0]);
+    assert_eq!(alone.shard_replicas(ShardId(4)), &[] as &[usize]);
+    assert_eq!(alone.member_shards(0).len(), 4);
 }
 
 #[test]
@@ -61,7 +61,7 @@ fn first_replicas_are_balanced_among_themselves() {
     let placement = place(64, &members(5), PlacementRules::default());
     let mut firsts = [0; 5];
     for shard in 0..64 {
-        firsts[placement.replicas_of(ShardId(shard))[0]] += 1;
+        firsts[placement.shard_replicas(ShardId(shard))[0]] += 1;
     }
     assert!(firsts.iter().all(|count| *count <= 14), "{firsts:?}"); // ceil(64 / 5 * 1.05)
 }
@@ -88,7 +88,7 @@ proptest! {
         let placement = place(shards, &members(count), rules);
         let per_shard = replicas.min(count);
         for shard in 0..shards {
-            let chosen = placement.replicas_of(ShardId(shard));
+            let chosen = placement.shard_replicas(ShardId(shard));
             let distinct: BTreeSet<_> = chosen.iter().collect();
             prop_assert_eq!(chosen.len(), per_shard);
             prop_assert_eq!(distinct.len(), per_shard);

@@ -5,7 +5,7 @@ use ax_model::{Sharding, VersionToken};
 use ax_proto::search::{Missing, ShardAnswer, Summary};
 
 /// Extracts the shard coverage and versions from a summary.
-pub fn coverage_of(summary: &Summary) -> Coverage {
+pub fn shard_coverage(summary: &Summary) -> Coverage {
     let part = |answer: &ShardAnswer| {
         let ShardAnswer { shard, generation, manifest_version, epoch, position, .. } = *answer;
         Part { shard, generation: Some(generation), manifest_version, epoch, position }
@@ -22,7 +22,7 @@ pub fn coverage_of(summary: &Summary) -> Coverage {
 /// Reports any invariant violation. The response is still sent, because a bug in a check must not
 /// cause an outage.
 pub(super) fn audit(summary: &Summary, sharding: Sharding, token: &VersionToken) {
-    if let Err(violation) = coverage_of(summary).check(sharding, Some(token)) {
+    if let Err(violation) = shard_coverage(summary).check(sharding, Some(token)) {
         ax_telemetry::report_violation(violation.invariant.name(), &violation.evidence);
     }
 }

@@ -111,13 +111,13 @@ impl SummaryBuilder {
     }
 
     /// If `asks_names` is true, reports shards with pending symbol extraction as incomplete.
-    pub(super) fn asking_names(self, asks_names: bool) -> Self {
+    pub(super) fn with_symbol_lookup(self, asks_names: bool) -> Self {
         Self { asks_names, ..self }
     }
 
     /// Given the stamp of the installed analysers, reports shards that they have not fully analysed
     /// as incomplete.
-    pub(super) fn asking_labels(self, analysers: Option<u64>) -> Self {
+    pub(super) fn with_analysers(self, analysers: Option<u64>) -> Self {
         Self { analysers, ..self }
     }
 
@@ -191,10 +191,9 @@ impl SummaryBuilder {
         self.summary.missing.extend(answer.stale.clone());
         if self.asks_names && answer.num_unparsed > 0 {
             let ShardAnswer { shard, num_unparsed, unparsed_bytes, .. } = answer;
-            let reason = format!(
-                "symbols have not been extracted yet from {num_unparsed} files ({unparsed_bytes} \
-                 bytes)"
-            );
+            let files = ax_common::plural(num_unparsed, "file");
+            let bytes = ax_common::plural(unparsed_bytes, "byte");
+            let reason = format!("symbols have not been extracted yet from {files} ({bytes})");
             self.summary.missing.push(missing(ShardId(shard), Code::SymbolsLag, &reason));
         }
         self.summary.shards.push(answer);
@@ -260,7 +259,8 @@ mod tests {
     #[test]
     fn files_without_definitions_are_a_hole_where_names_are_asked() {
         for asks_names in [false, true] {
-            let mut builder = SummaryBuilder::new(Generation(1), "r").asking_names(asks_names);
+            let mut builder =
+                SummaryBuilder::new(Generation(1), "r").with_symbol_lookup(asks_names);
             let mut young = reply(1, 7);
             young.summary.answer.as_mut().unwrap().num_unparsed = 3;
             builder.add(ShardId(0), Ok(reply(0, 42)));

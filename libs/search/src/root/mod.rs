@@ -20,7 +20,7 @@ mod suggestions;
 mod unordered;
 mod visibility;
 
-pub use audit::coverage_of;
+pub use audit::shard_coverage;
 pub use goto_location::is_same_file;
 pub use limits::RequestLimits;
 pub use listing::{FoundFile, RepositoryPage, SkippedPage, unknown_repository};
@@ -163,7 +163,7 @@ impl Root {
     pub fn search(&self, request: SearchRequest) -> BoxFuture<'_, Result<SearchResponse, Fault>> {
         Box::pin(async move {
             let (resolved, _permit) = self.admit(request).await?;
-            let span = span_of(&resolved);
+            let span = search_span(&resolved);
             let reservation = self.inner.response_budget.reserve();
             let answer = self.gather(&resolved, &reservation).instrument(span).await;
             self.note(&resolved, answer.as_ref().map(|answer| answer.summary.as_ref()));
@@ -188,10 +188,10 @@ impl Root {
         Ok(SearchResponse { summary: answer.summary.map(|it| self.shown(it)), ..answer })
     }
 
-    fn summary_of(&self, resolved: &ResolvedSearch) -> SummaryBuilder {
+    fn summary_builder(&self, resolved: &ResolvedSearch) -> SummaryBuilder {
         SummaryBuilder::new(self.sharding().generation, &resolved.request_id)
-            .asking_names(resolved.asks_names)
-            .asking_labels(resolved.plugins.analysers)
+            .with_symbol_lookup(resolved.asks_names)
+            .with_analysers(resolved.plugins.analysers)
     }
 
     fn finish(&self, builder: SummaryBuilder, resolved: &ResolvedSearch) -> Result<Summary, Fault> {
@@ -230,7 +230,7 @@ impl Root {
             let resolved = ResolvedSearch::of(request, parsed.query.clone(), limits, began)?;
             let (others, place) = (parsed.others.clone(), parsed.place.clone());
             let resolved = ResolvedSearch { typed, others, place, ..resolved };
-            Ok(ResolvedSearch { plugins: self.plugins_of(&resolved), ..resolved })
+            Ok(ResolvedSearch { plugins: self.plugins_for_search(&resolved), ..resolved })
         };
         let resolved = resolving.await.inspect_err(|fault: &Fault| {
             let Some((query, options, request_id)) = asked else { return };
@@ -286,7 +286,7 @@ impl Root {
         resolved: &ResolvedSearch,
         reservation: &Reservation,
     ) -> Result<SearchResponse, Fault> {
-        let mut builder = self.summary_of(resolved);
+        let mut builder = self.summary_builder(resolved);
         let (mut replies, mut reserved) = (Vec::new(), 0);
         let mut answers = std::pin::pin!(self.ask_shards(resolved));
         while let Some((shard, result)) = answers.next().await {
@@ -359,7 +359,7 @@ impl Root {
         let hedge = || self.inner.times.lock().delay(self.inner.hedge);
         let candidates = (peers.candidates(shard), deadline.into());
         let answer = hedged_call::first_answer(peers, candidates, hedge, |peer| {
-            call(self.leaves_of(&peer), peer)
+            call(self.leaf_client(&peer), peer)
         });
         match tokio::time::timeout_at(deadline.into(), answer).await {
             Ok(result) => result,
@@ -372,7 +372,7 @@ impl Root {
 
     /// Returns the client for `peer`, wrapped in permission checks. The local leaf is called
     /// directly.
-    fn leaves_of(&self, peer: &Peer) -> Arc<dyn Leaves> {
+    fn leaf_client(&self, peer: &Peer) -> Arc<dyn Leaves> {
         let inner = &self.inner;
         let leaves = if inner.peers.is_me(peer) { &inner.local } else { &inner.remote };
         Arc::new(permission_check::Checked {
@@ -393,7 +393,7 @@ fn check_request_fault(result: ShardResult) -> Result<Result<ShardReply, Fault>,
 
 /// Creates the span for a search. Like all logs, it omits the query text, which appears only in the
 /// opt-in query log. The request id links the two.
-fn span_of(resolved: &ResolvedSearch) -> tracing::Span {
+fn search_span(resolved: &ResolvedSearch) -> tracing::Span {
     tracing::info_span!("search", request_id = resolved.request_id)
 }
 

@@ -6,8 +6,8 @@ use super::{
     unknown_repository,
 };
 use crate::{
-    navigate_proto::{file_of, origin_to_wire, place_of, symbol_of},
-    peers::ShardQuestion,
+    navigate_proto::{file_from_proto, origin_to_wire, place_from_proto, symbol_from_proto},
+    peers::ShardNavigateRequest,
 };
 use ax_engine::{FileReferences, NameAtPosition, Origin, Symbol};
 use ax_model::{Code, Fault, RepoName, ShardId, VersionToken};
@@ -118,7 +118,7 @@ impl Root {
         while let Some((_, answer)) = answers.next().await {
             match answer {
                 Ok(NavigateResponse { place: Some(place), .. }) => {
-                    let place = place_of(place);
+                    let place = place_from_proto(place);
                     if place.name.is_empty() {
                         return Err(no_name(line, column));
                     }
@@ -158,7 +158,7 @@ impl Root {
         let question = Question::Symbols(SymbolQuestion { limit, origin: from, ..question });
         let (answers, mut summary) = self.gather_names(&resolved, question).await?;
         let found = answers.into_iter().flat_map(|answer| answer.symbols);
-        let mut found: Vec<Symbol> = found.map(symbol_of).collect();
+        let mut found: Vec<Symbol> = found.map(symbol_from_proto).collect();
         found.sort_by(|a, b| Symbol::order(a, b, origin));
         let (found, more) = resolved.page(found);
         summary.more |= more;
@@ -200,7 +200,7 @@ impl Root {
         let question = Question::References(ReferenceQuestion { limit, origin: from, ..question });
         let (answers, mut summary) = self.gather_names(&resolved, question).await?;
         let found = answers.into_iter().flat_map(|answer| answer.files);
-        let mut found: Vec<FileReferences> = found.map(file_of).collect();
+        let mut found: Vec<FileReferences> = found.map(file_from_proto).collect();
         found.sort_by(|a, b| FileReferences::order(a, b, origin));
         let (found, more) = resolved.page(found);
         summary.more |= more;
@@ -264,11 +264,11 @@ impl Root {
     ) -> Result<(Vec<NavigateResponse>, Summary), Fault> {
         let _permit = self.inner.admission.enter(resolved.deadline).await?;
         let mut builder = SummaryBuilder::new(self.sharding().generation, &resolved.request_id)
-            .asking_names(!matches!(question, Question::Paths(_)));
+            .with_symbol_lookup(!matches!(question, Question::Paths(_)));
         let mut found = Vec::new();
         let mut answers = std::pin::pin!(self.navigate(resolved, &question));
         while let Some((shard, result)) = answers.next().await {
-            let reply = result.as_ref().map(summary_of).map_err(Clone::clone);
+            let reply = result.as_ref().map(to_shard_reply).map_err(Clone::clone);
             builder.add(shard, check_request_fault(reply)?);
             found.extend(result);
         }
@@ -301,7 +301,7 @@ impl Root {
 impl ResolvedOptions {
     /// Builds the request for one shard. Its timeout is slightly shorter than the remaining time,
     /// to allow for network latency.
-    fn for_shard(&self, shard: ShardId, question: &Question) -> ShardQuestion {
+    fn for_shard(&self, shard: ShardId, question: &Question) -> ShardNavigateRequest {
         let left = self.deadline.saturating_duration_since(Instant::now());
         let travel = (left / 10).min(Duration::from_millis(50));
         let request = NavigateRequest {
@@ -312,12 +312,12 @@ impl ResolvedOptions {
             question: Some(question.clone()),
             readable: None, // set by `Checked` on each call
         };
-        ShardQuestion { query: self.query.clone(), request }
+        ShardNavigateRequest { query: self.query.clone(), request }
     }
 }
 
 /// Converts a response's metadata to a search reply without files.
-fn summary_of(answer: &NavigateResponse) -> ShardReply {
+fn to_shard_reply(answer: &NavigateResponse) -> ShardReply {
     let NavigateResponse { answer, more, timed_out, .. } = answer.clone();
     let summary = LeafSummary { answer, more, timed_out, ..Default::default() };
     ShardReply::new(Vec::new(), summary)

@@ -3,7 +3,7 @@
 
 use crate::{
     grpc_error::{LeafError, is_request_error},
-    peers::{Leaves, Peer, ShardQuestion, ShardReply, ShardSearch},
+    peers::{Leaves, Peer, ShardNavigateRequest, ShardReply, ShardSearch},
 };
 use async_trait::async_trait;
 use ax_access::Readable;
@@ -158,11 +158,11 @@ impl Leaves for Checked {
     async fn navigate(
         &self,
         peer: &Peer,
-        question: ShardQuestion,
+        question: ShardNavigateRequest,
         deadline: Instant,
     ) -> Result<NavigateResponse, LeafError> {
-        let ShardQuestion { query, request } = &question;
-        let with = |readable| ShardQuestion {
+        let ShardNavigateRequest { query, request } = &question;
+        let with = |readable| ShardNavigateRequest {
             query: query.clone(),
             request: NavigateRequest { readable, ..request.clone() },
         };

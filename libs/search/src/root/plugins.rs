@@ -33,7 +33,7 @@ impl Root {
         state.is_some_and(|it| it.of(World::Analyser).next().is_some())
     }
 
-    pub(super) fn plugins_of(&self, search: &ResolvedSearch) -> SearchPlugins {
+    pub(super) fn plugins_for_search(&self, search: &ResolvedSearch) -> SearchPlugins {
         let Some(state) = self.inner.plugins.as_ref().and_then(Plugins::now_or_loading) else {
             return SearchPlugins::default();
         };

@@ -34,7 +34,7 @@ impl Root {
     }
 
     /// Returns the reasons why `repo` may be missing recent pushes.
-    pub fn stale_sources_of(&self, repo: &str) -> Vec<StaleSource> {
+    pub fn repo_stale_sources(&self, repo: &str) -> Vec<StaleSource> {
         self.stale_sources(|name| name == repo)
     }
 

@@ -3,7 +3,7 @@
 //! Shards are searched while files are being sent, so a slow client neither delays a shard nor uses
 //! up the deadline. Unread results count against the [response budget](crate::response_budget).
 
-use super::{ResolvedSearch, Root, check_request_fault, span_of};
+use super::{ResolvedSearch, Root, check_request_fault, search_span};
 use crate::response_budget::{Reader, Reservation, cut_off};
 use ax_model::{Fault, ShardId};
 use ax_proto::search::{FileMatch, SearchEvent, SearchRequest, Summary, search_event::Event};
@@ -84,7 +84,7 @@ impl Root {
             };
             let (waiting, early, next) = (VecDeque::new(), BTreeMap::new(), ShardId(0));
             let queue = EventQueue { events, reservation, reader, waiting, early, next };
-            let (root, span) = (self.clone(), span_of(&resolved));
+            let (root, span) = (self.clone(), search_span(&resolved));
             let task = async move {
                 let gone = queue.events.clone();
                 tokio::select! {
@@ -130,7 +130,7 @@ impl Root {
         resolved: &ResolvedSearch,
         queue: &mut EventQueue,
     ) -> Result<Summary, Fault> {
-        let mut builder = self.summary_of(resolved);
+        let mut builder = self.summary_builder(resolved);
         let mut answers = std::pin::pin!(self.ask_shards(resolved));
         loop {
             tokio::select! {

@@ -1,7 +1,7 @@
 //! The root over fake leaves: no engine, no network.
 
 use super::*;
-use crate::{peers::ShardQuestion, placement::PlacementRules, response_budget::Reader};
+use crate::{peers::ShardNavigateRequest, placement::PlacementRules, response_budget::Reader};
 use async_trait::async_trait;
 use ax_proto::search::{
     FileMatch, FileRequest, FileResponse, LeafSummary, ListRequest, ListResponse, NavigateResponse,
@@ -74,7 +74,7 @@ impl Leaves for FakeLeaves {
     async fn navigate(
         &self,
         peer: &Peer,
-        question: ShardQuestion,
+        question: ShardNavigateRequest,
         _: Instant,
     ) -> Result<NavigateResponse, LeafError> {
         match self.behaviour_of(peer) {

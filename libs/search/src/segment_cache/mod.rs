@@ -149,7 +149,7 @@ impl SegmentCache {
         if let Some(open) = self.find_open(&key) {
             return Ok(open);
         }
-        let path = self.path_of(&key);
+        let path = self.segment_path(&key);
         if !self.is_intact(&path, entry).await? {
             self.fetch(store, entry, &path).await?;
         }
@@ -164,14 +164,14 @@ impl SegmentCache {
     /// Checks whether all `entries` have cached files of the right length. Contents are not
     /// verified.
     pub fn has_all(&self, store: &ShardStore, entries: &[SegmentEntry]) -> bool {
-        entries.iter().all(|entry| self.file_of(store, entry).is_some())
+        entries.iter().all(|entry| self.cached_path(store, entry).is_some())
     }
 
     /// Returns the path of a cached segment, if it exists and has the right length. Contents are
     /// not verified.
-    pub fn file_of(&self, store: &ShardStore, entry: &SegmentEntry) -> Option<PathBuf> {
+    pub fn cached_path(&self, store: &ShardStore, entry: &SegmentEntry) -> Option<PathBuf> {
         let (generation, shard) = (store.generation(), store.shard());
-        let path = self.path_of(&Key { generation, shard, id: entry.id.clone() });
+        let path = self.segment_path(&Key { generation, shard, id: entry.id.clone() });
         fs::metadata(&path).is_ok_and(|facts| facts.len() == entry.num_bytes).then_some(path)
     }
 
@@ -195,7 +195,7 @@ impl SegmentCache {
         let mut state = self.state.lock();
         let unused = state.cached.iter().filter(|(_, cached)| cached.open.strong_count() == 0);
         for key in unused.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
-            let path = self.path_of(&key);
+            let path = self.segment_path(&key);
             match fs::remove_file(&path) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => {
                     return Err(disk(&path)(error));
@@ -203,7 +203,7 @@ impl SegmentCache {
                 _ => state.cached.remove(&key),
             };
         }
-        Ok(state.cached.keys().map(|key| self.path_of(key)).collect())
+        Ok(state.cached.keys().map(|key| self.segment_path(key)).collect())
     }
 
     fn find_open(&self, key: &Key) -> Option<Arc<OpenSegment>> {
@@ -278,7 +278,7 @@ impl SegmentCache {
             )
         });
         for key in to_evict(&uses.collect(), max_bytes) {
-            let path = self.path_of(&key);
+            let path = self.segment_path(&key);
             match fs::remove_file(&path) {
                 Ok(()) => metrics::counter!("ax_query_cache_evictions_total").increment(1),
                 Err(error) => tracing::warn!(?path, %error, "cannot remove a cached segment"),
@@ -287,7 +287,7 @@ impl SegmentCache {
         }
     }
 
-    fn path_of(&self, key: &Key) -> PathBuf {
+    fn segment_path(&self, key: &Key) -> PathBuf {
         let Key { generation, shard, id } = key;
         local_folder(&self.dir, *generation, *shard).join(format!("{id}.seg"))
     }

@@ -211,7 +211,7 @@ impl Shards {
             let (head, is_replaced) = self.checked_head(slot).await?;
             let current = slot.view.load_full().filter(|_| !is_replaced);
             *has_all_changes =
-                current.as_ref().is_some_and(|view| view.has_all_of(head.as_deref()));
+                current.as_ref().is_some_and(|view| view.is_caught_up_with(head.as_deref()));
             if *has_all_changes {
                 slot.freshness.confirm(); // a newer version, if any, has the same documents
             }
@@ -377,7 +377,7 @@ impl Shards {
     }
 
     /// Returns the store of `shard`.
-    pub fn store_of(&self, shard: ShardId) -> Result<&ShardStore, ShardError> {
+    pub fn shard_store(&self, shard: ShardId) -> Result<&ShardStore, ShardError> {
         Ok(&self.slot(shard)?.store)
     }
 

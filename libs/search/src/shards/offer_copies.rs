@@ -21,7 +21,7 @@ pub(super) async fn run(shards: Arc<Shards>, generation: Generation, mut hints: 
             .collect();
         handled.retain(|segment| damaged.contains(segment));
         for (shard, id) in &damaged - &handled {
-            let Ok(store) = shards.store_of(ShardId(shard)) else { continue };
+            let Ok(store) = shards.shard_store(ShardId(shard)) else { continue };
             match offer(&shards, store, &id).await {
                 Err(error) if error.is_retryable() => continue,
                 Err(error) => {
@@ -44,7 +44,7 @@ async fn offer(shards: &Shards, store: &ShardStore, id: &str) -> Result<(), Stor
     let Some(entry) = head.manifest.all_segments().find(|entry| entry.id.0 == id) else {
         return Ok(());
     };
-    match shards.cache.file_of(store, entry) {
+    match shards.cache.cached_path(store, entry) {
         Some(file) => store.offer_copy(&file, entry).await,
         None => Ok(()),
     }

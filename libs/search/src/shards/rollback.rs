@@ -66,7 +66,7 @@ impl RollbackDetector {
 
 impl State {
     /// Checks whether the store's newest manifest lacks changes that this node has already served.
-    fn lacks_changes_of(&self, head: Option<&Manifest>, served: &Manifest) -> bool {
+    fn is_rolled_back(&self, head: Option<&Manifest>, served: &Manifest) -> bool {
         let Some(head) = head else { return served.position().0 > 0 };
         let is_other_stream = !head.log_id.is_empty() && head.log_id != served.log_id;
         // If the stream was restored together with the store, the old position may never be reached again.
@@ -113,7 +113,7 @@ impl Shards {
         let is_behind_hint = found < before.hinted_version
             || manifest.is_some_and(|manifest| Progress::of(manifest).is_behind(before.hinted));
         let shown = match served {
-            Some(served) if before.lacks_changes_of(manifest, &served.manifest) => served.version(),
+            Some(served) if before.is_rolled_back(manifest, &served.manifest) => served.version(),
             _ if is_behind_hint => before.hinted_version,
             _ => return Ok((head, is_lost || is_version_reused)),
         };

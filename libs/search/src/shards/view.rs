@@ -210,7 +210,7 @@ impl ShardView {
     }
 
     /// Checks whether this view includes every change in `head`.
-    pub(super) fn has_all_of(&self, head: Option<&Link>) -> bool {
+    pub(super) fn is_caught_up_with(&self, head: Option<&Link>) -> bool {
         let resumptions = self.head().map_or(0, |link| link.manifest.resumptions);
         let has_all = |head: &Link| {
             // Positions from before and after a loss of stream records are not comparable.

@@ -49,7 +49,7 @@ impl LocalDir {
     }
 
     /// Syncs the parent directory of `path`.
-    pub(crate) async fn sync_folder_of(&self, path: &Path) -> Result<(), StoreError> {
+    pub(crate) async fn sync_parent_dir(&self, path: &Path) -> Result<(), StoreError> {
         let file = self.root.join(path.as_ref());
         let folder = file.parent().unwrap_or(&self.root).to_owned();
         try_blocking(move || sync(&folder).map_err(|e| StoreError::local(&folder, e))).await

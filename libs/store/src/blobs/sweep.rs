@@ -52,7 +52,10 @@ impl Store {
     pub async fn newest_era(&self) -> Result<Option<(u64, i64)>, StoreError> {
         let found = self.objects.list(&layout::eras(), None).await?;
         let eras = found.iter().filter_map(|meta| {
-            Some((layout::number_of(&meta.location, "")?, meta.last_modified.timestamp_millis()))
+            Some((
+                layout::parse_path_number(&meta.location, "")?,
+                meta.last_modified.timestamp_millis(),
+            ))
         });
         Ok(eras.max())
     }
@@ -65,14 +68,14 @@ impl Store {
         self.objects.ensure(&path, Bytes::from_static(b"An era of blobs.\n")).await?;
         self.objects.make_durable(&path).await?;
         for old in self.objects.list(&layout::eras(), None).await? {
-            if layout::number_of(&old.location, "").is_some_and(|number| number < era) {
+            if layout::parse_path_number(&old.location, "").is_some_and(|number| number < era) {
                 self.objects.delete(&old.location).await?;
             }
         }
         let mut blobs = HashMap::<_, Blob>::new();
         for folder in layout::blob_folders() {
             for meta in self.objects.list(&folder, None).await? {
-                if let Some((hash, copy)) = copy_of(&meta) {
+                if let Some((hash, copy)) = parse_blob_copy(&meta) {
                     blobs.entry(hash).or_default().copies.push(copy);
                 }
             }
@@ -126,7 +129,7 @@ impl BlobSweep {
     }
 }
 
-fn copy_of(meta: &ObjectMeta) -> Option<([u8; 32], Copy)> {
-    let (hash, era) = layout::blob_of(&meta.location)?;
+fn parse_blob_copy(meta: &ObjectMeta) -> Option<([u8; 32], Copy)> {
+    let (hash, era) = layout::parse_blob_path(&meta.location)?;
     Some((hash, Copy { era, path: meta.location.clone(), num_bytes: meta.size }))
 }

@@ -62,7 +62,7 @@ impl ShardStore {
     pub(crate) async fn versions(&self) -> Result<BTreeMap<ManifestVersion, i64>, StoreError> {
         let found = self.objects.list(&self.layout.manifests(), None).await?;
         let versions = found.iter().filter_map(|meta| {
-            let version = layout::number_of(&meta.location, ".pb")?;
+            let version = layout::parse_path_number(&meta.location, ".pb")?;
             Some((ManifestVersion(version), meta.last_modified.timestamp_millis()))
         });
         Ok(versions.collect())
@@ -80,7 +80,9 @@ impl ShardStore {
         objects.ensure(&layout.boundary(boundary), Bytes::from(text)).await?;
         objects.make_durable(&layout.boundary(boundary)).await?;
         for old in objects.list(&layout.boundaries(), None).await? {
-            if layout::number_of(&old.location, "").is_some_and(|number| number < boundary.0) {
+            if layout::parse_path_number(&old.location, "")
+                .is_some_and(|number| number < boundary.0)
+            {
                 objects.delete(&old.location).await?;
             }
         }

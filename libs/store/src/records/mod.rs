@@ -110,7 +110,7 @@ impl Store {
         id: RecordId,
     ) -> Result<Option<u64>, StoreError> {
         let found = self.objects.list(&layout::record_versions(kind, id), None).await?;
-        Ok(found.iter().filter_map(|meta| layout::number_of(&meta.location, ".pb")).max())
+        Ok(found.iter().filter_map(|meta| layout::parse_path_number(&meta.location, ".pb")).max())
     }
 
     /// Reads the payload of one version, or returns `None` if it does not exist.
@@ -135,7 +135,7 @@ impl Store {
     ) -> Result<Vec<Bytes>, StoreError> {
         let mut newest = BTreeMap::<RecordId, u64>::new();
         for meta in self.objects.list(&layout::records(kind), None).await? {
-            if let Some((id, number)) = layout::record_version_of(&meta.location)
+            if let Some((id, number)) = layout::parse_record_path(&meta.location)
                 && number <= max_number
             {
                 let known = newest.entry(id).or_default();
@@ -170,7 +170,7 @@ impl Store {
     ) -> Result<BTreeMap<RecordId, RecordVersion>, StoreError> {
         let mut chains: BTreeMap<RecordId, Vec<ListedVersion>> = BTreeMap::new();
         for meta in self.objects.list(&layout::records(kind), None).await? {
-            let Some((id, number)) = layout::record_version_of(&meta.location) else { continue };
+            let Some((id, number)) = layout::parse_record_path(&meta.location) else { continue };
             let version = RecordVersion { number, is_gone: meta.size == Frame::NUM_BYTES_AROUND };
             let at_ms = meta.last_modified.timestamp_millis();
             chains.entry(id).or_default().push(ListedVersion { version, at_ms });

@@ -26,7 +26,7 @@ impl ShardStore {
     pub async fn list_segments(&self) -> Result<Vec<ListedSegment>, StoreError> {
         let found = self.objects.list(&self.layout.segments(), None).await?;
         let segments = found.iter().filter_map(|meta| {
-            let id = layout::segment_of(&meta.location)?;
+            let id = layout::parse_segment_path(&meta.location)?;
             let stored_at_ms = meta.last_modified.timestamp_millis();
             Some(ListedSegment { id, num_bytes: meta.size, stored_at_ms })
         });

@@ -73,7 +73,7 @@ impl Store {
     /// Returns a shard of a generation, in this store or in the one where the generation is
     /// [mounted](Store::mount).
     pub fn shard(&self, generation: Generation, shard: ShardId) -> ShardStore {
-        ShardStore::new(self.objects_of(generation), ShardLayout { generation, shard })
+        ShardStore::new(self.generation_objects(generation), ShardLayout { generation, shard })
     }
 
     /// Removes partial files older than `age` that killed processes left behind, and returns their

@@ -69,7 +69,7 @@ impl Store {
     }
 
     /// Returns the backend that holds a generation's shards.
-    pub(crate) fn objects_of(&self, generation: Generation) -> Objects {
+    pub(crate) fn generation_objects(&self, generation: Generation) -> Objects {
         self.others
             .of_generations
             .lock()

@@ -14,14 +14,15 @@ pub(super) fn says_nothing(extension: &str, head: &str) -> bool {
         let all = HEURISTICS.disambiguations.iter().flat_map(|it| &it.extensions);
         all.filter_map(|it| Some((it.strip_prefix('.')?, OnceLock::new()))).collect()
     });
-    let any =
-        OF_EXTENSION.get(extension).and_then(|it| it.get_or_init(|| any_of(extension)).as_ref());
+    let any = OF_EXTENSION
+        .get(extension)
+        .and_then(|it| it.get_or_init(|| combined_regex(extension)).as_ref());
     any.is_some_and(|any| !any.is_match(head.strip_prefix('\u{feff}').unwrap_or(head)))
 }
 
 /// Combines the extension's regexes into one. Returns `None` if any of them needs backtracking or
 /// matches the empty string.
-fn any_of(extension: &str) -> Option<Regex> {
+fn combined_regex(extension: &str) -> Option<Regex> {
     // The rules for `.in` also apply to `x.cmake.in`.
     let name = format!("x.{extension}");
     let concerned = HEURISTICS.disambiguations.iter();

@@ -77,7 +77,7 @@ impl Jobs {
 
     async fn run_waiting(&self, queue: Queue) -> Result<(), ClusterError> {
         let mut jobs = self.cluster().list::<Job>().await?;
-        jobs.retain(|job| queue_of(&job.value) == queue);
+        jobs.retain(|job| job_queue(&job.value) == queue);
         jobs.sort_by_key(|job| job.value.asked_at_ms);
         for job in jobs {
             if job.value.ended_at_ms == 0 {
@@ -130,7 +130,7 @@ impl Jobs {
     }
 
     async fn carry_out(&self, job: &Job, progress: &Progress) -> Result<Outcome, Fault> {
-        if queue_of(job) == Queue::Generations && job.began_at_ms - job.asked_at_ms > TOO_LATE_MS {
+        if job_queue(job) == Queue::Generations && job.began_at_ms - job.asked_at_ms > TOO_LATE_MS {
             return Err(Fault::new(Code::NotReady, "no coordinator started the job in time")
                 .hint("try again"));
         }
@@ -178,7 +178,7 @@ impl Jobs {
     }
 }
 
-fn queue_of(job: &Job) -> Queue {
+fn job_queue(job: &Job) -> Queue {
     match job.task {
         Some(
             Task::StartGeneration(_)

@@ -70,7 +70,7 @@ impl Scratch {
     }
 
     /// Opens and returns the segments of `manifest` that are available locally.
-    pub async fn known_of(
+    pub async fn open_local_segments(
         &self,
         manifest: &Manifest,
     ) -> Result<Vec<Arc<KnownSegment>>, IndexerError> {

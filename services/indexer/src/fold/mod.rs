@@ -82,7 +82,8 @@ pub struct Folded {
 
 /// Folds `batches` for `shard`. The batches must be contiguous and start at position `from`.
 pub fn fold(shard: ShardId, sharding: Sharding, from: Offset, batches: &[Batch]) -> Folded {
-    let (partition, router) = (sharding.partition_of(shard), Router::new(sharding.partitions));
+    let (partition, router) =
+        (sharding.partition_for_shard(shard), Router::new(sharding.partitions));
     let to = batches.last().map_or(from, |batch| batch.next);
     let mut last = LastOfKey::default();
     let mut folded = Folded {
@@ -97,7 +98,9 @@ pub fn fold(shard: ShardId, sharding: Sharding, from: Offset, batches: &[Batch])
     };
     for record in batches.iter().flat_map(|batch| &batch.records) {
         folded.note_record(record);
-        match admit(partition, router, record).map(|change| share_of(shard, sharding, change)) {
+        match admit(partition, router, record)
+            .map(|change| change_for_shard(shard, sharding, change))
+        {
             Ok(Some(change)) => {
                 folded.note_times(&change);
                 last.apply(change, record);
@@ -142,12 +145,14 @@ fn admit(shard: ShardId, router: Router, record: &Record) -> Result<Change, Box<
 
 /// Returns the change as it applies to `shard`, or `None` if it belongs to another shard of the
 /// partition.
-fn share_of(shard: ShardId, sharding: Sharding, mut change: Change) -> Option<Change> {
+fn change_for_shard(shard: ShardId, sharding: Sharding, mut change: Change) -> Option<Change> {
     match &mut change.body {
         ChangeBody::Put(_) | ChangeBody::Delete if !sharding.keeps(shard, &change.key) => {
             return None;
         }
-        ChangeBody::Repository(info) => info.is_copy |= shard != sharding.partition_of(shard),
+        ChangeBody::Repository(info) => {
+            info.is_copy |= shard != sharding.partition_for_shard(shard)
+        }
         _ => {}
     }
     Some(change)
@@ -161,7 +166,8 @@ fn belongs(shard: ShardId, router: Router, change: &Change) -> bool {
         ChangeBody::Repository(info) => info.is_copy,
         ChangeBody::Put(_) | ChangeBody::Delete => false,
     };
-    any_shard || (1..=router.shards()).any(|spread| router.shard_of(&change.key, spread) == shard)
+    any_shard
+        || (1..=router.shards()).any(|spread| router.shard_for_key(&change.key, spread) == shard)
 }
 
 /// The ops in order, with the index of the last op for each key.

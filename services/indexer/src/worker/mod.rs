@@ -126,7 +126,7 @@ impl Worker {
 
     /// Returns the partition of the change stream that this worker reads.
     pub(crate) fn partition(&self) -> ShardId {
-        self.sharding.partition_of(self.shard)
+        self.sharding.partition_for_shard(self.shard)
     }
 
     /// Returns the lag at `position`. The time lag is zero for a generation that is not being
@@ -266,8 +266,11 @@ impl Worker {
         self.quarantine(store, &opened.log_id, std::mem::take(&mut folded.poison)).await?;
         let ops = std::mem::take(&mut folded.ops);
         let is_worth_looking = self.config.symbols && build::is_worth_looking(&ops);
-        let known =
-            if is_worth_looking { scratch.known_of(&link.manifest).await? } else { Vec::new() };
+        let known = if is_worth_looking {
+            scratch.open_local_segments(&link.manifest).await?
+        } else {
+            Vec::new()
+        };
         let analysers = self.config.analysers.borrow().clone();
         let plan = BuildPlan {
             shard: self.shard,

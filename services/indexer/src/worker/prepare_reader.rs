@@ -311,12 +311,12 @@ impl Worker {
             from = from.max(log.bounds(self.partition()).await?.start);
         }
         let epoch = manifest.reading_epoch();
-        self.check_kept(&log_id, from, epoch).await?;
+        self.check_not_truncated(&log_id, from, epoch).await?;
         let reader = log.read(self.partition(), from, &log_id).await?;
         if epoch.is_some() && reader.leader_epoch() != epoch {
             // The reader only detects losses after it was opened, so check for one since the first
             // check.
-            self.check_kept(&log_id, from, epoch).await?;
+            self.check_not_truncated(&log_id, from, epoch).await?;
         }
         if let Some(rebuild) = &manifest.rebuild {
             let (partition, position) = (self.partition(), rebuild.target);
@@ -335,14 +335,14 @@ impl Worker {
 
     /// Checks that the stream `log_id` still has the records that preceded `position` in the given
     /// leader epoch.
-    async fn check_kept(
+    async fn check_not_truncated(
         &self,
         log_id: &str,
         position: Offset,
         epoch: Option<u32>,
     ) -> Result<(), LogError> {
         let (log, Some(epoch)) = (&self.deps.log, epoch) else { return Ok(()) };
-        match log.check_kept(self.partition(), position, epoch).await {
+        match log.check_not_truncated(self.partition(), position, epoch).await {
             // A recreated stream has different leader epochs, which looks like truncation.
             Err(lost @ LogError::Truncated { .. }) => Err(match log.log_id().await? {
                 found if found == log_id => lost,

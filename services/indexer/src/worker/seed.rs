@@ -48,7 +48,7 @@ impl Worker {
         if !own.log_id.is_empty() || own.last_rebuild() != RebuildNumber(0) {
             return None;
         }
-        let (generation, shard) = self.generations.now().source_of(self.sharding, self.shard)?;
+        let (generation, shard) = self.generations.now().seed_shard(self.sharding, self.shard)?;
         Some(self.deps.store.shard(generation, shard))
     }
 

@@ -80,8 +80,10 @@ fn failure(waited: Duration, records: u64) -> String {
         seconds @ ..60 => format!("{seconds} s"),
         seconds => format!("{} min", seconds / 60),
     };
+    let changes = ax_common::plural(records, "change");
+    let verb = if records == 1 { "is" } else { "are" };
     format!(
-        "{}: {records} changes are pending, and none have been applied for {time}",
+        "{}: {changes} {verb} pending, and no change has been applied for {time}",
         Code::ShardStalled
     )
 }

@@ -28,7 +28,7 @@ impl Connections {
     ) -> Result<(), Fault> {
         let clients = self.clients.lock().clone();
         for (name, client) in
-            clients.iter().filter(|(_, it)| may_be_of(it.settings(), route, event))
+            clients.iter().filter(|(_, it)| may_match_connection(it.settings(), route, event))
         {
             let server = client.settings().server();
             if let Some(PermissionChange { account, repository, is_loss }) =
@@ -116,7 +116,7 @@ impl Connections {
     }
 }
 
-fn may_be_of(settings: &Settings, route: &str, event: &Event) -> bool {
+fn may_match_connection(settings: &Settings, route: &str, event: &Event) -> bool {
     ax_hosts::webhook_guide(&settings.given.kind).is_ok_and(|guide| guide.route == route)
         && event.server.as_ref().is_none_or(|server| server == settings.server())
 }

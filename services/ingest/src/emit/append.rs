@@ -1,7 +1,7 @@
 //! Appends batches to the change stream concurrently, and retries while the stream is unavailable.
 
 use super::{
-    backpressure::{Backpressure, Costs, cost_of},
+    backpressure::{Backpressure, Costs, record_cost},
     budget::Reservation,
 };
 use crate::{
@@ -145,7 +145,7 @@ impl Appender {
             num_bytes += path_bytes;
             if let Some(record) = path.records.last() {
                 *batch.costs.entry(record.partition).or_default() +=
-                    cost_of(path_bytes, path.text_bytes);
+                    record_cost(path_bytes, path.text_bytes);
             }
             batch.records.extend(path.records);
             batch.reservations.push(path.reservation);
@@ -201,9 +201,9 @@ async fn append(
     log: &dyn ChangeLog,
     records: &[NewRecord],
 ) -> Result<(Vec<Appended>, LeaderEpochs), LogError> {
-    let epochs = watermarks::epochs_of(log, records).await?;
+    let epochs = watermarks::epochs_for_records(log, records).await?;
     let appended = log.append(records.to_vec()).await?;
-    match watermarks::epochs_of(log, records).await? == epochs {
+    match watermarks::epochs_for_records(log, records).await? == epochs {
         true => Ok((appended, epochs)),
         false => {
             Err(LogError::Unavailable("a partition leader changed during the append".to_owned()))

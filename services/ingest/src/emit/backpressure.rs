@@ -43,7 +43,7 @@ const CHECK_EVERY: Duration = Duration::from_millis(500);
 pub type Costs = BTreeMap<ShardId, usize>;
 
 /// Returns the cost of a path's records, including any text in the object store.
-pub fn cost_of(num_bytes: usize, text_bytes: u64) -> usize {
+pub fn record_cost(num_bytes: usize, text_bytes: u64) -> usize {
     num_bytes.max(usize::try_from(text_bytes).unwrap_or(usize::MAX)).saturating_add(RECORD_COST)
 }
 

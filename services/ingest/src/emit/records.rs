@@ -40,11 +40,11 @@ impl RecordMaker {
         else {
             return Vec::new();
         };
-        let here = self.router.shard_of(&key, self.spread);
+        let here = self.router.shard_for_key(&key, self.spread);
         let elsewhere: BTreeSet<ShardId> = self
             .old_spreads
             .iter()
-            .map(|spread| self.router.shard_of(&key, *spread))
+            .map(|spread| self.router.shard_for_key(&key, *spread))
             .filter(|shard| *shard != here)
             .collect();
         let mut records: Vec<NewRecord> = elsewhere
@@ -131,7 +131,7 @@ mod tests {
             let path = format!("f{n}");
             let records = maker(8, &[1]).path(path.as_str().into(), Vec::new());
             let key = DocKey::new(RepoName::new("r").unwrap(), path).unwrap();
-            let (old, new) = (router.shard_of(&key, 1), router.shard_of(&key, 8));
+            let (old, new) = (router.shard_for_key(&key, 1), router.shard_for_key(&key, 8));
             assert_eq!(records.last().unwrap().partition, new);
             assert_eq!(records.len() == 2, old != new);
             old != new

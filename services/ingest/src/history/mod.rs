@@ -95,7 +95,7 @@ pub fn read(
 fn is_purged(registration: &Registration, path: &str, blob: ObjectId) -> bool {
     let mut paths = registration.purged.iter().flat_map(|purged| &purged.paths);
     paths.any(|purged| ax_cluster::is_within(path, &purged.path))
-        || purged_blobs::blobs_of(registration).contains(&blob)
+        || purged_blobs::purged_blob_ids(registration).contains(&blob)
 }
 
 /// Opens a local repository, or the mirror of a remote.

@@ -45,7 +45,10 @@ impl IngestHandle {
 
 impl Shared {
     /// Returns the connection's account, but only for repositories that the connection registered.
-    pub(super) fn account_of(&self, registration: &Registration) -> Option<Arc<dyn HostAccount>> {
+    pub(super) fn connection_account(
+        &self,
+        registration: &Registration,
+    ) -> Option<Arc<dyn HostAccount>> {
         let connections = self.connections.get().filter(|_| !registration.connection.is_empty())?;
         Some(Arc::new(ConnectionAccount::new(connections.clone(), registration.clone())))
     }

@@ -110,7 +110,7 @@ impl Step {
             watcher: self.watcher.clone(),
             also: self.trace.also(),
         };
-        self.config.access.connection = self.shared.account_of(self.worker.registration());
+        self.config.access.connection = self.shared.connection_account(self.worker.registration());
         let work = self.worker.step(&self.deps, &self.config, &control);
         tokio::pin!(work);
         let first = (started + PUBLISH_EVERY).into();

@@ -27,7 +27,11 @@ pub struct Deps {
 impl Deps {
     /// Returns the repository's spread, or the default, clamped to between one shard and all
     /// shards.
-    pub(super) fn spread_of(&self, config: &IngestConfig, registration: &Registration) -> u32 {
+    pub(super) fn effective_spread(
+        &self,
+        config: &IngestConfig,
+        registration: &Registration,
+    ) -> u32 {
         let wanted = match registration.spread {
             0 => config.default_spread,
             own => own,

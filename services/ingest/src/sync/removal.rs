@@ -45,7 +45,7 @@ pub async fn remove(
     let log_id = deps.log.log_id().await?;
     let known = checkpoint::read(stored.as_ref().map(|stored| &stored.value), &log_id);
     // A larger spread includes the shards of all smaller ones.
-    let own_spread = deps.spread_of(config, registration);
+    let own_spread = deps.effective_spread(config, registration);
     let spread = known.spreads().into_iter().fold(own_spread, u32::max);
     let nowhere = RepositoryState { spread, ..RepositoryState::default() };
     let before = stored.as_ref().map(|stored| &stored.value);

@@ -186,7 +186,7 @@ impl Worker {
         config: &IngestConfig,
         control: &Control,
     ) -> Result<Scan, IngestError> {
-        let spread = deps.spread_of(config, &self.registration);
+        let spread = deps.effective_spread(config, &self.registration);
         let (shared, registration) = (self.source.clone(), self.registration.clone());
         let (name, stop, limit) = (self.name.clone(), control.stop.clone(), config.fetch_timeout);
         let remote =
@@ -295,7 +295,7 @@ impl Worker {
             control,
             name: &self.name,
             source: &self.registration.source,
-            purged: purged_blobs::blobs_of(&self.registration),
+            purged: purged_blobs::purged_blob_ids(&self.registration),
             snapshot,
             log_id,
             known,

@@ -128,7 +128,7 @@ async fn tell_connections(
     let event = ax_hosts::Event::read(
         route,
         headers,
-        &serde_json::from_slice(&payload::json_of(body)).unwrap_or_default(),
+        &serde_json::from_slice(&payload::extract_json(body)).unwrap_or_default(),
     );
     let late = |_| Fault::new(Code::CoordinationUnavailable, "timed out saving the event");
     tokio::time::timeout(HIDE_WITHIN, connections.receive(route, &event, ingest))

@@ -137,7 +137,7 @@ impl From<HostFacts> for PartialFacts {
 
 /// Parses a push payload. Returns `None` for events that have no repository, such as pings.
 pub fn repository(host: Host, body: &[u8]) -> Result<Option<Pushed>, Fault> {
-    let push: Push = serde_json::from_slice(&json_of(body)).map_err(|error| {
+    let push: Push = serde_json::from_slice(&extract_json(body)).map_err(|error| {
         Fault::new(Code::BadRequest, format!("the body is not a valid JSON push payload: {error}"))
             .hint("set the webhook's content type to application/json")
     })?;
@@ -169,7 +169,7 @@ pub fn repository(host: Host, body: &[u8]) -> Result<Option<Pushed>, Fault> {
 
 /// Extracts the JSON from a body. With GitHub's default content type, it is in the form field
 /// `payload`.
-pub fn json_of(body: &[u8]) -> Cow<'_, [u8]> {
+pub fn extract_json(body: &[u8]) -> Cow<'_, [u8]> {
     let Some(field) = body.strip_prefix(b"payload=") else { return body.into() };
     let field = field.split(|byte| *byte == b'&').next().unwrap_or_default();
     let spaced: Vec<u8> =
@@ -219,7 +219,7 @@ impl From<Repository> for Pushed {
         let urls: Vec<&str> =
             urls.iter().flatten().map(String::as_str).chain(named.links.addresses()).collect();
         let id = named.uuid.or_else(|| named.id.as_u64().map(|id| id.to_string()));
-        let id = host_of(&urls).zip(id).map(|(host, id)| format!("{host}/{id}"));
+        let id = repository_host(&urls).zip(id).map(|(host, id)| format!("{host}/{id}"));
         let normalised = urls.into_iter().map(normalise);
         Self {
             full_names: Vec::from_iter(full_name.map(|name| name.to_ascii_lowercase())),
@@ -231,7 +231,7 @@ impl From<Repository> for Pushed {
 
 /// Returns the host that assigns repository IDs, including its port, because one machine can run
 /// several servers. Prefers web URLs, because ssh uses a different port.
-fn host_of(urls: &[&str]) -> Option<String> {
+fn repository_host(urls: &[&str]) -> Option<String> {
     let web = |url: &&str| {
         let url = gix::url::parse(url).ok()?;
         let usual = match url.scheme {

@@ -95,7 +95,7 @@ search_code {"query": "total", "path": "x or total"} → note: No file matches `
 search_code {"query": "total", "language": "go"} → note: No file matches `language`
 search_code {"query": "total", "repo": "sho"} → repository `sho` not found|git.x/acme/shop?
 search_code {"query": "total", "repo": "shop", "branch": "old"} → exists, but is not indexed|indexed branches: main
-search_code {"query": "total", "branch": "old"} → exists, but is not indexed
+search_code {"query": "total", "branch": "old"} → is present but not indexed
 search_code {"query": "INSERT", "repo": "https://git.x/acme/shop.git"} → dump.sql (too-large)
 search_code {"query": "TOTAL", "case_sensitive": true} → Ignoring case, 2 files: mode=query
 search_code {"query": "(", "mode": "regex"} → AX-Q002

@@ -267,7 +267,7 @@ impl Admin for ClusterAdmin {
         };
         let value = (!change.value.is_empty()).then_some(change.value);
         let record = NewRecord {
-            partition: of.partition_of(shard),
+            partition: of.partition_for_shard(shard),
             key: change.key,
             value,
             headers: Vec::new(),
@@ -292,7 +292,7 @@ impl Admin for ClusterAdmin {
     }
 
     async fn rebuild(&self, of: Sharding, shard: ShardId) -> Result<RequestedRebuild, Fault> {
-        let stream_positions = self.stream_positions(of.partition_of(shard)).await;
+        let stream_positions = self.stream_positions(of.partition_for_shard(shard)).await;
         let (number, already) = self.request_rebuild(of.generation, shard).await?;
         Ok(RequestedRebuild { shard, number, already, stream_positions })
     }

@@ -123,7 +123,7 @@ impl History for Remote {
         let of_url = async |url: &str| {
             let url =
                 Url::parse(&format!("{}/history", url.trim_end_matches('/'))).map_err(lacks)?;
-            let addresses = addresses_of(&url).await;
+            let addresses = resolve_urls(&url).await;
             first_answer(addresses.into_iter().map(|at| self.ask_one(at, &url, &request))).await
         };
         let calls: Vec<_> = self.urls.iter().map(|url| of_url(url)).collect();
@@ -133,7 +133,7 @@ impl History for Remote {
 
 /// Returns one URL per IP address of the host, which may be a headless service with many processes.
 /// HTTPS URLs are returned unchanged, because the certificate is issued for the name.
-async fn addresses_of(url: &Url) -> Vec<Url> {
+async fn resolve_urls(url: &Url) -> Vec<Url> {
     let Some(name) = url.domain().filter(|_| url.scheme() == "http") else {
         return vec![url.clone()];
     };
@@ -204,14 +204,14 @@ mod tests {
 
     #[tokio::test]
     async fn host_name_is_expanded_to_addresses_except_for_https() {
-        let found = addresses_of(&"http://localhost:7083/history".parse().unwrap()).await;
+        let found = resolve_urls(&"http://localhost:7083/history".parse().unwrap()).await;
         assert!(!found.is_empty());
         for url in found {
             let host: IpAddr = url.host_str().unwrap().trim_matches(['[', ']']).parse().unwrap();
             assert!(host.is_loopback() && url.as_str().ends_with(":7083/history"), "{url}");
         }
         let secure: Url = "https://localhost/history".parse().unwrap();
-        assert_eq!(addresses_of(&secure).await, [secure]);
+        assert_eq!(resolve_urls(&secure).await, [secure]);
     }
 
     #[tokio::test]

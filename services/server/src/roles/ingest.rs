@@ -3,7 +3,7 @@
 pub use super::ingest_settings::settings;
 
 use super::{
-    ingest_settings::path_of,
+    ingest_settings::optional_path,
     member_id, ops, plugins,
     process::Started,
     shutdown::{Drain, on_drain},
@@ -54,7 +54,7 @@ pub async fn start(
     let (service, handle) = IngestService::new(deps, settings);
     let connections = ConnectionsConfig {
         declared: config.connections.clone(),
-        ca_file: path_of(&config.ingest.ca_file),
+        ca_file: optional_path(&config.ingest.ca_file),
         webhook_secret: config.ingest.webhook_secret.clone(),
         has_permissions: config.access_settings().is_required(),
         log: log.clone(),

@@ -27,8 +27,8 @@ pub fn settings(config: &Config) -> IngestConfig {
         fetch_timeout: Duration::from_secs(section.fetch_seconds),
         access: Access {
             ssh_command: section.ssh_command.clone(),
-            ca_file: path_of(&section.ca_file),
-            credentials_file: path_of(&section.credentials_file),
+            ca_file: optional_path(&section.ca_file),
+            credentials_file: optional_path(&section.credentials_file),
             idle_timeout: Duration::from_secs(section.silence_seconds),
             connection: None,
         },
@@ -43,7 +43,7 @@ pub fn settings(config: &Config) -> IngestConfig {
 }
 
 /// Converts `text` to a path, or returns `None` if it is empty.
-pub(crate) fn path_of(text: &str) -> Option<PathBuf> {
+pub(crate) fn optional_path(text: &str) -> Option<PathBuf> {
     Some(PathBuf::from(text)).filter(|_| !text.is_empty())
 }
 

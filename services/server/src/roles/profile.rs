@@ -79,7 +79,7 @@ async fn record(file: &Path, seconds: f64) -> Result<(), Fault> {
     command.args(["record", "--quiet", "--event", "cpu-clock:u", "--freq", FREQUENCY]);
     command.args(["--call-graph", CALL_GRAPH, "--pid", &own, "--output"]).arg(file);
     command.args(["--", "sleep", &seconds.to_string()]);
-    output_of(command).await.map(drop)
+    run_command(command).await.map(drop)
 }
 
 /// Unwinds the recorded stacks. This is CPU-intensive, so it runs at a lower priority than queries.
@@ -96,12 +96,12 @@ async fn fold(file: &Path) -> Result<ax_flamegraph::Folded, Fault> {
         "--input",
     ]);
     command.arg(file);
-    let text = output_of(command).await?;
+    let text = run_command(command).await?;
     let folding = move || ax_flamegraph::fold_perf_script(&String::from_utf8_lossy(&text));
     ax_telemetry::blocking(folding).await.map_err(|error| failed(&error.to_string()))
 }
 
-async fn output_of(mut command: Command) -> Result<Vec<u8>, Fault> {
+async fn run_command(mut command: Command) -> Result<Vec<u8>, Fault> {
     let output = command.stdin(Stdio::null()).kill_on_drop(true).output().await;
     let output = output.map_err(|error| failed(&error.to_string()))?;
     match output.status.success() {

@@ -57,7 +57,7 @@ async fn passed(
         let hints = cluster.of_generation(sharding.generation).list::<Published>().await?;
         for shard in sharding.all() {
             let hint = hints.iter().find(|hint| hint.value.shard == shard.0);
-            let least = passed.entry(sharding.partition_of(shard).0).or_insert(u64::MAX);
+            let least = passed.entry(sharding.partition_for_shard(shard).0).or_insert(u64::MAX);
             *least = hint.map_or(0, |hint| compactable_position(&hint.value)).min(*least);
         }
     }

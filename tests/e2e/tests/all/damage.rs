@@ -65,7 +65,7 @@ fn misrouted(shards: u32) -> anyhow::Result<NewRecord> {
     for path in candidates {
         let key = DocKey::new(RepoName::new("alpha")?, path)?;
         let possible: Vec<ShardId> =
-            (1..=shards).map(|spread| router.shard_of(&key, spread)).collect();
+            (1..=shards).map(|spread| router.shard_for_key(&key, spread)).collect();
         if let Some(wrong) = router.all().find(|shard| !possible.contains(shard)) {
             return Ok(codec::encode(&put(key), wrong, None));
         }

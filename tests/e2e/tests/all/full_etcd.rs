@@ -92,7 +92,7 @@ async fn append(cluster: &Cluster, path: &str) -> anyhow::Result<()> {
         language: String::new(),
         as_of: 0,
     };
-    let shard = Router::new(cluster.shards()).shard_of(&key, 1);
+    let shard = Router::new(cluster.shards()).shard_for_key(&key, 1);
     let body = ChangeBody::Put(vec![version]);
     let change = Change { key, body, committed_at_ms: 1, emitted_at_ms: 1 };
     cluster.log().await?.append(vec![codec::encode(&change, shard, None)]).await?;

@@ -10,7 +10,7 @@ use ax_proto::search::{FileRequest, FileResponse, ListRequest, ListResponse, Nav
 use ax_query_node_search::{
     grpc_error::LeafError,
     leaf::Leaf,
-    peers::{Leaves, Peer, ShardQuestion, ShardReply, ShardSearch},
+    peers::{Leaves, Peer, ShardNavigateRequest, ShardReply, ShardSearch},
 };
 use std::time::{Duration, Instant};
 use tokio_util::task::AbortOnDropHandle;
@@ -75,7 +75,7 @@ impl Leaves for LeafClient {
     async fn navigate(
         &self,
         peer: &Peer,
-        question: ShardQuestion,
+        question: ShardNavigateRequest,
         by: Instant,
     ) -> Result<NavigateResponse> {
         self.call(

@@ -109,7 +109,7 @@ impl Stream {
         Appended { partition, offset }
     }
 
-    fn check_kept(&self, partition: ShardId, position: Offset, epoch: u32) -> Result<()> {
+    fn check_not_truncated(&self, partition: ShardId, position: Offset, epoch: u32) -> Result<()> {
         match self.partition(partition).epoch_ends.iter().skip(epoch as usize).min() {
             Some(&end) if end < position.0 => {
                 Err(LogError::Truncated { partition, position, end: Offset(end) })
@@ -125,7 +125,7 @@ impl Stream {
             let (expected, found) = (log_id.clone(), self.id());
             return Err(LogError::Recreated { expected, found, position });
         }
-        self.check_kept(partition, position, epoch)?;
+        self.check_not_truncated(partition, position, epoch)?;
         let (start, end) = (Offset(0), self.end(partition));
         let records = self.partition(partition).records.get(position.0 as usize..);
         records.ok_or(LogError::OutOfRange { partition, position, start, end })
@@ -179,9 +179,15 @@ impl ChangeLog for StreamClient {
         self.call(format!("epoch {partition}"), move |stream| Some(stream.epoch(partition))).await
     }
 
-    async fn check_kept(&self, partition: ShardId, position: Offset, epoch: u32) -> Result<()> {
+    async fn check_not_truncated(
+        &self,
+        partition: ShardId,
+        position: Offset,
+        epoch: u32,
+    ) -> Result<()> {
         let what = format!("check {partition}:{position} of epoch {epoch}");
-        self.call(what, move |stream| stream.check_kept(partition, position, epoch)).await?
+        self.call(what, move |stream| stream.check_not_truncated(partition, position, epoch))
+            .await?
     }
 
     async fn read(&self, partition: ShardId, from: Offset, id: &str) -> Result<Box<dyn LogReader>> {

@@ -41,11 +41,11 @@ fn check_shard(world: &World, sharding: Sharding, shard: ShardId) -> Result<(), 
     let owner = record(etcd, &key).map(|it: Assignment| it.indexer);
     let owner = owner.filter(|owner| machines.iter().any(|machine| machine.runs(owner)));
     check_owned(&name, &head.writer, owner.as_deref())?;
-    let end = stream.end(sharding.partition_of(shard));
+    let end = stream.end(sharding.partition_for_shard(shard));
     let is_current = head.rebuild.is_none() && (end.0 == 0 || head.log_id == stream.id());
     check_caught_up(&name, is_current.then(|| head.position()), end)?;
     if let Some(skipped) =
-        stream.records(sharding.partition_of(shard)).find(|it| !served.has_applied(it))
+        stream.records(sharding.partition_for_shard(shard)).find(|it| !served.has_applied(it))
     {
         return Err(violation!(I5, "{name} has skipped the record at {}", skipped.offset));
     }

@@ -62,7 +62,7 @@ const PAUSES: std::ops::Range<u64> = 300..2_000;
 
 /// Runs the command.
 pub async fn run(args: PushArgs) -> Result<ExitCode, PerfError> {
-    let repository = Repository::copy_of(&args.repo).await?;
+    let repository = Repository::copy_from(&args.repo).await?;
     let server = Server::serving(&[repository.path()]).await?;
     let client = QueryClient::new(&server.url, FOUND_WITHIN)?;
     let mut random = StdRng::seed_from_u64(1);
@@ -112,9 +112,8 @@ async fn once_found(
         tokio::time::sleep(POLL_INTERVAL).await;
     }
     let within = FOUND_WITHIN.as_secs();
-    Err(PerfError::Other(format!(
-        "a push of {files} files is not searchable after {within} s: {last}"
-    )))
+    let files = ax_common::plural(files, "file");
+    Err(PerfError::Other(format!("a push of {files} is not searchable after {within} s: {last}")))
 }
 
 fn show(args: &PushArgs, delays: &[Duration]) -> Result<(), PerfError> {

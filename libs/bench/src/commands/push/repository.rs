@@ -20,7 +20,7 @@ pub struct Repository {
 impl Repository {
     /// Copies the current commit of the repository at `source`. If `source` is a plain directory,
     /// its files become a single commit.
-    pub async fn copy_of(source: &Path) -> Result<Self, PerfError> {
+    pub async fn copy_from(source: &Path) -> Result<Self, PerfError> {
         let failed = |error: std::io::Error| PerfError::Other(error.to_string());
         let source = std::path::absolute(source).map_err(failed)?;
         let folder = tempfile::Builder::new().prefix("ax-push-").tempdir().map_err(failed)?;

@@ -9,7 +9,7 @@ use super::{
 };
 use crate::relevance::{
     FileId, JudgedSet,
-    generate::{Draw, Frequencies, NameDraw, SETS, text_sets},
+    generate::{Draw, Frequencies, NameSampler, SETS, text_sets},
     parse, print,
 };
 use ax_model::{DocKey, RepoName};
@@ -92,7 +92,7 @@ fn kept(name: &str, place: &Path, origin: &str) -> Option<JudgedSet> {
 }
 
 fn draw_all(corpus: &Corpus, draw: Draw) -> Result<Vec<JudgedSet>> {
-    let mut names = NameDraw::new(draw);
+    let mut names = NameSampler::new(draw);
     corpus.snapshot.each_definition(|found| names.count(found.name, found.document as u32))?;
     corpus.snapshot.each_definition(|found| {
         if !found.is_test {

@@ -130,7 +130,7 @@ fn descend(
     let progress = Progress::of("running coordinate descent", (tuned.len() * most) as u64);
     while let Some(setting) = descent.ask() {
         let score = evaluate::mrr(&evaluate::ask(corpus, tuned, setting, &progress)?);
-        descent.tell(score);
+        descent.record_score(score);
     }
     Ok((descent.trials().to_vec(), descent.best().clone()))
 }

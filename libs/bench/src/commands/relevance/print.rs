@@ -85,8 +85,9 @@ pub fn best(start: &Setting, best: &Setting, gain: &Estimate) {
 /// Prints the comparison with the baseline.
 pub fn comparison(found: &Comparison) {
     line(format!(
-        "\nComparison with the baseline on the test half ({} queries in both runs, {} in only one)",
-        found.num_common, found.num_single
+        "\nComparison with the baseline on the test half ({} in both runs, {} in only one)",
+        ax_common::plural(found.num_common, "query"),
+        found.num_single
     ));
     if found.other_corpus {
         line("The baseline used a different corpus; comparing anyway because of --force");

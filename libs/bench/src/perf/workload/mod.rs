@@ -91,7 +91,7 @@ pub struct Class {
     /// Whether matching is case-sensitive. Applies only to literals and regexes.
     pub case_sensitive: bool,
     /// The kind of results to request.
-    pub ask: Ask,
+    pub ask: RequestMode,
     /// Maximum total number of matching lines, or 0 for no limit.
     pub max_lines: u32,
 }
@@ -125,7 +125,7 @@ pub enum Kind {
 /// The kind of results to request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Ask {
+pub enum RequestMode {
     /// The top-ranked files, up to this number.
     Page(u32),
     /// Every matching file.
@@ -141,7 +141,7 @@ pub enum Ask {
     References,
 }
 
-impl Ask {
+impl RequestMode {
     /// Checks whether the patterns are symbol names or locations rather than queries.
     pub fn is_of_names(self) -> bool {
         matches!(self, Self::Symbols | Self::Definitions | Self::References)

@@ -136,7 +136,8 @@ pub(super) fn parse(text: &str, settings: &[Setting]) -> Result<RawWorkload, Fau
     }
     let keys: Vec<&str> = settings.iter().map(|setting| setting.key.as_str()).collect();
     table.try_into().map_err(|error: toml::de::Error| {
-        let fault = Fault::new(code_of(error.message()), error.message().trim().to_owned());
+        let fault =
+            Fault::new(config_error_code(error.message()), error.message().trim().to_owned());
         fault.in_field("--set").hint(format!("check --set {}", keys.join(", --set ")))
     })
 }
@@ -144,7 +145,7 @@ pub(super) fn parse(text: &str, settings: &[Setting]) -> Result<RawWorkload, Fau
 /// Converts a TOML parser error and adds the offending line, because the parser's message for an
 /// invalid value does not name the key.
 fn refused(text: &str, error: &toml::de::Error) -> Fault {
-    let fault = Fault::new(code_of(error.message()), error.message().trim().to_owned());
+    let fault = Fault::new(config_error_code(error.message()), error.message().trim().to_owned());
     let Some(span) = error.span() else { return fault };
     let start = span.start.min(text.len());
     let number = text.as_bytes()[..start].iter().filter(|byte| **byte == b'\n').count() + 1;
@@ -153,7 +154,7 @@ fn refused(text: &str, error: &toml::de::Error) -> Fault {
         .at(span.start, span.end)
 }
 
-fn code_of(message: &str) -> Code {
+fn config_error_code(message: &str) -> Code {
     let unknown = message.contains("unknown field");
     if unknown { Code::ConfigUnknownKey } else { Code::ConfigBadValue }
 }

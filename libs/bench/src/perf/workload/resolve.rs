@@ -2,8 +2,8 @@
 //! that it accepts.
 
 use super::{
-    Arrivals, Ask, Baseline, Class, Corpus, Kind, Load, Pace, Setting, Source, Stage, Target,
-    Thresholds, Workload,
+    Arrivals, Baseline, Class, Corpus, Kind, Load, Pace, RequestMode, Setting, Source, Stage,
+    Target, Thresholds, Workload,
     raw::{self, RawBaseline, RawClass, RawCorpus, RawLoad, RawStage, RawTarget, RawThresholds},
 };
 use ax_common::parse_duration;
@@ -95,13 +95,13 @@ fn class(number: usize, raw: RawClass, corpus: &Corpus) -> Result<Class, Fault> 
         ));
     }
     let ask = match (raw.ask.as_deref().unwrap_or("page"), raw.limit) {
-        ("page", limit @ (None | Some(1..=10_000))) => Ask::Page(limit.unwrap_or(50)),
+        ("page", limit @ (None | Some(1..=10_000))) => RequestMode::Page(limit.unwrap_or(50)),
         ("page", Some(_)) => return Err(bad(&key("limit"), "1 to 10000")),
-        ("all", None) => Ask::All,
-        ("count", None) => Ask::Count,
-        ("symbols", None) => Ask::Symbols,
-        ("definitions", None) => Ask::Definitions,
-        ("references", None) => Ask::References,
+        ("all", None) => RequestMode::All,
+        ("count", None) => RequestMode::Count,
+        ("symbols", None) => RequestMode::Symbols,
+        ("definitions", None) => RequestMode::Definitions,
+        ("references", None) => RequestMode::References,
         ("all" | "count" | "symbols" | "definitions" | "references", Some(_)) => {
             return Err(bad(&key("limit"), "no value unless `ask = \"page\"`"));
         }
@@ -116,7 +116,9 @@ fn class(number: usize, raw: RawClass, corpus: &Corpus) -> Result<Class, Fault> 
         return Err(bad(&key("kind"), what));
     }
     let max_lines = raw.max_lines.unwrap_or(0);
-    if raw.max_lines.is_some() && (max_lines == 0 || (ask == Ask::Count || ask.is_of_names())) {
+    if raw.max_lines.is_some()
+        && (max_lines == 0 || (ask == RequestMode::Count || ask.is_of_names()))
+    {
         return Err(bad(
             &key("max_lines"),
             "a positive number, and only when `ask` is `page` or `all`",

@@ -17,7 +17,7 @@ fn what_is_not_said_has_a_default() {
     let class = &workload.classes[0];
     assert_eq!(
         (class.name.as_str(), class.kind, class.ask),
-        ("class 1", Kind::Query, Ask::Page(50))
+        ("class 1", Kind::Query, RequestMode::Page(50))
     );
     let load = &workload.load;
     assert_eq!((load.pace, load.clients, load.cache, load.seed), (Pace::Closed, 1, false, 1));
@@ -35,7 +35,7 @@ fn everything_can_be_said() {
     assert_eq!(workload.corpus.repos, ["/p"], "what is not named is the corpus itself");
     assert_eq!(workload.baseline.unwrap().path, PathBuf::from("/p"));
     let [words, regex] = &workload.classes[..] else { panic!("two classes") };
-    assert_eq!((words.kind, words.ask, words.weight), (Kind::Literal, Ask::Count, 2.0));
+    assert_eq!((words.kind, words.ask, words.weight), (Kind::Literal, RequestMode::Count, 2.0));
     assert!(!words.case_sensitive && regex.case_sensitive);
     assert_eq!(regex.source, Source::File("q.txt".into()));
     let pace = Pace::Open { rate: 10.0, arrivals: Arrivals::Poisson };

@@ -14,7 +14,7 @@
 mod names;
 mod words;
 
-pub use names::NameDraw;
+pub use names::NameSampler;
 pub use words::{Frequencies, TextSets, text_sets};
 
 use crate::relevance::{Expected, FileId, Judged, JudgedSet};
@@ -73,7 +73,7 @@ impl Drawn {
 }
 
 /// Joins words into a query, quoting any that are operators.
-fn query_of<'a>(words: impl IntoIterator<Item = &'a str>) -> String {
+fn join_query_words<'a>(words: impl IntoIterator<Item = &'a str>) -> String {
     let format_micros = words.into_iter().map(|word| match word {
         "and" | "or" | "not" => format!("\"{word}\""),
         _ => word.to_owned(),
@@ -99,6 +99,6 @@ mod tests {
 
     #[test]
     fn operators_are_quoted() {
-        assert_eq!(query_of(["is", "not", "null"]), "is \"not\" null");
+        assert_eq!(join_query_words(["is", "not", "null"]), "is \"not\" null");
     }
 }

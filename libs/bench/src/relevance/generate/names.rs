@@ -1,6 +1,6 @@
 //! Generates queries from symbols that only one file defines, and from the words in those symbols.
 
-use super::{Draw, Drawn, query_of};
+use super::{Draw, Drawn, join_query_words};
 use crate::relevance::{FileId, JudgedSet};
 use ax_syntax::subwords;
 use rustc_hash::FxHashMap;
@@ -30,7 +30,7 @@ const SEVERAL: u32 = u32::MAX;
 /// A symbol sampler that makes two passes over all definitions. Call [`Self::count`] in the first
 /// pass and [`Self::offer`] in the second.
 #[derive(Debug)]
-pub struct NameDraw {
+pub struct NameSampler {
     draw: Draw,
     /// The only file that defines each symbol, keyed by the hash of the name.
     definer: FxHashMap<u64, u32>,
@@ -44,7 +44,7 @@ struct Candidate {
     name: String,
 }
 
-impl NameDraw {
+impl NameSampler {
     /// Creates an empty sampler.
     pub fn new(draw: Draw) -> Self {
         Self {
@@ -128,7 +128,7 @@ fn words_in(name: &str) -> Option<String> {
     }
     let says_something = words.iter().any(|word| word.chars().count() >= MIN_NAME_CHARS);
     let fits = (2..=MAX_SUBWORDS).contains(&words.len()) && says_something;
-    fits.then(|| query_of(words.iter().map(String::as_str)))
+    fits.then(|| join_query_words(words.iter().map(String::as_str)))
 }
 
 #[cfg(test)]
@@ -136,7 +136,7 @@ mod tests {
     use super::*;
 
     fn drawn(definitions: &[(&str, &str, u32)], per_set: usize) -> [JudgedSet; 2] {
-        let mut draw = NameDraw::new(Draw { seed: 1, per_set });
+        let mut draw = NameSampler::new(Draw { seed: 1, per_set });
         definitions.iter().for_each(|(name, _, file)| draw.count(name, *file));
         definitions.iter().for_each(|(name, kind, file)| draw.offer(name, kind, *file));
         let files: Vec<_> = (0..100).map(|i| FileId::new("r", format!("{i}.c"))).collect();

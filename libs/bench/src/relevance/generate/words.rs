@@ -6,7 +6,7 @@
 //! usually occur in only one file, so any ranking would find it. For the same reason, a word must
 //! occur in at least ten files (as few as two in a small corpus).
 
-use super::{Draw, Drawn, query_of};
+use super::{Draw, Drawn, join_query_words};
 use crate::relevance::{FileId, JudgedSet};
 use ax_syntax::subwords;
 use rustc_hash::{FxHashMap, FxHasher};
@@ -93,7 +93,7 @@ pub fn text_sets<E>(
         let file = &files[place];
         let distinctive = frequencies.distinctive(&text);
         if let Some(best) = distinctive.get(..WORDS) {
-            words.add(query_of(best.iter().map(String::as_str)), file);
+            words.add(join_query_words(best.iter().map(String::as_str)), file);
         }
         if let Some(query) = by_file_name(&file.path, &distinctive) {
             filename.add(query, file);
@@ -117,7 +117,7 @@ fn by_file_name(path: &str, distinctive: &[String]) -> Option<String> {
     let says_more = |word: &&String| words.iter().all(|other| !word.contains(other.as_str()));
     let more = distinctive.iter().find(says_more)?.clone();
     words.push(more);
-    Some(query_of(words.iter().map(String::as_str)))
+    Some(join_query_words(words.iter().map(String::as_str)))
 }
 
 /// Returns the runs of letters within the length limits. Very long runs are usually data.

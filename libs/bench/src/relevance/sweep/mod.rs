@@ -139,7 +139,7 @@ impl Descent {
         }
     }
 
-    /// Returns the next setting to evaluate. Call [`Self::tell`] before calling this again.
+    /// Returns the next setting to evaluate. Call [`Self::record_score`] before calling this again.
     pub fn ask(&mut self) -> Option<&Setting> {
         if self.trials.len() >= self.most {
             return None;
@@ -156,7 +156,7 @@ impl Descent {
     }
 
     /// Records the score of the setting last returned by [`Self::ask`].
-    pub fn tell(&mut self, score: f64) {
+    pub fn record_score(&mut self, score: f64) {
         let Some((knob, setting)) = self.asked.take() else { return };
         let moved = knob.map(|knob| self.knobs[knob].name.clone());
         self.trials.push(Trial { moved, setting: setting.clone(), score });

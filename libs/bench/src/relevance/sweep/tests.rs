@@ -52,7 +52,7 @@ fn climb(start: &Setting, most: usize) -> Descent {
     let mut descent = Descent::new(knobs(), start.clone(), most);
     while let Some(setting) = descent.ask() {
         let score = hill(setting);
-        descent.tell(score);
+        descent.record_score(score);
     }
     descent
 }

@@ -67,9 +67,10 @@ pub fn page(findings: &Findings<'_>) -> String {
         "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\
          <meta name=\"viewport\" content=\"width=device-width,initial-scale=1\">\
          <meta name=\"color-scheme\" content=\"light dark\"><title>Relevance</title>\
-         <style>{CSS}</style></head><body><main><h1>Relevance</h1><p class=\"sub\">{} queries \
-         over {num_files} files ({}) · ax {}</p>",
-        queries.len(),
+         <style>{CSS}</style></head><body><main><h1>Relevance</h1><p class=\"sub\">{} \
+         over {} ({}) · ax {}</p>",
+        ax_common::plural(queries.len(), "query"),
+        ax_common::plural(num_files, "file"),
         escape_html(corpus),
         escape_html(ax)
     );
@@ -125,7 +126,8 @@ fn compared(page: &mut String, comparison: &Comparison) {
     table(page, &["metric", "difference"], 1, rows.into_iter());
     for (name, changes) in [("Worse", &comparison.worse), ("Better", &comparison.better)] {
         if !changes.is_empty() {
-            let _ = write!(page, "<h2>{name}: {} queries</h2>", changes.len());
+            let queries = ax_common::plural(changes.len(), "query");
+            let _ = write!(page, "<h2>{name}: {queries}</h2>");
             let columns = ["set", "rank", "query", "file"];
             table(page, &columns, 4, changes.iter().map(table::change_cells));
         }

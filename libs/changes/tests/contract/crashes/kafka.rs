@@ -230,8 +230,9 @@ async fn a_stream_that_lost_its_end_is_noticed_however_long_it_has_grown() -> Re
     let cut = |position| LogError::Truncated { partition: part, position, end };
     let error = next_error(&mut *idle).await?;
     ensure!(error == cut(Offset(28)), "{error}");
-    log.check_kept(part, Offset(7), epoch).await?;
-    let error = log.check_kept(part, Offset(8), epoch).await.err().context("it is gone")?;
+    log.check_not_truncated(part, Offset(7), epoch).await?;
+    let error =
+        log.check_not_truncated(part, Offset(8), epoch).await.err().context("it is gone")?;
     ensure!(error == cut(Offset(8)), "{error}");
     // Whoever was not that far yet goes on, and misses nothing. It may have read ahead of the failure.
     let mut seen = Vec::new();
@@ -256,7 +257,7 @@ async fn a_stream_that_lost_its_end_is_noticed_however_long_it_has_grown() -> Re
     }
     let now = log.leader_epoch(part).await?.context("a leader has an epoch")?;
     ensure!(now > epoch, "{now} after {epoch}");
-    log.check_kept(part, log.bounds(part).await?.end, now)
+    log.check_not_truncated(part, log.bounds(part).await?.end, now)
         .await
         .context("what was appended since is there")
 }
@@ -310,7 +311,7 @@ async fn what_is_not_allowed_is_said_when_it_matters() -> Result<()> {
     let epoch = log.leader_epoch(part).await?.context("a leader has an epoch")?;
     broker.restart().await?;
     eventually(LONG, "the refusal is told as one", async || {
-        let error = log.check_kept(part, end, epoch).await.err().context("not allowed")?;
+        let error = log.check_not_truncated(part, end, epoch).await.err().context("not allowed")?;
         ensure!(error.code() == Code::LogUnreadable, "{error}");
         Ok(())
     })
@@ -318,7 +319,7 @@ async fn what_is_not_allowed_is_said_when_it_matters() -> Result<()> {
     broker.allow(&stream.config.topic, "read").await?;
     broker.allow_on_group("ax-readers", "delete").await?; // and nothing else: nobody joins it
     eventually(LONG, "it goes on once it may", async || {
-        log.check_kept(part, end, epoch).await?;
+        log.check_not_truncated(part, end, epoch).await?;
         ensure!(all(&log, 0).await?.len() == 4);
         Ok(())
     })

@@ -52,7 +52,7 @@ pub(super) fn accepts(applied: u64, own_quorum: u64, quorum: u64) -> bool {
 }
 
 impl Node {
-    pub(crate) fn standing(&self) -> MemberState {
+    pub(crate) fn member_state(&self) -> MemberState {
         let is_silent = |id: &u64| self.leads() && !self.has_heard(*id, self.lately());
         MemberState {
             id: self.raw.raft.id,

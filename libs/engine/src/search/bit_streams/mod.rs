@@ -6,6 +6,19 @@
 //! matches, whereas a DFA needs several instructions per byte. Based on R. Cameron et al., Bitwise
 //! Data Parallelism in Regular Expression Matching (2014).
 //!
+//! For example, the regex `a[0-9]*z` takes three steps. Each row shows the markers after a step. A
+//! `1` is a marker, and sits under the next byte to match:
+//!
+//! ```text
+//! text     a12z-a3-
+//! start    11111111   a match can start anywhere
+//! a        .1....1.   keep the markers on an `a`, and advance them by one byte
+//! [0-9]*   .111..11   add every position that a marker can reach through digits
+//! z        ....1...   keep the markers on a `z`, and advance them by one byte
+//! ```
+//!
+//! The remaining marker is just after the only match, `a12z`.
+//!
 //! Bit streams only handle ASCII. Non-ASCII lines and very long lines fall back to the regex
 //! engine.
 

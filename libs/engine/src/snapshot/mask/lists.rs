@@ -54,7 +54,7 @@ impl VisibleRuns {
     }
 }
 
-pub(super) fn ranges_of(docs: &BitSet) -> Vec<Range<u32>> {
+pub(super) fn contiguous_ranges(docs: &BitSet) -> Vec<Range<u32>> {
     let mut ranges: Vec<Range<u32>> = Vec::new();
     for doc in docs.iter() {
         match ranges.last_mut() {

@@ -66,7 +66,7 @@ impl Segment {
         repos.retain(|at| is_visible(&names[at as usize]));
         let mut docs = BitSet::all(self.docs.num());
         docs.retain(|doc| repos.has(self.docs.repo(doc)));
-        let ranges = lists::ranges_of(&docs);
+        let ranges = lists::contiguous_ranges(&docs);
         let mut records = BitSet::all(self.repositories.len() as u32);
         records.retain(|at| is_visible(self.repositories[at as usize].name.as_str()));
         let length_of = |field| {

@@ -43,7 +43,7 @@ fn entries(text: &str) -> Vec<Entry> {
         in_macro = (in_macro && !line.trim().is_empty()) || line.trim_start().starts_with("macdef");
         !is_command && !in_macro && !line.trim_start().starts_with('#')
     });
-    let mut words = lines.flat_map(words_of);
+    let mut words = lines.flat_map(split_quoted_words);
     while let Some(word) = words.next() {
         match (word.as_str(), found.last_mut()) {
             ("machine", _) => found.push(Entry { host: words.next(), ..Entry::default() }),
@@ -58,7 +58,7 @@ fn entries(text: &str) -> Vec<Entry> {
 }
 
 /// Splits a line into words. Quoted words may contain spaces and backslash-escaped quotes.
-fn words_of(line: &str) -> Vec<String> {
+fn split_quoted_words(line: &str) -> Vec<String> {
     let (mut words, mut rest) = (Vec::new(), line.trim_start());
     while !rest.is_empty() {
         let is_quoted = rest.starts_with('"');

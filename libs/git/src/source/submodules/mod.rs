@@ -25,7 +25,7 @@ pub use missing::MissingSubmodule;
 
 use super::{
     Access, Mirror,
-    git::{GitRepo, tree_of},
+    git::{GitRepo, commit_tree},
     remote::is_same_server,
     tree_store::TreeStore,
 };
@@ -168,7 +168,7 @@ impl Submodules {
             return Ok(None);
         }
         let tree_store = TreeStore::open(&self.joined(), parent.object_hash())?;
-        self.lenders = lenders_of(&parent);
+        self.lenders = object_dirs(&parent);
         let (failures, missing) = if is_needed {
             let owner =
                 Owner { repo: parent, url: self.remote.as_ref().map(|(url, _)| url.clone()) };
@@ -301,7 +301,7 @@ impl TreeMerger<'_> {
         if let Some(known) = self.known.get(&key) {
             return Ok(*known);
         }
-        self.of.lenders.extend(lenders_of(&found.owner.repo));
+        self.of.lenders.extend(object_dirs(&found.owner.repo));
         let joined = self.tree(&found.owner, found.tree, depth + 1)?;
         self.known.insert(key, joined);
         Ok(joined)
@@ -370,7 +370,7 @@ impl TreeMerger<'_> {
 
     fn found(&self, repo: &GitRepo, url: Option<&gix::Url>, commit: ObjectId) -> Option<Found> {
         let repo = repo.handle().to_thread_local();
-        let tree = tree_of(&repo, commit)?;
+        let tree = commit_tree(&repo, commit)?;
         let fits = repo.object_hash() == self.to.object_hash();
         if !fits || !self.of.is_whole(&repo, commit, tree) {
             return None;
@@ -406,7 +406,7 @@ struct Found {
 }
 
 /// Returns a repository's object directories: its own and its alternates.
-fn lenders_of(repo: &gix::Repository) -> BTreeSet<PathBuf> {
+fn object_dirs(repo: &gix::Repository) -> BTreeSet<PathBuf> {
     let own = absolute(repo.objects.store_ref().path());
     // Resolve alternates here, because relative paths would otherwise use the wrong base directory.
     let others = gix::odb::alternate::resolve(own.clone(), Path::new("/")).unwrap_or_default();

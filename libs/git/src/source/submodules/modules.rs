@@ -112,7 +112,8 @@ fn graft_below(
         OdbTrees(from).tree(tree).map_err(|error| SourceError::Corrupt(error.to_string()))?;
     for entry in &mut entries {
         if entry.mode == TreeMode::Directory {
-            let below = |(path, tree): &(_, ObjectId)| Some((rest_of(path, &entry.name)?, *tree));
+            let below =
+                |(path, tree): &(_, ObjectId)| Some((relative_path(path, &entry.name)?, *tree));
             let below: Vec<(&[u8], ObjectId)> = grafts.iter().filter_map(below).collect();
             if !below.is_empty() {
                 entry.id = graft_below(from, to, entry.id, &below)?;
@@ -125,7 +126,7 @@ fn graft_below(
 }
 
 /// Returns `path` relative to the directory `name`, or `None` if it is outside that directory.
-fn rest_of<'a>(path: &&'a [u8], name: &BString) -> Option<&'a [u8]> {
+fn relative_path<'a>(path: &&'a [u8], name: &BString) -> Option<&'a [u8]> {
     path.strip_prefix(name.as_slice())?.strip_prefix(b"/")
 }
 

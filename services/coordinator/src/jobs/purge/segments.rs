@@ -36,7 +36,7 @@ impl Inventory {
     /// Returns the affected segments in the newest manifests of the generations in `state`.
     fn in_use(&self, state: State) -> BTreeSet<Key> {
         let heads = self.heads.iter().filter(|(shard, _)| shard.state == state);
-        let named = heads.flat_map(|(shard, head)| keys_of(shard, head.as_deref()));
+        let named = heads.flat_map(|(shard, head)| segment_keys(shard, head.as_deref()));
         named.filter(|key| self.affected.contains_key(key)).collect()
     }
 
@@ -47,7 +47,7 @@ impl Inventory {
             manifest.is_none_or(|manifest| manifest.rebuild.is_none())
                 && manifest.map_or(Offset(0), |it| it.position())
                     >= ends[shard.partition.0 as usize]
-                && keys_of(shard, head)
+                && segment_keys(shard, head)
                     .all(|key| self.opened.contains(&key) && !self.affected.contains_key(&key))
         };
         let found = self.heads.iter().find(|(shard, head)| match shard.state {
@@ -101,7 +101,7 @@ impl Run<'_> {
             for (shard, head) in &inventory.heads {
                 let position = head.as_ref().map(|head| head.manifest.position());
                 if position < Some(ends[shard.partition.0 as usize]) {
-                    keys_of(shard, head.as_deref()).for_each(|key| _ = due.remove(&key));
+                    segment_keys(shard, head.as_deref()).for_each(|key| _ = due.remove(&key));
                 }
             }
             self.order_rewrites(due.into_iter().map(|(.., id)| id.0).collect()).await?;
@@ -127,7 +127,7 @@ impl Run<'_> {
             shards.extend(sharding.all().map(|shard| Shard {
                 store: self.store().shard(sharding.generation, shard),
                 state: entry.state(),
-                partition: sharding.partition_of(shard),
+                partition: sharding.partition_for_shard(shard),
             }));
         }
         shards
@@ -143,7 +143,7 @@ impl Run<'_> {
             let head =
                 if shard.state == State::Dropped { None } else { shard.store.head().await? };
             for listed in shard.store.list_segments().await? {
-                if !inventory.opened.contains(&key_of(&shard.store, &listed.id)) {
+                if !inventory.opened.contains(&segment_key(&shard.store, &listed.id)) {
                     new.push((shard.store.clone(), listed));
                 }
             }
@@ -154,7 +154,7 @@ impl Run<'_> {
             self.progress.begin("checking segments", total);
         }
         for (store, listed) in new {
-            let key = key_of(&store, &listed.id);
+            let key = segment_key(&store, &listed.id);
             match self.has_content(&store, &listed).await {
                 Ok(Some(true)) => _ = inventory.affected.insert(key.clone(), listed.stored_at_ms),
                 Ok(Some(false)) => {}
@@ -244,11 +244,11 @@ impl Run<'_> {
     }
 }
 
-fn key_of(store: &ShardStore, id: &SegmentId) -> Key {
+fn segment_key(store: &ShardStore, id: &SegmentId) -> Key {
     (store.generation(), store.shard(), id.clone())
 }
 
-fn keys_of<'a>(shard: &'a Shard, head: Option<&'a Link>) -> impl Iterator<Item = Key> + 'a {
+fn segment_keys<'a>(shard: &'a Shard, head: Option<&'a Link>) -> impl Iterator<Item = Key> + 'a {
     let entries = head.into_iter().flat_map(|head| head.manifest.all_segments());
-    entries.map(|entry| key_of(&shard.store, &entry.id))
+    entries.map(|entry| segment_key(&shard.store, &entry.id))
 }

@@ -53,8 +53,9 @@ impl Run<'_> {
         let left = self.scan("checking the change stream").await?.num_records;
         if left > 0 || failure.is_some() {
             let why = failure.map_or("compaction has not reached them".into(), |e| e.to_string());
+            let records = ax_common::plural(left, "record");
             self.report.remains(format!(
-                "The change stream is not clean ({left} records remain): {why}. Fix the cause, \
+                "The change stream is not clean ({records} remaining): {why}. Fix the cause, \
                  and purge again."
             ));
         }

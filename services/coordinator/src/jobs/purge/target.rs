@@ -69,7 +69,7 @@ impl Target {
 
     /// Checks whether a record with this key belongs to the repository.
     pub fn is_of_repository(&self, key: &[u8]) -> bool {
-        key.starts_with(&DocKey::prefix_of(&self.repo))
+        key.starts_with(&DocKey::repo_prefix(&self.repo))
     }
 
     /// Checks whether a file version in the repository must be erased.

@@ -144,7 +144,9 @@ impl Fold {
 /// The version with its current branches, as an index of this shard finds them.
 fn as_of_now(version: &FileVersion, info: Option<&RepositoryInfo>) -> FileVersion {
     let mut version = version.clone();
-    if let Some(shown) = info.and_then(|info| info.branches_of(&version.branches, version.as_of)) {
+    if let Some(shown) =
+        info.and_then(|info| info.containing_branches(&version.branches, version.as_of))
+    {
         version.branches = shown.into_iter().map(str::to_owned).collect();
     }
     version

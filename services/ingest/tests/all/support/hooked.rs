@@ -67,13 +67,13 @@ impl<H: Hook<LogError>> ChangeLog for HookedLog<H> {
         self.hook.around(Call::Other, self.inner.leader_epoch(partition)).await
     }
 
-    async fn check_kept(
+    async fn check_not_truncated(
         &self,
         partition: ShardId,
         position: Offset,
         leader_epoch: u32,
     ) -> Result<(), LogError> {
-        let made = self.inner.check_kept(partition, position, leader_epoch);
+        let made = self.inner.check_not_truncated(partition, position, leader_epoch);
         self.hook.around(Call::Other, made).await
     }
 

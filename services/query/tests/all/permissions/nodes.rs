@@ -9,7 +9,7 @@ use ax_proto::search::{
 use ax_query_node_search::{
     grpc_error::LeafError,
     leaf::Leaf,
-    peers::{Leaves, Peer, ShardQuestion, ShardReply, ShardSearch},
+    peers::{Leaves, Peer, ShardNavigateRequest, ShardReply, ShardSearch},
 };
 use std::time::Instant;
 
@@ -111,7 +111,7 @@ impl Leaves for Careless {
     async fn navigate(
         &self,
         peer: &Peer,
-        question: ShardQuestion,
+        question: ShardNavigateRequest,
         by: Instant,
     ) -> Result<NavigateResponse, LeafError> {
         Leaves::navigate(&self.leaf, peer, question, by).await

@@ -272,8 +272,9 @@ pub async fn existing_shape(cluster: &Cluster, shards: u32) -> Result<Shape, Bac
 /// Returns the error for a configured shard count that differs from the cluster's.
 pub fn shard_count_mismatch(found: u32, wanted: u32) -> Fault {
     let message = format!(
-        "cluster.shards: the cluster was initialised with {found} shards, but the configuration \
-         specifies {wanted}"
+        "cluster.shards: the cluster was initialised with {}, but the configuration \
+         specifies {wanted}",
+        ax_common::plural(found, "shard")
     );
     let hint = format!(
         "set `cluster.shards = {found}`, which cannot change after initialisation; to add \

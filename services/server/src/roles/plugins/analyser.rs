@@ -3,7 +3,7 @@
 use ax_engine::{AnalysedFile, Analyser, Analysers};
 use ax_plugins::{
     Slot, State, World,
-    interface::{Definition, File, Findings, Input, Output, text_of},
+    interface::{Definition, File, Findings, Input, Output, to_plugin_text},
     sandbox::Failure,
 };
 use ax_proto::manifest::{Finding, FoundDefinition};
@@ -11,7 +11,7 @@ use std::{sync::Arc, time::Instant};
 
 struct PluginAnalyser(Slot);
 
-pub(super) fn all_of(state: &State) -> Analysers {
+pub(super) fn plugin_analysers(state: &State) -> Analysers {
     let all = state.of(World::Analyser).map(|slot| Arc::new(PluginAnalyser(slot.clone())) as _);
     Analysers { all: all.collect(), stamp: state.stamp(World::Analyser) }
 }
@@ -64,7 +64,7 @@ fn file(file: &AnalysedFile<'_>) -> File {
         repo: file.repo.to_owned(),
         path: file.path.to_owned(),
         language: file.language.to_owned(),
-        text: text_of(file.text),
+        text: to_plugin_text(file.text),
         definitions: definitions
             .map(|FoundDefinition { start, end, kind }| Definition { start, end, kind })
             .collect(),

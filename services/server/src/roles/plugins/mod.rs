@@ -29,9 +29,14 @@ pub fn start(config: &Config, store: &Store, cluster: &Cluster, worlds: &[World]
 
 /// Returns a channel with the active analysers, for an indexer.
 pub fn analysers(plugins: &Plugins) -> watch::Receiver<Option<Analysers>> {
-    let of = |state: &Arc<State>| state.catalogue.is_ok().then(|| analyser::all_of(state));
+    let of =
+        |state: &Arc<State>| state.catalogue.is_ok().then(|| analyser::plugin_analysers(state));
     follow(plugins, of, |state| {
-        (state.stamp(World::Analyser), state.catalogue.is_ok(), analyser::all_of(state).are_ready())
+        (
+            state.stamp(World::Analyser),
+            state.catalogue.is_ok(),
+            analyser::plugin_analysers(state).are_ready(),
+        )
     })
 }
 

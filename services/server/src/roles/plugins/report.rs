@@ -17,7 +17,7 @@ pub(super) async fn run(plugins: Plugins, cluster: Cluster) {
     let (mut states, mut last) = (plugins.watch(), None::<(PluginReport, Instant)>);
     loop {
         let _ = tokio::time::timeout(EVERY, states.changed()).await;
-        let Some(report) = report_of(&plugins) else { continue };
+        let Some(report) = build_report(&plugins) else { continue };
         if last.as_ref().is_some_and(|(last, at)| *last == report && at.elapsed() < AGAIN) {
             continue;
         }
@@ -31,7 +31,7 @@ pub(super) async fn run(plugins: Plugins, cluster: Cluster) {
     }
 }
 
-fn report_of(plugins: &Plugins) -> Option<PluginReport> {
+fn build_report(plugins: &Plugins) -> Option<PluginReport> {
     let (state, members) = (plugins.now()?, own_members());
     let (catalogue, process) = (state.catalogue.as_ref().ok()?.number, members.first()?.clone());
     (catalogue > 0 || !state.slots.is_empty()).then(|| PluginReport {

@@ -101,7 +101,10 @@ impl Checker {
         for file in &answer.files {
             self.check_text(file)?;
             let key = DocKey::new(RepoName::new(&file.repo)?, &file.path)?;
-            by_shard.entry(Router::new(SHARDS).shard_of(&key, SHARDS).0).or_default().push(file);
+            by_shard
+                .entry(Router::new(SHARDS).shard_for_key(&key, SHARDS).0)
+                .or_default()
+                .push(file);
         }
         for part in &coverage.shards {
             let found = files(by_shard.remove(&part.shard).unwrap_or_default())?;

@@ -114,7 +114,7 @@ async fn each_save_is_swapped_in_and_its_calls_can_be_replayed() {
     prints("shop").await;
     let replayed = ann.ax("plugin debug --in plugin --live").await;
     assert!(
-        ["log \"needle\"", "search {", "\"printed\": \"shop\"", "as expected"]
+        ["logged \"needle\"", "search {", "\"printed\": \"shop\"", "as expected"]
             .map(|it| replayed.find(it).unwrap())
             .is_sorted(),
         "{replayed}"

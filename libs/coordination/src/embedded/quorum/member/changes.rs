@@ -29,7 +29,7 @@ impl Shared {
         if new.address != address {
             return Ok(refused(format!("{address} advertises {}; use that address", new.address)));
         }
-        let own = self.standing();
+        let own = self.member_state();
         let is_member = new.quorum == own.quorum && own.members.iter().any(|old| old.id == new.id);
         if new.applied > 0 && !is_member {
             return Ok(refused(format!(

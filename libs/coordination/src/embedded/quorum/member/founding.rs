@@ -30,7 +30,7 @@ const ROUNDS: u32 = 3;
 /// Runs until the log belongs to a quorum.
 pub(super) async fn run(shared: Arc<Shared>) {
     let mut num_rounds = 0;
-    while shared.standing().quorum == 0 {
+    while shared.member_state().quorum == 0 {
         let others = ask_others(&shared).await;
         match others.and_then(|others| founders(shared.description(), others)) {
             Ok(founders) if num_rounds + 1 >= ROUNDS => shared.found(founders).await,
@@ -56,7 +56,7 @@ impl Shared {
         };
         let found =
             FoundCommand { quorum: new_id(), members: founders.into_iter().map(voter).collect() };
-        self.handle.tell(|node| node.found(found)).await;
+        self.handle.submit(|node| node.found(found)).await;
     }
 }
 

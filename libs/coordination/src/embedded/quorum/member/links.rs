@@ -53,7 +53,7 @@ impl Link {
                 metrics::counter!("ax_quorum_link_failures_total", "member" => address)
                     .increment(1);
             }
-            shared.handle.tell(move |node| node.report_unreachable(to)).await;
+            shared.handle.submit(move |node| node.report_unreachable(to)).await;
             sleep(PAUSE).await;
         });
         Self { queue, task }
@@ -72,7 +72,7 @@ async fn send_snapshot(shared: Arc<Shared>, outgoing: Outgoing) {
             sleep(10 * PAUSE).await;
         }
     }
-    shared.handle.tell(move |node| node.report_snapshot(to, sent.is_ok())).await;
+    shared.handle.submit(move |node| node.report_snapshot(to, sent.is_ok())).await;
 }
 
 async fn deliver(

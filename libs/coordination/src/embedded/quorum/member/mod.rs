@@ -127,12 +127,12 @@ impl Member {
     /// Returns the reason for waiting, or `None` if the member is an up-to-date voter with a
     /// leader.
     pub fn waits_for(&self) -> Option<String> {
-        self.shared.waits_for(&self.shared.standing())
+        self.shared.waits_for(&self.shared.member_state())
     }
 
     /// Checks whether the member considers itself the leader.
     pub fn leads(&self) -> bool {
-        self.shared.handle.standing.borrow().serves
+        self.shared.handle.member_state.borrow().serves
     }
 
     /// Waits until the member has stopped, for example because its log is corrupt.

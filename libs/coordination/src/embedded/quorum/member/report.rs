@@ -11,36 +11,36 @@ use std::sync::Arc;
 use tokio::time::timeout;
 
 impl Shared {
-    pub(super) fn standing(&self) -> MemberState {
-        self.handle.standing.borrow().clone()
+    pub(super) fn member_state(&self) -> MemberState {
+        self.handle.member_state.borrow().clone()
     }
 
     pub(super) fn description(&self) -> Description {
-        let standing = self.standing();
+        let member_state = self.member_state();
         Description {
-            id: standing.id,
+            id: member_state.id,
             address: self.config.address.clone(),
-            quorum: standing.quorum,
-            term: standing.term,
-            serves: standing.serves,
-            applied: standing.applied,
-            members: standing.members.iter().map(Into::into).collect(),
-            num_requests: standing.num_requests,
+            quorum: member_state.quorum,
+            term: member_state.term,
+            serves: member_state.serves,
+            applied: member_state.applied,
+            members: member_state.members.iter().map(Into::into).collect(),
+            num_requests: member_state.num_requests,
             endpoints: self.config.endpoints.clone(),
             is_claimed: self.claimed_at.borrow().is_some_and(|at| at.elapsed() < SILENCE),
-            waits_for: self.waits_for(&standing).unwrap_or_default(),
+            waits_for: self.waits_for(&member_state).unwrap_or_default(),
         }
     }
 
-    pub(super) fn waits_for(&self, standing: &MemberState) -> Option<String> {
+    pub(super) fn waits_for(&self, member_state: &MemberState) -> Option<String> {
         if let Health::Recovering(why) | Health::Failed(why) = &*self.handle.health.borrow() {
             return Some(format!("its disk to recover: {why}"));
         }
-        let what = match standing.members.iter().find(|member| member.id == standing.id) {
-            None if standing.quorum == 0 => return Some(self.founding.borrow().clone()),
+        let what = match member_state.members.iter().find(|member| member.id == member_state.id) {
+            None if member_state.quorum == 0 => return Some(self.founding.borrow().clone()),
             None => "shutdown: it was removed from the quorum",
-            Some(_) if standing.leader == 0 => "a quorum leader",
-            Some(own) if !own.is_voter || standing.is_behind => "the rest of the quorum's log",
+            Some(_) if member_state.leader == 0 => "a quorum leader",
+            Some(own) if !own.is_voter || member_state.is_behind => "the rest of the quorum's log",
             Some(_) => return None,
         };
         Some(what.to_owned())
@@ -49,7 +49,7 @@ impl Shared {
 
 /// Logs changes and updates the gauges until the driver stops.
 pub(super) async fn run(shared: Arc<Shared>) {
-    let mut changes = shared.handle.standing.clone();
+    let mut changes = shared.handle.member_state.clone();
     let (mut led_term, mut members) = (0, Vec::new());
     loop {
         let now = changes.borrow_and_update().clone();
@@ -79,13 +79,14 @@ pub(super) async fn run(shared: Arc<Shared>) {
     }
 }
 
-fn set_gauges(standing: &MemberState) {
-    let num_voters = standing.members.iter().filter(|member| member.is_voter).count();
-    gauge!("ax_quorum_has_leader").set(u8::from(standing.quorum != 0 && standing.leader != 0));
-    gauge!("ax_quorum_is_leader").set(u8::from(standing.serves));
+fn set_gauges(member_state: &MemberState) {
+    let num_voters = member_state.members.iter().filter(|member| member.is_voter).count();
+    gauge!("ax_quorum_has_leader")
+        .set(u8::from(member_state.quorum != 0 && member_state.leader != 0));
+    gauge!("ax_quorum_is_leader").set(u8::from(member_state.serves));
     gauge!("ax_quorum_voters").set(num_voters as f64);
-    gauge!("ax_quorum_learners").set((standing.members.len() - num_voters) as f64);
-    gauge!("ax_quorum_silent_voters").set(standing.num_silent as f64);
-    gauge!("ax_quorum_applied_index").set(standing.applied as f64);
-    gauge!("ax_quorum_slowdown").set(standing.slowdown as f64);
+    gauge!("ax_quorum_learners").set((member_state.members.len() - num_voters) as f64);
+    gauge!("ax_quorum_silent_voters").set(member_state.num_silent as f64);
+    gauge!("ax_quorum_applied_index").set(member_state.applied as f64);
+    gauge!("ax_quorum_slowdown").set(member_state.slowdown as f64);
 }

@@ -58,7 +58,7 @@ struct StreamGuard<'a> {
 impl Drop for StreamGuard<'_> {
     fn drop(&mut self) {
         let from = self.from;
-        self.shared.handle.try_tell(move |node| node.suspect(from));
+        self.shared.handle.try_submit(move |node| node.suspect(from));
     }
 }
 
@@ -68,7 +68,7 @@ impl Quorum for Service {
 
     async fn describe(&self, _: Request<Empty>) -> Result<Response<Self::DescribeStream>, Status> {
         let shared = self.0.clone();
-        let mut changes = shared.handle.standing.clone();
+        let mut changes = shared.handle.member_state.clone();
         changes.has_changed().map_err(|_| Status::unavailable("the member has stopped"))?;
         changes.mark_changed();
         let moments = stream::unfold(changes, |mut changes| async {
@@ -88,7 +88,7 @@ impl Quorum for Service {
         let mut guard = None;
         while let Some(mut envelope) = envelopes.message().await? {
             let (quorum, sender) = (envelope.quorum, std::mem::take(&mut envelope.sender));
-            if !handle.standing.borrow().accepts(envelope.to, quorum) {
+            if !handle.member_state.borrow().accepts(envelope.to, quorum) {
                 claimed_at.send_replace(Some(Instant::now()));
                 return Err(Status::failed_precondition(
                     "the member at this address has a different log",
@@ -100,7 +100,7 @@ impl Quorum for Service {
             if message.snapshot.is_none() {
                 guard.get_or_insert_with(|| StreamGuard { shared: &self.0, from: message.from });
             }
-            handle.tell(move |node| node.receive(quorum, sender, message)).await;
+            handle.submit(move |node| node.receive(quorum, sender, message)).await;
         }
         Ok(Response::new(Empty {}))
     }
@@ -114,8 +114,8 @@ impl Quorum for Service {
             Status::unimplemented("this version does not support the requested call")
         })?;
         let serves = {
-            let standing = self.0.handle.standing.borrow();
-            standing.serves && standing.quorum == quorum
+            let member_state = self.0.handle.member_state.borrow();
+            member_state.serves && member_state.quorum == quorum
         };
         if !serves && !matches!(op, Op::Init(_)) {
             return Err(Status::unavailable("this member is not the leader"));
