@@ -140,10 +140,12 @@ pub struct RegisterBody {
     pub branches: Vec<String>,
     /// Whether the repository is declared in a file passed to `ax repos apply`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(extend("default" = false))]
     pub declared: bool,
     /// Whether to import the source even though it has lost nearly all of its files.
     // Omitted when false, because older servers reject unknown fields.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(extend("default" = false))]
     pub allow_removals: bool,
     /// Whether the repository is archived. Null leaves the value unchanged.
     pub archived: Option<bool>,
