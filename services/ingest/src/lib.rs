@@ -2,10 +2,9 @@
 //!
 //! The main type is [`IngestService`]. It tracks the registered repositories and appends changes on
 //! their branches to the change stream. Each sync of a repository is called a *step*, and
-//! [`sync_once`] runs a single step. Git repositories are read from the object database with `gix`,
-//! and plain directories are scanned. [`content`] converts files to text. A file that has no text
-//! is emitted with a skip reason. [`ports`] defines the traits for the coordination store and the
-//! object store.
+//! [`sync_once`] runs a single step. `ax-ingest-git` reads the repositories and decodes their
+//! files. A file that has no text is emitted with a skip reason. [`ports`] defines the traits for
+//! the coordination store and the object store.
 
 mod branches;
 mod checkpoint;

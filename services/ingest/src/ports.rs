@@ -1,8 +1,8 @@
 //! Ingest's interfaces to the rest of the cluster: [`Records`] for the coordination store, and
 //! [`BlobSink`] for the object store.
 //!
-//! [`crate::cluster`] implements them for a real cluster, and [`crate::memory`] implements them in
-//! memory for tests and benchmarks.
+//! [`crate::cluster`] implements them for a real cluster, and the `memory` module implements them
+//! for tests and benchmarks (feature `test-support`).
 
 use crate::{HostReport, IngestError};
 use async_trait::async_trait;

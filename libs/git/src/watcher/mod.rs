@@ -5,7 +5,7 @@
 //! through memory mappings. Its queue can overflow, and the number of watches is limited. A
 //! repository is therefore treated as watched only if all of it is watched and it is on a local
 //! file system. After an overflow, all repositories are checked, and each is checked periodically
-//! in any case ([`ax_ingest::scheduler`]). Watches are renewed before each check rather than after it,
+//! in any case by ingest's scheduler. Watches are renewed before each check rather than after it,
 //! so that changes in between are reported.
 //!
 //! The `notify` crate is not used, because it traverses directories on its own threads and hides
