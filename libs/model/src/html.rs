@@ -1,4 +1,4 @@
-//! HTML escaping. It lives here because the web UI and the `ax perf` reports share no other crate.
+//! HTML escaping. It lives here because the web UI and flame graphs share no other crate.
 
 /// Escapes text for use in HTML or SVG content and quoted attributes.
 pub fn escape_html(text: &str) -> String {

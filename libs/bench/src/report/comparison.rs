@@ -60,11 +60,10 @@ fn both(page: &mut Page, histograms: &[Histogram; 2]) {
         logarithmic: true,
         range: ((low / 1.3).min(high / 10.0), high * 1.2),
         name: "latency (log scale)".into(),
-        format_micros: brief,
+        format: brief,
     };
     let percent = |share: f64| format!("{:.0} %", share * 100.0);
-    let y =
-        Axis { logarithmic: false, range: (0.0, 1.0), name: String::new(), format_micros: percent };
+    let y = Axis { logarithmic: false, range: (0.0, 1.0), name: String::new(), format: percent };
     let lines = [0, 1].map(|number| Line {
         number,
         class: if number == 0 { "dash" } else { "" },

@@ -1,8 +1,7 @@
 //! The building blocks of all pages.
 
 use super::stylesheet::CSS;
-use ax_model::escape_html;
-use std::fmt::Write as _;
+use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 /// The highlighting of a value: neutral, good or bad.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -23,37 +22,33 @@ impl Tone {
 }
 
 /// A page that is written from top to bottom.
-pub(super) struct Page(String);
+pub(super) struct Page {
+    title: String,
+    parts: Vec<Markup>,
+}
 
 impl Page {
-    pub(super) fn new(title: &str, sub: &str) -> Self {
-        let (title, sub) = (escape_html(title), escape_html(sub));
-        Self(format!(
-            "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\
-             <meta name=\"viewport\" content=\"width=device-width,initial-scale=1\">\
-             <meta name=\"color-scheme\" content=\"light dark\"><title>{title}</title>\
-             <style>{CSS}</style></head><body><main><h1>{title}</h1><p class=\"sub\">{sub}</p>"
-        ))
+    pub(super) fn new(title: &str, subtitle: &str) -> Self {
+        Self { title: title.to_owned(), parts: vec![html! { h1 { (title) } p.sub { (subtitle) } }] }
+    }
+
+    pub(super) fn add(&mut self, part: Markup) {
+        self.parts.push(part);
     }
 
     /// Adds a row of headline numbers. Each tile is `(value, label, is_bad)`.
     pub(super) fn tiles(&mut self, tiles: &[(String, String, bool)]) {
-        self.0.push_str("<div class=\"tiles\">");
-        for (figure, what, bad) in tiles {
-            let class = if *bad { "tile bad" } else { "tile" };
-            let (figure, what) = (escape_html(figure), escape_html(what));
-            let _ =
-                write!(self.0, "<div class=\"{class}\"><b>{figure}</b><span>{what}</span></div>");
-        }
-        self.0.push_str("</div>");
+        self.add(html! { .tiles {
+            @for (value, label, bad) in tiles { .tile.bad[*bad] { b { (value) } span { (label) } } }
+        } });
     }
 
     pub(super) fn heading(&mut self, text: &str) {
-        let _ = write!(self.0, "<h2>{}</h2>", escape_html(text));
+        self.add(html! { h2 { (text) } });
     }
 
     pub(super) fn note(&mut self, text: &str) {
-        let _ = write!(self.0, "<p class=\"note\">{}</p>", escape_html(text));
+        self.add(html! { p.note { (text) } });
     }
 
     /// Adds a table. Each column is `(name, class)`, where the class is `l` for text, `q` for
@@ -65,50 +60,45 @@ impl Page {
         rows: &[Vec<String>],
         tone: impl Fn(usize, usize) -> Tone,
     ) {
-        self.0.push_str("<div class=\"card\"><table><thead><tr>");
-        for (name, class) in columns {
-            let class = if class.is_empty() { "" } else { " class=\"l\"" };
-            let _ = write!(self.0, "<th{class}>{}</th>", escape_html(name));
-        }
-        self.0.push_str("</tr></thead><tbody>");
-        for (y, row) in rows.iter().enumerate() {
-            self.0.push_str("<tr>");
-            for (x, (cell, (_, class))) in row.iter().zip(columns).enumerate() {
-                let class = if *class == "q" { "l q" } else { class };
-                let mark = tone(y, x).class();
-                let _ = write!(self.0, "<td class=\"{class}{mark}\">{}</td>", escape_html(cell));
-            }
-            self.0.push_str("</tr>");
-        }
-        self.0.push_str("</tbody></table></div>");
+        self.add(html! { .card { table {
+            thead { tr { @for (name, class) in columns { th.l[!class.is_empty()] { (name) } } } }
+            tbody { @for (y, row) in rows.iter().enumerate() { tr {
+                @for (x, (cell, (_, class))) in row.iter().zip(columns).enumerate() {
+                    @let class = if *class == "q" { "l q" } else { class };
+                    td class={ (class) (tone(y, x).class()) } { (cell) }
+                }
+            } } }
+        } } });
     }
 
     pub(super) fn facts(&mut self, facts: &[(&str, String)]) {
-        self.0.push_str("<div class=\"card\"><dl class=\"dl\">");
-        for (name, value) in facts.iter().filter(|(_, value)| !value.is_empty()) {
-            let _ = write!(self.0, "<dt>{}</dt><dd>{}</dd>", escape_html(name), escape_html(value));
-        }
-        self.0.push_str("</dl></div>");
+        let facts = facts.iter().filter(|(_, value)| !value.is_empty());
+        self.add(html! { .card { dl.dl {
+            @for (name, value) in facts { dt { (name) } dd { (value) } }
+        } } });
     }
 
     /// Adds a plot with its legend.
-    pub(super) fn plot(&mut self, key: &[(String, usize)], svg: &str) {
-        self.0.push_str("<div class=\"card\"><div class=\"key\">");
-        for (name, number) in key {
-            let _ = write!(
-                self.0,
-                "<span><i style=\"background:var(--s{})\"></i>{}</span>",
-                number % 8,
-                escape_html(name)
-            );
-        }
-        self.0.push_str("</div>");
-        self.0.push_str(svg);
-        self.0.push_str("</div>");
+    pub(super) fn plot(&mut self, key: &[(String, usize)], svg: &Markup) {
+        self.add(html! { .card {
+            .key { @for (name, number) in key {
+                span { i style={ "background:var(--s" (number % 8) ")" } {} (name) }
+            } }
+            (svg)
+        } });
     }
 
-    pub(super) fn finish(mut self) -> String {
-        self.0.push_str("</main></body></html>\n");
-        self.0
+    pub(super) fn finish(self) -> String {
+        let page = html! { (DOCTYPE) html lang="en" {
+            head {
+                meta charset="utf-8";
+                meta name="viewport" content="width=device-width,initial-scale=1";
+                meta name="color-scheme" content="light dark";
+                title { (self.title) }
+                style { (PreEscaped(CSS)) }
+            }
+            body { main { @for part in &self.parts { (part) } } }
+        } };
+        page.into_string() + "\n"
     }
 }

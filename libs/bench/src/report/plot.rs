@@ -1,6 +1,6 @@
 //! Draws line plots as SVG.
 
-use ax_model::escape_html;
+use maud::{Markup, html};
 use std::fmt::Write as _;
 
 const WIDTH: f64 = 1060.0;
@@ -16,7 +16,7 @@ pub(super) struct Axis {
     /// Axis label.
     pub(super) name: String,
     /// Formatter for tick labels.
-    pub(super) format_micros: fn(f64) -> String,
+    pub(super) format: fn(f64) -> String,
 }
 
 /// A line. `number` selects its colour.
@@ -28,51 +28,45 @@ pub(super) struct Line {
 }
 
 /// Draws the lines in a plot of the given `height`.
-pub(super) fn plot(x: &Axis, y: &Axis, height: f64, lines: &[Line]) -> String {
+pub(super) fn plot(x: &Axis, y: &Axis, height: f64, lines: &[Line]) -> Markup {
     let (right, bottom) = (WIDTH - RIGHT, height - BOTTOM);
     let at_x = |value: f64| LEFT + x.share(value) * (right - LEFT);
     let at_y = |value: f64| bottom - y.share(value) * (bottom - TOP);
-    let mut out = format!("<svg viewBox=\"0 0 {WIDTH} {height}\" role=\"img\">");
-    for tick in x.ticks(10) {
-        let (at, text) = (at_x(tick), (x.format_micros)(tick));
-        let _ = write!(
-            out,
-            "<line class=\"g\" x1=\"{at:.1}\" x2=\"{at:.1}\" y1=\"{TOP}\" y2=\"{bottom}\"/>\
-             <text x=\"{at:.1}\" y=\"{:.1}\" text-anchor=\"middle\">{text}</text>",
-            bottom + 17.0
-        );
-    }
-    for tick in y.ticks(5) {
-        let (at, text) = (at_y(tick), (y.format_micros)(tick));
-        let _ = write!(
-            out,
-            "<line class=\"g\" x1=\"{LEFT}\" x2=\"{right}\" y1=\"{at:.1}\" y2=\"{at:.1}\"/>\
-             <text x=\"{:.1}\" y=\"{:.1}\" text-anchor=\"end\">{text}</text>",
-            LEFT - 8.0,
-            at + 4.0
-        );
-    }
-    let _ = write!(
-        out,
-        "<line class=\"a\" x1=\"{LEFT}\" x2=\"{right}\" y1=\"{bottom}\" y2=\"{bottom}\"/>\
-         <text x=\"{right}\" y=\"{:.1}\" text-anchor=\"end\">{}</text>",
-        height - 5.0,
-        escape_html(&x.name)
-    );
-    for line in lines {
-        let path = path(line.points.iter().map(|&(px, py)| (at_x(px), at_y(py))));
-        let (class, number) = (line.class, line.number % 8);
-        let _ = write!(
-            out,
-            "<path class=\"p {class}\" style=\"stroke:var(--s{number})\" d=\"{path}\"/>"
-        );
-    }
-    out.push_str("</svg>");
-    out
+    html! { svg viewBox={ "0 0 " (WIDTH) " " (height) } role="img" {
+        @for tick in x.ticks(10) {
+            (rule("g", (at_x(tick), TOP), (at_x(tick), bottom)))
+            (label("middle", (at_x(tick), bottom + 17.0), &(x.format)(tick)))
+        }
+        @for tick in y.ticks(5) {
+            (rule("g", (LEFT, at_y(tick)), (right, at_y(tick))))
+            (label("end", (LEFT - 8.0, at_y(tick) + 4.0), &(y.format)(tick)))
+        }
+        (rule("a", (LEFT, bottom), (right, bottom)))
+        (label("end", (right, height - 5.0), &x.name))
+        @for line in lines {
+            path class={ "p " (line.class) } style={ "stroke:var(--s" (line.number % 8) ")" }
+                d=(path(line.points.iter().map(|&(px, py)| (at_x(px), at_y(py))))) {}
+        }
+    } }
+}
+
+/// Formats a coordinate.
+pub(super) fn px(value: f64) -> String {
+    format!("{value:.1}")
+}
+
+/// Draws a straight line with the given CSS class.
+pub(super) fn rule(class: &str, from: (f64, f64), to: (f64, f64)) -> Markup {
+    html! { line class=(class) x1=(px(from.0)) y1=(px(from.1)) x2=(px(to.0)) y2=(px(to.1)) {} }
+}
+
+/// Draws text. `anchor` is the SVG `text-anchor`.
+pub(super) fn label(anchor: &str, (x, y): (f64, f64), text: &str) -> Markup {
+    html! { text x=(px(x)) y=(px(y)) text-anchor=(anchor) { (text) } }
 }
 
 /// Builds an SVG path, skipping points that would overlap.
-fn path(points: impl Iterator<Item = (f64, f64)>) -> String {
+pub(super) fn path(points: impl Iterator<Item = (f64, f64)>) -> String {
     let (mut out, mut last) = (String::new(), None::<(f64, f64)>);
     for (x, y) in points {
         if last.is_some_and(|(lx, ly)| (x - lx).abs() < 0.4 && (y - ly).abs() < 0.4) {
@@ -136,9 +130,8 @@ mod tests {
 
     #[test]
     fn a_log_axis_has_equal_steps_for_equal_factors() {
-        let format_micros = |v: f64| v.to_string();
-        let axis =
-            Axis { logarithmic: true, range: (1.0, 100.0), name: String::new(), format_micros };
+        let format = |v: f64| v.to_string();
+        let axis = Axis { logarithmic: true, range: (1.0, 100.0), name: String::new(), format };
         assert!((axis.share(10.0) - 0.5).abs() < 1e-9);
         assert_eq!((axis.share(0.0), axis.share(1e9)), (0.0, 1.0));
     }

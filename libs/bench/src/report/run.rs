@@ -20,7 +20,7 @@ pub fn run(result: &RunResult) -> String {
         "{} · {} · {} · {:.0} s after {:.0} s of warm-up",
         result.corpus.label,
         workload.pace,
-        count(workload.clients as u64, "client", "clients"),
+        ax_common::plural(workload.clients, "client"),
         result.seconds,
         workload.warm_up_seconds
     );
@@ -38,11 +38,6 @@ pub fn run(result: &RunResult) -> String {
     page.heading("About this run");
     page.facts(&facts(result));
     page.finish()
-}
-
-/// Formats a number with its noun, as in `1 client` and `8 clients`.
-fn count(number: u64, one: &str, many: &str) -> String {
-    format!("{number} {}", if number == 1 { one } else { many })
 }
 
 fn tiles(page: &mut Page, result: &RunResult) {
@@ -123,10 +118,10 @@ fn plots(page: &mut Page, result: &RunResult) {
         logarithmic: true,
         range: (low, slowest * 1.2),
         name: "latency (log scale)".into(),
-        format_micros: brief,
+        format: brief,
     };
     let share =
-        Axis { logarithmic: false, range: (0.0, 1.0), name: String::new(), format_micros: percent };
+        Axis { logarithmic: false, range: (0.0, 1.0), name: String::new(), format: percent };
     let lines = histograms.iter().enumerate().map(|(number, histogram)| {
         let mut points = vec![(low, 0.0)];
         points.extend(steps(&histogram.cumulative()));
@@ -156,7 +151,7 @@ fn over_time(page: &mut Page, result: &RunResult) {
         logarithmic: false,
         range: (0.0, result.seconds.max(0.1)),
         name: "seconds into the measurement".into(),
-        format_micros: plain,
+        format: plain,
     };
     let answered: Vec<_> = result.series.iter().filter(|slice| slice.answered > 0).collect();
     let line = |number, class, of: fn(&crate::perf::Slice) -> f64| Line {
@@ -171,7 +166,7 @@ fn over_time(page: &mut Page, result: &RunResult) {
         logarithmic: true,
         range: (lowest / 1.5, highest * 1.3),
         name: String::new(),
-        format_micros: brief,
+        format: brief,
     };
     let lines = [
         line(7, "thin", |slice| slice.max_us as f64),
@@ -190,8 +185,7 @@ fn over_time(page: &mut Page, result: &RunResult) {
         points: result.series.iter().map(|s| (s.at_seconds + s.seconds / 2.0, of(s))).collect(),
     };
     let most = result.series.iter().map(rates).fold(1.0, f64::max) * 1.1;
-    let y =
-        Axis { logarithmic: false, range: (0.0, most), name: String::new(), format_micros: plain };
+    let y = Axis { logarithmic: false, range: (0.0, most), name: String::new(), format: plain };
     let mut lines = vec![all(2, "", &rates)];
     let mut key = vec![("responses per second, by request time".to_owned(), 2)];
     if result.overall.num_errors() > 0 {

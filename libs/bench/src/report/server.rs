@@ -16,14 +16,14 @@ pub(super) fn server(page: &mut Page, cost: &Cost, seconds: f64) {
         logarithmic: false,
         range: (0.0, seconds.max(0.1)),
         name: "seconds into the measurement".into(),
-        format_micros: |value| format!("{value:.0}"),
+        format: |value| format!("{value:.0}"),
     };
     let line = |number, points| Line { number, class: "", points };
     page.heading("Server CPU usage over time");
     let cores = cores(&cost.looks);
     let most = cores.iter().map(|(_, cores)| *cores).fold(1.0, f64::max) * 1.1;
-    let format_micros = |value: f64| format!("{value:.1}");
-    let y = Axis { logarithmic: false, range: (0.0, most), name: String::new(), format_micros };
+    let format = |value: f64| format!("{value:.1}");
+    let y = Axis { logarithmic: false, range: (0.0, most), name: String::new(), format };
     page.plot(&[("cores busy".to_owned(), 4)], &plot(&time(), &y, 180.0, &[line(4, cores)]));
 
     page.heading("Server memory usage over time");
@@ -31,8 +31,8 @@ pub(super) fn server(page: &mut Page, cost: &Cost, seconds: f64) {
         cost.looks.iter().map(|look| (look.at_seconds, of(look) as f64)).collect()
     };
     let most = cost.peak_resident_bytes.max(1) as f64 * 1.1;
-    let format_micros = |value: f64| format_bytes(value as u64);
-    let y = Axis { logarithmic: false, range: (0.0, most), name: String::new(), format_micros };
+    let format = |value: f64| format_bytes(value as u64);
+    let y = Axis { logarithmic: false, range: (0.0, most), name: String::new(), format };
     let lines =
         [line(7, memory(|look| look.resident_bytes)), line(3, memory(|look| look.anonymous_bytes))];
     let key =

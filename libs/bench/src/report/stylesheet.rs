@@ -29,4 +29,8 @@ svg{display:block;width:100%;height:auto}svg text{fill:var(--soft);font:12px sys
 svg .g{stroke:var(--grid);stroke-width:1}svg .a{stroke:var(--line);stroke-width:1}\
 svg .p{fill:none;stroke-width:2;stroke-linejoin:round;stroke-linecap:round}svg .thin{stroke-width:1.2;opacity:.65}\
 svg .dash{stroke-dasharray:5 4}.dl{display:grid;grid-template-columns:max-content 1fr;gap:3px 20px;font-size:14px}\
-.dl dt{color:var(--soft)}.dl dd{margin:0;overflow-wrap:anywhere}";
+.dl dt{color:var(--soft)}.dl dd{margin:0;overflow-wrap:anywhere}\
+h3{font-size:14px;margin:0 0 4px;font-weight:600}svg .zero{stroke:var(--soft)}\
+.panels{display:grid;grid-template-columns:repeat(auto-fill,minmax(300px,1fr));gap:12px}.panels .p{stroke:var(--s0)}\
+svg .now{stroke:var(--soft);stroke-dasharray:4 4}svg .d{fill:var(--s0)}\
+svg .best{fill:none;stroke:var(--s1);stroke-width:2}svg .bar{stroke:var(--s0);stroke-width:3;stroke-linecap:round}";

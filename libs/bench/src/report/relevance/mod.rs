@@ -1,8 +1,11 @@
-//! Renders results as a self-contained HTML page that has no scripts and follows the system's light
-//! or dark theme.
+//! The HTML report of a relevance evaluation.
 
-pub mod plot;
+mod plot;
 
+use super::{
+    page::{Page, Tone},
+    plot::{label, px, rule},
+};
 use crate::relevance::{
     Estimate, Half, Measure, Results, Row,
     ablation::{Ablation, Verdict},
@@ -10,31 +13,8 @@ use crate::relevance::{
     sweep::Trial,
     table,
 };
-use ax_model::escape_html;
-use std::fmt::Write as _;
-
-/// The stylesheet. Colours are CSS variables, with one list each for dark and light mode.
-const CSS: &str = "\
-:root{--bg:#fbfbfa;--card:#fff;--ink:#1d232b;--soft:#5d6773;--line:#e3e5e8;--grid:#eceef0;--bad:#c2331f;\
---good:#1a7f4b;--mark:#0f6fb5;--best:#d1741a}\
-@media(prefers-color-scheme:dark){:root{--bg:#12161a;--card:#1a1f25;--ink:#e6e9ec;--soft:#98a3af;--line:#2c333b;\
---grid:#262c33;--bad:#ff8a70;--good:#5fd39a;--mark:#5fb2ee;--best:#f0a04b}}\
-*{box-sizing:border-box}body{margin:0;background:var(--bg);color:var(--ink);\
-font:15px/1.5 system-ui,-apple-system,'Segoe UI',sans-serif}main{max-width:1120px;margin:0 auto;padding:36px 24px 64px}\
-h1{font-size:26px;line-height:1.2;margin:0 0 4px;letter-spacing:-.01em}h2{font-size:17px;margin:36px 0 10px}\
-h3{font-size:14px;margin:0 0 4px;font-weight:600}.sub{color:var(--soft);margin:0 0 22px}\
-.card{background:var(--card);border:1px solid var(--line);border-radius:10px;padding:14px 16px;overflow-x:auto}\
-.panels{display:grid;grid-template-columns:repeat(auto-fill,minmax(300px,1fr));gap:12px}\
-table{border-collapse:collapse;width:100%;font-variant-numeric:tabular-nums;font-size:13px}\
-th{font-weight:550;color:var(--soft);text-align:right;padding:4px 7px;border-bottom:1px solid var(--line);white-space:nowrap}\
-td{text-align:right;padding:5px 7px;border-bottom:1px solid var(--grid);white-space:nowrap}\
-tr:last-child td{border-bottom:0}th.l,td.l{text-align:left}\
-.bad{color:var(--bad)}.good{color:var(--good)}.note{color:var(--soft);font-size:13px;margin:8px 2px 0}\
-svg{display:block;width:100%;height:auto}svg text{fill:var(--soft);font:11px system-ui,sans-serif}\
-svg .g{stroke:var(--grid)}svg .now{stroke:var(--soft);stroke-dasharray:4 4}\
-svg .p{fill:none;stroke:var(--mark);stroke-width:2;stroke-linejoin:round}svg .d{fill:var(--mark)}\
-svg .best{fill:none;stroke:var(--best);stroke-width:2}\
-svg .bar{stroke:var(--mark);stroke-width:3;stroke-linecap:round}svg .zero{stroke:var(--soft)}";
+use ax_common::plural;
+use maud::{Markup, html};
 
 /// The content of a report. Empty sections are omitted.
 pub struct Findings<'a> {
@@ -63,23 +43,11 @@ pub fn page(findings: &Findings<'_>) -> String {
         None => "all queries",
     };
     let corpus = corpus.get(..12).unwrap_or(corpus);
-    let mut page = format!(
-        "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\
-         <meta name=\"viewport\" content=\"width=device-width,initial-scale=1\">\
-         <meta name=\"color-scheme\" content=\"light dark\"><title>Relevance</title>\
-         <style>{CSS}</style></head><body><main><h1>Relevance</h1><p class=\"sub\">{} \
-         over {} ({}) · ax {}</p>",
-        ax_common::plural(queries.len(), "query"),
-        ax_common::plural(num_files, "file"),
-        escape_html(corpus),
-        escape_html(ax)
-    );
-    let _ = write!(page, "<h2>Metrics for {half}</h2>");
+    let (queries, files) = (plural(queries.len(), "query"), plural(num_files, "file"));
+    let mut page = Page::new("Relevance", &format!("{queries} over {files} ({corpus}) · ax {ax}"));
+    page.heading(&format!("Metrics for {half}"));
     table(&mut page, &table::FIGURES, 1, findings.figures.iter().map(table::figure_cells));
-    page.push_str(
-        "<p class=\"note\">± is the half-width of the 95% confidence interval (bootstrap over \
-         files).</p>",
-    );
+    page.note("± is the half-width of the 95% confidence interval (bootstrap over files).");
     if let Some(comparison) = findings.comparison {
         compared(&mut page, comparison);
     }
@@ -89,135 +57,88 @@ pub fn page(findings: &Findings<'_>) -> String {
     if !findings.trials.is_empty() {
         swept(&mut page, findings);
     }
-    page.push_str("</main></body></html>\n");
-    page
+    page.finish()
 }
 
 /// Writes a table whose first `texts` columns are left-aligned text.
-fn table(
-    page: &mut String,
-    columns: &[&str],
-    texts: usize,
-    rows: impl Iterator<Item = Vec<String>>,
-) {
-    let class = |place: usize| if place < texts { " class=\"l\"" } else { "" };
-    page.push_str("<div class=\"card\"><table><thead><tr>");
-    for (place, name) in columns.iter().enumerate() {
-        let _ = write!(page, "<th{}>{}</th>", class(place), escape_html(name));
-    }
-    page.push_str("</tr></thead><tbody>");
-    for row in rows {
-        page.push_str("<tr>");
-        for (place, cell) in row.iter().enumerate() {
-            let _ = write!(page, "<td{}>{}</td>", class(place), escape_html(cell));
-        }
-        page.push_str("</tr>");
-    }
-    page.push_str("</tbody></table></div>");
+fn table(page: &mut Page, columns: &[&str], texts: usize, rows: impl Iterator<Item = Vec<String>>) {
+    let class = |place: usize| if place < texts { "l" } else { "" };
+    let columns: Vec<_> = columns.iter().enumerate().map(|(x, name)| (*name, class(x))).collect();
+    page.table(&columns, &rows.collect::<Vec<_>>(), |_, _| Tone::Plain);
 }
 
-fn compared(page: &mut String, comparison: &Comparison) {
+fn compared(page: &mut Page, comparison: &Comparison) {
     let (class, verdict) = match comparison.is_worse() {
         true => ("bad", "significantly worse than the baseline"),
         false => ("good", "not worse than the baseline"),
     };
-    let _ = write!(page, "<h2 class=\"{class}\">Test half: {verdict}</h2>");
+    page.add(html! { h2 class=(class) { "Test half: " (verdict) } });
     let rows = table::difference_cells(&comparison.differences);
     table(page, &["metric", "difference"], 1, rows.into_iter());
     for (name, changes) in [("Worse", &comparison.worse), ("Better", &comparison.better)] {
         if !changes.is_empty() {
-            let queries = ax_common::plural(changes.len(), "query");
-            let _ = write!(page, "<h2>{name}: {queries}</h2>");
+            page.heading(&format!("{name}: {}", plural(changes.len(), "query")));
             let columns = ["set", "rank", "query", "file"];
             table(page, &columns, 4, changes.iter().map(table::change_cells));
         }
     }
 }
 
-fn ablated(page: &mut String, ablations: &[Ablation]) {
-    page.push_str("<h2>Without each signal</h2><div class=\"card\">");
-    page.push_str(&bars(ablations));
-    page.push_str(
-        "</div><p class=\"note\">Change in MRR on the test half, with its 95% confidence \
-         interval. A value left of zero means that the signal helps.</p>",
+fn ablated(page: &mut Page, ablations: &[Ablation]) {
+    page.add(html! { h2 { "Without each signal" } .card { (bars(ablations)) } });
+    page.note(
+        "Change in MRR on the test half, with its 95% confidence interval. A value left of zero \
+         means that the signal helps.",
     );
     table(page, &table::ABLATION, 1, ablations.iter().map(table::ablation_cells));
 }
 
 /// Plots the confidence interval of each ablation, one per row.
-fn bars(ablations: &[Ablation]) -> String {
+fn bars(ablations: &[Ablation]) -> Markup {
     const ROW: f64 = 22.0;
     let (left, right, height) = (150.0, 1040.0, ROW * ablations.len() as f64 + 26.0);
     let ends = || ablations.iter().flat_map(|found| [found.test_mrr.low, found.test_mrr.high]);
     let (low, high) = (ends().fold(-0.001, f64::min), ends().fold(0.001, f64::max));
     let x = |value: f64| left + (value - low) / (high - low) * (right - left);
-    let mut out = format!("<svg viewBox=\"0 0 1060 {height}\" role=\"img\">");
-    let zero = x(0.0);
-    let bottom = height - 22.0;
-    let _ = write!(
-        out,
-        "<line class=\"zero\" x1=\"{zero:.1}\" x2=\"{zero:.1}\" y1=\"0\" y2=\"{bottom}\"/>"
-    );
-    for value in [low, 0.0, high] {
-        let _ = write!(
-            out,
-            "<text x=\"{:.1}\" y=\"{:.1}\" text-anchor=\"middle\">{value:+.3}</text>",
-            x(value),
-            height - 6.0
-        );
-    }
-    for (number, found) in ablations.iter().enumerate() {
-        let y = ROW * number as f64 + 12.0;
-        let Estimate { value, low, high } = found.test_mrr;
-        let class = match found.verdict {
-            Verdict::Harms => "best",
-            _ => "d",
-        };
-        let _ = write!(
-            out,
-            "<text x=\"{:.1}\" y=\"{:.1}\" text-anchor=\"end\">{}</text>\
-             <line class=\"bar\" x1=\"{:.1}\" x2=\"{:.1}\" y1=\"{y}\" y2=\"{y}\"/>\
-             <circle class=\"{class}\" cx=\"{:.1}\" cy=\"{y}\" r=\"5\"/>",
-            left - 12.0,
-            y + 4.0,
-            escape_html(&found.parameter),
-            x(low),
-            x(high),
-            x(value)
-        );
-    }
-    out.push_str("</svg>");
-    out
+    html! { svg viewBox={ "0 0 1060 " (height) } role="img" {
+        (rule("zero", (x(0.0), 0.0), (x(0.0), height - 22.0)))
+        @for tick in [low, 0.0, high] {
+            (label("middle", (x(tick), height - 6.0), &format!("{tick:+.3}")))
+        }
+        @for (number, found) in ablations.iter().enumerate() {
+            @let (y, Estimate { value, low, high }) = (ROW * number as f64 + 12.0, found.test_mrr);
+            @let class = if matches!(found.verdict, Verdict::Harms) { "best" } else { "d" };
+            (label("end", (left - 12.0, y + 4.0), &found.parameter))
+            (rule("bar", (x(low), y), (x(high), y)))
+            circle class=(class) cx=(px(x(value))) cy=(y) r="5" {}
+        }
+    } }
 }
 
-fn swept(page: &mut String, findings: &Findings<'_>) {
-    page.push_str("<h2>MRR by value (tuning half)</h2><div class=\"panels\">");
+fn swept(page: &mut Page, findings: &Findings<'_>) {
+    page.heading("MRR by value (tuning half)");
     let best = findings.best.map(|(setting, _)| setting.clone()).unwrap_or_default();
     let panels = plot::panels(findings.trials, &best);
     let range = plot::range(&panels);
-    for panel in &panels {
-        let (name, svg) = (escape_html(&panel.name), plot::svg(panel, range));
-        let _ = write!(page, "<div class=\"card\"><h3>{name}</h3>{svg}</div>");
-    }
-    page.push_str(
-        "</div><p class=\"note\">A grid search shows all trials, and coordinate descent shows \
-         each parameter's last round. Each dot is a trial, and the line joins the best trial for \
-         each value. The dashed line marks the starting value, and the ring marks the best \
-         setting. The x axis uses a square-root scale.</p>",
+    page.add(html! { .panels {
+        @for panel in &panels { .card { h3 { (panel.name) } (plot::svg(panel, range)) } }
+    } });
+    page.note(
+        "A grid search shows all trials, and coordinate descent shows each parameter's last \
+         round. Each dot is a trial, and the line joins the best trial for each value. The dashed \
+         line marks the starting value, and the ring marks the best setting. The x axis uses a \
+         square-root scale.",
     );
     if let Some((_, gain)) = findings.best {
-        let measure = Measure::Mrr.name();
-        let gain = table::difference(&gain);
-        let _ = write!(
-            page,
-            "<p class=\"note\">On the held-out test half, the best setting changes {measure} by \
-             {gain}.</p>"
-        );
+        let (measure, gain) = (Measure::Mrr.name(), table::difference(&gain));
+        page.note(&format!(
+            "On the held-out test half, the best setting changes {measure} by {gain}."
+        ));
     }
     let columns = table::trial_columns(findings.trials);
     let mut names: Vec<&str> = columns.iter().map(String::as_str).collect();
     names.push("MRR");
-    page.push_str("<h2>Trials</h2>");
+    page.heading("Trials");
     let rows = findings.trials.iter().map(|trial| table::trial_cells(trial, &columns));
     table(page, &names, 0, rows);
 }

@@ -1,8 +1,11 @@
 //! Plots MRR against a parameter's value, as SVG.
 
-use crate::relevance::sweep::Trial;
-use ax_model::escape_html;
-use std::{collections::BTreeMap, fmt::Write as _};
+use crate::{
+    relevance::{sweep::Trial, table::number},
+    report::plot::{label, path, px, rule},
+};
+use maud::{Markup, html};
+use std::collections::BTreeMap;
 
 const WIDTH: f64 = 340.0;
 const HEIGHT: f64 = 210.0;
@@ -63,7 +66,7 @@ pub(crate) fn range(panels: &[Panel]) -> (f64, f64) {
 }
 
 /// Draws a panel. `range` is the range of the MRR axis.
-pub(crate) fn svg(panel: &Panel, range: (f64, f64)) -> String {
+pub(crate) fn svg(panel: &Panel, range: (f64, f64)) -> Markup {
     let (right, bottom) = (WIDTH - RIGHT, HEIGHT - BOTTOM);
     let most = panel.points.last().map_or(1.0, |point| f64::from(point.0)).max(1e-6);
     let least = panel.points.first().map_or(0.0, |point| f64::from(point.0));
@@ -74,50 +77,23 @@ pub(crate) fn svg(panel: &Panel, range: (f64, f64)) -> String {
     let x = |value: f32| LEFT + share(value) * (right - LEFT);
     let y =
         |score: f64| bottom - (score - range.0) / (range.1 - range.0).max(1e-9) * (bottom - TOP);
-    let mut out = format!("<svg viewBox=\"0 0 {WIDTH} {HEIGHT}\" role=\"img\">");
-    for step in 0..=4 {
-        let score = range.0 + (range.1 - range.0) * f64::from(step) / 4.0;
-        let at = y(score);
-        let _ = write!(
-            out,
-            "<line class=\"g\" x1=\"{LEFT}\" x2=\"{right}\" y1=\"{at:.1}\" y2=\"{at:.1}\"/>\
-             <text x=\"{:.1}\" y=\"{:.1}\" text-anchor=\"end\">{score:.3}</text>",
-            LEFT - 6.0,
-            at + 4.0
-        );
-    }
-    let mark = x(panel.start);
-    let _ = write!(
-        out,
-        "<line class=\"now\" x1=\"{mark:.1}\" x2=\"{mark:.1}\" y1=\"{TOP}\" y2=\"{bottom}\"/>"
-    );
-    out.push_str(&labels(panel, x, bottom));
-    out.push_str(&line(panel, x, y));
-    out.push_str("</svg>");
-    out
-}
-
-/// Draws as many x-axis labels as fit.
-fn labels(panel: &Panel, x: impl Fn(f32) -> f64, bottom: f64) -> String {
-    let (mut out, mut end) = (String::new(), f64::NEG_INFINITY);
-    for (value, _) in &panel.points {
-        let at = x(*value);
-        if at - end > 30.0 {
-            let text = crate::relevance::table::number(*value);
-            let _ = write!(
-                out,
-                "<text x=\"{at:.1}\" y=\"{:.1}\" text-anchor=\"middle\">{text}</text>",
-                bottom + 16.0
-            );
-            end = at;
+    let mut ticks: Vec<f32> = panel.points.iter().map(|point| point.0).collect();
+    ticks.dedup_by(|next, shown| x(*next) - x(*shown) <= 30.0); // their labels would overlap
+    html! { svg viewBox={ "0 0 " (WIDTH) " " (HEIGHT) } role="img" {
+        @for step in 0..=4 {
+            @let score = range.0 + (range.1 - range.0) * f64::from(step) / 4.0;
+            (rule("g", (LEFT, y(score)), (right, y(score))))
+            (label("end", (LEFT - 6.0, y(score) + 4.0), &format!("{score:.3}")))
         }
-    }
-    out
+        (rule("now", (x(panel.start), TOP), (x(panel.start), bottom)))
+        @for tick in ticks { (label("middle", (x(tick), bottom + 16.0), &number(tick))) }
+        (line(panel, x, y))
+    } }
 }
 
 /// Draws a dot per trial, a line through each value's best trial, and a ring around the overall
 /// best.
-fn line(panel: &Panel, x: impl Fn(f32) -> f64, y: impl Fn(f64) -> f64) -> String {
+fn line(panel: &Panel, x: impl Fn(f32) -> f64, y: impl Fn(f64) -> f64) -> Markup {
     let mut tops: Vec<(f32, f64)> = Vec::new();
     for &(value, score) in &panel.points {
         match tops.last_mut() {
@@ -125,27 +101,17 @@ fn line(panel: &Panel, x: impl Fn(f32) -> f64, y: impl Fn(f64) -> f64) -> String
             _ => tops.push((value, score)),
         }
     }
-    let mut path = String::new();
-    for (value, score) in &tops {
-        let start = if path.is_empty() { 'M' } else { 'L' };
-        let _ = write!(path, "{start}{:.1} {:.1}", x(*value), y(*score));
+    html! {
+        path.p d=(path(tops.iter().map(|&(value, score)| (x(value), y(score))))) {}
+        @for &(value, score) in &panel.points {
+            circle.d cx=(px(x(value))) cy=(px(y(score))) r="3" {
+                title { (format!("{} = {}: {score:.4}", panel.name, number(value))) }
+            }
+        }
+        @if let Some(&(value, score)) = tops.iter().find(|top| top.0 == panel.best) {
+            circle.best cx=(px(x(value))) cy=(px(y(score))) r="6.5" {}
+        }
     }
-    let mut out = format!("<path class=\"p\" d=\"{path}\"/>");
-    for (value, score) in &panel.points {
-        let (cx, cy) = (x(*value), y(*score));
-        let _ = write!(
-            out,
-            "<circle class=\"d\" cx=\"{cx:.1}\" cy=\"{cy:.1}\" r=\"3\"><title>{} = {}: {score:.4}\
-             </title></circle>",
-            escape_html(&panel.name),
-            crate::relevance::table::number(*value)
-        );
-    }
-    if let Some((value, score)) = tops.iter().find(|top| top.0 == panel.best) {
-        let (cx, cy) = (x(*value), y(*score));
-        let _ = write!(out, "<circle class=\"best\" cx=\"{cx:.1}\" cy=\"{cy:.1}\" r=\"6.5\"/>");
-    }
-    out
 }
 
 #[cfg(test)]
@@ -174,7 +140,7 @@ mod tests {
         assert_eq!((b.start, b.best), (0.5, 1.0));
         let (low, high) = range(&panels);
         assert!(low < 0.7 && high > 0.8);
-        let drawn = svg(b, (low, high));
+        let drawn = svg(b, (low, high)).into_string();
         assert_eq!(drawn.matches("<circle class=\"d\"").count(), 2);
         assert_eq!(drawn.matches("<circle class=\"best\"").count(), 1);
         assert!(!drawn.contains("NaN") && !drawn.contains("inf"), "{drawn}");
@@ -186,7 +152,7 @@ mod tests {
             [trial(None, 0.0, 1.0, 0.5), trial(None, 0.0, 2.0, 0.6), trial(None, 1.0, 1.0, 0.4)];
         let panels = panels(&trials, &trials[1].setting);
         assert_eq!(panels.iter().map(|panel| panel.name.as_str()).collect::<Vec<_>>(), ["b", "k1"]);
-        let drawn = svg(&panels[0], range(&panels));
+        let drawn = svg(&panels[0], range(&panels)).into_string();
         assert_eq!(drawn.matches("<circle class=\"d\"").count(), 3);
         let path = drawn.split("<path class=\"p\" d=\"").nth(1).unwrap().split('"').next().unwrap();
         assert_eq!(path.matches(['M', 'L']).count(), 2);
