@@ -97,6 +97,16 @@ impl Tokens {
                 .map(|it| now_ms().saturating_add(it.saturating_mul(1000))),
         })
     }
+
+    /// Applies a refresh response. A host may omit the refresh token, which then stays valid
+    /// (RFC 6749, section 6).
+    fn renew(&mut self, response: &Value) -> Result<(), Fault> {
+        let old = std::mem::replace(self, Self::of(response)?);
+        if self.refresh.is_empty() {
+            self.refresh = old.refresh;
+        }
+        Ok(())
+    }
 }
 
 impl Gate {
@@ -272,9 +282,8 @@ impl Gate {
             && tokens.ends_at_ms.is_some_and(|end| end < now_ms() + MARGIN_MS)
         {
             let secret = Secret { text: &host.secret().await?, is_posted: true };
-            tokens = Tokens::of(
-                &host.client.refresh(&host.host.endpoints()[1], secret, &tokens.refresh).await?,
-            )?;
+            let url = &host.host.endpoints()[1];
+            tokens.renew(&host.client.refresh(url, secret, &tokens.refresh).await?)?;
             account.value.tokens = self.sealed(&account.value, &tokens);
             self.save(account, CLAIM).await?;
         }
@@ -371,4 +380,19 @@ fn below<R>(records: &Map<R>, prefix: String) -> impl Iterator<Item = &Stored<R>
         .range(prefix.clone()..)
         .take_while(move |it| it.0.starts_with(&prefix))
         .map(|it| &**it.1)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn refresh_token_is_replaced_only_if_the_host_sends_one() {
+        let mut tokens = Tokens::of(&json!({"access_token": "a", "refresh_token": "r"})).unwrap();
+        tokens.renew(&json!({"access_token": "b"})).unwrap();
+        assert_eq!((&*tokens.access, &*tokens.refresh), ("b", "r"));
+        tokens.renew(&json!({"access_token": "c", "refresh_token": "s"})).unwrap();
+        assert_eq!((&*tokens.access, &*tokens.refresh), ("c", "s"));
+    }
 }

@@ -160,11 +160,11 @@ impl AccessSettings {
         if !oidc.issuer.is_empty() || !oidc.client_id.is_empty() {
             secure_url(&oidc.issuer)
                 .ok_or_else(|| bad("oidc.issuer", "expected the provider's https:// URL"))?;
-            if oidc.client_id.is_empty() || oidc.issuer.contains("/.well-known/") {
-                return Err(bad(
-                    "oidc.client_id",
-                    "must be set, and `issuer` must not contain `/.well-known/…`",
-                ));
+            if oidc.issuer.contains("/.well-known/") {
+                return Err(bad("oidc.issuer", "remove `/.well-known/…` from the URL"));
+            }
+            if oidc.client_id.is_empty() {
+                return Err(bad("oidc.client_id", "must be set when `issuer` is set"));
             }
         }
         Proxy::new(proxy)?;

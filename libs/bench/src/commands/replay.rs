@@ -59,6 +59,9 @@ pub async fn run(args: ReplayArgs) -> Result<ExitCode, PerfError> {
     let queries: Vec<Query> =
         recorded.iter().map(|query| Query::recorded(query, TIMEOUT, args.cache)).collect();
     if let Some(shadow) = &args.shadow {
+        if args.output.json.is_some() || args.output.html.is_some() {
+            eprintln!("warning: `--shadow` writes no report, so `--json` and `--html` are ignored");
+        }
         let clients = usize::from(args.clients);
         return shadow::replay(&args.server, shadow, queries, clients).await;
     }

@@ -102,16 +102,13 @@ impl QueryLog {
 /// Writes until all senders are dropped. Lines that arrive together are flushed together.
 fn write_all(mut file: LogFile, mut lines: mpsc::Receiver<Arc<LoggedQuery>>) {
     let mut failing = false;
-    while let Some(first) = lines.blocking_recv() {
-        let mut next = Some(first);
-        let mut written = Ok(());
-        while let (Some(query), true) = (&next, written.is_ok()) {
-            written = file.write(query);
-            next = lines.try_recv().ok();
-        }
-        let done = written.and_then(|()| file.flush());
+    let mut batch = Vec::new();
+    while lines.blocking_recv_many(&mut batch, usize::MAX) > 0 {
+        let count = batch.len() as u64;
+        let done = batch.drain(..).try_for_each(|query| file.write(&query));
+        let done = done.and_then(|()| file.flush());
         if let Err(error) = &done {
-            metrics::counter!("ax_query_log_dropped_total").increment(1);
+            metrics::counter!("ax_query_log_dropped_total").increment(count);
             if !failing {
                 tracing::warn!(%error, "cannot write the query log; searches are not affected");
             }
