@@ -19,7 +19,9 @@ pub fn validate(config: &Config) -> Result<(), Fault> {
     within("query.answer_bytes", config.query.answer_bytes, 16 << 20, 1 << 40)?;
     within("query.keep_alive_seconds", config.query.keep_alive_seconds, 1, 86_400)?;
     within("query.drain_ms", config.query.drain_ms, 0, 3_600_000)?;
-    within("query.cache_bytes", config.query.cache_bytes, 64 << 20, u64::MAX)?;
+    if config.query.cache_bytes != 0 {
+        within("query.cache_bytes", config.query.cache_bytes, 64 << 20, u64::MAX)?;
+    }
     within("query.result_cache_bytes", config.query.result_cache_bytes, 0, 1 << 40)?;
     within("query.result_cache_seconds", config.query.result_cache_seconds, 1, 86_400)?;
     within("query.poll_ms", config.query.poll_ms, 50, 3_600_000)?;

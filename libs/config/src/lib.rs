@@ -280,7 +280,8 @@ pub struct QuerySection {
     pub mcp_origins: Vec<String>,
     /// Whether this node searches all shards itself and receives no requests from other nodes.
     pub local_only: bool,
-    /// Maximum size of the segment cache on the local disk, in bytes.
+    /// Maximum size of the segment cache on the local disk, in bytes. Zero means half of the space
+    /// that is available at startup.
     pub cache_bytes: u64,
     /// Maximum size of the in-memory result cache, in bytes. Zero disables the cache.
     pub result_cache_bytes: u64,
@@ -459,7 +460,7 @@ impl Default for QuerySection {
             history_urls: Vec::new(),
             mcp_origins: Vec::new(),
             local_only: false,
-            cache_bytes: 64 << 30,
+            cache_bytes: 0,
             result_cache_bytes: 32 << 20,
             result_cache_seconds: 300,
             ranking_file: String::new(),

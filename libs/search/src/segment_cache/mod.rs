@@ -9,7 +9,7 @@ use ax_telemetry::{Panicked, blocking};
 use lru::{CacheEntry, to_evict};
 use parking_lot::Mutex;
 use std::{
-    collections::HashMap,
+    collections::{HashMap, HashSet},
     fs, io,
     path::{Path, PathBuf},
     sync::{Arc, Weak},
@@ -110,7 +110,8 @@ struct State {
 }
 
 /// A size-bounded directory of segments. Segments in use are never evicted, even if the limit is
-/// exceeded.
+/// exceeded. Replaced segments are deleted as soon as no search uses them, so the limit applies to
+/// shards that this node no longer has open.
 ///
 /// The segments of one shard must not be opened concurrently. [`crate::shards::Shards`] ensures
 /// this.
@@ -123,16 +124,24 @@ pub struct SegmentCache {
 
 impl SegmentCache {
     /// Opens the cache directory, reusing files from earlier runs. Segments that are available in
-    /// `local_sources` are linked instead of downloaded. This call blocks.
+    /// `local_sources` are linked instead of downloaded. If `max_bytes` is zero, the limit is half
+    /// of the disk space that is available to the cache. This call blocks.
     pub fn open(
         dir: impl Into<PathBuf>,
         max_bytes: u64,
         local_sources: LocalSegmentSources,
     ) -> Result<Self, CacheError> {
         let dir = dir.into();
-        let cache = Self { dir, max_bytes, local_sources, state: Mutex::default() };
+        let mut cache = Self { dir, max_bytes, local_sources, state: Mutex::default() };
         fs::create_dir_all(&cache.dir).map_err(disk(&cache.dir))?;
         cache.load_files()?;
+        if max_bytes == 0 {
+            let facts = nix::sys::statvfs::statvfs(&cache.dir).map_err(io::Error::from);
+            let facts = facts.map_err(disk(&cache.dir))?;
+            let free = u128::from(facts.blocks_available()) * u128::from(facts.fragment_size());
+            cache.max_bytes =
+                u64::try_from(free / 2).unwrap_or(u64::MAX / 2) + cache.num_bytes() / 2;
+        }
         cache.evict();
         Ok(cache)
     }
@@ -204,6 +213,36 @@ impl SegmentCache {
             };
         }
         Ok(state.cached.keys().map(|key| self.segment_path(key)).collect())
+    }
+
+    /// Deletes the shard's segments that are neither in use nor among `current`, the segments of
+    /// its newest manifest.
+    pub async fn remove_replaced(&self, store: &ShardStore, current: &[SegmentEntry]) {
+        let current: HashSet<_> = current.iter().map(|entry| &entry.id).collect();
+        let is_replaced = |(key, cached): &(&Key, &Cached)| {
+            (key.generation, key.shard) == (store.generation(), store.shard())
+                && !current.contains(&key.id)
+                && cached.open.strong_count() == 0
+        };
+        let replaced: Vec<Key> = self
+            .state
+            .lock()
+            .cached
+            .iter()
+            .filter(is_replaced)
+            .map(|(key, _)| key.clone())
+            .collect();
+        for key in replaced {
+            // Forget the file only once it is gone, so that a purge cannot overlook it.
+            let path = self.segment_path(&key);
+            match tokio::fs::remove_file(&path).await {
+                Err(error) if error.kind() != io::ErrorKind::NotFound => {
+                    tracing::warn!(?path, %error, "cannot remove a replaced segment");
+                }
+                _ => drop(self.state.lock().cached.remove(&key)),
+            }
+            metrics::gauge!("ax_query_cache_bytes").set(self.num_bytes() as f64);
+        }
     }
 
     fn find_open(&self, key: &Key) -> Option<Arc<OpenSegment>> {

@@ -182,7 +182,12 @@ impl Shards {
         let mut has_all_changes = false;
         let result = self.read_and_show(slot, &mut has_all_changes).await;
         match &result {
-            Ok(_) => slot.freshness.update_load_fault(None, true),
+            Ok(view) => {
+                slot.freshness.update_load_fault(None, true);
+                if let Some(head) = view.head() {
+                    self.cache.remove_replaced(&slot.store, &head.manifest.segments).await;
+                }
+            }
             Err(error) if error.is_lasting() => {
                 let fault = Fault::new(error.code(), error.to_string());
                 slot.freshness.update_load_fault(Some(fault), has_all_changes);

@@ -20,4 +20,5 @@ mod readers;
 mod rebuilding;
 mod result_cache;
 mod scrub;
+mod segment_cache;
 mod support;
