@@ -15,7 +15,7 @@ use crate::LogError;
 use bytes::Bytes;
 use redb::ReadTransaction;
 use std::collections::HashMap;
-use std::sync::PoisonError;
+use std::sync::{PoisonError, atomic::Ordering};
 
 /// Maximum key bytes collected in one pass. With map overhead, this is at most about 100 MiB.
 const MAX_NOTED_BYTES: usize = 32 << 20;
@@ -135,17 +135,20 @@ impl Pass<'_> {
         let last = step.tombstones.last().map_or(0, |last| last + 1);
         let cleaning =
             CompactionProgress { forgotten: last.max(self.cleaning.forgotten), ..self.cleaning };
-        self.shared.disk.write(|txn| {
+        let freed_bytes = self.shared.disk.write(|txn| {
+            let mut freed_bytes = 0;
             let mut heads = txn.open_table(format::HEADS)?;
             let mut bodies = txn.open_table(format::BODIES)?;
             for offset in dropped() {
                 heads.remove((self.partition, *offset))?;
-                bodies.remove((self.partition, *offset))?;
+                let body = bodies.remove((self.partition, *offset))?;
+                freed_bytes += body.map_or(0, |body| body.value().len() as u64);
             }
             // Save progress in the same transaction, so that from now on no reader can resume
             // before a dropped tombstone.
-            format::set_cleaning(txn, self.partition, cleaning)
+            format::set_cleaning(txn, self.partition, cleaning).map(|()| freed_bytes)
         })?;
+        self.shared.freed_bytes.fetch_add(freed_bytes, Ordering::Relaxed);
         self.cleaning = cleaning;
         self.total.num_replaced += step.replaced.len() as u64;
         self.total.num_tombstones += step.tombstones.len() as u64;

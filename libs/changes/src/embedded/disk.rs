@@ -92,6 +92,12 @@ impl Disk {
         Ok(())
     }
 
+    /// Returns the space that the file occupies on the disk.
+    pub fn num_bytes(&self) -> Result<u64, LogError> {
+        let facts = fs::metadata(&self.path).map_err(|error| io_error(&self.path, &error))?;
+        Ok(facts.blocks() * 512)
+    }
+
     fn database(&self) -> Result<Arc<Database>, LogError> {
         let mut state = self.lock();
         match &*state {

@@ -28,7 +28,10 @@ use log_epochs::LogEpochs;
 use reader::EmbeddedReader;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex};
+use std::sync::{
+    Arc, Mutex,
+    atomic::{AtomicU64, Ordering},
+};
 use std::time::Duration;
 use tokio::sync::watch;
 use writer::Writer;
@@ -81,6 +84,8 @@ struct Shared {
     epochs: LogEpochs,
     /// Held during compaction. Concurrent runs would overwrite each other's progress.
     compacting: Mutex<()>,
+    /// Bytes of values that compaction has dropped since the file was opened or last rewritten.
+    freed_bytes: AtomicU64,
     /// Position after the last durable record of each partition. Readers watch it for changes.
     ends: Vec<watch::Sender<u64>>,
 }
@@ -103,8 +108,9 @@ impl EmbeddedLog {
         let log_id = disk.write(|txn| format::identify(txn, config.partitions))??;
         let epochs = disk.write(|txn| LogEpochs::begin(txn, config.partitions, now_ms))?;
         let ends = epochs.ends().iter().map(|&end| watch::channel(end).0).collect();
-        let compacting = Mutex::default();
-        let shared = Arc::new(Shared { config, log_id, disk, epochs, compacting, ends });
+        let (compacting, freed_bytes) = Default::default();
+        let shared =
+            Arc::new(Shared { config, log_id, disk, epochs, compacting, freed_bytes, ends });
         let writer = Writer::start(&shared)?;
         Ok(Self { shared, writer })
     }
@@ -124,6 +130,19 @@ impl EmbeddedLog {
         self.shared.check_partition(partition)?;
         let shared = self.shared.clone();
         try_blocking(move || compaction::compact(&shared, partition.0, upto.0, now_ms())).await
+    }
+
+    /// Returns free space to the file system by copying the log to a new file, if compaction has
+    /// freed a large part of the file. Returns whether it did. Appends wait for the copy.
+    pub async fn shrink(&self) -> Result<bool, LogError> {
+        let shared = self.shared.clone();
+        try_blocking(move || {
+            // A value takes about twice its size in the file, so this is when half of the file is free.
+            let is_worth =
+                shared.freed_bytes.load(Ordering::Relaxed) * 4 > shared.disk.num_bytes()?;
+            is_worth.then(|| shared.rewrite()).transpose().map(|done| done.is_some())
+        })
+        .await
     }
 }
 
@@ -196,10 +215,7 @@ impl ChangeLog for EmbeddedLog {
                 // still resume.
                 compaction::compact(&shared, partition, u64::MAX, i64::MIN)?;
             }
-            shared.disk.rewrite(|from, to| {
-                format::copy_tables(from, to)?;
-                LogEpochs::copy_table(from, to)
-            })
+            shared.rewrite()
         })
         .await
     }
@@ -220,6 +236,14 @@ impl EmbeddedLog {
 }
 
 impl Shared {
+    fn rewrite(&self) -> Result<(), LogError> {
+        self.freed_bytes.store(0, Ordering::Relaxed); // also after a failure, such as a full disk
+        self.disk.rewrite(|from, to| {
+            format::copy_tables(from, to)?;
+            LogEpochs::copy_table(from, to)
+        })
+    }
+
     fn check_partition(&self, partition: ShardId) -> Result<(), LogError> {
         self.end(partition).map(drop)
     }

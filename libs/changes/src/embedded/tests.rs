@@ -35,6 +35,28 @@ fn offsets(records: &[Record]) -> Vec<u64> {
 }
 
 #[tokio::test]
+async fn shrinking_returns_the_space_of_deleted_keys() {
+    let folder = tempfile::tempdir().unwrap();
+    let log = open(&folder, Duration::MAX).await;
+    let size = || log.shared.disk.num_bytes().unwrap();
+    let keys = || (0..200).map(|key| key.to_string());
+    let noise = |key: &str| -> String {
+        (0..2000).map(|_| uuid::Uuid::new_v4().to_string() + key).collect()
+    };
+    log.append(keys().map(|key| put(&key, &noise(&key))).collect()).await.unwrap();
+    log.compact(P, Offset(200)).await.unwrap();
+    assert!(!log.shrink().await.unwrap(), "nothing is free yet");
+    let full = size();
+    log.append(keys().skip(1).map(|key| delete(&key)).collect()).await.unwrap();
+    log.compact(P, Offset(399)).await.unwrap();
+    let records = read_all(&log, 0).await;
+    assert!(log.shrink().await.unwrap() && !log.shrink().await.unwrap());
+    assert!(size() < full / 4, "{} of {full} bytes", size());
+    assert_eq!(read_all(&log, 0).await, records);
+    assert_eq!(log.append(vec![put("a", "1")]).await.unwrap()[0].offset, Offset(399));
+}
+
+#[tokio::test]
 async fn compaction_keeps_the_last_record_of_each_key() {
     let folder = tempfile::tempdir().unwrap();
     let log = open(&folder, Duration::MAX).await;

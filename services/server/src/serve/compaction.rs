@@ -11,8 +11,9 @@ use tokio_util::sync::CancellationToken;
 
 /// Interval between checks.
 const INTERVAL: Duration = Duration::from_secs(60);
-/// Minimum number of records published since the last compaction before compacting again.
-const MIN_NEW_RECORDS: u64 = 20_000;
+/// Compaction reads every key, so it waits until the stream has grown by a twentieth, but by no more
+/// than this number of records.
+const MAX_NEW_RECORDS: u64 = 20_000;
 
 /// Compacts the stream periodically until `shutdown` is cancelled.
 pub async fn run(
@@ -31,7 +32,7 @@ pub async fn run(
         let positions = positions.inspect_err(|error| tracing::warn!(%error, "compaction failed"));
         for (shard, upto) in positions.unwrap_or_default() {
             let before = done.get(&shard).copied().unwrap_or(0);
-            if upto < before + MIN_NEW_RECORDS {
+            if upto <= before + (before / 20).min(MAX_NEW_RECORDS) {
                 continue;
             }
             match log.compact(ShardId(shard), Offset(upto)).await {
@@ -41,6 +42,9 @@ pub async fn run(
                 }
                 Err(error) => tracing::warn!(shard, %error, "cannot compact the change stream"),
             }
+        }
+        if let Err(error) = log.shrink().await {
+            tracing::warn!(%error, "cannot shrink the file of the change stream");
         }
     }
 }
