@@ -79,6 +79,9 @@ pub struct SegmentEntry {
     /// The stamp of the analyser set that has processed every document: zero for no analysers, or
     /// [`Self::PARTLY_ANALYSED`] if analysis is incomplete.
     pub analysed: u64,
+    /// Whether the segment was built quickly during an import, and is due to be rewritten. Its text
+    /// is searchable, but it may lack symbol definitions and ranking statistics.
+    pub is_provisional: bool,
 }
 
 impl SegmentEntry {
@@ -100,6 +103,7 @@ impl SegmentEntry {
             range,
             expunged_to: range.to,
             analysed: 0,
+            is_provisional: false,
         }
     }
 
@@ -238,6 +242,15 @@ impl Manifest {
             (num + entry.num_unparsed, bytes + entry.unparsed_bytes)
         };
         self.segments.iter().fold((0, 0), add)
+    }
+
+    /// Checks whether this version is an intermediate step of a large import. Such a version is not
+    /// a restore point, because retaining its segments would store the import twice.
+    pub fn is_import_step(&self) -> bool {
+        /// Smaller imports cost little to retain, so they leave no gap in the restore points.
+        const MIN_BYTES: u64 = 16 << 20;
+        let provisional = self.segments.iter().filter(|entry| entry.is_provisional);
+        provisional.fold(0, |sum, entry| entry.num_bytes.saturating_add(sum)) >= MIN_BYTES
     }
 
     /// Iterates over every segment that the manifest references, whether served or being rebuilt.

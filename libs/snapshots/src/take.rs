@@ -164,7 +164,15 @@ async fn load_manifest(shard: ShardStore, at_ms: Option<i64>) -> Result<Manifest
         return Ok(shard.head().await?.ok_or_else(lacking)?.manifest.clone());
     };
     match shard.manifest_at(at_ms).await {
-        Err(StoreError::Collected { .. }) => Err(not_retained_error(at_ms)),
+        Err(StoreError::Collected { .. }) => Err(match shard.last_archived_before(at_ms).await? {
+            Some(before_ms) => not_retained_error(at_ms).hint(format!(
+                "shard {} has no restore point at that time, usually because a large import was \
+                 running; its last restore point before that is {}",
+                shard.shard(),
+                time::format(before_ms)
+            )),
+            None => not_retained_error(at_ms),
+        }),
         found => found?.ok_or_else(|| not_retained_error(at_ms)),
     }
 }

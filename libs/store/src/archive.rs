@@ -3,7 +3,7 @@
 //! Before the collector removes manifests from the chain, it writes them to an archive. The archive
 //! and the segments that it references are retained for the retention period. Retaining the chain
 //! itself would be too expensive: every node that opens a shard lists the chain, and a week
-//! produces hundreds of thousands of manifests.
+//! produces hundreds of thousands of manifests. The steps of a large import are not archived.
 
 use crate::{
     Link, ShardStore, StoreError,
@@ -48,6 +48,16 @@ impl ShardStore {
         }
         let version = ManifestVersion(boundary.0 - 1);
         Err(StoreError::Collected { shard: self.shard(), version, boundary })
+    }
+
+    /// Returns the latest archived time before `at_ms`, in Unix milliseconds. If `at_ms` is during
+    /// a large import, this is the last time before that import that can be restored.
+    pub async fn last_archived_before(&self, at_ms: i64) -> Result<Option<i64>, StoreError> {
+        let Some(id) = self.archives().await?.into_iter().rfind(|id| id.from_ms <= at_ms) else {
+            return Ok(None);
+        };
+        let ends = self.read_archive(id).await?.into_iter().map(|(_, until_ms)| until_ms);
+        Ok(ends.filter(|until_ms| *until_ms <= at_ms).max().map(|until_ms| until_ms - 1))
     }
 
     /// Binary-searches the chain. A corrupt manifest only causes an error if it could be the one
@@ -113,6 +123,7 @@ impl ShardStore {
             let links: Vec<Link> =
                 read.try_collect::<Vec<_>>().await?.into_iter().flatten().collect();
             let mut kept = replaced(&links);
+            kept.retain(|(manifest, _)| !manifest.is_import_step());
             kept.extend(links.last().map(|last| &last.manifest).zip(ends_at_ms));
             self.write_archive(&kept).await?;
         }

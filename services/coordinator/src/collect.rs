@@ -4,7 +4,8 @@ use crate::CoordinatorConfig;
 use ax_cluster::{GenerationEntry, GenerationState, GenerationWatch};
 use ax_model::now_ms;
 use ax_store::{CollectPolicy, Collector, Pins, ShardStore, Store};
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Duration};
+use tokio::time::{Instant, sleep_until};
 
 /// A dropped generation is collected only once in this many rounds, because more of it is freed
 /// only when an archive or snapshot expires.
@@ -12,6 +13,9 @@ const DROPPED_ONCE_IN: u64 = 10;
 /// Partially written files are swept only once in this many rounds, because only a killed process
 /// leaves them, and the sweep reads every directory.
 const SWEEP_ONCE_IN: u64 = 100;
+
+/// Interval between the runs for a shard that is importing, which replaces segments quickly.
+const DURING_IMPORTS: Duration = Duration::from_secs(10);
 
 /// How long an uploaded segment copy is retained if no indexer uses it.
 const OFFER_LASTS_MS: i64 = 3_600_000;
@@ -27,7 +31,7 @@ pub(crate) async fn run(
     let policy = CollectPolicy { keep_for, orphan_grace, retention, ..CollectPolicy::default() };
     let (snapshots, mut collectors) = (store.snapshots(), BTreeMap::new());
     for round in 0.. {
-        tokio::time::sleep(config.collect_every).await;
+        follow_imports(&mut collectors, Instant::now() + config.collect_every).await;
         let all = generations.confirmed().await;
         if round % SWEEP_ONCE_IN == 0
             && let Err(error) = store.sweep(orphan_grace).await
@@ -57,6 +61,17 @@ pub(crate) async fn run(
             }
         }
     }
+}
+
+/// Waits until the next round is due, and collects the importing shards in the meantime.
+async fn follow_imports(collectors: &mut BTreeMap<String, Collector>, next_round: Instant) {
+    while Instant::now() + DURING_IMPORTS < next_round {
+        tokio::time::sleep(DURING_IMPORTS).await;
+        for (label, collector) in collectors.iter_mut().filter(|it| it.1.has_import_steps()) {
+            collect(label, collector).await;
+        }
+    }
+    sleep_until(next_round).await;
 }
 
 /// Checks whether a generation was dropped long enough ago that its last readers have finished.

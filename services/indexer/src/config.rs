@@ -20,6 +20,9 @@ pub struct IndexerConfig {
     /// Interval between checks that the object store still has a shard's manifest and segments.
     /// Zero disables the checks.
     pub check_store_every: Duration,
+    /// Whether to ask ingest to store a large text again if it is missing or damaged. Otherwise its
+    /// change is quarantined immediately.
+    pub requests_lost_texts: bool,
     /// Minimum time between two downloads of the same segment by these checks.
     pub verify_every: Duration,
     /// The installed analysers, or `None` if they are not known yet.
@@ -46,6 +49,8 @@ pub struct IndexerConfig {
     pub quiet: Duration,
     /// Maximum time that a batch stays open after its first record.
     pub max_batch_age: Duration,
+    /// Number of bytes after which an import is large, and gets provisional segments.
+    pub large_import_bytes: usize,
     /// Minimum age of a batch in a generation that is not being served, unless the batch is full.
     /// This lets the served generation publish the same push first, without competing for CPU and
     /// the store.
@@ -71,6 +76,7 @@ impl IndexerConfig {
             symbols: true,
             symbols_within: Duration::from_millis(50),
             check_store_every: Duration::ZERO,
+            requests_lost_texts: false,
             verify_every: Duration::from_secs(86_400),
             analysers: watch::channel(Some(Analysers::default())).1,
             analysers_within: Duration::from_millis(200),
@@ -83,6 +89,7 @@ impl IndexerConfig {
             max_segment_text_bytes: 64 << 20,
             quiet: Duration::from_millis(20),
             max_batch_age: Duration::from_secs(1),
+            large_import_bytes: 1 << 20,
             head_start: Duration::from_millis(500),
             slow_after: Duration::from_secs(30),
             stalled_after: Duration::from_secs(60),
@@ -98,6 +105,7 @@ impl IndexerConfig {
             max_records: self.max_batch_records,
             quiet: self.quiet,
             max_age: self.max_batch_age,
+            large_import_bytes: self.large_import_bytes,
         }
     }
 }

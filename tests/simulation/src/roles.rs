@@ -90,6 +90,7 @@ impl Host {
     async fn indexer(&self) -> Result<()> {
         let mut config = IndexerConfig::new(self.disk.clone());
         config.symbols = false;
+        config.requests_lost_texts = true; // several garbled reads in a row look like a lost text
         if self.settings.has_damage {
             config.check_store_every = Duration::from_secs(3);
             config.verify_every = Duration::from_secs(8);
@@ -98,6 +99,9 @@ impl Host {
         config.merge.fan_in = self.settings.fan_in;
         if self.settings.fan_in < 4 {
             config.merge.floor_bytes = 4_500; // a few files: so some merges leave older segments out
+        }
+        if self.settings.fan_in > 4 {
+            config.large_import_bytes = 1; // every import gets provisional segments
         }
         let deps = IndexerDeps {
             cluster: self.process.cluster(),

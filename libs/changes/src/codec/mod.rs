@@ -2,8 +2,8 @@
 //!
 //! | change | value | headers |
 //! |---|---|---|
-//! | `Put`, `Repository`, `DeleteRepository` | protobuf `ax.changes.v1.Change` | `ax-takeover`, `traceparent` |
-//! | `Delete` | none (a tombstone) | `ax-committed-at-ms`, `ax-emitted-at-ms`, `ax-takeover`, `traceparent` |
+//! | `Put`, `Repository`, `DeleteRepository` | protobuf `ax.changes.v1.Change` | `ax-takeover`, `ax-import`, `traceparent` |
+//! | `Delete` | none (a tombstone) | `ax-committed-at-ms`, `ax-emitted-at-ms`, `ax-takeover`, `ax-import`, `traceparent` |
 //!
 //! A path deletion is a tombstone, so that compaction eventually removes the key. Its two
 //! timestamps go in headers, which Kafka retains with the tombstone. An explicit "deleted" value
@@ -37,6 +37,15 @@ pub const EMITTED_AT_MS: &str = "ax-emitted-at-ms";
 
 /// Header holding the producer's takeover number for the repository, in decimal.
 pub const TAKEOVER: &str = "ax-takeover";
+
+/// Header, without a value, that marks a change as part of an import. An indexer may trade the
+/// latency of such changes for throughput.
+pub const IMPORT: &str = "ax-import";
+
+/// Checks whether the record is part of an import.
+pub fn is_import(record: &Record) -> bool {
+    record.headers.iter().any(|(name, _)| name == IMPORT)
+}
 
 /// Returns the record's repository name (as bytes) and its producer's takeover number.
 pub fn takeover(record: &Record) -> Option<(&[u8], u64)> {

@@ -91,6 +91,12 @@ impl SegmentBuilder {
     fn plan_parsing(&mut self, chunk: &mut [PendingDoc]) -> Vec<DefinitionSource> {
         let Self { docs, options, known, extraction, rules, budget, .. } = self;
         let is_sought = |one: &PendingDoc| one.known.is_none() && !one.text.is_empty();
+        // Defer these first, so that they do not use up the parse budget of a push in the chunk.
+        for one in chunk.iter_mut().filter(|one| one.is_provisional && options.symbols) {
+            if one.language.is_some() && is_sought(one) {
+                one.known = Some(Definitions::unparsed());
+            }
+        }
         let texts: Vec<_> = chunk.iter().map(|one| one.text.clone()).collect();
         let wanted = chunk.iter().zip(&texts).map(|(one, text)| {
             let language = one.language.filter(|_| is_sought(one))?;
@@ -224,9 +230,9 @@ fn digest(
         .map(|(symbol, _)| String::from_utf8_lossy(&symbol.name))
         .collect();
     let mut digest = |text: &str, max_whole| digester.digest(&spaced(tokenizer, text), max_whole);
+    let text = if pending.is_provisional { &[][..] } else { &pending.text };
     // Validating first is several times faster than the lossy conversion.
-    let text = str::from_utf8(&pending.text)
-        .map_or_else(|_| String::from_utf8_lossy(&pending.text), Cow::from);
+    let text = str::from_utf8(text).map_or_else(|_| String::from_utf8_lossy(text), Cow::from);
     Digest {
         text: digest(&text, MAX_WHOLE),
         path: digest(&pending.path, usize::MAX),
@@ -272,6 +278,7 @@ mod tests {
             text: Bytes::from_static(b"fn one() {}"),
             language: ax_syntax::find_language("rust"),
             known: None,
+            is_provisional: false,
             findings: Vec::new(),
         };
         let copy = || DefinitionSource::Known(Definitions::default());

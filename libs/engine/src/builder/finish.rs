@@ -51,7 +51,7 @@ impl SegmentBuilder {
         });
         written?;
         finished?.write(&mut out)?;
-        let entry = manifest_entry(&footer);
+        let entry = SegmentEntry { is_provisional: self.is_provisional, ..manifest_entry(&footer) };
         let (num_bytes, checksum) = out.finish(footer)?;
         persist(self.file, dest)?;
         let analysed = self.analysis.map_or(0, |it| it.stamp());

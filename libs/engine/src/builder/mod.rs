@@ -79,6 +79,7 @@ pub struct SegmentBuilder {
     pending: Vec<PendingDoc>,
     pending_bytes: usize,
     text_bytes: u64,
+    is_provisional: bool,
 }
 
 /// Interned strings that document records refer to.
@@ -129,6 +130,7 @@ impl SegmentBuilder {
             pending: Vec::new(),
             pending_bytes: 0,
             text_bytes: 0,
+            is_provisional: false,
             options,
         })
     }

@@ -17,12 +17,15 @@ pub(super) struct PendingDoc {
     pub(super) known: Option<Definitions>,
     /// The analysers' findings for the document.
     pub(super) findings: Vec<Finding>,
+    /// Whether to skip parsing, and the ranking statistics of the text.
+    pub(super) is_provisional: bool,
 }
 
-/// Data that a merge carries over from a document's source segment.
+/// Data that a merge carries over from a document's source segment, or that an import omits.
 #[derive(Default)]
 pub(crate) struct Known {
     /// The parser's definitions, excluding those added by analysers.
     pub(crate) definitions: Option<Definitions>,
     pub(crate) findings: Vec<Finding>,
+    pub(crate) is_provisional: bool,
 }

@@ -37,6 +37,17 @@ impl SegmentBuilder {
         self.put_known(key, versions)
     }
 
+    /// Like [`Self::put`], but does only the work that finding the text needs, which takes about a
+    /// third of the time. The documents have no definitions, and their text does not contribute to
+    /// their score. The segment is marked as provisional, and a merge that parses completes it.
+    ///
+    /// # Errors
+    /// The same as [`Self::put`].
+    pub fn put_provisional(&mut self, key: &DocKey, versions: Vec<Doc>) -> Result<()> {
+        let known = || Known { is_provisional: true, ..Known::default() };
+        self.put_known(key, versions.into_iter().map(|doc| (doc, known())).collect())
+    }
+
     /// Like [`Self::put`], but accepts existing definitions, so that a merge does not parse again.
     pub(crate) fn put_known(&mut self, key: &DocKey, versions: Vec<(Doc, Known)>) -> Result<()> {
         if versions.is_empty() {
@@ -120,8 +131,18 @@ impl SegmentBuilder {
         });
         self.text_bytes = end;
         self.pending_bytes += text.len();
-        let (path, Known { definitions: known, findings }) = (key.path.clone(), known);
-        self.pending.push(PendingDoc { doc: id, path, text, language, known, findings });
+        let (path, Known { definitions: known, findings, is_provisional }) =
+            (key.path.clone(), known);
+        self.is_provisional |= is_provisional;
+        self.pending.push(PendingDoc {
+            doc: id,
+            path,
+            text,
+            language,
+            known,
+            findings,
+            is_provisional,
+        });
     }
 }
 

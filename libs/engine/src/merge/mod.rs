@@ -201,7 +201,7 @@ fn read(
     };
     let is_copied = reparse == Reparse::Nothing || reparse == Reparse::Unparsed && !unparsed;
     let findings = segment.findings.of(doc).to_vec();
-    let known = Known { definitions: is_copied.then_some(known), findings };
+    let known = Known { definitions: is_copied.then_some(known), findings, is_provisional: false };
     Ok((Doc { version, text, committed_at_ms: record.committed_at_ms }, known))
 }
 

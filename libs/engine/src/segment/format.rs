@@ -131,6 +131,7 @@ pub(crate) fn manifest_entry(footer: &SegmentFooter) -> SegmentEntry {
         range: OffsetRange { from: Offset(footer.range_from), to: Offset(footer.range_to) },
         expunged_to: Offset(footer.range_to),
         analysed: 0,
+        is_provisional: false,
     }
 }
 

@@ -109,3 +109,22 @@ async fn a_moment_before_the_damage_comes_back() {
     bucket.objects.put(&path.into(), "AXMF".into()).await.unwrap();
     assert_eq!(at_time(&bucket.store, 15).await.unwrap().manifests, [then]);
 }
+
+#[tokio::test]
+async fn import_steps_are_not_restore_points() {
+    let bucket = Bucket::formed().await;
+    let before = bucket.publish(10_000).await;
+    let step = bucket.publish_import_step(20_000).await;
+    bucket.publish(30_000).await; // still contains the provisional segment
+    let after = bucket.publish(40_000).await;
+    bucket.publish(50_000).await;
+    bucket.collect(3_600_000, 60_000).await;
+    assert!(!bucket.has_all_of(&step).await, "the provisional segment is deleted");
+    for (at_ms, wanted) in [(19_999, before), (40_000, after)] {
+        assert!(bucket.has_all_of(&wanted).await);
+        assert_eq!(at_time(&bucket.store, at_ms).await.unwrap().manifests, [wanted]);
+    }
+    let refused = at_time(&bucket.store, 35_000).await.unwrap_err();
+    assert_eq!(refused.code, Code::UnknownSnapshot);
+    assert!(format!("{refused:?}").contains("1970-01-01T00:00:19Z"), "{refused:?}");
+}

@@ -44,14 +44,23 @@ impl Bucket {
 
     /// Publishes a new segment beside the last one; those before are as merged away.
     pub async fn publish(&self, at_ms: i64) -> Manifest {
-        let (shard, file, text) =
-            (self.shard(), tempfile::NamedTempFile::new().unwrap(), at_ms.to_string());
+        self.publish_text(at_ms, at_ms.to_string(), false).await
+    }
+
+    /// Publishes the only kind of version that is not archived.
+    pub async fn publish_import_step(&self, at_ms: i64) -> Manifest {
+        self.publish_text(at_ms, "x".repeat(16 << 20), true).await
+    }
+
+    async fn publish_text(&self, at_ms: i64, text: String, is_provisional: bool) -> Manifest {
+        let (shard, file) = (self.shard(), tempfile::NamedTempFile::new().unwrap());
         std::fs::write(&file, &text).unwrap();
         let empty =
             SegmentEntry::new(segment_id(Epoch(7), uuid::Uuid::new_v4()), Default::default());
         let entry = SegmentEntry {
             num_bytes: text.len() as u64,
             checksum: ContentHash::of(text.as_bytes()),
+            is_provisional,
             ..empty
         };
         let head = shard.head().await.unwrap().unwrap();

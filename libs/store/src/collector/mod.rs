@@ -45,6 +45,11 @@
 //! - g. one old manifest or archive for each segment that only a snapshot needs, so that a later
 //!   run can identify the segment as obsolete.
 //!
+//! Rules a and b have an exception, which frees an import's provisional segments soon after they are
+//! rewritten. An [import step](ax_model::Manifest::is_import_step), and every manifest before it,
+//! is only retained for [`KEEP_IMPORT_STEPS`] after that step was superseded. A slower reader gets a
+//! `Collected` error or misses a segment, and continues with the newest manifest.
+//!
 //! Nothing is deleted while a retained manifest is corrupt, because it could reference any segment.
 //! For a dropped generation, only the objects that archives and snapshots need are retained.
 //!
@@ -63,6 +68,9 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
 };
+
+/// How long to retain a superseded step of an import, unless `keep_for` is shorter.
+pub const KEEP_IMPORT_STEPS: Duration = Duration::from_secs(20);
 
 /// The retention settings for garbage collection.
 #[derive(Debug, Clone, Copy)]
@@ -108,6 +116,8 @@ pub struct SeenLink {
     pub stored_at_ms: i64,
     /// Whether the manifest is unreadable, in which case its epoch and segments are unknown.
     pub is_corrupt: bool,
+    /// Whether the manifest is an intermediate step of an import.
+    pub is_import_step: bool,
 }
 
 /// The collector's view of a shard.
@@ -216,8 +226,13 @@ fn oldest_kept(view: &View, pins: &Pins, policy: &CollectPolicy, now_ms: i64) ->
         age(pair[1].1.stored_at_ms, now_ms) < policy.keep_for
     };
     let by_age = live.windows(2).position(is_recent).unwrap_or(live.len() - 1);
+    let is_old_step = |pair: &[(&ManifestVersion, &SeenLink)]| {
+        pair[0].1.is_import_step
+            && age(pair[1].1.stored_at_ms, now_ms) >= policy.keep_for.min(KEEP_IMPORT_STEPS)
+    };
+    let by_import = live.windows(2).rposition(is_old_step).map_or(0, |step| step + 1);
     let by_pin = live.iter().position(|(version, _)| pins.versions.contains(version));
-    let oldest = by_count.min(by_age).min(by_pin.unwrap_or(usize::MAX));
+    let oldest = by_count.min(by_age).max(by_import).min(by_pin.unwrap_or(usize::MAX));
     *live[oldest].0
 }
 

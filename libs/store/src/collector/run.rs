@@ -109,6 +109,11 @@ impl Collector {
         self.view.is_dropped = true;
     }
 
+    /// Checks whether the last run retained steps of an import, so that more can be deleted soon.
+    pub fn has_import_steps(&self) -> bool {
+        self.view.links.range(self.view.boundary..).any(|(_, link)| link.is_import_step)
+    }
+
     /// Deletes everything that the policy, snapshots and `pins` do not retain. After pinning a
     /// version, a reader must check with [`ShardStore::link`] that it still exists. `now_ms` is in
     /// Unix milliseconds.
@@ -243,13 +248,17 @@ async fn see(
     let link = match shard.read_link(version).await {
         Err(StoreError::ManifestCorrupt { .. }) if may_be_corrupt => {
             let (epoch, segments) = Default::default();
-            let seen = SeenLink { epoch, segments, stored_at_ms, is_corrupt: true };
+            let seen =
+                SeenLink { epoch, segments, stored_at_ms, is_corrupt: true, is_import_step: false };
             return Ok(Some((version, seen)));
         }
         link => link?,
     };
     let Some(link) = link else { return Ok(None) };
     let segments = link.manifest.all_segments().map(|entry| entry.id.clone()).collect();
-    let epoch = link.manifest.epoch;
-    Ok(Some((version, SeenLink { epoch, segments, stored_at_ms, is_corrupt: false })))
+    let (epoch, is_import_step) = (link.manifest.epoch, link.manifest.is_import_step());
+    Ok(Some((
+        version,
+        SeenLink { epoch, segments, stored_at_ms, is_corrupt: false, is_import_step },
+    )))
 }

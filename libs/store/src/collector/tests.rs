@@ -32,6 +32,7 @@ fn chain(n: u64) -> View {
             segments,
             stored_at_ms: v as i64 * SECOND,
             is_corrupt: false,
+            is_import_step: false,
         };
         view.links.insert(ManifestVersion(v), link);
         view.segments.insert(id(1, v.into()), v as i64 * SECOND);
@@ -49,6 +50,21 @@ fn a_corrupt_link_stops_deletions_until_it_is_before_the_boundary() {
     assert_eq!(kept, CollectPlan { boundary: Some(ManifestVersion(3)), ..Default::default() });
     let passed = plan(&view, &Pins::default(), &policy(2, 0, 0), 100 * SECOND);
     assert_eq!(versions(&passed), [1, 2, 3]);
+}
+
+#[test]
+fn import_steps_are_retained_only_briefly() {
+    let mut view = chain(5);
+    for version in [2, 3] {
+        view.links.get_mut(&ManifestVersion(version)).unwrap().is_import_step = true;
+    }
+    let long = policy(10, 600 * SECOND, 0);
+    let collected = |pins: &Pins, now| versions(&plan(&view, pins, &long, now * SECOND));
+    assert_eq!(collected(&Pins::default(), 22), [0u64; 0]);
+    assert_eq!(collected(&Pins::default(), 23), [1, 2]);
+    assert_eq!(collected(&Pins::default(), 500), [1, 2, 3]);
+    let pins = Pins { versions: [ManifestVersion(2)].into(), ..Pins::default() };
+    assert_eq!(collected(&pins, 500), [1]);
 }
 
 #[test]
@@ -157,7 +173,7 @@ prop_compose! {
                 named.push(id(epoch, n as u128));
                 view.segments.insert(id(epoch, n as u128), at);
             }
-            let link = SeenLink { epoch: Epoch(epoch), segments: named.clone(), stored_at_ms: at, is_corrupt: false };
+            let link = SeenLink { epoch: Epoch(epoch), segments: named.clone(), stored_at_ms: at, is_corrupt: false, is_import_step: false };
             view.links.insert(ManifestVersion(n as u64 + 1), link);
         }
         for (n, (epoch, at)) in orphans.iter().enumerate() {

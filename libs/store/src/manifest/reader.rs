@@ -75,6 +75,7 @@ fn segment_from_wire(wire: wire::SegmentEntry) -> Result<SegmentEntry, Malformed
         range: range(wire.range_from, wire.range_to, "segments.range_to")?,
         expunged_to: Offset(wire.weeded_to.max(wire.range_to)),
         analysed: wire.analysed,
+        is_provisional: wire.is_provisional,
     })
 }
 

@@ -73,6 +73,7 @@ fn segment_to_wire(entry: &SegmentEntry) -> wire::SegmentEntry {
         num_unparsed: entry.num_unparsed,
         unparsed_bytes: entry.unparsed_bytes,
         analysed: entry.analysed,
+        is_provisional: entry.is_provisional,
         range_from: entry.range.from.0,
         range_to: entry.range.to.0,
         codec: codec.into(),

@@ -16,9 +16,11 @@ use std::{
 /// Smaller batches are parsed directly, which is faster than opening a newly merged segment.
 const WORTH_LOOKING_BYTES: u64 = 256 << 10;
 
-/// Checks whether a batch is large enough to benefit from reusing definitions.
-pub(crate) fn is_worth_looking(ops: &[Planned]) -> bool {
-    ops.iter().map(|planned| text_bytes(&planned.op)).sum::<u64>() >= WORTH_LOOKING_BYTES
+/// Checks whether a batch is large enough to benefit from reusing definitions. During an
+/// import, imported files are not parsed, so they do not count.
+pub(crate) fn is_worth_looking(ops: &[Planned], is_importing: bool) -> bool {
+    let parsed = ops.iter().filter(|planned| !(is_importing && planned.is_import));
+    parsed.map(|planned| text_bytes(&planned.op)).sum::<u64>() >= WORTH_LOOKING_BYTES
 }
 
 /// A cache of open segments, reused across batches.
@@ -113,6 +115,7 @@ mod tests {
         let plan = BuildPlan {
             tokenizer: ax_model::Tokenizer::Code,
             is_urgent: true,
+            is_importing: false,
             shard: of.shard,
             generation: of.generation,
             epoch: Epoch(1),
@@ -132,7 +135,10 @@ mod tests {
     async fn a_batch_copies_what_local_segments_know() {
         let (folder, beside) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         let (one, two) = (file("one.rs", 1), file("two.rs", 2));
-        assert!(is_worth_looking(std::slice::from_ref(&one)) && !is_worth_looking(&[put("x", "")]));
+        assert!(
+            is_worth_looking(std::slice::from_ref(&one), false)
+                && !is_worth_looking(&[put("x", "")], false)
+        );
         let first = built(folder.path(), vec![one], Vec::new()).await;
         let second = built(folder.path(), vec![two], Vec::new()).await;
         let of = manifest(vec![first.entry.clone(), second.entry.clone()]);

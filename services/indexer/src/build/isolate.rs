@@ -134,7 +134,11 @@ pub(crate) mod tests {
             headers: Vec::new(),
             timestamp_ms: 0,
         };
-        Planned { op: Op::Put { key, versions: vec![version], committed_at_ms: 0 }, record }
+        Planned {
+            op: Op::Put { key, versions: vec![version], committed_at_ms: 0 },
+            record,
+            is_import: false,
+        }
     }
 
     fn has_text(planned: &Planned, wanted: &str) -> bool {

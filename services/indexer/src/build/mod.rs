@@ -45,6 +45,8 @@ pub(crate) struct BuildPlan {
     /// Whether users are waiting for this build. If not, it runs at a lower priority than searches
     /// and other changes.
     pub is_urgent: bool,
+    /// Whether to index imported files provisionally. Pushed files are always indexed in full.
+    pub is_importing: bool,
 }
 
 /// The segments that were built, and the changes that failed.
@@ -182,16 +184,25 @@ fn write(
         builder.give_way();
     }
     for planned in ops {
-        apply(&mut builder, &planned.op, fetched)?;
+        apply(&mut builder, &planned.op, plan.is_importing && planned.is_import, fetched)?;
     }
     Ok(builder.finish(plan.range, &path)?)
 }
 
-fn apply(builder: &mut SegmentBuilder, op: &Op, fetched: &Fetched) -> Result<(), IndexerError> {
+fn apply(
+    builder: &mut SegmentBuilder,
+    op: &Op,
+    is_provisional: bool,
+    fetched: &Fetched,
+) -> Result<(), IndexerError> {
     match op {
         Op::Put { key, versions, committed_at_ms } => {
             let docs = versions.iter().map(|v| document(v.clone(), *committed_at_ms, fetched));
-            builder.put(key, docs.collect())?;
+            if is_provisional {
+                builder.put_provisional(key, docs.collect())?;
+            } else {
+                builder.put(key, docs.collect())?;
+            }
         }
         Op::Delete(key) => builder.delete(key)?,
         Op::DeleteRepository(repo) => builder.delete_repository(repo),

@@ -111,7 +111,7 @@ async fn unchanged(
     let ([entry], Some(analysers)) = (&entries[job.range.clone()], job.analysers.clone()) else {
         return Ok(None);
     };
-    if job.parse && entry.num_unparsed > 0 {
+    if entry.is_provisional || job.parse && entry.num_unparsed > 0 {
         return Ok(None);
     }
     let (segment, analysed) = (rewriter.open(entry).await?, analysers.stamp);

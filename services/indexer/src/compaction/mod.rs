@@ -5,6 +5,8 @@
 //! |---|---|
 //! | [`scheduler`] | starts due work after each new manifest: one merge or expunge job, and one parse job in parallel |
 //! | [`plan`] | chooses the segments to merge or parse, without I/O |
+//! | [`imports`] | chooses the provisional segments of an import to rewrite, without I/O |
+//! | [`work`] | tracks the running job and the failures of one kind of work |
 //! | [`analysis`] | finds the segments that the current analysers have not processed |
 //! | [`retry_backoff`] | skips segments on which work recently failed |
 //! | [`merge`], [`expunge`] | open the segments, write new ones, and upload them |
@@ -18,11 +20,13 @@ mod analysis;
 mod expunge;
 #[cfg(test)]
 mod fixtures;
+mod imports;
 mod merge;
 mod plan;
 mod retry_backoff;
 mod scheduler;
 mod scratch;
+mod work;
 
 #[cfg(test)]
 pub(crate) use fixtures::{entry, manifest};

@@ -13,9 +13,7 @@
 //! Each kind of work also skips segments on which it recently failed ([`super::retry_backoff`]). A
 //! segment whose merge is backing off can be parsed in the meantime.
 //!
-//! Parsing during merges would save one rewrite of imported content. However, many segments would
-//! remain until everything was parsed, and a search used 40% more CPU with twenty segments than
-//! with two.
+//! Provisional segments are merged and parsed in one step instead ([`super::imports`]).
 
 use ax_engine::{MergePolicy, plan_merges};
 use ax_model::{SegmentEntry, SegmentId};

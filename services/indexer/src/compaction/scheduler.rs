@@ -6,19 +6,18 @@ use super::{
     Scratch,
     analysis::AnalyserWatch,
     expunge::expunge,
+    imports,
     merge::{Job, Merged, Rewriter, ids, merge},
     plan::{next_merge, next_to_parse},
-    retry_backoff::RetryBackoff,
+    work::{Running, Work},
 };
-use crate::{IndexerConfig, IndexerError};
+use crate::{IndexerConfig, IndexerError, batch_collector::IMPORT_GAP};
 use ax_engine::MergePolicy;
-use ax_model::{Manifest, Offset, SegmentEntry, SegmentId, ShardId};
+use ax_model::{Manifest, Offset, SegmentEntry, SegmentId};
 use ax_store::ShardStore;
-use ax_telemetry::Panicked;
 use std::{collections::BTreeSet, future::pending, pin::Pin, sync::Arc, time::Duration};
 use tokio::{
     sync::{AcquireError, OwnedSemaphorePermit, Semaphore, watch},
-    task::JoinHandle,
     time::Instant,
 };
 
@@ -47,26 +46,13 @@ pub(crate) struct Scheduler {
     parsing: Work,
     /// The shard's position, and the time when it reached that position.
     quiet: Option<(Offset, Instant)>,
-    /// The time of the next retry or idle merge.
+    /// The newest provisional segment, and the time when it appeared.
+    import: Option<(SegmentId, Instant)>,
+    /// The time of the next retry, idle merge or end of an import.
     retry_at: Option<Instant>,
 }
 
 type Queued = Pin<Box<dyn Future<Output = Result<OwnedSemaphorePermit, AcquireError>> + Send>>;
-
-/// The running job and the backoff state for one kind of work.
-struct Work {
-    name: &'static str,
-    shard: ShardId,
-    running: Option<Running>,
-    backoff: RetryBackoff,
-}
-
-/// A running job.
-struct Running {
-    /// The segments that are being rewritten.
-    parts: Vec<SegmentId>,
-    task: JoinHandle<Result<Merged, IndexerError>>,
-}
 
 impl Scheduler {
     /// Creates a scheduler for the shard of `store`, with local files in `scratch`.
@@ -85,12 +71,18 @@ impl Scheduler {
             expunging: Work::new("expunge", shard),
             parsing: Work::new("parse", shard),
             quiet: None,
+            import: None,
             retry_at: None,
         }
     }
 
-    /// Checks whether any job is using the scratch directory.
-    pub fn is_running(&self) -> bool {
+    /// Returns the segments that running jobs read, or `None` if no job is running.
+    pub fn inputs(&self) -> Option<BTreeSet<SegmentId>> {
+        let running = self.works().into_iter().filter_map(|work| work.running.as_ref());
+        self.is_running().then(|| running.flat_map(|running| &running.inputs).cloned().collect())
+    }
+
+    fn is_running(&self) -> bool {
         self.works().iter().any(|work| work.running.is_some())
     }
 
@@ -103,22 +95,32 @@ impl Scheduler {
         for work in [&mut self.merging, &mut self.expunging, &mut self.parsing] {
             work.backoff.keep_only(entries);
         }
+        let import_ends_at = self.track_import(entries, now).filter(|at| *at > now);
         if self.merging.running.is_none() && self.expunging.running.is_none() {
             self.expunging.running = self.start_purging(manifest, now);
         }
         if self.merging.running.is_none() && self.expunging.running.is_none() {
             self.merging.running = self.start_merge(manifest, now);
-            if self.merging.running.is_none() {
+            // During an import, every check for dead documents would soon be due again.
+            if self.merging.running.is_none() && self.import.is_none() {
                 self.expunging.running = self.start_expunging(manifest, now);
             }
         }
         let permit = self.permit.take(); // released to the next shard unless parsing starts now
         if self.parsing.running.is_none() {
-            self.start_parsing(manifest, permit, now);
+            self.start_parsing(manifest, permit, import_ends_at.is_none(), now);
         }
         let settles_at = self.start_settling(manifest, now);
         let retries = self.works().map(|work| work.backoff.next_retry(now));
-        self.retry_at = retries.into_iter().flatten().chain(settles_at).min();
+        self.retry_at = retries.into_iter().chain([settles_at, import_ends_at]).flatten().min();
+    }
+
+    /// Returns the time when the import counts as ended, unless it adds another segment first.
+    fn track_import(&mut self, entries: &[SegmentEntry], now: Instant) -> Option<Instant> {
+        let newest = entries.iter().rfind(|entry| entry.is_provisional).map(|entry| &entry.id);
+        let known = self.import.take().filter(|(id, _)| Some(id) == newest);
+        self.import = known.or_else(|| Some((newest?.clone(), now)));
+        self.import.as_ref().map(|(_, since)| *since + IMPORT_GAP)
     }
 
     /// Starts an extra merge if the shard is idle and has no other work. If the merge has to wait,
@@ -128,7 +130,7 @@ impl Scheduler {
         let position = entries.last()?.range.to;
         let since = self.quiet.filter(|it| it.0 == position).map_or(now, |it| it.1);
         self.quiet = Some((position, since));
-        if self.is_running() || self.queued.is_some() {
+        if self.is_running() || self.queued.is_some() || self.import.is_some() {
             return None;
         }
         let range = ax_engine::plan_settling(entries, &self.policy)?;
@@ -156,18 +158,31 @@ impl Scheduler {
         &mut self,
         manifest: &Manifest,
         permit: Option<OwnedSemaphorePermit>,
+        has_import_ended: bool,
         now: Instant,
     ) {
         let entries = manifest.growing();
-        let merges_later = |id: &SegmentId| self.merging.is_waiting(id, now);
+        let reserved = reserved(entries);
+        let merges_later =
+            |id: &SegmentId| self.merging.is_waiting(id, now) || reserved.contains(id);
         let is_taken = |id: &SegmentId| {
             self.merging.has(id) || self.expunging.has(id) || self.parsing.is_waiting(id, now)
         };
         let (parse, is_outdated) = (self.symbols, self.analysers.is_outdated());
         let is_due = |entry: &SegmentEntry| parse && entry.num_unparsed > 0 || is_outdated(entry);
-        match (next_to_parse(entries, &self.policy, is_due, merges_later, is_taken), permit) {
-            (Some(place), Some(permit)) => {
-                let job = Job { range: place..place + 1, parse, analysers: self.analysers.now() };
+        let is_single = |entry: &SegmentEntry| !entry.is_provisional && is_due(entry);
+        let single = next_to_parse(entries, &self.policy, is_single, merges_later, is_taken);
+        // A small segment comes from a push, and does not have to wait for the import.
+        let is_small = |place: &usize| entries[*place].num_bytes <= self.policy.floor_bytes;
+        let one = |place: usize| place..place + 1;
+        let next = single
+            .filter(is_small)
+            .map(one)
+            .or_else(|| imports::next_rewrite(entries, &self.policy, has_import_ended, is_taken))
+            .or(single.map(one));
+        match (next, permit) {
+            (Some(range), Some(permit)) => {
+                let job = Job { range, parse, analysers: self.analysers.now() };
                 self.parsing.running = Some(self.start(manifest, job, Some(permit)));
             }
             (Some(_), None) if self.queued.is_none() => {
@@ -175,13 +190,16 @@ impl Scheduler {
             }
             _ => {}
         }
-        if !entries.iter().any(is_due) {
+        if self.import.is_none() && !entries.iter().any(is_due) {
             self.queued = None;
         }
     }
 
     fn start_merge(&self, manifest: &Manifest, now: Instant) -> Option<Running> {
-        let is_taken = |id: &SegmentId| self.parsing.has(id) || self.merging.is_waiting(id, now);
+        let reserved = reserved(manifest.growing());
+        let is_taken = |id: &SegmentId| {
+            self.parsing.has(id) || self.merging.is_waiting(id, now) || reserved.contains(id)
+        };
         let range = next_merge(manifest.growing(), &self.policy, is_taken)?;
         Some(self.start(manifest, Job { range, parse: false, analysers: None }, None))
     }
@@ -196,7 +214,7 @@ impl Scheduler {
         let place = manifest.growing().iter().position(is_due)?;
         let parts = ids(&manifest.growing()[place..=place]);
         let expunging = expunge(self.rewriter.clone(), manifest.clone(), vec![place], 0);
-        Some(Running { parts, task: tokio::spawn(expunging) })
+        Some(Running { parts, inputs: ids(manifest.growing()), task: tokio::spawn(expunging) })
     }
 
     fn start_expunging(&self, manifest: &Manifest, now: Instant) -> Option<Running> {
@@ -208,9 +226,9 @@ impl Scheduler {
         if parts.iter().any(is_taken) {
             return None; // the segments remain due
         }
-        let (rewriter, manifest) = (self.rewriter.clone(), manifest.clone());
-        let expunging = expunge(rewriter, manifest, due, self.policy.dead_percent);
-        Some(Running { parts, task: tokio::spawn(expunging) })
+        let expunging =
+            expunge(self.rewriter.clone(), manifest.clone(), due, self.policy.dead_percent);
+        Some(Running { parts, inputs: ids(manifest.growing()), task: tokio::spawn(expunging) })
     }
 
     fn start(
@@ -220,8 +238,10 @@ impl Scheduler {
         permit: Option<OwnedSemaphorePermit>,
     ) -> Running {
         let parts = ids(&manifest.growing()[job.range.clone()]);
+        // A merge also opens the segment before its range.
+        let inputs = ids(&manifest.growing()[job.range.start.saturating_sub(1)..job.range.end]);
         let merging = merge(self.rewriter.clone(), manifest.clone(), job, permit);
-        Running { parts, task: tokio::spawn(merging) }
+        Running { parts, inputs, task: tokio::spawn(merging) }
     }
 
     /// Waits for a running job and returns its output. `None` means that [`Scheduler::start_due`]
@@ -248,51 +268,18 @@ impl Scheduler {
     }
 }
 
-impl Work {
-    fn new(name: &'static str, shard: ShardId) -> Self {
-        Self { name, shard, running: None, backoff: RetryBackoff::default() }
-    }
-
-    /// Checks whether the running job includes the segment.
-    fn has(&self, id: &SegmentId) -> bool {
-        self.running.as_ref().is_some_and(|running| running.parts.contains(id))
-    }
-
-    /// Checks whether the segment is backing off after a recent failure.
-    fn is_waiting(&self, id: &SegmentId, now: Instant) -> bool {
-        self.backoff.is_waiting(id, now)
-    }
-
-    /// Waits for the running job, and returns `None` if it failed. Never returns if no job is
-    /// running.
-    async fn ended(&mut self) -> Result<Option<Merged>, IndexerError> {
-        let Some(running) = &mut self.running else { return pending().await };
-        let done = (&mut running.task).await;
-        let parts = std::mem::take(&mut running.parts);
-        self.running = None;
-        let done = done.map_err(|error| Panicked::from(error).into()).flatten();
-        match done {
-            Err(error) if !error.is_fenced() => {
-                self.back_off(&parts, &error);
-                Ok(None)
-            }
-            done => done.map(Some),
-        }
-    }
-
-    fn back_off(&mut self, parts: &[SegmentId], error: &IndexerError) {
-        let wait = self.backoff.add_failure(parts, Instant::now());
-        let (shard, work, code) = (self.shard, self.name, error.code());
-        tracing::warn!(%shard, work, ?parts, %code, %error, ?wait, "compaction failed; retrying later");
-        metrics::counter!("ax_indexer_setbacks_total", "code" => code.as_str()).increment(1);
-    }
-}
-
 impl Drop for Scheduler {
     fn drop(&mut self) {
         let running = self.works().into_iter().filter_map(|work| work.running.as_ref());
         running.for_each(|running| running.task.abort());
     }
+}
+
+/// Returns the segments that ordinary merges must leave to [`imports`].
+fn reserved(entries: &[SegmentEntry]) -> BTreeSet<&SegmentId> {
+    let is_overloaded = imports::is_overloaded(entries);
+    let reserved = entries.iter().filter(|entry| entry.is_provisional && !is_overloaded);
+    reserved.map(|entry| &entry.id).collect()
 }
 
 /// Waits for the requested permit. Never returns if none was requested.
@@ -430,6 +417,33 @@ mod tests {
         assert!(scheduler.next().await.unwrap().is_none(), "it fails");
         scheduler.start_due(&manifest(entries));
         assert!(!scheduler.is_running() && scheduler.retry_at.is_some(), "it waits");
+    }
+
+    fn provisional(count: usize) -> Manifest {
+        let one = |n: usize| SegmentEntry { is_provisional: true, ..unparsed(&n.to_string()) };
+        manifest((0..count).map(one).collect())
+    }
+
+    #[tokio::test]
+    async fn provisional_segments_are_rewritten_together_when_the_import_ends() {
+        let (mut scheduler, _config, _folder) = scheduler().await;
+        let manifest = provisional(20);
+        scheduler.start_due(&manifest);
+        assert!(!scheduler.is_running() && scheduler.retry_at.is_some());
+        scheduler.import.as_mut().unwrap().1 -= IMPORT_GAP;
+        scheduler.start_due(&manifest);
+        assert!(scheduler.next().await.unwrap().is_none() && scheduler.permit.is_some());
+        scheduler.start_due(&manifest);
+        assert_eq!(scheduler.parsing.running.as_ref().unwrap().parts, ids(&manifest.segments));
+    }
+
+    #[tokio::test]
+    async fn too_many_provisional_segments_are_merged_without_parsing() {
+        let (mut scheduler, _config, _folder) = scheduler().await;
+        scheduler.start_due(&provisional(400));
+        assert!(scheduler.merging.running.is_none());
+        scheduler.start_due(&provisional(401));
+        assert!(scheduler.merging.running.is_some());
     }
 
     /// What broke: a newer segment that expunging could not read kept all of them from being merged.

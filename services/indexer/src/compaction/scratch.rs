@@ -2,22 +2,25 @@
 //!
 //! The directory is cleaned after each publish:
 //!
-//! | file | no merge is running | a merge is running |
-//! |---|---|---|
-//! | a small segment in the manifest | retained, because it will be merged soon | retained |
-//! | a large segment in the manifest | removed once a local query node has had time to link it | retained |
-//! | anything else, such as old merge inputs or the output of a failed build | removed | retained |
+//! | file | action |
+//! |---|---|
+//! | an input of a running job | retained |
+//! | a small segment in the manifest | retained, because it will be merged soon |
+//! | a large segment in the manifest | removed once a local query node has had time to link it |
+//! | a segment that has been replaced | removed |
+//! | anything else, which may be the output of a job or of a failed build | removed if no job is running |
 //!
 //! If a merge needs a removed segment, it links it from another role on this machine or downloads
 //! it. Between batches, only merges write to this directory.
 
 use crate::{IndexerError, build::KnownSegments};
 use ax_engine::{KnownSegment, MergePolicy};
-use ax_model::{Epoch, Generation, Manifest, ShardId};
+use ax_model::{Epoch, Generation, Manifest, SegmentId, ShardId};
 use ax_store::LocalSegmentSources;
 use ax_telemetry::blocking;
 use parking_lot::Mutex;
 use std::{
+    collections::BTreeSet,
     io,
     path::{Path, PathBuf},
     sync::{
@@ -37,6 +40,8 @@ pub(crate) struct Scratch {
     /// Segments up to this size are retained, because they will be merged again.
     small_bytes: u64,
     known: Arc<Mutex<KnownSegments>>,
+    /// The files that have been in a manifest, as opposed to the unpublished output of a job.
+    published: Mutex<BTreeSet<SegmentId>>,
 }
 
 impl Scratch {
@@ -56,7 +61,7 @@ impl Scratch {
         // Larger segments are rarely merged again.
         let small_bytes = policy.max_bytes / policy.fan_in.max(2) as u64;
         let known = Arc::new(Mutex::new(KnownSegments::new(folder.clone(), local_sources)));
-        Ok(Self { folder, small_bytes, known })
+        Ok(Self { folder, small_bytes, known, published: Mutex::default() })
     }
 
     /// Returns the path of the directory.
@@ -79,21 +84,29 @@ impl Scratch {
     }
 
     /// Removes files according to the table in the module documentation. Must not be called while a
-    /// segment is being built.
-    pub async fn sweep(&self, manifest: &Manifest, is_merging: bool) -> Result<(), IndexerError> {
-        if is_merging {
-            return Ok(());
-        }
+    /// segment is being built. `inputs` are those of the running jobs, or `None` if there are none.
+    pub async fn sweep(
+        &self,
+        manifest: &Manifest,
+        inputs: Option<&BTreeSet<SegmentId>>,
+    ) -> Result<(), IndexerError> {
+        let before = std::mem::take(&mut *self.published.lock());
         let mut files = tokio::fs::read_dir(&self.folder).await?;
         while let Some(file) = files.next_entry().await? {
-            let path = file.path();
-            let num_bytes = num_bytes_in(manifest, &path);
-            let stays = match num_bytes {
-                Some(num_bytes) => num_bytes <= self.small_bytes || is_young(&file).await,
-                None => false,
+            let id = segment_id(&file.path());
+            let entry = manifest.all_segments().find(|entry| Some(&entry.id) == id.as_ref());
+            let is_input = |id: &SegmentId| inputs.is_some_and(|inputs| inputs.contains(id));
+            let published = id.filter(|id| entry.is_some() || before.contains(id) || is_input(id));
+            let stays = match (&published, entry) {
+                (Some(id), _) if is_input(id) => true,
+                (_, Some(entry)) => entry.num_bytes <= self.small_bytes || is_young(&file).await,
+                (Some(_), None) => false,
+                (None, None) => inputs.is_some(),
             };
-            if !stays {
-                remove(&path).await?;
+            if stays {
+                self.published.lock().extend(published);
+            } else {
+                remove(&file.path()).await?;
             }
         }
         self.known.lock().keep_only(manifest);
@@ -108,10 +121,8 @@ impl Scratch {
     }
 }
 
-/// Returns the size of the segment at `path`, or `None` if it is not in the manifest.
-fn num_bytes_in(manifest: &Manifest, path: &Path) -> Option<u64> {
-    let id = path.file_name()?.to_str()?.strip_suffix(".seg")?;
-    manifest.all_segments().find(|entry| entry.id.0 == id).map(|entry| entry.num_bytes)
+fn segment_id(path: &Path) -> Option<SegmentId> {
+    Some(SegmentId(path.file_name()?.to_str()?.strip_suffix(".seg")?.to_owned()))
 }
 
 async fn is_young(file: &tokio::fs::DirEntry) -> bool {
@@ -155,7 +166,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_no_merge_wants_goes() {
+    async fn sweep_removes_files_that_no_job_needs() {
         let root = tempfile::tempdir().unwrap();
         let place = (Generation(1), ShardId(3), Epoch(2));
         let policy =
@@ -173,11 +184,15 @@ mod tests {
         let all = names(scratch.folder());
         let segments = [("small", 100), ("large", 101), ("fresh", 101), ("elsewhere", 1)];
         let manifest = manifest(segments.map(|(id, num_bytes)| entry(id, num_bytes)).to_vec());
-        scratch.sweep(&manifest, true).await.unwrap();
-        assert_eq!(names(scratch.folder()), all, "a merge may read or write any of them");
-        scratch.sweep(&manifest, false).await.unwrap();
+        let inputs = BTreeSet::from([SegmentId("large".to_owned())]);
+        scratch.sweep(&manifest, Some(&inputs)).await.unwrap();
+        assert_eq!(names(scratch.folder()), all, "a job reads or may be writing them");
+        scratch.sweep(&manifest, None).await.unwrap();
         let left = ["fresh.seg", "small.seg"].map(str::to_owned);
         assert_eq!(names(scratch.folder()), BTreeSet::from(left));
+        let merged = self::manifest(vec![entry("fresh", 101)]);
+        scratch.sweep(&merged, Some(&inputs)).await.unwrap();
+        assert_eq!(names(scratch.folder()).len(), 1, "a replaced segment does not wait for a job");
         let folder = scratch.folder().to_owned();
         scratch.remove().await;
         assert!(!folder.exists());

@@ -46,6 +46,8 @@ pub struct Planned {
     pub op: Op,
     /// The source record, without its headers.
     pub record: Record,
+    /// Whether the change is part of an import, rather than a push.
+    pub is_import: bool,
 }
 
 /// A record that cannot be applied.
@@ -192,8 +194,9 @@ impl LastOfKey {
         // A repository deletion is never replaced, although later metadata for the repository has
         // the same key.
         let replaces = !matches!(op, Op::DeleteRepository(_));
+        let is_import = codec::is_import(record);
         let record = Record { headers: Vec::new(), ..record.clone() };
-        self.ops.push(Some(Planned { op, record }));
+        self.ops.push(Some(Planned { op, record, is_import }));
         if replaces && let Some(earlier) = self.place.insert(key, self.ops.len() - 1) {
             self.ops[earlier] = None;
         }

@@ -48,7 +48,7 @@ impl Worker {
         &self,
         lost: &BTreeMap<String, Offset>,
     ) -> Result<(), IndexerError> {
-        if self.config.check_store_every.is_zero() {
+        if !self.config.requests_lost_texts {
             return Ok(());
         }
         let names = self.unfinished_requests(lost).await?;

@@ -32,7 +32,7 @@ use crate::{
     stream_completeness::StreamCompleteness,
     trace::{BatchTrace, RecentCauses},
 };
-use ax_changes::{Batch, LogError};
+use ax_changes::LogError;
 use ax_cluster::{GenerationWatch, Published, RebuildRequest, Table};
 use ax_common::Backoff;
 use ax_model::{
@@ -186,7 +186,7 @@ impl Worker {
             let seeded = stop.run_until_cancelled(self.seed((source, store), link, scratch)).await;
             let Some(seeded) = seeded else { return Ok(()) };
             link = seeded?;
-            scratch.sweep(&link.manifest, false).await?;
+            scratch.sweep(&link.manifest, None).await?;
         }
         let (prepared, reading) = self.prepare_reader(store, link).await?;
         link = prepared;
@@ -206,9 +206,8 @@ impl Worker {
                 }
                 ready = self.gather(&mut intake) => {
                     ready?;
-                    let batches = intake.take();
                     opened.leader_epoch = intake.leader_epoch();
-                    link = self.advance(store, link, &opened, batches, scratch).await?;
+                    link = self.advance(store, link, &opened, &mut intake, scratch).await?;
                     link = self.activate_rebuild(store, link).await?;
                 }
                 merged = compaction.next() => {
@@ -217,7 +216,7 @@ impl Worker {
                     }
                 }
             }
-            scratch.sweep(&link.manifest, compaction.is_running()).await?;
+            scratch.sweep(&link.manifest, compaction.inputs().as_ref()).await?;
         }
     }
 
@@ -241,14 +240,16 @@ impl Worker {
         store: &ShardStore,
         link: Arc<Link>,
         opened: &Opened,
-        batches: Vec<Batch>,
+        intake: &mut BatchCollector,
         scratch: &Scratch,
     ) -> Result<Arc<Link>, IndexerError> {
+        let (batches, is_importing) = (intake.take(), intake.is_importing());
         self.takeovers.check(&self.replicator(), &batches).await?;
         let folded = fold::fold(self.shard, self.sharding, link.manifest.reading_from(), &batches);
         drop(batches);
         let trace = BatchTrace::begin(self.shard, &folded);
-        let work = self.apply(store, link, opened, folded, scratch).instrument(trace.span());
+        let work =
+            self.apply(store, link, opened, folded, is_importing, scratch).instrument(trace.span());
         let link = work.await?;
         trace.published(link.manifest.version);
         Ok(link)
@@ -260,12 +261,13 @@ impl Worker {
         link: Arc<Link>,
         opened: &Opened,
         mut folded: Folded,
+        is_importing: bool,
         scratch: &Scratch,
     ) -> Result<Arc<Link>, IndexerError> {
         let started = tokio::time::Instant::now();
         self.quarantine(store, &opened.log_id, std::mem::take(&mut folded.poison)).await?;
         let ops = std::mem::take(&mut folded.ops);
-        let is_worth_looking = self.config.symbols && build::is_worth_looking(&ops);
+        let is_worth_looking = self.config.symbols && build::is_worth_looking(&ops, is_importing);
         let known = if is_worth_looking {
             scratch.open_local_segments(&link.manifest).await?
         } else {
@@ -284,6 +286,7 @@ impl Worker {
             folder: scratch.folder().to_owned(),
             known,
             is_urgent: self.is_served(),
+            is_importing,
         };
         let max_text = self.config.max_segment_text_bytes;
         let building = tracing::info_span!("build", ops = ops.len());

@@ -2,6 +2,7 @@
 
 mod gauges;
 mod generations;
+mod imports;
 mod kafka;
 mod overtaken;
 mod pipeline;

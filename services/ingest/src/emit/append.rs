@@ -9,7 +9,7 @@ use crate::{
     ports::ClaimCheck,
     watermarks::{self, LeaderEpochs, Watermarks},
 };
-use ax_changes::{Appended, ChangeLog, LogError, NewRecord};
+use ax_changes::{Appended, ChangeLog, LogError, NewRecord, codec};
 use ax_common::Backoff;
 use ax_ingest_git::progress::Progress;
 use ax_model::{Generation, VersionToken};
@@ -72,7 +72,7 @@ impl Appender {
         }
     }
 
-    /// Limits appends to the rate at which the indexers publish. Used for imports.
+    /// Marks the records as an import, and limits appends to the rate at which the indexers publish.
     pub fn with_backpressure(self, backpressure: Option<Arc<Backpressure>>) -> Self {
         Self { backpressure, ..self }
     }
@@ -164,6 +164,11 @@ impl Appender {
         let (log, holds_claim) = (self.log.clone(), self.holds_claim.clone());
         let retry_for = self.retry_for;
         let (backpressure, costs) = (self.backpressure.clone(), std::mem::take(&mut batch.costs));
+        if backpressure.is_some() {
+            let mark =
+                |record: &mut NewRecord| record.headers.push((codec::IMPORT.into(), "".into()));
+            batch.records.iter_mut().for_each(mark);
+        }
         async move {
             let admitted = match &backpressure {
                 Some(backpressure) => Some(backpressure.admit(costs, &holds_claim).await),

@@ -25,7 +25,7 @@ use tokio::{
 
 /// Target delay between appending and publishing an import's records. A push waits less than twice
 /// this long: for the publish in progress, and then for the one that includes the push.
-const TARGET: Duration = Duration::from_millis(400);
+const TARGET: Duration = Duration::from_millis(700);
 /// Minimum backlog limit per shard, in bytes. Below this, the fixed cost of publishing dominates.
 const MIN_LIMIT: usize = 3 << 19;
 /// Maximum backlog limit per shard, in bytes.

@@ -22,6 +22,7 @@ pub fn settings(config: &Config) -> IndexerConfig {
         symbols_within: Duration::from_millis(config.indexer.symbols_within_ms),
         max_segment_text_bytes: config.indexer.max_segment_text_bytes,
         check_store_every: Duration::from_secs(config.indexer.check_store_seconds),
+        requests_lost_texts: config.indexer.check_store_seconds > 0,
         lease_ttl: Duration::from_millis(config.cluster.lease_ttl_ms),
         local_sources: LocalSegmentSources::new([backends::cache_folder(config)]),
         ..IndexerConfig::new(backends::scratch_folder(config))

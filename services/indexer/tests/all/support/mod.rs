@@ -128,6 +128,8 @@ impl Fixture {
             slow_after: self.slow_after,
             stalled_after: self.stalled_after,
             check_store_every: self.check_store_every,
+            requests_lost_texts: !self.check_store_every.is_zero(),
+            large_import_bytes: 1,
             ..IndexerConfig::new(self.folder.path().join(id))
         };
         let stop = CancellationToken::new();

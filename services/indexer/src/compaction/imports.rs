@@ -1,0 +1,102 @@
+//! Chooses the provisional segments of an import to rewrite. This module does no I/O.
+//!
+//! Changes are applied in order, so a push waits for the part of an import that precedes it. An
+//! import is therefore published in small segments, each built in a fraction of a second. Merging
+//! those like pushes would rewrite every byte three times, and parsing would rewrite it once more.
+//!
+//! Instead, ordinary merges leave provisional segments alone. They accumulate until they fill a
+//! segment of nearly the maximum size, or the import ends. A single job then merges and parses them,
+//! so each byte is written twice in total. For example, 1 GB arrives as 160 segments of 6 MB, and
+//! becomes three segments: two as soon as 65 inputs are waiting, and one when the import ends.
+
+use ax_engine::MergePolicy;
+use ax_model::{SegmentEntry, SegmentId};
+use std::ops::Range;
+
+/// Maximum number of segments in one job. This limits how long definitions are missing, and how
+/// many segments each query searches, during an import that is slow.
+const MAX_INPUTS: usize = 200;
+
+/// Checks whether parsing has fallen so far behind that ordinary merges must reduce the number of
+/// segments, at the price of another rewrite.
+pub(crate) fn is_overloaded(entries: &[SegmentEntry]) -> bool {
+    entries.iter().filter(|entry| entry.is_provisional).count() > 2 * MAX_INPUTS
+}
+
+/// Returns the range of `entries` to rewrite now. It also includes the small segments of pushes
+/// before, between and after the provisional ones. A range that could still grow is only returned
+/// if the import `has_ended`. Segments for which `is_taken` is true are never included.
+pub(crate) fn next_rewrite(
+    entries: &[SegmentEntry],
+    policy: &MergePolicy,
+    has_ended: bool,
+    is_taken: impl Fn(&SegmentId) -> bool,
+) -> Option<Range<usize>> {
+    let fits_in = |entry: &&SegmentEntry| {
+        (entry.is_provisional || entry.num_bytes <= policy.floor_bytes) && !is_taken(&entry.id)
+    };
+    let first = entries.iter().position(|entry| entry.is_provisional && !is_taken(&entry.id))?;
+    let start =
+        first - entries[..first].iter().rev().take(policy.fan_in).take_while(fits_in).count();
+    // Definitions and ranking statistics make the output up to a quarter larger than the inputs.
+    let max_bytes = policy.max_bytes / 4 * 3;
+    let mut num_bytes: u64 = entries[start..=first].iter().map(|entry| entry.num_bytes).sum();
+    let later = entries[first + 1..].iter().take(MAX_INPUTS - 1).take_while(|entry| {
+        num_bytes += entry.num_bytes;
+        fits_in(entry) && num_bytes <= max_bytes
+    });
+    let end = first + 1 + later.count();
+    // A taken segment at the very end is usually a push that is being merged, and is soon free.
+    let can_grow = entries[end..].iter().all(|entry| !entry.is_provisional && is_taken(&entry.id));
+    (has_ended || !can_grow).then_some(start..end)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::compaction::entry;
+
+    const POLICY: MergePolicy = MergePolicy {
+        fan_in: 2,
+        floor_bytes: 5,
+        max_bytes: 400,
+        expunge_percent: 0,
+        dead_percent: 0,
+    };
+
+    /// Parses sizes. A `p` marks a provisional segment, and a `!` one that is taken.
+    fn planned(sizes: &str, has_ended: bool) -> Option<Range<usize>> {
+        let parse = |word: &str| SegmentEntry {
+            is_provisional: word.contains('p'),
+            ..entry(word, word.trim_end_matches(['p', '!']).parse().unwrap())
+        };
+        let entries: Vec<_> = sizes.split_whitespace().map(parse).collect();
+        next_rewrite(&entries, &POLICY, has_ended, |id| id.0.ends_with('!'))
+    }
+
+    #[test]
+    fn segments_wait_until_the_output_is_full_or_the_import_ends() {
+        assert_eq!(planned("100p 100p 100p", false), None);
+        assert_eq!(planned("100p 100p 100p", true), Some(0..3));
+        assert_eq!(planned("100p 100p 100p 1p", false), Some(0..3));
+        assert_eq!(planned("900p 1p", false), Some(0..1));
+        assert_eq!(planned("1 1 1", true), None);
+        assert_eq!(planned(&"1p ".repeat(MAX_INPUTS), false), None);
+        assert_eq!(planned(&"1p ".repeat(MAX_INPUTS + 1), false), Some(0..MAX_INPUTS));
+    }
+
+    #[test]
+    fn small_neighbours_are_included_and_large_ones_are_not() {
+        assert_eq!(planned("90 1 50p 1 50p 1", true), Some(1..6));
+        assert_eq!(planned("1 1 1 50p", true), Some(1..4));
+        assert_eq!(planned("50p 90 50p", false), Some(0..1));
+    }
+
+    #[test]
+    fn taken_segments_are_skipped() {
+        assert_eq!(planned("50p! 50p 50p", true), Some(1..3));
+        assert_eq!(planned("50p 50p! 50p", false), Some(0..1));
+        assert_eq!(planned("50p 1! 1!", false), None);
+        assert_eq!(planned("50p!", true), None);
+    }
+}
