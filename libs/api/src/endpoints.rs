@@ -12,6 +12,7 @@ use crate::{
     search::AnswerBody,
     snapshots::{SnapshotDetails, SnapshotList},
     status::{ReplayedBody, StatusBody},
+    storage::StorageBody,
 };
 use ax_proto::{
     connections::{ConnectionRequest, ConnectionTask},
@@ -80,6 +81,8 @@ crate::endpoints! {
         () => ConnectionTask;
     /// Get the cluster status as seen by this node
     GET_STATUS: "getStatus", Get "/api/v1/status", () => StatusBody;
+    /// Get the space used in this node's data directory and in the object store
+    GET_STORAGE: "getStorage", Get "/api/v1/storage", () => StorageBody;
     /// Replay a quarantined change
     REPLAY_CHANGE: "replayChange", Post "/api/v1/quarantine/{shard}/{offset}/replay",
         () => ReplayedBody;

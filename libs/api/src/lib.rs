@@ -29,6 +29,7 @@ pub mod repos;
 pub mod search;
 pub mod snapshots;
 pub mod status;
+pub mod storage;
 
 pub use endpoint::{Endpoint, Method, count_path_parameters};
 

@@ -43,6 +43,7 @@ mod shards;
 mod snapshots;
 mod status;
 pub mod status_report;
+pub mod storage;
 mod trace;
 mod write_timeout;
 
@@ -62,7 +63,10 @@ pub use request_body::read_request_body;
 pub use search::parse_search_request;
 pub use trace::RequestId;
 
-use crate::{admin::Admin, history::History, readiness::Readiness, status_report::Status};
+use crate::{
+    admin::Admin, history::History, readiness::Readiness, status_report::Status,
+    storage::StorageMeter,
+};
 use ax_access::Scope;
 use ax_model::{Code, Fault};
 use ax_query_node_auth::{AdminToken, Gate};
@@ -93,6 +97,8 @@ pub struct HttpState {
     pub readiness: Arc<Readiness>,
     /// Builds the response of `/api/v1/status`.
     pub status: Arc<Status>,
+    /// Builds the response of `/api/v1/storage`.
+    pub storage: Arc<StorageMeter>,
     /// Repository registrations and ingest progress. `None` without a coordination store.
     pub cluster: Option<Arc<ClusterView>>,
     /// The object store, and a cached view of its snapshots.

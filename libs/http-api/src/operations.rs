@@ -2,7 +2,7 @@
 
 use crate::{
     HttpState, commands, connections, file, generations, grants, jobs, keys, members, navigate,
-    people, plugins, repos, search, shards, snapshots, status,
+    people, plugins, repos, search, shards, snapshots, status, storage,
 };
 use ax_access::Scope;
 use ax_api::{Endpoint, Method, endpoints};
@@ -112,6 +112,7 @@ fn index_routes() -> Vec<Operation> {
         route(endpoints::SUBMIT_CONNECTION_TASK, connections::submit).accepted(),
         route(endpoints::GET_CONNECTION_TASK, connections::task).needs(Scope::Operator),
         route(endpoints::GET_STATUS, status::status).needs(Scope::Operator),
+        route(endpoints::GET_STORAGE, storage::storage).needs(Scope::Operator),
         route(endpoints::REPLAY_CHANGE, status::replay).needs(Scope::Operator),
         route(endpoints::REBUILD_SHARDS, shards::rebuild_all).needs(Scope::Operator).accepted(),
         route(endpoints::REBUILD_SHARD, shards::rebuild_one).needs(Scope::Operator).accepted(),

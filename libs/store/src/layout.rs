@@ -147,6 +147,39 @@ impl ShardLayout {
     }
 }
 
+/// The kinds of object whose sizes are reported separately.
+pub(crate) enum ObjectKind {
+    Segment(ShardLayout, SegmentId),
+    /// A manifest, or an archive of manifests.
+    Manifest,
+    Blob,
+    Other,
+}
+
+/// Returns the kind of the object at `path`.
+pub(crate) fn classify(path: &Path) -> ObjectKind {
+    let name: &str = path.as_ref();
+    let parts: Vec<&str> = name.split('/').collect();
+    let kind = match parts[..] {
+        ["blobs" | "copies", _, ..] => Some(ObjectKind::Blob),
+        [generation, shard, "manifests" | "archive", _] => {
+            parse_shard(generation, shard).map(|_| ObjectKind::Manifest)
+        }
+        [generation, shard, "segments", _] => parse_shard(generation, shard)
+            .zip(parse_segment_path(path))
+            .map(|(shard, id)| ObjectKind::Segment(shard, id)),
+        _ => None,
+    };
+    kind.unwrap_or(ObjectKind::Other)
+}
+
+fn parse_shard(generation: &str, shard: &str) -> Option<ShardLayout> {
+    Some(ShardLayout {
+        generation: Generation(generation.strip_prefix('g')?.parse().ok()?),
+        shard: ShardId(shard.strip_prefix('s')?.parse().ok()?),
+    })
+}
+
 /// Parses the number at the end of a path. Returns `None` for an unrecognised object.
 pub(crate) fn parse_path_number(path: &Path, ending: &str) -> Option<u64> {
     let digits = path.filename()?.strip_suffix(ending)?;

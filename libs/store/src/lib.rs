@@ -26,6 +26,7 @@ mod segments;
 mod shard;
 mod snapshots;
 mod store;
+mod usage;
 
 pub use backends::{
     AzureConfig, Backend, GoogleConfig, S3Config,
@@ -46,3 +47,4 @@ pub use segments::ListedSegment;
 pub use shard::ShardStore;
 pub use snapshots::{Snapshot, Snapshots, is_snapshot_name};
 pub use store::{Store, other_stores::OpenStore};
+pub use usage::{ObjectUsage, StoreUsage};

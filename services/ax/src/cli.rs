@@ -45,7 +45,7 @@ pub enum Command {
     Repos(ReposArgs),
     /// Index entire organisations from code hosts. See docs/connections.md.
     Connections(ConnectionsArgs),
-    /// Show the cluster status: members, shards, lag, imports and quarantined changes.
+    /// Show the cluster status: members, shards, lag, imports, quarantined changes and storage.
     Status(StatusArgs),
     /// Rebuild shards.
     Shards(ShardsArgs),

@@ -2,7 +2,7 @@
 
 use ax_plugins::Plugins;
 use ax_query_node_auth::AccessSettings;
-use ax_query_node_http::KeepAlive;
+use ax_query_node_http::{KeepAlive, storage::DataDirectory};
 use ax_query_node_search::{
     hedge::HedgeRule, placement::PlacementRules, query_log::QueryLogRules,
     result_cache::ResultRules, root::RequestLimits, scrub::ScrubRules,
@@ -43,6 +43,8 @@ pub struct QueryConfig {
     pub placement: PlacementRules,
     /// TTL of the membership lease.
     pub member_ttl: Duration,
+    /// The directory whose disk usage `/api/v1/storage` reports. Defaults to `cache_dir`.
+    pub data_directory: DataDirectory,
     /// Directory of the segment cache.
     pub cache_dir: PathBuf,
     /// Directory for the latest manifest of each shard, which lets the node start while the object
@@ -122,6 +124,7 @@ impl QueryConfig {
             placement: PlacementRules::default(),
             member_ttl: Duration::from_secs(5),
             manifest_dir: Some(cache_dir.join("manifests")),
+            data_directory: DataDirectory::new(cache_dir.clone()),
             cache_dir,
             cache_bytes: 16 << 30,
             local_sources: LocalSegmentSources::default(),

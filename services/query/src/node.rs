@@ -12,7 +12,7 @@ use crate::{
 use ax_model::{Code, Fault, Generation};
 use ax_proto::search::{leaf_server::LeafServer, search_server::SearchServer};
 use ax_query_node_auth::Gate;
-use ax_query_node_http::{Shutdown, Timeouts, readiness::Readiness, serve};
+use ax_query_node_http::{Shutdown, Timeouts, readiness::Readiness, serve, storage::StorageMeter};
 use ax_query_node_search::{
     cluster_view::ClusterView,
     grpc_error::add_missing_fault,
@@ -144,6 +144,7 @@ impl QueryNode {
         let gate = Gate::new(&config.access, deps.admin_token.clone(), view.as_ref())
             .map_err(StartError::Setting)?;
         background.spawn(gate.clone().follow_accounts());
+        let storage = StorageMeter::new(config.data_directory.clone(), deps.store.clone());
         let (servings, following) = OpenGenerations::open(Shared {
             config: config.clone(),
             deps,
@@ -152,6 +153,7 @@ impl QueryNode {
             cluster: view,
             gate: gate.clone(),
             cache,
+            storage: Arc::new(storage),
             admission,
             ranking,
             query_log,

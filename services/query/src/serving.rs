@@ -6,7 +6,7 @@ use ax_model::Sharding;
 use ax_query_node_auth::Gate;
 use ax_query_node_http::{
     HttpState, metrics_router, quarantine::QuarantineCache, readiness::Readiness, router,
-    status_report::Status,
+    status_report::Status, storage::StorageMeter,
 };
 use ax_query_node_search::{
     cluster_view::ClusterView,
@@ -35,6 +35,7 @@ pub(crate) struct Shared {
     pub cluster: Option<ClusterView>,
     pub gate: Arc<Gate>,
     pub cache: Arc<SegmentCache>,
+    pub storage: Arc<StorageMeter>,
     pub admission: Admission,
     pub ranking: Ranking,
     pub query_log: QueryLog,
@@ -123,6 +124,7 @@ impl Shared {
             readiness: status.readiness.clone(),
             cluster: status.cluster.clone(),
             status: Arc::new(status),
+            storage: self.storage.clone(),
             store: Arc::new((deps.store.clone(), deps.store.snapshots())),
             admin: deps.admin.clone(),
             history: deps.history.clone(),

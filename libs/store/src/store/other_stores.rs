@@ -68,6 +68,11 @@ impl Store {
         }
     }
 
+    /// Returns the generations that are mounted from other stores.
+    pub(crate) fn mounted_generations(&self) -> Vec<Generation> {
+        self.others.of_generations.lock().keys().copied().collect()
+    }
+
     /// Returns the backend that holds a generation's shards.
     pub(crate) fn generation_objects(&self, generation: Generation) -> Objects {
         self.others

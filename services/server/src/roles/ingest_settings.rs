@@ -12,7 +12,7 @@ pub fn settings(config: &Config) -> IngestConfig {
         secret => vec![secret.to_owned()],
     };
     IngestConfig {
-        data_dir: config.cluster.data.join("ingest"),
+        data_dir: super::backends::ingest_folder(config),
         exclude: vec![absolute(&config.cluster.data)],
         max_file_bytes: section.max_file_bytes,
         default_spread: section.spread,

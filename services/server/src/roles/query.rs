@@ -58,6 +58,7 @@ fn settings(config: &Config, shape: &Shape) -> Result<QueryConfig, Fault> {
     settings.mcp_origins.clone_from(&section.mcp_origins);
     settings.member_ttl = Duration::from_millis(config.cluster.lease_ttl_ms);
     settings.manifest_dir = Some(backends::manifest_folder(config).map_err(|error| error.fault)?);
+    settings.data_directory = backends::data_directory(config);
     settings.cache_bytes = section.cache_bytes;
     settings.local_sources = LocalSegmentSources::new([backends::scratch_folder(config)]);
     settings.poll = Duration::from_millis(section.poll_ms);

@@ -60,7 +60,7 @@ async fn start(config: &Config) -> Result<Member, Fault> {
         return Err(Fault::new(Code::ConfigBadValue, message).in_field(LISTEN).hint(hint));
     }
     let (dir, timeout) =
-        (config.cluster.data.join("coordination"), Duration::from_millis(section.election_ms));
+        (super::backends::coordination_folder(config), Duration::from_millis(section.election_ms));
     let member = MemberConfig::new(dir, section.advertised()?, section.members()?, timeout);
     let listener = ops::bind(LISTEN, &listen.to_string()).await?;
     Member::start(MemberConfig { access, ..member }, listener).await.map_err(|error| fault(&error))

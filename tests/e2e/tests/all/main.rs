@@ -33,6 +33,7 @@ mod restored;
 mod serve;
 mod sharing;
 mod starts;
+mod status;
 mod store_damage;
 mod support;
 mod two_ingests;

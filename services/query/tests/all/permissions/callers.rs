@@ -55,6 +55,7 @@ async fn each_route_refuses_strangers_and_who_has_less_than_its_scope() {
     }
     for (line, needed) in [
         ("GET /api/v1/status", "operator"),
+        ("GET /api/v1/storage", "operator"),
         ("POST /api/v1/grants", "admin"),
         ("POST /api/v1/connections", "admin"),
     ] {

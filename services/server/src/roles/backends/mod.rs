@@ -1,7 +1,10 @@
 //! Opens the configured backends: the coordination store, the change stream and the object store.
 
+mod data_directory;
 pub mod other_stores;
 pub(super) mod quorum_client;
+
+pub use data_directory::{change_log_file, coordination_folder, data_directory, ingest_folder};
 
 use super::kafka;
 use ax_changes::{
@@ -82,7 +85,7 @@ pub async fn coordination(config: &Config) -> Result<Arc<dyn Coordination>, Back
         };
         return Ok(Arc::new(EtcdStore::connect(etcd).await.map_err(failed)?));
     }
-    let raft = RaftConfig::new(config.cluster.data.join("coordination"));
+    let raft = RaftConfig::new(coordination_folder(config));
     Ok(Arc::new(EmbeddedStore::open(raft).await.map_err(failed)?))
 }
 
@@ -124,7 +127,7 @@ pub async fn embedded_changes(
     config: &Config,
     shards: u32,
 ) -> Result<Arc<EmbeddedLog>, BackendError> {
-    let path = config.cluster.data.join("changes.redb");
+    let path = change_log_file(config);
     let log = EmbeddedLog::open(LogConfig::new(path, shards)).await;
     Ok(Arc::new(log.map_err(|error| {
         BackendError::new(error.code(), "change stream", &error, error.is_retryable())

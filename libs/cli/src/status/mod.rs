@@ -1,12 +1,13 @@
 //! The `ax status` command, which shows the state of the cluster and its problems.
 
+mod repositories;
+mod storage;
+
 use crate::ServerArgs;
 use ax_api::{
     endpoints::GET_STATUS,
-    status::{
-        ImportBody, MemberBody, QuarantinedBody, RebuildBody, ShardStatusBody, StatusBody,
-        UsageBody,
-    },
+    status::{MemberBody, QuarantinedBody, RebuildBody, ShardStatusBody, StatusBody, UsageBody},
+    storage::StorageBody,
 };
 use ax_client::{Client, Reply};
 use ax_common::{format_age, format_bytes, plural, time};
@@ -16,6 +17,7 @@ use ax_terminal::{
     table::{Align, lines},
 };
 use clap::Args;
+use serde_json::Value;
 use std::{collections::BTreeSet, io::IsTerminal, process::ExitCode, time::Duration};
 
 /// Percentage of the etcd quota at which to warn.
@@ -45,11 +47,12 @@ pub async fn run(args: StatusArgs) -> ExitCode {
     };
     loop {
         let status = api.call(GET_STATUS, []).send().await;
+        let storage = if status.is_ok() { storage::fetch(&api).await } else { None };
         if args.watch && !args.json {
             let clear = if std::io::stdout().is_terminal() { "\x1b[H\x1b[2J" } else { "" };
             line(format!("{clear}{}\n", time::format(ax_model::now_ms())));
         }
-        let ended = status.map_or_else(fail, |status| show(&status, args.json));
+        let ended = status.map_or_else(fail, |status| show(&status, storage.as_ref(), args.json));
         if !args.watch {
             return ended;
         }
@@ -57,13 +60,28 @@ pub async fn run(args: StatusArgs) -> ExitCode {
     }
 }
 
-fn show(status: &Reply<StatusBody>, as_json: bool) -> ExitCode {
+fn show(
+    status: &Reply<StatusBody>,
+    storage: Option<&Reply<StorageBody>>,
+    as_json: bool,
+) -> ExitCode {
     if as_json {
-        line(&status.json);
+        line(with_storage(status.json.clone(), storage.map(|storage| &storage.json)));
     } else {
         print_all(status);
+        if let Some(storage) = storage {
+            print_section("storage", &storage::lines(storage, ax_model::now_ms()));
+        }
     }
     if troubles(status).is_empty() { ExitCode::SUCCESS } else { ExitCode::from(1) }
+}
+
+/// Adds the field `storage` to the status, if the server has reported its storage usage.
+fn with_storage(mut status: Value, storage: Option<&Value>) -> Value {
+    if let Some((fields, storage)) = status.as_object_mut().zip(storage) {
+        fields.insert("storage".to_owned(), storage.clone());
+    }
+    status
 }
 
 fn print_all(status: &StatusBody) {
@@ -81,11 +99,11 @@ fn print_all(status: &StatusBody) {
         &generation.map_or_else(|| "shards".to_owned(), |it| format!("shards of generation {it}")),
         &shards(status),
     );
-    section("repositories", &repositories(status));
+    print_section("repositories", &repositories::lines(&status.repositories));
     section("quarantined changes (retry one with `ax replay SHARD OFFSET`)", &quarantined(status));
 }
 
-/// Returns one line for each problem that needs attention.
+/// Returns one line for each problem that needs attention. Long lists of repositories are cut short.
 pub fn troubles(status: &StatusBody) -> Vec<String> {
     let mut troubles = Vec::new();
     if !status.node.ready {
@@ -121,17 +139,9 @@ pub fn troubles(status: &StatusBody) -> Vec<String> {
         troubles.extend(abandoned(status));
     }
     troubles.extend(load_failures(status));
-    troubles.extend(status.unregistered.iter().map(|name| {
-        format!(
-            "{name}: {}: the repository is indexed but not registered, so it is never updated. \
-             Run `ax repos add` to register it, or `ax repos remove` to remove it",
-            ax_model::Code::RepositoryUnregistered
-        )
-    }));
+    troubles.extend(repositories::unregistered(&status.unregistered));
     troubles.extend(indexing_problems(&status.shards));
-    for repo in status.repositories.iter().filter(|repo| !repo.failure.is_empty()) {
-        troubles.push(format!("{}: {}", repo.name, repo.failure));
-    }
+    troubles.extend(repositories::failures(&status.repositories));
     if status.num_quarantined > 0 {
         troubles.push(format!("{} in quarantine", plural(status.num_quarantined, "change")));
     }
@@ -239,8 +249,15 @@ fn rebuilding(shard: u32, rebuild: &RebuildBody) -> String {
     )
 }
 
-fn section(title: &str, lines: &[String]) {
-    if lines.len() > 1 {
+/// Prints a table, unless it has only a header.
+fn section(title: &str, table: &[String]) {
+    if table.len() > 1 {
+        print_section(title, table);
+    }
+}
+
+fn print_section(title: &str, lines: &[String]) {
+    if !lines.is_empty() {
         line(title);
         lines.iter().for_each(|row| line(format!("  {row}")));
         line("");
@@ -307,29 +324,6 @@ fn shards(status: &StatusBody) -> Vec<String> {
     lines(&header, &status.shards.iter().map(row).collect::<Vec<_>>())
 }
 
-fn repositories(status: &StatusBody) -> Vec<String> {
-    let header = [
-        ("repository", Align::Left),
-        ("phase", Align::Left),
-        ("files", Align::Right),
-        ("total", Align::Right),
-        ("left", Align::Right),
-        ("source", Align::Left),
-    ];
-    let row = |repo: &ImportBody| {
-        let left = Some(repo.remaining_ms).filter(|left| *left > 0);
-        vec![
-            repo.name.clone(),
-            repo.phase.clone(),
-            repo.files_done.to_string(),
-            repo.files_total.to_string(),
-            left.map(format_age).unwrap_or_default(),
-            repo.source.clone(),
-        ]
-    };
-    lines(&header, &status.repositories.iter().map(row).collect::<Vec<_>>())
-}
-
 fn quarantined(status: &StatusBody) -> Vec<String> {
     let header = [
         ("shard", Align::Right),
@@ -356,7 +350,7 @@ fn or_dash(value: Option<impl ToString>) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::usage;
+    use super::{usage, with_storage};
     use serde_json::{Value, json};
 
     fn troubles(status: &Value) -> Vec<String> {
@@ -419,6 +413,14 @@ mod tests {
         let found = troubles(&status("indexer-0"));
         assert_eq!(found.len(), 1, "{found:?}");
         assert!(found[0].starts_with("shard 3 is stalled: its indexer indexer-0"), "{found:?}");
+    }
+
+    #[test]
+    fn json_gains_storage_only_if_the_server_reports_it() {
+        let (status, storage) = (json!({"leader": "a", "unknown": 1}), json!({"node": "b"}));
+        assert_eq!(with_storage(status.clone(), None), status);
+        let expected = json!({"leader": "a", "unknown": 1, "storage": {"node": "b"}});
+        assert_eq!(with_storage(status, Some(&storage)), expected);
     }
 
     #[test]

@@ -1,0 +1,52 @@
+//! `ax status` shows what uses the data directory and the object store.
+
+use anyhow::{Context as _, ensure};
+use ax_e2e::{GitRepo, standalone::Standalone};
+use ax_harness::eventually;
+use serde_json::Value;
+use std::time::Duration;
+
+/// A measurement on a busy machine can take longer than one request waits.
+const MEASURED_WITHIN: Duration = Duration::from_secs(180);
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn status_shows_disk_and_store_usage() {
+    let folder = tempfile::tempdir().unwrap();
+    let repo = GitRepo::init(folder.path().join("shop"), "shop").await.unwrap();
+    repo.write("a.rs", "fn lock() {}\n").unwrap();
+    repo.commit("first").await.unwrap();
+    let mut server = Standalone::start(&folder.path().join("data"), &[repo.path()]).await.unwrap();
+    server.imported("shop").await.unwrap();
+
+    let measured = eventually(MEASURED_WITHIN, "the storage is measured", async || {
+        let done = server.client(&["status", "--json"]).await?;
+        let status: Value = serde_json::from_slice(&done.stdout)?;
+        let storage = &status["storage"];
+        ensure!(storage["store"]["current_segments"]["bytes"].as_u64() > Some(0), "{storage}");
+        let parts = storage["disk"]["parts"].as_array().context("the disk is not measured")?;
+        for name in ["segment cache", "change log", "coordination", "object store"] {
+            let part = parts.iter().find(|part| part["name"] == name).context(name)?;
+            ensure!(part["bytes"].as_u64() > Some(0), "{part}");
+        }
+        Ok(status)
+    });
+    let status = measured.await.unwrap();
+    let (disk, store) = (&status["storage"]["disk"], &status["storage"]["store"]);
+    assert!(disk["capacity_bytes"].as_u64() > disk["available_bytes"].as_u64(), "{disk}");
+    assert!(store["manifests"]["num_objects"].as_u64() > Some(0), "{store}");
+    assert_eq!(status["storage"]["node"], status["node"]["id"]);
+    for field in
+        server.api().get_ok("/api/v1/status", &[]).await.unwrap().as_object().unwrap().keys()
+    {
+        assert!(status.get(field).is_some(), "`--json` lacks {field}");
+    }
+
+    let printed = eventually(MEASURED_WITHIN, "the section is printed", async || {
+        let printed = String::from_utf8(server.client(&["status"]).await?.stdout)?;
+        for text in ["\nstorage\n  data directory of ", "segment cache", "current segments"] {
+            ensure!(printed.contains(text), "{text:?} is not in:\n{printed}");
+        }
+        Ok(())
+    });
+    printed.await.unwrap();
+}
