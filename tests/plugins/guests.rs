@@ -71,8 +71,8 @@ impl Guest {
         Self { manifest: format!("{}{lines}\n", self.manifest), ..self }
     }
 
-    pub fn package(&self) -> Result<ax_plugins::Package, ax_model::Fault> {
-        ax_plugins::Package::of_text(&self.manifest, &self.text)
+    pub fn package(&self) -> Result<ax_plugins::Package, ax_model::CodedError> {
+        ax_plugins::Package::from_text(&self.manifest, &self.text)
     }
 }
 

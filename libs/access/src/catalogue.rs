@@ -42,7 +42,7 @@ impl Catalogue {
         let mut is_in = vec![rights.reads_all; self.entries.len()];
         let mut add = |places: &[u32]| places.iter().for_each(|at| is_in[*at as usize] = true);
         rights.rules.iter().for_each(|rule| add(&self.selected_by(rule)));
-        rights.hosts.iter().flat_map(|host| self.of_host(host)).for_each(add);
+        rights.hosts.iter().flat_map(|host| self.host_repositories(host)).for_each(add);
         // Fail closed: stored globs that do not compile on this node match nothing.
         let within = (!rights.within.is_empty()).then(|| Globs::new(&rights.within));
         let is_within =
@@ -52,7 +52,7 @@ impl Catalogue {
             .filter(|((_, it), is_in)| *is_in && is_within(&it.name))
             .map(|it| it.0.0)
             .collect();
-        Readable::of_sorted(ids.into_flattened().into_boxed_slice().into())
+        Readable::from_sorted(ids.into_flattened().into_boxed_slice().into())
     }
 
     fn selected_by(&self, rule: &Rule) -> Arc<[u32]> {
@@ -65,7 +65,7 @@ impl Catalogue {
         places
     }
 
-    fn of_host<'a>(&'a self, host: &'a HostRights) -> impl Iterator<Item = &'a [u32]> {
+    fn host_repositories<'a>(&'a self, host: &'a HostRights) -> impl Iterator<Item = &'a [u32]> {
         let ids = std::str::from_utf8(&host.repositories).unwrap_or_default().split_whitespace();
         ids.filter(|id| host.withheld.iter().all(|it| it != id)).filter_map(|id| {
             self.by_host_id.get(&format!("{}/{id}", host.server)).map(Vec::as_slice)
@@ -104,7 +104,7 @@ mod tests {
         let of_b = Grant { repositories: vec!["b/s*".into()], ..Grant::default() };
         let operator = Grant { role: "operator".into(), ..Grant::default() };
         let of =
-            |grants: &[Grant], hosts| Rights::of_person(&Person::default(), &rules(grants), hosts);
+            |grants: &[Grant], hosts| Rights::for_person(&Person::default(), &rules(grants), hosts);
         assert_eq!(read(&of(&[open_of_a, of_b], vec![])), ["a/open", "b/shut"]);
         assert!(read(&of(&[operator], vec![])).is_empty());
         let host = HostRights {
@@ -120,13 +120,13 @@ mod tests {
     #[test]
     fn a_key_reaches_no_further_than_its_owner() {
         let rules = rules(&[Grant { public: true, ..Grant::default() }]);
-        let key = Rights::of_person(&Person::default(), &rules, vec![])
+        let key = Rights::for_person(&Person::default(), &rules, vec![])
             .narrowed(Scope::Admin, &["a/*".into()]);
         assert_eq!((key.scope, read(&key)), (Scope::Search, vec!["a/open"]));
         assert_eq!(
-            read(&Rights::of_service(Scope::Search, &["a/*".into()], &rules)),
+            read(&Rights::for_service(Scope::Search, &["a/*".into()], &rules)),
             ["a/open", "a/shut"]
         );
-        assert_eq!(read(&Rights::of_service(Scope::Ingest, &[], &rules)), ["a/open", "b/open"]);
+        assert_eq!(read(&Rights::for_service(Scope::Ingest, &[], &rules)), ["a/open", "b/open"]);
     }
 }

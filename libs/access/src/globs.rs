@@ -1,6 +1,6 @@
 //! Glob patterns for repository names.
 
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use globset::{GlobBuilder, GlobSet, GlobSetBuilder};
 
 const MAX_GLOBS: usize = 1000;
@@ -15,9 +15,10 @@ pub struct Globs(GlobSet);
 
 impl Globs {
     /// Compiles the value of `repositories`. An empty list matches nothing.
-    pub fn new(globs: &[String]) -> Result<Self, Fault> {
+    pub fn new(globs: &[String]) -> Result<Self, CodedError> {
         let bad = |why: String| {
-            Fault::new(Code::BadRequest, format!("repositories: {why}")).in_field("repositories")
+            CodedError::new(Code::BadRequest, format!("repositories: {why}"))
+                .in_field("repositories")
         };
         if globs.len() > MAX_GLOBS {
             return Err(bad(format!(

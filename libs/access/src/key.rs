@@ -9,7 +9,7 @@
 //! mistyped key from a revoked one. The secret has 256 random bits, so the hash does not need to be
 //! slow or kept secret.
 
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 
 /// The prefix of every API key.
 pub const KEY_PREFIX: &str = "axk_";
@@ -35,8 +35,8 @@ impl Key {
     }
 
     /// Returns the error for a rejected key.
-    pub fn refused(why: &str) -> Fault {
-        Fault::new(Code::TokenNeeded, why)
+    pub fn refused(why: &str) -> CodedError {
+        CodedError::new(Code::TokenNeeded, why)
             .in_field("authorization")
             .hint("see docs/access.md#api-keys for how to get a key")
     }

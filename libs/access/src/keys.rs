@@ -1,7 +1,7 @@
 //! API keys that are declared in the configuration.
 
 use crate::{KEY_PREFIX, Key, Scope, id_of_hash};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -41,7 +41,7 @@ pub struct Holder {
 impl Keys {
     /// Validates the declarations. Errors never quote a hash, in case the key itself was pasted by
     /// mistake.
-    pub fn new(declared: &BTreeMap<String, DeclaredKey>) -> Result<Self, Fault> {
+    pub fn new(declared: &BTreeMap<String, DeclaredKey>) -> Result<Self, CodedError> {
         let mut keys = BTreeMap::new();
         for (name, key) in declared {
             let holder = Holder::of(name, key)?;
@@ -63,7 +63,7 @@ impl Keys {
     }
 
     /// Returns the holder of `key`, or `None` if the key is not declared. Fails if it has expired.
-    pub fn find(&self, key: &Key, now_ms: i64) -> Result<Option<&Holder>, Fault> {
+    pub fn find(&self, key: &Key, now_ms: i64) -> Result<Option<&Holder>, CodedError> {
         match self.0.get(&key.hash()) {
             Some(holder) if holder.expires_at_ms.is_some_and(|end| end <= now_ms) => {
                 Err(Key::refused(&format!("the key `{}` has expired", holder.name)))
@@ -74,7 +74,7 @@ impl Keys {
 }
 
 impl Holder {
-    fn of(name: &str, key: &DeclaredKey) -> Result<Self, Fault> {
+    fn of(name: &str, key: &DeclaredKey) -> Result<Self, CodedError> {
         let checked = check_name(name).and_then(|()| key.scope.check_limit(&key.repositories));
         checked.map_err(|fault| bad(name, &fault.message))?;
         if !(1..=2).contains(&key.hashes.len()) {
@@ -92,10 +92,10 @@ impl Holder {
 }
 
 /// Checks that the name of a key or grant is safe to use in a path.
-pub fn check_name(name: &str) -> Result<(), Fault> {
+pub fn check_name(name: &str) -> Result<(), CodedError> {
     let is_plain = name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c));
     let bad = || {
-        Fault::new(
+        CodedError::new(
             Code::BadRequest,
             "the name must consist of one or more of a-z, A-Z, 0-9, `-` and `_`",
         )
@@ -109,8 +109,8 @@ pub fn start_of_day(day: &str) -> Option<i64> {
     format!("{}T00:00Z", day.trim()).parse::<Timestamp>().ok().map(|at| at.as_millisecond())
 }
 
-fn bad(name: &str, why: &str) -> Fault {
-    Fault::new(Code::ConfigBadValue, format!("keys.{name}: {why}"))
+fn bad(name: &str, why: &str) -> CodedError {
+    CodedError::new(Code::ConfigBadValue, format!("keys.{name}: {why}"))
         .in_field(format!("keys.{name}"))
         .hint("`ax keys generate NAME` prints a new key with its declaration")
 }
@@ -125,7 +125,7 @@ mod tests {
         Key::new([0; 4], [secret; 32])
     }
 
-    fn declare(hashes: &[String], expires: &str) -> Result<Keys, Fault> {
+    fn declare(hashes: &[String], expires: &str) -> Result<Keys, CodedError> {
         let key = DeclaredKey {
             hashes: hashes.to_vec(),
             scope: Scope::Ingest,

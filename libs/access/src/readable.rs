@@ -1,6 +1,6 @@
 //! The set of repositories that a request may read.
 
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::search as pb;
 use bytes::Bytes;
 
@@ -32,10 +32,10 @@ impl Readable {
 
     /// Returns the empty set, for a caller who has not been authenticated yet.
     pub fn nothing() -> Self {
-        Self::of_sorted(Bytes::new())
+        Self::from_sorted(Bytes::new())
     }
 
-    pub(crate) fn of_sorted(ids: Bytes) -> Self {
+    pub(crate) fn from_sorted(ids: Bytes) -> Self {
         Self { set: Some(Set { digest: blake3::hash(&ids).into(), ids }), epoch: 0 }
     }
 
@@ -84,8 +84,8 @@ impl Readable {
     pub fn from_message(
         message: Option<&pb::Readable>,
         known: impl FnOnce(&Digest) -> Option<Self>,
-    ) -> Result<Self, Fault> {
-        let bad = |why| Fault::new(Code::BadRequest, why).in_field("readable");
+    ) -> Result<Self, CodedError> {
+        let bad = |why| CodedError::new(Code::BadRequest, why).in_field("readable");
         let message = message.ok_or_else(|| {
             bad("the request does not specify which repositories the caller may read")
         })?;
@@ -97,8 +97,10 @@ impl Readable {
         let set = match (known(&digest), &message.ids) {
             (Some(set), _) => set,
             // Copy the ids, or the cached set would keep the connection's whole buffer alive.
-            (None, Some(ids)) => Self::of_sorted(Bytes::copy_from_slice(ids)),
-            (None, None) => return Err(Fault::new(Code::UnknownSet, Code::UnknownSet.meaning())),
+            (None, Some(ids)) => Self::from_sorted(Bytes::copy_from_slice(ids)),
+            (None, None) => {
+                return Err(CodedError::new(Code::UnknownSet, Code::UnknownSet.meaning()));
+            }
         };
         // Leaves cache sets by digest, so verify that the ids really hash to it.
         (set.digest() == Some(digest)).then(|| set.at(message.epoch)).ok_or_else(damaged)
@@ -141,14 +143,14 @@ mod tests {
         for size in [0, 1, 2, 7, 3000] {
             let mut ids: Vec<_> = (0..size).map(|it| hash_name(&it.to_string())).collect();
             ids.sort_unstable();
-            let set = Readable::of_sorted(ids.concat().into());
+            let set = Readable::from_sorted(ids.concat().into());
             assert!((0..2 * size + 9).all(|it| set.has(&it.to_string()) == (it < size)), "{size}");
         }
     }
 
     #[test]
     fn no_message_but_one_means_everything() {
-        let set = Readable::of_sorted(hash_name("a").to_vec().into()).at(7);
+        let set = Readable::from_sorted(hash_name("a").to_vec().into()).at(7);
         let read = |message: Option<pb::Readable>| {
             Readable::from_message(message.as_ref(), |_| None).map_err(|fault| fault.code)
         };

@@ -32,7 +32,7 @@ pub struct HostRights {
 
 impl Rights {
     /// Returns a user's permissions: the union of all applicable rules and linked accounts.
-    pub fn of_person(person: &Person, rules: &[Arc<Rule>], hosts: Vec<HostRights>) -> Self {
+    pub fn for_person(person: &Person, rules: &[Arc<Rule>], hosts: Vec<HostRights>) -> Self {
         let rules: Vec<_> = rules.iter().filter(|it| it.is_for(Some(person))).cloned().collect();
         let scope = rules.iter().map(|it| it.role).max().unwrap_or(Scope::Search);
         let reads_all = scope == Scope::Admin || rules.iter().any(|it| it.selects_everything());
@@ -41,7 +41,7 @@ impl Rights {
 
     /// Returns the permissions of a service key: the repositories that match its globs or, if it
     /// has none, those granted to `everybody`.
-    pub fn of_service(scope: Scope, repositories: &[String], rules: &[Arc<Rule>]) -> Self {
+    pub fn for_service(scope: Scope, repositories: &[String], rules: &[Arc<Rule>]) -> Self {
         let rules: Vec<_> = rules.iter().filter(|it| it.is_for(None)).cloned().collect();
         let reads_all = scope == Scope::Admin
             || !repositories.is_empty()

@@ -1,7 +1,7 @@
 //! Validates and compiles grants.
 
 use crate::{Digest, Entry, Globs, Scope};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::access::{Grant, Person};
 
 /// A compiled grant: the users that it applies to, and the access that it gives them.
@@ -17,9 +17,9 @@ pub struct Rule {
 
 impl Rule {
     /// Validates and compiles a grant. An error names the invalid field.
-    pub fn new(mut grant: Grant) -> Result<Self, Fault> {
+    pub fn new(mut grant: Grant) -> Result<Self, CodedError> {
         let bad = |key: &str, why: &str| {
-            Fault::new(Code::BadRequest, format!("{key}: {why}")).in_field(key)
+            CodedError::new(Code::BadRequest, format!("{key}: {why}")).in_field(key)
         };
         let Grant { groups, users, connections, repositories, .. } = &mut grant;
         for name in [groups, users, connections, repositories].into_iter().flatten() {

@@ -1,7 +1,7 @@
 //! The operations that a role or an API key allows.
 
 use crate::Globs;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use serde::{Deserialize, Serialize};
 use std::{fmt, str::FromStr};
 
@@ -52,11 +52,11 @@ impl Scope {
     }
 
     /// Checks that the globs are valid, and that a key with this scope can be restricted by them.
-    pub fn check_limit(self, repositories: &[String]) -> Result<(), Fault> {
+    pub fn check_limit(self, repositories: &[String]) -> Result<(), CodedError> {
         if self > Self::Ingest && !repositories.is_empty() {
             let message =
                 "only a key with the scope `search` or `ingest` can be limited to `repositories`";
-            return Err(Fault::new(Code::BadRequest, message).in_field("repositories"));
+            return Err(CodedError::new(Code::BadRequest, message).in_field("repositories"));
         }
         Globs::new(repositories).map(drop)
     }

@@ -1,6 +1,6 @@
 //! The body of an error response.
 
-use ax_model::Fault;
+use ax_model::CodedError;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -23,8 +23,8 @@ pub struct FaultBody {
     pub doc: String,
 }
 
-impl From<&Fault> for FaultBody {
-    fn from(fault: &Fault) -> Self {
+impl From<&CodedError> for FaultBody {
+    fn from(fault: &CodedError) -> Self {
         Self {
             code: fault.code.as_str().to_owned(),
             message: fault.message.clone(),

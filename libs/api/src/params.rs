@@ -1,7 +1,7 @@
 //! Strict parsing of query parameters. An unknown name or an out-of-range value is an error that
 //! names the parameter, because a silently ignored typo such as `limt=10` is hard to debug.
 
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use percent_encoding::percent_decode;
 use std::{collections::BTreeMap, time::Duration};
 
@@ -16,26 +16,28 @@ pub struct Params {
 
 impl Params {
     /// Parses a query string, rejecting any parameter that is not in `known`.
-    pub fn strict(raw: Option<&str>, known: &[&str]) -> Result<Self, Fault> {
+    pub fn strict(raw: Option<&str>, known: &[&str]) -> Result<Self, CodedError> {
         let params = Self::lenient(raw)?;
         match params.values.keys().find(|name| !known.contains(&name.as_str())) {
             None => Ok(params),
-            Some(name) => Err(Fault::new(Code::BadRequest, format!("unknown parameter `{name}`"))
-                .in_field(name)
-                .hint(format!("valid parameters: {}", known.join(", ")))),
+            Some(name) => {
+                Err(CodedError::new(Code::BadRequest, format!("unknown parameter `{name}`"))
+                    .in_field(name)
+                    .hint(format!("valid parameters: {}", known.join(", "))))
+            }
         }
     }
 
     /// Parses a query string with any parameter names, since links to the web UI may carry
     /// third-party parameters.
-    pub fn lenient(raw: Option<&str>) -> Result<Self, Fault> {
+    pub fn lenient(raw: Option<&str>) -> Result<Self, CodedError> {
         let raw = raw.unwrap_or_default();
         if raw.len() > MAX_QUERY_STRING_BYTES {
             let message = format!(
                 "the query string is {} bytes long; the limit is {MAX_QUERY_STRING_BYTES}",
                 raw.len()
             );
-            return Err(Fault::new(Code::TooLarge, message));
+            return Err(CodedError::new(Code::TooLarge, message));
         }
         let mut values = BTreeMap::new();
         for pair in raw.split('&').filter(|pair| !pair.is_empty()) {
@@ -44,7 +46,7 @@ impl Params {
             let value = decode(value, &name)?;
             if values.insert(name.clone(), value).is_some() {
                 let message = format!("`{name}` is given twice");
-                return Err(Fault::new(Code::BadRequest, message).in_field(name));
+                return Err(CodedError::new(Code::BadRequest, message).in_field(name));
             }
         }
         Ok(Self { values })
@@ -56,21 +58,23 @@ impl Params {
     }
 
     /// Returns the value of a parameter that must be present but may be empty.
-    pub fn given(&self, name: &str) -> Result<&str, Fault> {
-        let missing = || Fault::new(Code::BadRequest, format!("`{name}` is missing"));
+    pub fn given(&self, name: &str) -> Result<&str, CodedError> {
+        let missing = || CodedError::new(Code::BadRequest, format!("`{name}` is missing"));
         self.values.get(name).map(String::as_str).ok_or_else(|| missing().in_field(name))
     }
 
     /// Returns the value of a parameter that must be present and non-empty.
-    pub fn required(&self, name: &str) -> Result<&str, Fault> {
+    pub fn required(&self, name: &str) -> Result<&str, CodedError> {
         match self.given(name)? {
-            "" => Err(Fault::new(Code::BadRequest, format!("`{name}` is empty")).in_field(name)),
+            "" => {
+                Err(CodedError::new(Code::BadRequest, format!("`{name}` is empty")).in_field(name))
+            }
             value => Ok(value),
         }
     }
 
     /// Parses an integer that must be at least `least`. Returns zero if the parameter is absent.
-    pub fn number(&self, name: &str, least: u32) -> Result<u32, Fault> {
+    pub fn number(&self, name: &str, least: u32) -> Result<u32, CodedError> {
         let Some(text) = self.values.get(name) else { return Ok(0) };
         match text.parse() {
             Ok(number) if number >= least => Ok(number),
@@ -83,12 +87,12 @@ impl Params {
     }
 
     /// Parses a boolean that defaults to false. `name`, `name=true` and `name=1` all mean true.
-    pub fn switch(&self, name: &str) -> Result<bool, Fault> {
+    pub fn switch(&self, name: &str) -> Result<bool, CodedError> {
         self.switch_or(name, false)
     }
 
     /// Parses a boolean that defaults to `absent`.
-    pub fn switch_or(&self, name: &str, absent: bool) -> Result<bool, Fault> {
+    pub fn switch_or(&self, name: &str, absent: bool) -> Result<bool, CodedError> {
         match self.values.get(name).map(String::as_str) {
             None => Ok(absent),
             Some("false" | "0") => Ok(false),
@@ -99,7 +103,7 @@ impl Params {
 
     /// Parses a duration such as `500ms`, `5s` or a number of milliseconds. Returns zero if the
     /// parameter is absent.
-    pub fn duration(&self, name: &str) -> Result<Duration, Fault> {
+    pub fn duration(&self, name: &str) -> Result<Duration, CodedError> {
         let Some(text) = self.values.get(name) else { return Ok(Duration::ZERO) };
         ax_common::parse_timeout(text, Some(Duration::from_millis(1)))
             .ok_or_else(|| bad_value(name, text, "a duration such as `500ms` or `5s`"))
@@ -108,18 +112,18 @@ impl Params {
 
 /// Decodes percent-encoded text. Invalid UTF-8 is rejected, because replacing it with U+FFFD would
 /// change the search.
-pub fn decode(text: &str, field: &str) -> Result<String, Fault> {
+pub fn decode(text: &str, field: &str) -> Result<String, CodedError> {
     let spaced = text.replace('+', " ");
     let decoded = percent_decode(spaced.as_bytes()).decode_utf8();
     decoded.map(std::borrow::Cow::into_owned).map_err(|error| {
-        Fault::new(Code::NotUtf8, format!("invalid UTF-8 at byte {}", error.valid_up_to()))
+        CodedError::new(Code::NotUtf8, format!("invalid UTF-8 at byte {}", error.valid_up_to()))
             .in_field(field)
     })
 }
 
-fn bad_value(name: &str, given: &str, expected: &str) -> Fault {
+fn bad_value(name: &str, given: &str, expected: &str) -> CodedError {
     let shown: String = given.chars().take(40).collect();
-    Fault::new(Code::QueryBadValue, format!("`{name}` is `{shown}`; expected {expected}"))
+    CodedError::new(Code::QueryBadValue, format!("`{name}` is `{shown}`; expected {expected}"))
         .in_field(name)
 }
 
@@ -127,7 +131,7 @@ fn bad_value(name: &str, given: &str, expected: &str) -> Fault {
 mod tests {
     use super::*;
 
-    fn read(raw: &str) -> Result<Params, Fault> {
+    fn read(raw: &str) -> Result<Params, CodedError> {
         Params::strict(Some(raw), &["q", "limit", "all", "timeout"])
     }
 

@@ -23,7 +23,7 @@ use ax_cluster::{
     access::{AccessRecords, Expect, Map},
 };
 use ax_hosts::{Account, AccountHost};
-use ax_model::{Code, Fault, now_ms};
+use ax_model::{Code, CodedError, now_ms};
 use ax_proto::access::{HostAccount, HostChange};
 use futures::{StreamExt, stream};
 use http::{HeaderMap, HeaderValue};
@@ -62,7 +62,7 @@ impl CodeHost {
         section: &CodeHostSection,
         base: &str,
         authorities: &[Certificate],
-    ) -> Result<Self, Fault> {
+    ) -> Result<Self, CodedError> {
         Ok(Self {
             host: AccountHost::new(&section.kind, &section.url, authorities.to_vec())?,
             client: Client::new(
@@ -74,19 +74,20 @@ impl CodeHost {
         })
     }
 
-    async fn secret(&self) -> Result<String, Fault> {
+    async fn secret(&self) -> Result<String, CodedError> {
         let file = &self.section.client_secret_file;
         if file.is_empty() {
             return Ok(self.section.client_secret.clone());
         }
-        let unreadable = |why: String| Fault::new(Code::ProviderFailed, format!("{file}: {why}"));
+        let unreadable =
+            |why: String| CodedError::new(Code::ProviderFailed, format!("{file}: {why}"));
         let bytes = tokio::fs::read(file).await.map_err(|error| unreadable(error.to_string()))?;
         ax_model::decode_saved_text(bytes).map_err(|error| unreadable(error.to_string()))
     }
 }
 
 impl Tokens {
-    fn of(answer: &Value) -> Result<Self, Fault> {
+    fn of(answer: &Value) -> Result<Self, CodedError> {
         let text = |name: &str| answer[name].as_str().map(str::to_owned);
         Ok(Self {
             access: text("access_token")
@@ -100,7 +101,7 @@ impl Tokens {
 
     /// Applies a refresh response. A host may omit the refresh token, which then stays valid
     /// (RFC 6749, section 6).
-    fn renew(&mut self, response: &Value) -> Result<(), Fault> {
+    fn renew(&mut self, response: &Value) -> Result<(), CodedError> {
         let old = std::mem::replace(self, Self::of(response)?);
         if self.refresh.is_empty() {
             self.refresh = old.refresh;
@@ -152,7 +153,7 @@ impl Gate {
         &self,
         caller: &Caller,
         name: &str,
-    ) -> Result<(String, HeaderValue), Fault> {
+    ) -> Result<(String, HeaderValue), CodedError> {
         let (CodeHost { host, client, .. }, person) =
             (self.code_host(name)?, self.person_in_browser(caller).await?);
         let flow = Flow::new(format!("{}/{name}", person.id), "/account");
@@ -169,7 +170,7 @@ impl Gate {
         name: &str,
         headers: &HeaderMap,
         params: &Params,
-    ) -> Result<(String, Flow), Fault> {
+    ) -> Result<(String, Flow), CodedError> {
         let (host, person) = (self.code_host(name)?, self.person_in_browser(caller).await?);
         let new = HostAccount {
             person: person.id.clone(),
@@ -197,7 +198,7 @@ impl Gate {
     }
 
     /// Unlinks the caller's account on the code host `name`, and deletes its tokens.
-    pub async fn unlink(&self, caller: &Caller, name: &str) -> Result<(), Fault> {
+    pub async fn unlink(&self, caller: &Caller, name: &str) -> Result<(), CodedError> {
         self.code_host(name)?;
         self.delete::<HostAccount>(&format!("{}/{name}", caller.person_id())).await
     }
@@ -246,7 +247,7 @@ impl Gate {
         due
     }
 
-    async fn sync(&self, mut account: Stored<HostAccount>) -> Result<(), Fault> {
+    async fn sync(&self, mut account: Stored<HostAccount>) -> Result<(), CodedError> {
         self.save(&mut account, CLAIM).await?;
         let wait = match self.list_again(&mut account).await {
             Ok(()) => Duration::ZERO,
@@ -326,7 +327,7 @@ impl Gate {
         &self,
         account: &mut Stored<HostAccount>,
         keep_for: Duration,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), CodedError> {
         account.value.not_before_ms = now_ms() + i64::try_from(keep_for.as_millis()).unwrap_or(0);
         match self
             .records()?
@@ -336,7 +337,10 @@ impl Gate {
         {
             PutOutcome::Done(revision) => account.revision = revision,
             PutOutcome::Conflict => {
-                return Err(Fault::new(Code::LeaseLost, "another node has modified the account"));
+                return Err(CodedError::new(
+                    Code::LeaseLost,
+                    "another node has modified the account",
+                ));
             }
         }
         Ok(())
@@ -346,19 +350,21 @@ impl Gate {
         self.sealer.seal(&account.id(), &serde_json::to_vec(tokens).unwrap_or_default())
     }
 
-    fn code_host(&self, name: &str) -> Result<&CodeHost, Fault> {
-        self.code_hosts.get(name).ok_or_else(|| Fault::new(Code::NotFound, "unknown code host"))
+    fn code_host(&self, name: &str) -> Result<&CodeHost, CodedError> {
+        self.code_hosts
+            .get(name)
+            .ok_or_else(|| CodedError::new(Code::NotFound, "unknown code host"))
     }
 }
 
 struct Failure {
-    fault: Fault,
+    fault: CodedError,
     /// Retry delay required by the host's rate limit.
     wait: Option<Duration>,
 }
 
-impl From<Fault> for Failure {
-    fn from(fault: Fault) -> Self {
+impl From<CodedError> for Failure {
+    fn from(fault: CodedError) -> Self {
         Self { fault, wait: None }
     }
 }

@@ -1,7 +1,7 @@
 //! The admin token, which protects write requests, and the declared keys that can be used instead.
 
 use ax_access::{Holder, Key, Keys, Scope};
-use ax_model::{Code, ContentHash, Fault, now_ms};
+use ax_model::{Code, CodedError, ContentHash, now_ms};
 use http::{HeaderMap, header};
 use std::sync::Arc;
 
@@ -46,19 +46,19 @@ impl AdminToken {
     }
 
     /// Returns the error for a write request that has neither the admin token nor a key.
-    pub(crate) fn refusal(headers: &HeaderMap) -> Fault {
+    pub(crate) fn refusal(headers: &HeaderMap) -> CodedError {
         let message = match bearer_token(headers) {
             Some(_) => "invalid admin token",
             None => "write requests require the admin token",
         };
         let hint =
             "set AX_TOKEN to `cluster.admin_token`, or send it as `Authorization: Bearer TOKEN`";
-        Fault::new(Code::TokenNeeded, message).in_field("authorization").hint(hint)
+        CodedError::new(Code::TokenNeeded, message).in_field("authorization").hint(hint)
     }
 
     /// Checks that the request has the admin token or a declared key with the `admin` scope. Always
     /// succeeds if no token is configured.
-    pub fn check(&self, headers: &HeaderMap) -> Result<(), Fault> {
+    pub fn check(&self, headers: &HeaderMap) -> Result<(), CodedError> {
         let sent = bearer_token(headers).unwrap_or_default();
         if !self.is_set() || !sent.is_empty() && self.is(sent) {
             return Ok(());
@@ -67,10 +67,10 @@ impl AdminToken {
             Key::parse(&String::from_utf8_lossy(sent)).ok_or_else(|| Self::refusal(headers))?;
         match self.keys.find(&key, now_ms())? {
             Some(Holder { name, scope: Scope::Admin, .. }) => {
-                tracing::info!(key = name, "profile requested with a key");
+                tracing::info!(key = name, "profiling request authenticated with an API key");
                 Ok(())
             }
-            Some(Holder { name, scope, .. }) => Err(Fault::new(
+            Some(Holder { name, scope, .. }) => Err(CodedError::new(
                 Code::OutOfScope,
                 format!("this requires the scope `admin`, but the key `{name}` has `{scope}`"),
             )),

@@ -5,7 +5,7 @@
 //! Otherwise, a full disk would block revocations.
 
 use crate::config_error::bad;
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_query_node_search::query_log::{FileRules, LogFile};
 use ax_telemetry::blocking;
 use parking_lot::Mutex;
@@ -81,7 +81,7 @@ impl Audited {
 impl AuditLog {
     /// Opens the log at `path`. An empty path selects the regular log if `has_callers` is true, and
     /// otherwise disables auditing.
-    pub(super) fn open(path: &str, has_callers: bool) -> Result<Self, Fault> {
+    pub(super) fn open(path: &str, has_callers: bool) -> Result<Self, CodedError> {
         Ok(match path {
             "" if has_callers => Self::Ordinary,
             "" => Self::Off,

@@ -4,7 +4,7 @@
 use crate::{Caller, Credential, Gate, bearer_token};
 use ax_access::{KEY_PREFIX, Key, Rights, Scope};
 use ax_cluster::access::AccessRecords;
-use ax_model::{Code, Fault, now_ms};
+use ax_model::{Code, CodedError, now_ms};
 use ax_proto::access::{KeyUse, Person};
 use ax_query_node_search::root::Visibility;
 use http::{HeaderMap, header, uri::Authority};
@@ -23,7 +23,7 @@ impl Gate {
         self: &Arc<Self>,
         headers: &HeaderMap,
         peer: Option<IpAddr>,
-    ) -> Result<Caller, Fault> {
+    ) -> Result<Caller, CodedError> {
         let caller = self.identify(headers, peer).await;
         if !self.is_required() {
             let caller = caller.unwrap_or_else(|fault| anybody(Some(fault)));
@@ -35,7 +35,7 @@ impl Gate {
 
     /// Rejects an unknown `Host` header, to prevent DNS rebinding attacks. If sign-in is enabled,
     /// API clients that send a bearer token may use any host name.
-    pub fn check_host(&self, headers: &HeaderMap) -> Result<(), Fault> {
+    pub fn check_host(&self, headers: &HeaderMap) -> Result<(), CodedError> {
         let own = self.url.as_ref().and_then(|url| url.host_str());
         let mut names =
             own.into_iter().chain(self.settings.access.hosts.iter().map(|it| it.trim())).peekable();
@@ -49,7 +49,7 @@ impl Gate {
         if is_address || names.chain(["localhost"]).any(|it| it.eq_ignore_ascii_case(given)) {
             return Ok(());
         }
-        let fault = Fault::new(Code::UnknownHost, format!("unknown host name `{given:.100}`"))
+        let fault = CodedError::new(Code::UnknownHost, format!("unknown host name `{given:.100}`"))
             .in_field("host");
         Err(fault.hint("use the URL in `access.url`, or add this host name to `access.hosts`"))
     }
@@ -58,11 +58,11 @@ impl Gate {
         self: &Arc<Self>,
         headers: &HeaderMap,
         peer: Option<IpAddr>,
-    ) -> Result<Caller, Fault> {
+    ) -> Result<Caller, CodedError> {
         if !self.admin_token.is_set() {
             return Ok(anybody(None));
         }
-        let of_proxy =
+        let authenticate_proxy_user =
             self.proxy.as_ref().map(|proxy| proxy.person(headers, peer)).transpose()?.flatten();
         match bearer_token(headers) {
             Some(token) if self.admin_token.is(token) => {
@@ -72,14 +72,16 @@ impl Gate {
                     ..anybody(None)
                 });
             }
-            Some(key) if key.starts_with(KEY_PREFIX.as_bytes()) => return self.of_key(key).await,
+            Some(key) if key.starts_with(KEY_PREFIX.as_bytes()) => {
+                return self.authenticate_key(key).await;
+            }
             _ => {}
         }
-        if let Some(person) = of_proxy {
-            return self.of_proxy(person).await;
+        if let Some(person) = authenticate_proxy_user {
+            return self.authenticate_proxy_user(person).await;
         }
         match self.session_cookie(headers).and_then(|it| Key::parse(&it)) {
-            Some(key) => self.of_session(&key, true).await,
+            Some(key) => self.authenticate_session(&key, true).await,
             None if !self.is_required() => Err(crate::AdminToken::refusal(headers)),
             None => {
                 let why = if bearer_token(headers).is_some() {
@@ -87,7 +89,7 @@ impl Gate {
                 } else {
                     "this server requires you to sign in"
                 };
-                let fault = Fault::new(Code::TokenNeeded, why).in_field("authorization");
+                let fault = CodedError::new(Code::TokenNeeded, why).in_field("authorization");
                 Err(fault.hint(
                     "run `ax login`, set AX_TOKEN to a key, or send one as \
                      `Authorization: Bearer KEY`",
@@ -96,13 +98,13 @@ impl Gate {
         }
     }
 
-    async fn of_key(self: &Arc<Self>, sent: &[u8]) -> Result<Caller, Fault> {
+    async fn authenticate_key(self: &Arc<Self>, sent: &[u8]) -> Result<Caller, CodedError> {
         let key = Key::parse(&String::from_utf8_lossy(sent))
             .ok_or_else(|| Key::refused("this key is incomplete or mistyped"))?;
         if let Some(holder) = self.admin_token.keys().find(&key, now_ms())? {
             let rules =
                 self.watch().map(|watch| self.permissions.rules(&watch.read())).unwrap_or_default();
-            let rights = Rights::of_service(holder.scope, &holder.repositories, &rules);
+            let rights = Rights::for_service(holder.scope, &holder.repositories, &rules);
             if self.is_required() && holder.scope < Scope::Admin {
                 self.check_fresh()?;
             }
@@ -122,7 +124,7 @@ impl Gate {
             .await;
         self.check_fresh()?;
         let found = watch.read().keys.get(&id).filter(|it| it.value.hash == hash).cloned();
-        let Some(stored) = found else { return self.of_session(&key, false).await };
+        let Some(stored) = found else { return self.authenticate_session(&key, false).await };
         let (key, records) = (&stored.value, watch.read());
         if key.revoked || key.expires_at_ms <= now_ms() {
             let how = if key.revoked { "was revoked" } else { "has expired" };
@@ -131,10 +133,10 @@ impl Gate {
         let (scope, credential) = (Scope::stored(&key.scope), Credential::Key(id.clone()));
         let caller = if key.owner.is_empty() {
             let rights =
-                Rights::of_service(scope, &key.repositories, &self.permissions.rules(&records));
+                Rights::for_service(scope, &key.repositories, &self.permissions.rules(&records));
             caller(&key.name, credential, None, rights)
         } else {
-            self.of_owner(
+            self.owner_caller(
                 &records,
                 (&key.owner, key.created_at_ms),
                 credential,
@@ -150,7 +152,11 @@ impl Gate {
         Ok(caller)
     }
 
-    async fn of_session(&self, secret: &Key, of_browser: bool) -> Result<Caller, Fault> {
+    async fn authenticate_session(
+        &self,
+        secret: &Key,
+        of_browser: bool,
+    ) -> Result<Caller, CodedError> {
         let (watch, id, hash) = (&self.records()?.watch, secret.id(), secret.hash());
         if of_browser {
             watch.until(APPEARS_WITHIN, |it| it.sessions.contains_key(&id)).await;
@@ -162,7 +168,7 @@ impl Gate {
             it.hash == hash && it.of_browser == of_browser && it.expires_at_ms > now_ms()
         });
         let session = session.ok_or_else(|| match of_browser {
-            true => Fault::new(Code::TokenNeeded, "you are signed out")
+            true => CodedError::new(Code::TokenNeeded, "you are signed out")
                 .hint("reload the page to sign in"),
             false if !self.is_required() => {
                 Key::refused("this key is not declared in the configuration")
@@ -171,7 +177,7 @@ impl Gate {
                 .hint("run `ax login` again, or create a new key"),
         })?;
         let credential = if of_browser { Credential::Cookie(id) } else { Credential::Login(id) };
-        self.of_owner(
+        self.owner_caller(
             &records,
             (&session.person, session.created_at_ms),
             credential,
@@ -181,13 +187,13 @@ impl Gate {
 
     /// Returns the caller for the owner of a key or session, with the owner's current permissions
     /// narrowed to the credential's scope and repositories.
-    fn of_owner(
+    fn owner_caller(
         &self,
         records: &AccessRecords,
         (id, made_at_ms): (&str, i64),
         credential: Credential,
         (scope, repositories): (Scope, &[String]),
-    ) -> Result<Caller, Fault> {
+    ) -> Result<Caller, CodedError> {
         let person = records
             .people
             .get(id)
@@ -204,7 +210,10 @@ impl Gate {
         Ok(caller(&person.name, credential, Some(person.clone()), rights))
     }
 
-    async fn of_proxy(self: &Arc<Self>, person: Person) -> Result<Caller, Fault> {
+    async fn authenticate_proxy_user(
+        self: &Arc<Self>,
+        person: Person,
+    ) -> Result<Caller, CodedError> {
         self.check_fresh()?;
         let records = self.records()?.watch.read();
         let known = records.people.get(&person.id).map(|it| &it.value);
@@ -230,6 +239,6 @@ fn caller(name: &str, credential: Credential, person: Option<Person>, rights: Ri
     Caller { name: name.to_owned(), credential, person, rights, visibility: Visibility::nothing() }
 }
 
-fn anybody(refusal: Option<Fault>) -> Caller {
-    caller("anybody", Credential::None(refusal), None, Rights::of_service(Scope::Admin, &[], &[]))
+fn anybody(refusal: Option<CodedError>) -> Caller {
+    caller("anybody", Credential::None(refusal), None, Rights::for_service(Scope::Admin, &[], &[]))
 }

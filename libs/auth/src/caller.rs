@@ -1,7 +1,7 @@
 //! The sender of a request, and its credential.
 
 use ax_access::{Rights, Scope};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::access::Person;
 use ax_query_node_search::root::Visibility;
 
@@ -25,7 +25,7 @@ pub struct Caller {
 pub enum Credential {
     /// No valid credential, on a node with sign-in disabled. Contains the error to return for write
     /// requests, or `None` if they are allowed.
-    None(Option<Fault>),
+    None(Option<CodedError>),
     /// The cluster's admin token.
     AdminToken,
     /// A key declared in the configuration, identified by name.
@@ -62,7 +62,7 @@ impl Credential {
 
 impl Caller {
     /// Checks that the caller has at least the scope `needed`.
-    pub fn require(&self, needed: Scope) -> Result<(), Fault> {
+    pub fn require(&self, needed: Scope) -> Result<(), CodedError> {
         let scope = self.rights.scope;
         let message = match &self.credential {
             Credential::None(Some(fault)) => return Err(fault.clone()),
@@ -88,7 +88,7 @@ impl Caller {
                 )
             }
         };
-        Err(Fault::new(Code::OutOfScope, message)
+        Err(CodedError::new(Code::OutOfScope, message)
             .in_field("authorization")
             .hint("run `ax whoami` to see your permissions"))
     }

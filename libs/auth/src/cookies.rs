@@ -1,7 +1,7 @@
 //! Cookies for sessions and OAuth flows, and CSRF tokens for forms.
 
 use crate::{Caller, Flow, Gate};
-use ax_model::{Code, Fault, now_ms};
+use ax_model::{Code, CodedError, now_ms};
 use cookie::{Cookie, SameSite, time::Duration};
 use http::{HeaderMap, HeaderValue, header};
 
@@ -38,14 +38,14 @@ impl Gate {
         headers: &HeaderMap,
         state: &str,
         purpose: &str,
-    ) -> Result<Flow, Fault> {
+    ) -> Result<Flow, CodedError> {
         let opened =
             self.cookie(headers, &flow_name(state)).and_then(|it| self.sealer.open("flow", &it));
         let flow = opened.and_then(|it| serde_json::from_slice::<Flow>(&it).ok());
         let since_ms = now_ms() - i64::from(FLOW_SECONDS) * 1000;
         flow.filter(|it| it.state == state && it.purpose == purpose && it.began_at_ms > since_ms)
             .ok_or_else(|| {
-                Fault::new(
+                CodedError::new(
                     Code::SignInRefused,
                     "this sign-in was not started in this browser, or has timed out",
                 )
@@ -66,7 +66,7 @@ impl Gate {
         caller: &Caller,
         headers: &HeaderMap,
         token: &str,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), CodedError> {
         let is_one_of = |name, known: &[&str]| {
             headers.get(name).is_none_or(|it| known.iter().any(|known| it == known))
         };
@@ -75,7 +75,7 @@ impl Gate {
         let has_token = blake3::Hash::from_hex(token).is_ok_and(|it| it == self.form_token(caller));
         match is_own && has_token && caller.credential.is_browser_credential() {
             true => Ok(()),
-            false => Err(Fault::new(
+            false => Err(CodedError::new(
                 Code::ForeignOrigin,
                 "this form was not submitted from a page of this session",
             )

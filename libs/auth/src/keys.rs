@@ -4,7 +4,7 @@ use crate::{Caller, Credential, Gate, authenticate::DAY_MS};
 use ax_access::{Key, Scope, check_name, start_of_day};
 use ax_api::access::{CreatedKey, KeyBody, NewKey};
 use ax_cluster::{access::AccessRecords, replication::next_number};
-use ax_model::{Code, Fault, now_ms};
+use ax_model::{Code, CodedError, now_ms};
 use ax_proto::access::ApiKey;
 
 const DEFAULT_DAYS: i64 = 90;
@@ -16,7 +16,7 @@ const MAX_NAME_BYTES: usize = 64;
 
 impl Gate {
     /// Returns the keys that the caller may view and revoke, sorted by owner and name.
-    pub fn list_keys(&self, caller: &Caller) -> Result<Vec<KeyBody>, Fault> {
+    pub fn list_keys(&self, caller: &Caller) -> Result<Vec<KeyBody>, CodedError> {
         caller.require(Scope::Search)?;
         let Some(records) = self.watch().map(|it| it.read()) else { return Ok(Vec::new()) };
         let is_its = |key: &&ApiKey| match &caller.credential {
@@ -38,7 +38,11 @@ impl Gate {
     }
 
     /// Creates a key for the caller or for a service.
-    pub async fn create_key(&self, caller: &Caller, wanted: NewKey) -> Result<CreatedKey, Fault> {
+    pub async fn create_key(
+        &self,
+        caller: &Caller,
+        wanted: NewKey,
+    ) -> Result<CreatedKey, CodedError> {
         let watch = &self.records()?.watch;
         let key = checked(caller, wanted)?;
         if caller.credential == Credential::Proxy {
@@ -64,10 +68,10 @@ impl Gate {
     }
 
     /// Revokes a key. A key that the caller may not view is reported as not found.
-    pub async fn revoke_key(&self, caller: &Caller, id: &str) -> Result<KeyBody, Fault> {
+    pub async fn revoke_key(&self, caller: &Caller, id: &str) -> Result<KeyBody, CodedError> {
         let find = || {
             let unknown = || {
-                Fault::new(Code::NotFound, "there is no key with this id")
+                CodedError::new(Code::NotFound, "there is no key with this id")
                     .hint("run `ax keys list` to see the key ids")
             };
             self.list_keys(caller)?
@@ -79,7 +83,7 @@ impl Gate {
         find()
     }
 
-    pub(super) async fn revoke(&self, id: &str) -> Result<(), Fault> {
+    pub(super) async fn revoke(&self, id: &str) -> Result<(), CodedError> {
         let revoked = |key: ApiKey| {
             let (number, expires_at_ms) =
                 (next_number(Some(&key)), key.expires_at_ms.min(now_ms()));
@@ -92,7 +96,7 @@ impl Gate {
 }
 
 /// Validates a request for a key, and returns the key's record without its id and hash.
-fn checked(caller: &Caller, wanted: NewKey) -> Result<ApiKey, Fault> {
+fn checked(caller: &Caller, wanted: NewKey) -> Result<ApiKey, CodedError> {
     let NewKey { name, scope, repositories, expires, service } = wanted;
     let (name, scope) = (name.trim().to_owned(), scope.unwrap_or(Scope::Search));
     let owner = if service { "" } else { caller.person_id() }.to_owned();
@@ -100,7 +104,7 @@ fn checked(caller: &Caller, wanted: NewKey) -> Result<ApiKey, Fault> {
     if caller.rights.scope < Scope::Admin
         && matches!(caller.credential, Credential::Key(_) | Credential::Declared(_))
     {
-        return Err(Fault::new(
+        return Err(CodedError::new(
             Code::OutOfScope,
             "a key without the `admin` scope cannot create other keys",
         )
@@ -108,11 +112,13 @@ fn checked(caller: &Caller, wanted: NewKey) -> Result<ApiKey, Fault> {
     }
     if service && caller.person.is_some() && matches!(caller.credential, Credential::Key(_)) {
         let message = "a personal key cannot create service keys, because they could outlive it";
-        return Err(Fault::new(Code::OutOfScope, message).hint("run `ax login`, or use the web UI"));
+        return Err(
+            CodedError::new(Code::OutOfScope, message).hint("run `ax login`, or use the web UI")
+        );
     }
     caller.require(if owner.is_empty() { Scope::Admin } else { scope })?;
     let bad = |field: &str, why: String| {
-        Fault::new(Code::BadRequest, format!("`{field}` {why}")).in_field(field)
+        CodedError::new(Code::BadRequest, format!("`{field}` {why}")).in_field(field)
     };
     check_name(&name)?;
     if name.len() > MAX_NAME_BYTES {
@@ -141,10 +147,10 @@ fn checked(caller: &Caller, wanted: NewKey) -> Result<ApiKey, Fault> {
     })
 }
 
-fn check_room(records: &AccessRecords, new: &ApiKey) -> Result<(), Fault> {
+fn check_room(records: &AccessRecords, new: &ApiKey) -> Result<(), CodedError> {
     let of_owner = || records.keys.values().map(|it| &it.value).filter(|it| it.owner == new.owner);
     if of_owner().filter(|it| it.name == new.name && key_state(it) == "active").count() >= 2 {
-        let fault = Fault::new(
+        let fault = CodedError::new(
             Code::AccessConflict,
             format!("two active keys are already named `{}`", new.name),
         );
@@ -157,7 +163,7 @@ fn check_room(records: &AccessRecords, new: &ApiKey) -> Result<(), Fault> {
             "you have reached the limit of {MAX_KEYS} keys, which includes keys that expired or \
              were revoked in the last 30 days"
         );
-        return Err(Fault::new(Code::AccessConflict, message));
+        return Err(CodedError::new(Code::AccessConflict, message));
     }
     Ok(())
 }

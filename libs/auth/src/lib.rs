@@ -35,13 +35,13 @@ pub use proxy::ProxySection;
 pub use settings::{AccessSection, AccessSettings, CodeHostSection, OidcSection};
 
 pub use audit::{AuditEntry, AuditLog, Audited};
-pub(crate) use ax_query_node_search::seal::Encryptor;
+pub(crate) use ax_query_node_search::encryption::Encryptor;
 pub use caller::{Caller, Credential};
 pub use oauth::Flow;
 pub use rate::Rates;
 
 use ax_cluster::{Cluster, Record, Stored, access::AccessWatch};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_query_node_search::cluster_view::ClusterView;
 use reqwest::{Certificate, Url};
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
@@ -82,7 +82,7 @@ impl Gate {
         settings: &AccessSettings,
         admin_token: AdminToken,
         view: Option<&ClusterView>,
-    ) -> Result<Arc<Self>, Fault> {
+    ) -> Result<Arc<Self>, CodedError> {
         settings.check()?;
         let (access, view) = (&settings.access, view.filter(|_| admin_token.is_set()));
         if settings.is_required() && view.is_none() {
@@ -109,7 +109,11 @@ impl Gate {
             )?,
             proxy: proxy::Proxy::new(&settings.proxy)?,
             provider: oidc::Provider::new(&settings.oidc, base, &authorities)?,
-            code_hosts: settings.code_hosts.iter().map(code_host).collect::<Result<_, Fault>>()?,
+            code_hosts: settings
+                .code_hosts
+                .iter()
+                .map(code_host)
+                .collect::<Result<_, CodedError>>()?,
             begun: quick_cache::sync::Cache::new(10_000),
             rates: rate::Rates::new(if settings.is_required() {
                 access.requests_per_minute
@@ -148,7 +152,7 @@ impl Gate {
     }
 
     /// Checks that a call to a leaf has the peer token. Always succeeds if sign-in is disabled.
-    pub fn check_peer(&self, shown: &[u8]) -> Result<(), Fault> {
+    pub fn check_peer(&self, shown: &[u8]) -> Result<(), CodedError> {
         let is_ours = || {
             blake3::Hash::from_hex(shown).is_ok_and(|it| it == self.admin_token.derive("leaves"))
         };
@@ -156,7 +160,7 @@ impl Gate {
             return Ok(());
         }
         metrics::counter!("ax_query_peers_refused_total").increment(1);
-        Err(Fault::new(
+        Err(CodedError::new(
             Code::TokenNeeded,
             "a leaf accepts requests only from query nodes with the same `cluster.admin_token`",
         ))
@@ -177,8 +181,8 @@ impl Gate {
     pub async fn update<R: Record>(
         &self,
         id: &str,
-        change: impl Fn(Option<R>) -> Result<Option<R>, Fault>,
-    ) -> Result<Option<R>, Fault> {
+        change: impl Fn(Option<R>) -> Result<Option<R>, CodedError>,
+    ) -> Result<Option<R>, CodedError> {
         let Records { cluster, watch } = self.records()?;
         let Some(Stored { value, revision }) = cluster.update(id, change).await? else {
             return Ok(None);
@@ -187,7 +191,7 @@ impl Gate {
         Ok(Some(value))
     }
 
-    async fn delete<R: Record>(&self, id: &str) -> Result<(), Fault> {
+    async fn delete<R: Record>(&self, id: &str) -> Result<(), CodedError> {
         let Records { cluster, watch } = self.records()?;
         // Deleting a missing key does not advance the revision. The current revision may belong to
         // an unrelated record, so the watch might never reach it.
@@ -200,9 +204,9 @@ impl Gate {
         Ok(())
     }
 
-    fn records(&self) -> Result<&Records, Fault> {
+    fn records(&self) -> Result<&Records, CodedError> {
         self.records.as_ref().ok_or_else(|| {
-            Fault::new(
+            CodedError::new(
                 Code::AccessConflict,
                 "access control is disabled because `cluster.admin_token` is not set",
             )
@@ -214,7 +218,7 @@ impl Gate {
     fn once_a_minute(
         &self,
         what: &str,
-        work: impl Future<Output = Result<(), Fault>> + Send + 'static,
+        work: impl Future<Output = Result<(), CodedError>> + Send + 'static,
     ) {
         let key = blake3::hash(format!("{} {what}", ax_model::now_ms() / 60_000).as_bytes());
         let _ = self.begun.get_or_insert_with(&key, || {
@@ -227,7 +231,7 @@ impl Gate {
     }
 }
 
-fn authorities(file: &str) -> Result<Vec<Certificate>, Fault> {
+fn authorities(file: &str) -> Result<Vec<Certificate>, CodedError> {
     if file.is_empty() {
         return Ok(Vec::new());
     }

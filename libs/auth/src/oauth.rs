@@ -7,7 +7,7 @@
 
 use crate::settings::secure_url;
 use aws_lc_rs::digest::{SHA256, digest};
-use ax_model::{Code, Fault, now_ms};
+use ax_model::{Code, CodedError, now_ms};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::{Certificate, RequestBuilder, Url, header::ACCEPT, redirect::Policy};
@@ -63,7 +63,11 @@ pub(super) struct Secret<'a> {
 
 impl Client {
     /// Creates a client that trusts `authorities` in addition to the system's CAs.
-    pub fn new(id: &str, redirect_uri: String, authorities: &[Certificate]) -> Result<Self, Fault> {
+    pub fn new(
+        id: &str,
+        redirect_uri: String,
+        authorities: &[Certificate],
+    ) -> Result<Self, CodedError> {
         let http = reqwest::Client::builder()
             .user_agent(concat!("AutomatosX/", env!("CARGO_PKG_VERSION")))
             .redirect(Policy::none())
@@ -82,7 +86,7 @@ impl Client {
         endpoint: &str,
         scope: &str,
         flow: &Flow,
-    ) -> Result<String, Fault> {
+    ) -> Result<String, CodedError> {
         let challenge = URL_SAFE_NO_PAD.encode(digest(&SHA256, flow.verifier.as_bytes()));
         let mut url = parse_endpoint(endpoint)?;
         url.query_pairs_mut().extend_pairs([
@@ -105,7 +109,7 @@ impl Client {
         secret: Secret<'_>,
         code: &str,
         flow: &Flow,
-    ) -> Result<Value, Fault> {
+    ) -> Result<Value, CodedError> {
         let form = vec![
             ("grant_type", "authorization_code"),
             ("code", code),
@@ -120,7 +124,7 @@ impl Client {
         endpoint: &str,
         secret: Secret<'_>,
         token: &str,
-    ) -> Result<Value, Fault> {
+    ) -> Result<Value, CodedError> {
         self.tokens(
             endpoint,
             secret,
@@ -134,7 +138,7 @@ impl Client {
         endpoint: &str,
         secret: Secret<'a>,
         mut form: Vec<(&str, &'a str)>,
-    ) -> Result<Value, Fault> {
+    ) -> Result<Value, CodedError> {
         let (mut request, text) = (self.http.post(parse_endpoint(endpoint)?), secret.text.trim());
         let is_refresh = form.contains(&("grant_type", "refresh_token"));
         form.push(("redirect_uri", &self.redirect_uri));
@@ -151,18 +155,18 @@ impl Client {
     }
 }
 
-pub(super) fn parse_endpoint(text: &str) -> Result<Url, Fault> {
+pub(super) fn parse_endpoint(text: &str) -> Result<Url, CodedError> {
     secure_url(text).ok_or_else(|| failed("an endpoint URL is missing or does not use TLS"))
 }
 
 /// Sends a request and returns the JSON object in the response. Errors include only the OAuth error
 /// code from the body, because the rest may echo secrets.
-pub(super) async fn fetch_json(request: RequestBuilder) -> Result<Value, Fault> {
+pub(super) async fn fetch_json(request: RequestBuilder) -> Result<Value, CodedError> {
     json_unless(request, None).await
 }
 
 /// Works like `fetch_json`, but also treats the error code `refused` as a rejected sign-in.
-async fn json_unless(request: RequestBuilder, refused: Option<&str>) -> Result<Value, Fault> {
+async fn json_unless(request: RequestBuilder, refused: Option<&str>) -> Result<Value, CodedError> {
     let mut response =
         request.header(ACCEPT, "application/json").send().await.map_err(unreachable)?;
     let mut body = Vec::new();
@@ -190,8 +194,8 @@ async fn json_unless(request: RequestBuilder, refused: Option<&str>) -> Result<V
 }
 
 /// Converts an OAuth error code into the error for a rejected sign-in.
-pub(super) fn refusal(error: &str) -> Fault {
-    Fault::new(
+pub(super) fn refusal(error: &str) -> CodedError {
+    CodedError::new(
         Code::SignInRefused,
         format!("the provider rejected the sign-in: `{}`", sanitize_error_code(error)),
     )
@@ -203,11 +207,11 @@ fn sanitize_error_code(error: &str) -> &str {
     if is_code { error } else { "an unknown error" }
 }
 
-pub(super) fn failed(why: impl std::fmt::Display) -> Fault {
-    Fault::new(Code::ProviderFailed, format!("cannot use the OAuth provider: {why}"))
+pub(super) fn failed(why: impl std::fmt::Display) -> CodedError {
+    CodedError::new(Code::ProviderFailed, format!("cannot use the OAuth provider: {why}"))
 }
 
-fn unreachable(error: reqwest::Error) -> Fault {
+fn unreachable(error: reqwest::Error) -> CodedError {
     let error = error.without_url();
     let causes = std::iter::successors(Some(&error as &dyn std::error::Error), |it| it.source());
     failed(causes.last().unwrap_or(&error))

@@ -8,7 +8,7 @@ use crate::{
 };
 use ax_access::Key;
 use ax_api::params::Params;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::access::Person;
 use http::{HeaderMap, HeaderValue};
 use jsonwebtoken::{Algorithm, DecodingKey, Validation, jwk::Jwk};
@@ -38,7 +38,7 @@ impl Gate {
     }
 
     /// Starts a sign-in. Returns the provider's authorisation URL and the cookie to set.
-    pub async fn begin_sign_in(&self, next: &str) -> Result<(String, HeaderValue), Fault> {
+    pub async fn begin_sign_in(&self, next: &str) -> Result<(String, HeaderValue), CodedError> {
         let (provider, flow) = (self.provider()?, Flow::new(PURPOSE.to_owned(), next));
         let description = provider.description().await?;
         let endpoint = text(&description, "authorization_endpoint");
@@ -52,7 +52,7 @@ impl Gate {
         &self,
         headers: &HeaderMap,
         params: &Params,
-    ) -> Result<(Person, Key, Flow), Fault> {
+    ) -> Result<(Person, Key, Flow), CodedError> {
         let flow = self.flow(headers, params.text("state"), PURPOSE)?;
         let person = self.provider()?.person(authorization_code(params)?, &flow).await?;
         let secret = self.begin_session(&person).await?;
@@ -69,15 +69,15 @@ impl Gate {
         Some(url.into())
     }
 
-    fn provider(&self) -> Result<&Provider, Fault> {
-        self.provider
-            .as_ref()
-            .ok_or_else(|| Fault::new(Code::NotFound, "`[oidc]` is not configured on this server"))
+    fn provider(&self) -> Result<&Provider, CodedError> {
+        self.provider.as_ref().ok_or_else(|| {
+            CodedError::new(Code::NotFound, "`[oidc]` is not configured on this server")
+        })
     }
 }
 
 /// Extracts the authorisation code from the parameters of a callback.
-pub(super) fn authorization_code(params: &Params) -> Result<&str, Fault> {
+pub(super) fn authorization_code(params: &Params) -> Result<&str, CodedError> {
     match params.text("error") {
         "" => params.required("code"),
         error @ "invalid_scope" => Err(refusal(error)
@@ -92,7 +92,7 @@ impl Provider {
         section: &OidcSection,
         base: &str,
         authorities: &[Certificate],
-    ) -> Result<Option<Self>, Fault> {
+    ) -> Result<Option<Self>, CodedError> {
         if section.issuer.is_empty() {
             return Ok(None);
         }
@@ -100,7 +100,7 @@ impl Provider {
         Ok(Some(Self { section: section.clone(), client, description: Mutex::default() }))
     }
 
-    async fn description(&self) -> Result<Arc<Value>, Fault> {
+    async fn description(&self) -> Result<Arc<Value>, CodedError> {
         if let Some((_, known)) =
             self.description.lock().as_ref().filter(|it| it.0.elapsed() < DESCRIPTION_FOR)
         {
@@ -129,7 +129,7 @@ impl Provider {
         [&["openid"], &scopes[..]].concat().join(" ")
     }
 
-    async fn person(&self, code: &str, flow: &Flow) -> Result<Person, Fault> {
+    async fn person(&self, code: &str, flow: &Flow) -> Result<Person, CodedError> {
         let (description, http) = (self.description().await?, &self.client.http);
         let methods = &description["token_endpoint_auth_methods_supported"];
         let is_posted =
@@ -193,7 +193,11 @@ impl Provider {
 }
 
 /// Verifies that an ID token was signed by one of `keys` for this sign-in, and returns its claims.
-fn verified(token: &str, keys: &Value, [issuer, client, nonce]: [&str; 3]) -> Result<Value, Fault> {
+fn verified(
+    token: &str,
+    keys: &Value,
+    [issuer, client, nonce]: [&str; 3],
+) -> Result<Value, CodedError> {
     let invalid = |why: &dyn std::fmt::Display| failed(format!("invalid ID token: {why}"));
     let header = jsonwebtoken::decode_header(token)
         .map_err(|_| invalid(&"the token is missing, malformed or unsigned"))?;

@@ -3,7 +3,7 @@
 use crate::{Caller, Credential, Gate, authenticate::DAY_MS};
 use ax_access::{Key, Scope, id_of_hash};
 use ax_cluster::{Record as _, replication::next_number};
-use ax_model::{Code, Fault, now_ms};
+use ax_model::{Code, CodedError, now_ms};
 use ax_proto::access::{HostAccount, Person, Session};
 
 /// Maximum number of sessions of each kind per user. A new session evicts the oldest.
@@ -19,7 +19,7 @@ pub(super) fn person(
     email: &str,
     name: &str,
     mut groups: Vec<String>,
-) -> Result<Person, Fault> {
+) -> Result<Person, CodedError> {
     groups.retain(|it| !it.is_empty());
     let longest = groups.iter().map(String::len).chain([subject, email, name].map(str::len)).max();
     if groups.len() > MAX_GROUPS || longest > Some(MAX_NAME_BYTES) {
@@ -27,7 +27,7 @@ pub(super) fn person(
             "the user has more than {MAX_GROUPS} groups, or a name longer than {MAX_NAME_BYTES} \
              bytes"
         );
-        return Err(Fault::new(Code::TooLarge, message));
+        return Err(CodedError::new(Code::TooLarge, message));
     }
     groups.sort();
     groups.dedup();
@@ -38,7 +38,7 @@ pub(super) fn person(
 
 impl Gate {
     /// Saves a user's latest attributes, which then apply to all of their sessions and keys.
-    pub(super) async fn note_person(&self, person: &Person) -> Result<(), Fault> {
+    pub(super) async fn note_person(&self, person: &Person) -> Result<(), CodedError> {
         let replace = |there: Option<Person>| {
             let before = there.as_ref().map_or(0, |it| it.signed_out_at_ms);
             let signed_out_at_ms = before.max(person.signed_out_at_ms);
@@ -52,7 +52,7 @@ impl Gate {
     }
 
     /// Starts a browser session, and returns the secret for its cookie.
-    pub(super) async fn begin_session(&self, person: &Person) -> Result<Key, Fault> {
+    pub(super) async fn begin_session(&self, person: &Person) -> Result<Key, CodedError> {
         self.note_person(person).await?;
         let secret = Key::new(rand::random(), rand::random());
         let lasts_ms = i64::from(self.settings.access.session_seconds) * 1000;
@@ -66,7 +66,7 @@ impl Gate {
         caller: &Caller,
         hash: &str,
         scope: Scope,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), CodedError> {
         let person = self.person_in_browser(caller).await?;
         self.add_session(
             person,
@@ -82,10 +82,10 @@ impl Gate {
     pub(super) async fn person_in_browser<'a>(
         &self,
         caller: &'a Caller,
-    ) -> Result<&'a Person, Fault> {
+    ) -> Result<&'a Person, CodedError> {
         let person = caller.person.as_ref().filter(|_| caller.credential.is_browser_credential());
         let person = person.ok_or_else(|| {
-            Fault::new(Code::OutOfScope, "this action requires you to sign in with a browser")
+            CodedError::new(Code::OutOfScope, "this action requires you to sign in with a browser")
         })?;
         if caller.credential == Credential::Proxy {
             self.note_person(person).await?;
@@ -100,9 +100,9 @@ impl Gate {
         of_browser: bool,
         scope: Scope,
         lasts_ms: i64,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), CodedError> {
         let cut = || {
-            Fault::new(Code::BadRequest, "the login URL is incomplete")
+            CodedError::new(Code::BadRequest, "the login URL is incomplete")
                 .hint("copy the full URL that `ax login` printed")
         };
         let session = Session {
@@ -120,7 +120,7 @@ impl Gate {
                 Ok(None)
             }
             Some(_) => {
-                Err(Fault::new(Code::AccessConflict, "a session with this id already exists")
+                Err(CodedError::new(Code::AccessConflict, "a session with this id already exists")
                     .hint("sign in again"))
             }
         };
@@ -142,7 +142,7 @@ impl Gate {
     }
 
     /// Ends one of the caller's sessions.
-    pub async fn end_session(&self, caller: &Caller, id: &str) -> Result<(), Fault> {
+    pub async fn end_session(&self, caller: &Caller, id: &str) -> Result<(), CodedError> {
         match self.active_sessions(caller.person_id()).iter().any(|it| it.id == id) {
             true => self.delete::<Session>(id).await,
             false => Ok(()),
@@ -151,7 +151,7 @@ impl Gate {
 
     /// Ends a user's sessions, revokes their keys and unlinks their accounts. The first write
     /// invalidates all of their credentials, and the remaining writes only clean up.
-    pub async fn sign_out_everywhere(&self, person: &Person) -> Result<(), Fault> {
+    pub async fn sign_out_everywhere(&self, person: &Person) -> Result<(), CodedError> {
         self.note_person(&Person {
             seen_at_ms: 0,
             signed_out_at_ms: now_ms(),

@@ -4,7 +4,7 @@
 use crate::{AccessSettings, Caller, Gate};
 use ax_access::{Catalogue, Entry, Readable, Rights, Rule, Scope};
 use ax_cluster::{Registration, Rows, Table, access::AccessRecords, registered_facts};
-use ax_model::{Code, Fault, now_ms};
+use ax_model::{Code, CodedError, now_ms};
 use ax_proto::{
     access::{Grant, Person},
     connections::ConnectionState,
@@ -38,7 +38,7 @@ struct Compiled {
 
 impl Permissions {
     /// Compiles the declared grants. `view` is `None` if sign-in is disabled.
-    pub fn new(settings: &AccessSettings, view: Option<&ClusterView>) -> Result<Self, Fault> {
+    pub fn new(settings: &AccessSettings, view: Option<&ClusterView>) -> Result<Self, CodedError> {
         let declared: Vec<_> = settings.rules()?.into_iter().map(Arc::new).collect();
         Ok(Self {
             rules: Mutex::new((0, declared.clone().into())),
@@ -105,7 +105,7 @@ impl Compiled {
 impl Gate {
     /// Returns a user's permissions, from grants and from linked code host accounts.
     pub fn user_permissions(&self, records: &AccessRecords, person: &Person) -> Rights {
-        Rights::of_person(
+        Rights::for_person(
             person,
             &self.permissions.rules(records),
             self.host_rights(records, &person.id),
@@ -117,7 +117,7 @@ impl Gate {
         &self,
         caller: &Caller,
         rights: &Rights,
-    ) -> Result<Visibility, Fault> {
+    ) -> Result<Visibility, CodedError> {
         let name = caller.person.as_ref().map_or(&caller.name, |it| &it.id);
         let holder = format!("{name} {}", blake3::Hash::from_bytes(caller.rights.digest()));
         // Operators get unencrypted version tokens: they can already see shard positions in the
@@ -127,7 +127,7 @@ impl Gate {
     }
 
     /// Returns the repositories that are currently readable with `rights`.
-    pub async fn readable(&self, rights: &Rights) -> Result<Readable, Fault> {
+    pub async fn readable(&self, rights: &Rights) -> Result<Readable, CodedError> {
         if rights.is_unlimited() || !self.is_required() {
             return Ok(Readable::everything());
         }
@@ -137,7 +137,7 @@ impl Gate {
         };
         let compile = async {
             let (compiled, rights) = (compiled.clone(), rights.clone());
-            Ok::<_, Fault>(blocking(move || compiled.readable(&rights)).await?)
+            Ok::<_, CodedError>(blocking(move || compiled.readable(&rights)).await?)
         };
         Ok(compiled.sets.get_or_insert_async(&rights.digest(), compile).await?.at(epoch))
     }
@@ -149,7 +149,7 @@ impl Gate {
 
     /// Returns an error if this node's permissions are so stale that it may have missed a
     /// revocation.
-    pub fn check_fresh(&self) -> Result<(), Fault> {
+    pub fn check_fresh(&self) -> Result<(), CodedError> {
         let most = self.settings.access.max_age_seconds;
         let age = self.watch().and_then(|watch| watch.read().confirmed_at).map(|at| at.elapsed());
         let age = match &self.permissions.tables {
@@ -171,7 +171,7 @@ impl Gate {
             None => "this node has not loaded the permissions from the coordination store yet"
                 .to_owned(),
         };
-        Err(Fault::new(Code::PermissionsStale, message)
+        Err(CodedError::new(Code::PermissionsStale, message)
             .hint("try again later, or use the admin token"))
     }
 }

@@ -1,7 +1,7 @@
 //! Identifies users from the headers of a trusted authenticating proxy.
 
 use crate::{config_error::bad, people::person};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::access::Person;
 use http::{HeaderMap, HeaderName};
 use ipnet::IpNet;
@@ -36,7 +36,7 @@ pub(super) struct Proxy {
 
 impl Proxy {
     /// Validates the section. Returns `None` if no peers are configured.
-    pub fn new(section: &ProxySection) -> Result<Option<Self>, Fault> {
+    pub fn new(section: &ProxySection) -> Result<Option<Self>, CodedError> {
         let peer = |text: &String| {
             let net =
                 text.trim().parse().or_else(|_| text.trim().parse::<IpAddr>().map(IpNet::from));
@@ -71,12 +71,12 @@ impl Proxy {
         &self,
         headers: &HeaderMap,
         peer: Option<IpAddr>,
-    ) -> Result<Option<Person>, Fault> {
+    ) -> Result<Option<Person>, CodedError> {
         let is_proxy =
             peer.is_some_and(|peer| self.peers.iter().any(|it| it.contains(&peer.to_canonical())));
         let value = |name: &HeaderName| {
             let refused = |why| {
-                Err(Fault::new(Code::TokenNeeded, format!("the header `{name}` {why}"))
+                Err(CodedError::new(Code::TokenNeeded, format!("the header `{name}` {why}"))
                     .in_field(name.as_str()))
             };
             // Some intermediaries treat `_` as `-` in header names, and others do not.

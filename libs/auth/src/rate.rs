@@ -1,6 +1,6 @@
 //! Per-node rate limits for each user and key, using the generic cell rate algorithm (GCRA).
 
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use governor::{
     DefaultKeyedRateLimiter, Quota, RateLimiter, clock::Clock as _,
     middleware::StateInformationMiddleware,
@@ -39,7 +39,7 @@ impl Rates {
 
     /// Counts a request against `bucket`, and fails if the limit is exceeded. Adds the headers from
     /// the IETF draft "RateLimit header fields for HTTP" to `headers`.
-    pub fn check(&self, bucket: Option<String>, headers: &mut HeaderMap) -> Result<(), Fault> {
+    pub fn check(&self, bucket: Option<String>, headers: &mut HeaderMap) -> Result<(), CodedError> {
         let Some((limiter, bucket)) = self.requests.as_ref().zip(bucket) else { return Ok(()) };
         self.sweep();
         let checked = limiter.check_key(&bucket);
@@ -67,7 +67,7 @@ impl Rates {
         checked.map(drop).map_err(|_| {
             headers.insert(header::RETRY_AFTER, seconds.into());
             let requests = ax_common::plural(most, "request");
-            Fault::new(
+            CodedError::new(
                 Code::RateLimited,
                 format!("the rate limit of {requests} per minute was exceeded"),
             )

@@ -6,7 +6,7 @@ use crate::{
 };
 use ax_access::Rule;
 use ax_hosts::AccountHost;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::access::Grant;
 use reqwest::Url;
 use serde::{Deserialize, Serialize};
@@ -143,7 +143,7 @@ impl AccessSettings {
 
     /// Rejects settings that are invalid or less secure than they appear. The error names the
     /// configuration key.
-    pub fn check(&self) -> Result<(), Fault> {
+    pub fn check(&self) -> Result<(), CodedError> {
         let Self { access, oidc, proxy, grants, code_hosts } = self;
         if self.has_people() || !access.url.is_empty() {
             let url = secure_url(&access.url).filter(|it| it.path() == "/");
@@ -199,7 +199,7 @@ impl AccessSettings {
         Ok(())
     }
 
-    pub(super) fn rules(&self) -> Result<Vec<Rule>, Fault> {
+    pub(super) fn rules(&self) -> Result<Vec<Rule>, CodedError> {
         let rule = |(name, grant): (&String, &Grant)| {
             let rule = ax_access::check_name(name).and_then(|()| Rule::new(grant.clone()));
             rule.map_err(|fault| in_section(&format!("grants.{name}"), fault))
@@ -218,10 +218,10 @@ pub(super) fn secure_url(text: &str) -> Option<Url> {
     (is_plain && (url.scheme() == "https" || url.scheme() == "http" && is_here)).then_some(url)
 }
 
-fn in_section(section: &str, fault: Fault) -> Fault {
+fn in_section(section: &str, fault: CodedError) -> CodedError {
     let (message, field) =
         (format!("{section}: {}", fault.message), format!("{section}.{}", fault.field));
-    Fault { code: Code::ConfigBadValue, message, field, ..fault }
+    CodedError { code: Code::ConfigBadValue, message, field, ..fault }
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 use crate::{ServerArgs, jobs};
 use ax_client::{ApiError, Client};
 use ax_cluster::jobs::{Outcome, Purge, PurgeReport, job::Task};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_terminal::{
     out::{line, visible},
     table::{self, Align},
@@ -59,7 +59,7 @@ pub async fn run(args: PurgeArgs) -> Result<ExitCode, ApiError> {
     }
     let outcome = jobs::submit_and_wait(&api, Task::Purge(wanted)).await?;
     let Outcome { summary, purge: Some(report), .. } = &outcome else {
-        let fault = Fault::new(Code::OlderRelease, "this client cannot read the purge report");
+        let fault = CodedError::new(Code::OlderRelease, "this client cannot read the purge report");
         return Err(fault
             .hint("Use the same release as the server, and run the purge again.")
             .into());
@@ -73,8 +73,8 @@ pub async fn run(args: PurgeArgs) -> Result<ExitCode, ApiError> {
     Ok(ExitCode::from(u8::from(!dry_run && !report.remaining.is_empty())))
 }
 
-fn confirm(wanted: &Purge) -> Result<(), Fault> {
-    let refused = |message| Fault::new(Code::BadRequest, message);
+fn confirm(wanted: &Purge) -> Result<(), CodedError> {
+    let refused = |message| CodedError::new(Code::BadRequest, message);
     if !io::stdin().is_terminal() {
         let fault = refused("a purge cannot be undone, and needs confirmation");
         return Err(fault.hint("Preview it with --dry-run, and then confirm with --yes."));

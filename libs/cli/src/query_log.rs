@@ -1,6 +1,6 @@
 //! Reads recorded queries from a query log.
 
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use serde::{Deserialize, Serialize};
 
 /// An entry of a query log. Fields that a replay does not need are ignored.
@@ -27,9 +27,9 @@ pub struct Recorded {
 
 /// Parses a recording (one JSON object per line) and sorts it by time. `name` is the file name for
 /// error messages.
-pub fn read(name: &str, text: &str) -> Result<Vec<Recorded>, Fault> {
+pub fn read(name: &str, text: &str) -> Result<Vec<Recorded>, CodedError> {
     let bad = |why: String| {
-        Fault::new(Code::ConfigUnreadable, format!("{name}: {why}"))
+        CodedError::new(Code::ConfigUnreadable, format!("{name}: {why}"))
             .in_field(name)
             .hint("pass a query log or a file written by `ax perf record`")
     };
@@ -43,7 +43,7 @@ pub fn read(name: &str, text: &str) -> Result<Vec<Recorded>, Fault> {
         }
         Ok(query)
     });
-    let mut queries = queries.collect::<Result<Vec<_>, Fault>>()?;
+    let mut queries = queries.collect::<Result<Vec<_>, CodedError>>()?;
     if queries.is_empty() {
         return Err(bad("the file contains no queries".to_owned()));
     }

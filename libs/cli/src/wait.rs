@@ -153,7 +153,7 @@ pub async fn wait_until_gone(api: &Client, name: &str) -> Result<(), ApiError> {
     loop {
         match api.call(GET_REPOSITORY, [name]).send().await {
             Err(error) if error.is(Code::UnknownRepository) => {
-                let search = api.call(SEARCH, []).query("q", of_repository(name));
+                let search = api.call(SEARCH, []).query("q", repository_query(name));
                 let summary = search.query("count", true).send().await?.body.summary;
                 if summary.num_files == 0 && !summary.partial {
                     return Ok(());
@@ -167,7 +167,7 @@ pub async fn wait_until_gone(api: &Client, name: &str) -> Result<(), ApiError> {
 }
 
 /// Builds a query that matches every file of exactly one repository.
-fn of_repository(name: &str) -> String {
+fn repository_query(name: &str) -> String {
     let mut regex = String::new();
     for c in name.chars() {
         // Escape `/` too, which would end the regex. Skip `<` and `>`: `\<` is a word boundary.
@@ -205,6 +205,6 @@ mod tests {
 
     #[test]
     fn repository_query_matches_the_exact_name() {
-        assert_eq!(of_repository("a.b/c d"), r"repo:/^a\.b\/c d$/ case:yes");
+        assert_eq!(repository_query("a.b/c d"), r"repo:/^a\.b\/c d$/ case:yes");
     }
 }

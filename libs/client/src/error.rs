@@ -1,6 +1,6 @@
 //! Request errors, with messages that a user can act on.
 
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_terminal::out::visible;
 use std::time::Duration;
 
@@ -52,8 +52,8 @@ impl ApiError {
     }
 }
 
-impl From<Fault> for ApiError {
-    fn from(Fault { code, message, span, hint, .. }: Fault) -> Self {
+impl From<CodedError> for ApiError {
+    fn from(CodedError { code, message, span, hint, .. }: CodedError) -> Self {
         Self::Refused(Box::new(Refusal { code: code.to_string(), message, span, hint }))
     }
 }

@@ -5,7 +5,7 @@ use ax_coordination::{
     CasOutcome, Coordination, CoordinationError, Expect, Guard, LeaseId, Revision, UsageWatch,
     Write, WriteOp,
 };
-use ax_model::{Fault, Generation};
+use ax_model::{CodedError, Generation};
 use bytes::Bytes;
 use std::sync::Arc;
 
@@ -57,7 +57,7 @@ impl ClusterError {
     }
 }
 
-impl From<ClusterError> for Fault {
+impl From<ClusterError> for CodedError {
     fn from(error: ClusterError) -> Self {
         Self::new(error.code(), error.to_string())
     }
@@ -96,7 +96,7 @@ impl Cluster {
 
     /// Returns a view of another generation's assignments, publish notifications and rebuild
     /// requests.
-    pub fn of_generation(&self, generation: Generation) -> Self {
+    pub fn for_generation(&self, generation: Generation) -> Self {
         Self { store: self.store.clone(), generation }
     }
 
@@ -188,8 +188,8 @@ impl Cluster {
     pub async fn update<R: Record>(
         &self,
         id: &str,
-        change: impl Fn(Option<R>) -> Result<Option<R>, Fault>,
-    ) -> Result<Option<Stored<R>>, Fault> {
+        change: impl Fn(Option<R>) -> Result<Option<R>, CodedError>,
+    ) -> Result<Option<Stored<R>>, CodedError> {
         loop {
             let there = self.get::<R>(id).await?;
             let expect = there.as_ref().map_or(Expect::Absent, |it| Expect::At(it.revision));

@@ -6,7 +6,7 @@ use crate::{
     replication::{Replicated, next_number},
 };
 use ax_coordination::Expect;
-use ax_model::{Code, Fault, now_ms};
+use ax_model::{Code, CodedError, now_ms};
 use ax_proto::connections::{
     Connection, ConnectionEvents, ConnectionRequest, ConnectionState, ConnectionTask,
 };
@@ -54,17 +54,17 @@ impl Record for ConnectionTask {
 impl Cluster {
     /// Returns the members. Fails if any is so old that it would drop the connection field from a
     /// registration.
-    pub async fn require_connections(&self) -> Result<Vec<Member>, Fault> {
+    pub async fn require_connections(&self) -> Result<Vec<Member>, CodedError> {
         let members: Vec<_> = self.list::<Member>().await?.into_iter().map(|it| it.value).collect();
         members.iter().try_for_each(|it| level::require(it, level::CONNECTIONS))?;
         Ok(members)
     }
 
     /// Returns the named connection. Fails if it does not exist or was removed.
-    pub async fn connection(&self, name: &str) -> Result<Connection, Fault> {
+    pub async fn connection(&self, name: &str) -> Result<Connection, CodedError> {
         let found = self.get::<Connection>(name).await?.map(|it| it.value).filter(|it| !it.removed);
         found.ok_or_else(|| {
-            Fault::new(Code::UnknownConnection, format!("connection `{name}` does not exist"))
+            CodedError::new(Code::UnknownConnection, format!("connection `{name}` does not exist"))
                 .hint("run `ax connections` to list connections")
         })
     }
@@ -73,8 +73,8 @@ impl Cluster {
     pub async fn put_connection(
         &self,
         wanted: Connection,
-        may_replace: impl Fn(&Connection) -> Result<bool, Fault>,
-    ) -> Result<(), Fault> {
+        may_replace: impl Fn(&Connection) -> Result<bool, CodedError>,
+    ) -> Result<(), CodedError> {
         let replace = |there: Option<Connection>| match there {
             Some(there) if !may_replace(&there)? => Ok(None),
             _ => Ok(Some(Connection { number: next_number(there.as_ref()), ..wanted.clone() })),
@@ -87,9 +87,9 @@ impl Cluster {
         &self,
         connection: String,
         request: ConnectionRequest,
-    ) -> Result<ConnectionTask, Fault> {
+    ) -> Result<ConnectionTask, CodedError> {
         if !self.require_connections().await?.iter().any(|it| it.role() == Role::Ingest) {
-            return Err(Fault::new(Code::NotReady, "no ingest process is running")
+            return Err(CodedError::new(Code::NotReady, "no ingest process is running")
                 .hint("start an ingest process"));
         }
         self.make_room_for_task().await?;
@@ -106,7 +106,7 @@ impl Cluster {
     }
 
     /// Deletes expired tasks. If there are still too many, also deletes the oldest finished ones.
-    async fn make_room_for_task(&self) -> Result<(), Fault> {
+    async fn make_room_for_task(&self) -> Result<(), CodedError> {
         let mut tasks = self.list::<ConnectionTask>().await?;
         tasks.sort_by_key(|it| it.revision.0);
         let mut left = tasks.len();
@@ -119,9 +119,10 @@ impl Cluster {
         }
         match left < MAX_TASKS {
             true => Ok(()),
-            false => {
-                Err(Fault::new(Code::Overloaded, format!("{MAX_TASKS} tasks are already pending")))
-            }
+            false => Err(CodedError::new(
+                Code::Overloaded,
+                format!("{MAX_TASKS} tasks are already pending"),
+            )),
         }
     }
 }

@@ -6,7 +6,7 @@ use crate::{
     role_name,
 };
 use ax_coordination::{Expect, LeaseKeeper};
-use ax_model::{Code, Fault, Generation};
+use ax_model::{Code, CodedError, Generation};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -24,7 +24,7 @@ impl Cluster {
     /// Requests a drain of the members with this id or node name, and returns them. Unless `force`
     /// is set, refuses to drain the last member of a role or a coordinator that is needed for
     /// quorum.
-    pub async fn request_drain(&self, name: &str, force: bool) -> Result<Vec<Member>, Fault> {
+    pub async fn request_drain(&self, name: &str, force: bool) -> Result<Vec<Member>, CodedError> {
         // Serialise requests, or two of them could each assume that the other's member stays. The
         // lock is released when the lease is dropped.
         let lease = LeaseKeeper::start(self.store().clone(), LOCK_TTL).await;
@@ -32,7 +32,7 @@ impl Cluster {
         let deadline = Instant::now() + LOCK_WAIT;
         while Lock::try_take(self, "drains", "a request", &lease).await?.is_none() {
             if Instant::now() >= deadline {
-                let fault = Fault::new(Code::NotReady, "another drain request is in progress");
+                let fault = CodedError::new(Code::NotReady, "another drain request is in progress");
                 return Err(fault.hint("try again, or send SIGTERM to the process"));
             }
             tokio::time::sleep(LOCK_POLL).await;
@@ -40,7 +40,11 @@ impl Cluster {
         self.request_drain_alone(name, force).await
     }
 
-    async fn request_drain_alone(&self, name: &str, force: bool) -> Result<Vec<Member>, Fault> {
+    async fn request_drain_alone(
+        &self,
+        name: &str,
+        force: bool,
+    ) -> Result<Vec<Member>, CodedError> {
         // Read the requests before the members. By the time a request expires, its member is marked
         // as draining or has left, so this order cannot miss a drain.
         let asked = self.ids::<DrainRequest>().await?;
@@ -50,7 +54,8 @@ impl Cluster {
         };
         let (named, mut others): (Vec<_>, Vec<_>) = members.partition(is_named);
         if named.is_empty() {
-            let fault = Fault::new(Code::NotFound, format!("no member or node is named `{name}`"));
+            let fault =
+                CodedError::new(Code::NotFound, format!("no member or node is named `{name}`"));
             return Err(fault.hint("run `ax status` to list members"));
         }
         named.iter().try_for_each(require_job_support)?;
@@ -67,7 +72,7 @@ impl Cluster {
         {
             let message =
                 format!("{} is the last member with the role {}", last.id, role_name(last.role()));
-            return Err(Fault::new(Code::LastOfRole, message)
+            return Err(CodedError::new(Code::LastOfRole, message)
                 .hint("start another one and wait until it is ready, or use --force"));
         }
         let num_leaving = num_all - num_coordinators(&others);
@@ -78,7 +83,7 @@ impl Cluster {
             let message = format!("draining {name} could leave the quorum without a majority");
             let hint =
                 "recover the voters that `ax quorum status` reports as unavailable, or use --force";
-            return Err(Fault::new(Code::LastOfRole, message).hint(hint));
+            return Err(CodedError::new(Code::LastOfRole, message).hint(hint));
         }
         let lease = self.store().grant(LASTS).await.map_err(ClusterError::from)?;
         for member in &named {

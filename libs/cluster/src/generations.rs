@@ -10,7 +10,7 @@
 //! idempotent, because a leader may crash before it records that it has finished.
 
 use crate::{GenerationEntry, GenerationState as State, Schema};
-use ax_model::{Code, Fault, Generation, ShardId, Sharding, Tokenizer};
+use ax_model::{Code, CodedError, Generation, ShardId, Sharding, Tokenizer};
 use ax_proto::cluster::{self as wire, Switch};
 
 /// Maximum number of generations that have not been dropped. Each takes up space on every node.
@@ -115,7 +115,7 @@ impl Generations {
     }
 
     /// Adds a generation with the next number, unless the same job has already added one.
-    pub fn add(&mut self, new: GenerationEntry) -> Result<Sharding, Fault> {
+    pub fn add(&mut self, new: GenerationEntry) -> Result<Sharding, CodedError> {
         if let Some(made) = self.entries().iter().find(|entry| entry.job == new.job) {
             return Ok(self.sharding(made));
         }
@@ -147,7 +147,7 @@ impl Generations {
     }
 
     /// Returns a generation's entry. Fails if the generation cannot be served.
-    pub fn servable(&self, generation: Generation) -> Result<&GenerationEntry, Fault> {
+    pub fn servable(&self, generation: Generation) -> Result<&GenerationEntry, CodedError> {
         let entry = self.entry(generation).ok_or_else(|| unknown(generation))?;
         match entry.state() {
             State::Following | State::Frozen => Ok(entry),
@@ -156,7 +156,7 @@ impl Generations {
     }
 
     /// Makes `to` the served generation.
-    pub fn switch(&mut self, to: Generation, now_ms: i64) -> Result<(), Fault> {
+    pub fn switch(&mut self, to: Generation, now_ms: i64) -> Result<(), CodedError> {
         self.servable(to)?;
         if self.served().generation != to {
             let switches = &mut self.0.switches;
@@ -173,7 +173,7 @@ impl Generations {
         from: &[State],
         to: State,
         now_ms: i64,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), CodedError> {
         if to == State::Dropped && self.served().generation == generation {
             return Err(refused(format!("generation {generation} is being served"))
                 .hint("switch to another generation first"));
@@ -197,16 +197,16 @@ pub fn state_name(entry: &GenerationEntry) -> String {
     entry.state().as_str_name().trim_start_matches("GENERATION_STATE_").to_lowercase()
 }
 
-fn refused(message: String) -> Fault {
-    Fault::new(Code::GenerationRefused, message)
+fn refused(message: String) -> CodedError {
+    CodedError::new(Code::GenerationRefused, message)
         .hint("run `ax generation status` to list generations")
 }
 
-fn unknown(generation: Generation) -> Fault {
+fn unknown(generation: Generation) -> CodedError {
     refused(format!("generation {generation} does not exist"))
 }
 
-fn in_other_state(entry: &GenerationEntry) -> Fault {
+fn in_other_state(entry: &GenerationEntry) -> CodedError {
     refused(format!("generation {} is {}", entry.generation, state_name(entry)))
 }
 
@@ -214,7 +214,7 @@ fn in_other_state(entry: &GenerationEntry) -> Fault {
 mod tests {
     use super::*;
 
-    fn add(all: &mut Generations, job: &str, shards: u32, state: State) -> Result<u32, Fault> {
+    fn add(all: &mut Generations, job: &str, shards: u32, state: State) -> Result<u32, CodedError> {
         let new =
             GenerationEntry { shards, state: state.into(), job: job.into(), ..Default::default() };
         all.add(new).map(|sharding| sharding.generation.0)

@@ -5,7 +5,7 @@
 //! still roll back until the feature is first used.
 
 use crate::{Cluster, Generations, Member, Role, jobs::job::Task};
-use ax_model::{Code, Fault, Generation, Tokenizer};
+use ax_model::{Code, CodedError, Generation, Tokenizer};
 
 /// The feature level of this release. See `ax.cluster.v1.Member` for the meaning of each level.
 pub const LEVEL: u32 = 5;
@@ -24,12 +24,12 @@ const PURGES: u32 = 5;
 
 impl Cluster {
     /// Fails if any member is too old to support plugins.
-    pub async fn require_plugins(&self) -> Result<(), Fault> {
+    pub async fn require_plugins(&self) -> Result<(), CodedError> {
         self.list::<Member>().await?.iter().try_for_each(|it| require(&it.value, PLUGINS))
     }
 
     /// Returns the members. Fails if a member is too old to support the task.
-    pub async fn require_level(&self, task: Option<&Task>) -> Result<Vec<Member>, Fault> {
+    pub async fn require_level(&self, task: Option<&Task>) -> Result<Vec<Member>, CodedError> {
         let members: Vec<_> = self.list::<Member>().await?.into_iter().map(|it| it.value).collect();
         let needs_all = !task.is_some_and(is_downgrade_task);
         let is_old = |name: &str| name.is_empty() || name.parse() == Ok(Tokenizer::Code);
@@ -71,15 +71,15 @@ fn is_downgrade_task(task: &Task) -> bool {
     }
 }
 
-pub(crate) fn require_job_support(member: &Member) -> Result<(), Fault> {
+pub(crate) fn require_job_support(member: &Member) -> Result<(), CodedError> {
     require(member, JOBS)
 }
 
-pub(crate) fn require(member: &Member, level: u32) -> Result<(), Fault> {
+pub(crate) fn require(member: &Member, level: u32) -> Result<(), CodedError> {
     if member.level >= level {
         return Ok(());
     }
     let message =
         format!("{} runs an older release that does not support this operation", member.id);
-    Err(Fault::new(Code::OlderRelease, message).hint("finish the rollout first"))
+    Err(CodedError::new(Code::OlderRelease, message).hint("finish the rollout first"))
 }

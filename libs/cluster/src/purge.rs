@@ -1,7 +1,7 @@
 //! Validates purge requests and reads a registration's list of purged content.
 
 use crate::{PurgedContent, jobs::Purge};
-use ax_model::{Code, Fault, RepoName};
+use ax_model::{Code, CodedError, RepoName};
 
 /// Maximum number of purged paths and blobs per repository. They are stored in its registration.
 pub const MAX_PURGED: usize = 1000;
@@ -19,7 +19,7 @@ pub fn purged_blobs(purged: &PurgedContent) -> impl Iterator<Item = &String> {
 }
 
 /// Validates a request, and converts its paths and blob ids to the form that the index uses.
-pub fn normalize_purge(purge: &Purge) -> Result<Purge, Fault> {
+pub fn normalize_purge(purge: &Purge) -> Result<Purge, CodedError> {
     RepoName::new(purge.repository.as_str()).map_err(|error| invalid("repository", error))?;
     let num_targets = purge.paths.len() + purge.blobs.len();
     if purge.everything == (num_targets > 0) {
@@ -39,7 +39,7 @@ pub fn normalize_purge(purge: &Purge) -> Result<Purge, Fault> {
     Ok(Purge { paths, blobs, ..purge.clone() })
 }
 
-fn normalize_path(path: &str) -> Result<String, Fault> {
+fn normalize_path(path: &str) -> Result<String, CodedError> {
     let parts: Vec<_> = path.split('/').filter(|part| !matches!(*part, "" | ".")).collect();
     if path.len() > MAX_PATH_BYTES {
         return Err(invalid("paths", format!("a path must not exceed {MAX_PATH_BYTES} bytes")));
@@ -53,7 +53,7 @@ fn normalize_path(path: &str) -> Result<String, Fault> {
     Ok(parts.join("/"))
 }
 
-fn normalize_blob(blob: &str) -> Result<String, Fault> {
+fn normalize_blob(blob: &str) -> Result<String, CodedError> {
     let id = blob.trim().to_ascii_lowercase();
     if matches!(id.len(), 40 | 64) && id.bytes().all(|byte| byte.is_ascii_hexdigit()) {
         return Ok(id);
@@ -62,8 +62,8 @@ fn normalize_blob(blob: &str) -> Result<String, Fault> {
     Err(fault.hint("`git rev-parse COMMIT:PATH` prints the full id"))
 }
 
-fn invalid(field: &str, message: impl ToString) -> Fault {
-    Fault::new(Code::BadRequest, message.to_string()).in_field(field)
+fn invalid(field: &str, message: impl ToString) -> CodedError {
+    CodedError::new(Code::BadRequest, message.to_string()).in_field(field)
 }
 
 #[cfg(test)]

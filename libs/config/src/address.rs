@@ -1,6 +1,6 @@
 //! Parses and resolves listen addresses.
 
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use std::net::{SocketAddr, ToSocketAddrs};
 
 const HINT: &str = "use `127.0.0.1:7080`, `localhost:7080`, `:7080` for all interfaces, or \
@@ -8,7 +8,7 @@ const HINT: &str = "use `127.0.0.1:7080`, `localhost:7080`, `:7080` for all inte
 
 /// Expands an address to `host:port` without resolving host names. A bare port means loopback, and
 /// `:port` means all interfaces. Fails with AX-F002 for any other form.
-pub fn normalize(key: &str, text: &str) -> Result<String, Fault> {
+pub fn normalize(key: &str, text: &str) -> Result<String, CodedError> {
     let text = text.trim();
     if text.parse::<SocketAddr>().is_ok() {
         return Ok(text.to_owned());
@@ -24,7 +24,7 @@ pub fn normalize(key: &str, text: &str) -> Result<String, Fault> {
 
 /// Resolves an address, which may block on DNS. If the host has several addresses, prefers the
 /// first IPv4 address, because all clients try IPv4.
-pub fn resolve(key: &str, text: &str) -> Result<SocketAddr, Fault> {
+pub fn resolve(key: &str, text: &str) -> Result<SocketAddr, CodedError> {
     let spelt = normalize(key, text)?;
     let found = spelt
         .to_socket_addrs()
@@ -35,8 +35,8 @@ pub fn resolve(key: &str, text: &str) -> Result<SocketAddr, Fault> {
     found.first().copied().ok_or_else(none)
 }
 
-fn bad(key: &str, message: String) -> Fault {
-    Fault::new(Code::ConfigBadValue, format!("{key}: {message}")).in_field(key)
+fn bad(key: &str, message: String) -> CodedError {
+    CodedError::new(Code::ConfigBadValue, format!("{key}: {message}")).in_field(key)
 }
 
 #[cfg(test)]

@@ -4,11 +4,11 @@ use crate::{
     Config, address,
     value_checks::{bad, check_allowed, within},
 };
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_store::{Backend, StoreError};
 
 /// Validates the configuration. The error names the invalid key.
-pub fn validate(config: &Config) -> Result<(), Fault> {
+pub fn validate(config: &Config) -> Result<(), CodedError> {
     within("cluster.shards", config.cluster.shards.into(), 1, 4096)?;
     within("cluster.lease_ttl_ms", config.cluster.lease_ttl_ms, 500, 600_000)?;
     within("query.replicas", config.query.replicas.into(), 1, 16)?;
@@ -91,7 +91,7 @@ fn listeners(config: &Config) -> [(&'static str, &str); 5] {
     ]
 }
 
-fn backends(config: &Config) -> Result<(), Fault> {
+fn backends(config: &Config) -> Result<(), CodedError> {
     store_url(&config.store.url)?;
     check_allowed("store.compression", &config.store.compression, &["zstd", "none"])?;
     check_allowed("changes.backend", &config.changes.backend, &["embedded", "kafka"])?;
@@ -118,7 +118,7 @@ fn backends(config: &Config) -> Result<(), Fault> {
     Ok(())
 }
 
-fn access(config: &Config) -> Result<(), Fault> {
+fn access(config: &Config) -> Result<(), CodedError> {
     let (access, settings) = (&config.access, config.access_settings());
     within("access.session_seconds", access.session_seconds.into(), 60, 90 * 86_400)?;
     within("access.owner_days", access.owner_days.into(), 1, 366)?;
@@ -140,7 +140,7 @@ fn access(config: &Config) -> Result<(), Fault> {
 }
 
 /// Validates credentials and certificates, including settings that must be set together.
-fn identity(config: &Config) -> Result<(), Fault> {
+fn identity(config: &Config) -> Result<(), CodedError> {
     let (cluster, changes, query) = (&config.cluster, &config.changes, &config.query);
     let coordination = &config.coordination;
     ax_access::Keys::new(&config.keys)?;
@@ -187,7 +187,7 @@ fn needs(
     section: &str,
     (key, value): (&str, &str),
     (other, given): (&str, &str),
-) -> Result<(), Fault> {
+) -> Result<(), CodedError> {
     match value.is_empty() || !given.is_empty() {
         true => Ok(()),
         false => Err(bad(
@@ -198,7 +198,7 @@ fn needs(
 }
 
 /// Rejects a URL that no store backend supports. An empty URL means a local directory.
-fn store_url(url: &str) -> Result<(), Fault> {
+fn store_url(url: &str) -> Result<(), CodedError> {
     if url.is_empty() {
         return Ok(());
     }

@@ -2,7 +2,7 @@
 //! which read them on each use.
 
 use crate::Config;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::connections::{ConnectionSettings, Exclusions};
 use toml::Table;
 
@@ -13,11 +13,11 @@ pub fn known() -> Table {
 }
 
 /// Validates every connection. The error names the invalid key.
-pub fn validate(config: &Config) -> Result<(), Fault> {
+pub fn validate(config: &Config) -> Result<(), CodedError> {
     config.connections.iter().try_for_each(|(name, settings)| {
         let checked =
             ax_hosts::check_name(name).and_then(|()| ax_hosts::Settings::new(settings.clone()));
-        checked.map(drop).map_err(|fault| Fault {
+        checked.map(drop).map_err(|fault| CodedError {
             code: Code::ConfigBadValue,
             message: format!("connections.{name}.{}", fault.message),
             field: format!("connections.{name}.{}", fault.field),

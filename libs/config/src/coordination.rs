@@ -5,7 +5,7 @@ use crate::{
     value_checks::{bad, within},
 };
 use ax_coordination::embedded::quorum::MemberConfig;
-use ax_model::Fault;
+use ax_model::CodedError;
 use serde::{Deserialize, Serialize};
 
 /// The `[coordination]` section.
@@ -68,7 +68,7 @@ impl CoordinationConfig {
     }
 
     /// Returns the quorum's endpoints, normalised to `host:port`.
-    pub fn members(&self) -> Result<Vec<String>, Fault> {
+    pub fn members(&self) -> Result<Vec<String>, CodedError> {
         self.endpoints
             .iter()
             .map(|text| address::normalize("coordination.endpoints", text))
@@ -76,7 +76,7 @@ impl CoordinationConfig {
     }
 
     /// Returns the address that other nodes use to reach this coordinator's quorum member.
-    pub fn advertised(&self) -> Result<String, Fault> {
+    pub fn advertised(&self) -> Result<String, CodedError> {
         let key = "coordination.advertise";
         let text = if self.advertise.is_empty() { &self.listen } else { &self.advertise };
         let address = address::normalize(key, text)?;
@@ -92,7 +92,7 @@ impl CoordinationConfig {
     }
 
     /// Validates the quorum settings that apply to all roles.
-    pub(super) fn check_quorum(&self) -> Result<(), Fault> {
+    pub(super) fn check_quorum(&self) -> Result<(), CodedError> {
         within("coordination.election_ms", self.election_ms, 20, 5_000)?;
         address::normalize("coordination.listen", &self.listen)?;
         if !self.advertise.is_empty() {

@@ -1,14 +1,14 @@
 //! Validates the `[plugins]` section.
 
 use crate::value_checks::within;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_plugins::{Policy, Signature};
 
 /// Validates the plugin policy. The error names the invalid key.
-pub fn validate(policy: &Policy) -> Result<(), Fault> {
+pub fn validate(policy: &Policy) -> Result<(), CodedError> {
     if let Some(place) = policy.authors.iter().position(|it| !Signature::is_author(it)) {
         let message = format!("plugins.authors: entry {} is not a valid public key", place + 1);
-        let fault = Fault::new(Code::ConfigBadValue, message).in_field("plugins.authors");
+        let fault = CodedError::new(Code::ConfigBadValue, message).in_field("plugins.authors");
         return Err(fault.hint("run `ax plugin key` to print an author's public key"));
     }
     within("plugins.poll_ms", policy.poll_ms, 50, 3_600_000)?;

@@ -1,10 +1,10 @@
 //! Reads secrets from separate files, as provided by Kubernetes and systemd.
 
 use crate::Config;
-use ax_model::{Code, Fault, decode_saved_text};
+use ax_model::{Code, CodedError, decode_saved_text};
 
 /// Loads each secret whose `_file` setting is set.
-pub fn read(config: &mut Config) -> Result<(), Fault> {
+pub fn read(config: &mut Config) -> Result<(), CodedError> {
     let Config { cluster, changes, coordination, store, ingest, oidc, .. } = config;
     for (key, secret, file) in [
         ("cluster.admin_token", &mut cluster.admin_token, &cluster.admin_token_file),
@@ -21,12 +21,12 @@ pub fn read(config: &mut Config) -> Result<(), Fault> {
         }
         if !secret.is_empty() {
             let message = format!("`{key}` and `{key}_file` are both set");
-            return Err(Fault::new(Code::ConfigBadValue, message)
+            return Err(CodedError::new(Code::ConfigBadValue, message)
                 .in_field(key)
                 .hint("set only one of them"));
         }
         *secret = read_secret(file).map_err(|reason| {
-            Fault::new(Code::ConfigUnreadable, format!("{file}: {reason}"))
+            CodedError::new(Code::ConfigUnreadable, format!("{file}: {reason}"))
                 .in_field(format!("{key}_file"))
         })?;
     }

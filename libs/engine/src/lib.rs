@@ -6,12 +6,15 @@
 //! does no network I/O: `ax-changes`, `ax-store` and the services read changes, transfer files and
 //! publish manifests.
 
+mod analysers;
 mod builder;
 mod error;
 mod grams;
+mod layout;
 mod merge;
 mod navigate;
 mod rank;
+mod scan;
 mod scheduling;
 mod search;
 mod segment;
@@ -21,12 +24,8 @@ mod types;
 mod util;
 mod words;
 
-pub use builder::{
-    SegmentBuilder,
-    analysers::{AnalysedFile, Analyser, Analysers},
-    languages::check_names,
-    reuse::KnownSegment,
-};
+pub use analysers::{AnalysedFile, Analyser, Analysers};
+pub use builder::{SegmentBuilder, languages::check_names, reuse::KnownSegment};
 pub use error::EngineError;
 pub use merge::{
     MergePolicy, convert, merge, merge_with_reuse, plan_expunging, plan_merges, plan_settling,
@@ -35,12 +34,7 @@ pub use navigate::{
     Distance, FileReferences, FoundSymbols, NameAtPosition, NameClass, Nearby, Occurrence, Origin,
     PlaceQuery, ReferenceQuery, References, Symbol, SymbolName, SymbolQuery,
 };
-pub use rank::parameters::{Parameter, ParameterError, RankingParameters};
-pub use search::{
-    explain::{ExplainedSegment, Explanation, PlannedPattern, Signal, Step},
-    lines::{LineHit, Lines, unpack_lines},
-    unindexed::matching_lines,
-};
+pub use search::unindexed::matching_lines;
 pub use segment::{Segment, StoredText, repositories::repository_to_proto};
 pub use snapshot::{
     Snapshot,
@@ -51,5 +45,8 @@ pub use snapshot::{
 pub use types::{
     BuildOptions, BuiltSegment, Doc, Extraction, FileHit, FileView, GroupBy, GroupCount, LiveDoc,
     LongSearchCallback, Result, SearchOptions, SearchOutcome, SkippedDoc, Stats, Stop, Texts,
+    explain::{ExplainedSegment, Explanation, PlannedPattern, Signal, Step},
+    lines::{LineHit, Lines, unpack_lines},
+    ranking_parameters::{Parameter, ParameterError, RankingParameters},
 };
-pub use util::prefetch::{announced, prefetch};
+pub use util::prefetch::{prefetch, prefetching};

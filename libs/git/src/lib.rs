@@ -7,7 +7,6 @@
 
 pub mod attributes;
 mod charset;
-mod config;
 pub mod content;
 mod error;
 pub mod progress;
@@ -16,5 +15,5 @@ pub mod state;
 pub mod tree_diff;
 pub mod watcher;
 
-pub use config::SourceConfig;
 pub use error::SourceError;
+pub use source::config::SourceConfig;

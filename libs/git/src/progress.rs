@@ -1,6 +1,6 @@
 //! Import progress: files, bytes and estimated time remaining.
 
-use ax_model::{Fault, RepoName};
+use ax_model::{CodedError, RepoName};
 use ax_proto::cluster::IngestProgress;
 use parking_lot::Mutex;
 use std::{
@@ -159,7 +159,7 @@ impl Progress {
     }
 
     /// Finishes a step that failed and will be retried.
-    pub fn fail(&self, fault: &Fault) {
+    pub fn fail(&self, fault: &CodedError) {
         let version = self.state.lock().version.clone();
         self.set(Phase::Failed, fault.to_string(), version);
     }

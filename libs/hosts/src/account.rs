@@ -7,7 +7,7 @@ use crate::{
     http::{Answer, Http, Request},
     validation::bad,
 };
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_proto::connections::ConnectionSettings;
 use reqwest::{Certificate, Url};
 
@@ -32,7 +32,7 @@ pub struct Account {
 
 impl AccountHost {
     /// Creates a client without sending any request. `kind` and `url` are as for a connection.
-    pub fn new(kind: &str, url: &str, authorities: Vec<Certificate>) -> Result<Self, Fault> {
+    pub fn new(kind: &str, url: &str, authorities: Vec<Certificate>) -> Result<Self, CodedError> {
         let (settings, host, api) = Self::checked(kind, url)?;
         let http =
             Http::new(&host.api(&settings.for_host()), authorities).map_err(|error| error.fault)?;
@@ -40,12 +40,15 @@ impl AccountHost {
     }
 
     /// Validates the arguments as [`Self::new`] does. The error names the invalid key.
-    pub fn check(kind: &str, url: &str) -> Result<(), Fault> {
+    pub fn check(kind: &str, url: &str) -> Result<(), CodedError> {
         Self::checked(kind, url).map(drop)
     }
 
-    fn checked(kind: &str, url: &str) -> Result<(Settings, &'static dyn Host, AccountApi), Fault> {
-        let known = hosts::of_kind(kind).and_then(|host| Some((host, host.accounts()?)));
+    fn checked(
+        kind: &str,
+        url: &str,
+    ) -> Result<(Settings, &'static dyn Host, AccountApi), CodedError> {
+        let known = hosts::by_kind(kind).and_then(|host| Some((host, host.accounts()?)));
         let (host, api) =
             known.ok_or_else(|| bad("kind", "expected one of github, gitlab, gitea, forgejo"))?;
         let settings = Settings::new(ConnectionSettings {

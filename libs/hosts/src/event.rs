@@ -42,7 +42,7 @@ impl PermissionChange {
         Self { account, repository, is_loss }
     }
 
-    fn of_github(event: &str, body: &Value) -> Option<Self> {
+    fn from_github(event: &str, body: &Value) -> Option<Self> {
         let action = body["action"].as_str().unwrap_or_default();
         let account = match (event, action) {
             ("member" | "membership", _) => &body["member"]["id"],
@@ -56,7 +56,7 @@ impl PermissionChange {
         Some(Self::new(account, &body["repository"]["id"], !action.contains("added")))
     }
 
-    fn of_gitlab(event: &str, body: &Value) -> Option<Self> {
+    fn from_gitlab(event: &str, body: &Value) -> Option<Self> {
         let of_account = ["user_add_to_", "user_remove_from_", "user_update_for_", "user_destroy"];
         (event == "project_transfer" || of_account.iter().any(|it| event.starts_with(it))).then(
             || Self::new(&body["user_id"], &body["project_id"], !event.starts_with("user_add_to_")),
@@ -69,21 +69,21 @@ impl Event {
     pub fn read(route: &str, headers: &HeaderMap, body: &Value) -> Self {
         let header = |name| headers.get(name).and_then(|it| it.to_str().ok()).unwrap_or_default();
         match route {
-            "github" => Self::of_github(header("x-github-event"), body),
-            "gitea" => Self::of_gitea(header("x-gitea-event"), body),
-            "gitlab" => Self::of_gitlab(header("x-gitlab-instance"), body),
-            _ => Self::of_bitbucket(header("x-event-key"), body),
+            "github" => Self::from_github(header("x-github-event"), body),
+            "gitea" => Self::from_gitea(header("x-gitea-event"), body),
+            "gitlab" => Self::from_gitlab(header("x-gitlab-instance"), body),
+            _ => Self::from_bitbucket(header("x-event-key"), body),
         }
     }
 
-    fn of_github(event: &str, body: &Value) -> Self {
+    fn from_github(event: &str, body: &Value) -> Self {
         let repo = &body["repository"];
         Self {
             server: repo["html_url"]
                 .as_str()
                 .or(body["sender"]["html_url"].as_str())
                 .and_then(url_authority),
-            permissions: PermissionChange::of_github(event, body),
+            permissions: PermissionChange::from_github(event, body),
             id: parse_id(&repo["id"]),
             path: repo["full_name"].as_str().map(str::to_owned),
             // Events for labels, comments and stars also use the action "deleted".
@@ -96,19 +96,19 @@ impl Event {
         }
     }
 
-    fn of_gitea(event: &str, body: &Value) -> Self {
-        let read = Self::of_github(event, body);
+    fn from_gitea(event: &str, body: &Value) -> Self {
+        let read = Self::from_github(event, body);
         let is_closed = gitea::is_closed(&body["repository"]);
         Self { is_public: if is_closed { Some(false) } else { read.is_public }, ..read }
     }
 
-    fn of_gitlab(instance: &str, body: &Value) -> Self {
+    fn from_gitlab(instance: &str, body: &Value) -> Self {
         let (event, project) = (body["event_name"].as_str().unwrap_or_default(), &body["project"]);
         let by_level = project["visibility_level"].as_u64().map(|level| level == 20);
         let path = body["path_with_namespace"].as_str().or(project["path_with_namespace"].as_str());
         Self {
             server: url_authority(project["web_url"].as_str().unwrap_or(instance)),
-            permissions: PermissionChange::of_gitlab(event, body),
+            permissions: PermissionChange::from_gitlab(event, body),
             id: parse_id(&project["id"]).or(parse_id(&body["project_id"])),
             path: path.map(str::to_owned),
             is_deleted: event == "project_destroy",
@@ -122,7 +122,7 @@ impl Event {
         }
     }
 
-    fn of_bitbucket(event: &str, body: &Value) -> Self {
+    fn from_bitbucket(event: &str, body: &Value) -> Self {
         let repo = body.get("new").unwrap_or(&body["repository"]);
         let link =
             repo["links"]["html"]["href"].as_str().or(repo["links"]["self"][0]["href"].as_str());
@@ -169,15 +169,15 @@ mod tests {
             ("has_code", json!(false), false),
         ] {
             let push = json!({"repository": {"private": false, field: value}});
-            assert_eq!(Event::of_gitea("push", &push).is_public, Some(expected), "{push}");
+            assert_eq!(Event::from_gitea("push", &push).is_public, Some(expected), "{push}");
         }
     }
 
     #[test]
     fn a_change_of_permissions_names_whom_and_what_it_can() {
         let (ann, repo) = (json!({"id": 7}), json!({"id": 42}));
-        let github = |event, body| Event::of_github(event, &body);
-        let gitlab = |body| Event::of_gitlab("", &body);
+        let github = |event, body| Event::from_github(event, &body);
+        let gitlab = |body| Event::from_gitlab("", &body);
         for (event, expected) in [
             (
                 github("member", json!({"action": "removed", "member": ann, "repository": repo})),

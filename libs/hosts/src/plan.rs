@@ -101,7 +101,7 @@ impl PlanInput<'_> {
         let all = &self.listing.repositories;
         let by_id: HashMap<_, _> = all.iter().map(|it| (&it.host_id, it)).collect();
         let mut steps: BTreeMap<_, _> =
-            all.iter().map(|it| (&it.name, self.of_listed(it))).collect();
+            all.iter().map(|it| (&it.name, self.listed_step(it))).collect();
         let own: Vec<_> = self
             .registrations
             .values()
@@ -112,7 +112,7 @@ impl PlanInput<'_> {
             own.iter().filter(|it| steps.get(&it.name).is_none_or(|it| it.wanted.is_none()))
         {
             let listed = by_id.get(&known.host_id).copied();
-            let step = self.of_unwanted(known, listed, &steps);
+            let step = self.unwanted_step(known, listed, &steps);
             if matches!(step.action, Action::Wait | Action::Remove)
                 && !self.is_taken_out(known, listed)
             {
@@ -138,7 +138,7 @@ impl PlanInput<'_> {
         steps
     }
 
-    fn of_listed(&self, listed: &Listed) -> Step {
+    fn listed_step(&self, listed: &Listed) -> Step {
         let skip = |reason: &str| Step::new(Action::Skip, &listed.name, reason);
         if let Some(rule) =
             listed.excluded_by.as_deref().or(self.hidden_as(&listed.host_id, listed.facts.public))
@@ -165,7 +165,7 @@ impl PlanInput<'_> {
 
     /// Plans the step for a registration whose name is missing or excluded in the listing. `listed`
     /// is the entry with the same ID, if any.
-    fn of_unwanted(
+    fn unwanted_step(
         &self,
         known: &Registration,
         listed: Option<&Listed>,

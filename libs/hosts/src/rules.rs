@@ -4,7 +4,7 @@ use crate::{
     hosts::{Repository, Scope},
     validation::bad,
 };
-use ax_model::{Fault, RepoName};
+use ax_model::{CodedError, RepoName};
 use ax_proto::connections::{ConnectionSettings, Exclusions};
 use globset::{GlobBuilder, GlobSet, GlobSetBuilder};
 
@@ -27,7 +27,7 @@ pub(crate) struct Source {
 }
 
 impl Rules {
-    pub fn new(given: &ConnectionSettings) -> Result<Self, Fault> {
+    pub fn new(given: &ConnectionSettings) -> Result<Self, CodedError> {
         for (key, names) in [
             ("orgs", &given.orgs),
             ("groups", &given.groups),
@@ -95,7 +95,7 @@ fn listing_scope(glob: &str) -> Scope {
     literal.rsplit_once('/').map_or(Scope::All, |(owner, _)| Scope::Org(owner.to_owned()))
 }
 
-pub(crate) fn compile(key: &str, globs: &[String]) -> Result<GlobSet, Fault> {
+pub(crate) fn compile(key: &str, globs: &[String]) -> Result<GlobSet, CodedError> {
     let mut set = GlobSetBuilder::new();
     for glob in globs {
         let glob = GlobBuilder::new(glob).literal_separator(true).case_insensitive(true).build();

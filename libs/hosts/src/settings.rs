@@ -5,7 +5,7 @@ use crate::{
     rules::{Rules, compile},
     validation::{bad, web_address},
 };
-use ax_model::{Fault, without_secrets};
+use ax_model::{CodedError, without_secrets};
 use ax_proto::connections::ConnectionSettings;
 use reqwest::Url;
 use std::time::Duration;
@@ -25,7 +25,7 @@ pub struct Settings {
 }
 
 /// Checks that a connection name is safe to use in paths and Kubernetes names.
-pub fn check_name(name: &str) -> Result<(), Fault> {
+pub fn check_name(name: &str) -> Result<(), CodedError> {
     let is_plain = name.bytes().all(|it| matches!(it, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_'));
     match is_plain && (1..=40).contains(&name.len()) {
         true => Ok(()),
@@ -35,11 +35,11 @@ pub fn check_name(name: &str) -> Result<(), Fault> {
 
 impl Settings {
     /// Validates the settings. The error names the invalid key.
-    pub fn new(given: ConnectionSettings) -> Result<Self, Fault> {
+    pub fn new(given: ConnectionSettings) -> Result<Self, CodedError> {
         if !KINDS.contains(&given.kind.as_str()) {
             return Err(bad("kind", format!("expected one of {}", KINDS.join(", "))));
         }
-        let host = hosts::of_kind(&given.kind);
+        let host = hosts::by_kind(&given.kind);
         let url = match given.url.as_str() {
             "" => host.and_then(Host::public_url),
             url => Some(url),
@@ -78,7 +78,7 @@ impl Settings {
         HostSettings { given: &self.given, exclude: &self.rules.exclude, base, server, has_token }
     }
 
-    fn check_token(&self) -> Result<(), Fault> {
+    fn check_token(&self) -> Result<(), CodedError> {
         let ConnectionSettings { kind, token, token_file, app_id, installation_id, .. } =
             &self.given;
         if !token.is_empty() && !token_file.is_empty() {
@@ -97,7 +97,7 @@ impl Settings {
         Ok(())
     }
 
-    fn check_host(&self, host: &dyn Host) -> Result<(), Fault> {
+    fn check_host(&self, host: &dyn Host) -> Result<(), CodedError> {
         let kind = &self.given.kind;
         if self.url.is_none() {
             return Err(bad("url", format!("required for {kind}")));
@@ -130,7 +130,7 @@ impl Settings {
         self.refuse_rules(host.unknown_facts())
     }
 
-    fn check_list(&self) -> Result<(), Fault> {
+    fn check_list(&self) -> Result<(), CodedError> {
         if self.given.urls.is_empty() || !self.rules.sources.is_empty() {
             return Err(bad(
                 "urls",
@@ -153,7 +153,7 @@ impl Settings {
     }
 
     /// Rejects rules that need metadata the host does not report, as they would have no effect.
-    fn refuse_rules(&self, unknown: &[&str]) -> Result<(), Fault> {
+    fn refuse_rules(&self, unknown: &[&str]) -> Result<(), CodedError> {
         let exclude = &self.rules.exclude;
         let rules = [
             ("topics", "topics", !self.given.topics.is_empty()),

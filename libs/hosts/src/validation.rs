@@ -1,11 +1,11 @@
 //! URL validation, and the error for an invalid connection setting.
 
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use reqwest::Url;
 
 /// Parses an HTTP(S) URL, rejecting the parts that could hold a secret: credentials, query and
 /// fragment.
-pub(crate) fn web_address(key: &str, text: &str) -> Result<Url, Fault> {
+pub(crate) fn web_address(key: &str, text: &str) -> Result<Url, CodedError> {
     let is_plain = |url: &Url| {
         matches!(url.scheme(), "http" | "https")
             && !url.authority().contains('@')
@@ -18,8 +18,8 @@ pub(crate) fn web_address(key: &str, text: &str) -> Result<Url, Fault> {
     })
 }
 
-pub(crate) fn bad(key: &str, message: impl std::fmt::Display) -> Fault {
-    Fault::new(Code::BadRequest, format!("{key}: {message}"))
+pub(crate) fn bad(key: &str, message: impl std::fmt::Display) -> CodedError {
+    CodedError::new(Code::BadRequest, format!("{key}: {message}"))
         .in_field(key)
         .hint("see docs/connections.md")
 }

@@ -6,12 +6,12 @@ use ax_hosts::{
     Event, HostError, Listed, Listing, Settings,
     plan::{Action, PlanInput},
 };
-use ax_model::{Code, Fault, PartialFacts};
+use ax_model::{Code, CodedError, PartialFacts};
 use ax_proto::{cluster::Registration, connections::HiddenRepository};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
-fn settings(more: Value) -> Result<Settings, Fault> {
+fn settings(more: Value) -> Result<Settings, CodedError> {
     let mut given = json!({"kind": "github", "url": "https://h", "orgs": ["o"]});
     given.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
     Settings::new(serde_json::from_value(given).unwrap())
@@ -33,7 +33,7 @@ impl Case {
     fn plan(&self) -> Vec<ax_hosts::plan::Step> {
         let failure = self
             .is_partial
-            .then(|| HostError { fault: Fault::new(Code::HostFailed, ""), wait: None });
+            .then(|| HostError { fault: CodedError::new(Code::HostFailed, ""), wait: None });
         PlanInput {
             connection: "c",
             settings: &settings(json!({"orgs": [self.new_org.unwrap_or("o")]})).unwrap(),

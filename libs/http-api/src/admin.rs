@@ -3,7 +3,7 @@
 use async_trait::async_trait;
 use ax_cluster::Registration;
 use ax_model::{
-    Fault, Offset, PartialFacts, RebuildNumber, RepoName, ShardId, Sharding, VersionToken,
+    CodedError, Offset, PartialFacts, RebuildNumber, RepoName, ShardId, Sharding, VersionToken,
 };
 
 /// A repository to register.
@@ -47,10 +47,10 @@ pub struct RequestedRebuild {
 pub trait Admin: Send + Sync + 'static {
     /// Registers a repository. Registering it again updates only the metadata that is given. Fails
     /// with `AX-R005` if the name belongs to another source.
-    async fn register(&self, wanted: NewRepository) -> Result<Registration, Fault>;
+    async fn register(&self, wanted: NewRepository) -> Result<Registration, CodedError>;
 
     /// Requests the removal of a repository. Fails with `AX-A002` if it does not exist.
-    async fn remove(&self, name: &RepoName) -> Result<Registration, Fault>;
+    async fn remove(&self, name: &RepoName) -> Result<Registration, CodedError>;
 
     /// Requests the removal of a repository that is indexed but not registered. `spread` is the
     /// number of shards that it spans.
@@ -58,7 +58,7 @@ pub trait Admin: Send + Sync + 'static {
         &self,
         name: &RepoName,
         _spread: u32,
-    ) -> Result<Registration, Fault> {
+    ) -> Result<Registration, CodedError> {
         self.remove(name).await
     }
 
@@ -68,9 +68,9 @@ pub trait Admin: Send + Sync + 'static {
         of: Sharding,
         shard: ShardId,
         offset: Offset,
-    ) -> Result<VersionToken, Fault>;
+    ) -> Result<VersionToken, CodedError>;
 
     /// Requests a rebuild of a shard from the start of the stream. Does nothing if a rebuild is
     /// already in progress.
-    async fn rebuild(&self, of: Sharding, shard: ShardId) -> Result<RequestedRebuild, Fault>;
+    async fn rebuild(&self, of: Sharding, shard: ShardId) -> Result<RequestedRebuild, CodedError>;
 }

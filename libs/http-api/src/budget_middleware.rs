@@ -1,7 +1,7 @@
 //! Middleware that charges each buffered response to the node's memory budget until the client has
 //! read it.
 
-use crate::error::HttpFault;
+use crate::error::HttpError;
 use ax_query_node_search::response_budget::{Reader, Reservation, ResponseBudget};
 use axum::{
     body::{Body, Bytes, HttpBody},
@@ -28,7 +28,7 @@ pub(super) fn reserve_for_body(
     };
     let reservation = Arc::new(budget.reserve());
     if let Err(fault) = reservation.grow(size as usize) {
-        return HttpFault(fault).into_response();
+        return HttpError(fault).into_response();
     }
     reservation.start_reading(reader.cancel);
     let (mut parts, body) = response.into_parts();

@@ -1,9 +1,9 @@
 //! `/api/v1/x/NAME`: runs a command plugin. Its searches use the caller's permissions.
 
 use crate::{
-    CallerContext, HttpFault, PathParams, path_params::path_param, request_body::parse_json_body,
+    CallerContext, HttpError, PathParams, path_params::path_param, request_body::parse_json_body,
 };
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_plugins::{
     Searcher, Slot, World,
     api::{CommandRequest, OutputBody},
@@ -27,7 +27,7 @@ pub(super) async fn run(
     call: CallerContext,
     path: PathParams,
     request: Request,
-) -> Result<Json<OutputBody>, HttpFault> {
+) -> Result<Json<OutputBody>, HttpError> {
     let CommandRequest { arguments } =
         parse_json_body(request, r#"{"arguments": ["one", "two"]}"#).await?;
     let name = path_param(&path, "plugin");
@@ -35,34 +35,35 @@ pub(super) async fn run(
     let (plugin, searcher) = (slot.plugin()?.clone(), searcher(call.root.clone(), slot));
     let turns = async { (plugin.turns.clone().acquire_owned().await, TURNS.acquire().await) };
     let turn = tokio::time::timeout(plugin.limits().time, turns).await;
-    let turn = turn.map_err(|_| Fault::new(Code::Overloaded, "too many commands are running"))?;
+    let turn =
+        turn.map_err(|_| CodedError::new(Code::Overloaded, "too many commands are running"))?;
     // Run at low priority, so that searches get the CPU first.
     let called = in_background("ax-command", move || {
         let _turn = turn;
-        Ok::<_, Fault>(plugin.call(&Input::Run(arguments), Some(searcher)))
+        Ok::<_, CodedError>(plugin.call(&Input::Run(arguments), Some(searcher)))
     });
     let fault = match called.await? {
         Ok(Output::Printed(output)) => return Ok(Json(OutputBody { output })),
         Ok(Output::Refused(why)) => {
-            Fault::new(Code::CommandRefused, format!("{name}: {why:.2000}"))
+            CodedError::new(Code::CommandRefused, format!("{name}: {why:.2000}"))
         }
-        Ok(_) => Fault::new(Code::Internal, Code::Internal.meaning()),
+        Ok(_) => CodedError::new(Code::Internal, Code::Internal.meaning()),
         Err(failure) => {
             let code = if failure.cause == Cause::Budget {
                 Code::PluginUnavailable
             } else {
                 Code::PluginFailed
             };
-            Fault::new(code, format!("command `{name}` failed: {failure}"))
+            CodedError::new(code, format!("command `{name}` failed: {failure}"))
         }
     };
     Err(fault.into())
 }
 
-fn find(root: &Root, name: &str) -> Result<Slot, Fault> {
-    let loading = || Fault::new(Code::NotReady, "this node is still loading its plugins");
+fn find(root: &Root, name: &str) -> Result<Slot, CodedError> {
+    let loading = || CodedError::new(Code::NotReady, "this node is still loading its plugins");
     let state = root.plugins()?.now().ok_or_else(loading)?;
-    state.catalogue.as_ref().map_err(Fault::clone)?;
+    state.catalogue.as_ref().map_err(CodedError::clone)?;
     state.of(World::Command).find(|it| it.manifest.name == name).cloned().ok_or_else(|| {
         let names: Vec<_> = state.of(World::Command).map(|it| it.manifest.name.as_str()).collect();
         let hint = if names.is_empty() {
@@ -70,7 +71,7 @@ fn find(root: &Root, name: &str) -> Result<Slot, Fault> {
         } else {
             format!("available commands: {}", names.join(", "))
         };
-        Fault::new(Code::UnknownPlugin, "unknown command").hint(hint)
+        CodedError::new(Code::UnknownPlugin, "unknown command").hint(hint)
     })
 }
 

@@ -1,21 +1,21 @@
 //! `/api/v1/connections`: code hosts whose repositories are indexed. Only ingest contacts them.
 
 use crate::{
-    CallerContext, HttpFault, HttpState, PathParams, coordination::require_cluster,
+    CallerContext, HttpError, HttpState, PathParams, coordination::require_cluster,
     path_params::path_param, request_body::parse_json_body,
 };
 use ax_api::connections::{ConnectionBody, ConnectionsBody, NewConnection};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::connections::{Connection, ConnectionRequest, ConnectionSettings, ConnectionTask};
 use ax_query_node_auth::Audited;
 use axum::{Extension, Json, extract::Request};
 use http::StatusCode;
 use serde_json::json;
 
-type Accepted<T> = Result<(StatusCode, Extension<Audited>, Json<T>), HttpFault>;
+type Accepted<T> = Result<(StatusCode, Extension<Audited>, Json<T>), HttpError>;
 
-pub(super) async fn list(state: CallerContext) -> Result<Json<ConnectionsBody>, HttpFault> {
-    let all = require_cluster(&state)?.list::<Connection>().await.map_err(Fault::from)?;
+pub(super) async fn list(state: CallerContext) -> Result<Json<ConnectionsBody>, HttpError> {
+    let all = require_cluster(&state)?.list::<Connection>().await.map_err(CodedError::from)?;
     let mut connections = Vec::new();
     for stored in all.into_iter().filter(|it| !it.value.removed) {
         connections.push(shown(&state, stored.value).await?);
@@ -26,7 +26,7 @@ pub(super) async fn list(state: CallerContext) -> Result<Json<ConnectionsBody>, 
 pub(super) async fn show(
     state: CallerContext,
     path: PathParams,
-) -> Result<Json<ConnectionBody>, HttpFault> {
+) -> Result<Json<ConnectionBody>, HttpError> {
     Ok(Json(shown(&state, named(&state, &path).await?).await?))
 }
 
@@ -35,7 +35,7 @@ pub(super) async fn add(state: CallerContext, request: Request) -> Accepted<Conn
     let NewConnection { name, settings, replace } = parse_json_body(request, example).await?;
     ax_hosts::check_name(&name)?;
     if !settings.token_file.is_empty() {
-        let fault = Fault::new(
+        let fault = CodedError::new(
             Code::BadRequest,
             "`token_file` can only be set in the server's configuration",
         );
@@ -50,7 +50,7 @@ pub(super) async fn add(state: CallerContext, request: Request) -> Accepted<Conn
         if replace || there.removed || there.settings == wanted.settings {
             return Ok(true);
         }
-        let fault = Fault::new(
+        let fault = CodedError::new(
             Code::ConnectionExists,
             format!("connection `{}` already exists", there.name),
         );
@@ -78,7 +78,7 @@ pub(super) async fn submit(
 ) -> Accepted<ConnectionTask> {
     let request: ConnectionRequest = parse_json_body(request, r#"{"action": "plan"}"#).await?;
     if !matches!(request.action.as_str(), "plan" | "sync" | "webhook") {
-        return Err(Fault::new(Code::BadRequest, "expected `plan`, `sync` or `webhook`")
+        return Err(CodedError::new(Code::BadRequest, "expected `plan`, `sync` or `webhook`")
             .in_field("action")
             .into());
     }
@@ -95,11 +95,13 @@ pub(super) async fn submit(
 pub(super) async fn task(
     state: CallerContext,
     path: PathParams,
-) -> Result<Json<ConnectionTask>, HttpFault> {
+) -> Result<Json<ConnectionTask>, HttpError> {
     let (name, id) = (named(&state, &path).await?.name, path_param(&path, "task"));
-    let found = require_cluster(&state)?.get::<ConnectionTask>(id).await.map_err(Fault::from)?;
+    let found =
+        require_cluster(&state)?.get::<ConnectionTask>(id).await.map_err(CodedError::from)?;
     let unknown = || {
-        Fault::new(Code::NotFound, format!("task `{id}` not found")).hint("submit the task again")
+        CodedError::new(Code::NotFound, format!("task `{id}` not found"))
+            .hint("submit the task again")
     };
     Ok(Json(found.map(|it| it.value).filter(|it| it.connection == name).ok_or_else(unknown)?))
 }
@@ -112,13 +114,13 @@ fn accepted(body: ConnectionBody) -> (StatusCode, Extension<Audited>, Json<Conne
     )
 }
 
-async fn named(state: &HttpState, path: &PathParams) -> Result<Connection, Fault> {
+async fn named(state: &HttpState, path: &PathParams) -> Result<Connection, CodedError> {
     let name = path_param(path, "connection");
     ax_hosts::check_name(name)?;
     require_cluster(state)?.connection(name).await
 }
 
-async fn shown(state: &HttpState, connection: Connection) -> Result<ConnectionBody, Fault> {
+async fn shown(state: &HttpState, connection: Connection) -> Result<ConnectionBody, CodedError> {
     let Connection { name, settings, declared, .. } = connection;
     let all = state.cluster.as_ref().map(|view| view.registrations.rows()).unwrap_or_default();
     Ok(ConnectionBody {
@@ -130,11 +132,11 @@ async fn shown(state: &HttpState, connection: Connection) -> Result<ConnectionBo
     })
 }
 
-fn refuse_declared(there: &Connection) -> Result<(), Fault> {
+fn refuse_declared(there: &Connection) -> Result<(), CodedError> {
     if !there.declared {
         return Ok(());
     }
     let message = format!("connection `{}` is declared in the ingest configuration", there.name);
-    Err(Fault::new(Code::ConnectionDeclared, message)
+    Err(CodedError::new(Code::ConnectionDeclared, message)
         .hint("change it in the configuration file or in the Helm chart's values"))
 }

@@ -6,8 +6,8 @@
 //! therefore accepted only if its origin is an IP address or `localhost`. The web UI makes no
 //! changes through these routes, and `ax` and other API clients send no `Origin`.
 
-use crate::error::HttpFault;
-use ax_model::{Code, Fault};
+use crate::error::HttpError;
+use ax_model::{Code, CodedError};
 use axum::{
     extract::Request,
     middleware::Next,
@@ -20,24 +20,24 @@ use std::net::IpAddr;
 pub(super) async fn refuse_foreign_pages(request: Request, next: Next) -> Response {
     match check(request.method(), request.headers()) {
         Ok(()) => next.run(request).await,
-        Err(fault) => HttpFault(fault).into_response(),
+        Err(fault) => HttpError(fault).into_response(),
     }
 }
 
-fn check(method: &Method, headers: &HeaderMap) -> Result<(), Fault> {
+fn check(method: &Method, headers: &HeaderMap) -> Result<(), CodedError> {
     if method.is_safe() {
         return Ok(());
     }
     check_origin(headers)?;
     if *method == Method::POST && !is_json(headers) {
         let message = "POST requests must have the content type `application/json`";
-        let fault = Fault::new(Code::NotJson, message).in_field("content-type");
+        let fault = CodedError::new(Code::NotJson, message).in_field("content-type");
         return Err(fault.hint("send `content-type: application/json`, even if there is no body"));
     }
     Ok(())
 }
 
-fn check_origin(headers: &HeaderMap) -> Result<(), Fault> {
+fn check_origin(headers: &HeaderMap) -> Result<(), CodedError> {
     let text = |name: &str| headers.get(name).map(|value| value.to_str().unwrap_or("unreadable"));
     let foreign_fetch = matches!(text("sec-fetch-site"), Some("cross-site" | "same-site"));
     let origin = text("origin");
@@ -49,7 +49,7 @@ fn check_origin(headers: &HeaderMap) -> Result<(), Fault> {
         "cross-origin requests from `{}` are not allowed to make changes",
         origin.unwrap_or("another site")
     );
-    let fault = Fault::new(Code::ForeignOrigin, message).in_field("origin");
+    let fault = CodedError::new(Code::ForeignOrigin, message).in_field("origin");
     Err(fault.hint("use `ax`, or send the request without an `Origin` header"))
 }
 

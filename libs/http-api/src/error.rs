@@ -1,24 +1,24 @@
 //! Converts faults to HTTP responses.
 
 use ax_api::error::FaultBody;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use axum::{
     Json,
     response::{IntoResponse, Response},
 };
 use http::{HeaderValue, StatusCode, header};
 
-/// A `Fault` that can be returned as an HTTP response.
+/// A `CodedError` that can be returned as an HTTP response.
 #[derive(Debug, Clone)]
-pub struct HttpFault(pub Fault);
+pub struct HttpError(pub CodedError);
 
-impl From<Fault> for HttpFault {
-    fn from(fault: Fault) -> Self {
+impl From<CodedError> for HttpError {
+    fn from(fault: CodedError) -> Self {
         Self(fault)
     }
 }
 
-impl IntoResponse for HttpFault {
+impl IntoResponse for HttpError {
     fn into_response(self) -> Response {
         let Self(fault) = self;
         let mut response =

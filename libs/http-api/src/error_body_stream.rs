@@ -6,7 +6,7 @@
 //! always have a body, so they are never replaced.
 
 use ax_api::error::FaultBody;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use std::{
     io,
     pin::Pin,
@@ -36,9 +36,11 @@ fn replacement_for(head: &[u8]) -> Option<Vec<u8>> {
         return None;
     }
     let fault = match &rest[..2.min(rest.len())] {
-        b"14" => Fault::new(Code::TooLarge, "the request line is longer than 64 KiB"),
-        b"31" => Fault::new(Code::TooLarge, "the request headers exceed 512 KiB or 100 fields"),
-        b"00" => Fault::new(Code::BadRequest, "the request is not valid HTTP/1.1"),
+        b"14" => CodedError::new(Code::TooLarge, "the request line is longer than 64 KiB"),
+        b"31" => {
+            CodedError::new(Code::TooLarge, "the request headers exceed 512 KiB or 100 fields")
+        }
+        b"00" => CodedError::new(Code::BadRequest, "the request is not valid HTTP/1.1"),
         _ => return None,
     };
     let body = serde_json::to_string(&FaultBody::from(&fault)).ok()?;

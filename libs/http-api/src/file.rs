@@ -1,15 +1,15 @@
 //! `/api/v1/file`: returns the contents of a file.
 
-use crate::{CallerContext, error::HttpFault, trace::RequestId};
+use crate::{CallerContext, error::HttpError, reply::Negotiated, trace::RequestId};
 use ax_api::{
     params::Params,
     repos::FileTextBody,
     search::{ShardBody, StaleBody},
 };
-use ax_model::{Code, Fault, RepoName};
+use ax_model::{Code, CodedError, RepoName};
 use ax_query_node_search::root::FoundFile;
 use axum::{
-    Extension, Json,
+    Extension,
     extract::RawQuery,
     response::{IntoResponse, Response},
 };
@@ -23,28 +23,28 @@ pub(super) async fn file(
     state: CallerContext,
     Extension(request_id): Extension<RequestId>,
     RawQuery(raw): RawQuery,
-) -> Result<Response, HttpFault> {
+) -> Result<Negotiated<FileTextBody>, HttpError> {
     let params = Params::strict(raw.as_deref(), PARAMETERS)?;
     let repo = parse_repo_name(params.required("repo")?)?;
     let path = params.required("path")?;
     let file = state.root.file(&repo, path, params.text("branch"), &request_id.0).await?;
     if params.switch("raw")? {
-        return raw_text(file);
+        return raw_text(file).map(Negotiated::Other);
     }
     let stale = state.root.repo_stale_sources(repo.as_str()).into_iter().map(StaleBody::from);
-    Ok(Json(file_text_body(&repo, path, file, stale.collect())).into_response())
+    Ok(Negotiated::Json(file_text_body(&repo, path, file, stale.collect())))
 }
 
 /// Parses a repository name from a request parameter.
-pub fn parse_repo_name(name: &str) -> Result<RepoName, Fault> {
+pub fn parse_repo_name(name: &str) -> Result<RepoName, CodedError> {
     RepoName::new(name)
-        .map_err(|error| Fault::new(Code::BadRequest, error.to_string()).in_field("repo"))
+        .map_err(|error| CodedError::new(Code::BadRequest, error.to_string()).in_field("repo"))
 }
 
-fn raw_text(file: FoundFile) -> Result<Response, HttpFault> {
+fn raw_text(file: FoundFile) -> Result<Response, HttpError> {
     if !file.skipped.is_empty() {
         let message = format!("the file's contents are not indexed: {}", file.skipped);
-        return Err(Fault::new(Code::UnknownFile, message).in_field("path").into());
+        return Err(CodedError::new(Code::UnknownFile, message).in_field("path").into());
     }
     let headers = [
         (header::CONTENT_TYPE, "text/plain; charset=utf-8"),

@@ -1,17 +1,17 @@
 //! `/api/v1/generations`: lists generations. Changes to them are submitted as jobs.
 
-use crate::{CallerContext, HttpFault, coordination::require_cluster};
+use crate::{CallerContext, HttpError, coordination::require_cluster};
 use ax_api::cluster::{GenerationBody, GenerationsBody};
 use ax_cluster::{
     Cluster, GenerationEntry, GenerationState, Generations, Member, Published, Role, Schema,
     state_name,
 };
-use ax_model::{Fault, Generation};
+use ax_model::{CodedError, Generation};
 use axum::Json;
 
-pub(super) async fn list(state: CallerContext) -> Result<Json<GenerationsBody>, HttpFault> {
+pub(super) async fn list(state: CallerContext) -> Result<Json<GenerationsBody>, HttpError> {
     let partitions = state.root.sharding().partitions;
-    let all = Generations::read(&state.store.0, partitions).await.map_err(Fault::from)?;
+    let all = Generations::read(&state.store.0, partitions).await.map_err(CodedError::from)?;
     let mut generations = Vec::new();
     for entry in all.entries() {
         if entry.state() != GenerationState::Dropped {
@@ -26,9 +26,9 @@ async fn describe(
     cluster: &Cluster,
     all: &Generations,
     entry: &GenerationEntry,
-) -> Result<GenerationBody, Fault> {
+) -> Result<GenerationBody, CodedError> {
     let members = cluster.list::<Member>().await?;
-    let hints = cluster.of_generation(Generation(entry.generation)).list::<Published>().await?;
+    let hints = cluster.for_generation(Generation(entry.generation)).list::<Published>().await?;
     let hints = hints.iter().map(|hint| &hint.value);
     let is_loading = |it: &Member| {
         it.role() == Role::Query

@@ -1,18 +1,19 @@
 //! `/api/v1/grants`: lists, adds and removes grants.
 
 use crate::{
-    CallerContext, HttpFault, PathParams, path_params::path_param, request_body::parse_json_body,
+    CallerContext, HttpError, PathParams, path_params::path_param, reply::Reply,
+    request_body::parse_json_body,
 };
 use ax_access::{Rule, Scope, check_name};
 use ax_api::access::{GrantBody, GrantsBody, NewGrant};
 use ax_cluster::replication::next_number;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::access::{Grant, NamedGrant};
 use ax_query_node_auth::Audited;
-use axum::{Json, extract::Request, response::IntoResponse};
+use axum::{Json, extract::Request};
 use serde_json::json;
 
-pub(super) async fn list(call: CallerContext) -> Result<Json<GrantsBody>, HttpFault> {
+pub(super) async fn list(call: CallerContext) -> Result<Json<GrantsBody>, HttpError> {
     call.caller.require(Scope::Admin)?;
     Ok(Json(GrantsBody { grants: all(&call), enforced: call.gate.is_required() }))
 }
@@ -40,7 +41,7 @@ pub(super) fn all(call: &CallerContext) -> Vec<GrantBody> {
 pub(super) async fn add(
     call: CallerContext,
     request: Request,
-) -> Result<impl IntoResponse, HttpFault> {
+) -> Result<impl Reply<GrantBody>, HttpError> {
     let example = r#"{"name": "web", "grant": {"groups": ["web"], "repositories": ["github.com/acme/web-*"]}}"#;
     let NewGrant { name, grant, replace } = parse_json_body(request, example).await?;
     check_name(&name)?;
@@ -50,7 +51,8 @@ pub(super) async fn add(
         if !replace
             && there.as_ref().and_then(|it| it.grant.as_ref()).is_some_and(|it| *it != grant)
         {
-            let fault = Fault::new(Code::AccessConflict, format!("grant `{name}` already exists"));
+            let fault =
+                CodedError::new(Code::AccessConflict, format!("grant `{name}` already exists"));
             return Err(fault
                 .in_field("name")
                 .hint("choose another name, or use --replace to overwrite it"));
@@ -69,14 +71,14 @@ pub(super) async fn add(
 pub(super) async fn remove(
     call: CallerContext,
     path: PathParams,
-) -> Result<impl IntoResponse, HttpFault> {
+) -> Result<impl Reply<GrantBody>, HttpError> {
     let name = path_param(&path, "grant");
     check_name(name)?;
     let before = parking_lot::Mutex::new(Grant::default());
     let remove = |there: Option<NamedGrant>| {
         let Some(grant) = there.as_ref().and_then(|it| it.grant.clone()) else {
             refuse_declared(&call, name)?;
-            return Err(Fault::new(Code::NotFound, "grant not found")
+            return Err(CodedError::new(Code::NotFound, "grant not found")
                 .hint("run `ax grants` to list all grants"));
         };
         *before.lock() = grant;
@@ -91,10 +93,13 @@ pub(super) async fn remove(
     Ok((Audited::with(json!(body)), Json(body)))
 }
 
-fn refuse_declared(call: &CallerContext, name: &str) -> Result<(), Fault> {
+fn refuse_declared(call: &CallerContext, name: &str) -> Result<(), CodedError> {
     let declared = || {
-        Fault::new(Code::AccessConflict, format!("grant `{name}` is declared in the configuration"))
-            .hint("change it in the configuration file or in the Helm chart's values")
+        CodedError::new(
+            Code::AccessConflict,
+            format!("grant `{name}` is declared in the configuration"),
+        )
+        .hint("change it in the configuration file or in the Helm chart's values")
     };
     if call.gate.declared_grants().contains_key(name) { Err(declared()) } else { Ok(()) }
 }

@@ -1,9 +1,9 @@
 //! Middleware that authenticates, rate-limits and audits requests, and the extractor that gives
 //! handlers a state restricted to the caller's permissions.
 
-use crate::{HttpFault, HttpState, RequestId};
+use crate::{HttpError, HttpState, RequestId};
 use ax_access::Scope;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_query_node_auth::{AdminToken, AuditEntry, Audited, Caller, Credential, Gate, bearer_token};
 use axum::{
     extract::{ConnectInfo, FromRequestParts, MatchedPath, Request, State},
@@ -33,11 +33,11 @@ pub struct NotServed;
 
 /// Request extension that holds the caller, or the error that rejected them.
 #[derive(Clone)]
-struct Identified(Result<Arc<Caller>, Fault>);
+struct Identified(Result<Arc<Caller>, CodedError>);
 
 impl CallerContext {
     /// Builds the context from a request's extensions. Fails if the caller was rejected.
-    pub fn of(state: &HttpState, extensions: &Extensions) -> Result<Self, Fault> {
+    pub fn of(state: &HttpState, extensions: &Extensions) -> Result<Self, CodedError> {
         let caller = identified_caller(extensions)?;
         Ok(Self {
             state: HttpState {
@@ -50,7 +50,7 @@ impl CallerContext {
 
     /// Switches to the repositories that the caller may add and remove. Use the result only for
     /// repository records, not for file contents.
-    pub async fn with_managed_repos(mut self) -> Result<Self, Fault> {
+    pub async fn with_managed_repos(mut self) -> Result<Self, CodedError> {
         if let Some(rights) = self.caller.rights.managed().filter(|_| self.gate.is_required()) {
             self.state.root =
                 self.root.with_visibility(self.gate.visibility_for(&self.caller, &rights).await?);
@@ -68,16 +68,20 @@ impl Deref for CallerContext {
 }
 
 impl FromRequestParts<HttpState> for CallerContext {
-    type Rejection = HttpFault;
+    type Rejection = HttpError;
 
-    async fn from_request_parts(parts: &mut Parts, state: &HttpState) -> Result<Self, HttpFault> {
+    async fn from_request_parts(parts: &mut Parts, state: &HttpState) -> Result<Self, HttpError> {
         Ok(Self::of(state, &parts.extensions)?)
     }
 }
 
-fn identified_caller(extensions: &Extensions) -> Result<Arc<Caller>, Fault> {
-    let unasked =
-        || Fault::new(Code::Internal, "the authentication middleware did not run for this request");
+fn identified_caller(extensions: &Extensions) -> Result<Arc<Caller>, CodedError> {
+    let unasked = || {
+        CodedError::new(
+            Code::Internal,
+            "the authentication middleware did not run for this request",
+        )
+    };
     extensions.get::<Identified>().ok_or_else(unasked)?.0.clone()
 }
 
@@ -89,7 +93,7 @@ pub(super) async fn require(
 ) -> Response {
     let is_open = !gate.is_required() && is_reading(&request);
     match identified_caller(request.extensions()).and_then(|caller| caller.require(needed)) {
-        Err(fault) if !is_open => HttpFault(fault).into_response(),
+        Err(fault) if !is_open => HttpError(fault).into_response(),
         _ => next.run(request).await,
     }
 }
@@ -101,7 +105,7 @@ pub(super) async fn refuse_without_token(
     next: Next,
 ) -> Response {
     match token.check(request.headers()) {
-        Err(fault) if !request.method().is_safe() => HttpFault(fault).into_response(),
+        Err(fault) if !request.method().is_safe() => HttpError(fault).into_response(),
         _ => next.run(request).await,
     }
 }
@@ -124,7 +128,7 @@ pub(super) async fn identify(gate: Arc<Gate>, mut request: Request, next: Next) 
         return next.run(request).await;
     }
     if let Err(fault) = gate.check_host(request.headers()) {
-        return HttpFault(fault).into_response();
+        return HttpError(fault).into_response();
     }
     let is_change = !is_reading(&request);
     let peer = request.extensions().get::<ConnectInfo<SocketAddr>>().map(|it| it.ip());
@@ -172,7 +176,8 @@ pub(super) async fn identify(gate: Arc<Gate>, mut request: Request, next: Next) 
     }
     // Spawn a task, so that a client disconnect cancels neither the change nor its audit entry.
     tokio::spawn(answer.in_current_span()).await.unwrap_or_else(|_| {
-        HttpFault(Fault::new(Code::Internal, "the change was aborted unexpectedly")).into_response()
+        HttpError(CodedError::new(Code::Internal, "the change was aborted unexpectedly"))
+            .into_response()
     })
 }
 

@@ -1,7 +1,7 @@
 //! `/healthz`, `/readyz` and `/metrics`: probes and Prometheus metrics.
 
-use crate::{HttpState, error::HttpFault};
-use ax_model::Fault;
+use crate::{HttpState, error::HttpError};
+use ax_model::CodedError;
 use axum::{extract::State, response::IntoResponse};
 use http::header;
 
@@ -13,10 +13,10 @@ pub(super) async fn alive() -> &'static str {
 
 /// Handles the readiness probe. The node is ready if every shard placed on it is loaded or known to
 /// be empty, its permissions are up to date, and it is not draining.
-pub(super) async fn ready(State(state): State<HttpState>) -> Result<&'static str, HttpFault> {
+pub(super) async fn ready(State(state): State<HttpState>) -> Result<&'static str, HttpError> {
     match why_not_ready(&state) {
         None => Ok("ready\n"),
-        Some(fault) => Err(HttpFault(fault)),
+        Some(fault) => Err(HttpError(fault)),
     }
 }
 
@@ -27,7 +27,7 @@ pub(super) async fn metrics(State(state): State<HttpState>) -> impl IntoResponse
     ([(header::CONTENT_TYPE, kind)], (state.render_metrics)())
 }
 
-fn why_not_ready(state: &HttpState) -> Option<Fault> {
+fn why_not_ready(state: &HttpState) -> Option<CodedError> {
     let is_stale = || state.gate.check_fresh().err().filter(|_| state.gate.is_required());
     state.readiness.why_not().or_else(is_stale)
 }

@@ -1,21 +1,21 @@
 //! `/api/v1/jobs`: snapshot, generation and purge jobs, which the leading coordinator runs.
 
 use crate::{
-    CallerContext, HttpFault, PathParams, coordination::require_cluster, path_params::path_param,
-    request_body::parse_json_body,
+    CallerContext, HttpError, PathParams, coordination::require_cluster, path_params::path_param,
+    reply::Reply, request_body::parse_json_body,
 };
 use ax_access::Scope;
 use ax_cluster::jobs::{Job, job::Task};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_query_node_auth::Audited;
-use axum::{Json, extract::Request, response::IntoResponse};
+use axum::{Json, extract::Request};
 use http::StatusCode;
 use serde_json::json;
 
 pub(super) async fn submit(
     state: CallerContext,
     request: Request,
-) -> Result<impl IntoResponse, HttpFault> {
+) -> Result<impl Reply<Job>, HttpError> {
     let mut task: Task =
         parse_json_body(request, r#"{"create_snapshot": {"name": "monday"}}"#).await?;
     ax_snapshots::check_task(&task)?;
@@ -28,11 +28,11 @@ pub(super) async fn submit(
     Ok((StatusCode::ACCEPTED, Audited::with(details), Json(job)))
 }
 
-pub(super) async fn show(state: CallerContext, path: PathParams) -> Result<Json<Job>, HttpFault> {
+pub(super) async fn show(state: CallerContext, path: PathParams) -> Result<Json<Job>, HttpError> {
     let id = path_param(&path, "job");
-    let found = require_cluster(&state)?.get::<Job>(id).await.map_err(Fault::from)?;
+    let found = require_cluster(&state)?.get::<Job>(id).await.map_err(CodedError::from)?;
     let unknown = || {
-        Fault::new(Code::NotFound, format!("job `{id}` not found")).hint(
+        CodedError::new(Code::NotFound, format!("job `{id}` not found")).hint(
             "jobs are deleted one hour after they finish, and are lost if the coordination store \
              is reset",
         )

@@ -34,6 +34,7 @@ mod people;
 mod plugins;
 pub mod quarantine;
 pub mod readiness;
+mod reply;
 mod repos;
 mod request_body;
 mod search;
@@ -47,7 +48,7 @@ pub mod storage;
 mod trace;
 mod write_timeout;
 
-pub use error::{HttpFault, status_for_code};
+pub use error::{HttpError, status_for_code};
 pub use keep_alive::KeepAlive;
 pub use serve::{Shutdown, Timeouts, serve};
 
@@ -68,7 +69,7 @@ use crate::{
     storage::StorageMeter,
 };
 use ax_access::Scope;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_query_node_auth::{AdminToken, Gate};
 use ax_query_node_search::{cluster_view::ClusterView, response_budget::Reader, root::Root};
 use ax_store::{Snapshots, Store};
@@ -187,18 +188,18 @@ pub fn require_admin_token<S: Clone + Send + Sync + 'static>(
     routes.route_layer(from_fn_with_state(token.clone(), guard::refuse_without_token))
 }
 
-async fn not_found(uri: http::Uri) -> HttpFault {
+async fn not_found(uri: http::Uri) -> HttpError {
     let message = format!("no route matches `{}`", uri.path());
-    let fault = Fault::new(Code::NotFound, message);
+    let fault = CodedError::new(Code::NotFound, message);
     let hint = if uri.path().starts_with("/api/v1/repos/") {
         "the repository name must be a single path segment; encode `/` as `%2F`"
     } else {
         "see docs/api.md for the available routes"
     };
-    HttpFault(fault.hint(hint))
+    HttpError(fault.hint(hint))
 }
 
-async fn wrong_method(method: http::Method, uri: http::Uri) -> HttpFault {
+async fn wrong_method(method: http::Method, uri: http::Uri) -> HttpError {
     let message = format!("`{}` does not support the {method} method", uri.path());
-    HttpFault(Fault::new(Code::MethodNotAllowed, message))
+    HttpError(CodedError::new(Code::MethodNotAllowed, message))
 }

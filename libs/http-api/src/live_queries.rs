@@ -1,8 +1,8 @@
 //! `/debug/queries`: streams the query log as it is written, for `ax perf record`.
 
-use crate::{CallerContext, error::HttpFault};
+use crate::{CallerContext, error::HttpError};
 use ax_access::Scope;
-use ax_model::{Code, Fault, now_ms};
+use ax_model::{Code, CodedError, now_ms};
 use ax_query_node_auth::Credential;
 use axum::{
     extract::{ConnectInfo, Request},
@@ -19,10 +19,10 @@ const CHECK_EVERY: Duration = Duration::from_millis(500);
 pub(super) async fn follow(
     state: CallerContext,
     request: Request,
-) -> Result<Sse<impl Stream<Item = Result<Event, Infallible>>>, HttpFault> {
+) -> Result<Sse<impl Stream<Item = Result<Event, Infallible>>>, HttpError> {
     let Some(queries) = state.root.query_log().follow() else {
         let message = "live query streaming is disabled on this node";
-        let fault = Fault::new(Code::NotFound, message).in_field("query_log.live");
+        let fault = CodedError::new(Code::NotFound, message).in_field("query_log.live");
         return Err(fault.hint("set `query_log.live = true` in the node's configuration").into());
     };
     let events = queries.map(|query| {

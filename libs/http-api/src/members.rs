@@ -1,14 +1,14 @@
 //! `/api/v1/members`: drains cluster members.
 
 use crate::{
-    CallerContext, HttpFault, PathParams, coordination::require_cluster, path_params::path_param,
-    request_body::parse_json_body,
+    CallerContext, HttpError, PathParams, coordination::require_cluster, path_params::path_param,
+    reply::Reply, request_body::parse_json_body,
 };
 use ax_api::cluster::{DrainBody, DrainedBody, DrainingBody};
 use ax_cluster::{DrainRequest, confirms_drains};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_query_node_auth::Audited;
-use axum::{Json, extract::Request, response::IntoResponse};
+use axum::{Json, extract::Request};
 use http::StatusCode;
 use serde_json::json;
 
@@ -16,7 +16,7 @@ pub(super) async fn drain(
     state: CallerContext,
     path: PathParams,
     request: Request,
-) -> Result<impl IntoResponse, HttpFault> {
+) -> Result<impl Reply<DrainingBody>, HttpError> {
     let DrainBody { force } = parse_json_body(request, "{}").await?;
     let asked = require_cluster(&state)?.request_drain(path_param(&path, "member"), force).await?;
     let confirming =
@@ -32,11 +32,12 @@ pub(super) async fn drain(
 pub(super) async fn drained(
     state: CallerContext,
     path: PathParams,
-) -> Result<Json<DrainedBody>, HttpFault> {
+) -> Result<Json<DrainedBody>, HttpError> {
     let id = path_param(&path, "member");
-    let request = require_cluster(&state)?.get::<DrainRequest>(id).await.map_err(Fault::from)?;
+    let request =
+        require_cluster(&state)?.get::<DrainRequest>(id).await.map_err(CodedError::from)?;
     let unknown = || {
-        Fault::new(
+        CodedError::new(
             Code::NotFound,
             format!("no drain of `{id}` has started or finished in the last minute"),
         )

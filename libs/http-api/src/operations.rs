@@ -2,7 +2,7 @@
 
 use crate::{
     HttpState, commands, connections, file, generations, grants, jobs, keys, members, navigate,
-    people, plugins, repos, search, shards, snapshots, status, storage,
+    people, plugins, reply::Returns, repos, search, shards, snapshots, status, storage,
 };
 use ax_access::Scope;
 use ax_api::{Endpoint, Method, endpoints};
@@ -76,10 +76,10 @@ fn access_routes() -> Vec<Operation> {
 
 fn index_routes() -> Vec<Operation> {
     vec![
-        route(endpoints::SEARCH, search::search)
+        unchecked_route(endpoints::SEARCH, search::search)
             .needs(Scope::Search)
             .takes(search::PARAMETERS, &["q"]),
-        route(endpoints::SEARCH_STREAM, search::search_stream)
+        unchecked_route(endpoints::SEARCH_STREAM, search::search_stream)
             .needs(Scope::Search)
             .takes(search::PARAMETERS, &["q"])
             .media(&["text/event-stream"]),
@@ -129,6 +129,21 @@ fn index_routes() -> Vec<Operation> {
 /// Attaches a handler to an endpoint. The required scope is admin, unless [`Operation::needs`]
 /// overrides it.
 fn route<
+    Request: JsonSchema + 'static,
+    Response: JsonSchema,
+    const N: usize,
+    Extractors: 'static,
+    Arguments,
+>(
+    endpoint: Endpoint<Request, Response, N>,
+    handler: impl Handler<Extractors, HttpState> + Returns<Response, Arguments>,
+) -> Operation {
+    unchecked_route(endpoint, handler)
+}
+
+/// Like [`route`], for a handler that writes its own body. Search does this for speed, and the
+/// tests in `libs/search/src/json/writer.rs` compare its output with the declared type.
+fn unchecked_route<
     Request: JsonSchema + 'static,
     Response: JsonSchema,
     const N: usize,

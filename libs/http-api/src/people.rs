@@ -1,16 +1,16 @@
 //! `/api/v1/me` and `/api/v1/people`: the current caller, and the users who have signed in.
 
-use crate::{CallerContext, HttpFault, PathParams, grants, path_params::path_param};
+use crate::{CallerContext, HttpError, PathParams, grants, path_params::path_param, reply::Reply};
 use ax_access::{Rights, Rule, Scope};
 use ax_api::access::{CallerBody, PeopleBody, PersonBody};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::access::Person;
 use ax_query_node_auth::{Audited, Credential};
-use axum::{Json, response::IntoResponse};
+use axum::Json;
 use serde_json::json;
 
 /// Returns the caller's identity, scope and grants.
-pub async fn me(call: CallerContext) -> Result<Json<CallerBody>, HttpFault> {
+pub async fn me(call: CallerContext) -> Result<Json<CallerBody>, HttpError> {
     let caller = &call.caller;
     let body = described(&call, caller.person.as_ref(), &caller.rights).await?;
     let scope = if caller.require(Scope::Search).is_ok() { body.scope } else { Scope::Search };
@@ -23,17 +23,19 @@ pub async fn me(call: CallerContext) -> Result<Json<CallerBody>, HttpFault> {
 }
 
 /// Ends the caller's session.
-pub(super) async fn sign_out(call: CallerContext) -> Result<Json<CallerBody>, HttpFault> {
+pub(super) async fn sign_out(call: CallerContext) -> Result<Json<CallerBody>, HttpError> {
     let (Credential::Login(id) | Credential::Cookie(id)) = &call.caller.credential else {
-        let fault =
-            Fault::new(Code::AccessConflict, "this request is not authenticated with a session");
+        let fault = CodedError::new(
+            Code::AccessConflict,
+            "this request is not authenticated with a session",
+        );
         return Err(fault.hint("to revoke an API key, run `ax keys revoke`").into());
     };
     call.gate.end_session(&call.caller, id).await?;
     me(call).await
 }
 
-pub(super) async fn list(call: CallerContext) -> Result<Json<PeopleBody>, HttpFault> {
+pub(super) async fn list(call: CallerContext) -> Result<Json<PeopleBody>, HttpError> {
     let mut people = everybody(&call, |_| true)?;
     people.sort_by(|a, b| a.name.cmp(&b.name));
     Ok(Json(PeopleBody { people: people.iter().map(PersonBody::from).collect() }))
@@ -42,7 +44,7 @@ pub(super) async fn list(call: CallerContext) -> Result<Json<PeopleBody>, HttpFa
 pub(super) async fn show(
     call: CallerContext,
     path: PathParams,
-) -> Result<Json<CallerBody>, HttpFault> {
+) -> Result<Json<CallerBody>, HttpError> {
     let person = named(&call, &path)?;
     let rights = call
         .gate
@@ -55,7 +57,7 @@ pub(super) async fn show(
 pub(super) async fn remove(
     call: CallerContext,
     path: PathParams,
-) -> Result<impl IntoResponse, HttpFault> {
+) -> Result<impl Reply<PersonBody>, HttpError> {
     let person = named(&call, &path)?;
     call.gate.sign_out_everywhere(&person).await?;
     Ok((
@@ -68,7 +70,7 @@ async fn described(
     call: &CallerContext,
     person: Option<&Person>,
     rights: &Rights,
-) -> Result<CallerBody, Fault> {
+) -> Result<CallerBody, CodedError> {
     let grants = grants::all(call).into_iter().filter(|it| Rule::is_for_whom(&it.grant, person));
     Ok(CallerBody {
         name: person.map(|it| it.name.clone()).unwrap_or_default(),
@@ -84,25 +86,25 @@ async fn described(
 fn everybody(
     call: &CallerContext,
     is_wanted: impl Fn(&Person) -> bool,
-) -> Result<Vec<Person>, Fault> {
+) -> Result<Vec<Person>, CodedError> {
     call.caller.require(Scope::Admin)?;
     let Some(records) = call.gate.watch().map(|it| it.read()) else { return Ok(Vec::new()) };
     Ok(records.people.values().map(|it| &it.value).filter(|it| is_wanted(it)).cloned().collect())
 }
 
-fn named(call: &CallerContext, path: &PathParams) -> Result<Person, Fault> {
+fn named(call: &CallerContext, path: &PathParams) -> Result<Person, CodedError> {
     let name = path_param(path, "person").trim();
     let mut found = everybody(call, |it| {
         it.id == name || it.subject == name || it.name.eq_ignore_ascii_case(name)
     })?;
     match found.len() {
         0 | 1 => found.pop().ok_or_else(unknown),
-        num => Err(Fault::new(Code::AccessConflict, format!("{num} users match this name"))
+        num => Err(CodedError::new(Code::AccessConflict, format!("{num} users match this name"))
             .hint("use the ID shown by `ax people`")),
     }
 }
 
-fn unknown() -> Fault {
-    Fault::new(Code::NotFound, "no such user has signed in")
+fn unknown() -> CodedError {
+    CodedError::new(Code::NotFound, "no such user has signed in")
         .hint("run `ax people` to list the users who have signed in")
 }

@@ -1,7 +1,7 @@
 //! Lists the quarantined changes of all shards. The list is cached briefly, because building it
 //! takes one store request per shard.
 
-use ax_model::{Code, Fault, ShardId};
+use ax_model::{Code, CodedError, ShardId};
 use ax_query_node_search::shards::Shards;
 use ax_store::{Quarantined, ShardStore, StoreError};
 use futures::{StreamExt, stream};
@@ -31,7 +31,7 @@ pub struct QuarantinedChanges {
     /// Shards that could not be listed.
     pub unknown: Vec<u32>,
     /// The error from the last shard that could not be listed.
-    pub failure: Option<Fault>,
+    pub failure: Option<CodedError>,
 }
 
 /// A short-lived cache of the list of quarantined changes.
@@ -87,12 +87,16 @@ async fn list_all(shards: &Shards) -> QuarantinedChanges {
     all
 }
 
-async fn list_in_time(shards: &Shards, shard: ShardId) -> Result<(Vec<Quarantined>, usize), Fault> {
-    let store =
-        shards.shard_store(shard).map_err(|error| Fault::new(error.code(), error.to_string()))?;
+async fn list_in_time(
+    shards: &Shards,
+    shard: ShardId,
+) -> Result<(Vec<Quarantined>, usize), CodedError> {
+    let store = shards
+        .shard_store(shard)
+        .map_err(|error| CodedError::new(error.code(), error.to_string()))?;
     match tokio::time::timeout(GOOD_FOR, list_one(store)).await {
-        Ok(listed) => listed.map_err(|error| Fault::new(error.code(), error.to_string())),
-        Err(_) => Err(Fault::new(
+        Ok(listed) => listed.map_err(|error| CodedError::new(error.code(), error.to_string())),
+        Err(_) => Err(CodedError::new(
             Code::StoreUnavailable,
             format!("the object store did not respond within {GOOD_FOR:?}"),
         )),

@@ -1,6 +1,6 @@
 //! Tracks whether this node is ready for requests.
 
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_query_node_search::{peers::Peers, shards::Shards};
 use std::sync::{
     Arc,
@@ -37,9 +37,9 @@ impl Readiness {
     }
 
     /// Returns the reason why the node is not ready, or `None` if it is ready.
-    pub fn why_not(&self) -> Option<Fault> {
+    pub fn why_not(&self) -> Option<CodedError> {
         if self.leaving.is_cancelled() {
-            return Some(Fault::new(Code::NotReady, "the node is shutting down"));
+            return Some(CodedError::new(Code::NotReady, "the node is shutting down"));
         }
         self.loading_error()
     }
@@ -57,7 +57,7 @@ impl Readiness {
 
     /// Returns an error while shards are still loading, and `None` once the initial load has
     /// finished.
-    pub fn loading_error(&self) -> Option<Fault> {
+    pub fn loading_error(&self) -> Option<CodedError> {
         if self.was_ready.load(Ordering::Acquire) {
             return None;
         }
@@ -74,6 +74,6 @@ impl Readiness {
         if let Some(why) = self.shards.failure() {
             message = format!("{message}: {why}");
         }
-        Some(Fault::new(Code::NotReady, message))
+        Some(CodedError::new(Code::NotReady, message))
     }
 }

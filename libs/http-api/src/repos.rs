@@ -2,7 +2,7 @@
 
 use crate::{
     CallerContext, HttpState, PathParams, admin::NewRepository, coordination::require_admin,
-    error::HttpFault, file::parse_repo_name, request_body::read_request_body,
+    error::HttpError, file::parse_repo_name, reply::Reply, request_body::read_request_body,
 };
 use ax_access::{Globs, Scope};
 use ax_api::{
@@ -10,7 +10,7 @@ use ax_api::{
     repos::{BranchBody, KnownRepository, ListBody, RegisterBody, SkippedBody, SkippedFileBody},
     search::MissingBody,
 };
-use ax_model::{Code, Fault, PartialFacts, RepoName, RepositoryFacts, copy_facts};
+use ax_model::{Code, CodedError, PartialFacts, RepoName, RepositoryFacts, copy_facts};
 use ax_proto::{
     cluster::{IngestProgress, Registration},
     search::Repository,
@@ -20,7 +20,6 @@ use ax_query_node_search::root::{RepositoryPage, Root, Visibility};
 use axum::{
     Json,
     extract::{RawQuery, Request},
-    response::{IntoResponse, Response},
 };
 use http::StatusCode;
 use serde_json::json;
@@ -35,7 +34,7 @@ pub(super) const MAX_PAGE: u32 = 10_000;
 pub(super) async fn list(
     state: CallerContext,
     RawQuery(raw): RawQuery,
-) -> Result<Response, HttpFault> {
+) -> Result<impl Reply<ListBody>, HttpError> {
     let params = Params::strict(raw.as_deref(), PARAMETERS)?;
     let state = state.with_managed_repos().await?;
     let (repositories, page) =
@@ -45,8 +44,7 @@ pub(super) async fn list(
         more: page.more,
         partial: !page.missing.is_empty(),
         missing: page.missing.into_iter().map(MissingBody::from).collect(),
-    })
-    .into_response())
+    }))
 }
 
 /// Returns a page of repositories, including those that are registered but not indexed yet.
@@ -54,7 +52,7 @@ pub async fn known_repositories(
     state: &HttpState,
     after: &str,
     limit: u32,
-) -> Result<(Vec<KnownRepository>, RepositoryPage), Fault> {
+) -> Result<(Vec<KnownRepository>, RepositoryPage), CodedError> {
     let mut page = state.root.repositories(after, limit).await?;
     let mut known: BTreeMap<String, KnownRepository> = std::mem::take(&mut page.repositories)
         .into_iter()
@@ -83,7 +81,7 @@ pub async fn known_repositories(
 pub(super) async fn show(
     state: CallerContext,
     path: PathParams,
-) -> Result<Json<KnownRepository>, HttpFault> {
+) -> Result<Json<KnownRepository>, HttpError> {
     let repo = path_repo(path)?;
     let state = state.with_managed_repos().await?;
     let mut known = state.root.repository(&repo).await?.map(indexed);
@@ -107,7 +105,7 @@ pub(super) async fn skipped(
     state: CallerContext,
     path: PathParams,
     RawQuery(raw): RawQuery,
-) -> Result<Response, HttpFault> {
+) -> Result<impl Reply<SkippedBody>, HttpError> {
     let repo = path_repo(path)?;
     let params = Params::strict(raw.as_deref(), PARAMETERS)?;
     let page = state.root.skipped(&repo, params.text("after"), page_limit(&params)?).await?;
@@ -119,15 +117,14 @@ pub(super) async fn skipped(
         more: page.more,
         partial: !page.missing.is_empty(),
         missing: page.missing.into_iter().map(MissingBody::from).collect(),
-    })
-    .into_response())
+    }))
 }
 
 /// Registers a repository, which ingest then imports.
 pub(super) async fn register(
     state: CallerContext,
     request: Request,
-) -> Result<Response, HttpFault> {
+) -> Result<impl Reply<KnownRepository>, HttpError> {
     let wanted = read_registration(&read_request_body(request).await?)?;
     let (scope, within) = (state.caller.rights.scope, state.caller.rights.within().to_vec());
     // Grants match on the name and on `public`, so a caller who could set them could read any
@@ -138,7 +135,9 @@ pub(super) async fn register(
     {
         let message = "when permissions are enforced, only an admin can set a repository's name \
                        or make it public";
-        return Err(Fault::new(Code::OutOfScope, message).hint("omit `name` and `public`").into());
+        return Err(CodedError::new(Code::OutOfScope, message)
+            .hint("omit `name` and `public`")
+            .into());
     }
     // A caller who could index a node's local directories could read its secrets.
     let is_remote =
@@ -146,7 +145,7 @@ pub(super) async fn register(
     if scope < Scope::Admin && !is_remote {
         let message =
             "only an admin can add a source that is not an https://, http://, ssh:// or git:// URL";
-        return Err(Fault::new(Code::OutOfScope, message)
+        return Err(CodedError::new(Code::OutOfScope, message)
             .in_field("source")
             .hint("write git@host:a/b as ssh://git@host/a/b")
             .into());
@@ -154,7 +153,7 @@ pub(super) async fn register(
     if scope < Scope::Admin && may_lead_elsewhere(&wanted.source) {
         let message = "only an admin can add a source that contains `\\`, `?`, `#`, or a \
                        percent-encoded dot or slash";
-        return Err(Fault::new(Code::OutOfScope, message)
+        return Err(CodedError::new(Code::OutOfScope, message)
             .in_field("source")
             .hint("use the clone URL shown by the code host")
             .into());
@@ -172,11 +171,14 @@ fn may_lead_elsewhere(source: &str) -> bool {
 }
 
 /// Requests the removal of a repository. Its files remain searchable until the removal completes.
-pub(super) async fn remove(state: CallerContext, path: PathParams) -> Result<Response, HttpFault> {
+pub(super) async fn remove(
+    state: CallerContext,
+    path: PathParams,
+) -> Result<impl Reply<KnownRepository>, HttpError> {
     let repo = path_repo(path)?;
     let within = state.caller.rights.within();
     if !within.is_empty() && !Globs::new(within)?.is_match(repo.as_str()) {
-        return Err(Fault::new(
+        return Err(CodedError::new(
             Code::OutOfScope,
             "this repository does not match the API key's `repositories` patterns",
         )
@@ -194,27 +196,26 @@ pub(super) async fn remove(state: CallerContext, path: PathParams) -> Result<Res
     }
 }
 
-fn accepted(registration: &Registration) -> Response {
+fn accepted(registration: &Registration) -> impl Reply<KnownRepository> + use<> {
     let body = registered(registration);
     let audited = Audited::with(
         json!({"name": body.name, "source": body.source, "public": body.facts.public}),
     );
-    (StatusCode::ACCEPTED, audited, Json(body)).into_response()
+    (StatusCode::ACCEPTED, audited, Json(body))
 }
 
-fn read_registration(body: &[u8]) -> Result<NewRepository, Fault> {
+fn read_registration(body: &[u8]) -> Result<NewRepository, CodedError> {
     let body: RegisterBody = serde_json::from_slice(body).map_err(|error| {
-        Fault::new(Code::BadRequest, format!("invalid repository registration: {error}"))
+        CodedError::new(Code::BadRequest, format!("invalid repository registration: {error}"))
             .hint(r#"expected {"source": "…", "name": "…", "branches": ["main"]}"#)
     })?;
     if body.source.trim().is_empty() {
-        return Err(Fault::new(Code::BadRequest, "`source` is empty").in_field("source"));
+        return Err(CodedError::new(Code::BadRequest, "`source` is empty").in_field("source"));
     }
-    let name = body
-        .name
-        .map(RepoName::new)
-        .transpose()
-        .map_err(|error| Fault::new(Code::BadRequest, error.to_string()).in_field("name"))?;
+    let name =
+        body.name.map(RepoName::new).transpose().map_err(|error| {
+            CodedError::new(Code::BadRequest, error.to_string()).in_field("name")
+        })?;
     let mut facts = PartialFacts::default();
     copy_facts!(body => facts);
     let RegisterBody { source, branches, declared, allow_removals, .. } = body;
@@ -229,19 +230,19 @@ fn read_registration(body: &[u8]) -> Result<NewRepository, Fault> {
     })
 }
 
-fn page_limit(params: &Params) -> Result<u32, Fault> {
+fn page_limit(params: &Params) -> Result<u32, CodedError> {
     match params.number("limit", 1)? {
         0 => Ok(DEFAULT_PAGE),
         limit if limit <= MAX_PAGE => Ok(limit),
         limit => {
             let message = format!("`limit` is {limit}, but the maximum is {MAX_PAGE}");
-            Err(Fault::new(Code::QueryBadValue, message).in_field("limit"))
+            Err(CodedError::new(Code::QueryBadValue, message).in_field("limit"))
         }
     }
 }
 
-fn path_repo(path: PathParams) -> Result<RepoName, Fault> {
-    let not_utf8 = |_| Fault::new(Code::NotUtf8, "the repository name is not valid UTF-8");
+fn path_repo(path: PathParams) -> Result<RepoName, CodedError> {
+    let not_utf8 = |_| CodedError::new(Code::NotUtf8, "the repository name is not valid UTF-8");
     let params = path.map_err(not_utf8)?;
     let id = params.iter().find(|(name, _)| *name == "id").map_or("", |(_, value)| value);
     parse_repo_name(id)

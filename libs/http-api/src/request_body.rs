@@ -1,6 +1,6 @@
 //! Reads request bodies, with size and time limits.
 
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use axum::{
     body::{Body, Bytes},
     extract::Request,
@@ -16,7 +16,7 @@ const BODY_TIMEOUT: Duration = Duration::from_secs(10);
 pub(super) async fn parse_json_body<T: serde::de::DeserializeOwned>(
     request: Request,
     example: &str,
-) -> Result<T, Fault> {
+) -> Result<T, CodedError> {
     json_in(&read_request_body(request).await?, example)
 }
 
@@ -24,17 +24,17 @@ pub(super) async fn parse_json_body<T: serde::de::DeserializeOwned>(
 pub(super) fn json_in<T: serde::de::DeserializeOwned>(
     body: &[u8],
     example: &str,
-) -> Result<T, Fault> {
+) -> Result<T, CodedError> {
     serde_json::from_slice(body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body)).map_err(
         |error| {
-            Fault::new(Code::BadRequest, format!("invalid request body: {error}"))
+            CodedError::new(Code::BadRequest, format!("invalid request body: {error}"))
                 .hint(format!("expected something like {example}"))
         },
     )
 }
 
 /// Reads a request body with the default size and time limits.
-pub async fn read_request_body(request: Request) -> Result<Bytes, Fault> {
+pub async fn read_request_body(request: Request) -> Result<Bytes, CodedError> {
     read_body(request.into_body(), MAX_BODY_BYTES, BODY_TIMEOUT).await
 }
 
@@ -43,17 +43,17 @@ pub(super) async fn read_body(
     body: Body,
     max_bytes: usize,
     timeout: Duration,
-) -> Result<Bytes, Fault> {
+) -> Result<Bytes, CodedError> {
     match tokio::time::timeout(timeout, axum::body::to_bytes(body, max_bytes)).await {
         Ok(Ok(body)) => Ok(body),
         Ok(Err(error)) => {
             let message =
                 format!("the request body exceeds {max_bytes} bytes or is incomplete: {error}");
-            Err(Fault::new(Code::TooLarge, message))
+            Err(CodedError::new(Code::TooLarge, message))
         }
         Err(_) => {
             let message = format!("the request body was not received within {timeout:?}");
-            Err(Fault::new(Code::BadRequest, message))
+            Err(CodedError::new(Code::BadRequest, message))
         }
     }
 }

@@ -1,8 +1,8 @@
 //! `/api/v1/search` and its streaming variant.
 
-use crate::{CallerContext, chunked_body::ChunkedBody, error::HttpFault, trace::RequestId};
+use crate::{CallerContext, chunked_body::ChunkedBody, error::HttpError, trace::RequestId};
 use ax_api::{error::FaultBody, params::Params, search::SummaryBody};
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_proto::search::{SearchEvent, SearchOptions, SearchRequest, search_event};
 use ax_query_node_search::{
     json::{encode_file, encode_response},
@@ -40,7 +40,7 @@ pub(super) async fn search(
     state: CallerContext,
     Extension(request_id): Extension<RequestId>,
     RawQuery(raw): RawQuery,
-) -> Result<impl IntoResponse, HttpFault> {
+) -> Result<impl IntoResponse, HttpError> {
     let request = parse_search_request(&Params::strict(raw.as_deref(), PARAMETERS)?, request_id)?;
     let json = encode_response(state.root.search(packed(request)).await?).await?;
     Ok(([(CONTENT_TYPE, "application/json")], Body::new(ChunkedBody(json))))
@@ -70,7 +70,7 @@ pub(super) async fn search_stream(
 }
 
 /// Builds a search request from the query parameters.
-pub fn parse_search_request(params: &Params, id: RequestId) -> Result<SearchRequest, Fault> {
+pub fn parse_search_request(params: &Params, id: RequestId) -> Result<SearchRequest, CodedError> {
     let options = SearchOptions {
         limit: params.number("limit", 1)?,
         all: params.switch("all")?,
@@ -98,7 +98,7 @@ fn packed(mut request: SearchRequest) -> SearchRequest {
     request
 }
 
-fn to_sse(event: Result<SearchEvent, Fault>) -> Event {
+fn to_sse(event: Result<SearchEvent, CodedError>) -> Event {
     let made = match event.map(|event| event.event) {
         Ok(Some(search_event::Event::File(file))) => match encode_file(&file) {
             Ok(json) => Ok(Event::default().event("file").data(json)),

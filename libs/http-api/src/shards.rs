@@ -2,15 +2,12 @@
 
 use crate::{
     CallerContext, PathParams, admin::RequestedRebuild, coordination::require_admin,
-    error::HttpFault, path_params::path_shard,
+    error::HttpError, path_params::path_shard, reply::Reply,
 };
 use ax_api::cluster::{AskedRebuildBody, RebuildsBody};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_query_node_auth::Audited;
-use axum::{
-    Json,
-    response::{IntoResponse, Response},
-};
+use axum::Json;
 use http::StatusCode;
 use serde_json::json;
 
@@ -18,12 +15,12 @@ use serde_json::json;
 pub(super) async fn rebuild_one(
     state: CallerContext,
     path: PathParams,
-) -> Result<Response, HttpFault> {
+) -> Result<impl Reply<RebuildsBody>, HttpError> {
     let (shard, shards) = (path_shard(&path)?, state.root.sharding().shards);
     if shard.0 >= shards {
         let message =
             format!("shard {shard} does not exist; the highest shard number is {}", shards - 1);
-        return Err(Fault::new(Code::BadRequest, message).in_field("shard").into());
+        return Err(CodedError::new(Code::BadRequest, message).in_field("shard").into());
     }
     let asked = require_admin(&state)?.rebuild(state.root.sharding(), shard).await?;
     Ok(accepted(vec![asked]))
@@ -31,7 +28,9 @@ pub(super) async fn rebuild_one(
 
 /// Requests a rebuild of every shard. If this fails partway, the rebuilds already requested
 /// continue, and a retry does not restart them.
-pub(super) async fn rebuild_all(state: CallerContext) -> Result<Response, HttpFault> {
+pub(super) async fn rebuild_all(
+    state: CallerContext,
+) -> Result<impl Reply<RebuildsBody>, HttpError> {
     let mut asked = Vec::new();
     for shard in state.root.sharding().all() {
         asked.push(require_admin(&state)?.rebuild(state.root.sharding(), shard).await?);
@@ -39,11 +38,11 @@ pub(super) async fn rebuild_all(state: CallerContext) -> Result<Response, HttpFa
     Ok(accepted(asked))
 }
 
-fn accepted(asked: Vec<RequestedRebuild>) -> Response {
+fn accepted(asked: Vec<RequestedRebuild>) -> impl Reply<RebuildsBody> {
     let audited =
         Audited::with(json!({"shards": asked.iter().map(|it| it.shard.0).collect::<Vec<_>>()}));
     let shards = asked.into_iter().map(AskedRebuildBody::from).collect();
-    (StatusCode::ACCEPTED, audited, Json(RebuildsBody { shards })).into_response()
+    (StatusCode::ACCEPTED, audited, Json(RebuildsBody { shards }))
 }
 
 impl From<RequestedRebuild> for AskedRebuildBody {

@@ -3,13 +3,14 @@
 use crate::{
     CallerContext, PathParams,
     coordination::require_admin,
-    error::HttpFault,
+    error::HttpError,
     path_params::{path_number, path_shard},
+    reply::Reply,
 };
 use ax_api::status::{ReplayedBody, StatusBody};
 use ax_model::Offset;
 use ax_query_node_auth::Audited;
-use axum::{Json, response::IntoResponse};
+use axum::Json;
 use serde_json::json;
 
 /// Returns the cluster status as seen from this node.
@@ -21,7 +22,7 @@ pub(super) async fn status(state: CallerContext) -> Json<StatusBody> {
 pub(super) async fn replay(
     state: CallerContext,
     path: PathParams,
-) -> Result<impl IntoResponse, HttpFault> {
+) -> Result<impl Reply<ReplayedBody>, HttpError> {
     let shard = path_shard(&path)?;
     let offset = Offset(path_number(&path, "offset")?);
     let version = require_admin(&state)?.replay(state.root.sharding(), shard, offset).await?;

@@ -9,7 +9,7 @@ use ax_api::status::{
     RebuildBody, ShardStatusBody, StatusBody, StoreBody, UsageBody,
 };
 use ax_cluster::{ELECTION_KEY, SCHEDULED_JOB, role_name, shard_key};
-use ax_model::{Code, Fault, Offset, ShardId};
+use ax_model::{Code, CodedError, Offset, ShardId};
 use ax_query_node_search::{cluster_view::ClusterView, peers::Peers, root::Root, shards::Shards};
 use ax_store::Quarantined;
 use std::{sync::Arc, time::Duration};
@@ -36,14 +36,14 @@ pub struct Status {
 }
 
 /// Returns the message shown while the coordination store is unavailable.
-fn away_now(fault: Fault) -> String {
+fn away_now(fault: CodedError) -> String {
     format!(
         "{fault}: searches still work, but pushes and new registrations are delayed (docs/etcd.md)"
     )
 }
 
 /// Returns the message shown while the object store is unavailable.
-fn store_away(fault: Fault) -> String {
+fn store_away(fault: CodedError) -> String {
     format!(
         "{fault}: searches still work from the query nodes' local disks, but pushes are not \
          being indexed"
@@ -54,7 +54,7 @@ fn store_away(fault: Fault) -> String {
 /// coordinators already do that.
 fn full() -> String {
     let meaning = Code::CoordinationFull.meaning();
-    let fault = Fault::new(Code::CoordinationFull, meaning.trim_end_matches('.'));
+    let fault = CodedError::new(Code::CoordinationFull, meaning.trim_end_matches('.'));
     format!(
         "{fault}: searching and indexing still work, but new repositories and restarted \
          processes are blocked. Free up space with `etcdctl defrag --cluster`, then run `etcdctl \
@@ -205,7 +205,7 @@ fn coordination_body(cluster: Option<&ClusterView>) -> CoordinationBody {
     let usage = cluster.and_then(|cluster| cluster.usage.last());
     let away = cluster.and_then(|cluster| cluster.usage.failure());
     let failure = match away {
-        Some(error) => away_now(Fault::new(error.code(), error.to_string())),
+        Some(error) => away_now(CodedError::new(error.code(), error.to_string())),
         None if usage.is_some_and(|usage| usage.is_full) => full(),
         None => String::new(),
     };

@@ -1,7 +1,7 @@
 //! Middleware that gives each request an ID and a tracing span, and records its metrics.
 
-use crate::error::HttpFault;
-use ax_model::{Code, Fault};
+use crate::error::HttpError;
+use ax_model::{Code, CodedError};
 use ax_query_node_search::{peers::REQUEST_ID, root::request_id};
 use axum::{
     extract::{MatchedPath, Request},
@@ -39,7 +39,7 @@ pub(super) async fn trace_request(mut request: Request, next: Next) -> Response 
 /// Turns a panic into an error response, so that it fails only one request.
 pub(super) fn on_panic(_: Box<dyn Any + Send + 'static>) -> Response {
     tracing::error!("a request handler panicked; see the panic message above");
-    HttpFault(Fault::new(Code::Internal, Code::Internal.meaning())).into_response()
+    HttpError(CodedError::new(Code::Internal, Code::Internal.meaning())).into_response()
 }
 
 fn header<'a>(headers: &'a HeaderMap, name: &str) -> &'a str {

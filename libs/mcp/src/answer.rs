@@ -1,7 +1,7 @@
 //! The format of all tool responses: a summary line with totals and completeness, then notes, then
 //! as many entries as fit.
 
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::search::Missing;
 use ax_query_node_search::root::Root;
 use std::fmt::Write as _;
@@ -66,19 +66,19 @@ pub(super) struct Cursor {
 }
 
 impl Cursor {
-    pub(super) fn read(text: &str, root: &Root) -> Result<Self, Fault> {
+    pub(super) fn read(text: &str, root: &Root) -> Result<Self, CodedError> {
         let prefix = root.cursor_prefix();
         let (start, mark) = text.split_once(':').unwrap_or((text, ""));
         let (of_set, before) = start.split_at(start.find('.').map_or(0, |dot| dot + 1));
         match before.parse::<u32>() {
             _ if text.is_empty() => Ok(Self { prefix, ..Self::default() }),
-            Ok(_) if of_set != prefix => Err(Fault::new(
+            Ok(_) if of_set != prefix => Err(CodedError::new(
                 Code::BadRequest,
                 "the repositories that you can read have changed since this cursor was issued",
             )
             .hint("start again without a cursor")),
             Ok(before) => Ok(Self { prefix, before: before as usize, mark: mark.to_owned() }),
-            Err(_) => Err(Fault::new(Code::BadRequest, "invalid cursor")
+            Err(_) => Err(CodedError::new(Code::BadRequest, "invalid cursor")
                 .hint("copy the cursor from the first line of the previous response, or omit it")),
         }
     }

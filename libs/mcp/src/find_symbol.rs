@@ -5,7 +5,7 @@ use crate::{
     scope::{Scope, why_nothing},
 };
 use ax_engine::{FileReferences, NameClass, Origin, Symbol};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::search::ReferenceQuestion;
 use ax_query::{Atom, CaseMode, Expr, Pattern, Query};
 use ax_query_node_http::HttpState;
@@ -52,12 +52,12 @@ const USES: u32 = 10;
 /// Maximum number of bytes shown per line.
 const LINE_BYTES: usize = 160;
 
-pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fault> {
+pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, CodedError> {
     let (root, cursor, limit) =
         (&state.root, Cursor::read(&args.cursor, &state.root)?, limit_or(args.limit, 30));
     let mut parts =
         args.name.trim().trim_end_matches("()").rsplit(['.', ':', '#']).filter(|it| !it.is_empty());
-    let name = parts.next().ok_or_else(|| Fault::new(Code::QuerySyntax, "`name` is empty"))?;
+    let name = parts.next().ok_or_else(|| CodedError::new(Code::QuerySyntax, "`name` is empty"))?;
     let container = parts.next();
     let scope = Scope::of(state, &args.repo, &args.branch).await?;
     let filters = scope.filters("", &args.language)?;
@@ -101,7 +101,7 @@ async fn definitions(
     search: NameSearch,
     container: Option<&str>,
     options: &NavigateOptions,
-) -> Result<(Answer, String), Fault> {
+) -> Result<(Answer, String), CodedError> {
     let answer = root.symbols(search.question, &Origin::default(), options).await?;
     let (mut found, mut more, mut notes) = (answer.found, answer.summary.more, Vec::new());
     match found.iter().position(|it| it.class != NameClass::Exact) {
@@ -144,7 +144,7 @@ async fn uses(
     name: &str,
     language: &str,
     options: &NavigateOptions,
-) -> Result<(Answer, String), Fault> {
+) -> Result<(Answer, String), CodedError> {
     let question = ReferenceQuestion {
         name: name.to_owned(),
         language: language.to_owned(),

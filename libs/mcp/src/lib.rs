@@ -14,7 +14,7 @@ mod search_code;
 
 use async_trait::async_trait;
 use ax_access::Scope;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_query_node_http::{CallerContext, HttpState, require_scope};
 use axum::{
     Router,
@@ -153,7 +153,7 @@ impl Tools for HttpState {
             "find_symbol" => find_symbol::run(state, read(arguments)?).await,
             "list_files" => list_files::run(state, read(arguments)?).await,
             "list_repos" => list_repos::run(state, read(arguments)?).await,
-            _ => Err(Fault::new(Code::NotFound, "unknown tool")),
+            _ => Err(CodedError::new(Code::NotFound, "unknown tool")),
         };
         answer.map_err(|fault| told(&fault))
     }
@@ -161,10 +161,10 @@ impl Tools for HttpState {
 
 fn read<T: DeserializeOwned>(arguments: Value) -> Result<T, String> {
     serde_path_to_error::deserialize(arguments)
-        .map_err(|error| told(&Fault::new(Code::BadRequest, error.to_string())))
+        .map_err(|error| told(&CodedError::new(Code::BadRequest, error.to_string())))
 }
 
-fn told(fault: &Fault) -> String {
+fn told(fault: &CodedError) -> String {
     answer::cut(
         format!("{}: {}\n{}", fault.code, fault.message, fault.hint).trim_end(),
         MAX_ERROR_BYTES,

@@ -4,7 +4,7 @@ use crate::{
     answer::{Answer, Cursor, Entry, counted, limit_or},
     scope::{Scope, from_root},
 };
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_proto::search::PathQuestion;
 use ax_query_node_http::HttpState;
 use ax_query_node_search::root::describe_stale;
@@ -38,8 +38,8 @@ pub(super) struct Arguments {
     cursor: String,
 }
 
-pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fault> {
-    let scope = Scope::of_one(state, &args.repo, &args.branch).await?;
+pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, CodedError> {
+    let scope = Scope::single(state, &args.repo, &args.branch).await?;
     scope.filters(&args.glob, "")?; // rejects a glob that is too long
     let (Scope { repo, branch }, cursor) = (scope, Cursor::read(&args.cursor, &state.root)?);
     let (before, after) = (cursor.before, cursor.mark.clone());

@@ -1,7 +1,7 @@
 //! The `list_repos` tool.
 
 use crate::answer::{Answer, Cursor, Entry, counted, limit_or};
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_proto::search::Repository;
 use ax_query_node_http::HttpState;
 use schemars::JsonSchema;
@@ -26,7 +26,7 @@ pub(super) struct Arguments {
     cursor: String,
 }
 
-pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fault> {
+pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, CodedError> {
     let (cursor, indexed) =
         (Cursor::read(&args.cursor, &state.root)?, state.root.all_repositories().await?);
     let mut all = BTreeMap::new();

@@ -4,7 +4,7 @@ use crate::{
     answer::{Answer, Cursor, Entry, counted, max_bytes},
     scope::{Scope, from_root},
 };
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::search::PathQuestion;
 use ax_query_node_http::{HttpState, parse_repo_name};
 use ax_query_node_search::root::Root;
@@ -36,9 +36,9 @@ pub(super) struct Arguments {
     cursor: String,
 }
 
-pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fault> {
+pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, CodedError> {
     let (scope, cursor) = (
-        Scope::of_one(state, &args.repo, &args.branch).await?,
+        Scope::single(state, &args.repo, &args.branch).await?,
         Cursor::read(&args.cursor, &state.root)?,
     );
     let path = from_root(&args.path);
@@ -54,7 +54,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fa
             "the contents of this file ({} bytes) are not indexed: {}",
             file.num_bytes, file.skipped
         );
-        return Err(Fault::new(Code::UnknownFile, message));
+        return Err(CodedError::new(Code::UnknownFile, message));
     }
     let (text, mark) =
         (String::from_utf8_lossy(&file.text), file.blob.get(..6).unwrap_or_default());

@@ -1,7 +1,7 @@
 //! Resolves the repository and branch that a tool searches, and explains empty results. Without an
 //! explanation, agents assume that the code does not exist.
 
-use ax_model::{Code, Fault, RepoName};
+use ax_model::{Code, CodedError, RepoName};
 use ax_proto::search::{Repository, SearchOptions};
 use ax_query::{Atom, Expr, Matcher, Query};
 use ax_query_node_http::HttpState;
@@ -23,7 +23,11 @@ pub(super) struct Scope {
 
 impl Scope {
     /// Resolves a repository and branch. If either is not indexed, the error suggests alternatives.
-    pub(super) async fn of(state: &HttpState, repo: &str, branch: &str) -> Result<Self, Fault> {
+    pub(super) async fn of(
+        state: &HttpState,
+        repo: &str,
+        branch: &str,
+    ) -> Result<Self, CodedError> {
         let branch = branch.trim().trim_start_matches("refs/heads/").trim_start_matches("origin/");
         let branch = if branch == "HEAD" { "" } else { branch }.to_owned();
         if repo.trim().is_empty() {
@@ -40,14 +44,18 @@ impl Scope {
                 format!("{} has no branch `{branch}`; tags and commits are not indexed", repo.name)
             }
         };
-        Err(Fault::new(Code::UnknownFile, message)
+        Err(CodedError::new(Code::UnknownFile, message)
             .hint(format!("indexed branches: {}", indexed.join(", "))))
     }
 
     /// Resolves the scope for a tool that needs exactly one repository and one branch.
-    pub(super) async fn of_one(state: &HttpState, repo: &str, branch: &str) -> Result<Self, Fault> {
+    pub(super) async fn single(
+        state: &HttpState,
+        repo: &str,
+        branch: &str,
+    ) -> Result<Self, CodedError> {
         if repo.trim().is_empty() || branch.trim() == "*" {
-            return Err(Fault::new(
+            return Err(CodedError::new(
                 Code::BadRequest,
                 "this tool requires a single repository and a single branch",
             )
@@ -61,7 +69,7 @@ impl Scope {
         &self,
         path: &str,
         language: &str,
-    ) -> Result<Vec<(&'static str, Atom)>, Fault> {
+    ) -> Result<Vec<(&'static str, Atom)>, CodedError> {
         let branch =
             if self.branch.is_empty() { Matcher::head() } else { Matcher::whole(&self.branch) };
         let all = [
@@ -74,7 +82,7 @@ impl Scope {
             ),
             ("language", !language.is_empty(), Some(Atom::language(language))),
         ];
-        let too_long = |name| Fault::new(Code::QueryTooLarge, format!("`{name}` is too long"));
+        let too_long = |name| CodedError::new(Code::QueryTooLarge, format!("`{name}` is too long"));
         let given = all.into_iter().filter(|(_, is_given, _)| *is_given);
         given.map(|(name, _, atom)| Ok((name, atom.ok_or_else(|| too_long(name))?))).collect()
     }
@@ -143,7 +151,7 @@ pub(super) fn from_root(path: &str) -> String {
 }
 
 /// Finds a repository by its name, its URL or a unique suffix of its name.
-async fn repository(state: &HttpState, name: &str) -> Result<Repository, Fault> {
+async fn repository(state: &HttpState, name: &str) -> Result<Repository, CodedError> {
     if let Ok(name) = RepoName::new(name)
         && let Some(found) = state.root.repository(&name).await?
     {
@@ -152,7 +160,7 @@ async fn repository(state: &HttpState, name: &str) -> Result<Repository, Fault> 
     if state.root.may_read(name)
         && state.cluster.as_ref().is_some_and(|it| it.registrations.rows().contains_key(name))
     {
-        return Err(Fault::new(
+        return Err(CodedError::new(
             Code::UnknownRepository,
             format!("`{name}` is registered, but not indexed yet"),
         ));
@@ -171,6 +179,6 @@ async fn repository(state: &HttpState, name: &str) -> Result<Repository, Fault> 
         near.extend(all.iter().filter(|it| it.name.to_lowercase().contains(last)));
     }
     let near: String = near.iter().take(NAMED).map(|it| format!("{}? ", it.name)).collect();
-    Err(Fault::new(Code::UnknownRepository, format!("repository `{name}` not found"))
+    Err(CodedError::new(Code::UnknownRepository, format!("repository `{name}` not found"))
         .hint(format!("{near}use list_repos to see all repository names")))
 }

@@ -4,7 +4,7 @@ use crate::{
     answer::{Answer, Cursor, Entry, counted, limit_or},
     scope::{Scope, why_nothing},
 };
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::search::{FileMatch, Line, SearchOptions, SearchRequest, Summary};
 use ax_query::{Atom, CaseMode, Expr, Field, Pattern, Query};
 use ax_query_node_http::HttpState;
@@ -77,7 +77,7 @@ const MOST_KEYWORDS: usize = 16;
 const FILLERS: &str = "the and for that this with from when \
     not are was but its into has have does should where how what which";
 
-pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fault> {
+pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, CodedError> {
     let (root, cursor, limit) =
         (&state.root, Cursor::read(&args.cursor, &state.root)?, limit_or(args.limit, 20));
     let query = build_query(root, &args).await?;
@@ -142,7 +142,7 @@ pub(super) async fn run(state: &HttpState, args: Arguments) -> Result<String, Fa
     Ok(answer.ranked(&cursor, limit, args.max_tokens))
 }
 
-async fn build_query(root: &Root, args: &Arguments) -> Result<Query, Fault> {
+async fn build_query(root: &Root, args: &Arguments) -> Result<Query, CodedError> {
     let text = |pattern, field| Expr::Atom(Atom::Text { pattern, field });
     let expr = match args.mode {
         _ if args.query.is_empty() => None,
@@ -159,8 +159,9 @@ async fn build_query(root: &Root, args: &Arguments) -> Result<Query, Fault> {
             return Ok(query);
         }
     };
-    let expr = expr
-        .ok_or_else(|| Fault::new(Code::QuerySyntax, "`query` contains nothing to search for"))?;
+    let expr = expr.ok_or_else(|| {
+        CodedError::new(Code::QuerySyntax, "`query` contains nothing to search for")
+    })?;
     Ok(Query {
         case: if args.case_sensitive { CaseMode::Yes } else { CaseMode::No },
         ..Query::of(expr)

@@ -142,7 +142,7 @@ impl fmt::Display for Code {
 /// An error in the form reported to callers: a code, a message, a location and a hint.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{code}: {message}")]
-pub struct Fault {
+pub struct CodedError {
     /// The stable code.
     pub code: Code,
     /// A one-sentence description of the problem.
@@ -155,7 +155,7 @@ pub struct Fault {
     pub hint: String,
 }
 
-impl Fault {
+impl CodedError {
     /// Creates an error with no location or hint.
     pub fn new(code: Code, message: impl Into<String>) -> Self {
         Self {

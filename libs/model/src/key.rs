@@ -110,7 +110,7 @@ impl DocKey {
     }
 
     /// Returns the key of the repository itself.
-    pub fn of_repo(repo: RepoName) -> Self {
+    pub fn for_repo(repo: RepoName) -> Self {
         Self { repo, path: String::new() }
     }
 
@@ -137,7 +137,7 @@ impl DocKey {
 
     /// Returns the prefix shared by all encoded keys in `repo`.
     pub fn repo_prefix(repo: &RepoName) -> Vec<u8> {
-        Self::of_repo(repo.clone()).encode()
+        Self::for_repo(repo.clone()).encode()
     }
 }
 

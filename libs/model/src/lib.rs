@@ -25,7 +25,7 @@ pub use change::{
     BlobId, Change, ChangeBody, Content, FileKind, FileVersion, SkipReason, StoredBlob,
 };
 pub use clock::{now_ms, unix_ms};
-pub use error::{Code, Fault};
+pub use error::{Code, CodedError};
 pub use facts::{PartialFacts, RepositoryFacts};
 pub use html::escape_html;
 pub use key::{DocKey, InvalidKey, RepoName};

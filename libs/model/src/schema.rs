@@ -1,6 +1,6 @@
 //! The segment settings that are fixed for a generation: the format and the tokenizer.
 
-use crate::{Code, Fault};
+use crate::{Code, CodedError};
 use std::{fmt, str::FromStr};
 
 /// The segment format version that this release reads and writes.
@@ -35,12 +35,12 @@ impl fmt::Display for Tokenizer {
 }
 
 impl FromStr for Tokenizer {
-    type Err = Fault;
+    type Err = CodedError;
 
-    fn from_str(name: &str) -> Result<Self, Fault> {
+    fn from_str(name: &str) -> Result<Self, CodedError> {
         let found = Self::ALL.into_iter().find(|it| it.name().eq_ignore_ascii_case(name.trim()));
         found.ok_or_else(|| {
-            Fault::new(Code::BadRequest, format!("unknown tokenizer `{name}`"))
+            CodedError::new(Code::BadRequest, format!("unknown tokenizer `{name}`"))
                 .in_field("tokenizer")
                 .hint(format!("use one of: {}", Self::ALL.map(Self::name).join(", ")))
         })

@@ -5,7 +5,7 @@ use crate::{
     files::{file_error, read_text, write},
     project::Loaded,
 };
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_plugins::{
     interface::{Input, Output},
     sandbox::{CallOptions, Grants, Run, Step},
@@ -33,7 +33,7 @@ pub(super) struct Fixture {
 }
 
 /// Returns `named`, or the JSON files in the plugin's `tests` directory if `named` is empty.
-pub(super) fn paths(named: &[PathBuf], folder: &Path) -> Result<Vec<PathBuf>, Fault> {
+pub(super) fn paths(named: &[PathBuf], folder: &Path) -> Result<Vec<PathBuf>, CodedError> {
     if !named.is_empty() {
         return Ok(named.to_vec());
     }
@@ -51,7 +51,7 @@ pub(super) fn paths(named: &[PathBuf], folder: &Path) -> Result<Vec<PathBuf>, Fa
 }
 
 impl Fixture {
-    pub fn read(path: &Path, plugin: &Loaded) -> Result<Self, Fault> {
+    pub fn read(path: &Path, plugin: &Loaded) -> Result<Self, CodedError> {
         let fixture: Self = serde_json::from_str(&read_text(path)?).map_err(file_error(path))?;
         let (theirs, ours) = (fixture.input.world(), plugin.manifest.world);
         if theirs != ours {
@@ -64,7 +64,7 @@ impl Fixture {
         Ok(fixture)
     }
 
-    pub fn write(&self, path: &Path) -> Result<(), Fault> {
+    pub fn write(&self, path: &Path) -> Result<(), CodedError> {
         write(path, serde_json::to_string_pretty(self).map_err(file_error(path))? + "\n")
     }
 

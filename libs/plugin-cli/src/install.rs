@@ -3,7 +3,7 @@
 
 use crate::{list, publish, setting};
 use ax_client::{ApiError, Client, Reply};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_plugins::{
     Capability, Change, Install, Review, World,
     api::{CHANGE_PLUGIN, END_TRIAL, PluginBody},
@@ -102,7 +102,7 @@ impl NameArgs {
     pub async fn change(&self, change: Change, server: &str, json: bool) -> Result<(), ApiError> {
         let (api, name) = (Client::new(server)?, self.name.trim().to_lowercase());
         if name.is_empty() {
-            let fault = Fault::new(Code::BadRequest, "the plugin name is empty");
+            let fault = CodedError::new(Code::BadRequest, "the plugin name is empty");
             return Err(fault.hint("run `ax plugin search` to list the available plugins").into());
         }
 

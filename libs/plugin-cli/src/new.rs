@@ -1,7 +1,7 @@
 //! `ax plugin new`: creates a plugin from a template in `libs/plugin-cli/templates`.
 
 use crate::files::write;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_plugins::{Manifest, interface::WIT};
 use ax_terminal::out::line;
 use clap::{Args, ValueEnum, builder::PossibleValuesParser};
@@ -60,7 +60,7 @@ enum Language {
     Javascript,
 }
 
-pub(super) fn run(args: &NewArgs) -> Result<(), Fault> {
+pub(super) fn run(args: &NewArgs) -> Result<(), CodedError> {
     let NewArgs { folder, lang, .. } = args;
     let template = TEMPLATES
         .iter()
@@ -79,8 +79,11 @@ pub(super) fn run(args: &NewArgs) -> Result<(), Fault> {
         fault.hint("the plugin is named after its directory; choose a different directory name")
     })?;
     if folder.read_dir().is_ok_and(|mut entries| entries.next().is_some()) {
-        return Err(Fault::new(Code::BadRequest, format!("{} is not empty", folder.display()))
-            .hint("choose a different directory"));
+        return Err(CodedError::new(
+            Code::BadRequest,
+            format!("{} is not empty", folder.display()),
+        )
+        .hint("choose a different directory"));
     }
     let cargo = include_str!("../templates/rust.toml").replace("NAME", &name);
     let sources = match lang {

@@ -6,7 +6,7 @@ use crate::{
     project::ProjectArgs,
 };
 use ax_flamegraph::{Folded, Measure};
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_terminal::out::{line, visible};
 use clap::Args;
 use serde_json::json;
@@ -26,7 +26,7 @@ pub(super) struct ProfileArgs {
     project: ProjectArgs,
 }
 
-pub(super) async fn run(args: &ProfileArgs, json: bool) -> Result<(), Fault> {
+pub(super) async fn run(args: &ProfileArgs, json: bool) -> Result<(), CodedError> {
     let (plugin, mut folded) = (args.project.load().await?, Folded::new());
     for path in fixture::paths(&args.calls, &args.project.folder)? {
         let fixture = Fixture::read(&path, &plugin)?;

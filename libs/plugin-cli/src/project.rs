@@ -2,7 +2,7 @@
 
 use crate::files::{file_error, read_text, write};
 use ax_common::format_bytes;
-use ax_model::{Code, ContentHash, Fault};
+use ax_model::{Code, CodedError, ContentHash};
 use ax_plugins::{Compiler, Limits, Manifest, Package, sandbox::Program};
 use ax_terminal::out::line;
 use clap::Args;
@@ -39,7 +39,7 @@ pub(super) struct Loaded {
     pub time: Duration,
 }
 
-pub(super) async fn build(args: &ProjectArgs, json: bool) -> Result<(), Fault> {
+pub(super) async fn build(args: &ProjectArgs, json: bool) -> Result<(), CodedError> {
     let began = Instant::now();
     let Package { manifest, digest, bytes } = args.build().await?;
     let path = args.output();
@@ -60,7 +60,7 @@ pub(super) async fn build(args: &ProjectArgs, json: bool) -> Result<(), Fault> {
 
 impl ProjectArgs {
     /// Returns the package, rebuilding it if the sources have changed.
-    pub async fn package(&self) -> Result<Package, Fault> {
+    pub async fn package(&self) -> Result<Package, CodedError> {
         let noted = fs::read_to_string(self.folder.join("target/sources"));
         let is_current = noted.is_ok_and(|it| it == self.sources()) && !self.has("Cargo.toml"); // cargo does its own change detection
         match fs::read(self.output()) {
@@ -95,7 +95,7 @@ impl ProjectArgs {
 
     /// Compiles and loads the plugin, using the policy from `AX_CONFIG` and the environment, or the
     /// default policy.
-    pub async fn load(&self) -> Result<Loaded, Fault> {
+    pub async fn load(&self) -> Result<Loaded, CodedError> {
         let file = std::env::var_os("AX_CONFIG").filter(|it| !it.is_empty()).map(PathBuf::from);
         let (policy, package) = (
             ax_config::load(file.as_deref(), ax_config::variables())?.plugins,
@@ -103,7 +103,7 @@ impl ProjectArgs {
         );
         // Cache outside the project, so that machine code in a cloned repository is never run.
         let home = ax_client::logins::user_config_dir()
-            .ok_or_else(|| Fault::new(Code::ConfigUnreadable, "HOME is not set"))?;
+            .ok_or_else(|| CodedError::new(Code::ConfigUnreadable, "HOME is not set"))?;
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         let compiler = Compiler::new(home.join("compiled"), &policy, cores).incremental();
         let compiled = match compiler.cached(&package.digest, &package.manifest).await {
@@ -118,7 +118,7 @@ impl ProjectArgs {
         Ok(Loaded { manifest: package.manifest, program, time: limits.time })
     }
 
-    async fn build(&self) -> Result<Package, Fault> {
+    async fn build(&self) -> Result<Package, CodedError> {
         let (sources, text) = (self.sources(), read_text(&self.folder.join("plugin.toml")));
         let text = text.map_err(|fault| {
             fault.hint(
@@ -129,23 +129,23 @@ impl ProjectArgs {
         let world = Manifest::parse(&text)?.world.name();
         write(&self.folder.join("target/sources"), "")?;
         let package = if self.has("Cargo.toml") {
-            Package::of_code(&text, self.by_cargo().await?)?
+            Package::from_code(&text, self.by_cargo().await?)?
         } else if self.has("app.py") {
             let arguments = format!("-d wit -w {world} componentize --stub-wasi app -o");
-            Package::of_code(
+            Package::from_code(
                 &text,
                 self.by_tool(".venv/bin/componentize-py", &arguments, GET_PYTHON).await?,
             )?
         } else if self.has("plugin.js") {
             let arguments =
                 format!("plugin.js -w wit -n {world} -d stdio random clocks http fetch-event -o");
-            Package::of_code(
+            Package::from_code(
                 &text,
                 self.by_tool("node_modules/.bin/componentize-js", &arguments, GET_JAVASCRIPT)
                     .await?,
             )?
         } else if self.has("plugin.wat") {
-            Package::of_text(&text, &read_text(&self.folder.join("plugin.wat"))?)?
+            Package::from_text(&text, &read_text(&self.folder.join("plugin.wat"))?)?
         } else {
             return Err(file_error(&self.folder)(
                 "no Cargo.toml, app.py, plugin.js or plugin.wat found",
@@ -156,7 +156,7 @@ impl ProjectArgs {
         Ok(package)
     }
 
-    async fn by_cargo(&self) -> Result<Vec<u8>, Fault> {
+    async fn by_cargo(&self) -> Result<Vec<u8>, CodedError> {
         let arguments = "build --release --target wasm32-unknown-unknown --message-format json-render-diagnostics";
         let printed = self.run(Path::new("cargo"), arguments, GET_RUST).await;
         let printed = printed
@@ -181,7 +181,7 @@ impl ProjectArgs {
         local: &str,
         arguments: &str,
         how_to_get: &str,
-    ) -> Result<Vec<u8>, Fault> {
+    ) -> Result<Vec<u8>, CodedError> {
         let program = match std::path::absolute(self.folder.join(local)) {
             Ok(own) if own.exists() => own,
             _ => Path::new(local).file_name().unwrap_or_default().into(),
@@ -198,7 +198,7 @@ impl ProjectArgs {
         program: &Path,
         arguments: &str,
         how_to_get: &str,
-    ) -> Result<String, Fault> {
+    ) -> Result<String, CodedError> {
         let mut command = Command::new(program);
         command
             .args(arguments.split(' '))

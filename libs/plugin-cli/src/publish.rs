@@ -5,7 +5,7 @@ use crate::{
     project::{ProjectArgs, note_if_long},
 };
 use ax_client::{ApiError, Client};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_plugins::{
     AuthorKey, Package, Signature,
     api::{NewRelease, PUBLISH_PLUGIN},
@@ -42,13 +42,13 @@ pub(super) struct PublishArgs {
 }
 
 impl KeyArgs {
-    pub fn open(&self) -> Result<AuthorKey, Fault> {
+    pub fn open(&self) -> Result<AuthorKey, CodedError> {
         let path = self
             .key_file
             .clone()
             .or_else(|| Some(ax_client::logins::user_config_dir()?.join("author-key")));
         let path = path.ok_or_else(|| {
-            Fault::new(Code::ConfigUnreadable, "HOME is not set")
+            CodedError::new(Code::ConfigUnreadable, "HOME is not set")
                 .hint("specify the key's path with --key-file")
         })?;
         let (is_new, key) = (!path.exists(), AuthorKey::open(&path)?);
@@ -107,7 +107,7 @@ pub(super) fn encoded(package: &Package) -> String {
 }
 
 /// Returns a client for an OCI repository, with the credentials from Docker's `config.json`.
-pub(super) fn remote(address: &str) -> Result<Remote, Fault> {
+pub(super) fn remote(address: &str) -> Result<Remote, CodedError> {
     let mut remote = Remote::new(address)?;
     let folder = std::env::var_os("DOCKER_CONFIG")
         .map(PathBuf::from)

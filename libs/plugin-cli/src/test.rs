@@ -5,7 +5,7 @@ use crate::{
     project::{Loaded, ProjectArgs},
 };
 use ax_common::format_bytes;
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_plugins::sandbox::Run;
 use ax_terminal::{
     out::{line, visible},
@@ -41,7 +41,7 @@ struct Outcome {
     memory_bytes: u64,
 }
 
-pub(super) async fn run(args: &TestArgs, json: bool) -> Result<ExitCode, Fault> {
+pub(super) async fn run(args: &TestArgs, json: bool) -> Result<ExitCode, CodedError> {
     let plugin = args.project.load().await?;
     let paths = fixture::paths(&args.fixtures, &args.project.folder)?;
     let outcomes =
@@ -54,7 +54,7 @@ pub(super) async fn run(args: &TestArgs, json: bool) -> Result<ExitCode, Fault> 
     Ok(ExitCode::from(u8::from(outcomes.iter().any(|it| it.problem.is_some()))))
 }
 
-fn test(plugin: &Loaded, path: &Path, update: bool) -> Result<Outcome, Fault> {
+fn test(plugin: &Loaded, path: &Path, update: bool) -> Result<Outcome, CodedError> {
     let mut fixture = Fixture::read(path, plugin)?;
     let (first, run) =
         (fixture.call(plugin, &fixture.input, false), fixture.call(plugin, &fixture.input, false));

@@ -10,7 +10,7 @@ use crate::{
     sandbox::Compiled, signature::secret_in,
 };
 use aws_lc_rs::hmac;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_telemetry::blocking;
 use nix::sys::resource::{Resource, setrlimit};
 use std::{
@@ -70,7 +70,7 @@ impl Compiler {
     }
 
     /// Compiles a package and caches the code. A failure to write the cache is only logged.
-    pub async fn compile_and_keep(&self, package: &Package) -> Result<Compiled, Fault> {
+    pub async fn compile_and_keep(&self, package: &Package) -> Result<Compiled, CodedError> {
         let (compiled, this, digest) = (
             self.compile(package).await?,
             self.clone(),
@@ -86,7 +86,7 @@ impl Compiler {
     }
 
     /// Compiles a package in a child process.
-    pub async fn compile(&self, package: &Package) -> Result<Compiled, Fault> {
+    pub async fn compile(&self, package: &Package) -> Result<Compiled, CodedError> {
         let _turn = self.turn.acquire().await;
         // The prefix ensures that this name cannot collide with a digest.
         let name = format!("functions-{}", package.manifest.name);
@@ -103,7 +103,7 @@ impl Compiler {
             .hint("raise `plugins.compile_seconds` or `plugins.compile_bytes`")
         };
         let ended = running.await.map_err(|_| over())?.map_err(|error| {
-            Fault::new(Code::PluginUnavailable, format!("the compiler cannot be run: {error}"))
+            CodedError::new(Code::PluginUnavailable, format!("the compiler cannot be run: {error}"))
         })?;
         match ended.status.code() {
             Some(0) => {

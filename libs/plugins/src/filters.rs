@@ -6,7 +6,7 @@ use crate::{
     interface::{Input, Output, Span, Text, Verdict, to_plugin_text},
     sandbox::Failure,
 };
-use ax_model::{Code, Fault, SkipReason};
+use ax_model::{Code, CodedError, SkipReason};
 use bytes::Bytes;
 
 /// The filtered text, with its length unchanged, or the reason why it must not be indexed.
@@ -30,21 +30,25 @@ impl State {
 
     /// Checks that the catalogue is loaded, the required filters are enabled, and every filter can
     /// be called.
-    pub fn require_filters(&self) -> Result<(), Fault> {
-        self.catalogue.as_ref().map_err(Fault::clone)?;
+    pub fn require_filters(&self) -> Result<(), CodedError> {
+        self.catalogue.as_ref().map_err(CodedError::clone)?;
         let is_there = |name: &&String| self.of(World::Filter).any(|it| it.manifest.name == **name);
         if let Some(name) = self.required.iter().find(|name| !is_there(name)) {
             let message = format!(
                 "`plugins.required` lists `{name}`, which is not an enabled filter; install it \
                  with `ax plugin install {name}`"
             );
-            return Err(Fault::new(Code::PluginUnavailable, message));
+            return Err(CodedError::new(Code::PluginUnavailable, message));
         }
         self.of(World::Filter).try_for_each(|it| it.plugin().map(drop))
     }
 
     /// Filters files from one repository. Fails if a filter cannot be called. This call blocks.
-    pub fn filter(&self, repo: &str, files: Vec<(String, Bytes)>) -> Result<Vec<Filtered>, Fault> {
+    pub fn filter(
+        &self,
+        repo: &str,
+        files: Vec<(String, Bytes)>,
+    ) -> Result<Vec<Filtered>, CodedError> {
         self.require_filters()?;
         let mut files: Vec<(String, Filtered)> =
             files.into_iter().map(|(path, text)| (path, Ok(text))).collect();
@@ -66,7 +70,7 @@ impl State {
             let outputs = plugin.call_for_each(&Input::Check(texts), None);
             for ((path, left), output) in shown.into_iter().zip(outputs) {
                 let off = || {
-                    Fault::new(
+                    CodedError::new(
                         Code::PluginUnavailable,
                         format!(
                             "the filter `{}` is switched off, or timed out waiting for CPU time \

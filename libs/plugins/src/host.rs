@@ -9,7 +9,7 @@ use crate::{
     refused, registry,
     sandbox::{Compiled, Program},
 };
-use ax_model::{Fault, now_ms};
+use ax_model::{CodedError, now_ms};
 use ax_store::Store;
 use ax_telemetry::blocking;
 use std::{
@@ -54,7 +54,7 @@ struct Inner {
 
 /// The inputs from which a `State` is built.
 struct Sources {
-    catalogue: Result<Catalogue, Fault>,
+    catalogue: Result<Catalogue, CodedError>,
     installed: BTreeMap<String, Slot>,
     on_trial: BTreeMap<String, Slot>,
     loaded_at: Instant,
@@ -70,7 +70,7 @@ impl Plugins {
     /// Creates an empty plugin host. Nothing is loaded until [`Plugins::follow`] runs.
     pub fn new(store: Store, settings: HostSettings) -> Self {
         let unread =
-            Fault::new(ax_model::Code::NotReady, "the plugin catalogue has not been read yet");
+            CodedError::new(ax_model::Code::NotReady, "the plugin catalogue has not been read yet");
         let (installed, on_trial) = Default::default();
         let sources = Mutex::new(Sources {
             catalogue: Err(unread),
@@ -128,11 +128,11 @@ impl Plugins {
     }
 
     /// Reads the newest catalogue from the store.
-    pub async fn catalogue(&self) -> Result<Catalogue, Fault> {
+    pub async fn catalogue(&self) -> Result<Catalogue, CodedError> {
         self.read(true).await
     }
 
-    async fn read(&self, is_checked: bool) -> Result<Catalogue, Fault> {
+    async fn read(&self, is_checked: bool) -> Result<Catalogue, CodedError> {
         let now = self.now();
         let (store, known) =
             (&self.0.store, now.as_ref().and_then(|it| it.catalogue.as_ref().ok()));
@@ -149,7 +149,7 @@ impl Plugins {
         package: Package,
         signature: Signature,
         who: &str,
-    ) -> Result<Release, Fault> {
+    ) -> Result<Release, CodedError> {
         let (HostSettings { policy, compiler, .. }, digest) = (&self.0.settings, &package.digest);
         let release = Release::new(&package, signature, (who, now_ms()));
         let known = self.catalogue().await?;
@@ -172,7 +172,12 @@ impl Plugins {
 
     /// Applies a change and returns the new catalogue. Other processes pick it up at their next
     /// poll.
-    pub async fn change(&self, name: &str, change: &Change, who: &str) -> Result<Catalogue, Fault> {
+    pub async fn change(
+        &self,
+        name: &str,
+        change: &Change,
+        who: &str,
+    ) -> Result<Catalogue, CodedError> {
         let (known, by) = (self.catalogue().await?, (who, now_ms()));
         let apply = |it: &mut Catalogue| it.apply(name, change, by, &self.0.settings.policy);
         let catalogue = registry::update(&self.0.store, Some(&known), apply).await?;
@@ -186,7 +191,7 @@ impl Plugins {
         &self,
         package: Package,
         config: BTreeMap<String, String>,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), CodedError> {
         let (HostSettings { policy, compiler, worlds }, manifest) =
             (&self.0.settings, &package.manifest);
         if worlds.len() < World::ALL.len() || !policy.authors.is_empty() || policy.approved_only {
@@ -229,7 +234,7 @@ impl Plugins {
         was_on_trial
     }
 
-    async fn refresh(&self, is_checked: bool) -> Result<(), Fault> {
+    async fn refresh(&self, is_checked: bool) -> Result<(), CodedError> {
         let read = self.read(is_checked).await;
         let mut sources = self.0.sources.lock().await;
         let catalogue = match read {
@@ -282,7 +287,7 @@ impl Plugins {
         slot: &Slot,
         release: &Release,
         before: Option<&Slot>,
-    ) -> Result<Arc<Plugin>, Fault> {
+    ) -> Result<Arc<Plugin>, CodedError> {
         let HostSettings { policy, compiler, .. } = &self.0.settings;
         let same = before.filter(|it| it.id == slot.id && it.manifest == slot.manifest);
         let (plugin, same) = (release.manifest.id(), same.and_then(|it| it.loaded.as_ref()));
@@ -307,14 +312,14 @@ impl Plugins {
             tracing::info!(plugin, "loaded a plugin");
             Ok(Arc::new(started))
         };
-        loading.await.inspect_err(|fault: &Fault| {
+        loading.await.inspect_err(|fault: &CodedError| {
             if !matches!(same, Some(Err(_))) {
                 tracing::error!(plugin, %fault, "failed to load a plugin");
             }
         })
     }
 
-    async fn start(&self, slot: &Slot, compiled: Compiled) -> Result<Plugin, Fault> {
+    async fn start(&self, slot: &Slot, compiled: Compiled) -> Result<Plugin, CodedError> {
         let (policy, grants) = (&self.0.settings.policy, slot.grants.clone());
         let (limits, world) = (policy.limits(&slot.manifest), slot.manifest.world);
         let load = move || {
@@ -346,7 +351,7 @@ fn enabled(catalogue: &Catalogue) -> impl Iterator<Item = (&String, &Release, Sl
 }
 
 fn loading(catalogue: &Catalogue) -> State {
-    let not_yet = Fault::new(ax_model::Code::NotReady, "this process is still starting");
+    let not_yet = CodedError::new(ax_model::Code::NotReady, "this process is still starting");
     let slots = enabled(catalogue).map(|(name, _, mut slot)| {
         slot.loaded = Some(Err(not_yet.clone()));
         (name.clone(), slot)

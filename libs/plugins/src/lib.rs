@@ -18,12 +18,13 @@ mod package;
 mod plugin;
 mod policy;
 mod registry;
+mod release;
 pub mod sandbox;
 mod signature;
 mod state;
 mod world;
 
-pub use catalogue::{Catalogue, Change, Install, Installation, Release, Review};
+pub use catalogue::{Catalogue, Change, Install, Installation};
 pub use compile::{Compiler, compile_as_child};
 pub use filters::Filtered;
 pub use host::{HostSettings, Plugins};
@@ -31,18 +32,19 @@ pub use manifest::{Manifest, WantedLimits};
 pub use package::{MAX_PACKAGE_BYTES, Package};
 pub use plugin::{Plugin, Searcher};
 pub use policy::{Limits, Policy};
+pub use release::{Release, Review};
 pub use signature::{AuthorKey, Signature};
 pub use state::{Slot, State};
 pub use world::{Capability, World};
 
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 
-fn invalid(message: impl Into<String>) -> Fault {
-    Fault::new(Code::PluginInvalid, message)
+fn invalid(message: impl Into<String>) -> CodedError {
+    CodedError::new(Code::PluginInvalid, message)
 }
 
-fn refused(message: impl Into<String>) -> Fault {
-    Fault::new(Code::PluginRefused, message)
+fn refused(message: impl Into<String>) -> CodedError {
+    CodedError::new(Code::PluginRefused, message)
 }
 
 /// Sanitises a plugin's text for use in our messages: one line of at most 500 characters.

@@ -4,7 +4,7 @@ use crate::{
     interface, invalid,
     world::{Capability, World},
 };
-use ax_model::Fault;
+use ax_model::CodedError;
 use globset::{GlobBuilder, GlobSet, GlobSetBuilder};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -68,7 +68,7 @@ pub struct WantedLimits {
 
 impl Manifest {
     /// Parses and validates the contents of a `plugin.toml`.
-    pub fn parse(text: &str) -> Result<Self, Fault> {
+    pub fn parse(text: &str) -> Result<Self, CodedError> {
         let bad = |why: String| invalid(format!("plugin.toml: {why}"));
         if text.len() > MAX_BYTES {
             return Err(bad(format!(

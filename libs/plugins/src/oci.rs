@@ -3,7 +3,7 @@
 //! distribution specification, plus token authentication.
 
 use crate::{MAX_PACKAGE_BYTES, Package, Signature, http, invalid, package::sha256_hex};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use bytes::Bytes;
 use reqwest::{
     Client, Method, Response, StatusCode, Url,
@@ -34,9 +34,9 @@ pub struct Remote {
 impl Remote {
     /// Parses `oci://HOST/NAME`, optionally followed by `:TAG` or `@sha256:…`. TLS is used for
     /// every host except localhost.
-    pub fn new(address: &str) -> Result<Self, Fault> {
+    pub fn new(address: &str) -> Result<Self, CodedError> {
         let bad = || {
-            Fault::new(
+            CodedError::new(
                 Code::BadRequest,
                 "invalid address; expected the form oci://registry.example/team/plugin:1.0.0",
             )
@@ -82,7 +82,7 @@ impl Remote {
         &mut self,
         package: &Package,
         signature: &Signature,
-    ) -> Result<String, Fault> {
+    ) -> Result<String, CodedError> {
         let layer = self.upload(LAYER, package.bytes.clone()).await?;
         let config =
             json!({"architecture": "wasm", "os": "wasip2", "layerDigests": [layer["digest"]]});
@@ -98,9 +98,9 @@ impl Remote {
     }
 
     /// Downloads a package, and verifies its digest and signature.
-    pub async fn pull(&mut self) -> Result<(Package, Signature), Fault> {
+    pub async fn pull(&mut self) -> Result<(Package, Signature), CodedError> {
         let reference = self.reference.clone().ok_or_else(|| {
-            Fault::new(Code::BadRequest, "the address must end with :VERSION or @DIGEST")
+            CodedError::new(Code::BadRequest, "the address must end with :VERSION or @DIGEST")
         })?;
         let manifest = self.fetch("manifests", &reference, MAX_JSON_BYTES).await?;
         let manifest: Value = serde_json::from_slice(&manifest).unwrap_or_default();
@@ -122,7 +122,12 @@ impl Remote {
         Ok((package, signature))
     }
 
-    async fn fetch(&mut self, kind: &str, name: &str, max_bytes: usize) -> Result<Vec<u8>, Fault> {
+    async fn fetch(
+        &mut self,
+        kind: &str,
+        name: &str,
+        max_bytes: usize,
+    ) -> Result<Vec<u8>, CodedError> {
         let response = self
             .send(Method::GET, self.url(&format!("{kind}/{name}"))?, MANIFEST, Bytes::new())
             .await?;
@@ -136,7 +141,7 @@ impl Remote {
     }
 
     /// Uploads a blob, and returns its descriptor.
-    async fn upload(&mut self, media_type: &str, bytes: Bytes) -> Result<Value, Fault> {
+    async fn upload(&mut self, media_type: &str, bytes: Bytes) -> Result<Value, CodedError> {
         let (digest, size, binary) =
             (format!("sha256:{}", sha256_hex(&bytes)), bytes.len(), "application/octet-stream");
         let begun =
@@ -149,7 +154,7 @@ impl Remote {
         Ok(json!({"mediaType": media_type, "digest": digest, "size": size}))
     }
 
-    fn url(&self, relative: &str) -> Result<Url, Fault> {
+    fn url(&self, relative: &str) -> Result<Url, CodedError> {
         self.base.join(relative).map_err(|error| failed(error.to_string()))
     }
 
@@ -160,7 +165,7 @@ impl Remote {
         url: Url,
         media_type: &str,
         body: Bytes,
-    ) -> Result<Response, Fault> {
+    ) -> Result<Response, CodedError> {
         let mut is_first = true;
         loop {
             let mut request =
@@ -192,7 +197,7 @@ impl Remote {
                         .hint(format!("sign in with `docker login {}`", self.host)));
                 }
                 StatusCode::NOT_FOUND => {
-                    return Err(Fault::new(
+                    return Err(CodedError::new(
                         Code::UnknownPlugin,
                         "the artifact was not found in the registry",
                     ));
@@ -202,7 +207,7 @@ impl Remote {
         }
     }
 
-    async fn answer(&self, challenge: &str) -> Result<Option<String>, Fault> {
+    async fn answer(&self, challenge: &str) -> Result<Option<String>, CodedError> {
         let basic = self.credentials.as_ref().map(|it| format!("Basic {it}"));
         let part = |name: &str| challenge.split_once(&format!("{name}=\""))?.1.split('"').next();
         let is_bearer = challenge.to_ascii_lowercase().starts_with("bearer");
@@ -230,8 +235,8 @@ impl Remote {
     }
 }
 
-fn failed(why: String) -> Fault {
-    Fault::new(Code::PluginUnavailable, format!("cannot access the registry: {why}"))
+fn failed(why: String) -> CodedError {
+    CodedError::new(Code::PluginUnavailable, format!("cannot access the registry: {why}"))
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 //! can read the file.
 
 use crate::{Manifest, interface, invalid};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use bytes::Bytes;
 use sha2::{Digest, Sha256};
 use std::fmt::Display;
@@ -30,13 +30,13 @@ pub struct Package {
 
 impl Package {
     /// Parses a package file.
-    pub fn read(bytes: Bytes) -> Result<Self, Fault> {
+    pub fn read(bytes: Bytes) -> Result<Self, CodedError> {
         if bytes.len() > MAX_PACKAGE_BYTES {
             let message = format!(
                 "the plugin is {} bytes, but the limit is {MAX_PACKAGE_BYTES}",
                 bytes.len()
             );
-            return Err(Fault::new(Code::TooLarge, message));
+            return Err(CodedError::new(Code::TooLarge, message));
         }
         let text = manifest_in(&bytes).ok_or_else(|| {
             invalid("the file is not a plugin: expected a component with an embedded manifest")
@@ -46,7 +46,7 @@ impl Package {
     }
 
     /// Packages a component, or a core module with interface metadata embedded by `wit-bindgen`.
-    pub fn of_code(manifest: &str, code: Vec<u8>) -> Result<Self, Fault> {
+    pub fn from_code(manifest: &str, code: Vec<u8>) -> Result<Self, CodedError> {
         let mut bytes = if code.starts_with(COMPONENT) { code } else { encode_component(&code)? };
         // Append a custom section: ID 0, its length in LEB128, its name, and the manifest.
         bytes.push(0);
@@ -62,7 +62,7 @@ impl Package {
 
     /// Packages WebAssembly text: either a component, or a core module that follows the canonical
     /// ABI of the manifest's world.
-    pub fn of_text(manifest: &str, text: &str) -> Result<Self, Fault> {
+    pub fn from_text(manifest: &str, text: &str) -> Result<Self, CodedError> {
         let mut code = wat::parse_str(text).map_err(unfit)?;
         if !code.starts_with(COMPONENT) {
             let sources = interface::WIT.iter().map(|(_, text)| *text).collect::<String>();
@@ -75,7 +75,7 @@ impl Package {
             embed_component_metadata(&mut code, &resolve, world, StringEncoding::UTF8)
                 .map_err(unfit)?;
         }
-        Self::of_code(manifest, code)
+        Self::from_code(manifest, code)
     }
 }
 
@@ -83,7 +83,7 @@ pub(crate) fn sha256_hex(bytes: &[u8]) -> String {
     hex::encode(Sha256::digest(bytes))
 }
 
-fn encode_component(module: &[u8]) -> Result<Vec<u8>, Fault> {
+fn encode_component(module: &[u8]) -> Result<Vec<u8>, CodedError> {
     ComponentEncoder::default()
         .validate(true)
         .module(module)
@@ -92,7 +92,7 @@ fn encode_component(module: &[u8]) -> Result<Vec<u8>, Fault> {
         .map_err(unfit)
 }
 
-fn unfit(error: impl Display) -> Fault {
+fn unfit(error: impl Display) -> CodedError {
     invalid(format!("cannot build a component from the code: {error:#}"))
 }
 

@@ -1,7 +1,7 @@
 //! The `[plugins]` configuration section, in which the operator restricts plugins.
 
 use crate::{Capability, Manifest, Release, Review, World, bundled, refused};
-use ax_model::Fault;
+use ax_model::CodedError;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -119,7 +119,7 @@ impl Policy {
     }
 
     /// Checks that a release is signed by an allowed author.
-    pub(crate) fn allow_author(&self, release: &Release) -> Result<(), Fault> {
+    pub(crate) fn allow_author(&self, release: &Release) -> Result<(), CodedError> {
         if bundled::has(&release.digest) {
             return Ok(());
         }
@@ -138,7 +138,7 @@ impl Policy {
         &self,
         release: &Release,
         grants: impl IntoIterator<Item = &'a Capability>,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), CodedError> {
         self.allow_author(release)?;
         let id = release.manifest.id();
         match release.review {
@@ -157,7 +157,7 @@ impl Policy {
         &self,
         manifest: &Manifest,
         grants: impl IntoIterator<Item = &'a Capability>,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), CodedError> {
         for grant in grants {
             if !self.capabilities.contains(grant) {
                 return Err(refused(format!(

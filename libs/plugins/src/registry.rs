@@ -7,14 +7,17 @@
 //! ```
 
 use crate::{Catalogue, MAX_PACKAGE_BYTES, Package, bundled, package::sha256_hex};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_store::Store;
 
 /// Maximum attempts at a change that conflicts with other writers.
 const MAX_RACES: usize = 10;
 
 /// Reads the newest catalogue, starting from `known`, or from a store listing if it is `None`.
-pub(crate) async fn newest(store: &Store, known: Option<&Catalogue>) -> Result<Catalogue, Fault> {
+pub(crate) async fn newest(
+    store: &Store,
+    known: Option<&Catalogue>,
+) -> Result<Catalogue, CodedError> {
     let mut newest = match known {
         Some(known) => known.clone(),
         None => match store.newest_catalogue().await? {
@@ -31,7 +34,10 @@ pub(crate) async fn newest(store: &Store, known: Option<&Catalogue>) -> Result<C
 }
 
 /// Reads the newest catalogue, falling back to a store listing if the store has lost `known`.
-pub(crate) async fn checked(store: &Store, known: Option<&Catalogue>) -> Result<Catalogue, Fault> {
+pub(crate) async fn checked(
+    store: &Store,
+    known: Option<&Catalogue>,
+) -> Result<Catalogue, CodedError> {
     let stored = match known {
         Some(known) if known.number > 0 => read(store, known.number).await?,
         _ => None,
@@ -43,8 +49,8 @@ pub(crate) async fn checked(store: &Store, known: Option<&Catalogue>) -> Result<
 pub(crate) async fn update(
     store: &Store,
     known: Option<&Catalogue>,
-    change: impl Fn(&mut Catalogue) -> Result<(), Fault>,
-) -> Result<Catalogue, Fault> {
+    change: impl Fn(&mut Catalogue) -> Result<(), CodedError>,
+) -> Result<Catalogue, CodedError> {
     for _ in 0..MAX_RACES {
         let before = newest(store, known).await?;
         let mut after = before.clone().with_bundled();
@@ -66,17 +72,17 @@ pub(crate) async fn update(
             return Ok(after);
         }
     }
-    Err(Fault::new(Code::Overloaded, "too many concurrent changes to the plugin catalogue"))
+    Err(CodedError::new(Code::Overloaded, "too many concurrent changes to the plugin catalogue"))
 }
 
 /// Fetches the package with the given digest.
-pub(crate) async fn package(store: &Store, digest: &str) -> Result<Package, Fault> {
+pub(crate) async fn package(store: &Store, digest: &str) -> Result<Package, CodedError> {
     if let Some(package) = bundled::all().find(|it| it.digest == digest) {
         return Ok(package);
     }
     let bytes = store.component(digest, MAX_PACKAGE_BYTES as u64).await?;
     let lost = || {
-        Fault::new(
+        CodedError::new(
             Code::PluginUnavailable,
             format!("plugins/components/{digest}.wasm is missing or corrupt in the store"),
         )
@@ -84,7 +90,7 @@ pub(crate) async fn package(store: &Store, digest: &str) -> Result<Package, Faul
     Package::read(bytes.filter(|it| sha256_hex(it) == digest).ok_or_else(lost)?)
 }
 
-async fn read(store: &Store, number: u64) -> Result<Option<Catalogue>, Fault> {
+async fn read(store: &Store, number: u64) -> Result<Option<Catalogue>, CodedError> {
     let Some(bytes) = store.catalogue(number).await? else { return Ok(None) };
     let parts = bytes.strip_suffix(b"}").and_then(|it| it.split_at_checked(head(b"").len()));
     let body =
@@ -100,6 +106,9 @@ fn head(body: &[u8]) -> String {
     format!(r#"{{"format":1,"sha256":"{}","catalogue":"#, sha256_hex(body))
 }
 
-pub(crate) fn damaged(number: u64, how: &str) -> Fault {
-    Fault::new(Code::PluginUnavailable, format!("version {number} of the plugin catalogue {how}"))
+pub(crate) fn damaged(number: u64, how: &str) -> CodedError {
+    CodedError::new(
+        Code::PluginUnavailable,
+        format!("version {number} of the plugin catalogue {how}"),
+    )
 }

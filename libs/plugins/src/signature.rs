@@ -2,7 +2,7 @@
 
 use crate::invalid;
 use aws_lc_rs::signature::{ED25519, Ed25519KeyPair, KeyPair, UnparsedPublicKey};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use base64::{Engine, prelude::BASE64_URL_SAFE_NO_PAD as BASE64};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -29,9 +29,10 @@ pub struct Signature {
 
 impl AuthorKey {
     /// Loads the key from a file, generating a new one if the file does not exist.
-    pub fn open(path: &Path) -> Result<Self, Fault> {
-        let unusable =
-            |why: String| Fault::new(Code::ConfigUnreadable, format!("{}: {why}", path.display()));
+    pub fn open(path: &Path) -> Result<Self, CodedError> {
+        let unusable = |why: String| {
+            CodedError::new(Code::ConfigUnreadable, format!("{}: {why}", path.display()))
+        };
         let seed = secret_in(path).map_err(|error| unusable(error.to_string()))?;
         Ed25519KeyPair::from_seed_unchecked(&seed)
             .map(Self)
@@ -56,7 +57,7 @@ impl Signature {
     }
 
     /// Verifies that the author signed `digest`.
-    pub fn verify(&self, digest: &str) -> Result<(), Fault> {
+    pub fn verify(&self, digest: &str) -> Result<(), CodedError> {
         let verified = || {
             let (key, value) = (parse_author_key(&self.author)?, BASE64.decode(&self.value).ok()?);
             UnparsedPublicKey::new(&ED25519, key).verify(&signed(digest), &value).ok()

@@ -1,7 +1,7 @@
 //! A snapshot of the plugins that are active in a process.
 
 use crate::{Capability, Catalogue, Manifest, Plugin, World, package::sha256_hex, sandbox::Grants};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::plugins::PluginUse;
 use globset::GlobSet;
 use std::{
@@ -16,7 +16,7 @@ use std::{
 /// each change.
 pub struct State {
     /// The catalogue, or the error that prevented reading it.
-    pub catalogue: Result<Catalogue, Fault>,
+    pub catalogue: Result<Catalogue, CodedError>,
     /// The plugins that are enabled or on trial, by name.
     pub slots: BTreeMap<String, Slot>,
     /// Filters that must be running before any changes are emitted.
@@ -37,7 +37,7 @@ pub struct Slot {
     /// Number of searches involving the plugin. Counted on query nodes, even for analysers.
     pub(crate) searches: Arc<AtomicU64>,
     /// The result of loading the plugin, or `None` if this process does not call its world.
-    pub(crate) loaded: Option<Result<Arc<Plugin>, Fault>>,
+    pub(crate) loaded: Option<Result<Arc<Plugin>, CodedError>>,
 }
 
 impl State {
@@ -120,7 +120,7 @@ impl Slot {
     }
 
     /// Returns the plugin, or an error if it is not loaded or is switched off.
-    pub fn plugin(&self) -> Result<&Arc<Plugin>, Fault> {
+    pub fn plugin(&self) -> Result<&Arc<Plugin>, CodedError> {
         let why = match &self.loaded {
             Some(Ok(plugin)) => match plugin.why_off() {
                 None => return Ok(plugin),
@@ -130,8 +130,10 @@ impl Slot {
             None => "not run by this process".to_owned(),
         };
         let Manifest { name, world, .. } = &*self.manifest;
-        let fault =
-            Fault::new(Code::PluginUnavailable, format!("the {} `{name}` is {why}", world.name()));
+        let fault = CodedError::new(
+            Code::PluginUnavailable,
+            format!("the {} `{name}` is {why}", world.name()),
+        );
         Err(fault.hint("run `ax plugin` to see its status, or `ax plugin enable` to restart it"))
     }
 }

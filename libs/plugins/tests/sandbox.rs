@@ -6,7 +6,7 @@
 #[path = "../../../tests/plugins/guests.rs"]
 mod guests;
 
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_plugins::{
     Capability, Manifest, Package, Plugin, Policy, World,
     interface::{File, Hit, Input, Output, Question, Signal, Text, VERSION, VERSIONS, WIT},
@@ -22,7 +22,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-fn load(package: &Package, policy: &Policy) -> Result<(Program, Arc<Grants>), Fault> {
+fn load(package: &Package, policy: &Policy) -> Result<(Program, Arc<Grants>), CodedError> {
     let Manifest { capabilities, hosts, config, world, .. } = package.manifest.clone();
     let grants = Arc::new(Grants { capabilities, hosts, config });
     let program = Program::load(&Compiled::of(&package.bytes)?, policy.limits(&package.manifest))?;

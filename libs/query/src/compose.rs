@@ -11,7 +11,7 @@ use regex_syntax::escape;
 impl Pattern {
     /// Creates a pattern that matches `text` literally.
     pub fn text(text: &str) -> Self {
-        Self::of_literal(text.to_owned(), true)
+        Self::from_literal(text.to_owned(), true)
     }
 
     /// Creates a pattern from a regex.
@@ -32,7 +32,7 @@ impl Pattern {
                 "the regex is too large",
             ));
         }
-        Self::of_regex(&parsed, true).map_err(bad)
+        Self::from_regex(&parsed, true).map_err(bad)
     }
 }
 
@@ -136,7 +136,7 @@ impl Query {
     /// Converts the query to a search for symbol definitions whose names contain its words, with
     /// the same filters. The result always has a top-level `sym:` condition, so that an index can
     /// find the symbols.
-    pub fn of_names(&self) -> Self {
+    pub fn for_symbols(&self) -> Self {
         let names = Self { case: self.case, ..Self::of(self.expr.clone().in_names()) };
         let members = names.expr.clone().into_conjuncts();
         if members.iter().any(|member| matches!(member, Expr::Atom(Atom::Sym { .. }))) {

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 
 /// An error in a query, with its position and a suggested fix.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -70,9 +70,9 @@ impl QueryError {
     }
 }
 
-impl From<QueryError> for Fault {
+impl From<QueryError> for CodedError {
     fn from(error: QueryError) -> Self {
-        Fault::new(error.code(), error.message)
+        CodedError::new(error.code(), error.message)
             .in_field("q")
             .at(error.span.start, error.span.end)
             .hint(error.hint)

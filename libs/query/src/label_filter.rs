@@ -23,7 +23,7 @@ impl LabelFilter {
     }
 
     /// Creates a filter that matches files with this label.
-    pub fn of_label(label: &str) -> Self {
+    pub fn for_label(label: &str) -> Self {
         let (name, value) = label.split_once(':').unwrap_or(("tag", label));
         Self::new(name, value.to_owned(), false)
     }

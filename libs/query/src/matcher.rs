@@ -152,7 +152,7 @@ impl Matcher {
                 .add_translation(parsed.cost(), !case_sensitive)
                 .map_err(MatcherError::TooLarge)?;
             let pattern =
-                Pattern::of_regex(&parsed, case_sensitive).map_err(MatcherError::Regex)?;
+                Pattern::from_regex(&parsed, case_sensitive).map_err(MatcherError::Regex)?;
             budget.add_states(pattern.hir()).map_err(MatcherError::TooLarge)?;
             Ok(pattern)
         };

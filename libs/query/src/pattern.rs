@@ -97,7 +97,7 @@ impl Pattern {
         self.multi_line
     }
 
-    pub(crate) fn of_literal(source: String, case_sensitive: bool) -> Self {
+    pub(crate) fn from_literal(source: String, case_sensitive: bool) -> Self {
         let text = source.replace("\r\n", "\n");
         let hir = literal_hir(&text, case_sensitive);
         let multi_line = text.contains('\n');
@@ -113,7 +113,7 @@ impl Pattern {
     }
 
     /// Translates a parsed regex. The caller must have checked its [`cost`](ParsedRegex::cost).
-    pub(crate) fn of_regex(regex: &ParsedRegex, case_sensitive: bool) -> Result<Self, BadRegex> {
+    pub(crate) fn from_regex(regex: &ParsedRegex, case_sensitive: bool) -> Result<Self, BadRegex> {
         let exact = regex.translate(true)?;
         let literal = match exact.kind() {
             HirKind::Literal(literal) => Some(literal.0.to_vec()),

@@ -86,11 +86,13 @@ impl Resolver<'_> {
 
     fn pattern(&mut self, raw: RawPattern) -> Result<Pattern, QueryError> {
         let (pattern, span) = match raw {
-            RawPattern::Literal { text, span } => (Pattern::of_literal(text, self.sensitive), span),
+            RawPattern::Literal { text, span } => {
+                (Pattern::from_literal(text, self.sensitive), span)
+            }
             RawPattern::Regex { regex, literal } => {
                 let within = self.budget.add_translation(regex.cost(), !self.sensitive);
                 within.map_err(|exceeded| too_large(exceeded, literal.span.clone()))?;
-                let pattern = Pattern::of_regex(&regex, self.sensitive)
+                let pattern = Pattern::from_regex(&regex, self.sensitive)
                     .map_err(|error| bad_regex(&error, &literal))?;
                 (pattern, literal.span)
             }

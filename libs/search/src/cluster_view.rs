@@ -52,11 +52,11 @@ impl ClusterView {
     }
 
     /// Returns a view with the assignments and publish notifications of `generation`.
-    pub fn of_generation(&self, generation: Generation) -> Self {
+    pub fn for_generation(&self, generation: Generation) -> Self {
         if generation == Generation::FIRST {
             return self.clone();
         }
-        let cluster = self.cluster.of_generation(generation);
+        let cluster = self.cluster.for_generation(generation);
         Self { assignments: cluster.table(), published: cluster.table(), ..self.clone() }
     }
 }

@@ -1,13 +1,13 @@
 //! Converts errors to and from gRPC statuses. The status details contain an
 //! [`ax_proto::search::Fault`].
 
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::search as pb;
 use prost::Message;
 use tonic::{Code as Grpc, Status};
 
-/// Converts a `Fault` to a gRPC status.
-pub fn to_status(fault: &Fault) -> Status {
+/// Converts a `CodedError` to a gRPC status.
+pub fn to_status(fault: &CodedError) -> Status {
     let detail = pb::Fault {
         code: fault.code.as_str().to_owned(),
         message: fault.message.clone(),
@@ -19,15 +19,15 @@ pub fn to_status(fault: &Fault) -> Status {
     Status::with_details(grpc_code(fault.code), fault.message.clone(), details)
 }
 
-/// Extracts the `Fault` from a status. Returns `None` if the status came from the transport or a
+/// Extracts the `CodedError` from a status. Returns `None` if the status came from the transport or a
 /// third-party server.
-pub fn from_status(status: &Status) -> Option<Fault> {
+pub fn from_status(status: &Status) -> Option<CodedError> {
     if status.details().is_empty() {
         return None;
     }
     let detail = pb::Fault::decode(status.details()).ok()?;
     let code = *Code::ALL.iter().find(|code| code.as_str() == detail.code)?;
-    Some(Fault {
+    Some(CodedError {
         code,
         message: detail.message,
         field: detail.field,
@@ -36,7 +36,7 @@ pub fn from_status(status: &Status) -> Option<Fault> {
     })
 }
 
-/// Attaches a `Fault` to errors that the gRPC library returns before our handler runs: oversized or
+/// Attaches a `CodedError` to errors that the gRPC library returns before our handler runs: oversized or
 /// undecodable messages.
 pub fn add_missing_fault<B>(mut answer: http::Response<B>) -> http::Response<B> {
     let status = Status::from_header_map(answer.headers());
@@ -46,7 +46,7 @@ pub fn add_missing_fault<B>(mut answer: http::Response<B>) -> http::Response<B> 
             Grpc::Internal if status.message().starts_with("failed to decode") => Code::BadRequest,
             _ => return None,
         };
-        Some(Fault::new(code, status.message()))
+        Some(CodedError::new(code, status.message()))
     });
     if let Some(fault) = fault {
         // This fails if a value is not valid in a header, in which case the status is unchanged.
@@ -80,7 +80,7 @@ fn to_u32(position: usize) -> u32 {
 #[error("{fault}")]
 pub struct LeafError {
     /// The underlying error.
-    pub fault: Fault,
+    pub fault: CodedError,
     /// Whether the node was unreachable or the connection broke. If so, it is temporarily tried
     /// last.
     pub unreachable: bool,
@@ -94,7 +94,7 @@ impl LeafError {
     }
 
     /// Converts the status of a failed gRPC call to `node`.
-    pub fn of_status(status: &Status, node: &str) -> Self {
+    pub fn from_status(status: &Status, node: &str) -> Self {
         if let Some(fault) = from_status(status) {
             return Self { fault, unreachable: false };
         }
@@ -102,7 +102,8 @@ impl LeafError {
             // The node is healthy, and any other node's response would be just as large.
             let message =
                 format!("the response from node {node} is too large: {}", status.message());
-            let fault = Fault::new(Code::TooLarge, message).hint("request fewer files or lines");
+            let fault =
+                CodedError::new(Code::TooLarge, message).hint("request fewer files or lines");
             return Self { fault, unreachable: false };
         }
         let (code, unreachable) = match status.code() {
@@ -110,12 +111,12 @@ impl LeafError {
             _ => (Code::ShardUnavailable, true),
         };
         let message = format!("node {node}: {}", status.message());
-        Self { fault: Fault::new(code, message), unreachable }
+        Self { fault: CodedError::new(code, message), unreachable }
     }
 }
 
-impl From<Fault> for LeafError {
-    fn from(fault: Fault) -> Self {
+impl From<CodedError> for LeafError {
+    fn from(fault: CodedError) -> Self {
         Self { fault, unreachable: false }
     }
 }
@@ -137,7 +138,7 @@ mod tests {
     #[test]
     fn every_fault_survives_the_way() {
         for code in Code::ALL {
-            let fault = Fault::new(*code, "détail").in_field("q").at(2, 5).hint("do that");
+            let fault = CodedError::new(*code, "détail").in_field("q").at(2, 5).hint("do that");
             assert_eq!(from_status(&to_status(&fault)), Some(fault));
         }
     }
@@ -148,7 +149,7 @@ mod tests {
             (Status::out_of_range("decoded message length too large"), Some(Code::TooLarge)),
             (Status::internal("failed to decode Protobuf message"), Some(Code::BadRequest)),
             (Status::internal("something else"), None),
-            (to_status(&Fault::new(Code::QueryTooLarge, "x")), Some(Code::QueryTooLarge)),
+            (to_status(&CodedError::new(Code::QueryTooLarge, "x")), Some(Code::QueryTooLarge)),
         ] {
             let answer = add_missing_fault(status.into_http::<()>());
             let named = Status::from_header_map(answer.headers()).and_then(|s| from_status(&s));
@@ -161,10 +162,10 @@ mod tests {
         assert_eq!(from_status(&Status::unavailable("gone")), None);
         let garbage = Status::with_details(Grpc::Internal, "x", vec![0xff, 0xff].into());
         assert_eq!(from_status(&garbage), None);
-        let error = LeafError::of_status(&Status::unavailable("gone"), "b");
+        let error = LeafError::from_status(&Status::unavailable("gone"), "b");
         assert!(error.unreachable && !error.is_final());
         assert_eq!(error.fault.code, Code::ShardUnavailable);
-        let too_large = LeafError::of_status(&Status::out_of_range("message of 200 MB"), "b");
+        let too_large = LeafError::from_status(&Status::out_of_range("message of 200 MB"), "b");
         assert!(too_large.is_final() && !too_large.unreachable, "every replica would say so");
     }
 }

@@ -11,6 +11,7 @@
 //! `ax_query_node=debug` covers both.
 
 pub mod cluster_view;
+pub mod encryption;
 pub mod excerpt;
 pub mod grpc_error;
 pub mod hedge;
@@ -27,7 +28,6 @@ pub mod response_budget;
 pub mod result_cache;
 pub mod root;
 pub mod scrub;
-pub mod seal;
 pub mod segment_cache;
 pub mod shards;
 pub mod source_freshness;

@@ -6,7 +6,7 @@
 //! results are cached, because a remote root sends the same query once per shard, and the web UI
 //! uses it several times per page.
 
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_query::{Interpretation, Limits, Location, Query, Suggestion};
 use ax_telemetry::blocking_briefly;
 use quick_cache::sync::Cache;
@@ -50,12 +50,12 @@ static PARSER: LazyLock<Parser> = LazyLock::new(|| {
 
 /// Parses `text` and checks that the names it uses exist. Fails with `AX-Q006` if the deadline
 /// expires.
-pub async fn parse(text: &str, deadline: Instant) -> Result<Arc<Query>, Fault> {
+pub async fn parse(text: &str, deadline: Instant) -> Result<Arc<Query>, CodedError> {
     interpret(text, deadline).await.map(|parsed| parsed.query.clone())
 }
 
 /// Like `parse`, but also returns alternative interpretations.
-pub async fn interpret(text: &str, deadline: Instant) -> Result<Arc<ParsedText>, Fault> {
+pub async fn interpret(text: &str, deadline: Instant) -> Result<Arc<ParsedText>, CodedError> {
     if let Some(query) = PARSER.cache.get(text) {
         return Ok(query);
     }
@@ -65,7 +65,7 @@ pub async fn interpret(text: &str, deadline: Instant) -> Result<Arc<ParsedText>,
     let parsing = parse_on_blocking_thread(text.to_owned());
     let query = tokio::time::timeout_at(deadline.into(), parsing).await;
     let late =
-        || Fault::new(Code::QueryDeadline, "the deadline expired before the query was parsed");
+        || CodedError::new(Code::QueryDeadline, "the deadline expired before the query was parsed");
     let query = query.map_err(|_| late())??;
     if text.len() <= MAX_SHORT_BYTES {
         PARSER.cache.insert(text.into(), query.clone());
@@ -73,7 +73,7 @@ pub async fn interpret(text: &str, deadline: Instant) -> Result<Arc<ParsedText>,
     Ok(query)
 }
 
-async fn parse_on_blocking_thread(text: String) -> Result<Arc<ParsedText>, Fault> {
+async fn parse_on_blocking_thread(text: String) -> Result<Arc<ParsedText>, CodedError> {
     let permits = if text.len() <= MAX_SHORT_BYTES { &PARSER.short } else { &PARSER.long };
     // Move the permit into the task, which may outlive a cancelled caller.
     let permit: Option<OwnedSemaphorePermit> = permits.clone().acquire_owned().await.ok();
@@ -84,7 +84,7 @@ async fn parse_on_blocking_thread(text: String) -> Result<Arc<ParsedText>, Fault
     .await?
 }
 
-fn parse_now(text: &str) -> Result<Arc<ParsedText>, Fault> {
+fn parse_now(text: &str) -> Result<Arc<ParsedText>, CodedError> {
     let found = ax_query::interpret(text, &Limits::default())?;
     ax_engine::check_names(&found.query).map_err(|error| found.in_typed(text, error))?;
     let Interpretation { text, query, place, others } = found;

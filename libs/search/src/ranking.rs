@@ -6,7 +6,7 @@
 
 use arc_swap::ArcSwap;
 use ax_engine::{ParameterError, RankingParameters};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_telemetry::blocking;
 use std::{
     fs::File,
@@ -51,13 +51,13 @@ impl Ranking {
 pub struct RankingFile {
     path: PathBuf,
     /// The result of the last read, whether or not the contents were valid.
-    last_read: Result<String, Fault>,
+    last_read: Result<String, CodedError>,
     ranking: Ranking,
 }
 
 impl RankingFile {
     /// Reads the file for the first time.
-    pub async fn open(path: PathBuf) -> Result<Self, Fault> {
+    pub async fn open(path: PathBuf) -> Result<Self, CodedError> {
         let text = read(path.clone()).await?;
         let ranking = Ranking::default();
         ranking.activate(parse_file(&path, &text)?);
@@ -99,24 +99,24 @@ impl RankingFile {
 }
 
 /// Validates a ranking file in the same way as a node does at startup.
-pub fn check(path: &Path) -> Result<(), Fault> {
+pub fn check(path: &Path) -> Result<(), CodedError> {
     parse_file(path, &read_now(path)?).map(drop)
 }
 
-fn parse_file(path: &Path, text: &str) -> Result<RankingParameters, Fault> {
+fn parse_file(path: &Path, text: &str) -> Result<RankingParameters, CodedError> {
     parse(text).map_err(|fault| {
         let message = format!("{}: {}", path.display(), fault.message);
-        Fault { message, ..fault }
+        CodedError { message, ..fault }
     })
 }
 
-async fn read(path: PathBuf) -> Result<String, Fault> {
+async fn read(path: PathBuf) -> Result<String, CodedError> {
     blocking(move || read_now(&path)).await?
 }
 
-fn read_now(path: &Path) -> Result<String, Fault> {
+fn read_now(path: &Path) -> Result<String, CodedError> {
     let unreadable = |reason: String| {
-        Fault::new(Code::ConfigUnreadable, format!("{}: {reason}", path.display()))
+        CodedError::new(Code::ConfigUnreadable, format!("{}: {reason}", path.display()))
             .in_field("query.ranking_file")
     };
     let file = File::open(path).map_err(|error| unreadable(error.to_string()))?;
@@ -134,9 +134,9 @@ fn read_now(path: &Path) -> Result<String, Fault> {
 /// # Errors
 /// `AX-F003` for invalid TOML, `AX-F001` for an unknown parameter, and `AX-F002` for a value that
 /// is not a number or is out of range.
-pub fn parse(text: &str) -> Result<RankingParameters, Fault> {
+pub fn parse(text: &str) -> Result<RankingParameters, CodedError> {
     let table: Table = text.parse().map_err(|error: toml::de::Error| {
-        Fault::new(Code::ConfigUnreadable, error.to_string().trim_end().to_owned())
+        CodedError::new(Code::ConfigUnreadable, error.to_string().trim_end().to_owned())
     })?;
     let mut parameters = RankingParameters::default();
     for (name, value) in table {
@@ -150,7 +150,7 @@ pub fn parse(text: &str) -> Result<RankingParameters, Fault> {
                 ParameterError::Unknown(_) => Code::ConfigUnknownKey,
                 ParameterError::OutOfBounds { .. } => Code::ConfigBadValue,
             };
-            Fault::new(code, error.to_string()).in_field(name)
+            CodedError::new(code, error.to_string()).in_field(name)
         })?;
     }
     Ok(parameters)

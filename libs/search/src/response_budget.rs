@@ -5,7 +5,7 @@
 //! When a new response does not fit, the client that has been idle the longest is disconnected.
 //! Simply rejecting new responses would let a few stalled clients block the node for everyone.
 
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use parking_lot::Mutex;
 use std::{
     collections::HashMap,
@@ -118,7 +118,7 @@ pub struct Reservation {
 impl Reservation {
     /// Reserves `bytes` more. Fails with `AX-A008` if the budget is exhausted and no client can be
     /// disconnected, or if this response's own client was disconnected.
-    pub fn grow(&self, bytes: usize) -> Result<(), Fault> {
+    pub fn grow(&self, bytes: usize) -> Result<(), CodedError> {
         let state = &mut *self.budget.state.lock();
         while state.used.saturating_add(bytes) > self.budget.max_bytes {
             if !state.cut_off_idlest(self.id, self.budget.min_idle) {
@@ -161,16 +161,17 @@ impl Drop for Reservation {
     }
 }
 
-fn no_room(max_bytes: usize) -> Fault {
+fn no_room(max_bytes: usize) -> CodedError {
     let message =
         format!("the memory limit for unread responses ({max_bytes} bytes) has been reached");
-    Fault::new(Code::Overloaded, message).hint("retry later, or use another node")
+    CodedError::new(Code::Overloaded, message).hint("retry later, or use another node")
 }
 
 /// Returns the error for a client that was disconnected for being idle.
-pub(crate) fn cut_off() -> Fault {
+pub(crate) fn cut_off() -> CodedError {
     let message = "the response was aborted because the client did not read it in time";
-    Fault::new(Code::Overloaded, message).hint("read the response faster, or request fewer results")
+    CodedError::new(Code::Overloaded, message)
+        .hint("read the response faster, or request fewer results")
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! The options that `ax snapshot` and `ax restore` share, and the store that they select.
 
 use ax_cli::ServerArgs;
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_server::roles::{backends, other_stores};
 use ax_snapshots::Backups;
 use clap::Args;
@@ -24,17 +24,20 @@ pub struct CommonArgs {
 
 impl CommonArgs {
     /// Opens the snapshots in the store at `url`, or in the configured store if `url` is `None`.
-    pub fn backups(&self, url: Option<&str>) -> Result<Backups, Fault> {
+    pub fn backups(&self, url: Option<&str>) -> Result<Backups, CodedError> {
         let config = ax_config::load(self.config.as_deref(), ax_config::variables())?;
         let open = other_stores::any(config.clone());
         let store = match url {
             Some(url) => open(existing(url)?)?,
             None if config.store.url.is_empty() => {
-                return Err(Fault::new(ax_model::Code::BadRequest, "no store to restore from")
-                    .hint(
-                        "specify one with --from (for `ax serve`, this is DATA/store), or with \
+                return Err(CodedError::new(
+                    ax_model::Code::BadRequest,
+                    "no store to restore from",
+                )
+                .hint(
+                    "specify one with --from (for `ax serve`, this is DATA/store), or with \
                          --config",
-                    ));
+                ));
             }
             None => backends::unprobed_store(&config).map_err(|error| error.fault)?,
         };
@@ -44,11 +47,11 @@ impl CommonArgs {
 
 /// Rejects a directory that does not exist. Otherwise, a typo would create it, and it would look
 /// like a store with no snapshots.
-fn existing(url: &str) -> Result<&str, Fault> {
+fn existing(url: &str) -> Result<&str, CodedError> {
     let folder = url.trim_start_matches("file://");
     match folder.contains("://") || std::path::Path::new(folder).is_dir() {
         true => Ok(url),
-        false => Err(Fault::new(
+        false => Err(CodedError::new(
             ax_model::Code::BadRequest,
             format!("directory `{folder}` does not exist"),
         )),

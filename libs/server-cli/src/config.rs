@@ -1,7 +1,7 @@
 //! The `ax config` and `ax version` commands.
 
 use ax_config::{Config, secrets::without_secrets};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_server::roles::{RoleArgs, protection};
 use ax_terminal::out::{fail, line, refuse};
 use clap::{Args, Subcommand};
@@ -54,7 +54,7 @@ pub fn run(args: &ConfigArgs) -> ExitCode {
     }
 }
 
-fn check_more(config: &Config) -> Result<(), Fault> {
+fn check_more(config: &Config) -> Result<(), CodedError> {
     check_filter(config)?;
     check_certificates(config)?;
     check_ranking(&config.query.ranking_file)
@@ -62,15 +62,15 @@ fn check_more(config: &Config) -> Result<(), Fault> {
 
 /// Validates the log filter. Only `ax config check` does this, because a misspelt log level must
 /// not stop a server from starting.
-fn check_filter(config: &Config) -> Result<(), Fault> {
+fn check_filter(config: &Config) -> Result<(), CodedError> {
     config.telemetry.check_filter().map_err(|error| {
-        Fault::new(Code::ConfigBadValue, format!("telemetry: {error}"))
+        CodedError::new(Code::ConfigBadValue, format!("telemetry: {error}"))
             .in_field("telemetry.log_filter")
     })
 }
 
 /// Validates the certificates as a query node would, if the files exist on this machine.
-fn check_certificates(config: &Config) -> Result<(), Fault> {
+fn check_certificates(config: &Config) -> Result<(), CodedError> {
     let files = [&config.query.certificate_file, &config.cluster.certificate_file];
     match files.iter().any(|file| Path::new(file).exists()) {
         true => protection::certificates(config).map(drop),
@@ -79,7 +79,7 @@ fn check_certificates(config: &Config) -> Result<(), Fault> {
 }
 
 /// Validates the ranking parameters as a query node would, if the file exists on this machine.
-fn check_ranking(file: &str) -> Result<(), Fault> {
+fn check_ranking(file: &str) -> Result<(), CodedError> {
     match Path::new(file) {
         path if file.is_empty() || !path.exists() => Ok(()),
         path => ax_query_node_search::ranking::check(path),

@@ -3,7 +3,7 @@
 
 use ax_config::address;
 use ax_coordination::embedded::quorum::{MemberRole, MemberStatus, QuorumClient, QuorumStatus};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_server::roles::quorum::client_config;
 use ax_terminal::{
     out::{line, refuse, visible},
@@ -75,7 +75,7 @@ pub async fn run(args: QuorumArgs) -> ExitCode {
     ExitCode::from(u8::from(matches!(args.action, QuorumAction::Status) && !status.is_healthy()))
 }
 
-async fn act(args: &QuorumArgs) -> Result<QuorumStatus, Fault> {
+async fn act(args: &QuorumArgs) -> Result<QuorumStatus, CodedError> {
     let client = client(args)?;
     let change = async {
         match &args.action {
@@ -89,24 +89,24 @@ async fn act(args: &QuorumArgs) -> Result<QuorumStatus, Fault> {
         }
     };
     let late = |_| {
-        Fault::new(Code::CoordinationUnavailable, format!("timed out after {} s", args.wait)).hint(
+        CodedError::new(Code::CoordinationUnavailable, format!("timed out after {} s", args.wait)).hint(
             "the change may still be in progress: check `ax quorum status`, or remove a learner \
              with `ax quorum remove`",
         )
     };
     let done = tokio::time::timeout(Duration::from_secs(args.wait), change).await.map_err(late)?;
-    done.map_err(|error| Fault::new(error.code(), error.to_string()))?;
+    done.map_err(|error| CodedError::new(error.code(), error.to_string()))?;
     Ok(client.status().await)
 }
 
-fn client(args: &QuorumArgs) -> Result<QuorumClient, Fault> {
+fn client(args: &QuorumArgs) -> Result<QuorumClient, CodedError> {
     let config = ax_config::load(args.config.as_deref(), ax_config::variables())?;
     if !config.coordination.is_quorum() {
         let message = format!(
             "coordination.backend: expected `quorum`, found `{}`",
             config.coordination.backend
         );
-        return Err(Fault::new(Code::ConfigBadValue, message)
+        return Err(CodedError::new(Code::ConfigBadValue, message)
             .hint("pass the cluster's configuration file with --config"));
     }
     let mut client = client_config(&config)?;

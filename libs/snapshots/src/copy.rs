@@ -2,7 +2,7 @@
 //! just as the originals do.
 
 use crate::{Progress, errors::exists};
-use ax_model::{ContentHash, Fault, Generation, SegmentEntry};
+use ax_model::{CodedError, ContentHash, Generation, SegmentEntry};
 use ax_store::{Snapshot, Store};
 
 /// Number of concurrent segment copies. Each one buffers up to 56 MiB.
@@ -22,7 +22,7 @@ pub(crate) async fn copy(
     to: &Store,
     read_one_in: u8,
     progress: &Progress,
-) -> Result<usize, Fault> {
+) -> Result<usize, CodedError> {
     if to.snapshots().get(&snapshot.name).await?.is_some_and(|there| there != *snapshot) {
         return Err(exists(&snapshot.name));
     }
@@ -56,7 +56,7 @@ pub(crate) async fn copy_segments(
     snapshot: &Snapshot,
     (to, generation): (&Store, Generation),
     progress: &Progress,
-) -> Result<usize, Fault> {
+) -> Result<usize, CodedError> {
     let copy = |shard, entry| async move {
         let from = from.shard(snapshot.sharding.generation, shard);
         Ok(to.shard(generation, shard).copy_segment(&from, &entry).await?)
@@ -70,7 +70,7 @@ pub(crate) async fn copy_segments(
 }
 
 /// Checks whether a store has every segment of a snapshot, without reading their contents.
-pub(crate) async fn is_whole(store: &Store, snapshot: &Snapshot) -> Result<bool, Fault> {
+pub(crate) async fn is_whole(store: &Store, snapshot: &Snapshot) -> Result<bool, CodedError> {
     let look = |shard, entry| async move {
         Ok(store.shard(snapshot.sharding.generation, shard).has_segment(&entry).await?)
     };

@@ -1,14 +1,14 @@
 //! Errors for a snapshot name or a target store that is already in use.
 
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 
-pub(crate) fn exists(name: &str) -> Fault {
-    Fault::new(Code::SnapshotExists, format!("a snapshot named `{name}` already exists"))
+pub(crate) fn exists(name: &str) -> CodedError {
+    CodedError::new(Code::SnapshotExists, format!("a snapshot named `{name}` already exists"))
         .hint("choose another name, or delete the existing snapshot")
 }
 
-pub(crate) fn taken() -> Fault {
-    Fault::new(
+pub(crate) fn taken() -> CodedError {
+    CodedError::new(
         Code::RestoreRefused,
         "the target store already contains a cluster or part of another snapshot",
     )

@@ -2,12 +2,12 @@
 
 use crate::named;
 use ax_cluster::jobs::CreateSnapshot;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_store::{Snapshot, Store};
 
 /// Deletes a snapshot, even a damaged one. Its segments are left to the garbage collector, unless
 /// the store has no cluster to run one, in which case they are deleted here.
-pub(crate) async fn delete(store: &Store, name: &str) -> Result<(), Fault> {
+pub(crate) async fn delete(store: &Store, name: &str) -> Result<(), CodedError> {
     let manifests = match named(store, name).await {
         Err(fault) if fault.code == Code::ManifestCorrupt => Vec::new(),
         found => found?.manifests,
@@ -38,7 +38,7 @@ pub(crate) async fn expire(
     store: &Store,
     newest: &Snapshot,
     rules: &CreateSnapshot,
-) -> Result<usize, Fault> {
+) -> Result<usize, CodedError> {
     let (mut all, _) = store.snapshots().list().await?;
     all.retain(|it| it.is_automatic && it.cluster == newest.cluster);
     let mut num_deleted = 0;

@@ -1,6 +1,6 @@
 //! Processes the segments of a snapshot and tracks progress.
 
-use ax_model::{Fault, SegmentEntry, ShardId};
+use ax_model::{CodedError, SegmentEntry, ShardId};
 use ax_store::Snapshot;
 use futures::{StreamExt, TryStreamExt, stream};
 use parking_lot::Mutex;
@@ -47,9 +47,9 @@ impl Progress {
         snapshot: &Snapshot,
         at_once: usize,
         work: impl Fn(ShardId, SegmentEntry) -> F,
-    ) -> Result<Vec<T>, Fault>
+    ) -> Result<Vec<T>, CodedError>
     where
-        F: Future<Output = Result<T, Fault>>,
+        F: Future<Output = Result<T, CodedError>>,
     {
         self.total.fetch_add(snapshot.stored_bytes(), Relaxed);
         let mut all: Vec<_> =
@@ -60,7 +60,7 @@ impl Progress {
             async move {
                 let done = work.await?;
                 self.done.fetch_add(num_bytes, Relaxed);
-                Ok::<T, Fault>(done)
+                Ok::<T, CodedError>(done)
             }
         };
         stream::iter(all).map(counted).buffer_unordered(at_once).try_collect().await

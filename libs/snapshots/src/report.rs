@@ -2,11 +2,11 @@
 
 use crate::{named, schedule};
 use ax_api::snapshots::{SnapshotDetails, SnapshotList, SnapshotShard, SnapshotSummary};
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_store::{Snapshot, Snapshots, Store};
 
 /// Lists the `snapshots` of `store`.
-pub async fn list(store: &Store, snapshots: &Snapshots) -> Result<SnapshotList, Fault> {
+pub async fn list(store: &Store, snapshots: &Snapshots) -> Result<SnapshotList, CodedError> {
     let (all, damaged) = snapshots.list().await?;
     let schedule = schedule::read(store).await?;
     Ok(SnapshotList {
@@ -17,7 +17,7 @@ pub async fn list(store: &Store, snapshots: &Snapshots) -> Result<SnapshotList, 
 }
 
 /// Describes one snapshot.
-pub async fn show(store: &Store, name: &str) -> Result<SnapshotDetails, Fault> {
+pub async fn show(store: &Store, name: &str) -> Result<SnapshotDetails, CodedError> {
     let snapshot = named(store, name).await?;
     let shards = snapshot.manifests.iter().map(|it| SnapshotShard {
         shard: it.shard.0,

@@ -19,7 +19,7 @@ use ax_cluster::{
     replication::{Replicator, read_all},
 };
 use ax_common::time;
-use ax_model::{Code, Fault, Generation, ShardId, Sharding, now_ms};
+use ax_model::{Code, CodedError, Generation, ShardId, Sharding, now_ms};
 use ax_store::{Snapshot, Store};
 use std::collections::BTreeMap;
 
@@ -36,12 +36,14 @@ impl Backups {
         job: &str,
         records: &Replicator,
         progress: &Progress,
-    ) -> Result<Outcome, Fault> {
+    ) -> Result<Outcome, CodedError> {
         let (from, snapshot) = self.find(wanted).await?;
         let partitions = snapshot.sharding.partitions;
         if read_shape(&self.store).await?.is_none_or(|shape| shape.id != snapshot.cluster) {
             let message = "the snapshot belongs to a different cluster";
-            return Err(Fault::new(Code::RestoreRefused, message).hint("restore it with --into"));
+            return Err(
+                CodedError::new(Code::RestoreRefused, message).hint("restore it with --into")
+            );
         }
         let store = self.store_for_restore(partitions).await?;
         let add = |all: &mut Generations| {
@@ -90,7 +92,7 @@ impl Backups {
         wanted: &Restore,
         url: &str,
         progress: &Progress,
-    ) -> Result<Outcome, Fault> {
+    ) -> Result<Outcome, CodedError> {
         let (from, snapshot) = self.find(wanted).await?;
         let to = self.store.other(url)?;
         if read_shape(&to).await?.is_some() {
@@ -126,7 +128,7 @@ impl Backups {
 
     /// Returns the URL of the served generation's store. Falls back to the cluster's own store if
     /// that store has no readable manifest, which may be the reason for the restore.
-    async fn store_for_restore(&self, partitions: u32) -> Result<String, Fault> {
+    async fn store_for_restore(&self, partitions: u32) -> Result<String, CodedError> {
         let all = Generations::read(&self.store, partitions).await?;
         let (url, shard) =
             (all.served_store(), self.store.shard(all.served().generation, ShardId(0)));
@@ -134,7 +136,7 @@ impl Backups {
         Ok(if is_usable { url } else { String::new() })
     }
 
-    async fn find(&self, wanted: &Restore) -> Result<(Store, Snapshot), Fault> {
+    async fn find(&self, wanted: &Restore) -> Result<(Store, Snapshot), CodedError> {
         let from = if wanted.from.is_empty() {
             self.store.clone()
         } else {
@@ -167,7 +169,7 @@ async fn seed(
     snapshot: &Snapshot,
     (to, generation): (&Store, Generation),
     progress: &Progress,
-) -> Result<(), Fault> {
+) -> Result<(), CodedError> {
     copy::copy_segments(from, snapshot, (to, generation), progress).await?;
     for manifest in &snapshot.manifests {
         if !to.shard(generation, manifest.shard).seed(manifest, now_ms()).await? {
@@ -188,7 +190,7 @@ async fn restore_repositories(
     snapshot: &Snapshot,
     wanted: &Restore,
     to: &Store,
-) -> Result<(), Fault> {
+) -> Result<(), CodedError> {
     let mut registrations = snapshot.registrations.clone();
     if !wanted.frozen && is_source_store(from, snapshot).await? {
         registrations.extend(
@@ -213,7 +215,7 @@ async fn restore_settings(
     snapshot: &Snapshot,
     wanted: &Restore,
     to: &Store,
-) -> Result<Vec<String>, Fault> {
+) -> Result<Vec<String>, CodedError> {
     let is_own = is_source_store(from, snapshot).await?;
     let current = if is_own { Some(settings::read(from).await?) } else { None };
     let Some(restored) = current.as_ref().or(snapshot.settings.as_ref()) else {
@@ -256,14 +258,14 @@ async fn restore_settings(
     Ok(notes)
 }
 
-async fn is_source_store(store: &Store, snapshot: &Snapshot) -> Result<bool, Fault> {
+async fn is_source_store(store: &Store, snapshot: &Snapshot) -> Result<bool, CodedError> {
     Ok(read_shape(store).await?.is_some_and(|shape| shape.id == snapshot.cluster))
 }
 
 async fn register_again(
     records: &Replicator,
     registrations: Vec<Registration>,
-) -> Result<Vec<String>, Fault> {
+) -> Result<Vec<String>, CodedError> {
     let mut names = Vec::new();
     for mut registration in registrations.into_iter().filter(|it| !it.removed) {
         // Retry on conflict, for example with a removal that has just finished.

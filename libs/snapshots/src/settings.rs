@@ -11,7 +11,7 @@ use ax_cluster::{
     jobs::Schedule,
     replication::{Replicated, read_all, write_to},
 };
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::{
     access::{ApiKey, NamedGrant, Person},
     cluster::SnapshotSettings,
@@ -28,7 +28,7 @@ const MAX_COMPONENT_BYTES: u64 = 256 << 20;
 const AT_ONCE: usize = 32;
 
 /// Reads the current settings of the cluster in `store`.
-pub(crate) async fn read(store: &Store) -> Result<SnapshotSettings, Fault> {
+pub(crate) async fn read(store: &Store) -> Result<SnapshotSettings, CodedError> {
     let catalogue_number = store.newest_catalogue().await?;
     let catalogue = match catalogue_number {
         0 => Bytes::new(),
@@ -65,7 +65,7 @@ pub(crate) async fn copy_components(
     from: &Store,
     settings: &SnapshotSettings,
     to: &Store,
-) -> Result<(), Fault> {
+) -> Result<(), CodedError> {
     let present = to.component_digests().await?;
     for digest in settings.components.iter().filter(|digest| !present.contains(digest)) {
         to.put_component(digest, read_component(from, digest).await?).await?;
@@ -74,7 +74,7 @@ pub(crate) async fn copy_components(
 }
 
 /// Fails if a plugin's component is missing or damaged.
-pub(crate) async fn verify(store: &Store, settings: &SnapshotSettings) -> Result<(), Fault> {
+pub(crate) async fn verify(store: &Store, settings: &SnapshotSettings) -> Result<(), CodedError> {
     for digest in &settings.components {
         read_component(store, digest).await?;
     }
@@ -87,7 +87,7 @@ pub(crate) async fn restore_plugins(
     from: &Store,
     settings: &SnapshotSettings,
     to: &Store,
-) -> Result<Vec<String>, Fault> {
+) -> Result<Vec<String>, CodedError> {
     let mut notes = Vec::new();
     if settings.catalogue_number > 0 && to.newest_catalogue().await? == 0 {
         for digest in &settings.components {
@@ -107,7 +107,10 @@ pub(crate) async fn restore_plugins(
 }
 
 /// Restores the grants, keys and users.
-pub(crate) async fn restore_access(settings: &SnapshotSettings, to: &Store) -> Result<(), Fault> {
+pub(crate) async fn restore_access(
+    settings: &SnapshotSettings,
+    to: &Store,
+) -> Result<(), CodedError> {
     write_all(to, decode::<NamedGrant>(&settings.grants)?).await?;
     write_all(to, decode::<ApiKey>(&settings.keys)?).await?;
     write_all(to, decode::<Person>(&settings.people)?).await
@@ -117,7 +120,7 @@ pub(crate) async fn restore_access(settings: &SnapshotSettings, to: &Store) -> R
 pub(crate) async fn restore_connections(
     settings: &SnapshotSettings,
     to: &Store,
-) -> Result<(), Fault> {
+) -> Result<(), CodedError> {
     let mut connections = decode::<Connection>(&settings.connections)?;
     for connection in &mut connections {
         if let Some(restored) = &mut connection.settings {
@@ -131,7 +134,7 @@ pub(crate) async fn restore_connections(
 pub(crate) async fn restore_schedule(
     settings: &SnapshotSettings,
     to: &Store,
-) -> Result<bool, Fault> {
+) -> Result<bool, CodedError> {
     let restored = Schedule::decode(settings.schedule.clone()).map_err(undecodable)?;
     if restored.every_seconds > 0 {
         schedule::write(to, &restored).await?;
@@ -140,14 +143,17 @@ pub(crate) async fn restore_schedule(
 }
 
 /// Writes records to the store of a new cluster. Fails if another record has the same name and number.
-pub(crate) async fn write_all<R: Replicated>(store: &Store, records: Vec<R>) -> Result<(), Fault> {
+pub(crate) async fn write_all<R: Replicated>(
+    store: &Store,
+    records: Vec<R>,
+) -> Result<(), CodedError> {
     let write = |record| async move {
         if write_to(store, R::KIND, &record).await? { Ok(()) } else { Err(crate::errors::taken()) }
     };
     stream::iter(records.into_iter().map(Ok)).try_for_each_concurrent(AT_ONCE, write).await
 }
 
-async fn read_component(store: &Store, digest: &str) -> Result<Bytes, Fault> {
+async fn read_component(store: &Store, digest: &str) -> Result<Bytes, CodedError> {
     let found = store.component(digest, MAX_COMPONENT_BYTES).await?;
     let intact = found.filter(|bytes| hex::encode(Sha256::digest(bytes)) == digest);
     intact.ok_or_else(|| lost(&format!("plugins/components/{digest}.wasm")))
@@ -157,15 +163,18 @@ fn encode<R: Message>(records: &[R]) -> Vec<Bytes> {
     records.iter().map(|record| record.encode_to_vec().into()).collect()
 }
 
-fn decode<R: Message + Default>(encoded: &[Bytes]) -> Result<Vec<R>, Fault> {
+fn decode<R: Message + Default>(encoded: &[Bytes]) -> Result<Vec<R>, CodedError> {
     encoded.iter().map(|bytes| R::decode(bytes.clone()).map_err(undecodable)).collect()
 }
 
-fn undecodable(error: prost::DecodeError) -> Fault {
-    Fault::new(Code::ManifestCorrupt, format!("the snapshot's settings cannot be decoded: {error}"))
+fn undecodable(error: prost::DecodeError) -> CodedError {
+    CodedError::new(
+        Code::ManifestCorrupt,
+        format!("the snapshot's settings cannot be decoded: {error}"),
+    )
 }
 
-fn lost(object: &str) -> Fault {
-    Fault::new(Code::PluginUnavailable, format!("{object} is missing or damaged in the store"))
+fn lost(object: &str) -> CodedError {
+    CodedError::new(Code::PluginUnavailable, format!("{object} is missing or damaged in the store"))
         .hint("copy it from another backup; if the plugin is not installed, delete the object and take a new snapshot")
 }

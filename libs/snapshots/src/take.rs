@@ -6,7 +6,7 @@
 use crate::errors::exists;
 use ax_cluster::{Generations, Registration, Shape, replication::read_all};
 use ax_common::time;
-use ax_model::{Code, Fault, Generation, Manifest, now_ms};
+use ax_model::{Code, CodedError, Generation, Manifest, now_ms};
 use ax_store::{ShardStore, Snapshot, Store, StoreError, is_snapshot_name};
 use futures::{StreamExt, TryStreamExt, stream};
 
@@ -14,10 +14,10 @@ use futures::{StreamExt, TryStreamExt, stream};
 const AT_ONCE: usize = 16;
 
 /// Loads the snapshot with the given name.
-pub async fn named(store: &Store, name: &str) -> Result<Snapshot, Fault> {
+pub async fn named(store: &Store, name: &str) -> Result<Snapshot, CodedError> {
     check_name(name)?;
     let snapshot = store.snapshots().get(name).await?.ok_or_else(|| {
-        Fault::new(Code::UnknownSnapshot, format!("snapshot `{name}` does not exist"))
+        CodedError::new(Code::UnknownSnapshot, format!("snapshot `{name}` does not exist"))
             .hint("run `ax snapshot list` to see the available snapshots")
     })?;
     if snapshot.sharding.generation != Generation::FIRST {
@@ -28,9 +28,9 @@ pub async fn named(store: &Store, name: &str) -> Result<Snapshot, Fault> {
 
 /// Returns the state of the cluster at `at_ms` (invariant I11), with the current checkpoints. Its
 /// segments are not pinned: only the retention period protects them.
-pub async fn at_time(store: &Store, at_ms: i64) -> Result<Snapshot, Fault> {
+pub async fn at_time(store: &Store, at_ms: i64) -> Result<Snapshot, CodedError> {
     if at_ms > now_ms() {
-        return Err(Fault::new(
+        return Err(CodedError::new(
             Code::BadRequest,
             format!("{} is in the future", time::format(at_ms)),
         ));
@@ -44,7 +44,7 @@ pub(crate) async fn take(
     name: &str,
     is_automatic: bool,
     job: &str,
-) -> Result<Snapshot, Fault> {
+) -> Result<Snapshot, CodedError> {
     let snapshots = store.snapshots();
     loop {
         let (snapshot, is_new) = match snapshots.get(name).await? {
@@ -76,7 +76,7 @@ pub(crate) async fn take(
         }
         snapshots.delete(name).await?;
         if is_new && !is_late {
-            return Err(Fault::new(
+            return Err(CodedError::new(
                 Code::SegmentCorrupt,
                 "some index segments are missing from the store",
             )
@@ -86,11 +86,11 @@ pub(crate) async fn take(
 }
 
 /// Fails if a shard is being rebuilt because one of its served segments is damaged.
-fn refuse_known_damage(snapshot: &Snapshot) -> Result<(), Fault> {
+fn refuse_known_damage(snapshot: &Snapshot) -> Result<(), CodedError> {
     for Manifest { shard, rebuild, .. } in &snapshot.manifests {
         let reason = rebuild.as_ref().map_or("", |rebuild| &rebuild.reason);
         if reason.starts_with(Code::SegmentCorrupt.as_str()) {
-            return Err(Fault::new(
+            return Err(CodedError::new(
                 Code::SegmentCorrupt,
                 format!("shard {shard} is damaged ({reason})"),
             )
@@ -102,7 +102,7 @@ fn refuse_known_damage(snapshot: &Snapshot) -> Result<(), Fault> {
 
 /// Checks that a newly stored snapshot was pinned in time. If a GC watermark has already passed one
 /// of its manifests, a collector may have run without seeing the snapshot.
-async fn is_pinned_in_time(store: &Store, snapshot: &Snapshot) -> Result<bool, Fault> {
+async fn is_pinned_in_time(store: &Store, snapshot: &Snapshot) -> Result<bool, CodedError> {
     for manifest in &snapshot.manifests {
         if store.shard(manifest.generation, manifest.shard).boundary().await? > manifest.version {
             return Ok(false);
@@ -113,13 +113,13 @@ async fn is_pinned_in_time(store: &Store, snapshot: &Snapshot) -> Result<bool, F
 
 /// Returns the cluster that owns a store, or `None` if the store is empty or only holds copied
 /// snapshots.
-pub(crate) async fn read_shape(store: &Store) -> Result<Option<Shape>, Fault> {
+pub(crate) async fn read_shape(store: &Store) -> Result<Option<Shape>, CodedError> {
     Ok(read_all::<Shape>(store, u64::MAX).await?.pop())
 }
 
-async fn gather(store: &Store, at_ms: Option<i64>) -> Result<Snapshot, Fault> {
+async fn gather(store: &Store, at_ms: Option<i64>) -> Result<Snapshot, CodedError> {
     let shape = read_shape(store).await?.ok_or_else(|| {
-        Fault::new(Code::UnknownSnapshot, "this store does not belong to a cluster").hint(
+        CodedError::new(Code::UnknownSnapshot, "this store does not belong to a cluster").hint(
             "check the store URL; from a backup store, you can only restore a snapshot by name",
         )
     })?;
@@ -149,10 +149,10 @@ async fn gather(store: &Store, at_ms: Option<i64>) -> Result<Snapshot, Fault> {
 
 /// Returns a shard's manifest at `at_ms`, or its latest one. A missing manifest is an error,
 /// because the restored shard would look complete but empty.
-async fn load_manifest(shard: ShardStore, at_ms: Option<i64>) -> Result<Manifest, Fault> {
+async fn load_manifest(shard: ShardStore, at_ms: Option<i64>) -> Result<Manifest, CodedError> {
     let Some(at_ms) = at_ms else {
         let lacking = || {
-            Fault::new(
+            CodedError::new(
                 Code::NotReady,
                 format!(
                     "shard {} has no manifest: either no indexer has initialised it yet, or the \
@@ -177,17 +177,17 @@ async fn load_manifest(shard: ShardStore, at_ms: Option<i64>) -> Result<Manifest
     }
 }
 
-pub(crate) fn check_name(name: &str) -> Result<(), Fault> {
+pub(crate) fn check_name(name: &str) -> Result<(), CodedError> {
     if is_snapshot_name(name) {
         return Ok(());
     }
     let message = "a snapshot name must have 1 to 128 characters from a-z, A-Z, 0-9, `.`, `_` \
                    and `-`, and start with a letter or digit";
-    Err(Fault::new(Code::BadRequest, message).in_field("name"))
+    Err(CodedError::new(Code::BadRequest, message).in_field("name"))
 }
 
-pub(crate) fn not_retained_error(at_ms: i64) -> Fault {
-    Fault::new(
+pub(crate) fn not_retained_error(at_ms: i64) -> CodedError {
+    CodedError::new(
         Code::UnknownSnapshot,
         format!("no index data is available for {}", time::format(at_ms)),
     )

@@ -13,7 +13,7 @@ use ax_cluster::{
     jobs::{CopySnapshot, CreateSnapshot, Job, NamedSnapshot, Outcome, Schedule, job::Task},
 };
 use ax_common::time;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_store::{Snapshot, Store};
 use std::path::PathBuf;
 
@@ -31,26 +31,30 @@ pub struct Backups {
 }
 
 /// Validates a task, and rejects it if it can never succeed.
-pub fn check_task(task: &Task) -> Result<(), Fault> {
+pub fn check_task(task: &Task) -> Result<(), CodedError> {
     match task {
         Task::CreateSnapshot(CreateSnapshot { name, .. }) if !name.is_empty() => check_name(name),
         Task::CopySnapshot(CopySnapshot { to, .. }) if ax_model::without_secrets(to) != *to => {
-            let fault = Fault::new(Code::BadRequest, "the store URL must not contain a password");
+            let fault =
+                CodedError::new(Code::BadRequest, "the store URL must not contain a password");
             Err(fault.in_field("to").hint("set the credentials in the coordinator's configuration"))
         }
         Task::CopySnapshot(CopySnapshot { name, .. })
         | Task::VerifySnapshot(NamedSnapshot { name })
         | Task::DeleteSnapshot(NamedSnapshot { name }) => check_name(name),
-        Task::Restore(restore) if restore.name.is_empty() == (restore.at_ms == 0) => Err(
-            Fault::new(Code::BadRequest, "a restore requires exactly one of `name` and `at_ms`"),
-        ),
+        Task::Restore(restore) if restore.name.is_empty() == (restore.at_ms == 0) => {
+            Err(CodedError::new(
+                Code::BadRequest,
+                "a restore requires exactly one of `name` and `at_ms`",
+            ))
+        }
         _ => Ok(()),
     }
 }
 
 impl Backups {
     /// Runs a job that only needs the store, which is any snapshot job except a restore.
-    pub async fn run(&self, job: &Job, progress: &Progress) -> Result<Outcome, Fault> {
+    pub async fn run(&self, job: &Job, progress: &Progress) -> Result<Outcome, CodedError> {
         job.task.iter().try_for_each(check_task)?;
         let store = &self.store;
         let (snapshot, summary) = match &job.task {
@@ -74,7 +78,7 @@ impl Backups {
                 (String::new(), self.schedule(wanted).await?.to_owned())
             }
             _ => {
-                return Err(Fault::new(
+                return Err(CodedError::new(
                     Code::OlderRelease,
                     "this release does not support the requested task",
                 ));
@@ -89,7 +93,7 @@ impl Backups {
         wanted: &CreateSnapshot,
         job: &Job,
         progress: &Progress,
-    ) -> Result<(String, String), Fault> {
+    ) -> Result<(String, String), CodedError> {
         let other = self.open_if_named(&wanted.to)?;
         let is_automatic = wanted.name.is_empty();
         let name = if is_automatic {
@@ -109,7 +113,7 @@ impl Backups {
         if let Some(other) = other {
             let num_new = copy(&self.store, &snapshot, &other, READ_ONE_IN, progress)
                 .await
-                .map_err(|fault| Fault {
+                .map_err(|fault| CodedError {
                     message: format!("{summary}, but not copied: {}", fault.message),
                     hint: format!(
                         "run `ax snapshot copy {name} --to {}` to resume the copy",
@@ -126,7 +130,7 @@ impl Backups {
         Ok((name, summary))
     }
 
-    async fn schedule(&self, wanted: &Schedule) -> Result<&'static str, Fault> {
+    async fn schedule(&self, wanted: &Schedule) -> Result<&'static str, CodedError> {
         self.open_if_named(&wanted.to)?;
         schedule::write(&self.store, wanted).await?;
         Ok(match wanted.every_seconds {
@@ -135,7 +139,7 @@ impl Backups {
         })
     }
 
-    fn open_if_named(&self, url: &str) -> Result<Option<Store>, Fault> {
+    fn open_if_named(&self, url: &str) -> Result<Option<Store>, CodedError> {
         (!url.is_empty()).then(|| self.store.other(url)).transpose()
     }
 }

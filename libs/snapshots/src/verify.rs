@@ -3,7 +3,7 @@
 
 use crate::Progress;
 use ax_engine::Segment;
-use ax_model::{Code, Fault, SegmentEntry};
+use ax_model::{Code, CodedError, SegmentEntry};
 use ax_store::{ShardStore, Snapshot, Store};
 use ax_telemetry::blocking;
 use std::path::Path;
@@ -19,10 +19,10 @@ pub(crate) async fn verify(
     snapshot: &Snapshot,
     scratch: &Path,
     progress: &Progress,
-) -> Result<(), Fault> {
+) -> Result<(), CodedError> {
     let folder = std::fs::create_dir_all(scratch).and_then(|()| tempfile::tempdir_in(scratch));
     let folder = folder.map_err(|error| {
-        Fault::new(Code::DataFolderUnusable, format!("{}: {error}", scratch.display()))
+        CodedError::new(Code::DataFolderUnusable, format!("{}: {error}", scratch.display()))
     })?;
     let folder = folder.path();
     let damage = |shard, entry| async move {
@@ -42,17 +42,17 @@ pub(crate) async fn verify(
         "{num} of {all} segments are damaged or missing: {}",
         damaged[..num.min(NAMED)].join("; ")
     );
-    Err(Fault::new(Code::SegmentCorrupt, message)
+    Err(CodedError::new(Code::SegmentCorrupt, message)
         .hint("if another store has this snapshot, delete these objects and copy it from there"))
 }
 
-async fn open(shard: ShardStore, entry: SegmentEntry, folder: &Path) -> Result<(), Fault> {
+async fn open(shard: ShardStore, entry: SegmentEntry, folder: &Path) -> Result<(), CodedError> {
     let file = folder.join(format!("{}-{}", shard.shard(), entry.id));
     shard.fetch_segment(&entry, &file).await?;
     let opened = blocking(move || {
         let opened = Segment::open(&file).map(drop);
         let _ = std::fs::remove_file(&file); // otherwise removed with the directory
-        opened.map_err(|error| Fault::new(error.code(), format!("{}: {error}", entry.id)))
+        opened.map_err(|error| CodedError::new(error.code(), format!("{}: {error}", entry.id)))
     });
-    opened.await.map_err(|panic| Fault::new(Code::Internal, panic.to_string()))?
+    opened.await.map_err(|panic| CodedError::new(Code::Internal, panic.to_string()))?
 }

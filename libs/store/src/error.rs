@@ -1,7 +1,7 @@
 //! The error type of this crate.
 
 use crate::chain::BrokenChain;
-use ax_model::{Code, ContentHash, Epoch, Fault, ManifestVersion, ShardId};
+use ax_model::{Code, CodedError, ContentHash, Epoch, ManifestVersion, ShardId};
 use ax_telemetry::Panicked;
 use std::{error::Error, io, path::PathBuf};
 
@@ -120,7 +120,7 @@ pub enum StoreError {
     },
 }
 
-impl From<StoreError> for Fault {
+impl From<StoreError> for CodedError {
     fn from(error: StoreError) -> Self {
         Self::new(error.code(), error.to_string())
     }
@@ -181,7 +181,7 @@ impl StoreError {
     /// Classifies a write error. For a write, "not found" does not mean that data is missing:
     /// either the server aborted a multipart upload, or the bucket does not exist. It is treated as
     /// transient.
-    pub(crate) fn of_write(path: &object_store::path::Path, error: object_store::Error) -> Self {
+    pub(crate) fn from_write(path: &object_store::path::Path, error: object_store::Error) -> Self {
         match error {
             object_store::Error::NotFound { .. } => {
                 Self::Unavailable { path: path.to_string(), source: error.into() }

@@ -1,62 +1,11 @@
 //! Reads, lists, creates, replaces and deletes small objects, with bounded retries. The rest of the
 //! crate accesses the backend only through this module, except to transfer segment data.
 
-use crate::{Compression, StoreError, backends::directory::LocalDir};
+use crate::{Compression, RetryPolicy, StoreError, backends::directory::LocalDir};
 use bytes::Bytes;
 use futures::TryStreamExt;
 use object_store::{Error, ObjectMeta, ObjectStore, ObjectStoreExt, PutMode, path::Path};
-use std::{sync::Arc, time::Duration};
-
-/// The policy for retrying a call after a transient error.
-///
-/// This applies on top of the HTTP client's per-request retries, so a call takes at most
-/// `attempts * (request_timeout + retry_timeout) + attempts * longest_wait`.
-#[derive(Debug, Clone, Copy)]
-pub struct RetryPolicy {
-    /// Total number of attempts. At least one is always made.
-    pub attempts: u32,
-    /// Delay before the first retry. It doubles after each attempt.
-    pub first_wait: Duration,
-    /// Maximum delay between attempts.
-    pub longest_wait: Duration,
-}
-
-impl Default for RetryPolicy {
-    fn default() -> Self {
-        Self {
-            attempts: 4,
-            first_wait: Duration::from_millis(50),
-            longest_wait: Duration::from_secs(1),
-        }
-    }
-}
-
-impl RetryPolicy {
-    /// Creates a policy without delays, for tests with in-memory stores.
-    pub fn without_waits(attempts: u32) -> Self {
-        Self { attempts, first_wait: Duration::ZERO, longest_wait: Duration::ZERO }
-    }
-
-    /// Returns the range of attempt numbers.
-    pub(crate) fn tries(&self) -> std::ops::Range<u32> {
-        0..self.attempts.max(1)
-    }
-
-    fn wait_after(&self, attempt: u32) -> Duration {
-        ax_common::Backoff::new(self.first_wait, self.longest_wait).delay(attempt)
-    }
-
-    /// Waits before the retry that follows `attempt`. Returns immediately after the last attempt.
-    pub(crate) async fn wait(&self, attempt: u32) {
-        if attempt + 1 >= self.attempts {
-            return;
-        }
-        match self.wait_after(attempt) {
-            Duration::ZERO => {}
-            wait => tokio::time::sleep(wait).await,
-        }
-    }
-}
+use std::sync::Arc;
 
 /// The outcome of one conditional create.
 #[derive(Debug)]
@@ -139,7 +88,7 @@ impl Objects {
             // Either a stale 412, or S3's 409 for concurrent requests. Both mean that the name may
             // be taken, but neither proves that the object exists.
             Err(Error::AlreadyExists { .. } | Error::Precondition { .. }) => Created::Exists,
-            Err(error) => match StoreError::of_write(path, error) {
+            Err(error) => match StoreError::from_write(path, error) {
                 error if error.is_retryable() => Created::Unknown(error),
                 error => Created::No(error),
             },
@@ -167,7 +116,7 @@ impl Objects {
     pub(crate) async fn replace(&self, path: &Path, bytes: Bytes) -> Result<(), StoreError> {
         self.with_retries(|| async {
             let put = self.inner.put(path, bytes.clone().into()).await;
-            put.map(|_| ()).map_err(|e| StoreError::of_write(path, e))
+            put.map(|_| ()).map_err(|e| StoreError::from_write(path, e))
         })
         .await
     }

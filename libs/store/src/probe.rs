@@ -100,7 +100,7 @@ async fn create_again(objects: &Objects, path: &Path) -> Result<bool, StoreError
     }
 }
 
-/// Evaluates a race. Fails if two writers won, or if a write failed permanently.
+/// Checks the outcome of concurrent conditional writes. Fails if two writers won, or if a write failed permanently.
 fn judge(outcomes: Vec<Created>) -> Result<Race, StoreError> {
     let mut race = Race::default();
     for (racer, outcome) in outcomes.into_iter().enumerate() {

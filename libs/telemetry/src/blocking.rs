@@ -1,7 +1,7 @@
 //! Runs blocking or CPU-heavy work on separate threads, so that it does not stall async tasks.
 
 use crate::warm_threads::WarmThreads;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},
     time::Duration,
@@ -42,13 +42,13 @@ impl From<JoinError> for Panicked {
     }
 }
 
-/// Logs the panic. The `Fault` omits the panic message, which clients must not see.
-impl From<Panicked> for Fault {
+/// Logs the panic. The `CodedError` omits the panic message, which clients must not see.
+impl From<Panicked> for CodedError {
     fn from(panic: Panicked) -> Self {
         if !panic.is_cancelled {
             tracing::error!(%panic, "a task panicked");
         }
-        Fault::new(Code::Internal, Code::Internal.meaning())
+        CodedError::new(Code::Internal, Code::Internal.meaning())
     }
 }
 
@@ -165,7 +165,7 @@ mod tests {
     async fn a_panic_fails_only_its_call() {
         let panicked = blocking(|| panic!("the reason")).await.map(|()| 0).unwrap_err();
         assert!(panicked.to_string().contains("the reason"), "{panicked}");
-        let fault = Fault::from(panicked);
+        let fault = CodedError::from(panicked);
         assert_eq!(
             (fault.code, fault.message.as_str()),
             (Code::Internal, Code::Internal.meaning())
@@ -175,10 +175,10 @@ mod tests {
             (panicked.is_cancelled, blocking_briefly(|| 3).await.unwrap())
         });
         assert_eq!(in_task.await.unwrap(), (false, 3));
-        assert_eq!(try_blocking(|| Ok::<_, Fault>(1)).await.unwrap(), 1);
-        let work = || -> Result<(), Fault> { panic!("again") };
+        assert_eq!(try_blocking(|| Ok::<_, CodedError>(1)).await.unwrap(), 1);
+        let work = || -> Result<(), CodedError> { panic!("again") };
         assert_eq!(try_blocking(work).await.unwrap_err().code, Code::Internal);
         assert_eq!(in_background("test", work).await.unwrap_err().code, Code::Internal);
-        assert_eq!(in_background("test", || Ok::<_, Fault>(2)).await.unwrap(), 2);
+        assert_eq!(in_background("test", || Ok::<_, CodedError>(2)).await.unwrap(), 2);
     }
 }

@@ -3,7 +3,7 @@
 //! Use [`line()`] to write to standard output. `println!` panics when a pipe is closed, for example
 //! by `head`, whereas `line` exits quietly.
 
-use ax_model::Fault;
+use ax_model::CodedError;
 use std::{
     borrow::Cow,
     fmt::Display,
@@ -33,8 +33,8 @@ pub fn fail(error: impl Display) -> ExitCode {
     ExitCode::from(2)
 }
 
-/// Prints a `Fault` and its hint to standard error and returns exit status 2.
-pub fn refuse(fault: &Fault) -> ExitCode {
+/// Prints a `CodedError` and its hint to standard error and returns exit status 2.
+pub fn refuse(fault: &CodedError) -> ExitCode {
     eprintln!("ax: {fault}");
     if !fault.hint.is_empty() {
         eprintln!("{}", fault.hint);

@@ -11,7 +11,7 @@ use ax_api::{
     access::{AccountBody, CallerBody, CreatedKey, KeyBody, NewKey},
     params::Params,
 };
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_query_node_auth::{Audited, Credential};
 use ax_query_node_http::{CallerContext, HttpState, me, read_request_body};
 use axum::{
@@ -39,7 +39,7 @@ pub fn routes() -> Router<HttpState> {
 /// Creates a POST route for one of our forms. It checks the CSRF token before it calls `act`.
 fn form<F>(act: fn(CallerContext, Params) -> F) -> MethodRouter<HttpState>
 where
-    F: Future<Output = Result<Response, Fault>> + Send + 'static,
+    F: Future<Output = Result<Response, CodedError>> + Send + 'static,
 {
     post(move |State(state): State<HttpState>, request: Request| async move {
         let (head, body) = request.into_parts();
@@ -58,7 +58,7 @@ where
     })
 }
 
-async fn create_key(call: CallerContext, fields: Params) -> Result<Response, Fault> {
+async fn create_key(call: CallerContext, fields: Params) -> Result<Response, CodedError> {
     let repositories = fields.text("repositories").split_whitespace();
     let wanted = NewKey {
         name: fields.text("name").to_owned(),
@@ -81,21 +81,21 @@ async fn create_key(call: CallerContext, fields: Params) -> Result<Response, Fau
     Ok((Audited::with(json!({"key": key})), show(&call, notice).await?).into_response())
 }
 
-async fn revoke_key(call: CallerContext, fields: Params) -> Result<Response, Fault> {
+async fn revoke_key(call: CallerContext, fields: Params) -> Result<Response, CodedError> {
     Ok(done(json!({"key": call.gate.revoke_key(&call.caller, fields.text("id")).await?})))
 }
 
-async fn end_login(call: CallerContext, fields: Params) -> Result<Response, Fault> {
+async fn end_login(call: CallerContext, fields: Params) -> Result<Response, CodedError> {
     call.gate.end_session(&call.caller, fields.text("id")).await?;
     Ok(done(json!({"session": format!("{:.8}", fields.text("id"))})))
 }
 
-async fn unlink(call: CallerContext, fields: Params) -> Result<Response, Fault> {
+async fn unlink(call: CallerContext, fields: Params) -> Result<Response, CodedError> {
     call.gate.unlink(&call.caller, fields.text("id")).await?;
     Ok(done(json!({"host": fields.text("id")})))
 }
 
-async fn sign_out(call: CallerContext, _: Params) -> Result<Response, Fault> {
+async fn sign_out(call: CallerContext, _: Params) -> Result<Response, CodedError> {
     call.gate.end_session(&call.caller, call.caller.credential.describe().1).await?;
     let (cookie, cache) =
         ([(SET_COOKIE, call.gate.set_session_cookie(""))], [("clear-site-data", "\"cache\"")]);
@@ -106,10 +106,10 @@ fn done(details: Value) -> Response {
     (Audited::with(details), Redirect::to("/account")).into_response()
 }
 
-async fn ask_login(visit: Visit) -> Result<Response, Fault> {
+async fn ask_login(visit: Visit) -> Result<Response, CodedError> {
     let (call, hash) = (&visit.state, visit.params.text("key"));
     let id = id_of_hash(hash).ok_or_else(|| {
-        Fault::new(Code::BadRequest, "the login URL is incomplete")
+        CodedError::new(Code::BadRequest, "the login URL is incomplete")
             .hint("copy the full URL that `ax login` printed")
     })?;
     let fields = html! { (scopes(call)) button { "Approve" } };
@@ -127,7 +127,7 @@ async fn ask_login(visit: Visit) -> Result<Response, Fault> {
     Ok(private(call, "ax login", &body))
 }
 
-async fn confirm_login(call: CallerContext, fields: Params) -> Result<Response, Fault> {
+async fn confirm_login(call: CallerContext, fields: Params) -> Result<Response, CodedError> {
     let (hash, scope) = (fields.text("id"), Scope::stored(fields.text("scope")));
     call.gate.confirm_login(&call.caller, hash, scope).await?;
     let body = html! {
@@ -137,9 +137,10 @@ async fn confirm_login(call: CallerContext, fields: Params) -> Result<Response, 
     Ok((audited, private(&call, "ax login", &body)).into_response())
 }
 
-async fn show(call: &CallerContext, notice: Markup) -> Result<Response, Fault> {
+async fn show(call: &CallerContext, notice: Markup) -> Result<Response, CodedError> {
     if !call.caller.credential.is_browser_credential() {
-        let fault = Fault::new(Code::NotFound, "this page is only available to signed-in users");
+        let fault =
+            CodedError::new(Code::NotFound, "this page is only available to signed-in users");
         return Err(fault.hint("see docs/access.md to enable sign-in"));
     }
     let Json(me) = me(call.clone()).await.map_err(|it| it.0)?;

@@ -27,7 +27,7 @@ impl Colours {
     }
 
     /// Tokenises a whole file.
-    pub(super) fn of_text(&self, language: &str, text: &str) -> Vec<Token> {
+    pub(super) fn tokenise_file(&self, language: &str, text: &str) -> Vec<Token> {
         let budget = Budget {
             max_bytes: MAX_BYTES,
             timeout: self.until.saturating_duration_since(Instant::now()),
@@ -39,7 +39,7 @@ impl Colours {
     /// Tokenises a snippet, and returns the tokens and the offset of its first line. The snippet is
     /// parsed alone, because parsing whole files would take longer than the search. Asterisks
     /// reveal a block comment that starts before the snippet or ends after it.
-    pub(super) fn of_lines(&self, language: &str, lines: &str) -> (Vec<Token>, usize) {
+    pub(super) fn tokenise_snippet(&self, language: &str, lines: &str) -> (Vec<Token>, usize) {
         let mut text =
             String::from(if language == "PHP" && !lines.contains("<?") { "<?php " } else { "" });
         let first = lines.split_whitespace().next().unwrap_or_default();
@@ -49,7 +49,7 @@ impl Colours {
         let start = text.len();
         text += lines;
         text += if text.rfind("/*") > text.rfind("*/") { "\n*/" } else { "\n" };
-        (self.of_text(language, &text), start)
+        (self.tokenise_file(language, &text), start)
     }
 }
 
@@ -110,7 +110,7 @@ mod tests {
     fn line_from_block_comment_is_highlighted_around_its_match() {
         let text = " * if <é> fails";
         let colours = Colours { until: Instant::now() + Duration::from_secs(60) };
-        let (tokens, at) = colours.of_lines("C", text);
+        let (tokens, at) = colours.tokenise_snippet("C", text);
         let html = line(text, &[Span { start: 7, end: 8 }], &tokens, at);
         let expected = r#"<code><span class="c"> * if &lt;</span><mark>é</mark><span class="c">&gt; fails</span></code>"#;
         assert_eq!(html.into_string(), expected);

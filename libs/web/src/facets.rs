@@ -8,7 +8,7 @@ use crate::{
     html::{Name, address, number, plural},
     layout,
 };
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_proto::search::{FileMatch, SearchOptions, Summary};
 use ax_query::{Atom, Expr, LabelFilter, Matcher, OutputOptions, Query, Select};
 use ax_query_node_search::{query_parsing::ParsedText, root::Root};
@@ -34,14 +34,14 @@ pub(super) struct Facets {
 }
 
 /// Renders the facets and totals for all matches of `q`.
-pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
+pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
     let parsed = visit.parsed().await?;
-    let facets = Facets::of_all(&visit.state.root, &parsed.query).await?;
+    let facets = Facets::count_all(&visit.state.root, &parsed.query).await?;
     Ok(layout::part(html! { (facets.totals()) (facets.aside(visit.query(), &parsed)) }))
 }
 
 impl Facets {
-    pub(super) fn of_files(files: &[FileMatch], summary: &Summary) -> Self {
+    pub(super) fn from_files(files: &[FileMatch], summary: &Summary) -> Self {
         Self {
             repos: counted(files.iter().map(|file| &file.repo)),
             languages: counted(files.iter().map(|file| &file.language)),
@@ -53,7 +53,7 @@ impl Facets {
         }
     }
 
-    pub(super) async fn of_all(root: &Root, query: &Query) -> Result<Self, Fault> {
+    pub(super) async fn count_all(root: &Root, query: &Query) -> Result<Self, CodedError> {
         let options = SearchOptions { limit: SHOWN as u32 + 2, ..Default::default() };
         let count = |select| root.search_auxiliary(listing(query, select), options);
         let labels = async {
@@ -76,7 +76,7 @@ impl Facets {
             languages: counts(&languages),
             labels: counts(&labels),
             is_all,
-            ..Self::of_files(&[], &repos)
+            ..Self::from_files(&[], &repos)
         })
     }
 
@@ -209,7 +209,7 @@ pub(super) fn facet_filter(select: Select, name: &str) -> Option<String> {
     match select {
         Select::Repo => Some(repo_filter(name)),
         Select::Language if !name.is_empty() => Some(lang_filter(name)),
-        Select::Label => Some(LabelFilter::of_label(name).to_string()),
+        Select::Label => Some(LabelFilter::for_label(name).to_string()),
         _ => None,
     }
 }
@@ -270,7 +270,7 @@ mod tests {
                 place: None,
                 others: Vec::new(),
             };
-            Facets::of_files(files, &Summary::default()).aside(text, &parsed).into_string()
+            Facets::from_files(files, &Summary::default()).aside(text, &parsed).into_string()
         };
         let html = aside("x", &files);
         assert!(html.contains("/?q=x%20repo%3A%5Eb%24\""), "{html}");

@@ -11,7 +11,7 @@ use crate::{
     version::{Age, Version, history},
 };
 use ax_engine::{Stop, matching_lines};
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_proto::search::{Commit, HistoryPart, Line, SearchOptions};
 use ax_query::Atom;
 use ax_query_node_search::{
@@ -47,14 +47,14 @@ struct Shown {
     /// The matching lines, by line number.
     found: HashMap<u64, Line>,
     /// The error, if the search for matches failed.
-    unsearched: Option<Fault>,
+    unsearched: Option<CodedError>,
     tree: Tree,
     /// Empty unless the request asks for blame.
-    blame: Result<Vec<Commit>, Fault>,
+    blame: Result<Vec<Commit>, CodedError>,
 }
 
 /// Shows the file at `repo` and `path`, in the version that `branch`, `commit` and `blob` select.
-pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
+pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
     let version = Version::of(&visit).await?;
     let (found, tree, blame) = futures::join!(
         matches(&visit, &version),
@@ -69,7 +69,7 @@ pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
 }
 
 /// Returns the lines that match `q`, or none if `q` is missing or invalid.
-async fn matches(visit: &Visit, version: &Version) -> Result<Vec<Line>, Fault> {
+async fn matches(visit: &Visit, version: &Version) -> Result<Vec<Line>, CodedError> {
     if version.is_indexed() {
         let options = SearchOptions { max_lines_per_file: MAX_LINES as u32, ..Default::default() };
         let found = matches_in(visit, &version.file.blob, options).await?;
@@ -82,17 +82,18 @@ async fn matches(visit: &Visit, version: &Version) -> Result<Vec<Line>, Fault> {
         let definitions = if has_names { outline_definitions(&file) } else { Vec::new() };
         let stop = Stop::at(Instant::now() + MATCHING_TIME);
         matching_lines(&parsed.query, &file.text, &definitions, MAX_LINES, &stop)
-            .map_err(|error| Fault::new(error.code(), error.to_string()))
+            .map_err(|error| CodedError::new(error.code(), error.to_string()))
     };
     Ok(blocking(find).await??.iter().map(convert::line).collect())
 }
 
-async fn blame(visit: &Visit, version: &Version) -> Result<Vec<Commit>, Fault> {
+async fn blame(visit: &Visit, version: &Version) -> Result<Vec<Commit>, CodedError> {
     if !visit.params.switch("blame")? {
         return Ok(Vec::new());
     }
     let found = history(visit, HistoryPart::Blame, &version.commit, "").await?;
-    let moved = || Fault::new(ax_model::Code::NoHistory, "the file is being indexed; try again");
+    let moved =
+        || CodedError::new(ax_model::Code::NoHistory, "the file is being indexed; try again");
     (found.blob == version.file.blob).then_some(found.commits).ok_or_else(moved)
 }
 
@@ -200,7 +201,7 @@ impl Shown {
     fn text(&self) -> Markup {
         let version @ Version { file, .. } = &self.version;
         let text = String::from_utf8_lossy(&file.text[..file.text.len().min(MAX_BYTES)]);
-        let tokens = Colours::for_file().of_text(&file.language, &text);
+        let tokens = Colours::for_file().tokenise_file(&file.language, &text);
         let mut all_lines = text.split_terminator('\n');
         let lines: Vec<&str> = all_lines.by_ref().take(MAX_LINES).collect();
         let mut rows = (1u64..).zip(&lines).zip(code::offsets(&lines, 0));

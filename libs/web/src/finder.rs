@@ -7,7 +7,7 @@ use crate::{
     suggestions,
 };
 use ax_engine::Letters;
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_proto::search::{FoundPath, PathQuestion};
 use ax_query_node_http::parse_repo_name;
 use ax_query_node_search::root::unknown_repository;
@@ -18,7 +18,7 @@ use maud::{Markup, html};
 const SHOWN: u32 = 50;
 
 /// Shows the best paths for `q`, in `repo` on `branch` or on all default branches.
-pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
+pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
     let (query, repo, branch) =
         (visit.query(), visit.params.text("repo"), visit.params.text("branch"));
     // A query from another tab may contain filters, and a pasted location may have a line number.
@@ -54,7 +54,7 @@ pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
     Ok(layout::page(head, &body))
 }
 
-async fn list(visit: &Visit, question: PathQuestion) -> Result<Markup, Fault> {
+async fn list(visit: &Visit, question: PathQuestion) -> Result<Markup, CodedError> {
     let answer = visit.state.root.paths(question.clone()).await?;
     if answer.found.is_empty() && !question.repo.is_empty() {
         let name = parse_repo_name(&question.repo)?;

@@ -3,7 +3,7 @@
 //!
 //! # Adding a page
 //!
-//! 1. Create a module with a handler, `async fn show(visit: Visit) -> Result<Response, Fault>`.
+//! 1. Create a module with a handler, `async fn show(visit: Visit) -> Result<Response, CodedError>`.
 //!    `log.rs` is a short example. `visit.state.root` searches only the repositories that the caller
 //!    may read, but nothing else checks a scope. To show cluster data, such as the status, first
 //!    require the `operator` scope, as `plugins.rs` does.
@@ -15,8 +15,8 @@
 //! 5. Put styles in `assets/ax.css`, and list any new script in `assets.rs`. The Content Security
 //!    Policy blocks inline styles and scripts.
 //! 6. Add the URL to `services/query/tests/all/permissions/world.rs` and to `EVERY_PAGE` in
-//!    `tests/browser/page.test.js`. If the page requires a scope, also add it to the list in
-//!    `permissions/callers.rs`. Describe the page in `docs/page.md`.
+//!    `tests/browser/page.test.js`. Also add it to `permissions/callers.rs`: to the search pages,
+//!    or with its scope if it needs a higher one. Describe the page in `docs/page.md`.
 
 mod account;
 mod assets;
@@ -42,7 +42,7 @@ mod tree;
 mod version;
 
 use ax_api::params::Params;
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_query_node_http::{CallerContext, HttpState, RequestId};
 use ax_query_node_search::query_parsing::{self, ParsedText};
 use axum::{
@@ -86,7 +86,7 @@ impl Visit {
         self.params.text("q").trim()
     }
 
-    async fn parsed(&self) -> Result<Arc<ParsedText>, Fault> {
+    async fn parsed(&self) -> Result<Arc<ParsedText>, CodedError> {
         query_parsing::interpret(self.query(), self.state.root.deadline()).await
     }
 
@@ -99,7 +99,7 @@ impl Visit {
 /// Creates a GET route that renders errors as HTML pages.
 fn page<F>(tab: Tab, show: fn(Visit) -> F) -> MethodRouter<HttpState>
 where
-    F: Future<Output = Result<Response, Fault>> + Send + 'static,
+    F: Future<Output = Result<Response, CodedError>> + Send + 'static,
 {
     get(move |State(state): State<HttpState>, request: Request| async move {
         let request = request.into_parts().0;

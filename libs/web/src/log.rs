@@ -6,13 +6,13 @@ use crate::{
     tree,
     version::{Version, history},
 };
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_proto::search::{Commit, HistoryPart};
 use axum::response::Response;
 use maud::{Markup, html};
 
 /// Lists the commits, starting at `commit` or at the head of `branch`.
-pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
+pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
     let version = Version::of(&visit).await?;
     let from =
         Some(visit.params.text("commit")).filter(|it| !it.is_empty()).unwrap_or(&version.commit);

@@ -9,7 +9,7 @@ use crate::{
 };
 use ax_api::params::Params;
 use ax_engine::{FileReferences, Occurrence, Symbol};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::search::{ReferenceQuestion, SymbolQuestion};
 use ax_query_node_http::{parse_navigate_options, parse_position, symbol_question};
 use ax_query_node_search::root::{NameSearch, NavigateAnswer, NavigateOptions};
@@ -24,7 +24,7 @@ const PAGED: [&str; 11] =
     ["q", "symbol", "repo", "path", "branch", "blob", "line", "col", "kind", "lang", "limit"];
 
 /// Shows the definitions whose names contain the words of `q` and that match its filters.
-pub(super) async fn symbols(visit: Visit) -> Result<Response, Fault> {
+pub(super) async fn symbols(visit: Visit) -> Result<Response, CodedError> {
     let query = visit.query();
     let found = if query.is_empty() {
         html! {
@@ -41,7 +41,7 @@ pub(super) async fn symbols(visit: Visit) -> Result<Response, Fault> {
     Ok(layout::page(Head { title: query, query, focus, tab, ..Head::of(&visit.state) }, &body))
 }
 
-async fn symbol_results(visit: &Visit) -> Result<Markup, Fault> {
+async fn symbol_results(visit: &Visit) -> Result<Markup, CodedError> {
     let (root, options) = (&visit.state.root, bounded(visit)?);
     // Parse `q` as the API does, so `^lock$` matches a whole name. Fall back to the query syntax.
     let search = match symbol_question(&visit.params, &options).await {
@@ -61,7 +61,7 @@ async fn symbol_results(visit: &Visit) -> Result<Markup, Fault> {
 }
 
 /// Shows the definitions and references of `symbol`, or of the identifier at a position.
-pub(super) async fn name(visit: Visit) -> Result<Response, Fault> {
+pub(super) async fn name(visit: Visit) -> Result<Response, CodedError> {
     let params = &visit.params;
     let named = match find(&visit).await {
         // The file page can handle versions that are no longer indexed.
@@ -92,12 +92,12 @@ struct Named {
     references: NavigateAnswer<FileReferences>,
 }
 
-fn bounded(visit: &Visit) -> Result<NavigateOptions, Fault> {
+fn bounded(visit: &Visit) -> Result<NavigateOptions, CodedError> {
     let options = parse_navigate_options(&visit.params, visit.id.clone())?;
     Ok(NavigateOptions { limit: options.limit.min(MAX_FILES as u32), ..options })
 }
 
-async fn find(visit: &Visit) -> Result<Named, Fault> {
+async fn find(visit: &Visit) -> Result<Named, CodedError> {
     let (root, params, options) = (&visit.state.root, &visit.params, bounded(visit)?);
     let place = async { root.place(parse_position(params)?, &options).await }.await;
     let (name, origin) = match params.text("symbol") {

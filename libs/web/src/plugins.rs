@@ -5,14 +5,14 @@ use crate::{
     html::{Name, address},
 };
 use ax_access::Scope;
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_plugins::api::PluginBody;
 use ax_plugins::{Capability, Manifest, Release};
 use ax_query_node_http::catalogue_body;
 use axum::response::Response;
 use maud::{Markup, html};
 
-pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
+pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
     let (call, words) = (&visit.state, visit.params.text("words"));
     if call.gate.is_required() {
         call.caller.require(Scope::Operator)?;

@@ -5,7 +5,7 @@ use crate::{
     layout::{self, Head, Tab},
     suggestions,
 };
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_proto::search::Advice;
 use ax_query::Suggestion;
 use ax_query_node_http::{retry_after, status_for_code};
@@ -17,7 +17,7 @@ use maud::{Markup, html};
 const AROUND: usize = 60;
 
 /// Renders `fault`, with the query in the search box and links to suggested corrections.
-pub(super) fn page(head: Head<'_>, fault: &Fault) -> Response {
+pub(super) fn page(head: Head<'_>, fault: &CodedError) -> Response {
     let Head { tab, query, .. } = head;
     let place = fault.span.filter(|_| fault.field == "q");
     let meant = place.map(|(start, end)| ax_query::corrections(query, start..end, &fault.hint));

@@ -134,7 +134,7 @@ pub(super) fn matches(
 fn snippet(run: &[&Line], language: &str, link: &str, colours: &Colours) -> Markup {
     let run: Vec<Line> = run.iter().map(|line| excerpt::shortened(line, LINE_BYTES)).collect();
     let texts: Vec<&str> = run.iter().map(|line| line.text.as_str()).collect();
-    let (tokens, start) = colours.of_lines(language, &texts.join("\n"));
+    let (tokens, start) = colours.tokenise_snippet(language, &texts.join("\n"));
     html! {
         div class="code" {
             @for (line, at) in run.iter().zip(code::offsets(&texts, start)) {

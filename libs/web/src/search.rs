@@ -9,7 +9,7 @@ use crate::{
     results::{self, PAGE, Results},
     start,
 };
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::search::{FileMatch, Missing, SearchOptions, Summary};
 use ax_query::{Atom, Count, Location, Matcher, OutputOptions, Query, Select};
 use ax_query_node_http::parse_search_request;
@@ -25,7 +25,7 @@ const MAX_CONTEXT: u32 = 10;
 const MAX_EXPANDED: u32 = 300;
 
 /// Shows the results for `q`, or the start page if `q` is empty.
-pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
+pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
     let Visit { state, params, id } = &visit;
     if visit.query().is_empty() {
         return Ok(start::page(state, params.text("after")).await);
@@ -56,8 +56,8 @@ pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
         return Ok(Redirect::to(&location_url(file, place)).into_response());
     }
     let facets = match params.text("facets") {
-        "all" => Facets::of_all(&state.root, &parsed.query).await?,
-        _ => Facets::of_files(&files, &summary),
+        "all" => Facets::count_all(&state.root, &parsed.query).await?,
+        _ => Facets::from_files(&files, &summary),
     };
     let shown = (params.number("from", 0)? as usize).min(limit)..limit;
     let typed = visit.query().to_owned();
@@ -67,7 +67,7 @@ pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
 }
 
 /// Returns the number of files or groups to show, and the maximum allowed.
-fn bounds(visit: &Visit, shape: &OutputOptions) -> Result<(usize, usize), Fault> {
+fn bounds(visit: &Visit, shape: &OutputOptions) -> Result<(usize, usize), CodedError> {
     let (page, most) = match shape.select {
         Select::Repo | Select::Language | Select::Label => {
             (MAX_FILES, visit.state.root.limits().max_limit as usize)
@@ -83,12 +83,12 @@ fn bounds(visit: &Visit, shape: &OutputOptions) -> Result<(usize, usize), Fault>
 }
 
 /// Renders all matches in one file, for a script that expands a result.
-pub(super) async fn lines(visit: Visit) -> Result<Response, Fault> {
+pub(super) async fn lines(visit: Visit) -> Result<Response, CodedError> {
     let options =
         SearchOptions { context_lines: 1, max_lines_per_file: MAX_EXPANDED, ..Default::default() };
     let file = matches_in(&visit, visit.params.text("blob"), options).await?;
-    let file =
-        file.ok_or_else(|| Fault::new(Code::UnknownFile, "the file has changed; search again"))?;
+    let file = file
+        .ok_or_else(|| CodedError::new(Code::UnknownFile, "the file has changed; search again"))?;
     let write = move || {
         let lines: Vec<_> = file.lines.iter().collect();
         let runs = excerpt::runs(&lines);
@@ -103,7 +103,7 @@ pub(super) async fn matches_in(
     visit: &Visit,
     blob: &str,
     options: SearchOptions,
-) -> Result<Option<FileMatch>, Fault> {
+) -> Result<Option<FileMatch>, CodedError> {
     let whole = |name| Matcher::whole(visit.params.text(name));
     let (Ok(parsed), Some(repo), Some(path)) = (visit.parsed().await, whole("repo"), whole("path"))
     else {
@@ -122,7 +122,7 @@ pub(super) async fn matches_in(
 
 /// Returns an error if an incomplete search may have missed the file. A shard that only lacks
 /// recent changes is not an error.
-fn unsearched(summary: &Summary) -> Option<Fault> {
+fn unsearched(summary: &Summary) -> Option<CodedError> {
     summary.missing.iter().find_map(|Missing { shard, code, reason }| {
         let has_answered = summary.shards.iter().any(|it| it.shard == *shard);
         let code = match code == Code::QueryDeadline.as_str() {
@@ -130,7 +130,7 @@ fn unsearched(summary: &Summary) -> Option<Fault> {
             false if has_answered => return None,
             false => Code::ShardUnavailable,
         };
-        Some(Fault::new(code, format!("shard {shard} was not fully searched: {reason}")))
+        Some(CodedError::new(code, format!("shard {shard} was not fully searched: {reason}")))
     })
 }
 

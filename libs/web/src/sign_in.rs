@@ -6,7 +6,7 @@ use crate::{
     problem,
 };
 use ax_api::params::Params;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_query_node_auth::{Audited, Flow};
 use ax_query_node_http::{CallerContext, HttpState, PathParams, path_param, status_for_code};
 use axum::{
@@ -31,7 +31,7 @@ pub fn routes() -> Router<HttpState> {
 /// Responds to a rejected request. A browser that navigates to a page without being signed in is
 /// redirected to the identity provider. Other requests, such as those of scripts, get an error
 /// page.
-pub(super) fn refused(state: &HttpState, request: &Parts, fault: &Fault) -> Response {
+pub(super) fn refused(state: &HttpState, request: &Parts, fault: &CodedError) -> Response {
     let is_visit = request.method.is_safe()
         && request.headers.get("sec-fetch-mode").is_none_or(|it| it == "navigate");
     if fault.code != Code::TokenNeeded || !state.gate.has_provider() || !is_visit {
@@ -118,7 +118,7 @@ fn back(state: &HttpState, flow: &Flow) -> Response {
     away((state.gate.address(&flow.next), state.gate.end_flow(flow)))
 }
 
-fn failed(fault: &Fault, again: &'static str) -> Response {
+fn failed(fault: &CodedError, again: &'static str) -> Response {
     if fault.code == Code::ProviderFailed {
         tracing::warn!(%fault, "a sign-in failed");
     }

@@ -7,7 +7,7 @@ use crate::{
     layout,
 };
 use ax_engine::Origin;
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_proto::search::SymbolQuestion;
 use ax_query_node_search::root::{NavigateOptions, Root};
 use axum::response::Response;
@@ -38,7 +38,7 @@ const FILTERS: &[(&str, &str, &str)] = &[
 type Suggestion = (String, String, String);
 
 /// Renders the suggestions for the word `q`.
-pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
+pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
     let (root, word) = (&visit.state.root, visit.query().to_lowercase());
     let (minus, word) = word.split_at(usize::from(word.starts_with('-')));
     let found = match word.split_once(':') {
@@ -67,7 +67,7 @@ fn filters(word: &str) -> Vec<Suggestion> {
         .collect()
 }
 
-async fn repositories(root: &Root, part: &str) -> Result<Vec<Suggestion>, Fault> {
+async fn repositories(root: &Root, part: &str) -> Result<Vec<Suggestion>, CodedError> {
     let mut all = root.all_repositories().await?.repositories;
     all.retain(|repo| repo.name.to_lowercase().contains(part.trim_start_matches('^')));
     all.sort_by_key(|repo| (std::cmp::Reverse(repo.rank), repo.name.len()));

@@ -7,7 +7,7 @@ use crate::{
     suggestions,
     version::Version,
 };
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::search::{FoundPath, PathQuestion, Repository};
 use ax_query_node_http::parse_repo_name;
 use ax_query_node_search::root::{NavigateAnswer, Root, unknown_repository};
@@ -23,7 +23,7 @@ const IN_TREE: u32 = 100;
 const DEPTH: usize = 8;
 
 /// Lists the directory `path` of `repo` on `branch`, starting after the entry `after`.
-pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
+pub(super) async fn show(visit: Visit) -> Result<Response, CodedError> {
     let (root, params) = (&visit.state.root, &visit.params);
     let (name, branch) = (parse_repo_name(params.required("repo")?)?, params.text("branch"));
     let folder =
@@ -38,7 +38,7 @@ pub(super) async fn show(visit: Visit) -> Result<Response, Fault> {
             .hint("the start page lists all repositories and their import progress"));
     }
     if listed.found.is_empty() && !listed.summary.partial {
-        return Err(Fault::new(
+        return Err(CodedError::new(
             Code::UnknownFile,
             format!("`{name}` has no files in `/{folder}` on that branch"),
         ));

@@ -7,7 +7,7 @@
 //! | is unavailable | the indexed version, with a warning |
 
 use crate::{Visit, html::file_address};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::search::{HistoryPart, HistoryRequest, HistoryResponse, Repository};
 use ax_query_node_http::parse_repo_name;
 use ax_query_node_search::root::FoundFile;
@@ -36,7 +36,7 @@ pub(super) enum Age {
 }
 
 impl Version {
-    pub(super) async fn of(visit: &Visit) -> Result<Self, Fault> {
+    pub(super) async fn of(visit: &Visit) -> Result<Self, CodedError> {
         let Visit { state, params, id } = visit;
         let (name, path) = (parse_repo_name(params.required("repo")?)?, params.required("path")?);
         let (commit, blob) = (params.text("commit"), params.text("blob"));
@@ -113,11 +113,11 @@ pub(super) async fn history(
     part: HistoryPart,
     commit: &str,
     blob: &str,
-) -> Result<HistoryResponse, Fault> {
-    let off = || Fault::new(Code::NoHistory, "history is not enabled on this server");
+) -> Result<HistoryResponse, CodedError> {
+    let off = || CodedError::new(Code::NoHistory, "history is not enabled on this server");
     let (repo, path) = (visit.params.text("repo").into(), visit.params.text("path").into());
     if !visit.state.root.may_read(visit.params.text("repo")) {
-        return Err(Fault::new(Code::NoHistory, "the repository is not registered"));
+        return Err(CodedError::new(Code::NoHistory, "the repository is not registered"));
     }
     let request =
         HistoryRequest { repo, path, commit: commit.into(), blob: blob.into(), part: part.into() };

@@ -9,7 +9,7 @@
 use crate::CoordinatorConfig;
 use ax_changes::{ChangeLog, LogError, ReadLimits};
 use ax_cluster::{Cluster, Generations, replication::ReplicationError};
-use ax_model::{Code, Fault, Offset, ShardId};
+use ax_model::{Code, CodedError, Offset, ShardId};
 use ax_store::{BlobSweep, ShardStore, Store, StoreError, SweptBlobs};
 use futures::future::BoxFuture;
 use std::{sync::Arc, time::Duration};
@@ -42,7 +42,7 @@ enum SweepError {
     #[error(transparent)]
     Log(#[from] LogError),
     #[error(transparent)]
-    Members(Fault),
+    Members(CodedError),
     #[error("cannot open the change stream: {0}")]
     Closed(String),
     #[error("shard {0} was built from a different change stream, or is ahead of the stream's end")]
@@ -109,7 +109,7 @@ pub(crate) async fn sweep_now(
     store: &Store,
     partitions: u32,
     open: &OpenLog,
-) -> Result<SweptBlobs, Fault> {
+) -> Result<SweptBlobs, CodedError> {
     // A sweep spares the two newest eras. If no era exists yet, the first sweep only starts era
     // zero.
     store.sweep_blobs().await?;
@@ -119,7 +119,7 @@ pub(crate) async fn sweep_now(
         return Ok(SweptBlobs::default());
     }
     let swept = finish(store, partitions, &mut sweep, open).await;
-    swept.map_err(|error| Fault::new(Code::PurgeIncomplete, error.to_string()))
+    swept.map_err(|error| CodedError::new(Code::PurgeIncomplete, error.to_string()))
 }
 
 async fn finish(

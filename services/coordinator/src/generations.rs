@@ -7,7 +7,9 @@ use ax_cluster::{
     jobs::{Outcome, StartGeneration, SwitchGeneration},
     shard_key,
 };
-use ax_model::{Code, Fault, Generation, SEGMENT_FORMAT, ShardId, Sharding, Tokenizer, now_ms};
+use ax_model::{
+    Code, CodedError, Generation, SEGMENT_FORMAT, ShardId, Sharding, Tokenizer, now_ms,
+};
 use std::time::Duration;
 
 /// How long a switch waits for in-flight changes.
@@ -18,7 +20,7 @@ impl Jobs {
         &self,
         start: &StartGeneration,
         job: &str,
-    ) -> Result<Outcome, Fault> {
+    ) -> Result<Outcome, CodedError> {
         let tokenizer = match start.tokenizer.as_str() {
             "" => None,
             name => Some(name.parse::<Tokenizer>()?.to_string()),
@@ -50,7 +52,7 @@ impl Jobs {
     pub(crate) async fn switch_generation(
         &self,
         switch: &SwitchGeneration,
-    ) -> Result<Outcome, Fault> {
+    ) -> Result<Outcome, CodedError> {
         let to = Generation(switch.generation);
         let all = Generations::read(&self.backups.store, self.partitions).await?;
         if !switch.force && all.served().generation != to {
@@ -60,7 +62,7 @@ impl Jobs {
         Ok(outcome(to.0, "is now being served"))
     }
 
-    pub(crate) async fn resume_generation(&self, generation: u32) -> Result<Outcome, Fault> {
+    pub(crate) async fn resume_generation(&self, generation: u32) -> Result<Outcome, CodedError> {
         self.update(|all| {
             all.set_state(Generation(generation), &[State::Frozen], State::Following, now_ms())
         })
@@ -68,7 +70,7 @@ impl Jobs {
         Ok(outcome(generation, "is now following the change stream"))
     }
 
-    pub(crate) async fn drop_generation(&self, generation: u32) -> Result<Outcome, Fault> {
+    pub(crate) async fn drop_generation(&self, generation: u32) -> Result<Outcome, CodedError> {
         let alive = [State::Following, State::Restoring, State::Frozen];
         self.update(|all| all.set_state(Generation(generation), &alive, State::Dropped, now_ms()))
             .await?;
@@ -81,10 +83,10 @@ impl Jobs {
 
     /// Probes another store, and returns this cluster's directory in it. The store may also hold
     /// snapshot copies and other clusters.
-    async fn own_folder_in(&self, url: &str) -> Result<String, Fault> {
+    async fn own_folder_in(&self, url: &str) -> Result<String, CodedError> {
         self.backups.store.other(url)?;
         let shape = self.cluster().shape().await?.ok_or_else(|| {
-            Fault::new(Code::NotReady, "the cluster has not been initialised yet")
+            CodedError::new(Code::NotReady, "the cluster has not been initialised yet")
         })?;
         let without_settings = url.split('?').next().unwrap_or(url).trim_end_matches('/');
         let folder = format!("{without_settings}/cluster-{}", shape.id);
@@ -94,8 +96,8 @@ impl Jobs {
 
     async fn update<T>(
         &self,
-        change: impl Fn(&mut Generations) -> Result<T, Fault>,
-    ) -> Result<T, Fault> {
+        change: impl Fn(&mut Generations) -> Result<T, CodedError>,
+    ) -> Result<T, CodedError> {
         let result = Generations::update(&self.backups.store, self.partitions, change).await?;
         if let Err(error) = self.records.reconcile_generations().await {
             tracing::warn!(%error, "cannot notify nodes of the change; they will read it from \
@@ -105,7 +107,7 @@ impl Jobs {
     }
 
     /// Fails if switching to `to` would delay queries or omit results.
-    async fn check_ready(&self, all: &Generations, to: &GenerationEntry) -> Result<(), Fault> {
+    async fn check_ready(&self, all: &Generations, to: &GenerationEntry) -> Result<(), CodedError> {
         let members = self.cluster().list::<Member>().await?;
         if let Some(cold) = members.iter().map(|it| &it.value).find(|it| {
             it.role() == Role::Query
@@ -128,7 +130,7 @@ impl Jobs {
 
     /// Fails if the generation was built from a stream that lost changes, which catching up cannot
     /// fix.
-    async fn check_stream_is_whole(&self, to: Sharding) -> Result<(), Fault> {
+    async fn check_stream_is_whole(&self, to: Sharding) -> Result<(), CodedError> {
         let mut log_id = None;
         for shard in to.all() {
             let head = self.backups.store.shard(to.generation, shard).head().await?;
@@ -152,11 +154,11 @@ impl Jobs {
         all: &Generations,
         to: Sharding,
         is_new: bool,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), CodedError> {
         let served = all.served().generation;
-        let mut ahead = self.cluster().of_generation(served).list::<Published>().await?;
+        let mut ahead = self.cluster().for_generation(served).list::<Published>().await?;
         ahead.retain(|hint| hint.value.failure.is_empty() && hint.value.rebuild.is_none());
-        let cluster = self.cluster().of_generation(to.generation);
+        let cluster = self.cluster().for_generation(to.generation);
         ahead.extend(cluster.list::<Published>().await?);
         let mut goals = vec![0; to.partitions as usize];
         for hint in ahead {
@@ -197,8 +199,8 @@ fn why_behind(
     })
 }
 
-fn not_ready(why: String) -> Fault {
-    Fault::new(Code::GenerationNotReady, format!("the generation cannot be served yet: {why}"))
+fn not_ready(why: String) -> CodedError {
+    CodedError::new(Code::GenerationNotReady, format!("the generation cannot be served yet: {why}"))
         .hint("try again later, or use --force to switch anyway")
 }
 

@@ -40,7 +40,7 @@ pub(crate) async fn run(
     let mut reconciler = Reconciler {
         replicator: Replicator::new(cluster.clone(), store.clone()),
         registrations: cluster.table(),
-        rebuilds: cluster.of_generation(generations.now().served().generation).table(),
+        rebuilds: cluster.for_generation(generations.now().served().generation).table(),
         store: store.clone(),
         generations,
         retention,
@@ -86,7 +86,7 @@ impl Reconciler {
             () = self.registrations.changed() => true,
             () = self.rebuilds.changed() => true,
             () = self.generations.changed() => {
-                self.rebuilds = self.of_served().cluster().table();
+                self.rebuilds = self.served_replicator().cluster().table();
                 true
             }
             () = tokio::time::sleep_until(next) => false,
@@ -116,7 +116,7 @@ impl Reconciler {
     }
 
     async fn copy_changes(&self) -> Result<(), ReplicationError> {
-        let (replicator, before_ms) = (self.of_served(), before_ms());
+        let (replicator, before_ms) = (self.served_replicator(), before_ms());
         let registrations =
             replicator.differences::<Registration>(false, self.retained_ms()).await?;
         replicator.reconcile(registrations).await?;
@@ -126,7 +126,7 @@ impl Reconciler {
 
     /// Reconciles all records. Registrations go before checkpoints, because users can see them.
     async fn compare_all(&mut self, is_older: bool) -> Result<(), ReplicationError> {
-        let (replicator, before_ms) = (self.of_served(), before_ms());
+        let (replicator, before_ms) = (self.served_replicator(), before_ms());
         let shape = replicator.differences::<Shape>(false, before_ms).await?;
         let registrations =
             replicator.differences::<Registration>(is_older, self.retained_ms()).await?;
@@ -176,9 +176,9 @@ impl Reconciler {
     }
 
     /// Returns a replicator for the served generation's rebuild requests.
-    fn of_served(&self) -> Replicator {
+    fn served_replicator(&self) -> Replicator {
         let cluster =
-            self.replicator.cluster().of_generation(self.generations.now().served().generation);
+            self.replicator.cluster().for_generation(self.generations.now().served().generation);
         Replicator::new(cluster, self.store.clone())
     }
 

@@ -6,7 +6,7 @@ use ax_cluster::{
     jobs::{CreateSnapshot, Job, Schedule, job::Task},
 };
 use ax_coordination::Expect;
-use ax_model::{Fault, now_ms};
+use ax_model::{CodedError, now_ms};
 use std::time::Duration;
 
 /// Maximum interval between checks of the schedule.
@@ -27,7 +27,7 @@ pub(crate) async fn run(jobs: &Jobs, every: Duration) {
 /// Submits a snapshot job if one is due. Returns true if the last finished attempt failed, or if an
 /// attempt is still running when the next is due. Only the last job records whether the copy was
 /// made, so a snapshot is due immediately if that job is lost or had different parameters.
-async fn look(jobs: &Jobs) -> Result<bool, Fault> {
+async fn look(jobs: &Jobs) -> Result<bool, CodedError> {
     let last = jobs.cluster().get::<Job>(SCHEDULED_JOB).await?.map(|stored| stored.value);
     let failure = last.as_ref().and_then(|last| last.failure.clone());
     let is_failing = failure.is_some();

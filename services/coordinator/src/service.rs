@@ -167,7 +167,7 @@ impl Coordinator {
             let all = generations.confirmed().await;
             let assign = |sharding: Sharding| {
                 self.assign_shards(Assigner {
-                    cluster: self.cluster.of_generation(sharding.generation),
+                    cluster: self.cluster.for_generation(sharding.generation),
                     sharding,
                     is_restored: all
                         .entry(sharding.generation)

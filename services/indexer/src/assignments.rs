@@ -59,7 +59,7 @@ impl Assignments {
         self.followed.retain(|_, it| following.contains(&it.sharding));
         for sharding in following {
             self.followed.entry(sharding.generation.0).or_insert_with(|| {
-                let cluster = self.cluster.of_generation(sharding.generation);
+                let cluster = self.cluster.for_generation(sharding.generation);
                 Followed {
                     sharding,
                     rebuild_requests: cluster.table(),

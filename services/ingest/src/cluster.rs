@@ -30,10 +30,10 @@ const LOAD_FOR: Duration = Duration::from_secs(2);
 #[async_trait]
 impl BlobSink for ax_store::Store {
     async fn put(&self, bytes: Bytes) -> Result<StoredBlob, IngestError> {
-        self.put_blob(bytes).await.map_err(of_store)
+        self.put_blob(bytes).await.map_err(store_error)
     }
 
-    fn of_emission(&self) -> Option<Arc<dyn BlobSink>> {
+    fn for_emission(&self) -> Option<Arc<dyn BlobSink>> {
         Some(Arc::new(self.blob_writer()))
     }
 }
@@ -41,15 +41,15 @@ impl BlobSink for ax_store::Store {
 #[async_trait]
 impl BlobSink for ax_store::BlobWriter {
     async fn put(&self, bytes: Bytes) -> Result<StoredBlob, IngestError> {
-        ax_store::BlobWriter::put(self, bytes).await.map_err(of_store)
+        ax_store::BlobWriter::put(self, bytes).await.map_err(store_error)
     }
 
     async fn confirm(&self) -> Result<(), IngestError> {
-        ax_store::BlobWriter::check_not_collected(self).await.map_err(of_store)
+        ax_store::BlobWriter::check_not_collected(self).await.map_err(store_error)
     }
 }
 
-fn of_store(error: ax_store::StoreError) -> IngestError {
+fn store_error(error: ax_store::StoreError) -> IngestError {
     IngestError::Blobs {
         code: error.code(),
         reason: error.to_string(),

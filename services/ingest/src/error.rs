@@ -2,7 +2,7 @@
 
 use ax_changes::LogError;
 use ax_ingest_git::SourceError;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_telemetry::Panicked;
 
 /// The error from a failed step. No data is lost: the checkpoint does not advance, and the step is
@@ -46,7 +46,7 @@ pub enum IngestError {
     },
     /// A filter is unavailable, so nothing is emitted.
     #[error("ingest is blocked because a filter is unavailable: {}", .0.message)]
-    Filter(Fault),
+    Filter(CodedError),
     /// Another ingest process has since written this repository's checkpoint.
     #[error("another process took over this repository")]
     Superseded,
@@ -92,7 +92,7 @@ impl IngestError {
     }
 
     /// Converts the error to the form reported to users and other processes.
-    pub fn fault(&self) -> Fault {
-        Fault::new(self.code(), self.to_string())
+    pub fn fault(&self) -> CodedError {
+        CodedError::new(self.code(), self.to_string())
     }
 }

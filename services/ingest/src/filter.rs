@@ -1,7 +1,7 @@
 //! Ingest's interface to content filters, which can redact or drop each text before it is stored or
 //! sent.
 
-use ax_model::{Code, Fault, SkipReason};
+use ax_model::{Code, CodedError, SkipReason};
 use ax_proto::cluster::IngestCheckpoint;
 use bytes::Bytes;
 use std::{collections::BTreeSet, fmt, sync::Arc};
@@ -17,10 +17,10 @@ pub trait TextFilter: Send + Sync {
     fn stamp(&self) -> u64;
 
     /// Fails if the filters are unavailable, in which case nothing is emitted.
-    fn require_ready(&self) -> Result<(), Fault>;
+    fn require_ready(&self) -> Result<(), CodedError>;
 
     /// Filters files from a repository, and returns one result per file. Blocking.
-    fn apply(&self, repo: &str, files: Vec<(String, Bytes)>) -> Result<Vec<Filtered>, Fault>;
+    fn apply(&self, repo: &str, files: Vec<(String, Bytes)>) -> Result<Vec<Filtered>, CodedError>;
 }
 
 /// The active filters. Empty by default, and cheap to clone.
@@ -55,9 +55,9 @@ impl UsedFilters {
 
 impl Filter {
     /// Fails if a checkpoint refers to a filter that is missing from the catalogue.
-    pub fn require_none_lost(&self, used: &UsedFilters) -> Result<(), Fault> {
+    pub fn require_none_lost(&self, used: &UsedFilters) -> Result<(), CodedError> {
         match used.names.iter().find(|name| !self.ever_installed.contains(*name)) {
-            Some(name) => Err(Fault::new(
+            Some(name) => Err(CodedError::new(
                 Code::PluginUnavailable,
                 format!(
                     "the installation record of filter `{name}` is missing from the store; \
@@ -72,25 +72,25 @@ impl Filter {
 
     /// Fails if the catalogue has no record of any filter. Used when content is known to have been
     /// filtered.
-    fn require_catalogue(&self) -> Result<(), Fault> {
+    fn require_catalogue(&self) -> Result<(), CodedError> {
         if !self.ever_installed.is_empty() {
             return Ok(());
         }
         let message = "`plugins/` is missing from the store; restore it, or reinstall the \
                        filters. To continue without filters, install `secrets` and then remove it";
-        Err(Fault::new(Code::PluginUnavailable, message))
+        Err(CodedError::new(Code::PluginUnavailable, message))
     }
 
     pub(crate) fn stamp(&self) -> u64 {
         self.plugins.as_ref().map_or(0, |it| it.stamp())
     }
 
-    pub(crate) fn require_ready(&self) -> Result<(), Fault> {
+    pub(crate) fn require_ready(&self) -> Result<(), CodedError> {
         self.plugins.as_ref().map_or(Ok(()), |it| it.require_ready())
     }
 
     /// Filters a single text. Blocking.
-    pub fn apply_to(&self, repo: &str, path: &str, text: Bytes) -> Result<Filtered, Fault> {
+    pub fn apply_to(&self, repo: &str, path: &str, text: Bytes) -> Result<Filtered, CodedError> {
         let Some(filter) = &self.plugins else { return Ok(Ok(text)) };
         let mut outcomes = filter.apply(repo, vec![(path.to_owned(), text)])?;
         Ok(outcomes.pop().unwrap_or(Err(SkipReason::FilterFailed)))

@@ -20,7 +20,7 @@ pub trait BlobSink: Send + Sync + 'static {
     async fn put(&self, bytes: Bytes) -> Result<StoredBlob, IngestError>;
 
     /// Returns a dedicated sink for one emission, or `None` if this sink can be used.
-    fn of_emission(&self) -> Option<Arc<dyn BlobSink>> {
+    fn for_emission(&self) -> Option<Arc<dyn BlobSink>> {
         None
     }
 

@@ -6,7 +6,7 @@ use ax_ingest_git::{
     SourceError,
     source::{Mirror, Submodules},
 };
-use ax_model::{Fault, RepoName, without_secrets};
+use ax_model::{CodedError, RepoName, without_secrets};
 use ax_proto::cluster::{PurgeOrder, Registration};
 use ax_telemetry::blocking;
 use std::{
@@ -22,7 +22,7 @@ pub async fn clean(
     ingest: &IngestHandle,
     data_dir: &Path,
     order: PurgeOrder,
-) -> Result<Vec<String>, Fault> {
+) -> Result<Vec<String>, CodedError> {
     let repository = order.repository.as_str();
     // List the mirrors before reading the registrations, so that a new mirror cannot look
     // abandoned.

@@ -2,11 +2,11 @@
 //! accepted, because it may become available later.
 
 use ax_ingest_git::source::{SourceLocation, compile_branches};
-use ax_model::{Code, Fault, RepoName};
+use ax_model::{Code, CodedError, RepoName};
 use ax_proto::cluster::Registration;
 
 /// Rejects a registration that can never be synced. The error is AX-A001 and identifies the field.
-pub fn check_registration(registration: &Registration) -> Result<(), Fault> {
+pub fn check_registration(registration: &Registration) -> Result<(), CodedError> {
     RepoName::new(registration.name.as_str())
         .map_err(|error| bad("name", error.to_string()).hint("choose another name"))?;
     check_source(&registration.source)?;
@@ -17,7 +17,7 @@ pub fn check_registration(registration: &Registration) -> Result<(), Fault> {
         .map(drop)
 }
 
-fn check_source(source: &str) -> Result<(), Fault> {
+fn check_source(source: &str) -> Result<(), CodedError> {
     if source.chars().any(char::is_control) {
         return Err(bad("source", "the source contains control characters".to_owned()));
     }
@@ -42,15 +42,15 @@ fn no_host(url: &gix::Url) -> bool {
     url.host().is_none_or(str::is_empty)
 }
 
-fn bad(field: &str, message: String) -> Fault {
-    Fault::new(Code::BadRequest, message).in_field(field)
+fn bad(field: &str, message: String) -> CodedError {
+    CodedError::new(Code::BadRequest, message).in_field(field)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn check(name: &str, source: &str, branch: &str) -> Result<(), Fault> {
+    fn check(name: &str, source: &str, branch: &str) -> Result<(), CodedError> {
         check_registration(&Registration {
             name: name.to_owned(),
             source: source.to_owned(),

@@ -8,8 +8,8 @@ use crate::{
 use arc_swap::ArcSwap;
 use ax_api::GENERATION_HEADER;
 use ax_cluster::{GenerationWatch, Generations};
-use ax_model::{Code, Fault, Generation};
-use ax_query_node_http::{HttpFault, NotServed, quarantine};
+use ax_model::{Code, CodedError, Generation};
+use ax_query_node_http::{HttpError, NotServed, quarantine};
 use axum::{
     Router,
     extract::Request,
@@ -54,7 +54,7 @@ impl OpenGenerations {
     }
 
     /// Returns the generation with the number given in a header value.
-    pub fn named(&self, number: &[u8]) -> Result<Arc<Serving>, Fault> {
+    pub fn named(&self, number: &[u8]) -> Result<Arc<Serving>, CodedError> {
         let number = String::from_utf8_lossy(number);
         let wanted = number.parse().ok().map(Generation);
         let found = self
@@ -65,7 +65,7 @@ impl OpenGenerations {
             .find(|it| Some(it.root.sharding().generation) == wanted)
             .cloned();
         found.ok_or_else(|| {
-            Fault::new(
+            CodedError::new(
                 Code::GenerationRefused,
                 format!("generation `{number}` is not open on this node"),
             )
@@ -81,17 +81,19 @@ impl OpenGenerations {
     }
 
     /// Deletes cached segments that the latest manifests no longer reference.
-    pub async fn erase_old_segments(&self) -> Result<(), Fault> {
+    pub async fn erase_old_segments(&self) -> Result<(), CodedError> {
         let all = self.0.load().all.clone();
         // Until the shards are loaded, we cannot determine which segments are still needed.
         if !self.served().readiness.is_loaded() {
-            return Err(Fault::new(Code::NotReady, "the node is still loading its shards"));
+            return Err(CodedError::new(Code::NotReady, "the node is still loading its shards"));
         }
         let shards: Vec<_> = all.iter().map(|serving| serving.shards.clone()).collect();
         match ax_query_node_search::shards::erase_old_segments(&shards).await {
             Ok(true) => Ok(()),
-            Ok(false) => Err(Fault::new(Code::NotReady, "a search is still using an old segment")),
-            Err(error) => Err(Fault::new(error.code(), error.to_string())),
+            Ok(false) => {
+                Err(CodedError::new(Code::NotReady, "a search is still using an old segment"))
+            }
+            Err(error) => Err(CodedError::new(error.code(), error.to_string())),
         }
     }
 
@@ -130,7 +132,7 @@ impl OpenGenerations {
         }
         match named.unwrap_or(Ok(served)) {
             Ok(serving) => serving.router.clone().oneshot(request).await.into_response(),
-            Err(fault) => HttpFault(fault).into_response(),
+            Err(fault) => HttpError(fault).into_response(),
         }
     }
 }

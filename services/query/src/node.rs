@@ -9,7 +9,7 @@ use crate::{
     membership,
     serving::Shared,
 };
-use ax_model::{Code, Fault, Generation};
+use ax_model::{Code, CodedError, Generation};
 use ax_proto::search::{leaf_server::LeafServer, search_server::SearchServer};
 use ax_query_node_auth::Gate;
 use ax_query_node_http::{Shutdown, Timeouts, readiness::Readiness, serve, storage::StorageMeter};
@@ -50,7 +50,7 @@ pub enum StartError {
     Cache(#[from] CacheError),
     /// The ranking parameter file or an access setting is invalid.
     #[error("{0}")]
-    Setting(Fault),
+    Setting(CodedError),
     /// A listen address cannot be bound.
     #[error("cannot listen on {address}: {source}")]
     Listen {
@@ -202,7 +202,7 @@ impl QueryNode {
     }
 
     /// Returns the leaf that handles other nodes' requests for `generation`.
-    pub fn leaf(&self, generation: Generation) -> Result<Leaf, Fault> {
+    pub fn leaf(&self, generation: Generation) -> Result<Leaf, CodedError> {
         Ok(self.servings.named(generation.to_string().as_bytes())?.leaf.clone())
     }
 
@@ -212,7 +212,7 @@ impl QueryNode {
     }
 
     /// Returns a function that deletes old segments from this node's disk after a purge.
-    pub fn cleaner(&self) -> impl Fn() -> BoxFuture<'static, Result<(), Fault>> + use<> {
+    pub fn cleaner(&self) -> impl Fn() -> BoxFuture<'static, Result<(), CodedError>> + use<> {
         let servings = self.servings.clone();
         move || {
             let servings = servings.clone();

@@ -85,7 +85,7 @@ impl Shared {
             deps.certificates.peers.clone(),
             self.gate.peer_token(),
         ));
-        let cluster = self.cluster.as_ref().map(|view| Arc::new(view.of_generation(generation)));
+        let cluster = self.cluster.as_ref().map(|view| Arc::new(view.for_generation(generation)));
         let root = Root::new(RootParts {
             sharding,
             generations: self.generations.clone(),

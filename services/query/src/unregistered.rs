@@ -4,7 +4,7 @@
 //! registrations were lost with the old bucket, so ingest never updates them.
 
 use ax_cluster::IngestCheckpoint;
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_query_node_search::{cluster_view::ClusterView, root::Root};
 use std::{sync::Arc, time::Duration};
 
@@ -35,7 +35,7 @@ pub(crate) async fn watch(root: Root, view: Arc<ClusterView>) {
     }
 }
 
-async fn find(root: &Root, view: &ClusterView) -> Result<Vec<(String, i64)>, Fault> {
+async fn find(root: &Root, view: &ClusterView) -> Result<Vec<(String, i64)>, CodedError> {
     // Registrations are briefly missing while the coordination store is being restored from the
     // object store.
     if view.kept.rows().values().next().is_none_or(|state| state.missing > 0) {

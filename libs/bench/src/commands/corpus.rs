@@ -6,7 +6,7 @@ use crate::perf::{
     words::{Places, first_word},
     workload::{Class, Source, Workload},
 };
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use std::{
     collections::BTreeSet,
     fs::{self, File},
@@ -29,7 +29,7 @@ pub fn patterns(workload: &Workload, folder: &Path) -> Result<Vec<Vec<String>>, 
         .map(|(number, class)| {
             // Each class has its own seed, so it samples its own words, the same in every run.
             let seed = workload.load.seed.wrapping_add(number as u64);
-            let patterns = of_class(class, folder, corpus, seed)?;
+            let patterns = class_queries(class, folder, corpus, seed)?;
             if patterns.is_empty() {
                 return Err(PerfError::Other(format!("class `{}` has no queries", class.name)));
             }
@@ -38,7 +38,7 @@ pub fn patterns(workload: &Workload, folder: &Path) -> Result<Vec<Vec<String>>, 
         .collect()
 }
 
-fn of_class(
+fn class_queries(
     class: &Class,
     folder: &Path,
     corpus: Option<&Path>,
@@ -56,7 +56,7 @@ fn of_class(
                 corpus.ok_or_else(|| PerfError::Other("corpus.path is not set".to_owned()))?;
             words(corpus, *num, seed).map_err(|error| {
                 let message = format!("corpus.path: {}: {error}", corpus.display());
-                Fault::new(Code::ConfigBadValue, message).in_field("corpus.path").into()
+                CodedError::new(Code::ConfigBadValue, message).in_field("corpus.path").into()
             })
         }
     }

@@ -1,7 +1,7 @@
 //! The error type of the benchmark commands.
 
 use ax_client::ApiError;
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_terminal::out::visible;
 
 /// An error that stops a benchmark command, formatted for display.
@@ -9,7 +9,7 @@ use ax_terminal::out::visible;
 pub enum PerfError {
     /// Invalid input, with a stable error code.
     #[error("{}", format_fault(.0))]
-    Fault(#[from] Fault),
+    CodedError(#[from] CodedError),
     /// A server or network error.
     #[error(transparent)]
     Api(#[from] ApiError),
@@ -18,7 +18,7 @@ pub enum PerfError {
     Other(String),
 }
 
-fn format_fault(fault: &Fault) -> String {
+fn format_fault(fault: &CodedError) -> String {
     let hint = if fault.hint.is_empty() { String::new() } else { format!("\n{}", fault.hint) };
     visible(&format!("{fault}{hint}")).replace("\\n", "\n")
 }

@@ -1,8 +1,8 @@
 //! Generates load: concurrent clients send the queries of a feed to a server.
 
 use super::{
-    ask::{Query, QueryClient},
     progress::Progress,
+    query_client::{Query, QueryClient},
 };
 use crate::perf::{
     Feed,

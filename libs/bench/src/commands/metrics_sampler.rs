@@ -1,6 +1,6 @@
 //! Tracks the server's CPU time, memory and disk reads during a run, using its metrics endpoint.
 
-use super::ask::QueryClient;
+use super::query_client::QueryClient;
 use crate::perf::{Cost, CostPoint, prometheus};
 use std::{
     collections::BTreeSet,

@@ -1,7 +1,6 @@
 //! The `ax perf` and `ax shadow` commands. This module sends the queries and does the file I/O.
 //! Statistics, verdicts and reports are in the `perf`, `relevance` and `report` modules.
 
-mod ask;
 mod compare;
 mod corpus;
 pub mod error;
@@ -14,6 +13,7 @@ mod machine;
 mod metrics_sampler;
 mod progress;
 mod push;
+mod query_client;
 mod record;
 mod relevance;
 mod replay;

@@ -1,11 +1,11 @@
 //! `ax perf replay`: sends recorded queries to a server.
 
 use super::{
-    ask::{LONGEST, Query, TIMEOUT},
     error::PerfError,
     files::OutputArgs,
     load_generator::LoadRules,
     machine,
+    query_client::{LONGEST, Query, TIMEOUT},
     run::{LoadTest, RunMetadata, digest, searched, show},
     shadow,
 };

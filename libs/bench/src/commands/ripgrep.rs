@@ -1,6 +1,6 @@
 //! Times ripgrep as a baseline, on the same patterns and machine, after the main measurement.
 
-use super::{ask::Query, error::PerfError};
+use super::{error::PerfError, query_client::Query};
 use crate::perf::{
     BaselineResult, ClassResult,
     collect::beside,

@@ -1,7 +1,6 @@
 //! `ax perf run`: measures a server under a workload.
 
 use super::{
-    ask::{Query, QueryClient},
     corpus,
     error::PerfError,
     files::{self, OutputArgs},
@@ -9,6 +8,7 @@ use super::{
     locations, machine,
     metrics_sampler::MetricsSampler,
     progress::Progress,
+    query_client::{Query, QueryClient},
     ripgrep,
     target::Server,
 };
@@ -68,7 +68,7 @@ pub async fn run(args: RunArgs) -> Result<ExitCode, PerfError> {
     locations::find(&server.url, &workload, &mut patterns).await?;
     let classes = || workload.classes.iter().zip(&patterns);
     let of_class = |(class, patterns): (&Class, &Vec<String>)| {
-        patterns.iter().map(|pattern| Query::of_class(class, pattern, &workload.load)).collect()
+        patterns.iter().map(|pattern| Query::for_class(class, pattern, &workload.load)).collect()
     };
     let queries: Vec<Vec<Query>> = classes().map(of_class).collect();
     let facts = workload_facts(&workload, &queries);

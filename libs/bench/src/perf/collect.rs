@@ -94,15 +94,15 @@ pub fn collect(
     let seconds = over.as_secs_f64();
     let overall = figures(samples.iter(), seconds);
     let classes = names.iter().enumerate().map(|(class, name)| {
-        let of_class = || samples.iter().filter(move |sample| sample.class == class);
-        let answered = of_class().filter(|sample| report(sample).is_some());
+        let for_class = || samples.iter().filter(move |sample| sample.class == class);
+        let answered = for_class().filter(|sample| report(sample).is_some());
         let mut columns = Samples::default();
         for sample in answered {
             columns.at_us.push(sample.at_us);
             columns.took_us.push(sample.took_us);
             columns.query.push(sample.query);
         }
-        let figures = figures(of_class(), seconds);
+        let figures = figures(for_class(), seconds);
         ClassResult { name: name.clone(), figures, samples: columns }
     });
     let classes = classes.collect();
@@ -111,12 +111,12 @@ pub fn collect(
         classes,
         series: series(&samples, seconds),
         slowest: slowest(&samples, names, text),
-        stages: of_stages(&samples, stages),
+        stages: stage_results(&samples, stages),
         late_p99_us: late_p99(&samples),
     }
 }
 
-fn of_stages(samples: &[Sample], stages: &[Stage]) -> Vec<StageResult> {
+fn stage_results(samples: &[Sample], stages: &[Stage]) -> Vec<StageResult> {
     let mut at = Duration::ZERO;
     let stage = |stage: &Stage| {
         let (start, end) = (at, at + stage.length);

@@ -16,7 +16,7 @@ use crate::perf::{
     result::FORMAT,
     stats::{Blocks, Interval, quantile_differences, rate_difference, share_difference},
 };
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use serde::Serialize;
 
 /// Confidence level of each interval.
@@ -117,13 +117,13 @@ impl Comparison {
 }
 
 /// Parses a result written by `ax perf run --json`. `name` is the file name for errors.
-pub fn read(name: &str, text: &str) -> Result<RunResult, Fault> {
+pub fn read(name: &str, text: &str) -> Result<RunResult, CodedError> {
     #[derive(serde::Deserialize)]
     struct Form {
         format: u32,
     }
     let bad = |why: String| {
-        let fault = Fault::new(Code::ConfigUnreadable, format!("{name}: {why}"));
+        let fault = CodedError::new(Code::ConfigUnreadable, format!("{name}: {why}"));
         fault.in_field(name).hint("pass files written by `ax perf run --json FILE`")
     };
     let form: Form = serde_json::from_str(text)
@@ -169,11 +169,11 @@ pub fn compare(
     b: &RunResult,
     rules: Rules,
     force: bool,
-) -> Result<Comparison, Fault> {
+) -> Result<Comparison, CodedError> {
     let unlike = unlike(a, b);
     if !unlike.is_empty() && !force {
         let message = format!("the runs are not comparable: {}", unlike.join("; "));
-        let fault = Fault::new(Code::BadRequest, message);
+        let fault = CodedError::new(Code::BadRequest, message);
         return Err(fault.hint("use --force to compare them anyway"));
     }
     let mut rows = Vec::new();

@@ -7,11 +7,11 @@
 
 pub mod collect;
 pub mod compare;
-mod draw;
 mod feed;
 mod histogram;
 pub mod judge;
 pub mod prometheus;
+mod query_sampler;
 pub mod replay;
 mod result;
 mod schedule;
@@ -20,9 +20,9 @@ pub mod table;
 pub mod words;
 pub mod workload;
 
-pub use draw::{Draw, Pick};
 pub use feed::{Due, Feed};
 pub use histogram::Histogram;
+pub use query_sampler::{Draw, Pick};
 pub use result::{
     BaselineResult, ClassMetadata, ClassResult, CorpusMetadata, Cost, CostPoint, FORMAT, Latency,
     MachineMetadata, QueryStats, RunResult, Samples, ServerMetadata, Slice, SlowQuery, StageResult,

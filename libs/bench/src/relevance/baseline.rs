@@ -4,7 +4,7 @@
 //! worse only if the whole confidence interval is below zero.
 
 use crate::relevance::{Estimate, Half, Measure, QueryResult, Results, paired};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use serde::Serialize;
 use std::collections::HashMap;
 
@@ -55,9 +55,9 @@ impl Comparison {
 ///
 /// # Errors
 /// AX-P002 if the text is not a valid results file.
-pub fn read(name: &str, text: &[u8]) -> Result<Results, Fault> {
+pub fn read(name: &str, text: &[u8]) -> Result<Results, CodedError> {
     serde_json::from_slice(text).map_err(|error| {
-        Fault::new(
+        CodedError::new(
             Code::ResultsIncomparable,
             format!("{name} is not a valid results file: {error}"),
         )
@@ -70,9 +70,9 @@ pub fn read(name: &str, text: &[u8]) -> Result<Results, Fault> {
 ///
 /// # Errors
 /// AX-P002 if they have no query in common, or if the corpora differ and `forced` is not set.
-pub fn compare(before: &Results, now: &Results, forced: bool) -> Result<Comparison, Fault> {
+pub fn compare(before: &Results, now: &Results, forced: bool) -> Result<Comparison, CodedError> {
     let refuse = |what: &str, hint: &str| {
-        Fault::new(Code::ResultsIncomparable, what).in_field("--baseline").hint(hint)
+        CodedError::new(Code::ResultsIncomparable, what).in_field("--baseline").hint(hint)
     };
     let other_corpus = before.corpus != now.corpus;
     if other_corpus && !forced {

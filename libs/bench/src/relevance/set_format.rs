@@ -12,7 +12,7 @@
 //! parser undoes this, and also recognises quoted comments.
 
 use crate::relevance::{Expected, FileId, Judged, JudgedSet};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use std::{borrow::Cow, fmt::Write as _};
 
 const BEST_GRADE: u8 = 3;
@@ -21,7 +21,7 @@ const BEST_GRADE: u8 = 3;
 ///
 /// # Errors
 /// AX-P001 with the line number and a description of the problem.
-pub fn parse(name: &str, text: &str) -> Result<JudgedSet, Fault> {
+pub fn parse(name: &str, text: &str) -> Result<JudgedSet, CodedError> {
     let mut queries: Vec<Judged> = Vec::new();
     for (number, line) in (1..).zip(text.lines()) {
         if line.trim().is_empty() || is_comment(line) {
@@ -125,8 +125,8 @@ fn grade(field: &str, digits: &str) -> Result<u8, String> {
     })
 }
 
-fn malformed(name: &str, line: usize, what: String) -> Fault {
-    Fault::new(Code::JudgedSetMalformed, format!("{name}, line {line}: {what}"))
+fn malformed(name: &str, line: usize, what: String) -> CodedError {
+    CodedError::new(Code::JudgedSetMalformed, format!("{name}, line {line}: {what}"))
         .in_field(name.to_owned())
         .hint("see docs/relevance.md for the format")
 }

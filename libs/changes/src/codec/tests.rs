@@ -100,9 +100,9 @@ prop_compose! {
         let (key, body) = match body {
             ChangeBody::Repository(info) => {
                 let info = RepositoryInfo { name: repo.clone(), ..info };
-                (DocKey::of_repo(repo), ChangeBody::Repository(info))
+                (DocKey::for_repo(repo), ChangeBody::Repository(info))
             }
-            ChangeBody::DeleteRepository => (DocKey::of_repo(repo), ChangeBody::DeleteRepository),
+            ChangeBody::DeleteRepository => (DocKey::for_repo(repo), ChangeBody::DeleteRepository),
             body => (DocKey::new(repo, path).unwrap(), body),
         };
         Change { key, body, committed_at_ms, emitted_at_ms }
@@ -228,7 +228,7 @@ const GOLDEN_PUT: &str = "0a047265706f1204706174681a260a240a14010101010101010101
 
 #[test]
 fn a_repositorys_deletion_is_not_replaced_by_its_facts() {
-    let key = DocKey::of_repo(RepoName::new("r").unwrap());
+    let key = DocKey::for_repo(RepoName::new("r").unwrap());
     let change = |body| Change { key: key.clone(), body, committed_at_ms: 1, emitted_at_ms: 2 };
     let deletion = encode(&change(ChangeBody::DeleteRepository), ShardId(0), None);
     assert_eq!(&deletion.key[..], b"r\0\0");

@@ -119,7 +119,7 @@ impl Client {
     }
 
     fn new(config: &KafkaConfig, properties: &ClientConfig) -> Result<Self, LogError> {
-        let failed = |error| errors::of_request(config, &error);
+        let failed = |error| errors::request_error(config, &error);
         let producer = ThreadedProducer::from_config_and_context(properties, Context::of(config));
         let producer = producer.map_err(failed)?;
         authorize(config, producer.client()).map_err(failed)?;
@@ -162,7 +162,7 @@ impl Client {
     pub async fn brokers(self: &Arc<Self>, config: &KafkaConfig) -> Result<Vec<i32>, LogError> {
         let (client, timeout) = (self.clone(), config.request_timeout);
         let ask = move || client.producer().client().fetch_metadata(None, timeout);
-        let found = blocking(ask).await.map_err(|error| errors::of_request(config, &error))?;
+        let found = blocking(ask).await.map_err(|error| errors::request_error(config, &error))?;
         Ok(found.brokers().iter().map(|broker| broker.id()).collect())
     }
 
@@ -174,7 +174,7 @@ impl Client {
         let client = self.clone();
         let (topic, timeout) = (config.topic.clone(), config.request_timeout);
         let ask = move || client.producer().client().fetch_metadata(Some(&topic), timeout);
-        let found = blocking(ask).await.map_err(|error| errors::of_request(config, &error))?;
+        let found = blocking(ask).await.map_err(|error| errors::request_error(config, &error))?;
         let partitions = found.topics().iter().flat_map(|topic| topic.partitions());
         let fewest = partitions.map(|partition| partition.replicas().len()).min();
         Ok((fewest.unwrap_or(0), found.brokers().len()))
@@ -216,7 +216,7 @@ impl Client {
         match blocking(ask).await {
             Ok(description) => Ok(Some(description)),
             Err(error) if errors::is_absent(&error) => Ok(None),
-            Err(error) => Err(errors::of_request(config, &error)),
+            Err(error) => Err(errors::request_error(config, &error)),
         }
     }
 

@@ -96,7 +96,7 @@ impl KafkaLog {
 
 /// Builds a no-op record. Appending it makes the broker roll the active segment.
 fn marker(partition: ShardId) -> NewRecord {
-    let key = DocKey::of_repo(RepoName::new(MARKER).expect("the name is valid"));
+    let key = DocKey::for_repo(RepoName::new(MARKER).expect("the name is valid"));
     let (committed_at_ms, emitted_at_ms) = (0, now_ms());
     let change = Change { key, body: ChangeBody::DeleteRepository, committed_at_ms, emitted_at_ms };
     codec::encode(&change, partition, None)

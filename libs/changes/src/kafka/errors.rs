@@ -5,7 +5,7 @@ use crate::LogError;
 use rdkafka::error::{KafkaError, RDKafkaErrorCode as Code};
 
 /// Converts the error from a request about the topic.
-pub(super) fn of_request(config: &KafkaConfig, error: &KafkaError) -> LogError {
+pub(super) fn request_error(config: &KafkaConfig, error: &KafkaError) -> LogError {
     if is_absent(error) {
         return absent(config);
     }
@@ -26,12 +26,12 @@ pub(super) fn is_forbidden(code: Code) -> bool {
 }
 
 /// Converts the error from appending a record of `num_bytes` that passed our own size check.
-pub(super) fn of_append(config: &KafkaConfig, error: &KafkaError, num_bytes: usize) -> LogError {
+pub(super) fn append_error(config: &KafkaConfig, error: &KafkaError, num_bytes: usize) -> LogError {
     match error.rdkafka_error_code() {
         Some(Code::MessageSizeTooLarge | Code::InvalidMessageSize) => {
             LogError::TooLarge { num_bytes, max_bytes: config.max_record_bytes }
         }
-        _ => of_request(config, error),
+        _ => request_error(config, error),
     }
 }
 

@@ -223,7 +223,7 @@ impl Shared {
                 }
                 Err(error) => {
                     self.asking.bootstrap_again(&self.config);
-                    return Err(errors::of_request(&self.config, &error));
+                    return Err(errors::request_error(&self.config, &error));
                 }
             }
         }
@@ -249,7 +249,7 @@ impl Shared {
             Ok(Truncation::At(end)) => {
                 Err(LogError::Truncated { partition, position, end: offset(end) })
             }
-            Err(error) => Err(errors::of_request(&self.config, &error)),
+            Err(error) => Err(errors::request_error(&self.config, &error)),
         }
     }
 }

@@ -110,7 +110,7 @@ impl Producer {
         if errors::is_fatal(error) || *error == unknown || self.client().is_broken() {
             self.replace_client();
         }
-        errors::of_append(&self.config, error, num_bytes)
+        errors::append_error(&self.config, error, num_bytes)
     }
 
     /// Replaces a client that has lost track of its sequence numbers. Kafka assigns the new client

@@ -116,7 +116,8 @@ impl KafkaReader {
             return Ok(());
         }
         let consumer = self.assign(self.received_to());
-        let consumer = consumer.map_err(|error| errors::of_request(&self.shared.config, &error))?;
+        let consumer =
+            consumer.map_err(|error| errors::request_error(&self.shared.config, &error))?;
         self.consumer = Some(consumer);
         Ok(())
     }
@@ -169,7 +170,7 @@ impl KafkaReader {
         match received {
             None => Ok(None),
             Some(Ok(message)) => {
-                let leader_epoch = leader_epoch::of_message(&message);
+                let leader_epoch = leader_epoch::message_epoch(&message);
                 let record = record(&message);
                 drop(message);
                 self.trouble.clear();
@@ -209,7 +210,7 @@ impl KafkaReader {
         if errors::is_absent(error) || errors::is_fatal(error) {
             self.disconnect();
             self.check_identity(Instant::now()).await?;
-            return Err(errors::of_request(&self.shared.config, error));
+            return Err(errors::request_error(&self.shared.config, error));
         }
         if errors::is_lasting(error) {
             self.disconnect();

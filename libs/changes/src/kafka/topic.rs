@@ -24,7 +24,7 @@ pub(super) async fn ensure(config: &KafkaConfig, client: &Arc<Client>) -> Result
 }
 
 fn admin(config: &KafkaConfig) -> Result<AdminClient<Context>, LogError> {
-    let failed = |error| errors::of_request(config, &error);
+    let failed = |error| errors::request_error(config, &error);
     let admin = AdminClient::from_config_and_context(&config.asking(), Context::of(config));
     let admin = admin.map_err(failed)?;
     authorize(config, admin.inner()).map_err(failed)?;
@@ -72,7 +72,7 @@ async fn create(
         topic = topic.set(name, value);
     }
     let created = admin.create_topics([&topic], &options(config)).await;
-    let created = created.map_err(|error| errors::of_request(config, &error))?;
+    let created = created.map_err(|error| errors::request_error(config, &error))?;
     match created.into_iter().next() {
         // Topic creation is atomic: if several processes race, one creates it and the others use
         // it.
@@ -231,7 +231,7 @@ pub(super) async fn set_overrides(
     let admin = admin(config)?;
     let altered = admin.alter_configs(&[change], &options(config)).await;
     drop_in_background(admin);
-    altered.map_err(|error| errors::of_request(config, &error))?;
+    altered.map_err(|error| errors::request_error(config, &error))?;
     // The rdkafka crate discards the error if the change is rejected, so read the settings back.
     let deadline = Instant::now() + config.request_timeout;
     while overrides(config).await? != *settings {
@@ -259,7 +259,7 @@ async fn read_settings(
 ) -> Result<Option<ConfigResource>, LogError> {
     let topic = [ResourceSpecifier::Topic(&config.topic)];
     let found = admin.describe_configs(&topic, &options(config)).await;
-    let found = found.map_err(|error| errors::of_request(config, &error))?;
+    let found = found.map_err(|error| errors::request_error(config, &error))?;
     match found.into_iter().next() {
         // The rdkafka crate returns an empty list if we lack permission to read the settings.
         Some(Ok(found)) => Ok(Some(found).filter(|found| !found.entries.is_empty())),

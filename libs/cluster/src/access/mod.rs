@@ -1,5 +1,5 @@
 //! Access control records. Query nodes write them and track them with an [`AccessWatch`].
-//! Coordinators back them up and clean them up with [`keep`].
+//! Coordinators back them up and clean them up with [`keep_backup`].
 //!
 //! | record | backed up in the object store | after data loss |
 //! |---|---|---|
@@ -8,10 +8,10 @@
 //! | code host account | no, because it contains tokens | users link it again |
 //! | last use of a key, change on a code host | no | no action needed |
 
-mod keep;
+mod backup;
 mod watch;
 
-pub use keep::keep;
+pub use backup::keep_backup;
 pub use watch::{AccessRecords, AccessWatch, Map};
 
 pub use ax_coordination::{Expect, Revision};

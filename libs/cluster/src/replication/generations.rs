@@ -3,7 +3,7 @@
 
 use super::{Replicated, ReplicationError, Replicator, newest_in};
 use crate::Generations;
-use ax_model::{ContentHash, Fault, Generation};
+use ax_model::{CodedError, ContentHash, Generation};
 use ax_proto::cluster as wire;
 use ax_store::Store;
 use prost::Message;
@@ -40,8 +40,8 @@ impl Generations {
     pub async fn update<T>(
         store: &Store,
         partitions: u32,
-        change: impl Fn(&mut Self) -> Result<T, Fault>,
-    ) -> Result<T, Fault> {
+        change: impl Fn(&mut Self) -> Result<T, CodedError>,
+    ) -> Result<T, CodedError> {
         loop {
             let before = Self::read(store, partitions).await?;
             let mut after = before.clone();

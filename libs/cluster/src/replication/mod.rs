@@ -54,7 +54,7 @@ pub use reconcile::Differences;
 pub use registrations::Found;
 
 use crate::{Cluster, ClusterError, RebuildRequest, Record, Registration, Shape, Stored};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::cluster::IngestCheckpoint;
 use ax_store::{RecordId, RecordVersion, Store, StoreError};
 use parking_lot::Mutex;
@@ -192,7 +192,7 @@ impl ReplicationError {
     }
 }
 
-impl From<ReplicationError> for Fault {
+impl From<ReplicationError> for CodedError {
     fn from(error: ReplicationError) -> Self {
         Self::new(error.code(), error.to_string())
     }

@@ -2,7 +2,7 @@
 //! keys.
 
 use crate::{Config, check, secret_files, secrets};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use serde::Serialize;
 use std::{
     ffi::{OsStr, OsString},
@@ -20,7 +20,7 @@ const FREE_TABLES: &[&str] = &["changes.kafka", "keys"];
 pub fn load(
     file: Option<&Path>,
     variables: impl Iterator<Item = (String, OsString)>,
-) -> Result<Config, Fault> {
+) -> Result<Config, CodedError> {
     load_with_defaults(&Config::default(), file, variables)
 }
 
@@ -30,7 +30,7 @@ pub fn load_with_defaults(
     defaults: &Config,
     file: Option<&Path>,
     variables: impl Iterator<Item = (String, OsString)>,
-) -> Result<Config, Fault> {
+) -> Result<Config, CodedError> {
     let mut table = match file {
         Some(path) => read(path)?,
         None => Table::new(),
@@ -57,9 +57,9 @@ pub fn variables() -> impl Iterator<Item = (String, OsString)> {
     named.filter(|(name, _)| name.starts_with(PREFIX))
 }
 
-fn read(path: &Path) -> Result<Table, Fault> {
+fn read(path: &Path) -> Result<Table, CodedError> {
     let unreadable = |reason: String| {
-        Fault::new(Code::ConfigUnreadable, format!("{}: {reason}", path.display()))
+        CodedError::new(Code::ConfigUnreadable, format!("{}: {reason}", path.display()))
             .in_field("config")
     };
     let bytes = std::fs::read(path).map_err(|error| unreadable(error.to_string()))?;
@@ -77,7 +77,7 @@ fn read(path: &Path) -> Result<Table, Fault> {
 }
 
 /// Returns the error for a wrongly typed value at `path`. The hint shows the default as an example.
-fn wrong_type(path: &str, message: &str) -> Fault {
+fn wrong_type(path: &str, message: &str) -> CodedError {
     let message = match message.contains(ax_access::KEY_PREFIX) {
         true => {
             "found a plaintext API key; declare it with `hashes = [\"…\"]`, as printed by `ax \
@@ -96,24 +96,24 @@ fn wrong_type(path: &str, message: &str) -> Fault {
         Some(default) if !default.is_table() => format!("the default is `{key} = {default}`"),
         _ => "`ax config show` prints every key with its default".to_owned(),
     };
-    Fault::new(Code::ConfigBadValue, format!("{path}: {message}")).in_field(path).hint(hint)
+    CodedError::new(Code::ConfigBadValue, format!("{path}: {message}")).in_field(path).hint(hint)
 }
 
 /// Writes `AX_SECTION__KEY=value` into the table, converting the value to the key's type.
-fn set_variable(table: &mut Table, name: &str, value: &OsStr) -> Result<(), Fault> {
+fn set_variable(table: &mut Table, name: &str, value: &OsStr) -> Result<(), CodedError> {
     let Some(path) = name.strip_prefix(PREFIX) else { return Ok(()) };
     let path = path.to_lowercase();
     let Some((section, key)) = path.split_once("__") else {
         return refuse_lookalike(name, &path);
     };
     let value = value.to_str().ok_or_else(|| {
-        Fault::new(Code::ConfigBadValue, format!("the value of {name} is not valid UTF-8"))
+        CodedError::new(Code::ConfigBadValue, format!("the value of {name} is not valid UTF-8"))
             .in_field(name)
     })?;
     let known = known();
     let kind = known.get(section).and_then(|section| section.get(key));
     let typed = parse_as(value, kind).ok_or_else(|| {
-        Fault::new(
+        CodedError::new(
             Code::ConfigBadValue,
             format!("`{value}` has the wrong type for {section}.{key}"),
         )
@@ -129,7 +129,7 @@ fn set_variable(table: &mut Table, name: &str, value: &OsStr) -> Result<(), Faul
 /// Rejects a variable that has one underscore where two are required, because it would be silently
 /// ignored. Other variables without a double underscore are left alone: orchestrators set variables
 /// named after each service.
-fn refuse_lookalike(name: &str, path: &str) -> Result<(), Fault> {
+fn refuse_lookalike(name: &str, path: &str) -> Result<(), CodedError> {
     let known = known();
     let sections = known.iter().filter_map(|(name, keys)| Some((name, keys.as_table()?)));
     let mut keys = sections.flat_map(|(name, keys)| keys.keys().map(move |key| (name, key)));
@@ -137,9 +137,12 @@ fn refuse_lookalike(name: &str, path: &str) -> Result<(), Fault> {
         None => Ok(()),
         Some((section, key)) => {
             let right = format!("{PREFIX}{}__{}", section.to_uppercase(), key.to_uppercase());
-            Err(Fault::new(Code::ConfigUnknownKey, format!("`{name}` does not match any setting"))
-                .in_field(name)
-                .hint(format!("did you mean {right}, with two underscores?")))
+            Err(CodedError::new(
+                Code::ConfigUnknownKey,
+                format!("`{name}` does not match any setting"),
+            )
+            .in_field(name)
+            .hint(format!("did you mean {right}, with two underscores?")))
         }
     }
 }
@@ -183,7 +186,7 @@ fn overlay(there: &mut Table, given: Table) {
     }
 }
 
-fn refuse_unknown(given: &Table, known: &Table, at: &str) -> Result<(), Fault> {
+fn refuse_unknown(given: &Table, known: &Table, at: &str) -> Result<(), CodedError> {
     if FREE_TABLES.contains(&at) {
         return Ok(());
     }
@@ -213,9 +216,9 @@ fn known_of_named(section: &str) -> Option<Table> {
     }
 }
 
-fn unknown_key(key: &str, known: &Table, path: &str) -> Fault {
+fn unknown_key(key: &str, known: &Table, path: &str) -> CodedError {
     let nearest = known.keys().min_by_key(|known| strsim::damerau_levenshtein(known, key));
-    let fault = Fault::new(Code::ConfigUnknownKey, format!("unknown setting `{path}`"))
+    let fault = CodedError::new(Code::ConfigUnknownKey, format!("unknown setting `{path}`"))
         .in_field(path.to_owned());
     match nearest {
         Some(nearest) => {

@@ -1,7 +1,7 @@
 use super::*;
 use std::io::Write;
 
-fn load_text(text: impl AsRef<[u8]>, variables: &[(&str, &str)]) -> Result<Config, Fault> {
+fn load_text(text: impl AsRef<[u8]>, variables: &[(&str, &str)]) -> Result<Config, CodedError> {
     let mut file = tempfile::NamedTempFile::new().unwrap();
     file.write_all(text.as_ref()).unwrap();
     let variables = variables.iter().map(|(k, v)| ((*k).to_owned(), OsString::from(*v)));

@@ -18,6 +18,8 @@ mod history;
 mod lessor;
 mod log_file;
 mod log_store;
+#[cfg(feature = "test-support")]
+mod manual_clock;
 mod node;
 pub mod quorum;
 mod raft_log;
@@ -25,7 +27,9 @@ mod state_machine;
 mod watch;
 mod wire;
 
-pub use clock::{Clock, ManualClock, SystemClock};
+pub use clock::{Clock, SystemClock};
+#[cfg(feature = "test-support")]
+pub use manual_clock::ManualClock;
 
 use crate::{
     CasOutcome, Coordination, CoordinationError, Entry, Expect, LeaseId, Listing, Revision, Watch,

@@ -16,10 +16,10 @@ use crate::{
         languages,
     },
     grams::GramSorter,
+    layout::sections::SectionWriter,
     segment::{
         blocks,
         docs::{Interner, flag},
-        sections::SectionWriter,
     },
     symbols::{NewSymbol, SymbolWithKind, SymbolsBuilder},
     words::{Digest, Digester, MAX_WHOLE, spaced},

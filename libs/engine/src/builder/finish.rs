@@ -4,9 +4,9 @@ use super::{SegmentBuilder, chunk::add_names};
 use crate::{
     BuiltSegment, EngineError, Result,
     grams::GramBuilder,
+    layout::format::{FORMAT, manifest_entry},
     segment::{
         docs::{Interner, Strings, flag, write_docs},
-        format::{FORMAT, manifest_entry},
         keys::KeyKind,
         repositories,
     },

@@ -5,7 +5,6 @@
 //! chunks, and `finish` writes the file.
 
 mod analyse;
-pub(crate) mod analysers;
 mod chunk;
 pub(crate) mod definitions;
 mod finish;
@@ -20,13 +19,12 @@ use crate::{
     BuildOptions, EngineError, Extraction, Result,
     builder::reuse::KnownSegment,
     grams::{GramBuilder, GramSorter},
+    layout::{format::section, sections::SectionWriter},
     segment::{
         blocks::BlocksBuilder,
         docs::{DocRecord, Interner},
         findings::FindingsBuilder,
-        format::section,
         keys::KeysBuilder,
-        sections::SectionWriter,
         syntax_ranges::SyntaxRangesBuilder,
     },
     symbols::{SymbolWithKind, SymbolsBuilder},

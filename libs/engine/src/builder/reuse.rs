@@ -14,11 +14,10 @@
 use crate::{
     Result,
     builder::definitions::{Definitions, SourceText},
+    layout::{format::section, sections::Sections},
     segment::{
         docs::{Docs, flag},
         findings::Findings,
-        format::section,
-        sections::Sections,
         syntax_ranges::SyntaxRanges,
     },
     symbols::{self, DefinitionLocation, Symbols},

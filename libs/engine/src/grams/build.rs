@@ -13,7 +13,7 @@
 //! Later runs hold higher units, so merging just concatenates each trigram's units in run order.
 
 use super::GramWriter;
-use crate::{EngineError, Result, segment::sections::SectionWriter, util::leb128};
+use crate::{EngineError, Result, layout::sections::SectionWriter, util::leb128};
 use ax_query::grams::fold;
 use std::{
     cmp::Reverse,

@@ -58,7 +58,7 @@ impl GramIndex {
             GramQuery::And(members) => members,
             other => std::slice::from_ref(other),
         };
-        self.announce(members);
+        self.prefetch_data(members);
         let mut bitmaps = Vec::new();
         for member in members {
             let list = self.as_one_list(member)?.flatten();
@@ -168,7 +168,9 @@ impl GramIndex {
     /// Intersects `members`, starting with the rarest trigram and leaving disjunctions until last.
     fn intersect_all(&self, members: &[GramQuery], most: usize) -> Result<Units> {
         let (mut lists, mut others) = (Vec::with_capacity(members.len()), Vec::new());
-        for member in members.chunks(MAX_ANNOUNCED).inspect(|some| self.announce(some)).flatten() {
+        for member in
+            members.chunks(MAX_ANNOUNCED).inspect(|some| self.prefetch_data(some)).flatten()
+        {
             match self.as_one_list(member)? {
                 Some(Some(list)) => lists.push(list),
                 Some(None) => return Ok(Units::Some(Vec::new())),

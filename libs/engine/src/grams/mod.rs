@@ -38,7 +38,7 @@ pub(crate) use evaluate::Units;
 
 use crate::{
     EngineError, Result,
-    segment::{
+    layout::{
         format::u32_at,
         sections::{SectionWriter, Sections},
     },
@@ -116,13 +116,13 @@ impl GramIndex {
     }
 
     /// Prefetches the keys of trigrams about to be looked up, so that the cache misses overlap.
-    fn announce(&self, members: &[GramQuery]) {
+    fn prefetch_data(&self, members: &[GramQuery]) {
         for member in members.iter().take(MAX_ANNOUNCED) {
             match member {
                 GramQuery::Gram(gram) if gram.is_ascii() => {
                     prefetch(self.near(number(*gram)).1.as_flattened())
                 }
-                GramQuery::Or(members) => self.announce(members),
+                GramQuery::Or(members) => self.prefetch_data(members),
                 _ => {}
             }
         }
@@ -228,7 +228,7 @@ impl<'a> GramWriter<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::segment::format::FORMAT;
+    use crate::layout::format::FORMAT;
     use ax_proto::manifest::SegmentFooter;
 
     #[test]

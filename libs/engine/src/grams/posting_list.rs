@@ -108,7 +108,7 @@ impl<'a> PostingList<'a> {
     }
 
     /// Prefetches the bytes that a lookup of `unit` reads first.
-    fn announce(&self, unit: u32) {
+    fn prefetch_data(&self, unit: u32) {
         let (start, len) = if self.dense { (unit as usize / 8, 1) } else { (0, 256) };
         prefetch(self.bytes.get(start..self.bytes.len().min(start + len)).unwrap_or_default());
     }
@@ -200,7 +200,7 @@ pub(super) fn intersection(mut lists: Vec<PostingList<'_>>, most: usize) -> Opti
 fn retain_in_all(lists: &[PostingList<'_>], units: &mut Vec<u32>) -> Option<()> {
     for (i, list) in lists.iter().enumerate() {
         let Some(first) = units.first() else { break };
-        lists.get(i + 1).inspect(|next| next.announce(*first));
+        lists.get(i + 1).inspect(|next| next.prefetch_data(*first));
         list.retain(units)?;
     }
     Some(())

@@ -33,11 +33,11 @@ pub(super) fn compile(expr: &Expr) -> Result<Condition<'_>> {
             let holds = compile(inner)?;
             Box::new(move |it| !holds(it))
         }
-        Expr::Atom(atom) => of_atom(atom)?,
+        Expr::Atom(atom) => atom_condition(atom)?,
     })
 }
 
-fn of_atom(atom: &Atom) -> Result<Condition<'_>> {
+fn atom_condition(atom: &Atom) -> Result<Condition<'_>> {
     Ok(match atom {
         Atom::Sym { pattern, kinds } => {
             let regex = Regex::builder().build_from_hir(pattern.hir());

@@ -4,7 +4,8 @@ use super::{SymbolName, SymbolQuery};
 use crate::{
     Result, Stop,
     builder::languages,
-    search::{finder::FinderCache, path_filter::PathFilter, stop_poller::StopPoller},
+    scan::stop_poller::StopPoller,
+    search::{finder::FinderCache, path_filter::PathFilter},
     snapshot::LiveSegment,
     symbols::{DefinitionLocation, StoredName},
     util::bit_set::BitSet,

@@ -38,7 +38,7 @@ impl NameClass {
     }
 
     /// Returns the class of a match that starts at the beginning of a name.
-    pub(super) fn of_beginning(is_whole: bool) -> Self {
+    pub(super) fn for_prefix(is_whole: bool) -> Self {
         if is_whole { Self::Exact } else { Self::Prefix }
     }
 
@@ -48,7 +48,7 @@ impl NameClass {
         let mut best = None;
         for (start, end) in matches {
             if start == 0 {
-                return Some(Self::of_beginning(end == name.len())); // later ones are worse
+                return Some(Self::for_prefix(end == name.len())); // later ones are worse
             }
             if name.is_char_boundary(start) && starts_subword(name, start) {
                 return Some(Self::Subword);

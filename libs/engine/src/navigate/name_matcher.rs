@@ -4,7 +4,7 @@ use super::NameClass;
 use crate::{
     EngineError, Result,
     grams::{GramIndex, Units},
-    search::literal::LiteralFinder,
+    scan::literal::LiteralFinder,
     symbols::NameRun,
 };
 use ax_query::{
@@ -120,7 +120,7 @@ impl NameMatcher {
             Some(word) if name.is_ascii() => {
                 let (start, end) = word.find_iter(name).next()?;
                 if start == 0 {
-                    return Some(NameClass::of_beginning(end == name.len()));
+                    return Some(NameClass::for_prefix(end == name.len()));
                 }
                 let text = std::str::from_utf8(name).ok()?;
                 NameClass::of(text, word.find_iter(name).take(MATCHES_PER_NAME))

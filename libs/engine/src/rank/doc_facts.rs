@@ -88,7 +88,7 @@ impl DocFacts {
 
     /// Prefetches the features of a document that will be scored soon.
     #[inline]
-    pub(super) fn announce(segment: &Segment, doc: u32) {
+    pub(super) fn prefetch_data(segment: &Segment, doc: u32) {
         prefetch_start(&segment.facts.0[doc as usize]);
     }
 

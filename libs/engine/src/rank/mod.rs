@@ -29,7 +29,7 @@
 //!
 //! # Adding a signal
 //!
-//! 1. Add its weight to the `parameters!` table in `parameters.rs`.
+//! 1. Add its weight to the `parameters!` table in `types/ranking_parameters.rs`.
 //! 2. Add the same row to the parameter table in docs/ranking.md, and update the formula there. A
 //!    unit test checks that the two tables match.
 //! 3. Compute the signal, and keep it bounded so that scores are comparable across shards. Use
@@ -41,6 +41,7 @@
 //!    already included. The listed signals must add up to the score.
 //! 5. For a second-phase signal, add its maximum to `Ranking::second_phase_bound`. `search/page.rs`
 //!    prunes candidates with this bound, so a bound that is too low silently drops good results.
+//!    A penalty's maximum is zero, so it needs no change there.
 
 mod bm25;
 mod definitions;
@@ -48,7 +49,6 @@ mod doc_facts;
 pub(crate) mod file_role;
 mod matches;
 mod name_match;
-pub(crate) mod parameters;
 mod prior;
 mod query_terms;
 mod terms;
@@ -138,7 +138,7 @@ impl<'a> Ranking<'a> {
         let share = inputs.definition(doc).map_or(0.0, |it| it.share);
         let mut signals = vec![
             Signal { name: "words", value: self.parameters.words * fit },
-            Signal { name: "definition", value: self.of_definition(share, fit) },
+            Signal { name: "definition", value: self.definition_score(share, fit) },
         ];
         signals.extend(self.prior(segment, inputs).signals(doc));
         Ok(signals)
@@ -182,7 +182,7 @@ impl<'a> Ranking<'a> {
         let mut scores = self.bm25.fits((inputs.part, segment), docs, &own, stop)?;
         let gain = |it: &Definition| {
             let place = docs.binary_search(&it.doc).ok()?;
-            Some((place, self.of_definition(it.share, scores[place])))
+            Some((place, self.definition_score(it.share, scores[place])))
         };
         let gains: Vec<_> = inputs.definitions.iter().filter_map(gain).collect();
         scores.iter_mut().for_each(|fit| *fit *= self.parameters.words);
@@ -193,7 +193,7 @@ impl<'a> Ranking<'a> {
 
     /// Returns the definition signal. A defining file is often long and rarely repeats the name, so
     /// it also recovers part of the BM25F score that it missed.
-    fn of_definition(&self, share: f32, fit: f32) -> f32 {
+    fn definition_score(&self, share: f32, fit: f32) -> f32 {
         let RankingParameters { definition, lift, words, .. } = self.parameters;
         share * (definition + lift * words * (1.0 - fit))
     }

@@ -100,9 +100,9 @@ impl<'a> Prior<'a> {
     /// Returns the document's boosts and penalties, named after their parameters.
     pub(super) fn signals(&self, doc: u32) -> Vec<Signal> {
         let facts = DocFacts::of(self.segment, doc);
-        let [repository, recency, aside] = self.of_origin(facts);
-        let [size, depth] = self.of_place(facts);
-        let all = [repository, recency, size, aside].into_iter().chain(self.of_kind(facts));
+        let [repository, recency, aside] = self.origin_signals(facts);
+        let [size, depth] = self.location_signals(facts);
+        let all = [repository, recency, size, aside].into_iter().chain(self.role_signals(facts));
         all.chain([depth]).map(|(name, value)| Signal { name, value }).collect()
     }
 
@@ -112,22 +112,23 @@ impl<'a> Prior<'a> {
         // Adjacent documents usually share a repository and commit date, so reuse that sum.
         let (mut origin, mut kinds) = ((None, 0.0), [f32::NAN; DocFacts::NUM_KINDS]);
         for (i, (doc, score)) in docs.iter().zip(scores).enumerate() {
-            docs.get(i + DOCS_AHEAD).inspect(|later| DocFacts::announce(self.segment, **later));
+            docs.get(i + DOCS_AHEAD)
+                .inspect(|later| DocFacts::prefetch_data(self.segment, **later));
             let facts = DocFacts::of(self.segment, *doc);
             if origin.0 != Some((facts.repo, facts.day)) {
-                origin = (Some((facts.repo, facts.day)), sum(&self.of_origin(facts)));
+                origin = (Some((facts.repo, facts.day)), sum(&self.origin_signals(facts)));
             }
             let kind = &mut kinds[facts.kind()];
             if kind.is_nan() {
-                *kind = sum(&self.of_kind(facts));
+                *kind = sum(&self.role_signals(facts));
             }
-            let [size, depth] = self.of_place(facts);
+            let [size, depth] = self.location_signals(facts);
             *score += origin.1 + *kind + (size.1 + depth.1);
         }
     }
 
     #[inline(never)]
-    fn of_origin(&self, facts: DocFacts) -> [(&'static str, f32); 3] {
+    fn origin_signals(&self, facts: DocFacts) -> [(&'static str, f32); 3] {
         let repository = self.repositories.of(facts);
         [
             ("repository", self.parameters.repository * repository.weight),
@@ -137,7 +138,7 @@ impl<'a> Prior<'a> {
     }
 
     #[inline(never)]
-    fn of_kind(&self, facts: DocFacts) -> [(&'static str, f32); 6] {
+    fn role_signals(&self, facts: DocFacts) -> [(&'static str, f32); 6] {
         let has = |bit: u8| f32::from(facts.flags & bit != 0);
         let is = |role: u8| f32::from(facts.roles & !self.asked_roles & role != 0);
         let parameters = self.parameters;
@@ -152,7 +153,7 @@ impl<'a> Prior<'a> {
     }
 
     #[inline]
-    fn of_place(&self, facts: DocFacts) -> [(&'static str, f32); 2] {
+    fn location_signals(&self, facts: DocFacts) -> [(&'static str, f32); 2] {
         [
             ("size", self.parameters.size * f32::from(facts.size) * (1.0 / f32::from(LARGEST))),
             ("depth_loss", -self.parameters.depth_loss * f32::from(facts.depth)),

@@ -5,8 +5,8 @@ use super::{
     collect::{CollectLimits, Collected, LineRange, RANKED_LINES, collect_lines},
     document::Document,
     finder::FinderCache,
-    stop_poller::StopPoller,
 };
+use crate::scan::stop_poller::StopPoller;
 use memchr::{memchr, memrchr};
 
 /// Maximum number of patterns for which lines that match every pattern are preferred.

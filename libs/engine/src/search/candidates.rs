@@ -3,13 +3,13 @@
 use super::{
     compile::{Plan, PlanNode, RepoAtom, TextAtom},
     finder::FinderCache,
-    stop_poller::StopPoller,
 };
 use crate::{
     EngineError, Result, Step, Stop,
     builder::languages,
     grams::{GramIndex, Units},
     rank::RankingInputs,
+    scan::stop_poller::StopPoller,
     snapshot::LiveSegment,
     util::bit_set::BitSet,
 };
@@ -309,17 +309,17 @@ impl CandidateSelector<'_> {
             && let Some(blocks) = segment.content_grams.evaluate_bitmaps(&atom.grams)?
         {
             let docs = segment.blocks.docs_for_blocks(&segment.blocks.last_blocks(&blocks));
-            return Ok(Some((blocks, BitSet::of_ascending(num_docs, docs))));
+            return Ok(Some((blocks, BitSet::from_ascending(num_docs, docs))));
         } else {
             self.part.blocks_with(&atom.grams)?
         };
         let Units::Some(units) = units else { return Ok(None) };
         if atom.multi_line {
-            let docs = BitSet::of_ascending(num_docs, units);
+            let docs = BitSet::from_ascending(num_docs, units);
             return Ok(Some((docs.clone(), docs)));
         }
-        let docs = BitSet::of_ascending(num_docs, segment.blocks.docs_for_blocks(&units));
-        Ok(Some((BitSet::of_ascending(units.last().map_or(0, |last| last + 1), units), docs)))
+        let docs = BitSet::from_ascending(num_docs, segment.blocks.docs_for_blocks(&units));
+        Ok(Some((BitSet::from_ascending(units.last().map_or(0, |last| last + 1), units), docs)))
     }
 
     /// Checks whether scanning all of `within` is cheaper than reading the posting lists.

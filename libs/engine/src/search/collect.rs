@@ -3,12 +3,11 @@
 //! A line ends with its line feed. Text after the last line feed is a line only if it is not empty.
 //! A line is identified by its end offset: the offset of its line feed, or the length of the text.
 
-use super::{
-    finder::{Finder, FinderCache},
-    literal::Match,
-    stop_poller::StopPoller,
+use super::finder::{Finder, FinderCache};
+use crate::{
+    scan::{literal::Match, stop_poller::StopPoller},
+    util::prefetch::prefetch,
 };
-use crate::util::prefetch::prefetch;
 use memchr::{memchr, memrchr};
 use std::ops::Range;
 

@@ -7,10 +7,10 @@ use super::{
     document::Document,
     hit::Hit,
     scratch::Scratch,
-    stop_poller::StopPoller,
 };
 use crate::{
     Result, Segment,
+    scan::stop_poller::StopPoller,
     util::prefetch::{prefetch, prefetch_pages},
 };
 
@@ -19,13 +19,13 @@ impl Search<'_> {
     /// lookups are batched table by table, so that their cache misses overlap.
     pub(super) fn first_blocks(&self, candidates: &[Candidate]) -> Vec<&[u8]> {
         let Some(i) = self.plan.first_text() else { return Vec::new() };
-        self.in_segments(candidates).for_each(|(segment, doc)| segment.docs.announce(doc));
+        self.in_segments(candidates).for_each(|(segment, doc)| segment.docs.prefetch_data(doc));
         let firsts =
             self.in_segments(candidates).zip(candidates).map(|((segment, doc), candidate)| {
                 let (text, blocks) =
                     (&self.parts[candidate.part as usize].texts[i], segment.blocks_of(doc));
                 let first = text.runs(blocks.clone(), 1).next()?.start;
-                segment.blocks.announce(first..blocks.end);
+                segment.blocks.prefetch_data(first..blocks.end);
                 Some((segment, first))
             });
         let firsts: Vec<_> = firsts.collect();
@@ -35,8 +35,8 @@ impl Search<'_> {
     /// Prefetches the paths of the candidates.
     pub(super) fn prefetch_paths(&self, candidates: &[Candidate]) {
         let docs = || self.in_segments(candidates);
-        docs().for_each(|(segment, doc)| segment.docs.announce(doc));
-        docs().for_each(|(segment, doc)| segment.keys.announce(segment.docs.key(doc)));
+        docs().for_each(|(segment, doc)| segment.docs.prefetch_data(doc));
+        docs().for_each(|(segment, doc)| segment.keys.prefetch_data(segment.docs.key(doc)));
         docs().for_each(|(segment, doc)| prefetch(segment.keys.bytes(segment.docs.key(doc))));
     }
 

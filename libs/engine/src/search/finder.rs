@@ -5,11 +5,15 @@ use super::{bit_streams::BitStreams, inner_literal::has_selective_literal};
 use super::{
     inner_literal::inner_literal,
     interruptible_regex::{InterruptibleCache, InterruptibleRegex},
-    literal::LiteralFinder,
     required_bytes::RequiredBytes,
-    stop_poller::{StopPoller, WORK_PER_CHECK},
 };
-use crate::{EngineError, Result};
+use crate::{
+    EngineError, Result,
+    scan::{
+        literal::LiteralFinder,
+        stop_poller::{StopPoller, WORK_PER_CHECK},
+    },
+};
 use ax_query::{Matcher, Pattern, PatternSyntax};
 use memchr::memmem;
 use regex_automata::{
@@ -101,7 +105,7 @@ impl Finder {
     }
 
     /// Compiles the pattern of a name filter, such as `file:`.
-    pub(super) fn of_matcher(matcher: &Matcher, num: usize) -> Result<Self> {
+    pub(super) fn from_matcher(matcher: &Matcher, num: usize) -> Result<Self> {
         let regex = matcher.compile().map_err(|error| EngineError::refused(&error))?.clone();
         Ok(Self::Regex(Box::new(RegexFinder::of(regex, matcher.hir(), num))))
     }

@@ -7,7 +7,7 @@ use super::{
 use crate::{
     FileHit, Lines, Result,
     rank::{Matched, Spans},
-    util::prefetch::{announced, prefetch},
+    util::prefetch::{prefetch, prefetching},
 };
 use ax_model::{BlobId, DocKey};
 use std::{cmp, slice, sync::atomic::Ordering};
@@ -49,7 +49,9 @@ impl Hit {
 /// Returns the file results of `hits`; empty if matches are only being counted.
 pub(super) fn into_file_hits(hits: Vec<Hit>) -> Vec<FileHit> {
     let files: Vec<_> = hits.into_iter().filter_map(|hit| hit.file).collect();
-    announced(files.into_iter(), |it| prefetch(slice::from_ref(&**it))).map(|file| *file).collect()
+    prefetching(files.into_iter(), |it| prefetch(slice::from_ref(&**it)))
+        .map(|file| *file)
+        .collect()
 }
 
 /// Truncates the hits to a total of `max_lines` matching lines. Returns whether any were removed.

@@ -11,10 +11,8 @@
 //!
 //! [`pike_vm`]: super::pike_vm
 
-use super::{
-    pike_vm::{self, PikeVmCache},
-    stop_poller::StopPoller,
-};
+use super::pike_vm::{self, PikeVmCache};
+use crate::scan::stop_poller::StopPoller;
 use regex_automata::{
     Anchored, Input, MatchKind, Span,
     hybrid::{

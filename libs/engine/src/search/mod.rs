@@ -17,24 +17,19 @@ mod collect;
 mod compile;
 mod document;
 mod evaluate;
-pub(crate) mod explain;
 pub(crate) mod finder;
 mod hit;
 mod inner_literal;
 mod interruptible_regex;
 mod lanes;
-pub(crate) mod lines;
-pub(crate) mod literal;
 mod order;
 mod page;
 pub(crate) mod path_filter;
 mod pike_vm;
-mod probes;
 mod queue;
 mod required_bytes;
 mod scratch;
 mod snippets;
-pub(crate) mod stop_poller;
 pub(crate) mod unindexed;
 
 use crate::{

@@ -1,12 +1,9 @@
 //! Filters documents by path.
 
-use super::{
-    finder::{Finder, FinderCache},
-    stop_poller::StopPoller,
-};
+use super::finder::{Finder, FinderCache};
 use crate::{
-    Result, Stop, grams::Units, segment::keys::KeyKind, snapshot::LiveSegment,
-    util::bit_set::BitSet,
+    Result, Stop, grams::Units, scan::stop_poller::StopPoller, segment::keys::KeyKind,
+    snapshot::LiveSegment, util::bit_set::BitSet,
 };
 use ax_query::{
     Matcher,
@@ -27,7 +24,7 @@ impl PathFilter {
     /// Compiles one of the `num` patterns of a query.
     pub(crate) fn new(matcher: &Matcher, num: usize) -> Result<Self> {
         let grams = plan(matcher.hir(), &GramLimits::default());
-        Ok(Self { finder: Finder::of_matcher(matcher, num)?, grams })
+        Ok(Self { finder: Finder::from_matcher(matcher, num)?, grams })
     }
 
     /// Checks whether a path matches. Also returns false if `poller` stops the search.

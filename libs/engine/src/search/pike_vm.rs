@@ -3,7 +3,7 @@
 //! It is slow, and is only used when nothing faster works: for Unicode word boundaries in long
 //! texts. Unlike the Pike VM in the `regex` crate, it can be interrupted at the deadline.
 
-use super::stop_poller::StopPoller;
+use crate::scan::stop_poller::StopPoller;
 use regex_automata::{
     nfa::thompson::{NFA, State},
     util::primitives::StateID,

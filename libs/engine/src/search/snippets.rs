@@ -1,10 +1,11 @@
 //! Builds the lines to display for a document: line numbers, text, match ranges and context.
 
-use super::{
-    collect::Collected,
-    probes::{Portable, Vectors},
+use super::collect::Collected;
+use crate::{
+    Lines, SearchOptions, Segment,
+    scan::probes::{Portable, Vectors},
+    types::lines::LinesWriter,
 };
-use crate::{Lines, SearchOptions, Segment, search::lines::LinesWriter};
 use memchr::{memchr, memchr_iter, memrchr};
 use std::ops::Range;
 

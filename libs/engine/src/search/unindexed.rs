@@ -4,9 +4,10 @@ use super::{
     collect::{CollectLimits, Collected, LineRange, collect_lines, collect_text},
     finder::{Finder, FinderCache},
     snippets::show_all,
-    stop_poller::StopPoller,
 };
-use crate::{Lines, Result, SearchOptions, Stop, builder::languages};
+use crate::{
+    Lines, Result, SearchOptions, Stop, builder::languages, scan::stop_poller::StopPoller,
+};
 use ax_query::{Atom, Query};
 use ax_syntax::Definition;
 

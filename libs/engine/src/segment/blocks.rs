@@ -16,7 +16,7 @@
 
 use crate::{
     EngineError, Result,
-    segment::{
+    layout::{
         format::{BLOCK_BYTES, section, u32_at, u64_at},
         sections::{SectionWriter, Sections},
     },
@@ -104,7 +104,7 @@ impl Blocks {
         let doc_of = |block| u32_at(&records, block * RECORD_BYTES + 12).unwrap_or(u32::MAX);
         let docs: Vec<u32> = (0..num as usize).map(doc_of).collect();
         let is_last = |block: &u32| docs.get(*block as usize + 1) != docs.get(*block as usize);
-        let lasts = BitSet::of_ascending(num, (0..num).filter(is_last));
+        let lasts = BitSet::from_ascending(num, (0..num).filter(is_last));
         let blocks = Self { docs, lasts, records, num };
         let docs_are_there = blocks.docs.iter().all(|doc| *doc < num_docs);
         let starts = (0..=num).map(|block| blocks.start(block));
@@ -125,7 +125,7 @@ impl Blocks {
     }
 
     /// Prefetches the start and end offsets of `blocks`.
-    pub(crate) fn announce(&self, blocks: Range<u32>) {
+    pub(crate) fn prefetch_data(&self, blocks: Range<u32>) {
         let records = self.records.as_chunks::<RECORD_BYTES>().0;
         prefetch(&records[blocks.start as usize..=blocks.end as usize]);
     }

@@ -13,7 +13,7 @@
 
 use crate::{
     EngineError, Result,
-    segment::{
+    layout::{
         format::{section, u32_at, u64_at},
         sections::{SectionWriter, Sections},
     },
@@ -188,7 +188,7 @@ impl Docs {
     }
 
     /// Prefetches a document's record, and the next record up to its `first_block` field.
-    pub(crate) fn announce(&self, doc: u32) {
+    pub(crate) fn prefetch_data(&self, doc: u32) {
         let records = &self.bytes[doc as usize * DOC_BYTES..];
         prefetch(&records[..records.len().min(DOC_BYTES + 24)]);
     }

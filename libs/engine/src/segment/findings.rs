@@ -4,7 +4,7 @@
 
 use crate::{
     Analysers, EngineError, Result, Segment,
-    segment::{
+    layout::{
         format::section,
         sections::{SectionWriter, Sections},
     },

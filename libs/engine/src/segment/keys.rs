@@ -12,7 +12,7 @@
 
 use crate::{
     EngineError, Result,
-    segment::{
+    layout::{
         format::{section, u32_at},
         sections::{SectionWriter, Sections},
     },
@@ -173,7 +173,7 @@ impl Keys {
     }
 
     /// Prefetches a key's start and end offsets.
-    pub(crate) fn announce(&self, key: u32) {
+    pub(crate) fn prefetch_data(&self, key: u32) {
         prefetch(&self.records[key as usize * KEY_BYTES..][..KEY_BYTES + 8]);
     }
 

@@ -3,22 +3,22 @@
 pub(crate) mod blocks;
 pub(crate) mod docs;
 pub(crate) mod findings;
-pub(crate) mod format;
 pub(crate) mod keys;
 pub(crate) mod repositories;
-pub(crate) mod sections;
 pub(crate) mod syntax_ranges;
 
 use crate::{
     Result,
     grams::{GramIndex, Units},
+    layout::{
+        format::{manifest_entry, section},
+        sections::Sections,
+    },
     segment::{
         blocks::Blocks,
         docs::Docs,
         findings::Findings,
-        format::{manifest_entry, section},
         keys::{Keys, read_dead},
-        sections::Sections,
         syntax_ranges::SyntaxRanges,
     },
     symbols::Symbols,

@@ -19,7 +19,7 @@
 
 use crate::{
     EngineError, Result,
-    segment::{
+    layout::{
         format::{section, u32_at},
         sections::{SectionWriter, Sections},
     },

@@ -65,7 +65,7 @@ pub(crate) struct DefinitionLocation {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::segment::{
+    use crate::layout::{
         format::FORMAT,
         sections::{SectionWriter, Sections},
     };

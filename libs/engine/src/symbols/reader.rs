@@ -4,7 +4,7 @@ use super::{DefinitionLocation, FIELD, MAX_NAME_BYTES, NewSymbol, SymbolWithKind
 use crate::{
     EngineError, Result,
     grams::GramIndex,
-    segment::{
+    layout::{
         format::{NAMES_PER_UNIT, section, u32_at},
         sections::Sections,
     },
@@ -86,13 +86,13 @@ impl Symbols {
         }
     }
 
-    /// Prefetches a run's offsets, which [`announce`](Self::announce) reads.
-    pub(super) fn announce_start(&self, unit: u32) {
+    /// Prefetches a run's offsets, which [`prefetch_data`](Self::prefetch_data) reads.
+    pub(super) fn prefetch_start(&self, unit: u32) {
         self.units.get(unit as usize * UNIT_BYTES).inspect(|start| prefetch_start(*start));
     }
 
     /// Prefetches a run's names and locations.
-    pub(super) fn announce(&self, unit: u32) {
+    pub(super) fn prefetch_data(&self, unit: u32) {
         let Entries { text, num_behind, places, .. } = self.entries(unit);
         prefetch(&text[..text.len() - num_behind]);
         prefetch(&places[..places.len().min(PLACES_AHEAD)]);

@@ -3,8 +3,8 @@
 use super::{MAX_NAME_BYTES, StoredName, Symbols, reader::Entry};
 use crate::{
     Result,
-    search::{literal::LiteralFinder, stop_poller::StopPoller},
-    segment::format::NAMES_PER_UNIT,
+    layout::format::NAMES_PER_UNIT,
+    scan::{literal::LiteralFinder, stop_poller::StopPoller},
 };
 
 /// Names up to this length are assembled in registers, by blending the previous name with the

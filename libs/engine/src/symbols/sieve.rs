@@ -1,7 +1,7 @@
 //! Scans runs for symbol names that contain a set of words, ignoring case.
 
 use super::{NameRun, StoredName, Symbols};
-use crate::{Result, search::literal::LiteralFinder};
+use crate::{Result, scan::literal::LiteralFinder};
 
 /// Number of runs to prefetch ahead of the current one.
 const RUNS_AHEAD: usize = 3;
@@ -15,14 +15,14 @@ impl Symbols {
         words: &[&str],
         mut found: impl FnMut(u32, StoredName<'_>) -> Result<bool>,
     ) -> Result<bool> {
-        runs.iter().take(2 * RUNS_AHEAD).for_each(|run| self.announce_start(*run));
-        runs.iter().take(RUNS_AHEAD).for_each(|run| self.announce(*run));
+        runs.iter().take(2 * RUNS_AHEAD).for_each(|run| self.prefetch_start(*run));
+        runs.iter().take(RUNS_AHEAD).for_each(|run| self.prefetch_data(*run));
         let longest = words.iter().filter(|word| word.is_ascii()).max_by_key(|word| word.len());
         let finder = longest.and_then(|word| LiteralFinder::in_either_case(word.as_bytes()));
         let mut names = NameRun::default();
         for (i, run) in runs.iter().enumerate() {
-            runs.get(i + 2 * RUNS_AHEAD).inspect(|later| self.announce_start(**later));
-            runs.get(i + RUNS_AHEAD).inspect(|later| self.announce(**later));
+            runs.get(i + 2 * RUNS_AHEAD).inspect(|later| self.prefetch_start(**later));
+            runs.get(i + RUNS_AHEAD).inspect(|later| self.prefetch_data(**later));
             names.read(self, *run)?;
             for named in names.with(finder.as_ref()).map(|index| names.named(index)) {
                 if words.iter().all(|word| has(named.name, word.as_bytes())) && !found(*run, named)?

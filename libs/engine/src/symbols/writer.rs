@@ -4,7 +4,7 @@ use super::{FIELD, MAX_NAME_BYTES, NewSymbol};
 use crate::{
     EngineError, Result,
     grams::{GramBuilder, GramSorter},
-    segment::{
+    layout::{
         format::{NAMES_PER_UNIT, section},
         sections::SectionWriter,
     },

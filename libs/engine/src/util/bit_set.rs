@@ -27,7 +27,7 @@ impl BitSet {
     }
 
     /// Creates a set from ascending `numbers`. Duplicates and numbers of `len` or more are ignored.
-    pub(crate) fn of_ascending(len: u32, numbers: impl IntoIterator<Item = u32>) -> Self {
+    pub(crate) fn from_ascending(len: u32, numbers: impl IntoIterator<Item = u32>) -> Self {
         // Keep the word in a register: reloading it after each write is three times slower.
         let (mut bits, mut place, mut word) = (Self::none(len), 0, 0u64);
         for number in numbers.into_iter().take_while(|number| *number < len) {
@@ -189,7 +189,7 @@ mod tests {
             mut numbers in proptest::collection::vec(0u32..220, 0..90), from in 0u32..300, len in 0u32..150,
         ) {
             numbers.sort_unstable();
-            let set = BitSet::of_ascending(200, numbers.iter().copied());
+            let set = BitSet::from_ascending(200, numbers.iter().copied());
             prop_assert_eq!(&set, &bits(numbers));
             prop_assert_eq!(set.to_vec(), set.iter().collect::<Vec<_>>());
             prop_assert_eq!(set.first_in(from..from + len), (from..from + len).find(|it| set.has(*it)));

@@ -25,17 +25,17 @@ pub(crate) fn prefetch_start<T>(value: &T) {
     load(std::ptr::from_ref(value).cast());
 }
 
-/// Iterates over a vector or slice, calling `announce` a few items ahead so that it can
+/// Iterates over a vector or slice, calling `prefetch_data` a few items ahead so that it can
 /// [`prefetch`] the data each item points to. This helps because result files are read on a
 /// different core, and in a different order, from how they were created.
 #[inline]
-pub fn announced<T, I: Iterator + AsRef<[T]>>(
+pub fn prefetching<T, I: Iterator + AsRef<[T]>>(
     mut items: I,
-    announce: impl Fn(&T),
+    prefetch_data: impl Fn(&T),
 ) -> impl ExactSizeIterator<Item = I::Item> {
-    items.as_ref().iter().take(ITEMS_AHEAD).for_each(&announce);
+    items.as_ref().iter().take(ITEMS_AHEAD).for_each(&prefetch_data);
     (0..items.as_ref().len()).map(move |_| {
-        items.as_ref().get(ITEMS_AHEAD).inspect(|later| announce(later));
+        items.as_ref().get(ITEMS_AHEAD).inspect(|later| prefetch_data(later));
         items.next().expect("the range has the same length as the iterator")
     })
 }
@@ -101,7 +101,7 @@ mod tests {
     fn each_item_is_announced_once_and_early() {
         for num in [0, 1, ITEMS_AHEAD, ITEMS_AHEAD + 1, 20] {
             let (all, seen) = (Vec::from_iter(0..num), RefCell::new(Vec::new()));
-            let items = announced(all.iter(), |it| seen.borrow_mut().push(*it));
+            let items = prefetching(all.iter(), |it| seen.borrow_mut().push(*it));
             let items =
                 items.inspect(|it| assert_eq!(seen.borrow().len(), num.min(*it + 1 + ITEMS_AHEAD)));
             assert!(items.eq(&all));

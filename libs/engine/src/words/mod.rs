@@ -13,7 +13,7 @@ pub(crate) use identifiers::{
 
 use crate::{
     EngineError, Result,
-    segment::{
+    layout::{
         format::INDEX_PREFIX,
         sections::{SectionWriter, Sections},
     },

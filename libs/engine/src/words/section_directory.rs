@@ -1,6 +1,6 @@
 //! A read-only tantivy directory whose files are sections of a segment.
 
-use crate::segment::{format::INDEX_PREFIX, sections::Sections};
+use crate::layout::{format::INDEX_PREFIX, sections::Sections};
 use std::{io, path::Path, sync::Arc};
 use tantivy::directory::{
     Directory, DirectoryLock, FileHandle, Lock, OwnedBytes, WatchCallback, WatchHandle, WritePtr,

@@ -1,5 +1,6 @@
 //! Repository sources: local git repositories, git remotes and plain directories.
 
+pub(crate) mod config;
 pub mod directory;
 mod folders;
 mod git;

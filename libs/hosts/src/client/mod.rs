@@ -11,7 +11,7 @@ use crate::{
     rules::Source,
     token::{self, InstallationToken},
 };
-use ax_model::{Code, ContentHash, Fault, PartialFacts, RepoName};
+use ax_model::{Code, CodedError, ContentHash, PartialFacts, RepoName};
 use reqwest::{Certificate, Method, StatusCode, Url};
 use std::collections::{HashMap, HashSet};
 use tokio::{sync::Mutex, time::Instant};
@@ -80,7 +80,7 @@ struct Walk<'a> {
 impl Client {
     /// Creates a client that trusts the CA certificates in `authorities` in addition to the
     /// system's. Sends no requests.
-    pub fn new(settings: Settings, authorities: Vec<Certificate>) -> Result<Self, Fault> {
+    pub fn new(settings: Settings, authorities: Vec<Certificate>) -> Result<Self, CodedError> {
         let remote = settings.host.map(|host| {
             Http::new(&host.api(&settings.for_host()), authorities)
                 .map(|http| Remote { host, http })

@@ -2,7 +2,7 @@
 //! requests.
 //!
 //! To add a host, implement [`Host`] in a new file here, and register it in [`KINDS`] and
-//! [`of_kind`]. Then add it to the mock in `tests/e2e/tests/all/connections`, to
+//! [`by_kind`]. Then add it to the mock in `tests/e2e/tests/all/connections`, to
 //! `docs/connections.md` and to `helm/automatosx/values.schema.json`.
 
 mod azure;
@@ -15,7 +15,7 @@ mod gitlab;
 pub(crate) mod list;
 
 use crate::validation::web_address;
-use ax_model::{Code, Fault, PartialFacts};
+use ax_model::{Code, CodedError, PartialFacts};
 use ax_proto::connections::{ConnectionSettings, Exclusions};
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
@@ -35,7 +35,7 @@ pub const KINDS: [&str; 9] = [
     "list",
 ];
 
-pub(crate) fn of_kind(kind: &str) -> Option<&'static dyn Host> {
+pub(crate) fn by_kind(kind: &str) -> Option<&'static dyn Host> {
     Some(match kind {
         "github" => &github::GitHub,
         "gitlab" => &gitlab::GitLab,
@@ -145,7 +145,7 @@ pub struct WebhookGuide {
 
 impl WebhookGuide {
     /// Builds the webhook URL from `ingest_url`, the URL at which the host can reach ingest.
-    pub fn url(&self, ingest_url: &str) -> Result<String, Fault> {
+    pub fn url(&self, ingest_url: &str) -> Result<String, CodedError> {
         let (url, path) =
             (web_address("ingest_url", ingest_url)?, format!("/webhooks/{}", self.route));
         Ok(format!("{}{path}", url.as_str().trim_end_matches('/').trim_end_matches(&path)))
@@ -153,14 +153,14 @@ impl WebhookGuide {
 }
 
 /// Returns the setup instructions for a kind of host. Fails if its webhooks are not supported.
-pub fn webhook_guide(kind: &str) -> Result<WebhookGuide, Fault> {
+pub fn webhook_guide(kind: &str) -> Result<WebhookGuide, CodedError> {
     let none = || {
-        Fault::new(
+        CodedError::new(
             Code::BadRequest,
             format!("webhooks are not supported for kind `{kind}`; the host is polled instead"),
         )
     };
-    of_kind(kind).and_then(Host::guide).ok_or_else(none)
+    by_kind(kind).and_then(Host::guide).ok_or_else(none)
 }
 
 pub(crate) struct Hook {

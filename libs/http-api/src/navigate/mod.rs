@@ -5,10 +5,10 @@ mod question;
 
 pub use question::{parse_navigate_options, parse_position, symbol_question};
 
-use crate::{CallerContext, error::HttpFault, trace::RequestId};
+use crate::{CallerContext, error::HttpError, trace::RequestId};
 use ax_api::navigate::{DefinitionsBody, ReferencesBody, SymbolsBody};
 use ax_api::params::Params;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::search::{ReferenceQuestion, SymbolQuestion};
 use ax_query_node_search::root::{NavigateAnswer, within};
 use axum::{Extension, Json, extract::RawQuery};
@@ -37,7 +37,7 @@ pub(super) async fn symbols(
     state: CallerContext,
     Extension(request_id): Extension<RequestId>,
     RawQuery(raw): RawQuery,
-) -> Result<Json<SymbolsBody>, HttpFault> {
+) -> Result<Json<SymbolsBody>, HttpError> {
     let params = Params::strict(raw.as_deref(), SYMBOLS_PARAMETERS)?;
     let options = parse_navigate_options(&params, request_id)?;
     let question = symbol_question(&params, &options).await?;
@@ -51,7 +51,7 @@ pub(super) async fn definitions(
     state: CallerContext,
     Extension(request_id): Extension<RequestId>,
     RawQuery(raw): RawQuery,
-) -> Result<Json<DefinitionsBody>, HttpFault> {
+) -> Result<Json<DefinitionsBody>, HttpError> {
     let params = Params::strict(raw.as_deref(), DEFINITIONS_PARAMETERS)?;
     let options = parse_navigate_options(&params, request_id)?;
     let question = parse_position(&params)?;
@@ -70,13 +70,13 @@ pub(super) async fn references(
     state: CallerContext,
     Extension(request_id): Extension<RequestId>,
     RawQuery(raw): RawQuery,
-) -> Result<Json<ReferencesBody>, HttpFault> {
+) -> Result<Json<ReferencesBody>, HttpError> {
     let params = Params::strict(raw.as_deref(), REFERENCES_PARAMETERS)?;
     let options = parse_navigate_options(&params, request_id)?;
     let language = language_param(&params, &options).await?;
     let (name, place) = match params.text("symbol") {
         "" if params.given("symbol").is_ok() => {
-            return Err(Fault::new(Code::BadRequest, "`symbol` is empty")
+            return Err(CodedError::new(Code::BadRequest, "`symbol` is empty")
                 .in_field("symbol")
                 .into());
         }
@@ -89,7 +89,7 @@ pub(super) async fn references(
         _ if ["repo", "path", "line", "col"].iter().any(|name| !params.text(name).is_empty()) => {
             let message =
                 "`symbol` cannot be combined with a position (`repo`, `path`, `line` or `col`)";
-            return Err(Fault::new(Code::BadRequest, message).in_field("symbol").into());
+            return Err(CodedError::new(Code::BadRequest, message).in_field("symbol").into());
         }
         name => (name.to_owned(), None),
     };

@@ -3,7 +3,7 @@
 use crate::trace::RequestId;
 use ax_api::params::Params;
 use ax_engine::SymbolQuery;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::search::{PlaceQuestion, SymbolQuestion};
 use ax_query::{Atom, Field, Query};
 use ax_query_node_search::{
@@ -28,7 +28,7 @@ const WORD_PREFIX: &str = "x ";
 pub async fn symbol_question(
     params: &Params,
     options: &NavigateOptions,
-) -> Result<NameSearch, Fault> {
+) -> Result<NameSearch, CodedError> {
     let q = params.given("q")?.trim();
     let deadline = parse_deadline(options);
     begins_with_name(q, deadline).await?;
@@ -57,7 +57,7 @@ fn parse_deadline(options: &NavigateOptions) -> Instant {
 }
 
 /// Rejects a `q` that is empty or starts with a filter, which `sym:` would treat as a name.
-async fn begins_with_name(q: &str, deadline: Instant) -> Result<(), Fault> {
+async fn begins_with_name(q: &str, deadline: Instant) -> Result<(), CodedError> {
     let Some(first) = q.split_whitespace().next() else {
         return query_parsing::parse(q, deadline)
             .await
@@ -82,13 +82,13 @@ async fn begins_with_name(q: &str, deadline: Instant) -> Result<(), Fault> {
             let message = format!("`q` starts with `{first}`, which is not a symbol name");
             let hint = "put the name first and any filters after it, as in `lock lang:c`; the \
                         name may be quoted";
-            Err(Fault::new(Code::QueryBadValue, message).in_field("q").hint(hint))
+            Err(CodedError::new(Code::QueryBadValue, message).in_field("q").hint(hint))
         }
     }
 }
 
 /// Parses a query and checks that it is a name followed by filters. Errors refer to `field`.
-async fn check(text: &str, field: &str, deadline: Instant) -> Result<Arc<Query>, Fault> {
+async fn check(text: &str, field: &str, deadline: Instant) -> Result<Arc<Query>, CodedError> {
     let query = query_parsing::parse(text, deadline)
         .await
         .map_err(|fault| without_prefix(SYM_PREFIX, fault, field))?;
@@ -97,13 +97,13 @@ async fn check(text: &str, field: &str, deadline: Instant) -> Result<Arc<Query>,
                        repo:, file:, lang:, symkind: or archived:";
         let hint = "for example `lock`, `^lock$`, `/^spin_.*/` or `lock lang:c`; use \
                     /api/v1/search for other queries";
-        return Err(Fault::new(Code::QueryBadValue, message).in_field(field).hint(hint));
+        return Err(CodedError::new(Code::QueryBadValue, message).in_field(field).hint(hint));
     }
     Ok(query)
 }
 
 /// Attributes a parse error to `field`, and shifts its span to exclude `prefix`.
-fn without_prefix(prefix: &str, mut fault: Fault, field: &str) -> Fault {
+fn without_prefix(prefix: &str, mut fault: CodedError, field: &str) -> CodedError {
     // Only `q` is parsed exactly as the caller wrote it, so the span is valid only for `q`.
     let shift = |at: usize| at.saturating_sub(prefix.len());
     let shifted = fault.span.map(|(start, end)| (shift(start), shift(end)));
@@ -115,7 +115,7 @@ fn without_prefix(prefix: &str, mut fault: Fault, field: &str) -> Fault {
 pub(super) async fn language_param(
     params: &Params,
     options: &NavigateOptions,
-) -> Result<String, Fault> {
+) -> Result<String, CodedError> {
     let language = params.text("lang");
     if !language.is_empty() {
         let value = language.replace('\\', "\\\\").replace('"', "\\\"");
@@ -125,7 +125,7 @@ pub(super) async fn language_param(
 }
 
 /// Parses a position in a file from the query parameters.
-pub fn parse_position(params: &Params) -> Result<PlaceQuestion, Fault> {
+pub fn parse_position(params: &Params) -> Result<PlaceQuestion, CodedError> {
     let number = |name: &str| {
         params.required(name)?;
         params.number(name, 1)
@@ -141,7 +141,10 @@ pub fn parse_position(params: &Params) -> Result<PlaceQuestion, Fault> {
 }
 
 /// Parses the options of a navigation request. The timeout starts with this call.
-pub fn parse_navigate_options(params: &Params, id: RequestId) -> Result<NavigateOptions, Fault> {
+pub fn parse_navigate_options(
+    params: &Params,
+    id: RequestId,
+) -> Result<NavigateOptions, CodedError> {
     Ok(NavigateOptions {
         limit: params.number("limit", 1)?,
         offset: params.number("offset", 0)?,

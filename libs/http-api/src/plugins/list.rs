@@ -1,19 +1,15 @@
 //! `GET /api/v1/plugins`: lists the plugin registry, with the status that each process reports.
 
-use crate::{CallerContext, HttpFault};
+use crate::{CallerContext, HttpError, reply::Negotiated};
 use ax_api::params::Params;
 use ax_cluster::{Member, PLUGINS_LEVEL, Role};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_plugins::{
     Capability, Catalogue, Manifest,
     api::{CatalogueBody, PluginBody},
 };
 use ax_proto::plugins::{PluginReport, PluginUse};
-use axum::{
-    Json,
-    extract::RawQuery,
-    response::{IntoResponse, Response},
-};
+use axum::{extract::RawQuery, response::IntoResponse};
 use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use std::{collections::BTreeMap, time::Duration};
 
@@ -27,22 +23,26 @@ const STATES: [&str; 5] = ["running", "warned", "throttled", "off", "broken"];
 pub(crate) async fn list(
     call: CallerContext,
     RawQuery(raw): RawQuery,
-) -> Result<Response, HttpFault> {
+) -> Result<Negotiated<CatalogueBody>, HttpError> {
     let params = Params::strict(raw.as_deref(), PARAMETERS)?;
     let body = catalogue_body(&call, params.text("words")).await?;
     if !params.switch("csv")? {
-        return Ok(Json(body).into_response());
+        return Ok(Negotiated::Json(body));
     }
-    let table = to_csv(&body).map_err(|error| Fault::new(Code::Internal, error.to_string()))?;
+    let table =
+        to_csv(&body).map_err(|error| CodedError::new(Code::Internal, error.to_string()))?;
     let headers = [
         (CONTENT_TYPE, "text/csv; charset=utf-8"),
         (CONTENT_DISPOSITION, "attachment; filename=plugins.csv"),
     ];
-    Ok((headers, table).into_response())
+    Ok(Negotiated::Other((headers, table).into_response()))
 }
 
 /// Lists the plugins whose name, world or description contains all of `words`.
-pub async fn catalogue_body(call: &CallerContext, words: &str) -> Result<CatalogueBody, Fault> {
+pub async fn catalogue_body(
+    call: &CallerContext,
+    words: &str,
+) -> Result<CatalogueBody, CodedError> {
     let host = call.root.plugins()?;
     let catalogue = host.catalogue().await?.with_bundled();
     let heard =

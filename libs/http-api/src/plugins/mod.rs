@@ -3,19 +3,20 @@
 pub(super) mod list;
 
 use crate::{
-    CallerContext, HttpFault, PathParams,
+    CallerContext, HttpError, PathParams,
     coordination::require_cluster,
     path_params::path_param,
+    reply::Reply,
     request_body::{json_in, parse_json_body, read_body},
 };
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_plugins::{
-    Change, MAX_PACKAGE_BYTES, Package,
+    Change, MAX_PACKAGE_BYTES, Package, Release,
     api::{ChangedBody, NewRelease, NewTrial, TrialBody},
 };
 use ax_query_node_auth::Audited;
 use ax_telemetry::blocking;
-use axum::{Json, extract::Request, response::IntoResponse};
+use axum::{Json, extract::Request};
 use base64::{Engine, prelude::BASE64_STANDARD};
 use serde::de::DeserializeOwned;
 use serde_json::json;
@@ -31,7 +32,7 @@ static UPLOADS: Semaphore = Semaphore::const_new(2);
 pub(super) async fn publish(
     call: CallerContext,
     request: Request,
-) -> Result<impl IntoResponse, HttpFault> {
+) -> Result<impl Reply<Release>, HttpError> {
     let (NewRelease { package, signature }, _turn) = upload(request).await?;
     let release = call
         .root
@@ -46,7 +47,7 @@ pub(super) async fn change(
     call: CallerContext,
     path: PathParams,
     request: Request,
-) -> Result<impl IntoResponse, HttpFault> {
+) -> Result<impl Reply<ChangedBody>, HttpError> {
     let change: Change =
         parse_json_body(request, r#"{"install": {"version": "1.0.0", "grants": ["log"]}}"#).await?;
     let (name, plugins) = (path_param(&path, "plugin"), call.root.plugins()?);
@@ -70,7 +71,7 @@ pub(super) async fn begin_trial(
     call: CallerContext,
     path: PathParams,
     request: Request,
-) -> Result<impl IntoResponse, HttpFault> {
+) -> Result<impl Reply<TrialBody>, HttpError> {
     let (NewTrial { package, config }, _turn) = upload(request).await?;
     let package = unpacked(package).await?;
     if package.manifest.name != path_param(&path, "plugin") {
@@ -78,7 +79,7 @@ pub(super) async fn begin_trial(
             "the plugin name in the manifest, `{}`, does not match the name in the URL",
             package.manifest.name
         );
-        return Err(Fault::new(Code::PluginInvalid, message).into());
+        return Err(CodedError::new(Code::PluginInvalid, message).into());
     }
     let details = json!({"digest": package.digest});
     call.root.plugins()?.begin_trial(package, config).await?;
@@ -88,7 +89,7 @@ pub(super) async fn begin_trial(
 pub(super) async fn trial(
     call: CallerContext,
     path: PathParams,
-) -> Result<Json<TrialBody>, HttpFault> {
+) -> Result<Json<TrialBody>, HttpError> {
     call.caller.require(ax_access::Scope::Admin)?; // a filter's calls contain unredacted text
     let state = call.root.plugins()?.now();
     let calls = state.and_then(|it| it.slots.get(path_param(&path, "plugin"))?.last_calls());
@@ -98,19 +99,19 @@ pub(super) async fn trial(
 pub(super) async fn end_trial(
     call: CallerContext,
     path: PathParams,
-) -> Result<Json<TrialBody>, HttpFault> {
+) -> Result<Json<TrialBody>, HttpError> {
     let has_ended = call.root.plugins()?.end_trial(path_param(&path, "plugin")).await;
     Ok(Json(has_ended.then(TrialBody::default).ok_or_else(no_trial)?))
 }
 
-fn no_trial() -> Fault {
-    Fault::new(Code::UnknownPlugin, "no trial is running for this plugin")
+fn no_trial() -> CodedError {
+    CodedError::new(Code::UnknownPlugin, "no trial is running for this plugin")
         .hint("run `ax plugin dev` to start one")
 }
 
 async fn upload<T: DeserializeOwned + Send + 'static>(
     request: Request,
-) -> Result<(T, Option<SemaphorePermit<'static>>), Fault> {
+) -> Result<(T, Option<SemaphorePermit<'static>>), CodedError> {
     let turn = UPLOADS.acquire().await.ok();
     let body = read_body(request.into_body(), MAX_BODY_BYTES, BODY_TIMEOUT).await?;
     Ok((
@@ -120,7 +121,8 @@ async fn upload<T: DeserializeOwned + Send + 'static>(
     ))
 }
 
-async fn unpacked(package: String) -> Result<Package, Fault> {
-    let bad = |_| Fault::new(Code::BadRequest, "`package` is not valid base64").in_field("package");
+async fn unpacked(package: String) -> Result<Package, CodedError> {
+    let bad =
+        |_| CodedError::new(Code::BadRequest, "`package` is not valid base64").in_field("package");
     blocking(move || Package::read(BASE64_STANDARD.decode(package).map_err(bad)?.into())).await?
 }

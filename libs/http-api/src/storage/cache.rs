@@ -1,6 +1,6 @@
 //! Runs an expensive measurement in the background, one at a time, and caches its result.
 
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_telemetry::Panicked;
 use std::time::Duration;
 use tokio::{
@@ -44,7 +44,7 @@ impl<T: Clone + Send + Sync + 'static> MeasurementCache<T> {
     /// `measure` if the result has expired and no measurement is running, and drops it otherwise.
     pub(super) async fn get(
         &self,
-        measure: impl Future<Output = Result<T, Fault>> + Send + 'static,
+        measure: impl Future<Output = Result<T, CodedError>> + Send + 'static,
     ) -> Option<Measured<T>> {
         if self.state.send_if_modified(State::start_if_due) {
             tokio::spawn(run(measure, self.state.clone(), self.min_lifetime));
@@ -74,14 +74,14 @@ impl<T> State<T> {
 }
 
 async fn run<T: Send + Sync + 'static>(
-    measure: impl Future<Output = Result<T, Fault>> + Send + 'static,
+    measure: impl Future<Output = Result<T, CodedError>> + Send + 'static,
     state: watch::Sender<State<T>>,
     min_lifetime: Duration,
 ) {
     let (started, at_ms) = (Instant::now(), ax_model::now_ms());
     // In a task of its own, a panic cannot leave the measurement marked as running forever.
     let joined = tokio::spawn(measure).await;
-    let result = joined.unwrap_or_else(|error| Err(Fault::from(Panicked::from(error))));
+    let result = joined.unwrap_or_else(|error| Err(CodedError::from(Panicked::from(error))));
     let expires_at = Instant::now() + lifetime(min_lifetime, started.elapsed(), result.is_ok());
     let result = result.map_err(|fault| fault.to_string());
     let latest = Some(Measured { at_ms, result, expires_at });
@@ -141,7 +141,7 @@ mod tests {
 
     #[tokio::test]
     async fn panic_is_reported_and_does_not_block_the_next_measurement() {
-        async fn broken() -> Result<u32, Fault> {
+        async fn broken() -> Result<u32, CodedError> {
             panic!("a bug in the measurement")
         }
         let cache = MeasurementCache::<u32>::new(Duration::ZERO, HOUR);

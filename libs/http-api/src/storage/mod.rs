@@ -7,7 +7,7 @@ pub use disk::DataDirectory;
 
 use crate::CallerContext;
 use ax_api::storage::{DiskUsageBody, ObjectUsageBody, StorageBody, StoreUsageBody};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_store::{ObjectUsage, Store};
 use ax_telemetry::try_blocking;
 use axum::Json;
@@ -55,16 +55,19 @@ pub(super) async fn storage(state: CallerContext) -> Json<StorageBody> {
     Json(state.storage.report(state.status.node_id.clone()).await)
 }
 
-async fn measure_disk(directory: DataDirectory) -> Result<DiskUsageBody, Fault> {
+async fn measure_disk(directory: DataDirectory) -> Result<DiskUsageBody, CodedError> {
     try_blocking(move || {
         directory.measure().map_err(|error| {
-            Fault::new(Code::DataFolderUnusable, format!("cannot read the data directory: {error}"))
+            CodedError::new(
+                Code::DataFolderUnusable,
+                format!("cannot read the data directory: {error}"),
+            )
         })
     })
     .await
 }
 
-async fn measure_store(store: Store) -> Result<StoreUsageBody, Fault> {
+async fn measure_store(store: Store) -> Result<StoreUsageBody, CodedError> {
     let usage = store.usage().await?;
     let body = |group: ObjectUsage| ObjectUsageBody {
         bytes: group.num_bytes,

@@ -4,8 +4,8 @@
 #[cfg(test)]
 mod tests;
 
-use crate::{Capability, Manifest, Package, Policy, Signature, bundled, refused};
-use ax_model::{Code, Fault};
+use crate::{Capability, Manifest, Policy, Release, Review, Signature, bundled, refused};
+use ax_model::{Code, CodedError};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,41 +24,6 @@ pub struct Catalogue {
     pub releases: Vec<Release>,
     /// Installed plugins, by name.
     pub installed: BTreeMap<String, Installation>,
-}
-
-/// One version of a plugin.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct Release {
-    /// The plugin's manifest.
-    pub manifest: Manifest,
-    /// SHA-256 of the package file, in hex.
-    pub digest: String,
-    /// Size of the package file, in bytes.
-    pub num_bytes: u64,
-    /// The author's signature.
-    pub signature: Signature,
-    /// The result of an admin's review.
-    pub review: Review,
-    /// Whether the release is yanked. It cannot be newly installed, but keeps running if installed.
-    pub yanked: bool,
-    /// The user who published the release.
-    pub published_by: String,
-    /// Publication time, in milliseconds since the Unix epoch.
-    pub published_at_ms: i64,
-    /// Number of installations of this release, including upgrades to it.
-    pub installs: u64,
-}
-
-/// The review status of a release.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum Review {
-    /// The release has not been reviewed.
-    Unreviewed,
-    /// The release may run even if `plugins.approved_only` is set.
-    Approved,
-    /// The release must not run.
-    Rejected,
 }
 
 /// An installed plugin.
@@ -135,31 +100,6 @@ impl Review {
     }
 }
 
-impl Release {
-    fn is_offered(&self) -> bool {
-        !self.yanked && self.review != Review::Rejected
-    }
-
-    /// Creates a newly published release.
-    pub fn new(package: &Package, signature: Signature, (who, now_ms): (&str, i64)) -> Self {
-        Self {
-            manifest: package.manifest.clone(),
-            digest: package.digest.clone(),
-            num_bytes: package.bytes.len() as u64,
-            signature,
-            review: if bundled::has(&package.digest) {
-                Review::Approved
-            } else {
-                Review::Unreviewed
-            },
-            yanked: false,
-            published_by: who.to_owned(),
-            published_at_ms: now_ms,
-            installs: 0,
-        }
-    }
-}
-
 impl Catalogue {
     /// Looks up one version of a plugin.
     pub fn release(&self, name: &str, version: &str) -> Option<&Release> {
@@ -177,7 +117,7 @@ impl Catalogue {
 
     /// Adds a release, unless it already exists. Versions are immutable. A name belongs to its
     /// first author, or is shared by the authors listed in the policy.
-    pub(crate) fn add(&mut self, release: Release, policy: &Policy) -> Result<(), Fault> {
+    pub(crate) fn add(&mut self, release: Release, policy: &Policy) -> Result<(), CodedError> {
         policy.allow_author(&release)?;
         let Manifest { name, version, world, .. } = &release.manifest;
         if let Some(there) = self.release(name, version) {
@@ -221,7 +161,7 @@ impl Catalogue {
         change: &Change,
         by: (&str, i64),
         policy: &Policy,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), CodedError> {
         match change {
             Change::Install(wanted) => {
                 let version = wanted
@@ -261,7 +201,7 @@ impl Catalogue {
         wanted: &Install,
         (who, now_ms): (&str, i64),
         policy: &Policy,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), CodedError> {
         let before = self.installed.get(name).cloned();
         if before.is_none() && self.installed.len() >= MAX_INSTALLED {
             return Err(refused(format!(
@@ -301,9 +241,9 @@ impl Catalogue {
         Ok(())
     }
 
-    fn installation(&mut self, name: &str) -> Result<&mut Installation, Fault> {
+    fn installation(&mut self, name: &str) -> Result<&mut Installation, CodedError> {
         self.installed.get_mut(name).ok_or_else(|| {
-            Fault::new(Code::UnknownPlugin, format!("plugin `{name}` is not installed"))
+            CodedError::new(Code::UnknownPlugin, format!("plugin `{name}` is not installed"))
                 .hint("run `ax plugin` to list the installed plugins")
         })
     }
@@ -316,7 +256,7 @@ impl Catalogue {
     }
 
     /// Finds the given version, or the newest if `version` is `None`.
-    fn find(&mut self, name: &str, version: Option<&String>) -> Result<&mut Release, Fault> {
+    fn find(&mut self, name: &str, version: Option<&String>) -> Result<&mut Release, CodedError> {
         let wanted = version.or_else(|| Some(&self.newest(name)?.manifest.version)).cloned();
         let is_wanted = |it: &Release| {
             it.manifest.name == name && Some(&it.manifest.version) == wanted.as_ref()
@@ -324,7 +264,7 @@ impl Catalogue {
         self.releases.iter_mut().find(|it| is_wanted(it)).ok_or_else(|| {
             let which = version
                 .map_or("that can be installed".to_owned(), |it| format!("with version {it}"));
-            Fault::new(
+            CodedError::new(
                 Code::UnknownPlugin,
                 format!("the registry has no release of `{name}` {which}"),
             )
@@ -338,7 +278,7 @@ fn grants_for(
     manifest: &Manifest,
     wanted: &Install,
     known: Option<(Manifest, BTreeSet<Capability>)>,
-) -> Result<BTreeSet<Capability>, Fault> {
+) -> Result<BTreeSet<Capability>, CodedError> {
     let asked = &manifest.capabilities;
     let is_known = |old: &Manifest| {
         asked.is_subset(&old.capabilities) && manifest.hosts.iter().all(|it| old.hosts.contains(it))
@@ -361,7 +301,7 @@ pub(crate) fn config_for(
     manifest: &Manifest,
     wanted: &Install,
     before: Option<&Installation>,
-) -> Result<BTreeMap<String, String>, Fault> {
+) -> Result<BTreeMap<String, String>, CodedError> {
     if let Some(key) = wanted.config.keys().find(|key| !manifest.config.contains_key(*key)) {
         let known = manifest.config.keys().cloned().collect::<Vec<_>>().join(", ");
         let hint = if known.is_empty() {

@@ -1,5 +1,5 @@
 use super::*;
-use crate::AuthorKey;
+use crate::{AuthorKey, Package};
 
 struct World {
     catalogue: Catalogue,
@@ -19,7 +19,7 @@ impl World {
         let manifest = format!(
             "name='{name}'\nversion='{version}'\nworld='filter'\ninterface='1.0.0'\n{more}"
         );
-        let package = Package::of_text(&manifest, "(component)").unwrap();
+        let package = Package::from_text(&manifest, "(component)").unwrap();
         Release::new(&package, self.keys[author].sign(&package.digest), ("ann", 1))
     }
 

@@ -17,7 +17,7 @@ use crate::{
     interface::{File, Findings, Hit, Input, Output, Question, Text, Verdict},
     invalid, printable,
 };
-use ax_model::Fault;
+use ax_model::CodedError;
 use functions::Functions;
 use imports::Host;
 use std::{
@@ -81,13 +81,13 @@ pub struct Run {
 impl Compiled {
     /// Compiles in this process, with no time or memory limit. Servers should use
     /// [`crate::Compiler`] instead.
-    pub fn of(component: &[u8]) -> Result<Self, Fault> {
+    pub fn of(component: &[u8]) -> Result<Self, CodedError> {
         Self::by(&config(ANY_STACK), component).map_err(unfit)
     }
 
     /// Compiles incrementally, reusing the `functions` cache from an earlier call. Returns the code
     /// and the updated cache.
-    pub(crate) fn again(component: &[u8], functions: &[u8]) -> Result<(Self, Vec<u8>), Fault> {
+    pub(crate) fn again(component: &[u8], functions: &[u8]) -> Result<(Self, Vec<u8>), CodedError> {
         let (mut config, functions) = (config(ANY_STACK), Arc::new(Functions::new(functions)));
         config.enable_incremental_compilation(functions.clone()).map_err(unfit)?;
         Ok((Self::by(&config, component).map_err(unfit)?, functions.used()))
@@ -98,7 +98,7 @@ impl Compiled {
     }
 
     /// Returns a hash that differs between machines and releases whose code is incompatible.
-    pub(crate) fn compatibility() -> Result<u64, Fault> {
+    pub(crate) fn compatibility() -> Result<u64, CodedError> {
         let mut hasher = DefaultHasher::new();
         let engine = Engine::new(&config(ANY_STACK)).map_err(unfit)?;
         (engine.precompile_compatibility_hash(), bulk::STEP).hash(&mut hasher);
@@ -117,7 +117,7 @@ impl CallOptions {
 
 impl Program {
     /// Loads the code without running it, and checks that it only imports our interfaces.
-    pub fn load(compiled: &Compiled, limits: Limits) -> Result<Self, Fault> {
+    pub fn load(compiled: &Compiled, limits: Limits) -> Result<Self, CodedError> {
         // Use a separate engine, because the stack size and the interruption epoch are per engine.
         let engine = Engine::new(&config(limits.stack_bytes as usize)).map_err(unfit)?;
         // SAFETY: these bytes are trusted as machine code. A `Compiled` only ever holds output from
@@ -142,7 +142,7 @@ impl Program {
 
     /// Instantiates the component, and checks that it exports the function for `world`. This call
     /// blocks.
-    pub fn check(&self, world: World, grants: Arc<Grants>) -> Result<(), Fault> {
+    pub fn check(&self, world: World, grants: Arc<Grants>) -> Result<(), CodedError> {
         // The first instantiation may take longer than a ranker's timeout.
         let limits = Limits { time: self.limits.time.max(Duration::from_secs(2)), ..self.limits };
         let (checked, _) =
@@ -258,6 +258,6 @@ fn config(stack_bytes: usize) -> Config {
     config
 }
 
-fn unfit(error: wasmtime::Error) -> Fault {
+fn unfit(error: wasmtime::Error) -> CodedError {
     invalid(printable(&format!("{error:#}")))
 }

@@ -50,9 +50,9 @@ impl MatchInfo {
 fn analyse(hir: &Hir, limits: &GramLimits) -> MatchInfo {
     match hir.kind() {
         HirKind::Empty | HirKind::Look(_) => MatchInfo::Exact(StringSet::empty_string()),
-        HirKind::Literal(literal) => MatchInfo::Exact(StringSet::of_literal(&literal.0)),
+        HirKind::Literal(literal) => MatchInfo::Exact(StringSet::from_literal(&literal.0)),
         HirKind::Class(class) => {
-            StringSet::of_class(class, limits).map_or_else(MatchInfo::any, MatchInfo::Exact)
+            StringSet::from_class(class, limits).map_or_else(MatchInfo::any, MatchInfo::Exact)
         }
         HirKind::Capture(capture) => analyse(&capture.sub, limits),
         HirKind::Repetition(repetition) => repeated(repetition, limits),

@@ -45,7 +45,7 @@ impl GramQuery {
     }
 
     /// Returns the conjunction of a string's trigrams, or `All` if it is shorter than three bytes.
-    pub(crate) fn of_string(folded: &[u8]) -> Self {
+    pub(crate) fn from_string(folded: &[u8]) -> Self {
         let grams = folded.windows(3).map(|bytes| Self::Gram([bytes[0], bytes[1], bytes[2]]));
         Self::and(grams.collect())
     }

@@ -10,11 +10,13 @@ const LONG_S: [u8; 2] = [0xc5, 0xbf];
 
 /// Returns a formula that every text containing the ASCII literal, in any case, satisfies.
 pub fn plan_in_either_case(literal: &[u8]) -> GramQuery {
-    GramQuery::and(literal.windows(3).map(|it| of_three([it[0], it[1], it[2]].map(fold))).collect())
+    GramQuery::and(
+        literal.windows(3).map(|it| trigram_formula([it[0], it[1], it[2]].map(fold))).collect(),
+    )
 }
 
 /// Returns the formula for three letters, allowing a Kelvin sign for `k` and a long s for `s`.
-fn of_three(letters: Gram) -> GramQuery {
+fn trigram_formula(letters: Gram) -> GramQuery {
     if !letters.iter().any(|it| matches!(it, b'k' | b's')) {
         return GramQuery::Gram(letters);
     }

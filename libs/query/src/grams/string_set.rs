@@ -19,12 +19,12 @@ impl StringSet {
         Self(BTreeSet::from([Vec::new()]))
     }
 
-    pub(super) fn of_literal(bytes: &[u8]) -> Self {
+    pub(super) fn from_literal(bytes: &[u8]) -> Self {
         Self(BTreeSet::from([bytes.iter().copied().map(fold).collect()]))
     }
 
     /// Expands a class to its strings, or returns `None` if there are too many.
-    pub(super) fn of_class(class: &Class, limits: &GramLimits) -> Option<Self> {
+    pub(super) fn from_class(class: &Class, limits: &GramLimits) -> Option<Self> {
         let set = match class {
             Class::Unicode(class) => expand_unicode_class(class, limits)?,
             Class::Bytes(class) => expand_byte_class(class, limits)?,
@@ -78,7 +78,7 @@ impl StringSet {
         if self.0.iter().any(|string| string.len() < 3) {
             return GramQuery::All;
         }
-        GramQuery::or(self.0.iter().map(|string| GramQuery::of_string(string)).collect())
+        GramQuery::or(self.0.iter().map(|string| GramQuery::from_string(string)).collect())
     }
 
     fn num_bytes(&self) -> usize {

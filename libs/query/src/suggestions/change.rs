@@ -50,7 +50,7 @@ pub(super) fn compiled(pattern: &Pattern, source: &str) -> Option<Pattern> {
         return None;
     }
     let regex = ParsedRegex::parse(source.to_owned(), &Limits::default()).ok()?;
-    let regex = Pattern::of_regex(&regex, pattern.case_sensitive()).ok();
+    let regex = Pattern::from_regex(&regex, pattern.case_sensitive()).ok();
     regex.filter(|regex| !finds_everything(regex))
 }
 

@@ -46,7 +46,7 @@ fn whole(text: &str) -> Option<String> {
         return None;
     }
     let has_upper = typed.contains(char::is_uppercase);
-    let regex = compiled(&Pattern::of_literal(String::new(), has_upper), typed)?;
+    let regex = compiled(&Pattern::from_literal(String::new(), has_upper), typed)?;
     Some(parts.around(&regex.to_string()))
 }
 

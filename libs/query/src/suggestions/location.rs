@@ -169,13 +169,13 @@ pub(super) fn repository(text: &str) -> Option<String> {
     static REGEX: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(REPOSITORY).ok());
     let regex = REGEX.as_ref()?;
     let address = text.split_whitespace().find(|word| regex.is_match(word))?;
-    let filter = of_repository(&regex.captures(address)?["name"]);
+    let filter = repository_filter(&regex.captures(address)?["name"]);
     Some(text.trim().replacen(address, &filter, 1))
 }
 
 /// Returns a filter for the named repository. Code hosts ignore case, so the name is converted to
 /// lower case to make the filter case-insensitive.
-fn of_repository(name: &str) -> String {
+fn repository_filter(name: &str) -> String {
     format!(r"repo:/(^|\/){}$/", escaped(&name.to_lowercase()))
 }
 
@@ -213,7 +213,7 @@ fn read(text: &str, dropped: usize) -> Option<Location> {
         repo => repo,
     };
     let query = match repo.rsplit('/').next().filter(|name| !name.is_empty()) {
-        Some(name) => format!("{} {file}", of_repository(name)).trim_end().to_owned(),
+        Some(name) => format!("{} {file}", repository_filter(name)).trim_end().to_owned(),
         None => file,
     };
     let version = [url, folder, either].concat();

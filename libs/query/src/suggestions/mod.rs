@@ -51,7 +51,7 @@ impl Suggestion {
         Self { why: why.into(), query: query.to_string(), is_part: false }
     }
 
-    fn of_a_part(self) -> Self {
+    fn for_part(self) -> Self {
         Self { is_part: true, ..self }
     }
 }
@@ -74,8 +74,8 @@ pub struct Interpretation {
 }
 
 impl Interpretation {
-    /// Maps the error's span back to the original input, `typed`. Only the filters are identical in
-    /// both texts.
+    /// Maps the error's span back to the original input, `typed`. Only spans inside filters can be
+    /// mapped, because the rest was rewritten.
     pub fn in_typed(&self, typed: &str, mut error: QueryError) -> QueryError {
         let is_before = typed.get(..error.span.end) == self.text.get(..error.span.end);
         if !is_before {
@@ -173,7 +173,7 @@ fn is_code(text: &str) -> bool {
 
 /// Quotes the text so that it is searched for literally.
 fn quoted(text: &str) -> String {
-    Pattern::of_literal(text.to_owned(), false).to_string()
+    Pattern::from_literal(text.to_owned(), false).to_string()
 }
 
 #[cfg(test)]

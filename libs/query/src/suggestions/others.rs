@@ -19,7 +19,7 @@ pub(super) fn other_readings(text: &str, query: &Query) -> Vec<Suggestion> {
     let mut found = notes(text, query);
     let is_quoted = |source: &str| text.contains(&format!("\"{source}\""));
     let literal = |pattern: &Pattern, text: &str| {
-        Pattern::of_literal(text.to_owned(), pattern.case_sensitive())
+        Pattern::from_literal(text.to_owned(), pattern.case_sensitive())
     };
     found.extend(expressions::readings(text, query));
     found.extend(in_double_quotes(text).map(|query| {
@@ -48,7 +48,7 @@ pub(super) fn other_readings(text: &str, query: &Query) -> Vec<Suggestion> {
         _ => None,
     });
     let name = "Names are also matched as patterns. Match only the literal name";
-    found.extend(names.map(|query| Suggestion::new(name, query).of_a_part()));
+    found.extend(names.map(|query| Suggestion::new(name, query).for_part()));
     let as_written = replaced_texts(query, &|pattern| {
         let quoted = pattern.to_string();
         let written = quoted.strip_prefix('"')?.strip_suffix('"')?;

@@ -184,7 +184,7 @@ fn loose(query: &Query) -> Vec<Suggestion> {
             _ => None,
         })
     };
-    let literal = |pattern: &Pattern, text| Pattern::of_literal(text, pattern.case_sensitive());
+    let literal = |pattern: &Pattern, text| Pattern::from_literal(text, pattern.case_sensitive());
     let readings = [
         ("As a file name", files),
         (
@@ -311,7 +311,7 @@ fn symbol_pattern(pattern: &Pattern) -> Option<Pattern> {
     }
     let name = source.trim_end_matches("()").rsplit(['.', ':', '#', '>']).next()?;
     if split_words(name).next() == Some(name) && name != source {
-        return Some(Pattern::of_literal(name.to_owned(), pattern.case_sensitive()));
+        return Some(Pattern::from_literal(name.to_owned(), pattern.case_sensitive()));
     }
     compiled(pattern, &format!("^{}$", wildcards(source)?))
 }
@@ -356,7 +356,7 @@ fn as_words(query: &Query) -> Option<Query> {
     let of_words = |expr: Expr| match &expr {
         Expr::Atom(Atom::Text { pattern, field }) if is_of_words(pattern) => {
             let word = |word: &str| {
-                let pattern = Pattern::of_literal(word.to_owned(), pattern.case_sensitive());
+                let pattern = Pattern::from_literal(word.to_owned(), pattern.case_sensitive());
                 Expr::Atom(Atom::Text { pattern, field: *field })
             };
             split_words(pattern.source()).map(word).collect()

@@ -40,7 +40,7 @@ pub(super) fn readings(text: &str, query: &Query) -> Vec<Suggestion> {
     } else if atoms.len() > 1 && (is_code(typed) || has_signs) {
         found.extend(
             as_text("Each word can match anywhere in a file. Search for the exact text")
-                .map(Suggestion::of_a_part),
+                .map(Suggestion::for_part),
         );
     }
     found

@@ -1,6 +1,6 @@
 //! How texts are parsed: each to its canonical form, or to an error with a place and a hint.
 
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_query::{Atom, CaseMode, Count, Expr, Field, Limits, Pattern, Query, parse};
 use std::time::Duration;
 
@@ -420,7 +420,7 @@ fn translation_is_paid_for_before_it_is_made() {
 
 #[test]
 fn errors_become_faults() {
-    let fault: Fault = parse("foo lnag:x", &Limits::default()).unwrap_err().into();
+    let fault: CodedError = parse("foo lnag:x", &Limits::default()).unwrap_err().into();
     assert_eq!((fault.field.as_str(), fault.span), ("q", Some((4, 8))));
     assert!(fault.hint.contains("lang:"));
 }

@@ -5,8 +5,8 @@
 
 use super::file_body::file_body;
 use ax_api::search::SummaryBody;
-use ax_engine::{announced, prefetch, unpack_lines};
-use ax_model::{Code, Fault};
+use ax_engine::{prefetch, prefetching, unpack_lines};
+use ax_model::{Code, CodedError};
 use ax_proto::search::{FileMatch, PackedLines, SearchResponse};
 use ax_telemetry::blocking_briefly;
 use futures::future::BoxFuture;
@@ -32,7 +32,7 @@ static MAX_THREADS: LazyLock<usize> =
 /// Encodes a response as JSON, in several buffers to be sent in order.
 pub fn encode_response(
     answer: SearchResponse,
-) -> BoxFuture<'static, Result<VecDeque<Vec<u8>>, Fault>> {
+) -> BoxFuture<'static, Result<VecDeque<Vec<u8>>, CodedError>> {
     Box::pin(async move {
         let mut end = b"],\"summary\":".to_vec();
         end.reserve(1024);
@@ -70,7 +70,7 @@ struct Part {
 }
 
 impl Part {
-    fn write(self, all: &[FileMatch]) -> Result<Vec<u8>, Fault> {
+    fn write(self, all: &[FileMatch]) -> Result<Vec<u8>, CodedError> {
         let mut json = Vec::with_capacity(self.num_bytes + CHUNK);
         json.extend_from_slice(if self.files.start == 0 { b"{\"files\":[" } else { b"," });
         write_files(&all[self.files], &mut json).map(|()| json)
@@ -95,10 +95,10 @@ fn split_by_size(files: &[FileMatch]) -> Vec<Part> {
 }
 
 /// Encodes one file as JSON.
-pub fn encode_file(file: &FileMatch) -> Result<String, Fault> {
+pub fn encode_file(file: &FileMatch) -> Result<String, CodedError> {
     let mut json = Vec::with_capacity(guess(file));
     write_files(std::slice::from_ref(file), &mut json)?;
-    String::from_utf8(json).map_err(|error| Fault::new(Code::Internal, error.to_string()))
+    String::from_utf8(json).map_err(|error| CodedError::new(Code::Internal, error.to_string()))
 }
 
 /// Estimates the size of a file's JSON. The estimate is usually slightly too high.
@@ -108,7 +108,7 @@ fn guess(file: &FileMatch) -> usize {
     384 + plain.chain(file.packed_lines.as_ref().map(of_packed)).sum::<usize>()
 }
 
-fn announce(file: &FileMatch) {
+fn prefetch_data(file: &FileMatch) {
     let texts = [&file.repo, &file.path, &file.language, &file.blob];
     texts.into_iter().for_each(|text| prefetch(text.as_bytes()));
     prefetch(&file.branches);
@@ -118,8 +118,8 @@ fn announce(file: &FileMatch) {
     }
 }
 
-fn write_files(files: &[FileMatch], json: &mut Vec<u8>) -> Result<(), Fault> {
-    for (i, file) in announced(files.iter(), announce).enumerate() {
+fn write_files(files: &[FileMatch], json: &mut Vec<u8>) -> Result<(), CodedError> {
+    for (i, file) in prefetching(files.iter(), prefetch_data).enumerate() {
         json.extend_from_slice(if i > 0 { b"," } else { b"" });
         if !file.labels.is_empty() || !file.signals.is_empty() || !file.lines.is_empty() {
             write_value(&file_body(file.clone()), json)?;
@@ -287,9 +287,9 @@ fn num_plain(bytes: &[u8; CHUNK]) -> usize {
     first.into()
 }
 
-fn write_value(value: &impl Serialize, json: &mut Vec<u8>) -> Result<(), Fault> {
+fn write_value(value: &impl Serialize, json: &mut Vec<u8>) -> Result<(), CodedError> {
     serde_json::to_writer(json, value)
-        .map_err(|error| Fault::new(Code::Internal, error.to_string()))
+        .map_err(|error| CodedError::new(Code::Internal, error.to_string()))
 }
 
 #[cfg(test)]

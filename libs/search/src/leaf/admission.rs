@@ -1,6 +1,6 @@
 //! Admission control: limits the number of running and queued requests on a leaf or root.
 
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use std::{
     sync::{
         Arc,
@@ -35,26 +35,26 @@ impl Admission {
 
     /// Waits for a permit. Fails with `AX-A008` if the queue is full, or `AX-Q006` if the deadline
     /// expires.
-    pub async fn enter(&self, deadline: Instant) -> Result<OwnedSemaphorePermit, Fault> {
+    pub async fn enter(&self, deadline: Instant) -> Result<OwnedSemaphorePermit, CodedError> {
         let _slot = self.take_slot()?;
         let permit = self.permits.clone().acquire_owned();
         match tokio::time::timeout_at(deadline.into(), permit).await {
             Ok(Ok(permit)) => Ok(permit),
-            Ok(Err(_)) => Err(Fault::new(Code::NotReady, "this node is shutting down")),
-            Err(_) => Err(Fault::new(
+            Ok(Err(_)) => Err(CodedError::new(Code::NotReady, "this node is shutting down")),
+            Err(_) => Err(CodedError::new(
                 Code::QueryDeadline,
                 "the deadline expired while the request was queued",
             )),
         }
     }
 
-    fn take_slot(&self) -> Result<QueueSlot, Fault> {
+    fn take_slot(&self) -> Result<QueueSlot, CodedError> {
         let slot = QueueSlot(self.waiting.clone());
         let ahead = self.waiting.fetch_add(1, Ordering::AcqRel);
         self.gauge.set(ahead as f64);
         if ahead >= self.max_waiting && self.permits.available_permits() == 0 {
             let message = "this node's search queue is full";
-            let fault = Fault::new(Code::Overloaded, message);
+            let fault = CodedError::new(Code::Overloaded, message);
             return Err(fault.hint("retry later, or use another node"));
         }
         Ok(slot)

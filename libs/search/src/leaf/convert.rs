@@ -3,7 +3,7 @@
 use super::explain;
 use crate::peers::ShardReply;
 use ax_engine::{
-    FileHit, FileView, GroupCount, LineHit, SearchOutcome, SkippedDoc, announced, prefetch,
+    FileHit, FileView, GroupCount, LineHit, SearchOutcome, SkippedDoc, prefetch, prefetching,
     unpack_lines,
 };
 use ax_model::{RepositoryInfo, ShardId};
@@ -12,7 +12,7 @@ use ax_proto::search as pb;
 /// Builds the reply for a search outcome. The caller adds the shard version metadata.
 pub(super) fn reply(mut outcome: SearchOutcome, shard: ShardId, is_packed: bool) -> ShardReply {
     let files =
-        announced(std::mem::take(&mut outcome.files).into_iter(), |it| prefetch(&it.blob.0));
+        prefetching(std::mem::take(&mut outcome.files).into_iter(), |it| prefetch(&it.blob.0));
     let mut files: Vec<_> = files.map(|hit| file_match(hit, shard.0)).collect();
     if !is_packed {
         files.iter_mut().for_each(unpack);

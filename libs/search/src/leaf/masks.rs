@@ -4,7 +4,7 @@
 use crate::readable_cache::{self, ReadableCache};
 use ax_access::{Digest, Readable};
 use ax_engine::{EngineError, Mask, Segment, Snapshot};
-use ax_model::{Fault, SegmentId};
+use ax_model::{CodedError, SegmentId};
 use ax_proto::search::{self as pb, ShardAnswer};
 use quick_cache::{Weighter, sync::Cache};
 use std::sync::Arc;
@@ -38,7 +38,7 @@ impl Masks {
     }
 
     /// Decodes the readable set of a request, and caches it if it is new.
-    pub fn readable(&self, message: Option<&pb::Readable>) -> Result<Readable, Fault> {
+    pub fn readable(&self, message: Option<&pb::Readable>) -> Result<Readable, CodedError> {
         let mut is_new = true;
         let readable = Readable::from_message(message, |digest| {
             self.sets.get(digest).inspect(|_| is_new = false)

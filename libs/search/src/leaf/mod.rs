@@ -22,7 +22,7 @@ use ax_access::Readable;
 use ax_engine::{
     EngineError, GroupBy, LongSearchCallback, SearchOptions, SkippedDoc, Snapshot, Stop,
 };
-use ax_model::{Code, DocKey, Fault, Offset, RepoName, ShardId};
+use ax_model::{Code, CodedError, DocKey, Offset, RepoName, ShardId};
 use ax_proto::search::{
     FileRequest, FileResponse, LeafRequest, ListRequest, ListResponse, NavigateResponse,
     SearchOptions as Wanted, ShardAnswer,
@@ -84,7 +84,7 @@ impl Leaf {
 
     /// Parses the query in `request` and searches one shard, on behalf of a remote root. Dropping
     /// the future cancels the search.
-    pub async fn search_shard(&self, request: LeafRequest) -> Result<ShardReply, Fault> {
+    pub async fn search_shard(&self, request: LeafRequest) -> Result<ShardReply, CodedError> {
         self.run_search(None, request).await
     }
 
@@ -93,7 +93,7 @@ impl Leaf {
         &self,
         parsed: Option<Arc<Query>>,
         request: LeafRequest,
-    ) -> Result<ShardReply, Fault> {
+    ) -> Result<ShardReply, CodedError> {
         let (started, readable) = (Instant::now(), self.masks.readable(request.readable.as_ref())?);
         let shard = ShardId(request.shard);
         let span = tracing::info_span!("search_shard", %shard, request_id = request.request_id);
@@ -114,7 +114,7 @@ impl Leaf {
         request: LeafRequest,
         readable: &Readable,
         started: Instant,
-    ) -> Result<ShardReply, Fault> {
+    ) -> Result<ShardReply, CodedError> {
         let (wanted, today) = (request.options.unwrap_or_default(), request.today);
         let deadline = started + effective_timeout(&wanted);
         let query = match parsed {
@@ -193,7 +193,7 @@ impl Leaf {
         deadline: Option<Instant>,
         on_long: Option<LongSearchCallback>,
         work: impl FnOnce(&Snapshot, &Stop) -> Result<T, EngineError> + Send + 'static,
-    ) -> Result<Result<(T, Option<ShardAnswer>), EngineError>, Fault> {
+    ) -> Result<Result<(T, Option<ShardAnswer>), EngineError>, CodedError> {
         let cancel = CancelOnDrop(Arc::default());
         let stop = Stop { deadline, cancel: Some(cancel.0.clone()), on_long };
         let (view, masks, readable) = (view.clone(), self.masks.clone(), readable.clone());
@@ -202,7 +202,7 @@ impl Leaf {
     }
 
     /// Lists the repositories, files or skipped files of one shard.
-    pub async fn list_shard(&self, request: ListRequest) -> Result<ListResponse, Fault> {
+    pub async fn list_shard(&self, request: ListRequest) -> Result<ListResponse, CodedError> {
         let readable = self.masks.readable(request.readable.as_ref())?;
         let view = self.shards.view(ShardId(request.shard)).await?;
         let limit = match request.limit as usize {
@@ -219,11 +219,11 @@ impl Leaf {
     }
 
     /// Reads one file from the shard that contains it.
-    pub async fn get_file(&self, request: FileRequest) -> Result<FileResponse, Fault> {
+    pub async fn get_file(&self, request: FileRequest) -> Result<FileResponse, CodedError> {
         let readable = self.masks.readable(request.readable.as_ref())?;
         let view = self.shards.view(ShardId(request.shard)).await?;
         let key = RepoName::new(request.repo).and_then(|repo| DocKey::new(repo, request.path));
-        let key = key.map_err(|error| Fault::new(Code::BadRequest, error.to_string()))?;
+        let key = key.map_err(|error| CodedError::new(Code::BadRequest, error.to_string()))?;
         let work = move |snapshot: &Snapshot, _: &Stop| {
             let branch = Some(request.branch.as_str()).filter(|branch| !branch.is_empty());
             snapshot.file(&key, branch)
@@ -388,6 +388,6 @@ fn is_damage(error: &EngineError) -> bool {
     error.code() == Code::SegmentCorrupt
 }
 
-fn engine_fault(error: &EngineError) -> Fault {
-    Fault::new(error.code(), error.to_string())
+fn engine_fault(error: &EngineError) -> CodedError {
+    CodedError::new(error.code(), error.to_string())
 }

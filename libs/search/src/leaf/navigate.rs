@@ -7,7 +7,7 @@ use crate::{
     query_parsing,
 };
 use ax_engine::{EngineError, PlaceQuery, ReferenceQuery, Snapshot, Stop, SymbolQuery};
-use ax_model::{Code, DocKey, Fault, Offset, RepoName, ShardId};
+use ax_model::{Code, CodedError, DocKey, Offset, RepoName, ShardId};
 use ax_proto::search::{
     NavigateResponse, PathQuestion, PlaceQuestion, ReferenceQuestion, SymbolQuestion,
     navigate_request::Question,
@@ -32,7 +32,7 @@ impl Leaf {
     pub async fn navigate(
         &self,
         question: ShardNavigateRequest,
-    ) -> Result<NavigateResponse, Fault> {
+    ) -> Result<NavigateResponse, CodedError> {
         let ShardNavigateRequest { query, request } = question;
         let (started, readable) = (Instant::now(), self.masks.readable(request.readable.as_ref())?);
         let timeout = match request.timeout_ms {
@@ -74,12 +74,13 @@ impl ParsedQuestion {
         question: Option<Question>,
         parsed: Option<Arc<Query>>,
         deadline: Instant,
-    ) -> Result<Self, Fault> {
+    ) -> Result<Self, CodedError> {
         match question {
             Some(Question::Place(place)) => {
                 let repo = RepoName::new(place.repo.as_str());
                 let key = repo.and_then(|repo| DocKey::new(repo, place.path.as_str()));
-                let key = key.map_err(|error| Fault::new(Code::BadRequest, error.to_string()))?;
+                let key =
+                    key.map_err(|error| CodedError::new(Code::BadRequest, error.to_string()))?;
                 Ok(Self::Place(key, place))
             }
             Some(Question::Symbols(symbols)) if symbols.query.is_empty() => {
@@ -92,13 +93,13 @@ impl ParsedQuestion {
                 };
                 if SymbolQuery::of(&query).is_none() {
                     let message = "the query must consist of one sym: term and optional filters";
-                    return Err(Fault::new(Code::BadRequest, message).in_field("query"));
+                    return Err(CodedError::new(Code::BadRequest, message).in_field("query"));
                 }
                 Ok(Self::Symbols(symbols, Some(query)))
             }
             Some(Question::References(references)) => Ok(Self::References(references)),
             Some(Question::Paths(paths)) => Ok(Self::Paths(paths)),
-            None => Err(Fault::new(Code::BadRequest, "unknown navigation request type")),
+            None => Err(CodedError::new(Code::BadRequest, "unknown navigation request type")),
         }
     }
 

@@ -4,8 +4,8 @@ use super::Peer;
 use crate::grpc_error::LeafError;
 use async_trait::async_trait;
 use ax_api::GENERATION_HEADER;
-use ax_engine::{announced, prefetch};
-use ax_model::{Code, Fault, Generation};
+use ax_engine::{prefetch, prefetching};
+use ax_model::{Code, CodedError, Generation};
 use ax_proto::search::{
     FileMatch, FileRequest, FileResponse, LeafRequest, LeafSummary, ListRequest, ListResponse,
     NavigateRequest, NavigateResponse, leaf_client::LeafClient, leaf_event::Event,
@@ -166,7 +166,7 @@ impl GrpcLeaves {
         let address = peer.grpc.replacen("https://", "http://", 1);
         let endpoint = Endpoint::from_shared(address).map_err(|error| {
             let message = format!("node {} has an invalid address: {error}", peer.id);
-            LeafError { fault: Fault::new(Code::ShardUnavailable, message), unreachable: true }
+            LeafError { fault: CodedError::new(Code::ShardUnavailable, message), unreachable: true }
         })?;
         let endpoint = endpoint
             .connect_timeout(self.connect_timeout)
@@ -206,7 +206,7 @@ impl Leaves for GrpcLeaves {
     ) -> Result<ShardReply, LeafError> {
         let request_id = search.request.request_id.clone();
         let request = self.outgoing(search.into_message(), &request_id, deadline);
-        let of_peer = |status: Status| LeafError::of_status(&status, &peer.id);
+        let of_peer = |status: Status| LeafError::from_status(&status, &peer.id);
         let mut events =
             self.client(peer)?.search_shard(request).await.map_err(of_peer)?.into_inner();
         let mut reply = ReplyBuilder::new(max_bytes);
@@ -218,7 +218,10 @@ impl Leaves for GrpcLeaves {
             }
         }
         let message = format!("the response from node {} ended without a summary", peer.id);
-        Err(LeafError { fault: Fault::new(Code::ShardUnavailable, message), unreachable: true })
+        Err(LeafError {
+            fault: CodedError::new(Code::ShardUnavailable, message),
+            unreachable: true,
+        })
     }
 
     async fn list(
@@ -232,7 +235,7 @@ impl Leaves for GrpcLeaves {
             self.client(peer)?.list_shard(self.outgoing(request, &request_id, deadline)).await;
         answer
             .map(tonic::Response::into_inner)
-            .map_err(|status| LeafError::of_status(&status, &peer.id))
+            .map_err(|status| LeafError::from_status(&status, &peer.id))
     }
 
     async fn file(
@@ -246,7 +249,7 @@ impl Leaves for GrpcLeaves {
             self.client(peer)?.get_file(self.outgoing(request, &request_id, deadline)).await;
         answer
             .map(tonic::Response::into_inner)
-            .map_err(|status| LeafError::of_status(&status, &peer.id))
+            .map_err(|status| LeafError::from_status(&status, &peer.id))
     }
 
     async fn navigate(
@@ -261,7 +264,7 @@ impl Leaves for GrpcLeaves {
             self.client(peer)?.navigate(self.outgoing(request, &request_id, deadline)).await;
         answer
             .map(tonic::Response::into_inner)
-            .map_err(|status| LeafError::of_status(&status, &peer.id))
+            .map_err(|status| LeafError::from_status(&status, &peer.id))
     }
 }
 
@@ -269,7 +272,7 @@ impl ShardReply {
     /// Creates a reply and computes the encoded size of its files.
     pub fn new(files: Vec<FileMatch>, summary: LeafSummary) -> Self {
         let layout = |it: &FileMatch| it.packed_lines.iter().for_each(|it| prefetch(&it.layout));
-        let file_bytes = announced(files.iter(), layout).map(|it| it.encoded_len() as u64).sum();
+        let file_bytes = prefetching(files.iter(), layout).map(|it| it.encoded_len() as u64).sum();
         Self { files, summary, file_bytes }
     }
 

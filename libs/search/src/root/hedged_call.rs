@@ -5,7 +5,7 @@ use crate::{
     grpc_error::LeafError,
     peers::{Peer, Peers, ShardReply},
 };
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::search::{FileResponse, ListResponse, NavigateResponse, ShardAnswer};
 use futures::future::BoxFuture;
 use std::time::Duration;
@@ -57,12 +57,12 @@ pub(super) async fn first_answer<T: Reply>(
     (candidates, deadline): (Vec<Peer>, Instant),
     hedge: impl FnOnce() -> Duration,
     call: impl Fn(Peer) -> BoxFuture<'static, Result<T, LeafError>>,
-) -> Result<T, Fault> {
+) -> Result<T, CodedError> {
     let mut hedged =
         HedgedCall { peers, waiting: candidates.into_iter(), running: Vec::new(), call };
     let mut calls = Vec::new();
     let mut next_hedge = if hedged.waiting.len() > 1 { hedge() } else { Duration::ZERO };
-    let mut last = Fault::new(Code::ShardUnavailable, "no node is available");
+    let mut last = CodedError::new(Code::ShardUnavailable, "no node is available");
     let (mut outdated, mut give_up_at) = (None, deadline);
     calls.extend(hedged.next());
     loop {
@@ -177,7 +177,7 @@ mod tests {
     }
 
     fn unreachable() -> LeafError {
-        LeafError { fault: Fault::new(Code::ShardUnavailable, "refused"), unreachable: true }
+        LeafError { fault: CodedError::new(Code::ShardUnavailable, "refused"), unreachable: true }
     }
 
     /// Longer than a test waits for an answer.
@@ -186,14 +186,14 @@ mod tests {
     /// Each node answers or fails after so many milliseconds. Returns the answer and the called nodes.
     async fn run(
         nodes: &'static [(&'static str, u64, bool)],
-    ) -> (Result<String, Fault>, Vec<String>) {
+    ) -> (Result<String, CodedError>, Vec<String>) {
         run_with(HEDGE, nodes).await
     }
 
     async fn run_with(
         hedge: Duration,
         nodes: &'static [(&'static str, u64, bool)],
-    ) -> (Result<String, Fault>, Vec<String>) {
+    ) -> (Result<String, CodedError>, Vec<String>) {
         let asked = Arc::new(Mutex::new(Vec::new()));
         let log = asked.clone();
         let candidates = nodes.iter().map(|node| peer(node.0)).collect();
@@ -268,7 +268,7 @@ mod tests {
             || HEDGE,
             |peer| {
                 assert_eq!(peer.id, "a");
-                let fault = Fault::new(Code::QuerySyntax, "no");
+                let fault = CodedError::new(Code::QuerySyntax, "no");
                 Box::pin(async { Err(fault.into()) })
             },
         )

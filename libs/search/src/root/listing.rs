@@ -2,7 +2,7 @@
 //! them.
 
 use super::Root;
-use ax_model::{Code, Fault, RepoName, Router, ShardId};
+use ax_model::{Code, CodedError, RepoName, Router, ShardId};
 use ax_proto::search::{
     FileRequest, FileResponse, ListRequest, ListResponse, Missing, Repository, SkippedFile,
 };
@@ -76,7 +76,11 @@ pub type FoundFile = FileResponse;
 
 impl Root {
     /// Lists up to `limit` repositories whose names sort after `after`.
-    pub async fn repositories(&self, after: &str, limit: u32) -> Result<RepositoryPage, Fault> {
+    pub async fn repositories(
+        &self,
+        after: &str,
+        limit: u32,
+    ) -> Result<RepositoryPage, CodedError> {
         let request = ListRequest { limit, after: after.to_owned(), ..Default::default() };
         let (lists, missing) = self.list_everywhere(request).await?;
         let mut page = RepositoryPage { missing, ..Default::default() };
@@ -92,7 +96,7 @@ impl Root {
     }
 
     /// Lists all repositories.
-    pub async fn all_repositories(&self) -> Result<RepositoryPage, Fault> {
+    pub async fn all_repositories(&self) -> Result<RepositoryPage, CodedError> {
         let mut all = RepositoryPage { more: true, ..Default::default() };
         while all.more {
             let after = all.repositories.last().map_or("", |last| last.name.as_str());
@@ -105,7 +109,7 @@ impl Root {
     }
 
     /// Returns the record of one repository, or `None` if it is not in the index.
-    pub async fn repository(&self, repo: &RepoName) -> Result<Option<Repository>, Fault> {
+    pub async fn repository(&self, repo: &RepoName) -> Result<Option<Repository>, CodedError> {
         let home = Router::new(self.sharding().partitions).home_of_repo(repo);
         let request =
             ListRequest { repo: repo.as_str().to_owned(), limit: 1, ..Default::default() };
@@ -119,7 +123,7 @@ impl Root {
         repo: &RepoName,
         after: &str,
         limit: u32,
-    ) -> Result<SkippedPage, Fault> {
+    ) -> Result<SkippedPage, CodedError> {
         let request = ListRequest {
             repo: repo.as_str().to_owned(),
             skipped: true,
@@ -141,7 +145,7 @@ impl Root {
         path: &str,
         branch: &str,
         request_id: &str,
-    ) -> Result<FoundFile, Fault> {
+    ) -> Result<FoundFile, CodedError> {
         let deadline = Instant::now() + LISTING_TIMEOUT;
         let mut asked: FuturesUnordered<_> = (0..self.sharding().shards)
             .map(|shard| {
@@ -170,12 +174,12 @@ impl Root {
         Err(unanswered.unwrap_or(self.why_not_found(repo, path).await?))
     }
 
-    async fn why_not_found(&self, repo: &RepoName, path: &str) -> Result<Fault, Fault> {
+    async fn why_not_found(&self, repo: &RepoName, path: &str) -> Result<CodedError, CodedError> {
         Ok(match self.repository(repo).await? {
             None => unknown_repository(repo),
             Some(_) => {
                 let message = format!("`{repo}` has no file `{path}` on that branch");
-                Fault::new(Code::UnknownFile, message).in_field("path")
+                CodedError::new(Code::UnknownFile, message).in_field("path")
             }
         })
     }
@@ -184,7 +188,7 @@ impl Root {
         &self,
         request: FileRequest,
         deadline: Instant,
-    ) -> Result<FileResponse, Fault> {
+    ) -> Result<FileResponse, CodedError> {
         self.ask(ShardId(request.shard), deadline, |leaves, peer| {
             let request = request.clone();
             Box::pin(async move { leaves.file(&peer, request, deadline).await })
@@ -196,7 +200,7 @@ impl Root {
         &self,
         shard: ShardId,
         request: &ListRequest,
-    ) -> Result<ListResponse, Fault> {
+    ) -> Result<ListResponse, CodedError> {
         let deadline = Instant::now() + LISTING_TIMEOUT;
         self.ask(shard, deadline, |leaves, peer| {
             let request = ListRequest { shard: shard.0, ..request.clone() };
@@ -210,7 +214,7 @@ impl Root {
     async fn list_everywhere(
         &self,
         request: ListRequest,
-    ) -> Result<(Vec<ListResponse>, Vec<Missing>), Fault> {
+    ) -> Result<(Vec<ListResponse>, Vec<Missing>), CodedError> {
         let request = &request;
         let calls = (0..self.sharding().shards).map(ShardId);
         let mut asked: FuturesUnordered<_> = calls
@@ -238,8 +242,8 @@ impl Root {
 }
 
 /// Returns the error for a repository that does not exist.
-pub fn unknown_repository(repo: &RepoName) -> Fault {
-    Fault::new(Code::UnknownRepository, format!("repository `{repo}` not found"))
+pub fn unknown_repository(repo: &RepoName) -> CodedError {
+    CodedError::new(Code::UnknownRepository, format!("repository `{repo}` not found"))
         .in_field("repo")
         .hint("GET /api/v1/repos lists the available repositories")
 }

@@ -2,7 +2,7 @@
 //! repository and path.
 
 use ax_engine::unpack_lines;
-use ax_model::{Code, Fault, Generation, Offset, ShardId, VersionToken};
+use ax_model::{Code, CodedError, Generation, Offset, ShardId, VersionToken};
 use ax_proto::search::{FileMatch, Group, Missing, ShardAnswer, Summary};
 use ax_query::Sort;
 use std::{cmp::Ordering, collections::HashMap};
@@ -10,7 +10,7 @@ use std::{cmp::Ordering, collections::HashMap};
 use crate::{leaf::convert::unpack, peers::ShardReply};
 
 /// The reply or error from one shard.
-pub(super) type ShardResult = Result<ShardReply, Fault>;
+pub(super) type ShardResult = Result<ShardReply, CodedError>;
 
 /// Compares files by relevance. The order is total, so every node produces the same result.
 pub(super) fn best_first(a: &FileMatch, b: &FileMatch) -> Ordering {
@@ -95,7 +95,7 @@ fn cut_lines(files: &mut Vec<FileMatch>, max_lines: usize) -> bool {
 pub(super) struct SummaryBuilder {
     summary: Summary,
     version: VersionToken,
-    faults: Vec<Fault>,
+    faults: Vec<CodedError>,
     groups: HashMap<String, Group>,
     asks_names: bool,
     analysers: Option<u64>,
@@ -138,7 +138,7 @@ impl SummaryBuilder {
     }
 
     /// Returns the summary with at most `limit` groups. Fails if no shard responded.
-    pub(super) fn finish(mut self, limit: usize) -> Result<Summary, Fault> {
+    pub(super) fn finish(mut self, limit: usize) -> Result<Summary, CodedError> {
         if self.summary.shards.is_empty()
             && let Some(fault) = self.faults.pop()
         {
@@ -199,7 +199,7 @@ impl SummaryBuilder {
         self.summary.shards.push(answer);
     }
 
-    fn miss(&mut self, shard: ShardId, fault: Fault) {
+    fn miss(&mut self, shard: ShardId, fault: CodedError) {
         self.summary.missing.push(missing(shard, fault.code, &fault.message));
         self.faults.push(fault);
     }
@@ -231,7 +231,7 @@ mod tests {
         let mut builder = SummaryBuilder::new(Generation(1), "r");
         builder.add(ShardId(2), Ok(reply(2, 7)));
         builder.add(ShardId(0), Ok(reply(0, 42)));
-        builder.add(ShardId(1), Err(Fault::new(Code::ShardUnavailable, "gone")));
+        builder.add(ShardId(1), Err(CodedError::new(Code::ShardUnavailable, "gone")));
         let mut slow = reply(3, 1);
         slow.summary.timed_out = true;
         builder.add(ShardId(3), Ok(slow));
@@ -275,7 +275,7 @@ mod tests {
     #[test]
     fn nothing_but_holes_is_an_error() {
         let mut builder = SummaryBuilder::new(Generation(1), "r");
-        builder.add(ShardId(0), Err(Fault::new(Code::Overloaded, "full")));
+        builder.add(ShardId(0), Err(CodedError::new(Code::Overloaded, "full")));
         assert_eq!(builder.finish(50).unwrap_err().code, Code::Overloaded);
     }
 

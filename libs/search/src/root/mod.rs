@@ -41,7 +41,7 @@ use crate::{
     response_budget::{MIN_IDLE, Reservation, ResponseBudget},
 };
 use ax_cluster::{GenerationWatch, Generations};
-use ax_model::{Code, Fault, ShardId, Sharding};
+use ax_model::{Code, CodedError, ShardId, Sharding};
 use ax_plugins::Plugins;
 use ax_proto::search::{FileMatch, SearchOptions, SearchRequest, SearchResponse, Summary};
 use futures::{Stream, StreamExt, future::BoxFuture};
@@ -160,7 +160,10 @@ impl Root {
     }
 
     /// Runs a search and returns the complete response, with the best files from all shards.
-    pub fn search(&self, request: SearchRequest) -> BoxFuture<'_, Result<SearchResponse, Fault>> {
+    pub fn search(
+        &self,
+        request: SearchRequest,
+    ) -> BoxFuture<'_, Result<SearchResponse, CodedError>> {
         Box::pin(async move {
             let (resolved, _permit) = self.admit(request).await?;
             let span = search_span(&resolved);
@@ -177,7 +180,7 @@ impl Root {
         &self,
         query: impl ToString,
         options: SearchOptions,
-    ) -> Result<SearchResponse, Fault> {
+    ) -> Result<SearchResponse, CodedError> {
         let request = SearchRequest {
             query: query.to_string(),
             options: Some(options),
@@ -194,7 +197,11 @@ impl Root {
             .with_analysers(resolved.plugins.analysers)
     }
 
-    fn finish(&self, builder: SummaryBuilder, resolved: &ResolvedSearch) -> Result<Summary, Fault> {
+    fn finish(
+        &self,
+        builder: SummaryBuilder,
+        resolved: &ResolvedSearch,
+    ) -> Result<Summary, CodedError> {
         let mut summary = builder.finish(resolved.limit())?;
         if resolved.query.shape.select == ax_query::Select::Repo {
             permission_check::check_groups(&self.visibility.readable, &summary)?;
@@ -215,7 +222,7 @@ impl Root {
     async fn admit(
         &self,
         mut request: SearchRequest,
-    ) -> Result<(ResolvedSearch, OwnedSemaphorePermit), Fault> {
+    ) -> Result<(ResolvedSearch, OwnedSemaphorePermit), CodedError> {
         let (limits, began) = (&self.inner.limits, Instant::now());
         request.request_id = request_id(request.request_id);
         let asked = self.query_log().is_on().then(|| {
@@ -232,7 +239,7 @@ impl Root {
             let resolved = ResolvedSearch { typed, others, place, ..resolved };
             Ok(ResolvedSearch { plugins: self.plugins_for_search(&resolved), ..resolved })
         };
-        let resolved = resolving.await.inspect_err(|fault: &Fault| {
+        let resolved = resolving.await.inspect_err(|fault: &CodedError| {
             let Some((query, options, request_id)) = asked else { return };
             let refused = LoggedQuery::asked(&query, &options, began.elapsed());
             let code = fault.code.to_string();
@@ -244,7 +251,7 @@ impl Root {
     }
 
     /// Records the outcome of a search in the metrics and logs.
-    fn note(&self, resolved: &ResolvedSearch, answer: Result<Option<&Summary>, &Fault>) {
+    fn note(&self, resolved: &ResolvedSearch, answer: Result<Option<&Summary>, &CodedError>) {
         if let Ok(Some(summary)) = answer {
             audit::audit(summary, self.sharding(), &resolved.wait_for);
         }
@@ -252,7 +259,7 @@ impl Root {
         self.log(resolved, answer);
     }
 
-    fn log(&self, resolved: &ResolvedSearch, answer: Result<Option<&Summary>, &Fault>) {
+    fn log(&self, resolved: &ResolvedSearch, answer: Result<Option<&Summary>, &CodedError>) {
         if !self.query_log().is_on() {
             return;
         }
@@ -271,7 +278,7 @@ impl Root {
         &self,
         resolved: &ResolvedSearch,
         reservation: &Reservation,
-    ) -> Result<SearchResponse, Fault> {
+    ) -> Result<SearchResponse, CodedError> {
         let SearchResponse { files, summary } = self.gather_files(resolved, reservation).await?;
         let mut summary = summary.unwrap_or_default();
         let of_rankers = std::mem::take(&mut summary.advice);
@@ -285,7 +292,7 @@ impl Root {
         &self,
         resolved: &ResolvedSearch,
         reservation: &Reservation,
-    ) -> Result<SearchResponse, Fault> {
+    ) -> Result<SearchResponse, CodedError> {
         let mut builder = self.summary_builder(resolved);
         let (mut replies, mut reserved) = (Vec::new(), 0);
         let mut answers = std::pin::pin!(self.ask_shards(resolved));
@@ -354,7 +361,7 @@ impl Root {
         shard: ShardId,
         deadline: Instant,
         call: impl Fn(Arc<dyn Leaves>, Peer) -> BoxFuture<'static, Result<T, LeafError>>,
-    ) -> Result<T, Fault> {
+    ) -> Result<T, CodedError> {
         let peers = &*self.inner.peers;
         let hedge = || self.inner.times.lock().delay(self.inner.hedge);
         let candidates = (peers.candidates(shard), deadline.into());
@@ -365,7 +372,7 @@ impl Root {
             Ok(result) => result,
             Err(_) => {
                 let message = format!("shard {shard} did not respond before the deadline");
-                Err(Fault::new(Code::QueryDeadline, message))
+                Err(CodedError::new(Code::QueryDeadline, message))
             }
         }
     }
@@ -384,7 +391,7 @@ impl Root {
 
 /// Propagates errors caused by the request itself, which affect every shard. Other errors stay in
 /// the per-shard result.
-fn check_request_fault(result: ShardResult) -> Result<Result<ShardReply, Fault>, Fault> {
+fn check_request_fault(result: ShardResult) -> Result<Result<ShardReply, CodedError>, CodedError> {
     match result {
         Err(fault) if is_request_error(fault.code) => Err(fault),
         other => Ok(other),
@@ -397,7 +404,7 @@ fn search_span(resolved: &ResolvedSearch) -> tracing::Span {
     tracing::info_span!("search", request_id = resolved.request_id)
 }
 
-fn note_answer(resolved: &ResolvedSearch, answer: Result<Option<&Summary>, &Fault>) {
+fn note_answer(resolved: &ResolvedSearch, answer: Result<Option<&Summary>, &CodedError>) {
     metrics::counter!("ax_query_searches_total").increment(1);
     metrics::histogram!("ax_query_search_seconds").record(resolved.started.elapsed());
     let request_id = &resolved.request_id;

@@ -10,7 +10,7 @@ use crate::{
     peers::ShardNavigateRequest,
 };
 use ax_engine::{FileReferences, NameAtPosition, Origin, Symbol};
-use ax_model::{Code, Fault, RepoName, ShardId, VersionToken};
+use ax_model::{Code, CodedError, RepoName, ShardId, VersionToken};
 use ax_proto::search::{
     FoundPath, LeafSummary, NavigateRequest, NavigateResponse, PathQuestion, PlaceQuestion,
     ReferenceQuestion, Summary, SymbolQuestion, navigate_request::Question,
@@ -63,8 +63,8 @@ pub struct NameSearch {
 impl NameSearch {
     /// Converts any query to a search for symbols whose names contain its words, keeping its
     /// filters.
-    pub async fn of(query: &Query, deadline: Instant) -> Result<Self, Fault> {
-        let text = query.of_names().to_string();
+    pub async fn of(query: &Query, deadline: Instant) -> Result<Self, CodedError> {
+        let text = query.for_symbols().to_string();
         let query = crate::query_parsing::parse(&text, deadline).await?;
         Ok(Self { question: SymbolQuestion { query: text, ..Default::default() }, query })
     }
@@ -85,14 +85,14 @@ struct ResolvedOptions {
 impl ResolvedOptions {
     /// Returns the number of results to request from each shard. A single shard may supply the
     /// whole page.
-    fn of_shard(&self) -> u32 {
+    fn shard_limit(&self) -> u32 {
         self.offset + self.limit
     }
 
     /// Returns the requested page of the sorted results, and whether more follow.
     fn page<T>(&self, mut found: Vec<T>) -> (Vec<T>, bool) {
-        let more = found.len() > self.of_shard() as usize;
-        found.truncate(self.of_shard() as usize);
+        let more = found.len() > self.shard_limit() as usize;
+        found.truncate(self.shard_limit() as usize);
         found.drain(..found.len().min(self.offset as usize));
         (found, more)
     }
@@ -105,12 +105,13 @@ impl Root {
         &self,
         question: PlaceQuestion,
         options: &NavigateOptions,
-    ) -> Result<NameAtPosition, Fault> {
+    ) -> Result<NameAtPosition, CodedError> {
         let resolved = self.resolve_options(options)?;
         let _permit = self.inner.admission.enter(resolved.deadline).await?;
         let (line, column) = (question.line, question.column);
-        let repo = RepoName::new(question.repo.as_str())
-            .map_err(|error| Fault::new(Code::BadRequest, error.to_string()).in_field("repo"))?;
+        let repo = RepoName::new(question.repo.as_str()).map_err(|error| {
+            CodedError::new(Code::BadRequest, error.to_string()).in_field("repo")
+        })?;
         let path = question.path.clone();
         let question = Question::Place(question);
         let mut answers = std::pin::pin!(self.navigate(&resolved, &question));
@@ -133,7 +134,7 @@ impl Root {
             None if self.repository(&repo).await?.is_none() => Err(unknown_repository(&repo)),
             None => {
                 let message = format!("`{repo}` has no indexed text for that version of `{path}`");
-                Err(Fault::new(Code::UnknownFile, message).in_field("path"))
+                Err(CodedError::new(Code::UnknownFile, message).in_field("path"))
             }
         }
     }
@@ -144,7 +145,7 @@ impl Root {
         question: SymbolQuestion,
         origin: &Origin,
         options: &NavigateOptions,
-    ) -> Result<NavigateAnswer<Symbol>, Fault> {
+    ) -> Result<NavigateAnswer<Symbol>, CodedError> {
         self.find_symbols(question, origin, self.resolve_options(options)?).await
     }
 
@@ -153,8 +154,8 @@ impl Root {
         question: SymbolQuestion,
         origin: &Origin,
         resolved: ResolvedOptions,
-    ) -> Result<NavigateAnswer<Symbol>, Fault> {
-        let (limit, from) = (resolved.of_shard(), Some(origin_to_wire(origin)));
+    ) -> Result<NavigateAnswer<Symbol>, CodedError> {
+        let (limit, from) = (resolved.shard_limit(), Some(origin_to_wire(origin)));
         let question = Question::Symbols(SymbolQuestion { limit, origin: from, ..question });
         let (answers, mut summary) = self.gather_names(&resolved, question).await?;
         let found = answers.into_iter().flat_map(|answer| answer.symbols);
@@ -170,7 +171,7 @@ impl Root {
         &self,
         search: NameSearch,
         options: &NavigateOptions,
-    ) -> Result<NavigateAnswer<Symbol>, Fault> {
+    ) -> Result<NavigateAnswer<Symbol>, CodedError> {
         let NameSearch { question, query } = search;
         let repo = match question.repo.as_str() {
             "" => String::new(),
@@ -194,9 +195,9 @@ impl Root {
         question: ReferenceQuestion,
         origin: &Origin,
         options: &NavigateOptions,
-    ) -> Result<NavigateAnswer<FileReferences>, Fault> {
+    ) -> Result<NavigateAnswer<FileReferences>, CodedError> {
         let resolved = self.resolve_options(options)?;
-        let (limit, from) = (resolved.of_shard(), Some(origin_to_wire(origin)));
+        let (limit, from) = (resolved.shard_limit(), Some(origin_to_wire(origin)));
         let question = Question::References(ReferenceQuestion { limit, origin: from, ..question });
         let (answers, mut summary) = self.gather_names(&resolved, question).await?;
         let found = answers.into_iter().flat_map(|answer| answer.files);
@@ -208,10 +209,13 @@ impl Root {
     }
 
     /// Lists a directory in path order, or returns the best fuzzy matches for `letters`.
-    pub async fn paths(&self, question: PathQuestion) -> Result<NavigateAnswer<FoundPath>, Fault> {
+    pub async fn paths(
+        &self,
+        question: PathQuestion,
+    ) -> Result<NavigateAnswer<FoundPath>, CodedError> {
         if question.letters.len() > MAX_LETTERS {
             let message = format!("the file name query is longer than {MAX_LETTERS} bytes");
-            return Err(Fault::new(Code::QueryTooLarge, message));
+            return Err(CodedError::new(Code::QueryTooLarge, message));
         }
         let limit = question.limit.min(self.limits().max_limit);
         let resolved = self.resolve_options(&NavigateOptions { limit, ..Default::default() })?;
@@ -226,11 +230,11 @@ impl Root {
         Ok(NavigateAnswer { found, summary })
     }
 
-    fn resolve_options(&self, options: &NavigateOptions) -> Result<ResolvedOptions, Fault> {
+    fn resolve_options(&self, options: &NavigateOptions) -> Result<ResolvedOptions, CodedError> {
         let limits = self.limits();
         let refused = |field: &str, most: String| {
             let message = format!("`{field}` exceeds the maximum of {most}");
-            Err(Fault::new(Code::QueryBadValue, message).in_field(field))
+            Err(CodedError::new(Code::QueryBadValue, message).in_field(field))
         };
         if options.limit > limits.max_limit {
             return refused("limit", limits.max_limit.to_string());
@@ -261,7 +265,7 @@ impl Root {
         &self,
         resolved: &ResolvedOptions,
         question: Question,
-    ) -> Result<(Vec<NavigateResponse>, Summary), Fault> {
+    ) -> Result<(Vec<NavigateResponse>, Summary), CodedError> {
         let _permit = self.inner.admission.enter(resolved.deadline).await?;
         let mut builder = SummaryBuilder::new(self.sharding().generation, &resolved.request_id)
             .with_symbol_lookup(!matches!(question, Question::Paths(_)));
@@ -285,7 +289,7 @@ impl Root {
         &'a self,
         resolved: &'a ResolvedOptions,
         question: &'a Question,
-    ) -> impl futures::Stream<Item = (ShardId, Result<NavigateResponse, Fault>)> + 'a {
+    ) -> impl futures::Stream<Item = (ShardId, Result<NavigateResponse, CodedError>)> + 'a {
         let calls = (0..self.sharding().shards).map(ShardId).map(move |shard| async move {
             let deadline = resolved.deadline;
             let answer = self.ask(shard, deadline, |leaves, peer| {
@@ -323,9 +327,9 @@ fn to_shard_reply(answer: &NavigateResponse) -> ShardReply {
     ShardReply::new(Vec::new(), summary)
 }
 
-fn no_name(line: u64, column: u32) -> Fault {
+fn no_name(line: u64, column: u32) -> CodedError {
     let message = format!("no identifier at line {line}, column {column}");
     let hint = "lines and columns start at 1, and columns count characters; the position just \
                 after an identifier also selects it";
-    Fault::new(Code::NoName, message).in_field("col").hint(hint)
+    CodedError::new(Code::NoName, message).in_field("col").hint(hint)
 }

@@ -5,7 +5,7 @@
 //! top 50, then the rest of the top 300, and so on.
 
 use super::Root;
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_proto::search::{FileMatch, SearchOptions, SearchRequest, Summary};
 use std::collections::HashSet;
 
@@ -21,7 +21,7 @@ impl Root {
         &self,
         mut request: SearchRequest,
         num: usize,
-    ) -> Result<(Vec<FileMatch>, Summary), Fault> {
+    ) -> Result<(Vec<FileMatch>, Summary), CodedError> {
         let (query, most) = (request.query.clone(), self.limits().max_limit);
         let mut options = SearchOptions {
             limit: FIRST.min(most),

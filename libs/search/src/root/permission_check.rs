@@ -7,7 +7,7 @@ use crate::{
 };
 use async_trait::async_trait;
 use ax_access::Readable;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::search::{
     self as pb, FileRequest, FileResponse, LeafRequest, ListRequest, ListResponse, NavigateRequest,
     NavigateResponse, ShardAnswer, Summary, navigate_request::Question,
@@ -46,7 +46,7 @@ impl Checked {
                 return error;
             }
             tracing::debug!(%error, "a leaf call failed"); // the message may reveal positions and sizes
-            LeafError { fault: Fault::new(code, code.meaning()), ..error }
+            LeafError { fault: CodedError::new(code, code.meaning()), ..error }
         })
     }
 
@@ -59,7 +59,7 @@ impl Checked {
         let Some(digest) = self.readable.digest() else { return Ok(()) };
         let sender = format!("node {}", peer.id);
         let older = || {
-            Fault::new(
+            CodedError::new(
                 Code::ShardUnavailable,
                 format!("{sender} runs an older release that does not support permissions"),
             )
@@ -81,7 +81,7 @@ impl Checked {
 
 /// Checks the repository groups of a merged summary. Leaves send thousands of groups, so only the
 /// few that survive the merge are checked.
-pub(super) fn check_groups(readable: &Readable, summary: &Summary) -> Result<(), Fault> {
+pub(super) fn check_groups(readable: &Readable, summary: &Summary) -> Result<(), CodedError> {
     let nodes: Vec<_> = summary.shards.iter().map(|it| it.node.as_str()).collect();
     let sender = format!("one of the nodes {}", nodes.join(", "));
     check_names(readable, &sender, summary.groups.iter().map(|it| &it.name))
@@ -91,13 +91,13 @@ fn check_names<'a>(
     readable: &Readable,
     sender: &str,
     mut repos: impl Iterator<Item = &'a String>,
-) -> Result<(), Fault> {
+) -> Result<(), CodedError> {
     let Some(repo) = repos.find(|it| !readable.has(it)) else { return Ok(()) };
     let epoch = readable.epoch();
     let what =
         format!("{sender} returned {repo}, which is not in the readable set of epoch {epoch}");
     ax_telemetry::report_violation("I9", &what);
-    Err(Fault::new(Code::ShardUnavailable, format!("{sender} returned an invalid response")))
+    Err(CodedError::new(Code::ShardUnavailable, format!("{sender} returned an invalid response")))
 }
 
 #[async_trait]

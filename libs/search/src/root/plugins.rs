@@ -6,7 +6,7 @@ use super::{
     merge::best_first,
     search_plugins::{RANKED, SearchPlugins},
 };
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_plugins::{
     Plugins, Slot, World,
     interface::{Hit, Input, Output, Question, Signal},
@@ -22,8 +22,9 @@ const DAY_MS: i64 = 24 * 3600 * 1000;
 
 impl Root {
     /// Returns the plugins of this process.
-    pub fn plugins(&self) -> Result<&Plugins, Fault> {
-        let none = || Fault::new(Code::PluginUnavailable, "plugins are not enabled on this node");
+    pub fn plugins(&self) -> Result<&Plugins, CodedError> {
+        let none =
+            || CodedError::new(Code::PluginUnavailable, "plugins are not enabled on this node");
         self.inner.plugins.as_ref().ok_or_else(none)
     }
 

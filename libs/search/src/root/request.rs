@@ -5,12 +5,12 @@ use super::{
     merge::Bounds,
     search_plugins::SearchPlugins,
 };
-use ax_model::{Code, Fault, Generation, ShardId, VersionToken};
+use ax_model::{Code, CodedError, Generation, ShardId, VersionToken};
 use ax_proto::search::{LeafRequest, SearchOptions, SearchRequest};
 use ax_query::{Atom, Count, Location, OutputOptions, Query, QuerySpan, Sort, Suggestion};
 use std::{
     sync::Arc,
-    time::{Duration, Instant, SystemTime},
+    time::{Duration, Instant},
 };
 
 /// Maximum length of a correlation id.
@@ -57,7 +57,7 @@ impl ResolvedSearch {
         query: Arc<Query>,
         limits: &ClusterLimits,
         now: Instant,
-    ) -> Result<Self, Fault> {
+    ) -> Result<Self, CodedError> {
         let wanted = shaped(request.options.unwrap_or_default(), &query.shape, &limits.requests)?;
         let options = resolve_options(wanted, &limits.requests)?;
         let deadline = now + Duration::from_millis(options.timeout_ms.into());
@@ -129,8 +129,7 @@ impl ResolvedSearch {
 
 /// Returns the current date by this node's clock, in days since the Unix epoch.
 fn today() -> u32 {
-    let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-    u32::try_from(since.as_secs() / (24 * 60 * 60)).unwrap_or(u32::MAX)
+    u32::try_from(ax_model::now_ms() / (24 * 60 * 60 * 1000)).unwrap_or_default()
 }
 
 /// Returns the deadline for parsing the query. The query's own `timeout:` may turn out to be
@@ -154,7 +153,7 @@ fn shaped(
     mut options: SearchOptions,
     shape: &OutputOptions,
     limits: &RequestLimits,
-) -> Result<SearchOptions, Fault> {
+) -> Result<SearchOptions, CodedError> {
     match shape.count.map(|count| (count.value, count.place)) {
         None => {}
         Some((Count::All, _)) => options.all = true,
@@ -181,16 +180,25 @@ fn shaped(
     Ok(options)
 }
 
-fn check(name: &str, wanted: u32, most: u32, place: QuerySpan, hint: &str) -> Result<(), Fault> {
+fn check(
+    name: &str,
+    wanted: u32,
+    most: u32,
+    place: QuerySpan,
+    hint: &str,
+) -> Result<(), CodedError> {
     if wanted <= most {
         return Ok(());
     }
     let fault =
-        Fault::new(Code::QueryBadValue, format!("{name} is {wanted}; the maximum is {most}"));
+        CodedError::new(Code::QueryBadValue, format!("{name} is {wanted}; the maximum is {most}"));
     Err(fault.in_field("q").at(place.start, place.end).hint(hint))
 }
 
-fn resolve_options(wanted: SearchOptions, limits: &RequestLimits) -> Result<SearchOptions, Fault> {
+fn resolve_options(
+    wanted: SearchOptions,
+    limits: &RequestLimits,
+) -> Result<SearchOptions, CodedError> {
     let default_ms = to_ms(limits.default_timeout);
     Ok(SearchOptions {
         limit: within("limit", wanted.limit, limits.default_limit, limits.max_limit)?,
@@ -215,10 +223,10 @@ fn resolve_options(wanted: SearchOptions, limits: &RequestLimits) -> Result<Sear
 
 /// Returns `wanted`, or `default` if `wanted` is zero. Fails with an error for `field` if `wanted`
 /// exceeds `most`.
-pub fn within(field: &str, wanted: u32, default: u32, most: u32) -> Result<u32, Fault> {
+pub fn within(field: &str, wanted: u32, default: u32, most: u32) -> Result<u32, CodedError> {
     if wanted > most {
         let message = format!("`{field}` is {wanted}; the maximum is {most}");
-        let fault = Fault::new(Code::QueryBadValue, message).in_field(field);
+        let fault = CodedError::new(Code::QueryBadValue, message).in_field(field);
         let hint = if field == "limit" { "use `all=true` to return every match" } else { "" };
         return Err(fault.hint(hint));
     }
@@ -233,11 +241,15 @@ fn to_ms(time: Duration) -> u32 {
     u32::try_from(time.as_millis()).unwrap_or(u32::MAX)
 }
 
-pub(super) fn resolve_token(text: &str, cluster: &ClusterLimits) -> Result<VersionToken, Fault> {
+pub(super) fn resolve_token(
+    text: &str,
+    cluster: &ClusterLimits,
+) -> Result<VersionToken, CodedError> {
     if text.is_empty() {
         return Ok(VersionToken::new(cluster.sharding.generation));
     }
-    let refused = |message: String| Fault::new(Code::QueryBadValue, message).in_field("wait_for");
+    let refused =
+        |message: String| CodedError::new(Code::QueryBadValue, message).in_field("wait_for");
     let token: VersionToken =
         text.parse().map_err(|error: ax_model::InvalidToken| refused(error.to_string()))?;
     let all = cluster.generations.now();
@@ -281,7 +293,7 @@ mod tests {
         }
     }
 
-    fn resolve(change: impl FnOnce(&mut SearchRequest)) -> Result<ResolvedSearch, Fault> {
+    fn resolve(change: impl FnOnce(&mut SearchRequest)) -> Result<ResolvedSearch, CodedError> {
         let mut request = SearchRequest { query: "needle".into(), ..Default::default() };
         change(&mut request);
         let query = ax_query::parse(&request.query, &ax_query::Limits::default())?;

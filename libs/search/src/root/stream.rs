@@ -5,7 +5,7 @@
 
 use super::{ResolvedSearch, Root, check_request_fault, search_span};
 use crate::response_budget::{Reader, Reservation, cut_off};
-use ax_model::{Fault, ShardId};
+use ax_model::{CodedError, ShardId};
 use ax_proto::search::{FileMatch, SearchEvent, SearchRequest, Summary, search_event::Event};
 use futures::{Stream, StreamExt, future::BoxFuture};
 use prost::Message;
@@ -24,7 +24,7 @@ use tracing::Instrument;
 const STREAM_BUFFER: usize = 4;
 
 /// An event, and the number of bytes reserved for it until it is read.
-type SizedEvent = (Result<SearchEvent, Fault>, usize);
+type SizedEvent = (Result<SearchEvent, CodedError>, usize);
 
 /// A stream of events that ends with a summary or an error.
 pub struct EventStream {
@@ -35,7 +35,7 @@ pub struct EventStream {
 }
 
 impl Stream for EventStream {
-    type Item = Result<SearchEvent, Fault>;
+    type Item = Result<SearchEvent, CodedError>;
 
     fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         match self.events.poll_next_unpin(cx) {
@@ -55,7 +55,7 @@ impl Stream for EventStream {
     }
 }
 
-fn is_last(event: &Result<SearchEvent, Fault>) -> bool {
+fn is_last(event: &Result<SearchEvent, CodedError>) -> bool {
     !matches!(event, Ok(SearchEvent { event: Some(Event::File(_)) }))
 }
 
@@ -70,7 +70,7 @@ impl Root {
         &self,
         request: SearchRequest,
         reader: Reader,
-    ) -> BoxFuture<'_, Result<EventStream, Fault>> {
+    ) -> BoxFuture<'_, Result<EventStream, CodedError>> {
         Box::pin(async move {
             let (resolved, permit) = self.admit(request).await?;
             let (events, stream) = mpsc::channel(STREAM_BUFFER);
@@ -118,7 +118,7 @@ impl Root {
         &self,
         resolved: &ResolvedSearch,
         queue: &mut EventQueue,
-    ) -> Result<Summary, Fault> {
+    ) -> Result<Summary, CodedError> {
         let answer = self.gather(resolved, &queue.reservation).await?;
         queue.make_ready(answer.files);
         Ok(answer.summary.unwrap_or_default())
@@ -129,7 +129,7 @@ impl Root {
         &self,
         resolved: &ResolvedSearch,
         queue: &mut EventQueue,
-    ) -> Result<Summary, Fault> {
+    ) -> Result<Summary, CodedError> {
         let mut builder = self.summary_builder(resolved);
         let mut answers = std::pin::pin!(self.ask_shards(resolved));
         loop {
@@ -162,7 +162,7 @@ struct EventQueue {
 
 impl EventQueue {
     /// Adds the results of a shard. Called once per shard.
-    fn push(&mut self, shard: ShardId, files: Vec<FileMatch>) -> Result<(), Fault> {
+    fn push(&mut self, shard: ShardId, files: Vec<FileMatch>) -> Result<(), CodedError> {
         self.reservation.grow(files.iter().map(Message::encoded_len).sum())?;
         self.early.insert(shard, files);
         while let Some(files) = self.early.remove(&self.next) {
@@ -206,7 +206,7 @@ impl EventQueue {
     }
 
     /// Sends the remaining files and then the summary. An error is sent immediately.
-    async fn finish(mut self, answer: Result<Summary, Fault>) {
+    async fn finish(mut self, answer: Result<Summary, CodedError>) {
         while answer.is_ok() && !self.waiting.is_empty() {
             self.send_one().await;
         }

@@ -45,7 +45,7 @@ impl Leaves for FakeLeaves {
         _deadline: Instant,
         _max_bytes: usize,
     ) -> Result<ShardReply, LeafError> {
-        let fault = |code: Code| Fault::new(code, format!("node {}", peer.id));
+        let fault = |code: Code| CodedError::new(code, format!("node {}", peer.id));
         match self.behaviour_of(peer) {
             Behaviour::Well => {
                 for _ in search.request.shard..SHARDS {
@@ -80,7 +80,7 @@ impl Leaves for FakeLeaves {
         match self.behaviour_of(peer) {
             Behaviour::Well => Ok(a_definition(question.request.shard, &peer.id)),
             behaviour => {
-                let fault = Fault::new(Code::ShardUnavailable, format!("node {}", peer.id));
+                let fault = CodedError::new(Code::ShardUnavailable, format!("node {}", peer.id));
                 Err(LeafError { fault, unreachable: behaviour == Behaviour::Dead })
             }
         }

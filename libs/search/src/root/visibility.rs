@@ -6,9 +6,9 @@
 //! would invalidate the token whenever a repository was added, and break any wait for a push.
 
 use super::Root;
-use crate::seal::Encryptor;
+use crate::encryption::Encryptor;
 use ax_access::Readable;
-use ax_model::{Code, Fault, Generation, Offset, ShardId, VersionToken};
+use ax_model::{Code, CodedError, Generation, Offset, ShardId, VersionToken};
 use ax_proto::search::{Advice, ShardAnswer, Summary};
 use std::sync::Arc;
 
@@ -84,12 +84,12 @@ impl Root {
 
     /// Decrypts the caller's `wait_for` token. Restricted readers may not send plain tokens, which
     /// would let them probe for positions.
-    pub(super) fn plain_token(&self, shown: &str) -> Result<String, Fault> {
+    pub(super) fn plain_token(&self, shown: &str) -> Result<String, CodedError> {
         if shown.is_empty() || !self.visibility.is_concealed && !shown.starts_with(SEALED) {
             return Ok(shown.to_owned());
         }
         self.opened(shown).map(|it| it.to_string()).ok_or_else(|| {
-            Fault::new(
+            CodedError::new(
                 Code::QueryBadValue,
                 "this version token was issued to a different caller or under different \
                  permissions",

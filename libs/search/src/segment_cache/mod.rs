@@ -3,7 +3,7 @@
 mod lru;
 
 use ax_engine::Segment;
-use ax_model::{Code, Fault, Generation, SegmentEntry, SegmentId, ShardId};
+use ax_model::{Code, CodedError, Generation, SegmentEntry, SegmentId, ShardId};
 use ax_store::{LocalSegmentSources, ShardStore, StoreError, local_folder, matches_entry};
 use ax_telemetry::{Panicked, blocking};
 use lru::{CacheEntry, to_evict};
@@ -34,7 +34,7 @@ pub enum CacheError {
     },
     /// The task that was opening the segment panicked.
     #[error(transparent)]
-    Panicked(#[from] Fault),
+    Panicked(#[from] CodedError),
 }
 
 impl From<Panicked> for CacheError {

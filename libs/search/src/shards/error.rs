@@ -1,7 +1,7 @@
 //! Errors from opening a shard.
 
 use crate::segment_cache::CacheError;
-use ax_model::{Code, Fault, ManifestVersion, Offset, ShardId};
+use ax_model::{Code, CodedError, ManifestVersion, Offset, ShardId};
 use ax_store::StoreError;
 
 /// The reason why a shard cannot be searched on this node.
@@ -34,7 +34,7 @@ pub enum ShardError {
     },
     /// A recent attempt to open the shard failed, and it is too early to retry.
     #[error("{0}")]
-    FailedLately(Fault),
+    FailedLately(CodedError),
     /// The store returned an older manifest than it did before.
     #[error(
         "the object store has lost manifests of shard {shard}: version {found} lacks changes that version {shown} had"
@@ -80,7 +80,7 @@ impl ShardError {
     }
 }
 
-impl From<ShardError> for Fault {
+impl From<ShardError> for CodedError {
     fn from(error: ShardError) -> Self {
         match error {
             ShardError::FailedLately(fault) => fault,

@@ -12,7 +12,7 @@
 
 use super::RefreshRules;
 use ax_cluster::Published;
-use ax_model::{Code, Fault, Offset};
+use ax_model::{Code, CodedError, Offset};
 use parking_lot::Mutex;
 use std::time::{Duration, Instant};
 
@@ -33,7 +33,7 @@ struct State {
     /// Time since which the shard has had no running indexer.
     abandoned_at: Option<Instant>,
     /// A persistent error that prevents this node from loading the newest version.
-    load_fault: Option<Fault>,
+    load_fault: Option<CodedError>,
     /// Whether the view is up to date despite `load_fault`, because the newest version only merged
     /// segments.
     has_all_changes: bool,
@@ -67,13 +67,13 @@ impl Freshness {
     }
 
     /// Records the result of a refresh.
-    pub fn update_load_fault(&self, fault: Option<Fault>, has_all_changes: bool) {
+    pub fn update_load_fault(&self, fault: Option<CodedError>, has_all_changes: bool) {
         let mut state = self.0.lock();
         (state.load_fault, state.has_all_changes) = (fault, has_all_changes);
     }
 
     /// Returns the error that prevents this node from loading the newest version, if any.
-    pub fn load_fault(&self) -> Option<Fault> {
+    pub fn load_fault(&self) -> Option<CodedError> {
         self.0.lock().load_fault.clone()
     }
 

@@ -18,7 +18,7 @@ pub use view::{ShardView, ViewId};
 use crate::segment_cache::{CacheError, OpenSegment, SegmentCache};
 use arc_swap::ArcSwapOption;
 use ax_cluster::Published;
-use ax_model::{Fault, Generation, ManifestVersion, Offset, ShardId};
+use ax_model::{CodedError, Generation, ManifestVersion, Offset, ShardId};
 use ax_store::{Link, ShardStore, Store, StoreError};
 use ax_telemetry::{Panicked, blocking};
 use freshness::Freshness;
@@ -77,7 +77,7 @@ struct Slot {
     /// closed.
     shown: AtomicU64,
     /// Locked while the view is being replaced. Holds the time and error of the last failure.
-    refreshing: Mutex<Option<(Instant, Fault)>>,
+    refreshing: Mutex<Option<(Instant, CodedError)>>,
     /// Time of the last request, in milliseconds since startup.
     asked_at: AtomicU64,
     freshness: Arc<Freshness>,
@@ -177,7 +177,7 @@ impl Shards {
     async fn refresh_slot(
         &self,
         slot: &Slot,
-        failure: &mut Option<(Instant, Fault)>,
+        failure: &mut Option<(Instant, CodedError)>,
     ) -> Result<Arc<ShardView>, ShardError> {
         let mut has_all_changes = false;
         let result = self.read_and_show(slot, &mut has_all_changes).await;
@@ -189,7 +189,7 @@ impl Shards {
                 }
             }
             Err(error) if error.is_lasting() => {
-                let fault = Fault::new(error.code(), error.to_string());
+                let fault = CodedError::new(error.code(), error.to_string());
                 slot.freshness.update_load_fault(Some(fault), has_all_changes);
             }
             Err(_) => {}
@@ -203,7 +203,7 @@ impl Shards {
         *failure = result
             .as_ref()
             .err()
-            .map(|error| (Instant::now(), Fault::new(error.code(), error.to_string())));
+            .map(|error| (Instant::now(), CodedError::new(error.code(), error.to_string())));
         result
     }
 
@@ -335,7 +335,7 @@ impl Shards {
 
     /// Returns the error of a shard that recently failed to open. Shards that are being retried are
     /// ignored.
-    pub fn failure(&self) -> Option<Fault> {
+    pub fn failure(&self) -> Option<CodedError> {
         self.slots
             .iter()
             .find_map(|slot| slot.refreshing.try_lock().ok()?.as_ref().map(|f| f.1.clone()))
@@ -343,13 +343,13 @@ impl Shards {
 
     /// Returns the shards that this node cannot load or update because of a full disk or corruption
     /// in the store.
-    pub fn load_faults(&self) -> Vec<(ShardId, Fault)> {
+    pub fn load_faults(&self) -> Vec<(ShardId, CodedError)> {
         let shards = (0..self.len()).map(ShardId);
         shards.filter_map(|shard| Some((shard, self.load_fault(shard)?))).collect()
     }
 
     /// Like `load_faults`, but for one shard.
-    pub fn load_fault(&self, shard: ShardId) -> Option<Fault> {
+    pub fn load_fault(&self, shard: ShardId) -> Option<CodedError> {
         self.slot(shard).ok()?.freshness.load_fault()
     }
 

@@ -5,7 +5,7 @@ use ax_cluster::{
     jobs::{CreateSnapshot, Job, NamedSnapshot, Outcome, job::Task},
     replication::write_to,
 };
-use ax_model::{ContentHash, Epoch, Fault, Generation, Manifest, SegmentEntry, ShardId};
+use ax_model::{CodedError, ContentHash, Epoch, Generation, Manifest, SegmentEntry, ShardId};
 use ax_snapshots::{Backups, Progress};
 use ax_store::{
     CollectPolicy, Collector, Pins, RetryPolicy, ShardStore, Store, faults::FaultStore, segment_id,
@@ -119,7 +119,7 @@ impl Bucket {
 }
 
 /// Runs a task as the job of this number, which is also its time in seconds.
-pub async fn run(backups: &Backups, job: i64, task: Task) -> Result<Outcome, Fault> {
+pub async fn run(backups: &Backups, job: i64, task: Task) -> Result<Outcome, CodedError> {
     let job =
         Job { id: job.to_string(), asked_at_ms: job * 1000, task: Some(task), ..Job::default() };
     backups.run(&job, &Progress::default()).await

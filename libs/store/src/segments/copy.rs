@@ -57,7 +57,7 @@ impl ShardStore {
 
     async fn copy_once(&self, from: &Self, entry: &SegmentEntry) -> Result<(), StoreError> {
         let path = self.layout.segment(&entry.id);
-        let failed = |error| StoreError::of_write(&path, error);
+        let failed = |error| StoreError::from_write(&path, error);
         let parts = from.checked_parts(entry).await?;
         if entry.stored_bytes() <= PART_BYTES {
             let whole = parts.try_collect::<Vec<_>>().await?.pop().unwrap_or_default();

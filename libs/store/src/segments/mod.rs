@@ -134,7 +134,7 @@ impl ShardStore {
             };
         };
         let upload = self.objects.inner.put_multipart(path).await;
-        let mut upload = upload.map_err(|e| StoreError::of_write(path, e))?;
+        let mut upload = upload.map_err(|e| StoreError::from_write(path, e))?;
         let sent = send(upload.as_mut(), path, [first, second], &mut parts).await;
         let sent = match sent {
             Ok(()) => self.complete(upload.as_mut(), path, &mut parts, entry).await,
@@ -168,7 +168,7 @@ impl ShardStore {
         let began = Instant::now();
         let failure = match upload.complete().await {
             Ok(_) => return Ok(parts.finished()),
-            Err(error) => StoreError::of_write(path, error),
+            Err(error) => StoreError::from_write(path, error),
         };
         if !failure.is_retryable() {
             return Err(UploadError::NotStored(failure));

@@ -100,7 +100,7 @@ async fn finish_part(
     path: &Path,
 ) -> Result<(), StoreError> {
     match in_flight.next().await {
-        Some(sent) => sent.map_err(|e| StoreError::of_write(path, e)),
+        Some(sent) => sent.map_err(|e| StoreError::from_write(path, e)),
         None => Ok(()),
     }
 }

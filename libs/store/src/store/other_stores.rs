@@ -2,7 +2,7 @@
 
 use crate::{Store, StoreError, layout, objects::Objects};
 use async_trait::async_trait;
-use ax_model::{Code, Fault, Generation};
+use ax_model::{Code, CodedError, Generation};
 use futures::{StreamExt, TryFutureExt, stream::BoxStream};
 use object_store::{
     CopyOptions, Error, GetOptions, GetResult, ListResult, MultipartUpload, ObjectMeta,
@@ -17,7 +17,7 @@ use std::{
 };
 
 /// A function that opens another store by URL, or rejects the URL.
-pub type OpenStore = Arc<dyn Fn(&str) -> Result<Store, Fault> + Send + Sync>;
+pub type OpenStore = Arc<dyn Fn(&str) -> Result<Store, CodedError> + Send + Sync>;
 
 /// The opener for other stores, and the generations that are mounted from them.
 #[derive(Clone, Default)]
@@ -33,11 +33,10 @@ impl Store {
     }
 
     /// Opens another store, for example to copy a snapshot to it.
-    pub fn other(&self, url: &str) -> Result<Self, Fault> {
-        let open =
-            self.others.open.clone().ok_or_else(|| {
-                Fault::new(Code::BadRequest, "access to other stores is not enabled")
-            })?;
+    pub fn other(&self, url: &str) -> Result<Self, CodedError> {
+        let open = self.others.open.clone().ok_or_else(|| {
+            CodedError::new(Code::BadRequest, "access to other stores is not enabled")
+        })?;
         Ok(open(url)?.with_others(open))
     }
 

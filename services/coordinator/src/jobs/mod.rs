@@ -15,7 +15,7 @@ use ax_cluster::{
     replication::Replicator,
 };
 use ax_coordination::{Expect, Guard};
-use ax_model::{Code, Fault, now_ms};
+use ax_model::{Code, CodedError, now_ms};
 use ax_snapshots::{Backups, Progress};
 use futures::future::join_all;
 use std::{convert::Infallible, time::Duration};
@@ -129,9 +129,9 @@ impl Jobs {
         }
     }
 
-    async fn carry_out(&self, job: &Job, progress: &Progress) -> Result<Outcome, Fault> {
+    async fn carry_out(&self, job: &Job, progress: &Progress) -> Result<Outcome, CodedError> {
         if job_queue(job) == Queue::Generations && job.began_at_ms - job.asked_at_ms > TOO_LATE_MS {
-            return Err(Fault::new(Code::NotReady, "no coordinator started the job in time")
+            return Err(CodedError::new(Code::NotReady, "no coordinator started the job in time")
                 .hint("try again"));
         }
         self.cluster().require_level(job.task.as_ref()).await?;
@@ -156,13 +156,13 @@ impl Jobs {
     }
 
     /// Fails if an indexer reports a damaged segment in the served generation.
-    async fn refuse_damaged_segments(&self) -> Result<(), Fault> {
+    async fn refuse_damaged_segments(&self) -> Result<(), CodedError> {
         let served = Generations::read(&self.backups.store, self.partitions).await?.served();
-        for hint in self.cluster().of_generation(served.generation).list::<Published>().await? {
+        for hint in self.cluster().for_generation(served.generation).list::<Published>().await? {
             let Published { shard, damaged_segments, .. } = hint.value;
             if let Some(id) = damaged_segments.first() {
                 let message = format!("segment {id} of shard {shard} is missing or damaged");
-                return Err(Fault::new(Code::SegmentCorrupt, message)
+                return Err(CodedError::new(Code::SegmentCorrupt, message)
                     .hint("take the snapshot when `ax status` no longer reports the damage"));
             }
         }
@@ -171,7 +171,7 @@ impl Jobs {
 
     /// Backs up the shape and registrations. Snapshots read them from the object store, which may
     /// be a second behind.
-    async fn back_up_records(&self) -> Result<(), Fault> {
+    async fn back_up_records(&self) -> Result<(), CodedError> {
         let records = &self.records;
         records.reconcile(records.differences::<Shape>(false, i64::MIN).await?).await?;
         Ok(records.reconcile(records.differences::<Registration>(false, i64::MIN).await?).await?)

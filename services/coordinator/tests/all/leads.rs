@@ -156,7 +156,7 @@ async fn another_tokenizer_is_not_for_the_release_before() -> anyhow::Result<()>
     fixture
         .until("half each", |rows| shares(rows) == BTreeMap::from([("new", 2), ("old", 2)]))
         .await;
-    fixture.cluster = fixture.cluster.of_generation(Generation(2));
+    fixture.cluster = fixture.cluster.for_generation(Generation(2));
     let rows = fixture.until("all shards", |rows| rows.len() == 4).await;
     assert_eq!(shares(&rows), BTreeMap::from([("new", 4)]));
     Ok(())

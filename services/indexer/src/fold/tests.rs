@@ -93,7 +93,7 @@ fn a_deletion_replaces_what_came_before_it_and_a_put_replaces_the_deletion() {
 
 #[test]
 fn a_repositorys_deletion_drops_what_came_before_and_nothing_after() {
-    let gone = change(DocKey::of_repo(repo("r")), ChangeBody::DeleteRepository);
+    let gone = change(DocKey::for_repo(repo("r")), ChangeBody::DeleteRepository);
     let other = change(key("s", "x"), ChangeBody::Delete);
     let folded = folded(&[put("a", "1"), other, gone, put("b", "2")]);
     let want = [Op::Delete(key("s", "x")), Op::DeleteRepository(repo("r")), op("b", "2")];
@@ -124,12 +124,12 @@ fn a_key_of_another_shard_is_set_aside() {
     let router = Router::new(4);
     let home = router.home_of_repo(&repo("r"));
     let elsewhere = router.all().find(|shard| *shard != home).unwrap();
-    let own = change(DocKey::of_repo(repo("r")), ChangeBody::Repository(info("r")));
+    let own = change(DocKey::for_repo(repo("r")), ChangeBody::Repository(info("r")));
     let batch = Batch { records: vec![record(0, &own)], next: Offset(1) };
     let folded = fold(elsewhere, Sharding::first(router.shards()), Offset(0), &[batch]);
     assert_eq!(folded.poison[0].code, Code::ChangeMisrouted);
     let copy = ChangeBody::Repository(RepositoryInfo { is_copy: true, ..info("r") });
-    let copy = change(DocKey::of_repo(repo("r")), copy);
+    let copy = change(DocKey::for_repo(repo("r")), copy);
     let batch = Batch { records: vec![record(0, &copy)], next: Offset(1) };
     let folded = fold(elsewhere, Sharding::first(router.shards()), Offset(0), &[batch]);
     assert_eq!((folded.ops.len(), folded.poison.len()), (1, 0), "a copy may stand anywhere");

@@ -18,7 +18,9 @@ use super::{
 use crate::IndexerError;
 use ax_cluster::{Published, RebuildRequest, shard_key};
 use ax_coordination::Expect;
-use ax_model::{Code, Epoch, Fault, Manifest, ManifestVersion, SegmentEntry, SegmentId, now_ms};
+use ax_model::{
+    Code, CodedError, Epoch, Manifest, ManifestVersion, SegmentEntry, SegmentId, now_ms,
+};
 use ax_store::{HeadState, Link, ShardStore, StoreError};
 use parking_lot::Mutex;
 use std::{collections::HashMap, sync::Arc, time::Duration};
@@ -162,7 +164,7 @@ impl Worker {
     async fn report_lost_manifests(&self, head: Option<&Link>, why: &IndexerError) {
         let failure = format!("{}: {}", Code::StoreRolledBack, IndexerError::RolledBack);
         self.amend_hint(|hint| hint.failure = failure).await;
-        let why = Fault::new(why.code(), why.to_string());
+        let why = CodedError::new(why.code(), why.to_string());
         if let Err(error) = self.request_rebuild(head.map(|link| &link.manifest), &why).await {
             tracing::warn!(shard = %self.shard, %error, "cannot request a rebuild; continuing from the older manifest");
         }
@@ -202,7 +204,7 @@ impl Worker {
         let Some(first) = left.first() else { return Ok(()) };
         let message = format!("segment {} is missing or damaged in the object store", first.id);
         let head = store.head().await?;
-        let why = Fault::new(Code::SegmentCorrupt, message);
+        let why = CodedError::new(Code::SegmentCorrupt, message);
         self.request_rebuild(head.as_ref().map(|link| &link.manifest), &why).await
     }
 
@@ -211,7 +213,7 @@ impl Worker {
     async fn request_rebuild(
         &self,
         head: Option<&Manifest>,
-        why: &Fault,
+        why: &CodedError,
     ) -> Result<(), IndexerError> {
         let cluster = &self.deps.cluster;
         let stored = cluster.get::<RebuildRequest>(&shard_key(self.shard.0)).await?;

@@ -9,7 +9,7 @@ use ax_cluster::{
 use ax_coordination::Expect;
 use ax_engine::{Segment, Snapshot};
 use ax_harness::eventually;
-use ax_model::{Code, Fault, Generation, Offset, ShardId, Tokenizer};
+use ax_model::{Code, CodedError, Generation, Offset, ShardId, Tokenizer};
 use ax_store::{Link, Quarantined, faults};
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -17,7 +17,7 @@ const SECOND: Generation = Generation(2);
 
 async fn change<T>(
     fixture: &Fixture,
-    change: impl Fn(&mut Generations) -> Result<T, Fault>,
+    change: impl Fn(&mut Generations) -> Result<T, CodedError>,
 ) -> Result<()> {
     Generations::update(&fixture.store, 1, change).await?;
     let replicator = Replicator::new(fixture.cluster.clone(), fixture.store.clone());
@@ -70,7 +70,7 @@ async fn start_second(fixture: &Fixture, entry: GenerationEntry) -> Result<()> {
     change(fixture, |all| all.add(entry.clone())).await?;
     for shard in 0..entry.shards {
         let assignment = Assignment { shard, indexer: "a".into(), epoch: 1, term: 1 };
-        fixture.cluster.of_generation(SECOND).put(&assignment, Expect::Any, None).await?;
+        fixture.cluster.for_generation(SECOND).put(&assignment, Expect::Any, None).await?;
     }
     Ok(())
 }
@@ -143,7 +143,7 @@ async fn a_generation_of_a_later_release_is_left_alone_and_that_is_said() -> Res
         let schema = Some(Schema { format, tokenizer: tokenizer.into() });
         start_second(&fixture, GenerationEntry { shards: 1, schema, ..Default::default() }).await?;
         let indexer = fixture.start("a");
-        let hints = fixture.cluster.of_generation(SECOND);
+        let hints = fixture.cluster.for_generation(SECOND);
         let hint = eventually(DEADLINE, "the shard says why it stands still", async || {
             hints.get::<Published>("00000").await?.context("no hint yet")
         });

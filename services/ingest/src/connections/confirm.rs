@@ -130,14 +130,14 @@ impl Connections {
     }
 
     /// Hides the repository, as if a webhook had reported that it is now private.
-    async fn hide(&self, registration: &Registration) -> Result<(), ax_model::Fault> {
+    async fn hide(&self, registration: &Registration) -> Result<(), ax_model::CodedError> {
         let event = Event { is_public: Some(false), ..Event::default() };
         self.note(&registration.connection, &event, Some(registration.host_id.clone())).await?;
         self.remove(registration, "the repository is no longer public").await
     }
 
     /// Stops treating the repository as public until a listing confirms it, and requests a listing.
-    async fn doubt(&self, registration: &Registration) -> Result<(), ax_model::Fault> {
+    async fn doubt(&self, registration: &Registration) -> Result<(), ax_model::CodedError> {
         if is_listed_as_public(registration) {
             let doubted = Registration { in_doubt: true, ..registration.clone() };
             self.register(&doubted, Some(registration)).await?;

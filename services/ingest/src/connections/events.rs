@@ -5,7 +5,7 @@ use crate::IngestHandle;
 use ax_cluster::PutOutcome;
 use ax_coordination::Expect;
 use ax_hosts::{Event, PermissionChange, Settings};
-use ax_model::{Fault, now_ms};
+use ax_model::{CodedError, now_ms};
 use ax_proto::{
     access::HostChange,
     cluster::Registration,
@@ -25,7 +25,7 @@ impl Connections {
         route: &str,
         event: &Event,
         ingest: &IngestHandle,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), CodedError> {
         let clients = self.clients.lock().clone();
         for (name, client) in
             clients.iter().filter(|(_, it)| may_match_connection(it.settings(), route, event))
@@ -88,7 +88,7 @@ impl Connections {
         name: &str,
         event: &Event,
         host_id: Option<String>,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), CodedError> {
         loop {
             let stored = self.cluster().get::<ConnectionEvents>(name).await?;
             let expect = stored.as_ref().map_or(Expect::Absent, |it| Expect::At(it.revision));

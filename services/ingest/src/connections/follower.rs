@@ -9,7 +9,7 @@ use ax_hosts::{
     Client, Listing,
     plan::{Action, PlanInput, Step},
 };
-use ax_model::{Code, ContentHash, Fault, now_ms};
+use ax_model::{Code, CodedError, ContentHash, now_ms};
 use ax_proto::{
     cluster::Registration,
     connections::{
@@ -45,7 +45,7 @@ pub(super) struct Follower {
 }
 
 /// A plan, and the error if the listing was incomplete.
-pub(super) type Planned = (Vec<Step>, Option<Fault>);
+pub(super) type Planned = (Vec<Step>, Option<CodedError>);
 
 /// Runs until dropped.
 pub(super) async fn run(
@@ -92,7 +92,7 @@ async fn retry_with_new_tokens(name: &str, client: &Client, ingest: &IngestHandl
 
 impl Follower {
     /// Acquires the lock, then syncs the connection until the lock is lost.
-    async fn lead(&mut self) -> Result<(), Fault> {
+    async fn lead(&mut self) -> Result<(), CodedError> {
         let connections = self.connections.clone();
         let (cluster, config) = (connections.cluster(), &connections.config);
         let lease = LeaseKeeper::start(cluster.store().clone(), config.lease_ttl)
@@ -151,7 +151,7 @@ impl Follower {
         }
     }
 
-    async fn turn(&mut self, task: Option<String>) -> Result<(), Fault> {
+    async fn turn(&mut self, task: Option<String>) -> Result<(), CodedError> {
         self.declare(true).await?;
         let secret = self.client.secret_hash().await;
         if std::mem::replace(&mut self.secret, secret) != secret {
@@ -178,7 +178,7 @@ impl Follower {
     }
 
     /// Completes the pending steps that are due. On failure, the next listing rediscovers the rest.
-    async fn finish_pending(&mut self) -> Result<(), Fault> {
+    async fn finish_pending(&mut self) -> Result<(), CodedError> {
         if self.pending.is_empty() {
             return Ok(());
         }
@@ -197,7 +197,7 @@ impl Follower {
 
     /// Writes the record of a declared connection. If processes have different configurations, the
     /// record reflects the lock holder's settings.
-    async fn declare(&self, holds_lock: bool) -> Result<(), Fault> {
+    async fn declare(&self, holds_lock: bool) -> Result<(), CodedError> {
         if !self.connections.config.declared.contains_key(&self.name) {
             return Ok(());
         }
@@ -214,7 +214,7 @@ impl Follower {
     }
 
     /// Lists the host's repositories and updates the registrations.
-    pub async fn sync(&mut self, allow_removals: bool) -> Result<Planned, Fault> {
+    pub async fn sync(&mut self, allow_removals: bool) -> Result<Planned, CodedError> {
         if let Err(fault) = self.connections.cluster().require_connections().await {
             self.state.failure = fault.to_string();
             return self.save().await.and(Err(fault));
@@ -241,22 +241,22 @@ impl Follower {
     }
 
     /// Lists the host's repositories and returns a plan without applying it.
-    pub async fn plan(&mut self, allow_removals: bool) -> Result<Planned, Fault> {
+    pub async fn plan(&mut self, allow_removals: bool) -> Result<Planned, CodedError> {
         let listing = self.list().await?;
         Ok((self.compare(&listing, allow_removals).await?.0, listing.failure.map(|it| it.fault)))
     }
 
-    pub fn check_limit(&self) -> Result<(), Fault> {
+    pub fn check_limit(&self) -> Result<(), CodedError> {
         match self.state.limited_until_ms - now_ms() {
             ..=0 => Ok(()),
-            left => Err(Fault::new(
+            left => Err(CodedError::new(
                 Code::HostLimited,
                 format!("the host's rate limit was exceeded; it resets in {} s", left / 1000 + 1),
             )),
         }
     }
 
-    async fn list(&mut self) -> Result<Listing, Fault> {
+    async fn list(&mut self) -> Result<Listing, CodedError> {
         self.check_limit()?;
         let listing = self.client.list().await;
         if let Some(wait) = listing.failure.as_ref().and_then(|it| it.wait) {
@@ -271,7 +271,7 @@ impl Follower {
         &self,
         listing: &Listing,
         allow_removals: bool,
-    ) -> Result<(Vec<Step>, BTreeMap<String, Registration>), Fault> {
+    ) -> Result<(Vec<Step>, BTreeMap<String, Registration>), CodedError> {
         // A webhook records its event before it removes a registration. Read them in the opposite
         // order, so that a removal is never seen without its event.
         let known = self.connections.cluster().list::<Registration>().await?;
@@ -324,13 +324,13 @@ impl Follower {
         (self.state.complete_at_ms, self.state.counts) = (now_ms(), counts(steps));
     }
 
-    async fn save(&mut self) -> Result<(), Fault> {
+    async fn save(&mut self) -> Result<(), CodedError> {
         self.state.name.clone_from(&self.name);
         self.connections.cluster().put(&self.state, Expect::Any, None).await?;
         Ok(())
     }
 
-    async fn events(&self) -> Result<ConnectionEvents, Fault> {
+    async fn events(&self) -> Result<ConnectionEvents, CodedError> {
         Ok(self.connections.cluster().get(&self.name).await?.map(|it| it.value).unwrap_or_default())
     }
 

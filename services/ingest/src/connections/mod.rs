@@ -26,7 +26,7 @@ use crate::IngestHandle;
 use ax_changes::ChangeLog;
 use ax_cluster::{Cluster, replication::Replicator};
 use ax_hosts::{Client, Settings};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_proto::connections::ConnectionSettings;
 use parking_lot::Mutex;
 use std::{
@@ -77,7 +77,7 @@ impl Connections {
         config: ConnectionsConfig,
         ingest: IngestHandle,
         shutdown: CancellationToken,
-    ) -> Result<impl Future<Output = ()>, Fault> {
+    ) -> Result<impl Future<Output = ()>, CodedError> {
         let connections = Arc::new(Self {
             records,
             config,
@@ -111,14 +111,14 @@ impl Connections {
     }
 
     /// Creates the client for a connection, unless one with these settings already exists.
-    fn open(&self, name: &str, settings: &ConnectionSettings) -> Result<(), Fault> {
+    fn open(&self, name: &str, settings: &ConnectionSettings) -> Result<(), CodedError> {
         if self.client(name).is_some_and(|known| known.settings().given == *settings) {
             return Ok(());
         }
         let authorities =
             self.config.ca_file.as_deref().map(ax_ingest_git::source::read_authorities).transpose();
-        let authorities =
-            authorities.map_err(|error| Fault::new(Code::ConfigUnreadable, error.to_string()))?;
+        let authorities = authorities
+            .map_err(|error| CodedError::new(Code::ConfigUnreadable, error.to_string()))?;
         let client =
             Client::new(Settings::new(settings.clone())?, authorities.unwrap_or_default())?;
         self.clients.lock().insert(name.to_owned(), Arc::new(client));
@@ -135,7 +135,7 @@ fn lock_name(connection: &str) -> String {
 struct LastFailure(Option<Code>);
 
 impl LastFailure {
-    fn note(&mut self, connection: &str, result: Result<(), Fault>) {
+    fn note(&mut self, connection: &str, result: Result<(), CodedError>) {
         let before = std::mem::replace(&mut self.0, result.as_ref().err().map(|it| it.code));
         if let Some(fault) = result.err().filter(|_| before != self.0) {
             tracing::warn!(connection, %fault, "connection error; will retry");

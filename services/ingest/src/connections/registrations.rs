@@ -4,7 +4,7 @@
 use super::Connections;
 use crate::PublishedOffsets;
 use ax_hosts::plan::{Action, Step};
-use ax_model::{Fault, Generation, ShardId};
+use ax_model::{CodedError, Generation, ShardId};
 use ax_proto::cluster::{Generations, IngestCheckpoint, Published, Registration, StreamMark};
 use futures::{StreamExt, stream};
 use std::{collections::BTreeMap, mem::discriminant, time::Duration};
@@ -57,7 +57,7 @@ impl Connections {
         &self,
         steps: &[Step],
         known: &BTreeMap<String, Registration>,
-    ) -> Result<Vec<Pending>, Fault> {
+    ) -> Result<Vec<Pending>, CodedError> {
         let changes = steps.iter().filter(|it| it.action < Action::Skip);
         let writes: Vec<_> = changes.map(|step| self.apply_one(step, known)).collect();
         let done: Vec<_> = stream::iter(writes).buffer_unordered(AT_ONCE).collect().await;
@@ -68,7 +68,7 @@ impl Connections {
         &self,
         step: &Step,
         known: &BTreeMap<String, Registration>,
-    ) -> Result<Option<Pending>, Fault> {
+    ) -> Result<Option<Pending>, CodedError> {
         let old = known.get(&step.name);
         let stays_public = step.wanted.as_ref().is_some_and(is_public);
         if let (Action::Hold | Action::Wait | Action::Rename, Some(old)) = (step.action, old)
@@ -104,7 +104,7 @@ impl Connections {
         &self,
         wanted: &Registration,
         there: Option<&Registration>,
-    ) -> Result<bool, Fault> {
+    ) -> Result<bool, CodedError> {
         match there {
             _ if !self.config.has_permissions => Ok(false),
             // Plain lists use names as IDs, so their IDs cannot distinguish repositories.
@@ -130,7 +130,7 @@ impl Connections {
         &self,
         wanted: &Registration,
         expected: Option<&Registration>,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), CodedError> {
         // A conflict is not always a competing edit: a finished removal deletes its registration.
         loop {
             let found = self.records.find_registration(&wanted.name).await?;
@@ -145,7 +145,11 @@ impl Connections {
     }
 
     /// Requests the removal of a repository, unless its name now belongs to another repository.
-    pub(super) async fn remove(&self, known: &Registration, reason: &str) -> Result<(), Fault> {
+    pub(super) async fn remove(
+        &self,
+        known: &Registration,
+        reason: &str,
+    ) -> Result<(), CodedError> {
         let is_it = |it: &Registration| {
             !it.removed && it.connection == known.connection && it.host_id == known.host_id
         };
@@ -174,7 +178,7 @@ impl Connections {
         &self,
         pending: &mut Pending,
         published: &PublishedOffsets,
-    ) -> Result<bool, Fault> {
+    ) -> Result<bool, CodedError> {
         let is_published = |mark: &StreamMark| {
             published.get(&ShardId(mark.shard)).is_some_and(|it| *it >= mark.position)
         };
@@ -191,7 +195,7 @@ impl Connections {
                     .log
                     .log_id()
                     .await
-                    .map_err(|error| Fault::new(error.code(), error.to_string()))?;
+                    .map_err(|error| CodedError::new(error.code(), error.to_string()))?;
                 checkpoint.is_none_or(|it| {
                     it.removed_at_ms > 0
                         && (it.log_id != log_id || it.marks.iter().all(is_published))
@@ -209,12 +213,12 @@ impl Connections {
     }
 
     /// Returns, for each partition, the lowest offset published by the serving generation's shards.
-    pub(super) async fn published(&self) -> Result<PublishedOffsets, Fault> {
+    pub(super) async fn published(&self) -> Result<PublishedOffsets, CodedError> {
         let all =
             self.cluster().get::<Generations>("all").await?.map(|it| it.value).unwrap_or_default();
         let served = all.switches.last().map_or(Generation::FIRST, |it| Generation(it.generation));
         let mut offsets = PublishedOffsets::new();
-        for hint in self.cluster().of_generation(served).list::<Published>().await? {
+        for hint in self.cluster().for_generation(served).list::<Published>().await? {
             let Published { shard, position, .. } = hint.value;
             let least = offsets
                 .entry(ShardId(shard.checked_rem(all.partitions).unwrap_or(shard)))

@@ -6,7 +6,7 @@ use crate::IngestHandle;
 use ax_cluster::{Lock, Rows};
 use ax_coordination::Expect;
 use ax_hosts::Client;
-use ax_model::{Code, Fault, now_ms};
+use ax_model::{Code, CodedError, now_ms};
 use ax_proto::connections::{Connection, ConnectionEvents, ConnectionSettings, ConnectionState};
 use std::{collections::BTreeMap, sync::Arc};
 use tokio::time::{Instant, sleep};
@@ -85,13 +85,13 @@ impl Supervisor {
 
     /// Backs up records to the object store, and restores any that the coordination store has lost.
     /// The leader deletes old versions.
-    async fn compare(&self) -> Result<(), Fault> {
+    async fn compare(&self) -> Result<(), CodedError> {
         let records = &self.connections.records;
         Ok(records.reconcile(records.differences::<Connection>(false, i64::MIN).await?).await?)
     }
 
     /// Handles a connection that this process does not declare.
-    async fn attend(&mut self, record: &Connection) -> Result<(), Fault> {
+    async fn attend(&mut self, record: &Connection) -> Result<(), CodedError> {
         if !record.removed && !record.declared {
             let settings = record.settings.clone().unwrap_or_default();
             return self
@@ -107,7 +107,7 @@ impl Supervisor {
         }
     }
 
-    async fn remove_if_abandoned(&mut self, record: &Connection) -> Result<(), Fault> {
+    async fn remove_if_abandoned(&mut self, record: &Connection) -> Result<(), CodedError> {
         let (name, cluster) = (&record.name, self.connections.cluster());
         // Remove the entry first, so that an error resets the timer. No process can hold the lock
         // while the coordination store is unavailable.
@@ -120,7 +120,7 @@ impl Supervisor {
             let message = "the process that declared this connection has exited; its \
                            repositories are retained until that process returns or this process \
                            restarts";
-            return Err(Fault::new(Code::ConnectionDeclared, message));
+            return Err(CodedError::new(Code::ConnectionDeclared, message));
         }
         let grace = self.connections.config.lease_ttl * UNDECLARED_LEASES;
         if since.is_none() {
@@ -139,7 +139,7 @@ impl Supervisor {
         cluster.put_connection(removed, |there| Ok(there == record)).await
     }
 
-    async fn clear_away(&self, record: &Connection) -> Result<(), Fault> {
+    async fn clear_away(&self, record: &Connection) -> Result<(), CodedError> {
         let (left, cluster) =
             (self.ingest.registered(|it| it.connection == record.name), self.connections.cluster());
         // Until it is compared with the object store, the record could be from an old coordination

@@ -4,14 +4,14 @@
 use super::follower::{Follower, Planned, counts};
 use ax_coordination::Expect;
 use ax_hosts::plan::{Action, Step};
-use ax_model::{Code, Fault, now_ms};
+use ax_model::{Code, CodedError, now_ms};
 use ax_proto::connections::{ConnectionTask, PlanEntry};
 
 /// Half of the coordination store's maximum value size.
 const MAX_ENTRY_BYTES: usize = 512 << 10;
 
 impl Follower {
-    pub(super) async fn answer(&mut self, id: &str) -> Result<(), Fault> {
+    pub(super) async fn answer(&mut self, id: &str) -> Result<(), CodedError> {
         let cluster = self.connections.cluster().clone();
         let Some(stored) =
             cluster.get::<ConnectionTask>(id).await?.filter(|it| it.value.ended_at_ms == 0)
@@ -27,7 +27,7 @@ impl Follower {
             "plan" => self.plan(request.allow_removals).await,
             "sync" => self.sync(request.allow_removals).await,
             "webhook" => self.set_up_webhooks(&request.ingest_url).await,
-            other => Err(Fault::new(
+            other => Err(CodedError::new(
                 Code::OlderRelease,
                 format!("this version of ingest does not support `{other}`"),
             )),
@@ -44,10 +44,10 @@ impl Follower {
         Ok(())
     }
 
-    async fn set_up_webhooks(&self, ingest_url: &str) -> Result<Planned, Fault> {
+    async fn set_up_webhooks(&self, ingest_url: &str) -> Result<Planned, CodedError> {
         let (given, config) = (&self.client.settings().given, &self.connections.config);
         let url = ax_hosts::webhook_guide(&given.kind)?.url(ingest_url)?;
-        let refused = |why: &str| Err(Fault::new(Code::BadRequest, why));
+        let refused = |why: &str| Err(CodedError::new(Code::BadRequest, why));
         if config.webhook_secret.is_empty() {
             return refused("`ingest.webhook_secret` is not set");
         }

@@ -72,7 +72,7 @@ impl RecordMaker {
     }
 
     fn deletions(&self, shards: Vec<ShardId>) -> Vec<NewRecord> {
-        let key = DocKey::of_repo(self.repo.clone());
+        let key = DocKey::for_repo(self.repo.clone());
         let delete = |shard| self.record(key.clone(), ChangeBody::DeleteRepository, shard);
         shards.into_iter().map(delete).collect()
     }
@@ -80,7 +80,7 @@ impl RecordMaker {
     /// Builds the repository record for the home shard and, if `copies` is set, for the other
     /// shards of the spread.
     pub fn repository_record(&self, info: &RepositoryInfo, copies: bool) -> Vec<NewRecord> {
-        let key = DocKey::of_repo(self.repo.clone());
+        let key = DocKey::for_repo(self.repo.clone());
         let mut shards = self.router.shards_of_repo(&self.repo, self.spread);
         shards.truncate(if copies { usize::MAX } else { 1 });
         let home = self.router.home_of_repo(&self.repo);

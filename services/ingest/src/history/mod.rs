@@ -13,7 +13,7 @@ use ax_ingest_git::{
     content,
     source::{GitRepo, Mirror, SourceLocation, thread_handle},
 };
-use ax_model::{Code, Fault, RepoName};
+use ax_model::{Code, CodedError, RepoName};
 use ax_proto::{
     cluster::Registration,
     search::{Commit, HistoryPart, HistoryRequest, HistoryResponse},
@@ -47,7 +47,7 @@ pub fn read(
     registration: &Registration,
     request: &HistoryRequest,
     filter: &Filter,
-) -> Result<HistoryResponse, Fault> {
+) -> Result<HistoryResponse, CodedError> {
     let repo = open(data_dir, &request.repo, &registration.source)
         .ok_or_else(|| lacks("no git repository is available on this node"))?;
     let id = |hex: &str| {
@@ -135,7 +135,7 @@ fn log(repo: &Repository, from: impl Iterator<Item = ObjectId>, path: &str) -> H
     HistoryResponse { commits, next: next.join("."), ..Default::default() }
 }
 
-fn blame(repo: &Repository, commit: ObjectId, path: &str) -> Result<HistoryResponse, Fault> {
+fn blame(repo: &Repository, commit: ObjectId, path: &str) -> Result<HistoryResponse, CodedError> {
     let deadline = Instant::now() + BLAME_TIME;
     let failed = |_| match Instant::now() < deadline {
         true => lacks("earlier commits are missing, for example because the clone is shallow"),
@@ -210,10 +210,10 @@ fn described(repo: &Repository, id: ObjectId, path: &str) -> Commit {
     told
 }
 
-fn gone() -> Fault {
+fn gone() -> CodedError {
     lacks("that version of the file is not available")
 }
 
-fn lacks(why: &str) -> Fault {
-    Fault::new(Code::NoHistory, why)
+fn lacks(why: &str) -> CodedError {
+    CodedError::new(Code::NoHistory, why)
 }

@@ -1,7 +1,7 @@
 //! Checks that an object is still reachable from a branch or tag.
 
 use super::{blob_at, gone, lacks};
-use ax_model::Fault;
+use ax_model::CodedError;
 use gix::{
     ObjectId, Repository, revision::walk::Sorting, traverse::commit::simple::CommitTimeOrder,
 };
@@ -22,7 +22,7 @@ const PREFIXES: [&str; 3] = ["refs/heads/", "refs/remotes/", "refs/tags/"];
 pub(super) fn require_commits(
     repo: &Repository,
     commits: impl Iterator<Item = ObjectId>,
-) -> Result<(), Fault> {
+) -> Result<(), CodedError> {
     let mut left: HashSet<ObjectId> = commits.collect();
     if left.is_empty() || !left.iter().all(|id| repo.has_object(id)) {
         return Err(gone());
@@ -37,7 +37,7 @@ pub(super) fn require_blob(
     repo: &Repository,
     blob: ObjectId,
     path: &str,
-) -> Result<ObjectId, Fault> {
+) -> Result<ObjectId, CodedError> {
     if !repo.has_object(blob) {
         return Err(gone());
     }
@@ -46,7 +46,10 @@ pub(super) fn require_blob(
 }
 
 /// Finds a reachable commit that has a file or directory at one of `paths`.
-pub(crate) fn find_path(repo: &Repository, paths: &[String]) -> Result<Option<ObjectId>, Fault> {
+pub(crate) fn find_path(
+    repo: &Repository,
+    paths: &[String],
+) -> Result<Option<ObjectId>, CodedError> {
     let has = |commit, path: &String| {
         let tree = repo.find_commit(commit).ok()?.tree().ok()?;
         tree.lookup_entry(path.split('/').map(str::as_bytes)).ok()?.map(drop)
@@ -62,7 +65,7 @@ fn find(
     repo: &Repository,
     limit: Duration,
     mut is_found: impl FnMut(ObjectId) -> bool,
-) -> Result<Option<ObjectId>, Fault> {
+) -> Result<Option<ObjectId>, CodedError> {
     let began = Instant::now();
     let newest_first = Sorting::ByCommitTime(CommitTimeOrder::NewestFirst);
     let walk = repo.rev_walk(tips(repo)).sorting(newest_first).all();

@@ -173,7 +173,7 @@ impl Emission<'_> {
                 takeover: self.takeover.number,
                 traceparents: self.control.traceparents(),
             },
-            blobs: self.deps.blobs.of_emission().unwrap_or_else(|| self.deps.blobs.clone()),
+            blobs: self.deps.blobs.for_emission().unwrap_or_else(|| self.deps.blobs.clone()),
             config: self.config.clone(),
             stop: self.control.stop.clone(),
         }

@@ -13,7 +13,7 @@ mod payload;
 mod signature;
 
 use crate::{IngestHandle, WebhookSecrets};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_telemetry::propagation;
 use axum::{
     Json, Router,
@@ -85,9 +85,9 @@ async fn receive(
     route: &str,
     headers: &HeaderMap,
     body: Result<Bytes, BytesRejection>,
-) -> Result<Vec<String>, Fault> {
+) -> Result<Vec<String>, CodedError> {
     let host = Host::named(route).ok_or_else(|| {
-        Fault::new(Code::NotFound, format!("unknown webhook type `{route}`"))
+        CodedError::new(Code::NotFound, format!("unknown webhook type `{route}`"))
             .hint("use /webhooks/github, /webhooks/gitlab, /webhooks/gitea or /webhooks/bitbucket")
     })?;
     let body = body.map_err(|error| {
@@ -95,7 +95,7 @@ async fn receive(
             StatusCode::PAYLOAD_TOO_LARGE => Code::TooLarge,
             _ => Code::BadRequest,
         };
-        Fault::new(code, format!("cannot read the request body: {error}"))
+        CodedError::new(code, format!("cannot read the request body: {error}"))
     })?;
     signature::check(host, &webhooks.secrets, headers, &body)?;
     tell_connections(&webhooks.ingest, route, headers, &body).await?;
@@ -123,14 +123,14 @@ async fn tell_connections(
     route: &str,
     headers: &HeaderMap,
     body: &[u8],
-) -> Result<(), Fault> {
+) -> Result<(), CodedError> {
     let Some(connections) = ingest.connections() else { return Ok(()) };
     let event = ax_hosts::Event::read(
         route,
         headers,
         &serde_json::from_slice(&payload::extract_json(body)).unwrap_or_default(),
     );
-    let late = |_| Fault::new(Code::CoordinationUnavailable, "timed out saving the event");
+    let late = |_| CodedError::new(Code::CoordinationUnavailable, "timed out saving the event");
     tokio::time::timeout(HIDE_WITHIN, connections.receive(route, &event, ingest))
         .await
         .map_err(late)?
@@ -148,7 +148,7 @@ impl Host {
     }
 }
 
-fn refuse(fault: &Fault) -> Response {
+fn refuse(fault: &CodedError) -> Response {
     let status =
         StatusCode::from_u16(fault.code.http_status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
     let body = json!({

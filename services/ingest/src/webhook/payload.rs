@@ -2,7 +2,7 @@
 
 use super::Host;
 use crate::HostReport;
-use ax_model::{Code, Fault, PartialFacts};
+use ax_model::{Code, CodedError, PartialFacts};
 use ax_proto::cluster::Registration;
 use serde::Deserialize;
 use serde_json::Value;
@@ -136,10 +136,13 @@ impl From<HostFacts> for PartialFacts {
 }
 
 /// Parses a push payload. Returns `None` for events that have no repository, such as pings.
-pub fn repository(host: Host, body: &[u8]) -> Result<Option<Pushed>, Fault> {
+pub fn repository(host: Host, body: &[u8]) -> Result<Option<Pushed>, CodedError> {
     let push: Push = serde_json::from_slice(&extract_json(body)).map_err(|error| {
-        Fault::new(Code::BadRequest, format!("the body is not a valid JSON push payload: {error}"))
-            .hint("set the webhook's content type to application/json")
+        CodedError::new(
+            Code::BadRequest,
+            format!("the body is not a valid JSON push payload: {error}"),
+        )
+        .hint("set the webhook's content type to application/json")
     })?;
     let named = match host {
         Host::GitLab => push.project.map(|mut project| {

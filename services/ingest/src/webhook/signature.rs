@@ -2,7 +2,7 @@
 
 use super::Host;
 use crate::WebhookSecrets;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use axum::http::HeaderMap;
 use base64::{Engine as _, engine::general_purpose::STANDARD as BASE64};
 use hmac::{Hmac, KeyInit, Mac};
@@ -17,7 +17,7 @@ pub fn check(
     secrets: &WebhookSecrets,
     headers: &HeaderMap,
     body: &[u8],
-) -> Result<(), Fault> {
+) -> Result<(), CodedError> {
     let (header, secrets) = match host {
         Host::GitHub => ("X-Hub-Signature-256", &secrets.github),
         Host::GitLab if headers.contains_key(SIGNED_BY_GITLAB) => {
@@ -27,7 +27,7 @@ pub fn check(
         Host::Bitbucket => ("X-Hub-Signature", &secrets.bitbucket),
         Host::Gitea => ("X-Gitea-Signature", &secrets.gitea),
     };
-    let invalid = |message: &str| Fault::new(Code::SignatureInvalid, message).in_field(header);
+    let invalid = |message: &str| CodedError::new(Code::SignatureInvalid, message).in_field(header);
     if secrets.is_empty() {
         return Err(invalid("no secret is configured for this kind of webhook")
             .hint("configure the same secret in ingest and on the code host"));

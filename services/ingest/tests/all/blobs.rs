@@ -25,9 +25,9 @@ impl BlobSink for Delayed {
         self.inner.put(bytes).await
     }
 
-    fn of_emission(&self) -> Option<Arc<dyn BlobSink>> {
+    fn for_emission(&self) -> Option<Arc<dyn BlobSink>> {
         let (store, eras) = (self.store.clone(), self.eras.clone());
-        Some(Arc::new(Self { inner: self.inner.of_emission()?, store, eras }))
+        Some(Arc::new(Self { inner: self.inner.for_emission()?, store, eras }))
     }
 
     async fn confirm(&self) -> Result<(), IngestError> {

@@ -9,7 +9,7 @@ use ax_cluster::{
 };
 use ax_coordination::Expect;
 use ax_model::{
-    Code, Fault, Generation, Manifest, Offset, RebuildNumber, RepoName, ShardId, Sharding,
+    Code, CodedError, Generation, Manifest, Offset, RebuildNumber, RepoName, ShardId, Sharding,
     VersionToken, without_secrets,
 };
 use ax_query_node_http::admin::{Admin, NewRepository, RequestedRebuild};
@@ -20,7 +20,7 @@ use tokio::sync::OnceCell;
 /// A function that connects to the change stream. It is called on first use, so that a query node
 /// can start and serve searches without the stream.
 pub type ChangeLogOpener = Box<
-    dyn Fn() -> Pin<Box<dyn Future<Output = Result<Arc<dyn ChangeLog>, Fault>> + Send>>
+    dyn Fn() -> Pin<Box<dyn Future<Output = Result<Arc<dyn ChangeLog>, CodedError>> + Send>>
         + Send
         + Sync,
 >;
@@ -41,7 +41,7 @@ impl ClusterAdmin {
         Self { cluster, keeper, store, open_log, log: OnceCell::new() }
     }
 
-    async fn log(&self) -> Result<&Arc<dyn ChangeLog>, Fault> {
+    async fn log(&self) -> Result<&Arc<dyn ChangeLog>, CodedError> {
         self.log.get_or_try_init(|| (self.open_log)()).await
     }
 
@@ -51,8 +51,8 @@ impl ClusterAdmin {
         &self,
         of: Generation,
         shard: ShardId,
-    ) -> Result<(RebuildNumber, bool), Fault> {
-        let (id, cluster) = (shard_key(shard.0), self.cluster.of_generation(of));
+    ) -> Result<(RebuildNumber, bool), CodedError> {
+        let (id, cluster) = (shard_key(shard.0), self.cluster.for_generation(of));
         loop {
             let there = cluster.get::<RebuildRequest>(&id).await?;
             let hint = cluster.get::<Published>(&id).await?;
@@ -97,14 +97,17 @@ fn last_rebuild(manifest: Option<&Manifest>, requested: RebuildNumber) -> LastRe
 
 /// Registers a repository, unless its name is taken by another source. An invalid source is
 /// rejected here, so that the user sees the error.
-pub async fn register(keeper: &Replicator, wanted: NewRepository) -> Result<Registration, Fault> {
+pub async fn register(
+    keeper: &Replicator,
+    wanted: NewRepository,
+) -> Result<Registration, CodedError> {
     let name = match wanted.name {
         Some(name) => name,
         None => name_from_source(&wanted.source)?,
     };
     if !wanted.within.is_empty() && !ax_access::Globs::new(&wanted.within)?.is_match(name.as_str())
     {
-        return Err(Fault::new(
+        return Err(CodedError::new(
             Code::OutOfScope,
             format!("`{name}` does not match the API key's `repositories` patterns"),
         ));
@@ -167,8 +170,8 @@ fn source_shown(registration: &Registration) -> String {
     without_secrets(&registration.source)
 }
 
-fn already_registered(name: &RepoName, source: &str) -> Fault {
-    Fault::new(
+fn already_registered(name: &RepoName, source: &str) -> CodedError {
+    CodedError::new(
         Code::RepositoryExists,
         format!("`{name}` is already registered with the source {source}"),
     )
@@ -178,7 +181,7 @@ fn already_registered(name: &RepoName, source: &str) -> Fault {
 
 /// Derives a repository name from its source: the host and path of a URL, or the last component of
 /// a local path.
-pub fn name_from_source(source: &str) -> Result<RepoName, Fault> {
+pub fn name_from_source(source: &str) -> Result<RepoName, CodedError> {
     let shown = without_secrets(source);
     let bare = shown.trim_end_matches('/');
     let bare = bare.strip_suffix(".git").unwrap_or(bare).trim_end_matches('/');
@@ -203,10 +206,10 @@ fn last_folder(path: &str) -> &str {
 }
 
 /// Converts `name` to a repository name, collapsing repeated slashes.
-fn repo_name(name: &str) -> Result<RepoName, Fault> {
+fn repo_name(name: &str) -> Result<RepoName, CodedError> {
     let parts: Vec<&str> = name.split('/').filter(|part| !part.is_empty()).collect();
     RepoName::new(parts.join("/")).map_err(|error| {
-        Fault::new(
+        CodedError::new(
             Code::BadRequest,
             format!("cannot derive a repository name from the source: {error}"),
         )
@@ -217,16 +220,16 @@ fn repo_name(name: &str) -> Result<RepoName, Fault> {
 
 #[async_trait]
 impl Admin for ClusterAdmin {
-    async fn register(&self, wanted: NewRepository) -> Result<Registration, Fault> {
+    async fn register(&self, wanted: NewRepository) -> Result<Registration, CodedError> {
         register(&self.keeper, wanted).await
     }
 
-    async fn remove(&self, name: &RepoName) -> Result<Registration, Fault> {
+    async fn remove(&self, name: &RepoName) -> Result<Registration, CodedError> {
         loop {
             let found = self.keeper.find_registration(name.as_str()).await?;
             let Some(there) = found.value.clone() else {
                 let message = format!("repository `{name}` is not registered");
-                return Err(Fault::new(Code::UnknownRepository, message).in_field("name"));
+                return Err(CodedError::new(Code::UnknownRepository, message).in_field("name"));
             };
             let removed = Registration { removed: true, ..there };
             let put = self.keeper.put_registration(&found, removed).await;
@@ -240,7 +243,7 @@ impl Admin for ClusterAdmin {
         &self,
         name: &RepoName,
         spread: u32,
-    ) -> Result<Registration, Fault> {
+    ) -> Result<Registration, CodedError> {
         loop {
             let found = self.keeper.find_registration(name.as_str()).await?;
             let unregistered =
@@ -258,11 +261,11 @@ impl Admin for ClusterAdmin {
         of: Sharding,
         shard: ShardId,
         offset: Offset,
-    ) -> Result<VersionToken, Fault> {
+    ) -> Result<VersionToken, CodedError> {
         let store = self.store.shard(of.generation, shard);
         let Some(change) = store.quarantined(offset).await? else {
             let message = format!("shard {shard} has no quarantined change at offset {offset}");
-            return Err(Fault::new(Code::BadRequest, message)
+            return Err(CodedError::new(Code::BadRequest, message)
                 .hint("run `ax status` to list the quarantined changes"));
         };
         let value = (!change.value.is_empty()).then_some(change.value);
@@ -272,7 +275,7 @@ impl Admin for ClusterAdmin {
             value,
             headers: Vec::new(),
         };
-        let of_log = |error: ax_changes::LogError| Fault::new(error.code(), error.to_string());
+        let of_log = |error: ax_changes::LogError| CodedError::new(error.code(), error.to_string());
         let appended = self.log().await?.append(vec![record]).await.map_err(of_log)?;
         let mut token = VersionToken::new(Generation::FIRST);
         for appended in appended {
@@ -291,7 +294,7 @@ impl Admin for ClusterAdmin {
         Ok(token)
     }
 
-    async fn rebuild(&self, of: Sharding, shard: ShardId) -> Result<RequestedRebuild, Fault> {
+    async fn rebuild(&self, of: Sharding, shard: ShardId) -> Result<RequestedRebuild, CodedError> {
         let stream_positions = self.stream_positions(of.partition_for_shard(shard)).await;
         let (number, already) = self.request_rebuild(of.generation, shard).await?;
         Ok(RequestedRebuild { shard, number, already, stream_positions })

@@ -10,7 +10,7 @@ use super::{
 use ax_cluster::{Cluster, Member, Role};
 use ax_config::Config;
 use ax_coordinator::{Coordinator, CoordinatorConfig, OpenLog};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_store::Store;
 use axum::Router;
 use std::{sync::Arc, time::Duration};
@@ -26,7 +26,7 @@ pub fn coordinator(
 ) -> Coordinator {
     let scratch = config.cluster.data.join("verify");
     let _ = std::fs::remove_dir_all(&scratch); // leftovers from a killed process
-    tokio::spawn(ax_cluster::access::keep(cluster.clone(), store.clone(), note_failure()));
+    tokio::spawn(ax_cluster::access::keep_backup(cluster.clone(), store.clone(), note_failure()));
     Coordinator::new(cluster, store, settings(config, partitions), member)
         .sweeping_blobs(Duration::from_secs(config.coordinator.collect_blobs_seconds), open)
         .with_scratch(scratch)
@@ -34,7 +34,7 @@ pub fn coordinator(
 
 /// Returns a callback that counts failures, and logs a failure only if its code differs from the
 /// previous one.
-fn note_failure() -> impl FnMut(&Fault) {
+fn note_failure() -> impl FnMut(&CodedError) {
     let mut last = None;
     move |fault| {
         metrics::counter!("ax_coordinator_records_errors_total").increment(1);
@@ -58,11 +58,11 @@ fn settings(config: &Config, partitions: u32) -> CoordinatorConfig {
 }
 
 /// Runs the coordinator role until shutdown.
-pub async fn run(started: Started) -> Result<(), Fault> {
+pub async fn run(started: Started) -> Result<(), CodedError> {
     quorum::with_member(started, coordinate).await
 }
 
-async fn coordinate(started: Started, own: OwnMember) -> Result<(), Fault> {
+async fn coordinate(started: Started, own: OwnMember) -> Result<(), CodedError> {
     let Started { config, telemetry, shutdown } = started;
     let listener = ops::bind("coordinator.listen", &config.coordinator.listen).await?;
     let start = Startup::new(&shutdown).with_readiness(move || own.waits_for());
@@ -83,7 +83,7 @@ async fn coordinate(started: Started, own: OwnMember) -> Result<(), Fault> {
     coordinator(&config, (cluster, store), shards, member, open)
         .run(shutdown)
         .await
-        .map_err(|error| Fault::new(Code::CoordinationUnavailable, error.to_string()))?;
+        .map_err(|error| CodedError::new(Code::CoordinationUnavailable, error.to_string()))?;
     drain.confirm().await;
     Ok(())
 }

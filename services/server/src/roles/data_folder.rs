@@ -1,6 +1,6 @@
 //! Checks the data directory at startup.
 
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use std::{
     io::{Error, ErrorKind},
     path::Path,
@@ -9,7 +9,7 @@ use std::{
 /// Creates the directory if necessary, and fails with AX-F006 if it is not writable. Without this
 /// check, the backends would misreport the problem as a broken store. A full disk is accepted,
 /// because space may be available again by the next write.
-pub fn ensure_writable(data: &Path) -> Result<(), Fault> {
+pub fn ensure_writable(data: &Path) -> Result<(), CodedError> {
     std::fs::create_dir_all(data).map_err(|error| unusable(data, &error))?;
     let probe = data.join(format!(".ax-writable-{}", std::process::id()));
     match std::fs::write(&probe, b"") {
@@ -19,7 +19,7 @@ pub fn ensure_writable(data: &Path) -> Result<(), Fault> {
     }
 }
 
-fn unusable(data: &Path, error: &Error) -> Fault {
+fn unusable(data: &Path, error: &Error) -> CodedError {
     let data = data.display();
     let message = match error.kind() {
         ErrorKind::AlreadyExists | ErrorKind::NotADirectory => {
@@ -27,7 +27,7 @@ fn unusable(data: &Path, error: &Error) -> Fault {
         }
         _ => format!("the data directory `{data}` is not writable: {error}"),
     };
-    Fault::new(Code::DataFolderUnusable, message)
+    CodedError::new(Code::DataFolderUnusable, message)
         .in_field("cluster.data")
         .hint("choose another directory with --data or `cluster.data`, or fix the permissions")
 }

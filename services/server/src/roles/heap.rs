@@ -4,8 +4,8 @@
 //! profile therefore shows all live memory, regardless of when it was allocated. A counting wrapper
 //! around the allocator would give the total, but not the functions responsible.
 
-use ax_model::{Code, Fault};
-use ax_query_node_http::HttpFault;
+use ax_model::{Code, CodedError};
+use ax_query_node_http::HttpError;
 use axum::{Json, Router, routing::post};
 use jemalloc_pprof::{PROF_CTL, StackProfile};
 use serde::Serialize;
@@ -46,12 +46,12 @@ pub fn routes() -> Router {
     Router::new().route("/debug/heap", post(heap))
 }
 
-async fn heap() -> Result<Json<Heap>, HttpFault> {
+async fn heap() -> Result<Json<Heap>, HttpError> {
     let profile = ax_telemetry::blocking(take_profile).await;
     Ok(Json(profile.map_err(|error| unavailable(&error.to_string()))??))
 }
 
-fn take_profile() -> Result<Heap, Fault> {
+fn take_profile() -> Result<Heap, CodedError> {
     let control = PROF_CTL.as_ref();
     let control = control.ok_or_else(|| unavailable("allocation sampling is disabled"))?;
     let profile = control.blocking_lock().dump_profile();
@@ -92,7 +92,7 @@ fn functions_at(address: usize) -> Vec<String> {
     found
 }
 
-fn unavailable(why: &str) -> Fault {
-    Fault::new(Code::ProfilerUnavailable, format!("cannot take a heap profile: {why}"))
+fn unavailable(why: &str) -> CodedError {
+    CodedError::new(Code::ProfilerUnavailable, format!("cannot take a heap profile: {why}"))
         .hint("start the process without `MALLOC_CONF`, or include `prof:true` in it")
 }

@@ -3,7 +3,7 @@
 use async_trait::async_trait;
 use ax_cluster::{Cluster, IngestCheckpoint, Registration};
 use ax_config::Config;
-use ax_model::{Code, ContentHash, Fault};
+use ax_model::{Code, CodedError, ContentHash};
 use ax_plugins::Plugins;
 use ax_proto::search::{HistoryRequest, HistoryResponse};
 use ax_query_node_auth::AdminToken;
@@ -84,7 +84,7 @@ struct Local {
 
 #[async_trait]
 impl History for Local {
-    async fn ask(&self, request: HistoryRequest) -> Result<HistoryResponse, Fault> {
+    async fn ask(&self, request: HistoryRequest) -> Result<HistoryResponse, CodedError> {
         let found = self.cluster.get::<Registration>(&request.repo).await.map_err(lacks)?;
         let found = found.map(|found| found.value).filter(|found| !found.removed);
         let registration = found.ok_or_else(|| lacks("the repository is not registered"))?;
@@ -119,7 +119,7 @@ struct Remote {
 #[async_trait]
 impl History for Remote {
     /// Queries all ingest processes, because any of them may have the mirror.
-    async fn ask(&self, request: HistoryRequest) -> Result<HistoryResponse, Fault> {
+    async fn ask(&self, request: HistoryRequest) -> Result<HistoryResponse, CodedError> {
         let of_url = async |url: &str| {
             let url =
                 Url::parse(&format!("{}/history", url.trim_end_matches('/'))).map_err(lacks)?;
@@ -147,9 +147,9 @@ async fn resolve_urls(url: &Url) -> Vec<Url> {
 
 /// Returns the first successful response. If all calls fail, prefers an error from a process that
 /// responded, because it is more informative.
-async fn first_answer<F>(calls: impl IntoIterator<Item = F>) -> Result<HistoryResponse, Fault>
+async fn first_answer<F>(calls: impl IntoIterator<Item = F>) -> Result<HistoryResponse, CodedError>
 where
-    F: Future<Output = Result<HistoryResponse, Fault>>,
+    F: Future<Output = Result<HistoryResponse, CodedError>>,
 {
     let (mut calls, mut why) = (FuturesUnordered::from_iter(calls), lacks(AWAY));
     while let Some(answer) = calls.next().await {
@@ -169,7 +169,7 @@ impl Remote {
         at: Url,
         url: &Url,
         request: &HistoryRequest,
-    ) -> Result<HistoryResponse, Fault> {
+    ) -> Result<HistoryResponse, CodedError> {
         let away = |_| lacks(AWAY);
         let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();
         let host = format!("{}{port}", url.host_str().unwrap_or_default());
@@ -193,8 +193,8 @@ impl Remote {
     }
 }
 
-fn lacks(why: impl ToString) -> Fault {
-    Fault::new(Code::NoHistory, why.to_string())
+fn lacks(why: impl ToString) -> CodedError {
+    CodedError::new(Code::NoHistory, why.to_string())
 }
 
 #[cfg(test)]

@@ -9,7 +9,7 @@ use super::{
 use ax_cluster::Role;
 use ax_config::Config;
 use ax_indexer::{Indexer, IndexerConfig, IndexerDeps};
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_plugins::World;
 use ax_store::LocalSegmentSources;
 use axum::Router;
@@ -30,7 +30,7 @@ pub fn settings(config: &Config) -> IndexerConfig {
 }
 
 /// Runs the indexer role until shutdown.
-pub async fn run(started: Started) -> Result<(), Fault> {
+pub async fn run(started: Started) -> Result<(), CodedError> {
     let Started { config, telemetry, shutdown } = started;
     let listener = ops::bind("indexer.listen", &config.indexer.listen).await?;
     let settings = settings(&config);
@@ -51,7 +51,7 @@ pub async fn run(started: Started) -> Result<(), Fault> {
     Indexer::new(IndexerDeps { cluster, log, store }, settings, member)
         .run(shutdown)
         .await
-        .map_err(|error| Fault::new(error.code(), error.to_string()))?;
+        .map_err(|error| CodedError::new(error.code(), error.to_string()))?;
     drain.confirm().await;
     Ok(())
 }

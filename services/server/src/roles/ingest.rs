@@ -18,7 +18,7 @@ use ax_ingest::{
     connections::{Connections, ConnectionsConfig},
     sharing, webhook,
 };
-use ax_model::{Fault, Generation, Router};
+use ax_model::{CodedError, Generation, Router};
 use ax_plugins::{Plugins, World};
 use ax_store::Store;
 use axum::{extract::Request, http::StatusCode, response::IntoResponse as _};
@@ -38,7 +38,7 @@ pub async fn start(
     log: &Arc<dyn ChangeLog>,
     work: &mut JoinSet<()>,
     shutdown: &CancellationToken,
-) -> Result<(IngestHandle, Drain), Fault> {
+) -> Result<(IngestHandle, Drain), CodedError> {
     let settings = settings(config);
     let ttl = Duration::from_millis(config.cluster.lease_ttl_ms);
     let holder = member_id(config, "ingest");
@@ -98,7 +98,7 @@ async fn stay_member(cluster: Cluster, member: Member, ttl: Duration, shutdown: 
 }
 
 /// Runs the ingest role until shutdown.
-pub async fn run(started: Started) -> Result<(), Fault> {
+pub async fn run(started: Started) -> Result<(), CodedError> {
     let Started { config, telemetry, shutdown } = started;
     let listener = ops::bind("ingest.listen", &config.ingest.listen).await?;
     let mut work = JoinSet::new();

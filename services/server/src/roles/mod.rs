@@ -28,7 +28,7 @@ pub use backends::other_stores;
 
 use ax_cluster::{Member, Role};
 use ax_config::{Config, address};
-use ax_model::{Fault, now_ms};
+use ax_model::{CodedError, now_ms};
 use clap::Args;
 use std::{
     path::PathBuf,
@@ -47,7 +47,7 @@ pub struct RoleArgs {
 
 /// Resolves the listen addresses of `role`, and ensures that its data directory is writable. This
 /// reports configuration errors before any backend is opened.
-pub fn resolve_config(mut config: Config, role: &str) -> Result<Config, Fault> {
+pub fn resolve_config(mut config: Config, role: &str) -> Result<Config, CodedError> {
     let (ingest, indexer) = (&mut config.ingest.listen, &mut config.indexer.listen);
     let (coordinator, query) = (&mut config.coordinator.listen, &mut config.query.listen);
     let listeners = match role {

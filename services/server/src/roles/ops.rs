@@ -2,7 +2,7 @@
 
 use super::{heap, profile, protection, startup::Startup};
 use ax_config::Config;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_query_node_http::guarded_routes;
 use ax_telemetry::MetricsHandle;
 use axum::{Router, http::header, routing::get, serve::ListenerExt as _};
@@ -12,7 +12,7 @@ use tokio_util::sync::CancellationToken;
 
 /// Binds `address`, which comes from the setting or flag `key`. Fails with AX-F004 if the port is
 /// in use, and with AX-F002 if the address is not local or permission is denied.
-pub async fn bind(key: &str, address: &str) -> Result<TcpListener, Fault> {
+pub async fn bind(key: &str, address: &str) -> Result<TcpListener, CodedError> {
     TcpListener::bind(address).await.map_err(|error| {
         let (code, or) = match error.kind() {
             ErrorKind::AddrInUse => {
@@ -23,7 +23,7 @@ pub async fn bind(key: &str, address: &str) -> Result<TcpListener, Fault> {
             }
             _ => (Code::ConfigBadValue, ""),
         };
-        Fault::new(code, format!("cannot listen on {address}: {error}"))
+        CodedError::new(code, format!("cannot listen on {address}: {error}"))
             .in_field(key)
             .hint(format!("choose another address with `{key}`{or}"))
     })

@@ -3,7 +3,7 @@
 use super::{RoleArgs, protection, resolve_config, shutdown};
 use ax_config::Config;
 use ax_coordination::LeaseKeeper;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_telemetry::{Telemetry, TelemetryError};
 use ax_terminal::out::{fail, refuse};
 use std::{process::ExitCode, time::Duration};
@@ -25,7 +25,7 @@ pub struct Started {
 /// Loads the configuration for the role `name`, and runs `work`.
 pub fn run_role<F>(args: &RoleArgs, name: &str, work: impl FnOnce(Started) -> F) -> ExitCode
 where
-    F: Future<Output = Result<(), Fault>>,
+    F: Future<Output = Result<(), CodedError>>,
 {
     let config = ax_config::load(args.config.as_deref(), ax_config::variables());
     match config.and_then(|config| resolve_config(config, name)) {
@@ -37,7 +37,7 @@ where
 /// Runs `work` on a new runtime. On failure, prints the error with its hint and returns status 2.
 pub fn run<F>(config: Config, name: &str, work: impl FnOnce(Started) -> F) -> ExitCode
 where
-    F: Future<Output = Result<(), Fault>>,
+    F: Future<Output = Result<(), CodedError>>,
 {
     ax_telemetry::hide_in_panics(ax_config::secrets::all(&config));
     let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
@@ -49,8 +49,8 @@ where
         let telemetry = Telemetry::install(&config.telemetry, name, node)
             .map_err(|error| bad_telemetry(&error))?;
         tokio::spawn(protection::watch_certificate_expiry(config.clone()));
-        let shutdown =
-            shutdown::on_signal().map_err(|error| Fault::new(Code::Internal, error.to_string()))?;
+        let shutdown = shutdown::on_signal()
+            .map_err(|error| CodedError::new(Code::Internal, error.to_string()))?;
         let done = work(Started { config, telemetry, shutdown }).await;
         let _ = tokio::time::timeout(REVOKE_WITHIN, LeaseKeeper::all_ended()).await;
         done
@@ -63,6 +63,6 @@ where
     }
 }
 
-fn bad_telemetry(error: &TelemetryError) -> Fault {
-    Fault::new(Code::ConfigBadValue, error.to_string()).in_field("telemetry")
+fn bad_telemetry(error: &TelemetryError) -> CodedError {
+    CodedError::new(Code::ConfigBadValue, error.to_string()).in_field("telemetry")
 }

@@ -6,8 +6,8 @@
 //! unwinders. That function takes locks that the interrupted thread may hold, for example while
 //! unwinding a panic.
 
-use ax_model::{Code, Fault};
-use ax_query_node_http::HttpFault;
+use ax_model::{Code, CodedError};
+use ax_query_node_http::HttpError;
 use axum::{Json, Router, extract::State, routing::post};
 use serde::{Deserialize, Serialize};
 use std::{path::Path, process::Stdio};
@@ -48,7 +48,7 @@ pub fn routes(shutdown: CancellationToken) -> Router {
 async fn profile(
     State(shutdown): State<CancellationToken>,
     body: axum::body::Bytes,
-) -> Result<Json<Profile>, HttpFault> {
+) -> Result<Json<Profile>, HttpError> {
     let wanted: ProfileRequest =
         serde_json::from_slice(&body).map_err(|error| bad(error.to_string()))?;
     if !(wanted.seconds > 0.0 && wanted.seconds <= MAX_SECONDS) {
@@ -60,7 +60,7 @@ async fn profile(
     }
     let _only = PROFILING
         .try_acquire()
-        .map_err(|_| Fault::new(Code::Overloaded, "this process is already being profiled"))?;
+        .map_err(|_| CodedError::new(Code::Overloaded, "this process is already being profiled"))?;
     let folder = tempfile::tempdir().map_err(|error| failed(&error.to_string()))?;
     let file = folder.path().join("perf.data");
     let profiled = async {
@@ -69,11 +69,11 @@ async fn profile(
     };
     let folded = shutdown.run_until_cancelled(profiled).await;
     let folded =
-        folded.ok_or_else(|| Fault::new(Code::NotReady, "the process is shutting down"))??;
+        folded.ok_or_else(|| CodedError::new(Code::NotReady, "the process is shutting down"))??;
     Ok(Json(Profile { samples: folded.values().sum(), stacks: ax_flamegraph::write(&folded) }))
 }
 
-async fn record(file: &Path, seconds: f64) -> Result<(), Fault> {
+async fn record(file: &Path, seconds: f64) -> Result<(), CodedError> {
     let own = std::process::id().to_string();
     let mut command = Command::new("perf");
     command.args(["record", "--quiet", "--event", "cpu-clock:u", "--freq", FREQUENCY]);
@@ -83,7 +83,7 @@ async fn record(file: &Path, seconds: f64) -> Result<(), Fault> {
 }
 
 /// Unwinds the recorded stacks. This is CPU-intensive, so it runs at a lower priority than queries.
-async fn fold(file: &Path) -> Result<ax_flamegraph::Folded, Fault> {
+async fn fold(file: &Path) -> Result<ax_flamegraph::Folded, CodedError> {
     let mut command = Command::new("nice");
     command.args([
         "-n",
@@ -101,7 +101,7 @@ async fn fold(file: &Path) -> Result<ax_flamegraph::Folded, Fault> {
     ax_telemetry::blocking(folding).await.map_err(|error| failed(&error.to_string()))
 }
 
-async fn run_command(mut command: Command) -> Result<Vec<u8>, Fault> {
+async fn run_command(mut command: Command) -> Result<Vec<u8>, CodedError> {
     let output = command.stdin(Stdio::null()).kill_on_drop(true).output().await;
     let output = output.map_err(|error| failed(&error.to_string()))?;
     match output.status.success() {
@@ -110,12 +110,12 @@ async fn run_command(mut command: Command) -> Result<Vec<u8>, Fault> {
     }
 }
 
-fn bad(message: String) -> Fault {
-    Fault::new(Code::BadRequest, message).in_field("seconds").hint("send `{\"seconds\": 10}`")
+fn bad(message: String) -> CodedError {
+    CodedError::new(Code::BadRequest, message).in_field("seconds").hint("send `{\"seconds\": 10}`")
 }
 
-fn failed(why: &str) -> Fault {
-    Fault::new(Code::ProfilerUnavailable, format!("cannot run `perf`: {why}")).hint(
+fn failed(why: &str) -> CodedError {
+    CodedError::new(Code::ProfilerUnavailable, format!("cannot run `perf`: {why}")).hint(
         "install Linux `perf`, and allow this user to profile their own processes: sysctl \
          kernel.perf_event_paranoid=2",
     )

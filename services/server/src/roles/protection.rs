@@ -2,7 +2,7 @@
 
 use ax_access::Keys;
 use ax_config::Config;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_query_node::Certificates;
 use ax_query_node_auth::AdminToken;
 use ax_tls::{CertificateFiles, PeerCertificates, ServerCertificates, TlsError};
@@ -19,7 +19,7 @@ pub fn admin_token(config: &Config) -> AdminToken {
 }
 
 /// Loads the certificates for a query node's listeners.
-pub fn certificates(config: &Config) -> Result<Certificates, Fault> {
+pub fn certificates(config: &Config) -> Result<Certificates, CodedError> {
     let (cluster, query) = (&config.cluster, &config.query);
     let files = |certificate: &str, key: &str| {
         let is_set = !certificate.is_empty();
@@ -34,8 +34,8 @@ pub fn certificates(config: &Config) -> Result<Certificates, Fault> {
     Ok(Certificates { http, peers })
 }
 
-fn unusable(section: &str, error: &TlsError) -> Fault {
-    Fault::new(Code::ConfigBadValue, format!("{section}: {error}")).in_field(section)
+fn unusable(section: &str, error: &TlsError) -> CodedError {
+    CodedError::new(Code::ConfigBadValue, format!("{section}: {error}")).in_field(section)
 }
 
 /// Records the expiry dates of the certificates that this process presents or trusts. All are

@@ -6,7 +6,7 @@ use ax_cluster::{Cluster, PurgeOrder, PurgeReceipt};
 use ax_config::Config;
 use ax_coordination::Expect;
 use ax_ingest::IngestHandle;
-use ax_model::{Code, Fault, SegmentId};
+use ax_model::{Code, CodedError, SegmentId};
 use ax_query_node::QueryNode;
 use ax_telemetry::blocking;
 use futures::FutureExt as _;
@@ -55,7 +55,8 @@ pub fn start_for_indexer(
         let names = order.segments.iter().map(|id| format!("{id}.seg")).collect();
         async move {
             let deleted = blocking(move || delete_files(&scratch, &names)).await?;
-            deleted.map_err(|error| Fault::new(Code::DataFolderUnusable, error.to_string()))?;
+            deleted
+                .map_err(|error| CodedError::new(Code::DataFolderUnusable, error.to_string()))?;
             Ok(Vec::new())
         }
     }));
@@ -108,7 +109,7 @@ impl Follower {
     /// any copies that it cannot erase.
     async fn run<F>(mut self, clean: impl Fn(PurgeOrder) -> F)
     where
-        F: Future<Output = Result<Vec<String>, Fault>>,
+        F: Future<Output = Result<Vec<String>, CodedError>>,
     {
         let text = self.marker.as_ref().and_then(|marker| fs::read_to_string(marker).ok());
         let before_start: u64 = text.and_then(|text| text.parse().ok()).unwrap_or(0);
@@ -141,13 +142,13 @@ impl Follower {
     async fn send_receipt(
         &self,
         order: &PurgeOrder,
-        cleaned: &Result<Vec<String>, Fault>,
-    ) -> Result<(), Fault> {
+        cleaned: &Result<Vec<String>, CodedError>,
+    ) -> Result<(), CodedError> {
         if order.wants_receipts {
             let receipt = PurgeReceipt {
                 member: self.member.clone(),
                 number: order.number,
-                failure: cleaned.as_ref().err().map(Fault::to_string).unwrap_or_default(),
+                failure: cleaned.as_ref().err().map(CodedError::to_string).unwrap_or_default(),
                 remaining: cleaned.clone().unwrap_or_default(),
             };
             self.cluster.put(&receipt, Expect::Any, None).await?;

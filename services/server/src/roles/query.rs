@@ -14,7 +14,7 @@ use ax_changes::ChangeLog;
 use ax_cluster::{Cluster, Shape, replication::Replicator};
 use ax_config::{Config, address};
 use ax_coordination::Coordination;
-use ax_model::{Fault, Generation};
+use ax_model::{CodedError, Generation};
 use ax_plugins::{Plugins, World};
 use ax_query_node::{Deps, QueryConfig, QueryNode, StartError, config::waiting_for};
 use ax_query_node_http::{KeepAlive, Shutdown, Timeouts, history::History};
@@ -41,7 +41,7 @@ const ASK_STORE_EVERY: Duration = Duration::from_secs(1);
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Builds a query node's settings from the configuration.
-fn settings(config: &Config, shape: &Shape) -> Result<QueryConfig, Fault> {
+fn settings(config: &Config, shape: &Shape) -> Result<QueryConfig, CodedError> {
     let section = &config.query;
     let id = member_id(config, "query");
     let mut settings = QueryConfig::new(id, shape.shards, backends::cache_folder(config));
@@ -108,7 +108,7 @@ pub async fn start_local(
     log: &Arc<dyn ChangeLog>,
     shape: &Shape,
     shutdown: &CancellationToken,
-) -> Result<QueryNode, Fault> {
+) -> Result<QueryNode, CodedError> {
     let mut settings = settings(config, shape)?;
     (settings.local_only, settings.is_member) = (true, true);
     settings.grpc = None;
@@ -141,7 +141,7 @@ async fn start(
     store: &Store,
     (open, history): (ChangeLogOpener, Option<Arc<dyn History>>),
     shutdown: &CancellationToken,
-) -> Result<QueryNode, Fault> {
+) -> Result<QueryNode, CodedError> {
     let admin = ClusterAdmin::new(cluster.clone(), store.clone(), open);
     let metrics = telemetry.metrics();
     let deps = Deps {
@@ -160,17 +160,17 @@ async fn start(
     Ok(node)
 }
 
-fn fault(error: &StartError) -> Fault {
+fn fault(error: &StartError) -> CodedError {
     match error {
         StartError::Setting(fault) => fault.clone(),
-        other => Fault::new(other.code(), other.to_string()),
+        other => CodedError::new(other.code(), other.to_string()),
     }
 }
 
 /// Runs the query role until shutdown. The node serves immediately from the object store and its
 /// local disk, even if the coordination store is unreachable. Once connected, it checks that its
 /// shard count matches the cluster's before it joins.
-pub async fn run(started: Started) -> Result<(), Fault> {
+pub async fn run(started: Started) -> Result<(), CodedError> {
     let Started { config, telemetry, shutdown } = started;
     let start = Startup::new(&shutdown);
     let coordination = Arc::new(DeferredCoordination::default());
@@ -234,7 +234,7 @@ impl HealthServer {
         telemetry: &Telemetry,
         start: &Startup,
         shutdown: &CancellationToken,
-    ) -> Result<Self, Fault> {
+    ) -> Result<Self, CodedError> {
         let listener = ops::bind("query.listen", &config.query.listen).await?;
         let stop = shutdown.child_token();
         let waiting = start.clone();
@@ -268,7 +268,7 @@ async fn shape_to_serve(
     config: &Config,
     start: &Startup,
     keeper: &Replicator,
-) -> Result<Shape, Fault> {
+) -> Result<Shape, CodedError> {
     let shards = config.cluster.shards;
     let mut known = shape_cache::read(&backends::cache_folder(config));
     if known.is_none() {
@@ -290,7 +290,7 @@ async fn shape_to_serve(
 /// Returns an error if the object store shows that the cluster has a different shard count, and
 /// otherwise never returns. Only a node that started without a known shape needs this check: the
 /// object store may recover long before the coordination store does.
-async fn refused_by_store(served: &Shape, keeper: &Replicator) -> Fault {
+async fn refused_by_store(served: &Shape, keeper: &Replicator) -> CodedError {
     loop {
         match timeout(SHAPE_TIMEOUT, keeper.shape_backup()).await {
             Ok(Ok(Some(known))) if known.shards != served.shards => {
@@ -306,7 +306,7 @@ async fn refused_by_store(served: &Shape, keeper: &Replicator) -> Fault {
 async fn shape_in_coordination(
     config: &Config,
     start: &Startup,
-) -> Result<(Arc<dyn Coordination>, Shape), Fault> {
+) -> Result<(Arc<dyn Coordination>, Shape), CodedError> {
     let coordination =
         start.retry_until_ready("coordination", || backends::coordination(config)).await?;
     let cluster = Cluster::new(coordination.clone());
@@ -325,7 +325,7 @@ async fn join_unless_refused(
     config: &Config,
     start: &Startup,
     deferred: &DeferredCoordination,
-) -> Fault {
+) -> CodedError {
     match shape_in_coordination(config, start).await {
         Err(fault) => fault,
         Ok((coordination, _)) => {

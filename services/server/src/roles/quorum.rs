@@ -10,7 +10,7 @@ use super::{
 };
 use ax_config::{Config, address};
 use ax_coordination::embedded::quorum::{Member, MemberConfig};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use std::{sync::Arc, time::Duration};
 
 const LISTEN: &str = "coordination.listen";
@@ -31,9 +31,9 @@ impl OwnMember {
 pub async fn with_member<F>(
     started: Started,
     work: impl FnOnce(Started, OwnMember) -> F,
-) -> Result<(), Fault>
+) -> Result<(), CodedError>
 where
-    F: Future<Output = Result<(), Fault>>,
+    F: Future<Output = Result<(), CodedError>>,
 {
     if !started.config.coordination.is_quorum() {
         return work(started, OwnMember(None)).await;
@@ -47,7 +47,7 @@ where
     done
 }
 
-async fn start(config: &Config) -> Result<Member, Fault> {
+async fn start(config: &Config) -> Result<Member, CodedError> {
     let (section, access) = (&config.coordination, access(config)?);
     let listen = address::resolve(LISTEN, &section.listen)?;
     if !listen.ip().is_loopback() && access.certificates.is_none() && access.password.is_empty() {
@@ -57,7 +57,7 @@ async fn start(config: &Config) -> Result<Member, Fault> {
         );
         let hint = "on all roles, set either `cluster.ca_file` and a certificate, or \
                     `coordination.password`";
-        return Err(Fault::new(Code::ConfigBadValue, message).in_field(LISTEN).hint(hint));
+        return Err(CodedError::new(Code::ConfigBadValue, message).in_field(LISTEN).hint(hint));
     }
     let (dir, timeout) =
         (super::backends::coordination_folder(config), Duration::from_millis(section.election_ms));

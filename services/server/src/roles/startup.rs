@@ -6,7 +6,7 @@ use super::backends::{self, BackendError};
 use ax_changes::ChangeLog;
 use ax_cluster::{Cluster, Shape};
 use ax_config::Config;
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_store::Store;
 use axum::{
     http::StatusCode,
@@ -65,8 +65,8 @@ impl Startup {
     /// ready unless the check from [`with_readiness`](Self::with_readiness) reports otherwise.
     pub async fn finish<T>(
         &self,
-        work: impl Future<Output = Result<T, Fault>>,
-    ) -> Result<Option<T>, Fault> {
+        work: impl Future<Output = Result<T, CodedError>>,
+    ) -> Result<Option<T>, CodedError> {
         tokio::select! {
             () = self.shutdown.cancelled() => Ok(None),
             done = work => {
@@ -83,7 +83,7 @@ impl Startup {
         &self,
         what: &str,
         mut attempt: impl FnMut() -> F,
-    ) -> Result<T, Fault>
+    ) -> Result<T, CodedError>
     where
         F: Future<Output = Result<T, BackendError>>,
     {
@@ -103,7 +103,7 @@ impl Startup {
 
     /// Connects to the coordination store and the object store, and initialises or joins the
     /// cluster.
-    pub async fn connect(&self, config: &Config) -> Result<Backends, Fault> {
+    pub async fn connect(&self, config: &Config) -> Result<Backends, CodedError> {
         let coordination =
             self.retry_until_ready("coordination", || backends::coordination(config)).await?;
         let cluster = Cluster::new(coordination);
@@ -122,7 +122,7 @@ impl Startup {
     pub async fn connect_with_changes(
         &self,
         config: &Config,
-    ) -> Result<(Backends, Arc<dyn ChangeLog>), Fault> {
+    ) -> Result<(Backends, Arc<dyn ChangeLog>), CodedError> {
         let backends = self.connect(config).await?;
         let shards = backends.shape.shards;
         let log = self

@@ -4,7 +4,7 @@
 
 use ax_changes::{ChangeLog, embedded::EmbeddedLog};
 use ax_cluster::{Cluster, Generations, Published};
-use ax_model::{Fault, Offset, ShardId};
+use ax_model::{CodedError, Offset, ShardId};
 use ax_store::Store;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio_util::sync::CancellationToken;
@@ -55,10 +55,10 @@ async fn passed(
     cluster: &Cluster,
     store: &Store,
     partitions: u32,
-) -> Result<BTreeMap<u32, u64>, Fault> {
+) -> Result<BTreeMap<u32, u64>, CodedError> {
     let mut passed = BTreeMap::new();
     for sharding in Generations::read(store, partitions).await?.following() {
-        let hints = cluster.of_generation(sharding.generation).list::<Published>().await?;
+        let hints = cluster.for_generation(sharding.generation).list::<Published>().await?;
         for shard in sharding.all() {
             let hint = hints.iter().find(|hint| hint.value.shard == shard.0);
             let least = passed.entry(sharding.partition_for_shard(shard).0).or_insert(u64::MAX);

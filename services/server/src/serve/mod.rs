@@ -16,7 +16,7 @@ use ax_config::{Config, address};
 use ax_coordinator::OpenLog;
 use ax_indexer::{Indexer, IndexerConfig, IndexerDeps};
 use ax_ingest::{IngestHandle, webhook};
-use ax_model::{Code, Fault, without_secrets};
+use ax_model::{Code, CodedError, without_secrets};
 use ax_plugins::{Plugins, World};
 use ax_store::Store;
 use ax_terminal::out::refuse;
@@ -60,7 +60,7 @@ pub fn run(args: ServeArgs) -> ExitCode {
 
 /// Loads the configuration. In increasing order of precedence, the sources are the standalone
 /// defaults, the file, environment variables and flags.
-fn load_config(args: &ServeArgs) -> Result<Config, Fault> {
+fn load_config(args: &ServeArgs) -> Result<Config, CodedError> {
     let mut defaults = Config::default();
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     defaults.cluster.shards = u32::try_from(cores.clamp(1, MAX_SHARDS)).unwrap_or(1);
@@ -88,7 +88,7 @@ struct SharedBackends {
     embedded: Option<Arc<EmbeddedLog>>,
 }
 
-async fn serve(started: Started, args: ServeArgs) -> Result<(), Fault> {
+async fn serve(started: Started, args: ServeArgs) -> Result<(), CodedError> {
     let Started { config, telemetry, shutdown } = started;
     // Check the port first, so that a conflict is reported before any backend is opened.
     let listen_key = if args.listen.is_some() { LISTEN } else { "query.listen" };
@@ -137,7 +137,7 @@ async fn take_pushes(
     handle: IngestHandle,
     work: &mut JoinSet<()>,
     shutdown: &CancellationToken,
-) -> Result<(), Fault> {
+) -> Result<(), CodedError> {
     if config.ingest.webhook_secret.is_empty() {
         return Ok(());
     }
@@ -149,12 +149,12 @@ async fn take_pushes(
 
 /// Opens the backends, which are in the data directory by default. Fails if another process is
 /// using the directory.
-async fn open_backends(config: &Config) -> Result<SharedBackends, Fault> {
+async fn open_backends(config: &Config) -> Result<SharedBackends, CodedError> {
     let coordination = backends::coordination(config).await.map_err(|error| error.fault)?;
     let cluster = Cluster::new(coordination);
     let store = backends::store(config).await.map_err(|error| error.fault)?;
     backends::restore_shape(&cluster, &store).await.map_err(|error| error.fault)?;
-    let known = cluster.shape().await.map_err(|e| Fault::new(e.code(), e.to_string()))?;
+    let known = cluster.shape().await.map_err(|e| CodedError::new(e.code(), e.to_string()))?;
     // An existing data directory keeps its original shard count, even on a different machine.
     let shards = known.map_or(config.cluster.shards, |shape| shape.shards);
     let shape =
@@ -222,10 +222,14 @@ fn start_indexer(
 
 /// Registers the `--repo` arguments, keeping existing registrations of the same source. Prints each
 /// name that differs from the default name for its source.
-async fn register(cluster: &Cluster, store: &Store, arguments: &[String]) -> Result<(), Fault> {
+async fn register(
+    cluster: &Cluster,
+    store: &Store,
+    arguments: &[String],
+) -> Result<(), CodedError> {
     let keeper = Replicator::new(cluster.clone(), store.clone());
     let known = cluster.list::<Registration>().await;
-    let known = known.map_err(|error| Fault::new(error.code(), error.to_string()))?;
+    let known = known.map_err(|error| CodedError::new(error.code(), error.to_string()))?;
     let known = known.into_iter().map(|known| (known.value.name, known.value.source)).collect();
     for wanted in repos::name_repositories(arguments, &known)? {
         let expected = admin::name_from_source(&wanted.source).ok();

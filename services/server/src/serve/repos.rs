@@ -2,7 +2,7 @@
 
 use crate::roles::admin::name_from_source;
 use ax_cli::repos::absolute_source;
-use ax_model::{Code, Fault, PartialFacts, RepoName, without_secrets};
+use ax_model::{Code, CodedError, PartialFacts, RepoName, without_secrets};
 use ax_query_node_http::admin::NewRepository;
 use std::{collections::BTreeMap, path::Path};
 
@@ -21,9 +21,9 @@ struct RepoArgument {
 pub fn name_repositories(
     asked: &[String],
     registered: &BTreeMap<String, String>,
-) -> Result<Vec<NewRepository>, Fault> {
+) -> Result<Vec<NewRepository>, CodedError> {
     let mut all =
-        asked.iter().map(|text| read(text)).collect::<Result<Vec<RepoArgument>, Fault>>()?;
+        asked.iter().map(|text| read(text)).collect::<Result<Vec<RepoArgument>, CodedError>>()?;
     for one in all.iter_mut().filter(|one| one.name.is_none()) {
         let known = registered.iter().find(|(_, source)| is_same_source(source, &one.source));
         one.name = known.and_then(|(name, _)| RepoName::new(name.as_str()).ok());
@@ -50,9 +50,10 @@ pub fn name_repositories(
 fn disambiguate(
     all: &mut [RepoArgument],
     registered: &BTreeMap<String, String>,
-) -> Result<(), Fault> {
+) -> Result<(), CodedError> {
     loop {
-        let names = all.iter().map(RepoArgument::repo_name).collect::<Result<Vec<_>, Fault>>()?;
+        let names =
+            all.iter().map(RepoArgument::repo_name).collect::<Result<Vec<_>, CodedError>>()?;
         let clashes = |i: usize| {
             let other = |j: &usize| names[*j] == names[i] && all[*j].source != all[i].source;
             let taken = registered.get(names[i].as_str());
@@ -69,7 +70,7 @@ fn disambiguate(
 }
 
 impl RepoArgument {
-    fn repo_name(&self) -> Result<RepoName, Fault> {
+    fn repo_name(&self) -> Result<RepoName, CodedError> {
         match &self.name {
             Some(name) => Ok(name.clone()),
             None if self.depth == 1 => name_from_source(&self.source),
@@ -92,7 +93,7 @@ impl RepoArgument {
 
 /// Parses one value. The text before the first `=` is the name, unless the whole value is an
 /// existing path or a URL.
-fn read(text: &str) -> Result<RepoArgument, Fault> {
+fn read(text: &str) -> Result<RepoArgument, CodedError> {
     let (name, source) = match text.split_once('=') {
         Some((name, source)) if !name.contains(':') && !Path::new(text).exists() => {
             (Some(RepoName::new(name).map_err(|error| bad(text, &error.to_string()))?), source)
@@ -106,8 +107,8 @@ fn is_same_source(a: &str, b: &str) -> bool {
     without_secrets(a) == without_secrets(b)
 }
 
-fn bad(text: &str, why: &str) -> Fault {
-    Fault::new(Code::BadRequest, format!("--repo {}: {why}", without_secrets(text)))
+fn bad(text: &str, why: &str) -> CodedError {
+    CodedError::new(Code::BadRequest, format!("--repo {}: {why}", without_secrets(text)))
         .in_field("--repo")
         .hint("expected a path, a URL, or NAME=PATH")
 }

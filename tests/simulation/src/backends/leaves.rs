@@ -5,7 +5,7 @@ use crate::{
     process::Process,
     world::{World, world},
 };
-use ax_model::{Code, Fault, Generation};
+use ax_model::{Code, CodedError, Generation};
 use ax_proto::search::{FileRequest, FileResponse, ListRequest, ListResponse, NavigateResponse};
 use ax_query_node_search::{
     grpc_error::LeafError,
@@ -87,6 +87,6 @@ impl Leaves for LeafClient {
 }
 
 fn unreachable() -> LeafError {
-    let fault = Fault::new(Code::ShardUnavailable, "the node cannot be reached");
+    let fault = CodedError::new(Code::ShardUnavailable, "the node cannot be reached");
     LeafError { fault, unreachable: true }
 }

@@ -116,19 +116,19 @@ pub fn no_machine_paths(files: &[File]) -> Complaints {
 
 /// Coordination takes from the nouns the error codes and nothing else: it does not know what a shard is.
 pub fn coordination_knows_no_nouns(files: &[File]) -> Complaints {
-    let what = "coordination may use `Code` and `Fault` of ax-model, none of its nouns";
+    let what = "coordination may use `Code` and `CodedError` of ax-model, none of its nouns";
     complain(files, what, |file, line| {
         let mut uses = line.code.split("ax_model").skip(1);
         file.path.starts_with("libs/coordination/") && uses.any(|rest| !names_errors_only(rest))
     })
 }
 
-/// Whether what follows `ax_model`, as in `::{Code, Fault};`, names nothing but these.
+/// Whether what follows `ax_model`, as in `::{Code, CodedError};`, names nothing but these.
 fn names_errors_only(rest: &str) -> bool {
     let Some(path) = rest.strip_prefix("::") else { return false };
     let list = path.strip_prefix('{').and_then(|list| list.split('}').next());
     let first = path.split(|c: char| !c.is_alphanumeric()).next().unwrap_or_default();
-    list.unwrap_or(first).split(',').all(|name| ["Code", "Fault"].contains(&name.trim()))
+    list.unwrap_or(first).split(',').all(|name| ["Code", "CodedError"].contains(&name.trim()))
 }
 
 /// The parts of a module `x` are in a folder `x/`, and so is the module itself, as `x/mod.rs`. A file `x.rs`

@@ -62,7 +62,7 @@ fn machine_paths() {
 
 #[test]
 fn coordination_and_the_nouns() {
-    let text = "use ax_model::Code;\nuse ax_model::{Code, Fault};\nlet a = ax_model::Code::Internal;\n\
+    let text = "use ax_model::Code;\nuse ax_model::{Code, CodedError};\nlet a = ax_model::Code::Internal;\n\
                 use ax_model::ShardId;\nuse ax_model::{Code, ShardId};\nuse ax_model::*;\nuse ax_model as m;\n";
     let rule = coordination_knows_no_nouns;
     assert_eq!(lines(rule, "libs/coordination/src/a.rs", text), [4, 5, 6, 7]);

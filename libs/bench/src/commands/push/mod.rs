@@ -9,9 +9,9 @@ mod imports;
 mod repository;
 
 use super::{
-    ask::{Query, QueryClient},
     error::PerfError,
     files,
+    query_client::{Query, QueryClient},
     target::Server,
 };
 use crate::perf::{

@@ -117,7 +117,7 @@ fn build(
     }
     let all = || folders.iter().flat_map(|(folder, files)| files.iter().map(|f| (*folder, f)));
     let total = all().map(|(_, file)| file.num_bytes).sum();
-    let progress = Progress::of_bytes("indexing", total);
+    let progress = Progress::in_bytes("indexing", total);
     let (mut number, mut builder) = (0, new_builder(index, 0)?);
     for (folder, file) in all() {
         // Skip files that were deleted after listing. The stamp will differ on the next run.

@@ -2,7 +2,7 @@
 
 use ax_client::ApiError;
 use ax_engine::EngineError;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use std::path::Path;
 
 /// An error that stops a relevance command.
@@ -10,7 +10,7 @@ use std::path::Path;
 pub enum RelevanceError {
     /// Invalid input or a local failure, with a stable error code.
     #[error(transparent)]
-    Fault(#[from] Fault),
+    CodedError(#[from] CodedError),
     /// A server or network error.
     #[error(transparent)]
     Api(#[from] ApiError),
@@ -18,7 +18,7 @@ pub enum RelevanceError {
 
 impl From<EngineError> for RelevanceError {
     fn from(error: EngineError) -> Self {
-        Self::Fault(Fault::new(error.code(), error.to_string()))
+        Self::CodedError(CodedError::new(error.code(), error.to_string()))
     }
 }
 
@@ -28,10 +28,10 @@ pub type Result<T, E = RelevanceError> = std::result::Result<T, E>;
 /// Returns the error for a file or directory that cannot be written.
 pub fn unusable(path: &Path, error: &std::io::Error) -> RelevanceError {
     let message = format!("{} cannot be written: {error}", path.display());
-    Fault::new(Code::DataFolderUnusable, message).in_field(path.display().to_string()).into()
+    CodedError::new(Code::DataFolderUnusable, message).in_field(path.display().to_string()).into()
 }
 
 /// Returns the error for an invalid option value.
 pub fn bad_option(name: &str, what: &str) -> RelevanceError {
-    Fault::new(Code::ConfigBadValue, what).in_field(name).into()
+    CodedError::new(Code::ConfigBadValue, what).in_field(name).into()
 }

@@ -11,7 +11,7 @@ use crate::relevance::{
     sweep::{Setting, SweptParameter},
 };
 use ax_engine::{RankingParameters, SearchOptions, Stop};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use std::{
     num::NonZero,
     sync::{
@@ -33,7 +33,7 @@ pub fn knobs() -> Vec<SweptParameter> {
 
 /// Returns the default parameters with the `NAME=VALUE` overrides applied.
 pub fn setting(changes: &[String]) -> Result<Setting> {
-    let bad = |what: String| Fault::new(Code::ConfigBadValue, what).in_field("--param");
+    let bad = |what: String| CodedError::new(Code::ConfigBadValue, what).in_field("--param");
     let mut parameters = RankingParameters::default();
     for change in changes {
         let read =
@@ -71,7 +71,7 @@ pub fn ask(
     let mut ranking = RankingParameters::default();
     for (name, value) in setting {
         let set = ranking.set(name, *value);
-        set.map_err(|error| Fault::new(Code::ConfigBadValue, error.to_string()))?;
+        set.map_err(|error| CodedError::new(Code::ConfigBadValue, error.to_string()))?;
     }
     let ranking = Arc::new(ranking);
     let limits = ax_query_node_search::root::RequestLimits::default();

@@ -1,7 +1,7 @@
 //! Lists the files in the corpus directories and detects changes to them.
 
 use super::error::{RelevanceError, Result};
-use ax_model::{Code, ContentHash, Fault, RepoName};
+use ax_model::{Code, CodedError, ContentHash, RepoName};
 use std::{
     collections::BTreeSet,
     os::unix::fs::MetadataExt,
@@ -90,11 +90,11 @@ pub fn stamp(folders: &[(&Folder, Vec<FoundFile>)]) -> String {
 }
 
 fn bad(message: String) -> RelevanceError {
-    Fault::new(Code::ConfigBadValue, message).in_field("--corpus").into()
+    CodedError::new(Code::ConfigBadValue, message).in_field("--corpus").into()
 }
 
 fn unreadable(error: &walkdir::Error) -> RelevanceError {
-    Fault::new(Code::ConfigUnreadable, error.to_string()).in_field("--corpus").into()
+    CodedError::new(Code::ConfigUnreadable, error.to_string()).in_field("--corpus").into()
 }
 
 #[cfg(test)]
@@ -115,7 +115,7 @@ mod tests {
             [vec![dir.clone(), dir.clone()], vec![format!("{dir}/no")], vec![format!("../x={dir}")]]
         {
             let error = named(&texts).unwrap_err();
-            let RelevanceError::Fault(fault) = error else { panic!("{error}") };
+            let RelevanceError::CodedError(fault) = error else { panic!("{error}") };
             assert_eq!(fault.code, Code::ConfigBadValue, "{texts:?}");
         }
     }

@@ -2,8 +2,8 @@
 
 use super::{
     corpus::CorpusArgs,
-    draw::{self, DrawArgs},
     error::{Result, bad_option},
+    set_cache::{self, DrawArgs},
 };
 use crate::relevance::generate::Draw;
 use ax_terminal::{
@@ -30,7 +30,7 @@ pub fn run(args: &GenerateArgs) -> Result<ExitCode> {
         bad_option("--corpus", "no corpus given: pass --corpus DIR and --work DIR")
     })?;
     let draw = Draw { seed: args.draw.seed, per_set: args.draw.per_set };
-    let rows = draw::sets(&corpus, draw)?.into_iter().map(|(set, place)| {
+    let rows = set_cache::sets(&corpus, draw)?.into_iter().map(|(set, place)| {
         vec![set.name, set.queries.len().to_string(), place.display().to_string()]
     });
     let header = [("set", Align::Left), ("queries", Align::Right), ("file", Align::Left)];

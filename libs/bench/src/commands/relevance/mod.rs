@@ -3,7 +3,6 @@
 //! `crate::relevance`, and reports are in `crate::report`.
 
 mod corpus;
-mod draw;
 mod error;
 mod evaluate;
 mod explore;
@@ -14,6 +13,7 @@ mod print;
 mod progress;
 mod run;
 mod server;
+mod set_cache;
 mod sets;
 
 use ax_terminal::out::{fail, refuse};
@@ -47,7 +47,7 @@ pub fn run(args: &RelevanceArgs) -> ExitCode {
     };
     match done {
         Ok(code) => code,
-        Err(RelevanceError::Fault(fault)) => refuse(&fault),
+        Err(RelevanceError::CodedError(fault)) => refuse(&fault),
         Err(RelevanceError::Api(error)) => fail(error),
     }
 }

@@ -14,7 +14,7 @@ impl Progress {
     }
 
     /// Starts a step that is measured in bytes.
-    pub fn of_bytes(what: &str, total: u64) -> Self {
+    pub fn in_bytes(what: &str, total: u64) -> Self {
         Self::new(what, total, "{prefix} {bar:30} {bytes}/{total_bytes}, {eta} left")
     }
 

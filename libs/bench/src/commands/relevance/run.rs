@@ -2,12 +2,12 @@
 
 use super::{
     corpus::CorpusArgs,
-    draw::DrawArgs,
     error::{Result, bad_option},
     evaluate,
     explore::{Best, ExploreArgs, explore},
     files::write,
     print, server,
+    set_cache::DrawArgs,
     sets::{self, Question},
 };
 use crate::{
@@ -20,7 +20,7 @@ use crate::{
     },
     report::relevance,
 };
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_terminal::files::read_text;
 use clap::{Args, ValueEnum};
 use serde::Serialize;
@@ -106,7 +106,7 @@ pub fn run(args: &RunArgs) -> Result<ExitCode> {
     let questions = sets::gather(&args.sets, &args.draw, corpus.as_ref())?;
     let results = match (&corpus, &args.server) {
         (Some(corpus), _) => evaluate::results(corpus, &questions, &start)?,
-        (None, url) => of_server(url.as_deref().unwrap_or_default(), &questions)?,
+        (None, url) => query_server(url.as_deref().unwrap_or_default(), &questions)?,
     };
     let figures = figures(&results.queries, half);
     print::figures(&figures, &results, half);
@@ -137,7 +137,7 @@ fn half(args: &RunArgs) -> Result<Option<Half>> {
     }
 }
 
-fn of_server(url: &str, questions: &[Question]) -> Result<Results> {
+fn query_server(url: &str, questions: &[Question]) -> Result<Results> {
     Ok(Results {
         ax: env!("CARGO_PKG_VERSION").to_owned(),
         corpus: "server".to_owned(), // a server does not report which files it has indexed
@@ -180,5 +180,5 @@ fn keep(args: &RunArgs, found: &Found) -> Result<()> {
 
 fn json(value: &impl Serialize) -> Result<Vec<u8>> {
     let text = serde_json::to_vec_pretty(value);
-    Ok(text.map_err(|error| Fault::new(Code::Internal, error.to_string()))?)
+    Ok(text.map_err(|error| CodedError::new(Code::Internal, error.to_string()))?)
 }

@@ -2,11 +2,11 @@
 
 use super::{
     corpus::Corpus,
-    draw::{self, DrawArgs},
     error::Result,
+    set_cache::{self, DrawArgs},
 };
 use crate::relevance::{FileId, Half, Judged, JudgedSet, generate::Draw, parse};
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_query::{Limits, Query};
 use ax_terminal::files::read_text;
 use std::{collections::HashSet, path::PathBuf};
@@ -43,7 +43,7 @@ pub fn gather(
         let draw = Draw { seed: wanted.seed, per_set: wanted.per_set };
         let is_wanted =
             |name: &str| wanted.draw.is_empty() || wanted.draw.iter().any(|set| set.name() == name);
-        let drawn = draw::sets(corpus, draw)?.into_iter();
+        let drawn = set_cache::sets(corpus, draw)?.into_iter();
         let drawn = drawn.filter(|(set, _)| is_wanted(&set.name));
         sets.extend(drawn.map(|(set, place)| (place.display().to_string(), set)));
     }
@@ -53,7 +53,7 @@ pub fn gather(
     }
     if questions.is_empty() {
         let what = "no queries to run: pass --set, or a --corpus to generate them from";
-        return Err(Fault::new(Code::ConfigBadValue, what).in_field("--set").into());
+        return Err(CodedError::new(Code::ConfigBadValue, what).in_field("--set").into());
     }
     Ok(questions)
 }
@@ -65,7 +65,7 @@ fn check_files(set: &JudgedSet, corpus: Option<&Corpus>) -> Result<()> {
     for Judged { expected, line, .. } in &set.queries {
         if let Some(one) = expected.iter().find(|one| !files.contains(&one.file)) {
             let what = format!("{}, line {line}: `{}` is not in any corpus", set.name, one.file);
-            let fault = Fault::new(Code::JudgedSetMalformed, what).in_field(set.name.clone());
+            let fault = CodedError::new(Code::JudgedSetMalformed, what).in_field(set.name.clone());
             return Err(fault
                 .hint(
                     "use the same repository name as the set, such as --corpus linux=DIR, or \
@@ -85,7 +85,7 @@ fn read_queries(place: &str, set: JudgedSet) -> Result<Vec<Question>> {
             .map_err(|error| {
                 let Judged { query, line, .. } = &judged;
                 let what = format!("{place}, line {line}: `{query}`: {}", error.message);
-                Fault::new(error.code(), what).in_field(place.to_owned()).hint(error.hint)
+                CodedError::new(error.code(), what).in_field(place.to_owned()).hint(error.hint)
             })?;
         Ok(Question { set: set.name.clone(), judged, query })
     };

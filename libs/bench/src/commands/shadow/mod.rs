@@ -7,9 +7,9 @@
 mod pair;
 mod tally;
 use super::{
-    ask::{Query, TIMEOUT},
     error::PerfError,
     live_queries::{self, Live},
+    query_client::{Query, TIMEOUT},
 };
 use ax_api::endpoints::GET_STATUS;
 use ax_cli::{ServerArgs, jobs, query_log::Recorded};

@@ -2,8 +2,8 @@
 
 use crate::{
     commands::{
-        ask::{LONGEST, Query, QueryClient},
         error::PerfError,
+        query_client::{LONGEST, Query, QueryClient},
     },
     perf::replay::{Answer, difference},
 };

@@ -1,7 +1,7 @@
 //! Counts the matching and differing responses of two servers.
 
 use crate::{
-    commands::ask::Query,
+    commands::query_client::Query,
     perf::replay::{Answer, difference},
 };
 use ax_terminal::out::{line, visible};

@@ -1,6 +1,6 @@
 //! The first stage: parses a workload as written. Unknown keys are rejected to catch typos.
 
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use serde::Deserialize;
 use toml::{Table, Value};
 
@@ -125,7 +125,7 @@ impl std::str::FromStr for Setting {
 }
 
 /// Parses the text and applies the overrides in `settings`.
-pub(super) fn parse(text: &str, settings: &[Setting]) -> Result<RawWorkload, Fault> {
+pub(super) fn parse(text: &str, settings: &[Setting]) -> Result<RawWorkload, CodedError> {
     let raw: RawWorkload = toml::from_str(text).map_err(|error| refused(text, &error))?;
     if settings.is_empty() {
         return Ok(raw);
@@ -137,20 +137,21 @@ pub(super) fn parse(text: &str, settings: &[Setting]) -> Result<RawWorkload, Fau
     let keys: Vec<&str> = settings.iter().map(|setting| setting.key.as_str()).collect();
     table.try_into().map_err(|error: toml::de::Error| {
         let fault =
-            Fault::new(config_error_code(error.message()), error.message().trim().to_owned());
+            CodedError::new(config_error_code(error.message()), error.message().trim().to_owned());
         fault.in_field("--set").hint(format!("check --set {}", keys.join(", --set ")))
     })
 }
 
 /// Converts a TOML parser error and adds the offending line, because the parser's message for an
 /// invalid value does not name the key.
-fn refused(text: &str, error: &toml::de::Error) -> Fault {
-    let fault = Fault::new(config_error_code(error.message()), error.message().trim().to_owned());
+fn refused(text: &str, error: &toml::de::Error) -> CodedError {
+    let fault =
+        CodedError::new(config_error_code(error.message()), error.message().trim().to_owned());
     let Some(span) = error.span() else { return fault };
     let start = span.start.min(text.len());
     let number = text.as_bytes()[..start].iter().filter(|byte| **byte == b'\n').count() + 1;
     let line = text.lines().nth(number - 1).unwrap_or_default().trim().to_owned();
-    Fault { message: format!("line {number}, `{line}`: {}", fault.message), ..fault }
+    CodedError { message: format!("line {number}, `{line}`: {}", fault.message), ..fault }
         .at(span.start, span.end)
 }
 
@@ -160,7 +161,7 @@ fn config_error_code(message: &str) -> Code {
 }
 
 /// Sets a value in the table. Invalid TOML is treated as a string, so paths need no quotes.
-fn lay_over(table: &mut Table, setting: &Setting) -> Result<(), Fault> {
+fn lay_over(table: &mut Table, setting: &Setting) -> Result<(), CodedError> {
     let as_toml = format!("v = {}", setting.value).parse::<Table>().ok();
     let value = as_toml.and_then(|mut table| table.remove("v"));
     let value = value.unwrap_or_else(|| Value::String(setting.value.clone()));
@@ -171,7 +172,7 @@ fn lay_over(table: &mut Table, setting: &Setting) -> Result<(), Fault> {
         let inner = place.entry(part).or_insert_with(|| Value::Table(Table::new()));
         let Value::Table(inner) = inner else {
             let message = format!("`{part}` in `{}` is not a table", setting.key);
-            return Err(Fault::new(Code::ConfigUnknownKey, message).in_field("--set"));
+            return Err(CodedError::new(Code::ConfigUnknownKey, message).in_field("--set"));
         };
         place = inner;
     }

@@ -7,7 +7,7 @@ use super::{
     raw::{self, RawBaseline, RawClass, RawCorpus, RawLoad, RawStage, RawTarget, RawThresholds},
 };
 use ax_common::parse_duration;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use std::{path::PathBuf, time::Duration};
 
 /// Maximum number of clients. Default process limits may not even allow this many sockets.
@@ -18,7 +18,7 @@ const MAX_DURATION: Duration = Duration::from_secs(100 * 3600);
 const MAX_WORDS: usize = 100_000;
 
 /// Reads a workload and applies the overrides in `settings`. `name` is the default workload name.
-pub fn read(name: &str, text: &str, settings: &[Setting]) -> Result<Workload, Fault> {
+pub fn read(name: &str, text: &str, settings: &[Setting]) -> Result<Workload, CodedError> {
     let raw = raw::parse(text, settings)?;
     let corpus = corpus(raw.corpus);
     let target = target(raw.target, &corpus)?;
@@ -43,7 +43,7 @@ pub fn read(name: &str, text: &str, settings: &[Setting]) -> Result<Workload, Fa
     })
 }
 
-fn target(raw: RawTarget, corpus: &Corpus) -> Result<Target, Fault> {
+fn target(raw: RawTarget, corpus: &Corpus) -> Result<Target, CodedError> {
     match (raw.url, raw.serve) {
         (Some(url), false) if url.starts_with("http://") || url.starts_with("https://") => {
             Ok(Target::Running { url: url.trim_end_matches('/').to_owned() })
@@ -64,7 +64,7 @@ fn corpus(raw: RawCorpus) -> Corpus {
     Corpus { label: raw.label.unwrap_or_default(), path: path.map(PathBuf::from), repos }
 }
 
-fn class(number: usize, raw: RawClass, corpus: &Corpus) -> Result<Class, Fault> {
+fn class(number: usize, raw: RawClass, corpus: &Corpus) -> Result<Class, CodedError> {
     let key = |name: &str| format!("queries.{number}.{name}");
     let source = match (raw.list, raw.file, raw.words) {
         (Some(list), None, None) if !list.is_empty() => Source::List(list),
@@ -121,7 +121,7 @@ fn class(number: usize, raw: RawClass, corpus: &Corpus) -> Result<Class, Fault> 
     {
         return Err(bad(
             &key("max_lines"),
-            "a positive number, and only when `ask` is `page` or `all`",
+            "a positive number; it is only valid when `ask` is `page` or `all`",
         ));
     }
     let weight = raw.weight.unwrap_or(1.0);
@@ -133,7 +133,7 @@ fn class(number: usize, raw: RawClass, corpus: &Corpus) -> Result<Class, Fault> 
     Ok(Class { name, weight, source, kind, case_sensitive, ask, max_lines })
 }
 
-fn load(raw: RawLoad) -> Result<Load, Fault> {
+fn load(raw: RawLoad) -> Result<Load, CodedError> {
     let stages = stages(&raw)?;
     let rate = stages.first().map(|stage| stage.rate).or(raw.rate);
     let pace = match (raw.pace.as_deref().unwrap_or("closed"), rate) {
@@ -172,7 +172,7 @@ fn load(raw: RawLoad) -> Result<Load, Fault> {
 }
 
 /// Validates the stages of an open loop, which determine its rate and duration.
-fn stages(raw: &RawLoad) -> Result<Vec<Stage>, Fault> {
+fn stages(raw: &RawLoad) -> Result<Vec<Stage>, CodedError> {
     let Some(stages) = &raw.stages else { return Ok(Vec::new()) };
     if raw.rate.is_some() || raw.duration.is_some() || stages.is_empty() {
         return Err(bad(
@@ -194,7 +194,7 @@ fn stages(raw: &RawLoad) -> Result<Vec<Stage>, Fault> {
     stages.iter().enumerate().map(stage).collect()
 }
 
-fn thresholds(raw: RawThresholds) -> Result<Thresholds, Fault> {
+fn thresholds(raw: RawThresholds) -> Result<Thresholds, CodedError> {
     let time = |name: &str, text: Option<String>| {
         let key = format!("thresholds.{name}");
         text.map(|text| span(&key, Some(text), "", Duration::from_micros(1))).transpose()
@@ -216,7 +216,7 @@ fn thresholds(raw: RawThresholds) -> Result<Thresholds, Fault> {
     })
 }
 
-fn arrivals(name: Option<&str>) -> Result<Arrivals, Fault> {
+fn arrivals(name: Option<&str>) -> Result<Arrivals, CodedError> {
     match name.unwrap_or("even") {
         "even" => Ok(Arrivals::Even),
         "poisson" => Ok(Arrivals::Poisson),
@@ -229,7 +229,7 @@ fn span(
     text: Option<String>,
     default: &str,
     least: Duration,
-) -> Result<Duration, Fault> {
+) -> Result<Duration, CodedError> {
     let text = text.unwrap_or_else(|| default.to_owned());
     let good = parse_duration(&text).filter(|span| (least..=MAX_DURATION).contains(span));
     good.ok_or_else(|| {
@@ -237,7 +237,7 @@ fn span(
     })
 }
 
-fn baseline(raw: RawBaseline, corpus: &Corpus) -> Result<Baseline, Fault> {
+fn baseline(raw: RawBaseline, corpus: &Corpus) -> Result<Baseline, CodedError> {
     if raw.tool != "ripgrep" {
         return Err(bad("baseline.tool", "`ripgrep`"));
     }
@@ -247,6 +247,6 @@ fn baseline(raw: RawBaseline, corpus: &Corpus) -> Result<Baseline, Fault> {
     Ok(Baseline { path })
 }
 
-fn bad(key: &str, expected: &str) -> Fault {
-    Fault::new(Code::ConfigBadValue, format!("{key}: expected {expected}")).in_field(key)
+fn bad(key: &str, expected: &str) -> CodedError {
+    CodedError::new(Code::ConfigBadValue, format!("{key}: expected {expected}")).in_field(key)
 }

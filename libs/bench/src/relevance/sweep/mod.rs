@@ -2,7 +2,7 @@
 //! over all of them. This module chooses the settings, and the caller evaluates each one on the
 //! tuning half only.
 
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, VecDeque};
 
@@ -49,8 +49,8 @@ pub struct Trial {
 ///
 /// # Errors
 /// AX-F002 if the text is malformed, the parameter is unknown, or a value is out of range.
-pub fn axis(text: &str, knobs: &[SweptParameter]) -> Result<Axis, Fault> {
-    let bad = |what: String| Fault::new(Code::ConfigBadValue, what).in_field("--sweep");
+pub fn axis(text: &str, knobs: &[SweptParameter]) -> Result<Axis, CodedError> {
+    let bad = |what: String| CodedError::new(Code::ConfigBadValue, what).in_field("--sweep");
     let (name, values) = text
         .split_once('=')
         .ok_or_else(|| bad(format!("`{text}`: expected `NAME=VALUE,VALUE…`")))?;
@@ -76,8 +76,8 @@ pub fn axis(text: &str, knobs: &[SweptParameter]) -> Result<Axis, Fault> {
 ///
 /// # Errors
 /// AX-F002 if there are more than [`MAX_TRIALS`] combinations, or two axes for one parameter.
-pub fn grid(start: &Setting, axes: &[Axis]) -> Result<Vec<Setting>, Fault> {
-    let bad = |what: String| Fault::new(Code::ConfigBadValue, what).in_field("--sweep");
+pub fn grid(start: &Setting, axes: &[Axis]) -> Result<Vec<Setting>, CodedError> {
+    let bad = |what: String| CodedError::new(Code::ConfigBadValue, what).in_field("--sweep");
     let num = axes.iter().fold(1usize, |num, axis| num.saturating_mul(axis.values.len()));
     if num > MAX_TRIALS {
         return Err(bad(format!("the grid has {num} points; the limit is {MAX_TRIALS}")));

@@ -40,7 +40,7 @@ impl PartitionPosition<'_> {
 }
 
 /// Returns a message's leader epoch, or `None` if the broker does not report it.
-pub fn of_message(message: &BorrowedMessage<'_>) -> Option<u32> {
+pub fn message_epoch(message: &BorrowedMessage<'_>) -> Option<u32> {
     // SAFETY: the message is alive while it is borrowed.
     u32::try_from(unsafe { c::rd_kafka_message_leader_epoch(message.ptr()) }).ok()
 }

@@ -25,7 +25,7 @@
 mod program;
 mod streams;
 
-use super::stop_poller::StopPoller;
+use crate::scan::stop_poller::StopPoller;
 use memchr::{memchr, memrchr};
 use program::Program;
 use regex_syntax::hir::Hir;

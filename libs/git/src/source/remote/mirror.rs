@@ -51,7 +51,7 @@ impl Mirror {
 
     /// Marks this as a submodule's mirror. `is_foreign` means that the submodule is on a different
     /// server from its parent.
-    pub fn of_submodule(self, is_foreign: bool) -> Self {
+    pub fn for_submodule(self, is_foreign: bool) -> Self {
         Self { wanted: Wanted { is_foreign, ..Wanted::default() }, ..self }
     }
 

@@ -351,7 +351,7 @@ impl TreeMerger<'_> {
         let address = Box::new(url.clone());
         let mirror =
             Mirror::open(&self.of.folder, &self.of.name, &source, address).map_err(said)?;
-        let mirror = mirror.of_submodule(own.is_none_or(|own| !is_same_server(own, &url)));
+        let mirror = mirror.for_submodule(own.is_none_or(|own| !is_same_server(own, &url)));
         let open = || GitRepo::open(mirror.path(), &without_secrets(&source)).map_err(said);
         if let Some(found) = self.found(&open()?, Some(&url), module.commit) {
             return Ok(found);

@@ -2,7 +2,7 @@
 
 use super::{Run, target::Target};
 use ax_engine::{EngineError, Segment};
-use ax_model::{BlobId, Code, Fault};
+use ax_model::{BlobId, Code, CodedError};
 use ax_store::{ListedSegment, ShardStore, StoreError};
 use ax_telemetry::blocking;
 use std::{collections::BTreeSet, path::Path};
@@ -23,12 +23,12 @@ impl Run<'_> {
         &mut self,
         store: &ShardStore,
         listed: &ListedSegment,
-    ) -> Result<Option<bool>, Fault> {
+    ) -> Result<Option<bool>, CodedError> {
         let scratch = &self.jobs.backups.scratch;
         let file = std::fs::create_dir_all(scratch)
             .and_then(|()| tempfile::NamedTempFile::new_in(scratch))
             .map_err(|error| {
-                Fault::new(Code::DataFolderUnusable, format!("{}: {error}", scratch.display()))
+                CodedError::new(Code::DataFolderUnusable, format!("{}: {error}", scratch.display()))
             })?;
         match store.fetch_unchecked(listed, file.path()).await {
             Err(StoreError::NotFound { .. }) => return Ok(None),
@@ -37,7 +37,7 @@ impl Run<'_> {
         let target = self.target.clone();
         let contents = blocking(move || read(file.path(), &target)).await?;
         let Contents { versions, others } =
-            contents.map_err(|error| Fault::new(error.code(), error.to_string()))?;
+            contents.map_err(|error| CodedError::new(error.code(), error.to_string()))?;
         others.into_iter().for_each(|name| self.report.other_repository(name));
         versions.iter().try_for_each(|(path, blob)| self.note_version(path, blob))?;
         Ok(Some(!versions.is_empty()))

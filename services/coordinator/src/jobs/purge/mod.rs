@@ -12,13 +12,13 @@
 //! operator can safely repeat it.
 
 mod contents;
-mod patience;
 mod processes;
 mod registration;
 mod report;
 mod segments;
 mod stream;
 mod target;
+mod waiter;
 
 use crate::{OpenLog, blobs, jobs::Jobs};
 use ax_changes::ChangeLog;
@@ -26,7 +26,7 @@ use ax_cluster::{
     Generations,
     jobs::{Outcome, Purge},
 };
-use ax_model::{BlobId, Code, Fault, Offset};
+use ax_model::{BlobId, Code, CodedError, Offset};
 use ax_snapshots::Progress;
 use ax_store::Store;
 use report::Report;
@@ -50,9 +50,9 @@ pub(crate) async fn run(
     jobs: &Jobs,
     wanted: &Purge,
     progress: &Progress,
-) -> Result<Outcome, Fault> {
+) -> Result<Outcome, CodedError> {
     let wanted = &ax_cluster::normalize_purge(wanted)?;
-    let unavailable = |why| Fault::new(Code::LogUnavailable, why);
+    let unavailable = |why| CodedError::new(Code::LogUnavailable, why);
     let open = jobs.open_log.as_ref();
     let open = open.ok_or_else(|| unavailable("this coordinator has no change stream".into()))?;
     progress.begin("opening the change stream", 0);
@@ -84,12 +84,12 @@ impl Run<'_> {
         &self.jobs.backups.store
     }
 
-    async fn generations(&self) -> Result<Generations, Fault> {
+    async fn generations(&self) -> Result<Generations, CodedError> {
         Ok(Generations::read(self.store(), self.jobs.partitions).await?)
     }
 
     /// Records a version that has to be erased.
-    fn note_version(&mut self, path: &str, blob: &BlobId) -> Result<(), Fault> {
+    fn note_version(&mut self, path: &str, blob: &BlobId) -> Result<(), CodedError> {
         if self.wanted.everything {
             return Ok(());
         }
@@ -98,14 +98,14 @@ impl Run<'_> {
     }
 
     /// Reports what a purge would erase, without changing anything.
-    async fn survey(&mut self) -> Result<(), Fault> {
+    async fn survey(&mut self) -> Result<(), CodedError> {
         self.learn_from_segments().await?;
         self.survey_stream().await?;
         self.survey_segments().await?;
         self.clean_quarantine().await
     }
 
-    async fn erase(&mut self, open: &OpenLog) -> Result<(), Fault> {
+    async fn erase(&mut self, open: &OpenLog) -> Result<(), CodedError> {
         self.withhold().await?;
         // Scanning segments is slow, so the currently searchable content was withheld first.
         if self.learn_from_segments().await? {
@@ -115,7 +115,7 @@ impl Run<'_> {
         let ends = self.erase_records().await?;
         let segments = self.erase_segments(&ends).await?;
         self.clean_quarantine().await?;
-        self.progress.begin("deleting large texts", 0);
+        self.progress.begin("deleting the stored contents of large files", 0);
         let swept = blobs::sweep_now(self.store(), self.jobs.partitions, open).await?;
         let detail = "unreferenced texts over 512 KiB, from any repository";
         self.report.place("large-texts", swept.num_copies, detail);
@@ -130,7 +130,7 @@ impl Run<'_> {
 
     /// Deletes the repository's quarantined changes. They may be unreadable, and ingest has already
     /// emitted all files again.
-    async fn clean_quarantine(&mut self) -> Result<(), Fault> {
+    async fn clean_quarantine(&mut self) -> Result<(), CodedError> {
         self.progress.begin("checking quarantined changes", 0);
         let (all, mut count) = (self.generations().await?, 0);
         for shard in self.shards_in_reach(&all).into_iter().map(|it| it.store) {

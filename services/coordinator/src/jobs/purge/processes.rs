@@ -1,10 +1,10 @@
 //! Sends the other processes their part of a purge as a [`PurgeOrder`], and collects their
 //! receipts.
 
-use super::{Run, patience::Patience};
+use super::{Run, waiter::Waiter};
 use ax_cluster::{Member, PurgeOrder, PurgeReceipt, Role};
 use ax_coordination::Expect;
-use ax_model::{Fault, now_ms};
+use ax_model::{CodedError, now_ms};
 
 /// Maximum number of segments per order, which must fit in one coordination store value. Indexers
 /// get the rest in later rounds.
@@ -12,13 +12,16 @@ const MAX_SEGMENTS: usize = 5000;
 
 impl Run<'_> {
     /// Orders the indexers to rewrite these segments without their deleted documents.
-    pub(super) async fn order_rewrites(&self, segments: Vec<String>) -> Result<(), Fault> {
+    pub(super) async fn order_rewrites(&self, segments: Vec<String>) -> Result<(), CodedError> {
         self.update_order(|order| PurgeOrder { segments, ..order }).await
     }
 
     /// Orders every process to clean its disk, and waits for all running ones. `segments` lists the
     /// erased segments.
-    pub(super) async fn clean_disks(&mut self, mut segments: Vec<String>) -> Result<(), Fault> {
+    pub(super) async fn clean_disks(
+        &mut self,
+        mut segments: Vec<String>,
+    ) -> Result<(), CodedError> {
         let cluster = self.jobs.cluster();
         let earlier = cluster.list::<PurgeOrder>().await?.into_iter().map(|it| it.value.number);
         let number = earlier.map(|it| it + 1).fold(now_ms().cast_unsigned(), u64::max);
@@ -33,7 +36,7 @@ impl Run<'_> {
             ..order
         })
         .await?;
-        let mut patience = Patience::new(self.progress);
+        let mut waiter = Waiter::new(self.progress);
         let receipts = loop {
             let mut receipts = cluster.list::<PurgeReceipt>().await?;
             receipts.retain(|receipt| receipt.value.number == number);
@@ -47,7 +50,7 @@ impl Run<'_> {
                 break receipts;
             };
             let what = format!("{} to clean its disk", late.id);
-            patience.wait(&what, &failure_of(late).unwrap_or_default()).await?;
+            waiter.wait(&what, &failure_of(late).unwrap_or_default()).await?;
         };
         let mut count = 0;
         for PurgeReceipt { member, failure, remaining, .. } in
@@ -81,25 +84,25 @@ impl Run<'_> {
             for member in cluster.ids::<PurgeReceipt>().await? {
                 cluster.delete::<PurgeReceipt>(&member, Expect::Any).await?;
             }
-            Ok::<(), Fault>(())
+            Ok::<(), CodedError>(())
         };
         if let Err(fault) = closing.await {
             tracing::warn!(%fault, "cannot close the purge order");
         }
     }
 
-    pub(super) async fn is_running(&self, role: Role) -> Result<bool, Fault> {
+    pub(super) async fn is_running(&self, role: Role) -> Result<bool, CodedError> {
         Ok(self.members().await?.iter().any(|member| member.role() == role))
     }
 
-    async fn members(&self) -> Result<Vec<Member>, Fault> {
+    async fn members(&self) -> Result<Vec<Member>, CodedError> {
         Ok(self.jobs.cluster().list::<Member>().await?.into_iter().map(|it| it.value).collect())
     }
 
     async fn update_order(
         &self,
         change: impl FnOnce(PurgeOrder) -> PurgeOrder,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), CodedError> {
         let (cluster, repository) = (self.jobs.cluster(), self.wanted.repository.clone());
         let stored = cluster.get::<PurgeOrder>(&repository).await?.map(|stored| stored.value);
         let before = stored.unwrap_or(PurgeOrder { repository, ..PurgeOrder::default() });

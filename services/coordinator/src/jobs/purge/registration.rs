@@ -1,23 +1,26 @@
 //! Updates the repository's registration so that ingest omits the purged content, and waits for
 //! that to take effect.
 
-use super::{Run, patience::Patience};
+use super::{Run, waiter::Waiter};
 use crate::jobs::Jobs;
 use ax_cluster::{
     IngestCheckpoint, IngestProgress, PurgedContent, Registration, Role, jobs::Purge,
 };
-use ax_model::{Code, Fault, now_ms};
+use ax_model::{Code, CodedError, now_ms};
 
 /// Rejects a purge that would be undone, or that ingest could not perform. Returns the previously
 /// purged content.
-pub(super) async fn check(jobs: &Jobs, wanted: &Purge) -> Result<Option<PurgedContent>, Fault> {
+pub(super) async fn check(
+    jobs: &Jobs,
+    wanted: &Purge,
+) -> Result<Option<PurgedContent>, CodedError> {
     let name = &wanted.repository;
     let found = jobs.records.find_registration(name).await?.value;
     match found.filter(|registration| !registration.removed) {
         None if !wanted.everything => Err(not_registered(name)),
         Some(Registration { connection, .. }) if wanted.everything && !connection.is_empty() => {
             let message = format!("the connection {connection} would import `{name}` again");
-            Err(Fault::new(Code::BadRequest, message).hint(
+            Err(CodedError::new(Code::BadRequest, message).hint(
                 "Exclude the repository in the connection's settings, wait until it is removed, \
                  and then purge it.",
             ))
@@ -29,9 +32,9 @@ pub(super) async fn check(jobs: &Jobs, wanted: &Purge) -> Result<Option<PurgedCo
 impl Run<'_> {
     /// Withholds the content, and waits until it is gone from the latest record of every file that
     /// ingest tracks.
-    pub(super) async fn withhold(&mut self) -> Result<(), Fault> {
+    pub(super) async fn withhold(&mut self) -> Result<(), CodedError> {
         let written = self.update_registration().await?;
-        let mut patience = Patience::new(self.progress);
+        let mut waiter = Waiter::new(self.progress);
         let (cluster, name) = (self.jobs.cluster(), &self.wanted.repository);
         loop {
             let now = self.jobs.records.find_registration(name).await?.value;
@@ -46,18 +49,18 @@ impl Run<'_> {
                     if (now.removed, &now.purged) == (written.removed, &written.purged) => {}
                 _ => {
                     let message = format!("`{name}` was removed or added during the purge");
-                    return Err(Fault::new(Code::PurgeIncomplete, message));
+                    return Err(CodedError::new(Code::PurgeIncomplete, message));
                 }
             }
             let what = match written.removed {
                 true => "ingest to remove the repository",
                 false => "ingest to emit the repository without the content",
             };
-            patience.wait(what, &self.ingest_failure().await?).await?;
+            waiter.wait(what, &self.ingest_failure().await?).await?;
         }
     }
 
-    async fn update_registration(&self) -> Result<Registration, Fault> {
+    async fn update_registration(&self) -> Result<Registration, CodedError> {
         let (records, name) = (&self.jobs.records, &self.wanted.repository);
         loop {
             let found = records.find_registration(name).await?;
@@ -84,7 +87,7 @@ impl Run<'_> {
 
     /// Returns the reason why ingest is stalled on the repository, or an empty string if none is
     /// known.
-    async fn ingest_failure(&self) -> Result<String, Fault> {
+    async fn ingest_failure(&self) -> Result<String, CodedError> {
         if !self.is_running(Role::Ingest).await? {
             return Ok("no ingest process is running".to_owned());
         }
@@ -102,8 +105,8 @@ fn has_emitted(now: &Registration, checkpoint: &IngestCheckpoint, written: &Regi
         && !checkpoint.lost
 }
 
-fn not_registered(name: &str) -> Fault {
-    Fault::new(Code::UnknownRepository, format!("repository `{name}` is not registered")).hint(
+fn not_registered(name: &str) -> CodedError {
+    CodedError::new(Code::UnknownRepository, format!("repository `{name}` is not registered")).hint(
         "Run `ax repos` to list repositories. To erase a repository that was removed, use --all.",
     )
 }

@@ -3,10 +3,10 @@
 //! Every segment in the store is downloaded and opened, because manifests neither describe a
 //! segment's contents nor list the output of abandoned merges.
 
-use super::{Run, patience::Patience, report::list_some};
+use super::{Run, report::list_some, waiter::Waiter};
 use ax_cluster::{GenerationState as State, Generations, Published, shard_key};
 use ax_common::time;
-use ax_model::{Code, Fault, Generation, Offset, SegmentId, ShardId};
+use ax_model::{Code, CodedError, Generation, Offset, SegmentId, ShardId};
 use ax_store::{Link, ShardStore};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -61,7 +61,7 @@ impl Inventory {
 impl Run<'_> {
     /// Finds blobs at the purged paths that have already been compacted out of the stream, and adds
     /// them to the target. Returns whether it found any.
-    pub(super) async fn learn_from_segments(&mut self) -> Result<bool, Fault> {
+    pub(super) async fn learn_from_segments(&mut self) -> Result<bool, CodedError> {
         if self.wanted.paths.is_empty() {
             return Ok(false);
         }
@@ -74,7 +74,7 @@ impl Run<'_> {
         Ok(has_learned)
     }
 
-    pub(super) async fn survey_segments(&mut self) -> Result<(), Fault> {
+    pub(super) async fn survey_segments(&mut self) -> Result<(), CodedError> {
         let mut inventory = std::mem::take(&mut self.inventory);
         self.inspect(&self.generations().await?, &mut inventory).await?;
         self.delete_affected(&inventory).await
@@ -82,9 +82,12 @@ impl Run<'_> {
 
     /// Erases the segments and returns their names. `ends` holds the positions that the shards must
     /// reach first.
-    pub(super) async fn erase_segments(&mut self, ends: &[Offset]) -> Result<Vec<String>, Fault> {
-        let (mut inventory, mut patience) =
-            (std::mem::take(&mut self.inventory), Patience::new(self.progress));
+    pub(super) async fn erase_segments(
+        &mut self,
+        ends: &[Offset],
+    ) -> Result<Vec<String>, CodedError> {
+        let (mut inventory, mut waiter) =
+            (std::mem::take(&mut self.inventory), Waiter::new(self.progress));
         loop {
             let all = self.generations().await?;
             self.inspect(&all, &mut inventory).await?;
@@ -92,7 +95,7 @@ impl Run<'_> {
                 self.delete_affected(&inventory).await?;
                 if self.generations().await?.entries().len() != all.entries().len() {
                     let message = "a restore or a new generation was started during the purge";
-                    return Err(Fault::new(Code::PurgeIncomplete, message));
+                    return Err(CodedError::new(Code::PurgeIncomplete, message));
                 }
                 return Ok(inventory.affected.into_keys().map(|(.., id)| id.0).collect());
             };
@@ -107,7 +110,7 @@ impl Run<'_> {
             self.order_rewrites(due.into_iter().map(|(.., id)| id.0).collect()).await?;
             let (generation, number) = (shard.store.generation(), shard.store.shard());
             let what = format!("the indexer of shard {number} in generation {generation}");
-            patience.wait(&what, &self.indexer_failure(generation, number).await?).await?;
+            waiter.wait(&what, &self.indexer_failure(generation, number).await?).await?;
         }
     }
 
@@ -134,7 +137,11 @@ impl Run<'_> {
     }
 
     /// Reads the newest manifests, and opens the segments that have not been opened yet.
-    async fn inspect(&mut self, all: &Generations, inventory: &mut Inventory) -> Result<(), Fault> {
+    async fn inspect(
+        &mut self,
+        all: &Generations,
+        inventory: &mut Inventory,
+    ) -> Result<(), CodedError> {
         let mut new = Vec::new();
         inventory.heads.clear();
         for shard in self.shards_in_reach(all) {
@@ -174,7 +181,7 @@ impl Run<'_> {
 
     /// Deletes the affected snapshots and segments, except those that must be retained. A dry run
     /// only reports them.
-    async fn delete_affected(&mut self, inventory: &Inventory) -> Result<(), Fault> {
+    async fn delete_affected(&mut self, inventory: &Inventory) -> Result<(), CodedError> {
         self.progress.begin("deleting snapshots and segments", 0);
         let mut kept = inventory.in_use(State::Frozen);
         for (generation, ..) in &kept {
@@ -207,7 +214,7 @@ impl Run<'_> {
         &mut self,
         inventory: &Inventory,
         kept: &mut BTreeSet<Key>,
-    ) -> Result<Vec<String>, Fault> {
+    ) -> Result<Vec<String>, CodedError> {
         let (snapshots, mut names) = (self.store().snapshots(), Vec::new());
         for snapshot in snapshots.list().await?.0 {
             let keys = snapshot.segments().map(|(of, it)| (of.generation, of.shard, it.id.clone()));
@@ -234,11 +241,11 @@ impl Run<'_> {
     }
 
     /// Returns the reason why a shard is stalled, or an empty string if none is known.
-    async fn indexer_failure(&self, of: Generation, shard: ShardId) -> Result<String, Fault> {
+    async fn indexer_failure(&self, of: Generation, shard: ShardId) -> Result<String, CodedError> {
         if !self.is_running(ax_cluster::Role::Indexer).await? {
             return Ok("no indexer is running".to_owned());
         }
-        let cluster = self.jobs.cluster().of_generation(of);
+        let cluster = self.jobs.cluster().for_generation(of);
         let hint = cluster.get::<Published>(&shard_key(shard.0)).await?;
         Ok(hint.map(|hint| hint.value.failure).unwrap_or_default())
     }

@@ -4,7 +4,7 @@ use super::Run;
 use crate::blobs::LIMITS;
 use ax_changes::{LogError, Record, codec};
 use ax_model::{
-    Change, ChangeBody, Code, Content, DocKey, Fault, FileVersion, Offset, ShardId, now_ms,
+    Change, ChangeBody, Code, CodedError, Content, DocKey, FileVersion, Offset, ShardId, now_ms,
 };
 use std::collections::{BTreeMap, HashSet};
 
@@ -23,11 +23,11 @@ struct Found {
 
 impl Run<'_> {
     /// Finds the blobs at the purged paths in the stream, and adds them to the target.
-    pub(super) async fn learn_from_stream(&mut self) -> Result<(), Fault> {
+    pub(super) async fn learn_from_stream(&mut self) -> Result<(), CodedError> {
         self.scan("finding the versions of the paths").await.map(drop)
     }
 
-    pub(super) async fn survey_stream(&mut self) -> Result<(), Fault> {
+    pub(super) async fn survey_stream(&mut self) -> Result<(), CodedError> {
         let found = self.scan("reading the change stream").await?;
         self.report_stream(&found);
         Ok(())
@@ -35,7 +35,7 @@ impl Run<'_> {
 
     /// Erases the records. Returns the end offset of each partition, after which no live document
     /// contains the content.
-    pub(super) async fn erase_records(&mut self) -> Result<Vec<Offset>, Fault> {
+    pub(super) async fn erase_records(&mut self) -> Result<Vec<Offset>, CodedError> {
         let found = self.scan("reading the change stream").await?;
         self.report_stream(&found);
         if !found.unreplaced.is_empty() {
@@ -46,7 +46,7 @@ impl Run<'_> {
         }
         let mut ends = Vec::new();
         for partition in (0..self.log.partitions()).map(ShardId) {
-            ends.push(self.log.bounds(partition).await.map_err(of_log)?.end);
+            ends.push(self.log.bounds(partition).await.map_err(log_error)?.end);
         }
         self.progress.begin("compacting the change stream", 0);
         let failure = self.log.erase_replaced(&found.last).await.err();
@@ -68,7 +68,7 @@ impl Run<'_> {
 
     /// Deletes files that ingest no longer tracks, because their trees were gone when it diffed the
     /// repository.
-    async fn append_tombstones(&self, keys: HashSet<(ShardId, DocKey)>) -> Result<(), Fault> {
+    async fn append_tombstones(&self, keys: HashSet<(ShardId, DocKey)>) -> Result<(), CodedError> {
         let tombstone = |(partition, key)| {
             let body = ChangeBody::Delete;
             let change = Change { key, body, committed_at_ms: 0, emitted_at_ms: now_ms() };
@@ -76,26 +76,26 @@ impl Run<'_> {
         };
         let tombstones: Vec<_> = keys.into_iter().map(tombstone).collect();
         for batch in tombstones.chunks(BATCH) {
-            self.log.append(batch.to_vec()).await.map_err(of_log)?;
+            self.log.append(batch.to_vec()).await.map_err(log_error)?;
         }
         Ok(())
     }
 
     /// Scans the entire stream.
-    async fn scan(&mut self, step: &str) -> Result<Found, Fault> {
+    async fn scan(&mut self, step: &str) -> Result<Found, CodedError> {
         let (log, mut found) = (self.log.clone(), Found::default());
-        let log_id = log.log_id().await.map_err(of_log)?;
+        let log_id = log.log_id().await.map_err(log_error)?;
         for partition in (0..log.partitions()).map(ShardId) {
             let step = format!("{step}: partition {} of {}", partition.0 + 1, log.partitions());
             self.progress.begin(step, 0);
-            let bounds = log.bounds(partition).await.map_err(of_log)?;
-            let mut reader = log.read(partition, bounds.start, &log_id).await.map_err(of_log)?;
+            let bounds = log.bounds(partition).await.map_err(log_error)?;
+            let mut reader = log.read(partition, bounds.start, &log_id).await.map_err(log_error)?;
             while reader.position() < bounds.end {
                 let before = reader.position();
-                let batch = reader.next(LIMITS).await.map_err(of_log)?;
+                let batch = reader.next(LIMITS).await.map_err(log_error)?;
                 if batch.next == before {
                     let message = format!("partition {partition} returned no records at {before}");
-                    return Err(Fault::new(Code::LogUnavailable, message));
+                    return Err(CodedError::new(Code::LogUnavailable, message));
                 }
                 batch.records.iter().try_for_each(|it| self.note(partition, it, &mut found))?;
             }
@@ -108,7 +108,7 @@ impl Run<'_> {
         partition: ShardId,
         record: &Record,
         found: &mut Found,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), CodedError> {
         let is_own = self.target.is_of_repository(&record.key);
         if !is_own && self.target.blobs.is_empty() {
             return Ok(());
@@ -143,6 +143,6 @@ fn has_text(version: &FileVersion) -> bool {
     }
 }
 
-fn of_log(error: LogError) -> Fault {
-    Fault::new(error.code(), error.to_string())
+fn log_error(error: LogError) -> CodedError {
+    CodedError::new(error.code(), error.to_string())
 }

@@ -1,7 +1,7 @@
 //! Determines which file versions a purge erases. This module does no I/O.
 
 use ax_cluster::{MAX_PURGED, PurgedContent, PurgedPath, is_within, jobs::Purge, purged_blobs};
-use ax_model::{BlobId, Code, DocKey, Fault, RepoName};
+use ax_model::{BlobId, Code, CodedError, DocKey, RepoName};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The content to erase.
@@ -24,10 +24,10 @@ pub(super) struct Target {
 impl Target {
     /// Creates a target. `earlier` holds the results of previous purges, which may have erased the
     /// only evidence that a blob was at a path.
-    pub fn new(wanted: &Purge, earlier: Option<&PurgedContent>) -> Result<Self, Fault> {
+    pub fn new(wanted: &Purge, earlier: Option<&PurgedContent>) -> Result<Self, CodedError> {
         let repo = RepoName::new(wanted.repository.as_str());
         let mut target = Self {
-            repo: repo.map_err(|error| Fault::new(Code::BadRequest, error.to_string()))?,
+            repo: repo.map_err(|error| CodedError::new(Code::BadRequest, error.to_string()))?,
             wanted: wanted.clone(),
             found: wanted.paths.iter().map(|path| (path.clone(), BTreeSet::new())).collect(),
             blobs: wanted.blobs.iter().cloned().collect(),
@@ -42,7 +42,7 @@ impl Target {
 
     /// Adds a blob if it is at a purged path. The blob is then also erased at other paths, and
     /// withheld after a revert.
-    pub fn learn(&mut self, path: &str, blob: &str) -> Result<(), Fault> {
+    pub fn learn(&mut self, path: &str, blob: &str) -> Result<(), CodedError> {
         if !self.is_final
             && let Some((_, found)) = self.found.iter_mut().find(|it| is_within(path, it.0))
         {
@@ -53,7 +53,7 @@ impl Target {
     }
 
     /// Adds the paths and blobs to the purged content of a registration.
-    pub fn add_to(&self, mut purged: PurgedContent) -> Result<PurgedContent, Fault> {
+    pub fn add_to(&self, mut purged: PurgedContent) -> Result<PurgedContent, CodedError> {
         let mut paths = self.found.clone();
         for PurgedPath { path, blobs } in purged.paths {
             paths.entry(path).or_default().extend(blobs);
@@ -84,9 +84,9 @@ impl Target {
     }
 }
 
-fn too_many() -> Fault {
+fn too_many() -> CodedError {
     let message = format!("a repository cannot have more than {MAX_PURGED} purged paths and blobs");
-    Fault::new(Code::BadRequest, message)
+    CodedError::new(Code::BadRequest, message)
         .hint("Clean the source, purge the whole repository with --all, and add it again.")
 }
 
@@ -94,7 +94,7 @@ fn too_many() -> Fault {
 mod tests {
     use super::*;
 
-    fn of_path(path: &str, earlier: Option<&PurgedContent>) -> Target {
+    fn for_path(path: &str, earlier: Option<&PurgedContent>) -> Target {
         let wanted =
             Purge { repository: "api".into(), paths: vec![path.into()], ..Purge::default() };
         Target::new(&wanted, earlier).unwrap()
@@ -103,7 +103,7 @@ mod tests {
     #[test]
     fn a_later_version_of_a_path_stays_unless_its_blob_was_purged() {
         let (secret, clean) = (BlobId(vec![1; 20]), BlobId(vec![2; 20]));
-        let mut target = Target { before: 7, ..of_path("keys", None) };
+        let mut target = Target { before: 7, ..for_path("keys", None) };
         target.learn("keys/a", &secret.to_string()).unwrap();
         target.learn("other", &clean.to_string()).unwrap();
         assert!(target.matches("keys/a", &clean, 6));
@@ -114,13 +114,13 @@ mod tests {
 
     #[test]
     fn a_repeated_purge_knows_the_blobs_of_its_own_paths() {
-        let mut first = of_path("keys/a", None);
+        let mut first = for_path("keys/a", None);
         first.learn("keys/a", "01").unwrap();
         let purged = first.add_to(PurgedContent::default()).unwrap();
-        let again = of_path("keys/a", Some(&purged));
+        let again = for_path("keys/a", Some(&purged));
         assert_eq!(again.add_to(purged.clone()), Ok(purged.clone()));
         assert_eq!(again.blobs, first.blobs);
-        assert_eq!(of_path("keys", Some(&purged)).blobs, first.blobs);
-        assert!(of_path("other", Some(&purged)).blobs.is_empty());
+        assert_eq!(for_path("keys", Some(&purged)).blobs, first.blobs);
+        assert!(for_path("other", Some(&purged)).blobs.is_empty());
     }
 }

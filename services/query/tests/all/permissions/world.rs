@@ -4,7 +4,7 @@
 use super::Site;
 use crate::support::*;
 use ax_cluster::{IngestProgress, Registration, RepositoryFacts};
-use ax_model::{BranchHead, Code, Fault, SkipReason};
+use ax_model::{BranchHead, Code, CodedError, SkipReason};
 use ax_proto::{
     access::Grant,
     connections::ConnectionState,
@@ -355,7 +355,7 @@ pub struct Past(pub Vec<String>);
 
 #[async_trait::async_trait]
 impl ax_query_node_http::history::History for Past {
-    async fn ask(&self, request: HistoryRequest) -> Result<HistoryResponse, Fault> {
+    async fn ask(&self, request: HistoryRequest) -> Result<HistoryResponse, CodedError> {
         let answer = HistoryResponse {
             text: request.repo.clone().into(),
             blob: "01d".into(),
@@ -364,6 +364,6 @@ impl ax_query_node_http::history::History for Past {
         self.0
             .contains(&request.repo)
             .then_some(answer)
-            .ok_or_else(|| Fault::new(Code::NoHistory, "no mirror"))
+            .ok_or_else(|| CodedError::new(Code::NoHistory, "no mirror"))
     }
 }

@@ -19,7 +19,7 @@ use ax_coordination::{
     embedded::{EmbeddedConfig as RaftConfig, EmbeddedStore},
     etcd::{EtcdConfig, EtcdStore, EtcdTls},
 };
-use ax_model::{Code, ContentHash, Fault, Generation};
+use ax_model::{Code, CodedError, ContentHash, Generation};
 use ax_store::{Backend, Compression, Secret, Store, StoreConfig, StoreError};
 use std::{
     path::{Path, PathBuf},
@@ -54,14 +54,14 @@ pub fn manifest_folder(config: &Config) -> Result<PathBuf, BackendError> {
 #[error("{fault}")]
 pub struct BackendError {
     /// The underlying error.
-    pub fault: Fault,
+    pub fault: CodedError,
     /// Whether a retry may succeed.
     pub retryable: bool,
 }
 
 impl BackendError {
     fn new(code: Code, what: &str, error: &dyn std::error::Error, retryable: bool) -> Self {
-        Self { fault: Fault::new(code, format!("{what}: {error}")), retryable }
+        Self { fault: CodedError::new(code, format!("{what}: {error}")), retryable }
     }
 }
 
@@ -99,7 +99,7 @@ fn etcd_tls(section: &CoordinationConfig) -> Result<EtcdTls, BackendError> {
             ax_model::decode_saved_text(bytes).map_err(|error| error.to_string())
         });
         text.map(Some).map_err(|reason| BackendError {
-            fault: Fault::new(Code::ConfigUnreadable, format!("{file}: {reason}"))
+            fault: CodedError::new(Code::ConfigUnreadable, format!("{file}: {reason}"))
                 .in_field(format!("coordination.{key}")),
             retryable: false,
         })
@@ -258,7 +258,7 @@ pub async fn existing_shape(cluster: &Cluster, shards: u32) -> Result<Shape, Bac
         .await
         .map_err(|error| BackendError::new(error.code(), what, &error, error.is_retryable()))?;
     let not_yet = || BackendError {
-        fault: Fault::new(Code::NotReady, "the cluster has not been initialised yet")
+        fault: CodedError::new(Code::NotReady, "the cluster has not been initialised yet")
             .hint("start a coordinator, indexer or ingest process to initialise the cluster"),
         retryable: true,
     };
@@ -273,7 +273,7 @@ pub async fn existing_shape(cluster: &Cluster, shards: u32) -> Result<Shape, Bac
 }
 
 /// Returns the error for a configured shard count that differs from the cluster's.
-pub fn shard_count_mismatch(found: u32, wanted: u32) -> Fault {
+pub fn shard_count_mismatch(found: u32, wanted: u32) -> CodedError {
     let message = format!(
         "cluster.shards: the cluster was initialised with {}, but the configuration \
          specifies {wanted}",
@@ -283,7 +283,7 @@ pub fn shard_count_mismatch(found: u32, wanted: u32) -> Fault {
         "set `cluster.shards = {found}`, which cannot change after initialisation; to add \
          shards, run `ax generation start --shards N`"
     );
-    Fault::new(Code::ConfigBadValue, message).in_field("cluster.shards").hint(hint)
+    CodedError::new(Code::ConfigBadValue, message).in_field("cluster.shards").hint(hint)
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@
 
 use super::unprobed_store;
 use ax_config::Config;
-use ax_model::{Code, Fault};
+use ax_model::{Code, CodedError};
 use ax_store::{OpenStore, Store};
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ pub fn any(config: Config) -> OpenStore {
 pub fn listed(config: Config) -> OpenStore {
     Arc::new(move |url| {
         let found = find(&config.store.others, url).ok_or_else(|| {
-            Fault::new(Code::BadRequest, format!("`{url}` is not listed in `store.others`"))
+            CodedError::new(Code::BadRequest, format!("`{url}` is not listed in `store.others`"))
                 .hint("add it to `store.others` on every node (see docs/backup.md#another-store)")
         })?;
         open(config.clone(), &found)
@@ -48,8 +48,8 @@ fn place(url: &str) -> &str {
     url.split_once('?').map_or(url, |(place, _)| place).trim_end_matches('/')
 }
 
-fn open(mut config: Config, url: &str) -> Result<Store, Fault> {
-    let refused = |why: String| Fault::new(Code::BadRequest, format!("`{url}`: {why}"));
+fn open(mut config: Config, url: &str) -> Result<Store, CodedError> {
+    let refused = |why: String| CodedError::new(Code::BadRequest, format!("`{url}`: {why}"));
     let store = &mut config.store;
     if url.starts_with("file://") || !url.contains("://") {
         let folder = std::path::absolute(url.trim_start_matches("file://"))

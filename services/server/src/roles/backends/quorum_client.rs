@@ -6,7 +6,7 @@ use ax_coordination::{
     Coordination, CoordinationError,
     embedded::quorum::{Access, ClientConfig, QuorumClient},
 };
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_tls::{CertificateFiles, PeerCertificates, Port};
 use std::{sync::Arc, time::Duration};
 
@@ -20,13 +20,13 @@ pub async fn connect(config: &Config) -> Result<Arc<dyn Coordination>, BackendEr
 }
 
 /// Builds the quorum client's settings, with a timeout long enough to outlast an election.
-pub fn client_config(config: &Config) -> Result<ClientConfig, Fault> {
+pub fn client_config(config: &Config) -> Result<ClientConfig, CodedError> {
     let mut client = ClientConfig::new(config.coordination.members()?, access(config)?);
     client.timeout = client.timeout.max(4 * Duration::from_millis(config.coordination.election_ms));
     Ok(client)
 }
 
-pub(crate) fn access(config: &Config) -> Result<Access, Fault> {
+pub(crate) fn access(config: &Config) -> Result<Access, CodedError> {
     let cluster = &config.cluster;
     let open = || {
         let files = CertificateFiles {
@@ -34,7 +34,7 @@ pub(crate) fn access(config: &Config) -> Result<Access, Fault> {
             key: cluster.key_file.clone().into(),
         };
         PeerCertificates::open_for(Port::Quorum, cluster.ca_file.clone().into(), files).map_err(
-            |error| Fault::new(error.code(), format!("cluster: {error}")).in_field("cluster"),
+            |error| CodedError::new(error.code(), format!("cluster: {error}")).in_field("cluster"),
         )
     };
     Ok(Access {
@@ -45,6 +45,6 @@ pub(crate) fn access(config: &Config) -> Result<Access, Fault> {
     })
 }
 
-pub(crate) fn fault(error: &CoordinationError) -> Fault {
-    Fault::new(error.code(), format!("coordination: {error}"))
+pub(crate) fn fault(error: &CoordinationError) -> CodedError {
+    CodedError::new(error.code(), format!("coordination: {error}"))
 }

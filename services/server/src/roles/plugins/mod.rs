@@ -7,7 +7,7 @@ use ax_cluster::Cluster;
 use ax_config::Config;
 use ax_engine::Analysers;
 use ax_ingest::{Filter, Filtered, TextFilter};
-use ax_model::Fault;
+use ax_model::CodedError;
 use ax_plugins::{Compiler, HostSettings, Plugins, State, World};
 use ax_store::Store;
 use bytes::Bytes;
@@ -86,11 +86,11 @@ impl TextFilter for Filters {
         self.0.stamp(World::Filter)
     }
 
-    fn require_ready(&self) -> Result<(), Fault> {
+    fn require_ready(&self) -> Result<(), CodedError> {
         self.0.require_filters()
     }
 
-    fn apply(&self, repo: &str, files: Vec<(String, Bytes)>) -> Result<Vec<Filtered>, Fault> {
+    fn apply(&self, repo: &str, files: Vec<(String, Bytes)>) -> Result<Vec<Filtered>, CodedError> {
         self.0.filter(repo, files)
     }
 }

@@ -6,6 +6,11 @@ use crate::perf::{
     replay::Answer,
     workload::{Class, Load, RequestMode},
 };
+use ax_api::{
+    endpoints::SEARCH,
+    error::FaultBody,
+    search::{AnswerBody, FileBody, ShardBody, SummaryBody},
+};
 use ax_cli::query_log::Recorded;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::header::HeaderMap;
@@ -32,17 +37,17 @@ pub struct Query {
 
 impl Query {
     /// Builds the query for one of a class's patterns.
-    pub fn of_class(class: &Class, pattern: &str, load: &Load) -> Self {
+    pub fn for_class(class: &Class, pattern: &str, load: &Load) -> Self {
         let text = if class.ask.is_of_names() { pattern.to_owned() } else { class.query(pattern) };
         let mut wanted = match class.ask {
             RequestMode::Page(limit) => format!("&limit={limit}"),
             RequestMode::All => "&all=true".to_owned(),
             RequestMode::Count => "&count=true".to_owned(),
             RequestMode::Symbols => {
-                return Self::of_names("symbols", &[("q", pattern)], text, load);
+                return Self::navigation("symbols", &[("q", pattern)], text, load);
             }
             RequestMode::References => {
-                return Self::of_names("references", &[("symbol", pattern)], text, load);
+                return Self::navigation("references", &[("symbol", pattern)], text, load);
             }
             RequestMode::Definitions => {
                 let parts: Vec<&str> = pattern.rsplitn(3, ':').collect();
@@ -52,7 +57,7 @@ impl Query {
                 };
                 let (repo, path) = file.split_once(':').unwrap_or((file, ""));
                 let place = [("repo", repo), ("path", path), ("line", line), ("col", col)];
-                return Self::of_names("definitions", &place, text, load);
+                return Self::navigation("definitions", &place, text, load);
             }
         };
         if class.max_lines > 0 {
@@ -67,7 +72,7 @@ impl Query {
         Self { text: text.to_owned(), path: path(text, "&count=true", timeout, false) }
     }
 
-    fn of_names(ask: &str, parameters: &[(&str, &str)], text: String, load: &Load) -> Self {
+    fn navigation(ask: &str, parameters: &[(&str, &str)], text: String, load: &Load) -> Self {
         let pairs = parameters.iter().map(|(name, value)| {
             format!("{name}={}&", utf8_percent_encode(value, NON_ALPHANUMERIC))
         });
@@ -105,7 +110,7 @@ impl Query {
 fn path(text: &str, wanted: &str, timeout: Duration, cache: bool) -> String {
     let q = utf8_percent_encode(text, NON_ALPHANUMERIC);
     let timeout = timeout.as_millis().max(1);
-    format!("/api/v1/search?q={q}{wanted}&timeout={timeout}ms&cache={cache}")
+    format!("{}?q={q}{wanted}&timeout={timeout}ms&cache={cache}", SEARCH.path)
 }
 
 /// A client that sends queries to one server over persistent connections.
@@ -155,8 +160,8 @@ impl QueryClient {
         let (body, done) = self.body(query).await;
         let outcome = match body {
             Err(broken) => Outcome::Failed(broken),
-            Ok((200, body)) => match serde_json::from_slice::<Counted>(&body) {
-                Ok(answer) => Outcome::Answered(answer.summary.report()),
+            Ok((200, body)) => match serde_json::from_slice::<SummaryOnly>(&body) {
+                Ok(answer) => Outcome::Answered(server_report(answer.summary)),
                 Err(_) => Outcome::Failed("unreadable".to_owned()),
             },
             Ok((status, body)) => Outcome::Failed(parse_error_code(status, &body)),
@@ -167,8 +172,8 @@ impl QueryClient {
     /// Sends a query and returns the response in a form that can be compared across servers.
     pub async fn answer(&self, query: &Query) -> Result<Answer, String> {
         match self.body(query).await.0? {
-            (200, body) => serde_json::from_slice::<Whole>(&body)
-                .map(Whole::answer)
+            (200, body) => serde_json::from_slice::<AnswerBody>(&body)
+                .map(comparable)
                 .map_err(|error| format!("invalid response: {error}")),
             (status, body) => {
                 Ok(Answer { code: parse_error_code(status, &body), ..Answer::default() })
@@ -196,84 +201,39 @@ fn failure_kind(error: &reqwest::Error) -> &'static str {
 }
 
 fn parse_error_code(status: u16, body: &[u8]) -> String {
-    #[derive(Deserialize)]
-    struct Fault {
-        code: String,
-    }
-    let fault = serde_json::from_slice::<Fault>(body);
-    fault.map_or_else(|_| format!("HTTP {status}"), |fault| fault.code)
+    let code = serde_json::from_slice::<FaultBody>(body).map(|error| error.code).ok();
+    code.filter(|code| !code.is_empty()).unwrap_or_else(|| format!("HTTP {status}"))
 }
 
-/// A response of which only the summary is deserialised.
+/// A search or navigation response of which only the summary is deserialised. A navigation summary
+/// has a subset of the fields, so its counts are zero.
 #[derive(Deserialize)]
-struct Counted {
-    summary: Summary,
+struct SummaryOnly {
+    summary: SummaryBody,
 }
 
-#[derive(Deserialize)]
-struct Whole {
-    files: Vec<File>,
-    summary: Summary,
-}
-
-#[derive(Deserialize)]
-struct File {
-    repo: String,
-    path: String,
-    num_matched_lines: u64,
-}
-
-/// The summary of a search or navigation response. Navigation responses have no counts.
-#[derive(Deserialize)]
-struct Summary {
-    #[serde(default)]
-    num_files: u64,
-    #[serde(default)]
-    num_lines: u64,
-    more: bool,
-    partial: bool,
-    elapsed_us: u64,
-    request_id: String,
-    #[serde(default)]
-    num_candidates: u64,
-    #[serde(default)]
-    num_bytes_verified: u64,
-    shards: Vec<Shard>,
-}
-
-#[derive(Deserialize)]
-struct Shard {
-    shard: u32,
-    manifest_version: u64,
-}
-
-impl Summary {
-    fn report(self) -> ServerReport {
-        ServerReport {
-            server_us: self.elapsed_us,
-            files: self.num_files,
-            lines: self.num_lines,
-            candidates: self.num_candidates,
-            bytes_verified: self.num_bytes_verified,
-            partial: self.partial,
-            request_id: self.request_id,
-        }
+fn server_report(summary: SummaryBody) -> ServerReport {
+    ServerReport {
+        server_us: summary.elapsed_us,
+        files: summary.num_files,
+        lines: summary.num_lines,
+        candidates: summary.num_candidates,
+        bytes_verified: summary.num_bytes_verified,
+        partial: summary.partial,
+        request_id: summary.request_id,
     }
 }
 
-impl Whole {
-    fn answer(self) -> Answer {
-        let name = |file: File| (format!("{}:{}", file.repo, file.path), file.num_matched_lines);
-        let version = |shard: &Shard| format!("{}@{}", shard.shard, shard.manifest_version);
-        let summary = &self.summary;
-        Answer {
-            code: String::new(),
-            num_files: summary.num_files,
-            num_lines: summary.num_lines,
-            more: summary.more,
-            partial: summary.partial,
-            versions: summary.shards.iter().map(version).collect::<Vec<_>>().join(" "),
-            files: self.files.into_iter().map(name).collect(),
-        }
+fn comparable(AnswerBody { files, summary }: AnswerBody) -> Answer {
+    let name = |file: FileBody| (format!("{}:{}", file.repo, file.path), file.num_matched_lines);
+    let version = |shard: &ShardBody| format!("{}@{}", shard.shard, shard.manifest_version);
+    Answer {
+        code: String::new(),
+        num_files: summary.num_files,
+        num_lines: summary.num_lines,
+        more: summary.more,
+        partial: summary.partial,
+        versions: summary.shards.iter().map(version).collect::<Vec<_>>().join(" "),
+        files: files.into_iter().map(name).collect(),
     }
 }

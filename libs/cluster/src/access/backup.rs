@@ -9,7 +9,7 @@ use crate::{
     replication::{Replicated, Replicator},
 };
 use ax_coordination::Expect;
-use ax_model::{Fault, now_ms};
+use ax_model::{CodedError, now_ms};
 use ax_proto::access::{ApiKey, KeyUse, NamedGrant, Person};
 use ax_store::Store;
 use std::{sync::Arc, time::Duration};
@@ -35,7 +35,7 @@ struct Keeper {
 }
 
 /// Runs until the future is dropped. Calls `on_error` for each failed pass.
-pub async fn keep(cluster: Cluster, store: Store, mut on_error: impl FnMut(&Fault)) {
+pub async fn keep_backup(cluster: Cluster, store: Store, mut on_error: impl FnMut(&CodedError)) {
     let watch = AccessWatch::follow(&cluster, None);
     let mut keeper = Keeper { cluster, store, watch, copied: [0; 3], swept_at: Instant::now() };
     loop {
@@ -49,7 +49,7 @@ pub async fn keep(cluster: Cluster, store: Store, mut on_error: impl FnMut(&Faul
 }
 
 impl Keeper {
-    async fn turn(&mut self) -> Result<(), Fault> {
+    async fn turn(&mut self) -> Result<(), CodedError> {
         let is_due = self.swept_at.elapsed() >= ALL_EVERY;
         let versions = self.watch.read().versions;
         let [grants, keys, people] = [0, 1, 2].map(|at| is_due || versions[at] != self.copied[at]);
@@ -67,7 +67,7 @@ impl Keeper {
         Ok(())
     }
 
-    async fn reconcile<R: Replicated>(&self, is_wanted: bool) -> Result<(), Fault> {
+    async fn reconcile<R: Replicated>(&self, is_wanted: bool) -> Result<(), CodedError> {
         if is_wanted {
             let records = Replicator::new(self.cluster.clone(), self.store.clone());
             records
@@ -77,7 +77,7 @@ impl Keeper {
         Ok(())
     }
 
-    async fn sweep(&self, now_ms: i64) -> Result<(), Fault> {
+    async fn sweep(&self, now_ms: i64) -> Result<(), CodedError> {
         let (sessions, changes, keys) = {
             let records = self.watch.read();
             (
@@ -90,7 +90,7 @@ impl Keeper {
             // Delete from the object store first, or the key would be restored from there.
             let (id, number) = (key.value.object_id(), key.value.number + 1);
             let deleted = self.store.create_record_version(ApiKey::KIND, id, number, None).await;
-            deleted.map_err(|error| Fault::new(error.code(), error.to_string()))?;
+            deleted.map_err(|error| CodedError::new(error.code(), error.to_string()))?;
             self.cluster.delete::<KeyUse>(&key.value.id, Expect::Any).await?;
         }
         self.delete(keys).await?;
@@ -98,7 +98,7 @@ impl Keeper {
         self.delete(changes).await
     }
 
-    async fn delete<R: Record>(&self, records: Vec<Arc<Stored<R>>>) -> Result<(), Fault> {
+    async fn delete<R: Record>(&self, records: Vec<Arc<Stored<R>>>) -> Result<(), CodedError> {
         for record in records {
             self.cluster.delete::<R>(&record.value.id(), Expect::At(record.revision)).await?;
         }

@@ -40,11 +40,11 @@ pub(crate) struct LiteralFinder {
 
 /// A match, as byte offsets in the text.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Match {
-    pub(super) start: usize,
-    pub(super) end: usize,
+pub(crate) struct Match {
+    pub(crate) start: usize,
+    pub(crate) end: usize,
     /// Offset of the next line feed, or the length of the text.
-    pub(super) line_end: usize,
+    pub(crate) line_end: usize,
 }
 
 impl LiteralFinder {
@@ -56,11 +56,11 @@ impl LiteralFinder {
 
     /// Creates a case-sensitive finder. Returns `None` for an empty, very long or non-ASCII
     /// literal.
-    pub(super) fn as_written(literal: &[u8]) -> Option<Self> {
+    pub(crate) fn as_written(literal: &[u8]) -> Option<Self> {
         Self::new(literal.into(), false)
     }
 
-    pub(super) fn ignores_case(&self) -> bool {
+    pub(crate) fn ignores_case(&self) -> bool {
         self.ignores_case
     }
 
@@ -118,7 +118,7 @@ impl LiteralFinder {
     /// The search also ends if `poller` stops it. Line ends are only computed if `LINES` is true.
     /// `following` is the text that the caller will read next, if known.
     #[inline]
-    pub(super) fn each<const LINES: bool>(
+    pub(crate) fn each<const LINES: bool>(
         &self,
         text: &[u8],
         following: &[u8],
@@ -239,7 +239,7 @@ fn partner_at(text: &[u8]) -> Option<(&'static [u8], u8)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::search::stop_poller::WORK_PER_CHECK;
+    use crate::scan::stop_poller::WORK_PER_CHECK;
     use proptest::{
         collection::vec,
         prelude::*,

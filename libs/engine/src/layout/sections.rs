@@ -2,7 +2,7 @@
 
 use crate::{
     EngineError, Result,
-    segment::format::{decode_tail, encode_tail},
+    layout::format::{decode_tail, encode_tail},
 };
 use ax_model::ContentHash;
 use ax_proto::manifest::{Section, SegmentFooter};

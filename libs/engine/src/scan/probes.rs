@@ -4,29 +4,29 @@ use crate::util::prefetch::ReadAhead;
 use std::ops::Range;
 
 /// Number of positions tested at once.
-pub(super) const LANES: usize = 64;
+pub(crate) const LANES: usize = 64;
 
 /// A byte of a literal to look for.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Probe {
-    pub(super) offset: usize,
-    pub(super) byte: u8,
+pub(crate) struct Probe {
+    pub(crate) offset: usize,
+    pub(crate) byte: u8,
     /// The ASCII lowercase bit for a case-insensitive letter, and 0 otherwise.
-    pub(super) fold: u8,
+    pub(crate) fold: u8,
 }
 
 /// The conditions that make a position a candidate match.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Probes {
+pub(crate) struct Probes {
     /// A position is a candidate if all of these match. The first probe has offset 0.
-    pub(super) bytes: [Probe; 3],
+    pub(crate) bytes: [Probe; 3],
     /// A position is also a candidate if it holds one of these non-ASCII bytes.
-    pub(super) partners: [u8; 2],
+    pub(crate) partners: [u8; 2],
 }
 
 impl Probe {
     #[inline(always)]
-    pub(super) fn is(self, byte: u8) -> bool {
+    pub(crate) fn is(self, byte: u8) -> bool {
         byte | self.fold == self.byte
     }
 
@@ -41,7 +41,7 @@ impl Probes {
     /// the group's offset and a bit mask of candidates. `num_places`, the total number of
     /// positions, must be at least one full group.
     #[inline(always)]
-    pub(super) fn next(
+    pub(crate) fn next(
         &self,
         vectors: impl Vectors,
         text: &[u8],
@@ -75,7 +75,7 @@ impl Probes {
 }
 
 /// SIMD operations for one instruction set.
-pub(super) trait Vectors: Copy {
+pub(crate) trait Vectors: Copy {
     /// Returns a bit mask of candidate positions. `seen` holds the bytes at each probe's offset.
     fn hits(self, probes: &Probes, seen: [&[u8; LANES]; 3]) -> u64;
 
@@ -96,7 +96,7 @@ pub(super) trait Vectors: Copy {
 
 /// A portable implementation that the compiler can auto-vectorise for the baseline instruction set.
 #[derive(Clone, Copy)]
-pub(super) struct Portable;
+pub(crate) struct Portable;
 
 impl Vectors for Portable {
     #[inline(always)]

@@ -9,7 +9,7 @@
 use std::cell::Cell;
 
 /// Units of work between two checks.
-pub(super) const WORK_PER_CHECK: u64 = 4 << 20;
+pub(crate) const WORK_PER_CHECK: u64 = 4 << 20;
 
 /// Tracks the work done by one search on one thread.
 pub(crate) struct StopPoller<'a> {
@@ -25,7 +25,7 @@ impl<'a> StopPoller<'a> {
 
     /// Records `work`. Returns false if a check is due and the search has to stop.
     #[inline]
-    pub(super) fn may_continue(&self, work: u64) -> bool {
+    pub(crate) fn may_continue(&self, work: u64) -> bool {
         if let Some(left) = self.left.get().checked_sub(work) {
             self.left.set(left);
             return true;

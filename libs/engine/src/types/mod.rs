@@ -1,5 +1,9 @@
 //! The engine's option and result types.
 
+pub(crate) mod explain;
+pub(crate) mod lines;
+pub(crate) mod ranking_parameters;
+
 use crate::{EngineError, Explanation, Lines, RankingParameters, Signal};
 use ax_model::{
     BlobId, DocKey, FileKind, FileVersion, Generation, SegmentEntry, SegmentId, ShardId, SkipReason,

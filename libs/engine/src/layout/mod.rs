@@ -1,0 +1,5 @@
+//! The container format of a segment file: named, checksummed sections and a footer. The indexes
+//! read and write their sections through this module, and `segment` assembles them.
+
+pub(crate) mod format;
+pub(crate) mod sections;
