@@ -1,6 +1,6 @@
 //! Writes the sections that follow the content, and moves the file to its final path.
 
-use super::{SegmentBuilder, chunk::add_names};
+use super::{BuildPool, SegmentBuilder, chunk::add_names};
 use crate::{
     BuiltSegment, EngineError, Result,
     grams::GramBuilder,
@@ -32,22 +32,23 @@ impl SegmentBuilder {
             mut out, mut keys, docs, blocks, grams, options, mut words, digests, pool, ..
         } = self;
         let num_blocks = blocks.num();
-        let (finished, written) = pool.run(|| {
-            rayon::join(
-                || words.add_all(digests).and_then(|()| words.finish()),
-                || {
-                    add_names(&mut self.names, &mut self.symbols, &mut self.tables.symbol_kinds);
-                    blocks.write(self.text_bytes, &mut out)?;
-                    write_docs(&docs, &mut out)?;
-                    strings(self.tables).write(&mut out)?;
-                    keys.write(&mut out)?;
-                    repositories::write(self.repositories.values(), &mut out)?;
-                    self.symbols.write(&mut out, &options.scratch_dir)?;
-                    self.marks.write(&mut out)?;
-                    self.findings.write(&mut out)?;
-                    grams.finish(&mut out, "content", num_blocks)
-                },
-            )
+        let finish_words = || words.add_all(digests).and_then(|()| words.finish());
+        let write_tables = || {
+            add_names(&mut self.names, &mut self.symbols, &mut self.tables.symbol_kinds);
+            blocks.write(self.text_bytes, &mut out)?;
+            write_docs(&docs, &mut out)?;
+            strings(self.tables).write(&mut out)?;
+            keys.write(&mut out)?;
+            repositories::write(self.repositories.values(), &mut out)?;
+            self.symbols.write(&mut out, &options.scratch_dir)?;
+            self.marks.write(&mut out)?;
+            self.findings.write(&mut out)?;
+            grams.finish(&mut out, "content", num_blocks)
+        };
+        let (written, finished) = pool.run(|| match pool {
+            // These builds are the largest. Freeing the symbols first lowers their peak memory.
+            BuildPool::Background => (write_tables(), finish_words()),
+            BuildPool::Foreground | BuildPool::Merges => rayon::join(write_tables, finish_words),
         });
         written?;
         finished?.write(&mut out)?;
