@@ -38,7 +38,7 @@ pub(super) async fn run(
     let turn =
         turn.map_err(|_| CodedError::new(Code::Overloaded, "too many commands are running"))?;
     // Run at low priority, so that searches get the CPU first.
-    let called = in_background("ax-command", move || {
+    let called = in_background("ax-command", ax_telemetry::Priority::Low, move || {
         let _turn = turn;
         Ok::<_, CodedError>(plugin.call(&Input::Run(arguments), Some(searcher)))
     });

@@ -14,9 +14,14 @@ use tokio::{
 };
 use tracing::Span;
 
-/// Background thread priority, on a scale from 0 to 99 where 49 is normal. On Linux, this is
-/// niceness 15, which gets about a thirtieth of a core when competing with a normal thread.
-const LOW: u8 = 8;
+/// The priority of a background thread.
+#[derive(Debug, Clone, Copy)]
+pub enum Priority {
+    /// Nice 5 on Linux, for work that must make progress on a machine that is always busy.
+    Reduced = 34,
+    /// Nice 15 on Linux, which gets a thirtieth of the time of an ordinary thread.
+    Low = 8,
+}
 /// Maximum number of warm threads. Further work goes to the runtime's blocking pool, where it may
 /// have to wait.
 const MAX_WARM_THREADS: usize = 64;
@@ -112,6 +117,7 @@ pub fn try_blocking<T: Send + 'static, E: From<Panicked> + Send + 'static>(
 /// waiting for.
 pub fn in_background<T: Send + 'static, E: From<Panicked> + Send + 'static>(
     name: &str,
+    priority: Priority,
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
 ) -> impl Future<Output = Result<T, E>> + Send {
     let (span, runtime) = (Span::current(), Handle::current());
@@ -119,7 +125,7 @@ pub fn in_background<T: Send + 'static, E: From<Panicked> + Send + 'static>(
     let thread = std::thread::Builder::new().name(name.to_owned());
     let started = thread.spawn(move || {
         let _runtime = runtime.enter();
-        let low = ThreadPriorityValue::try_from(LOW).map(ThreadPriority::Crossplatform);
+        let low = ThreadPriorityValue::try_from(priority as u8).map(ThreadPriority::Crossplatform);
         if let Err(error) = low.unwrap_or(ThreadPriority::Min).set_for_current() {
             tracing::warn!(%error, "cannot lower the priority of a background thread");
         }
@@ -178,7 +184,13 @@ mod tests {
         assert_eq!(try_blocking(|| Ok::<_, CodedError>(1)).await.unwrap(), 1);
         let work = || -> Result<(), CodedError> { panic!("again") };
         assert_eq!(try_blocking(work).await.unwrap_err().code, Code::Internal);
-        assert_eq!(in_background("test", work).await.unwrap_err().code, Code::Internal);
-        assert_eq!(in_background("test", || Ok::<_, CodedError>(2)).await.unwrap(), 2);
+        assert_eq!(
+            in_background("test", Priority::Low, work).await.unwrap_err().code,
+            Code::Internal
+        );
+        assert_eq!(
+            in_background("test", Priority::Low, || Ok::<_, CodedError>(2)).await.unwrap(),
+            2
+        );
     }
 }

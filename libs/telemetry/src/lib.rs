@@ -19,7 +19,7 @@ pub mod propagation;
 mod traces;
 mod warm_threads;
 
-pub use blocking::{Panicked, blocking, blocking_briefly, in_background, try_blocking};
+pub use blocking::{Panicked, Priority, blocking, blocking_briefly, in_background, try_blocking};
 pub use causes::Causes;
 pub use logs::LogFormat;
 pub use metric::{MetricsHandle, report_violation, retire};

@@ -206,7 +206,7 @@ pub async fn run(
             let (budget, records_tx) = (budget.clone(), records_tx.clone());
             let work = move || read(&job, &paths, &budget, &counted, &records_tx);
             match is_import {
-                true => in_background("ax-import", work).boxed(),
+                true => in_background("ax-import", ax_telemetry::Priority::Reduced, work).boxed(),
                 false => try_blocking(work).boxed(),
             }
         })
