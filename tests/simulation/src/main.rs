@@ -55,7 +55,7 @@ enum Command {
         #[arg(long, default_value_t = 1)]
         from: u64,
         /// The last seed to try.
-        #[arg(long, default_value_t = 1000)]
+        #[arg(long, default_value_t = 3000)]
         to: u64,
         /// Bugs at the same time; by default one for each core.
         #[arg(long)]
