@@ -236,9 +236,14 @@ impl Manifest {
         self.rebuilt.max(under_way)
     }
 
-    /// Returns the count and total text size of the served documents that are not parsed yet.
+    /// Returns the count and total text size of the served documents that are not parsed yet. A
+    /// provisional segment with nothing to parse counts in full, so zero means that indexing is
+    /// complete.
     pub fn unparsed(&self) -> (u64, u64) {
         let add = |(num, bytes), entry: &SegmentEntry| {
+            if entry.is_provisional && entry.num_unparsed == 0 {
+                return (num + entry.num_docs, bytes + entry.text_bytes);
+            }
             (num + entry.num_unparsed, bytes + entry.unparsed_bytes)
         };
         self.segments.iter().fold((0, 0), add)

@@ -98,6 +98,14 @@ impl Disk {
         Ok(facts.blocks() * 512)
     }
 
+    /// Checks whether a copy of the file would leave as much space free as the copy occupies.
+    pub fn has_room_for_copy(&self, copy_bytes: u64) -> bool {
+        nix::sys::statvfs::statvfs(&self.path).is_ok_and(|facts| {
+            let free = u128::from(facts.blocks_available()) * u128::from(facts.fragment_size());
+            free >= 2 * u128::from(copy_bytes)
+        })
+    }
+
     fn database(&self) -> Result<Arc<Database>, LogError> {
         let mut state = self.lock();
         match &*state {

@@ -133,13 +133,15 @@ impl EmbeddedLog {
     }
 
     /// Returns free space to the file system by copying the log to a new file, if compaction has
-    /// freed a large part of the file. Returns whether it did. Appends wait for the copy.
+    /// freed a large part of the file and the disk has room. Returns whether it did. Appends wait
+    /// for the copy.
     pub async fn shrink(&self) -> Result<bool, LogError> {
         let shared = self.shared.clone();
         try_blocking(move || {
             // A value takes about twice its size in the file, so this is when half of the file is free.
-            let is_worth =
-                shared.freed_bytes.load(Ordering::Relaxed) * 4 > shared.disk.num_bytes()?;
+            let num_bytes = shared.disk.num_bytes()?;
+            let is_worth = shared.freed_bytes.load(Ordering::Relaxed) * 4 > num_bytes
+                && shared.disk.has_room_for_copy(num_bytes / 2);
             is_worth.then(|| shared.rewrite()).transpose().map(|done| done.is_some())
         })
         .await

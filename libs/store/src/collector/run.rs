@@ -109,9 +109,10 @@ impl Collector {
         self.view.is_dropped = true;
     }
 
-    /// Checks whether the last run retained steps of an import, so that more can be deleted soon.
+    /// Checks whether the last run retained superseded steps of an import, so that more can be deleted soon.
     pub fn has_import_steps(&self) -> bool {
-        self.view.links.range(self.view.boundary..).any(|(_, link)| link.is_import_step)
+        let mut superseded = self.view.links.range(self.view.boundary..).rev().skip(1);
+        superseded.any(|(_, link)| link.is_import_step)
     }
 
     /// Deletes everything that the policy, snapshots and `pins` do not retain. After pinning a

@@ -109,7 +109,10 @@ impl Scratch {
                 remove(&file.path()).await?;
             }
         }
-        self.known.lock().keep_only(manifest);
+        // A parse job holds the lock while it opens segments. Another sweep follows that job.
+        if let Some(mut known) = self.known.try_lock() {
+            known.keep_only(manifest);
+        }
         Ok(())
     }
 

@@ -243,7 +243,9 @@ impl Worker {
         intake: &mut BatchCollector,
         scratch: &Scratch,
     ) -> Result<Arc<Link>, IndexerError> {
-        let (batches, is_importing) = (intake.take(), intake.is_importing());
+        // A rebuild replaces complete segments, and copies their definitions, so it builds in full.
+        let is_importing = intake.is_importing() && link.manifest.rebuild.is_none();
+        let batches = intake.take();
         self.takeovers.check(&self.replicator(), &batches).await?;
         let folded = fold::fold(self.shard, self.sharding, link.manifest.reading_from(), &batches);
         drop(batches);
@@ -336,7 +338,13 @@ impl Worker {
         if !compaction::put_in_place(&mut next, &merged) {
             return Ok(link);
         }
-        let link = store.publish(&link, next).await?;
+        let ends_import = link.manifest.is_import_step() && !next.is_import_step();
+        let mut link = store.publish(&link, next).await?;
+        if ends_import {
+            // All earlier manifests are collected soon. Publish a second copy, so that a repair has
+            // something to continue from if the newest manifest is damaged.
+            link = store.publish(&link, link.next(now_ms())).await?;
+        }
         self.announce_healthy(&link).await;
         Ok(link)
     }

@@ -108,9 +108,11 @@ impl Worker {
     ) -> Result<Vec<SegmentEntry>, IndexerError> {
         let reader = Rewriter::new(source.clone(), scratch, self.config.local_sources.clone());
         let mut opened = Vec::with_capacity(old.segments.len());
-        for entry in &old.segments {
+        // Newest first, because the source may soon merge and delete those.
+        for entry in old.segments.iter().rev() {
             opened.push(reader.open(entry).await?);
         }
+        opened.reverse();
         let snapshot = blocking(move || Snapshot::new(opened)).await??;
         let to = (self.sharding, self.tokenizer()?);
         let mut entries = Vec::with_capacity(old.segments.len());

@@ -56,8 +56,13 @@ async fn import_is_rewritten_once_and_keeps_the_order_of_changes() -> Result<()>
 async fn import_without_definitions_is_rewritten() -> Result<()> {
     let fixture = Fixture::new().await?;
     fixture.assign("a", 1).await?;
+    let held = Arc::clone(&fixture.parsing).acquire_owned().await?;
     let _running = fixture.start("a");
     let at = fixture.append(vec![imported(put("notes.txt", "plain words"))]).await?;
+    fixture.paths_at(at).await?;
+    let link = fixture.until_head("any manifest", |_| Ok(())).await?;
+    ensure!(link.manifest.unparsed() == (1, 11), "it is reported as incomplete");
+    drop(held);
     let link = until_complete(&fixture, at).await?;
     ensure!(link.manifest.applied.is_empty(), "the last version is a rewrite");
     ensure!(fixture.paths_of(&link).await? == set(&["notes.txt"]));
@@ -76,5 +81,20 @@ async fn next_owner_completes_an_import() -> Result<()> {
     drop(held);
     let link = until_complete(&fixture, at).await?;
     ensure!(link.manifest.epoch.0 == 2 && fixture.names_of(&link).await? == set(&["one"]));
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rebuild_of_an_import_has_its_definitions_when_it_is_activated() -> Result<()> {
+    let fixture = Fixture::new().await?;
+    fixture.assign("a", 1).await?;
+    let _running = fixture.start("a");
+    let at = fixture.append(vec![imported(put("a.rs", "fn one() {}"))]).await?;
+    until_complete(&fixture, at).await?;
+    let _held = Arc::clone(&fixture.parsing).acquire_owned().await?;
+    fixture.request_rebuild(1).await?;
+    fixture.paths_rebuilt(1, at).await?;
+    let link = fixture.until_head("any manifest", |_| Ok(())).await?;
+    ensure!(link.manifest.unparsed() == (0, 0) && fixture.names_of(&link).await? == set(&["one"]));
     Ok(())
 }
