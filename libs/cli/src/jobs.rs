@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep};
 /// Interval between progress checks.
 pub const POLL: Duration = Duration::from_millis(100);
 /// How long to tolerate server errors while polling. Jobs keep running when a node restarts.
-const PATIENCE: Duration = Duration::from_secs(60);
+const ERROR_TIMEOUT: Duration = Duration::from_secs(60);
 /// Progress bar template for byte counts.
 const BYTES: &str = "{decimal_bytes} of {decimal_total_bytes}, {decimal_bytes_per_sec}";
 
@@ -58,7 +58,7 @@ pub async fn with_retries<T, F: Future<Output = Result<T, ApiError>>>(
     let began = Instant::now();
     loop {
         match send().await {
-            Err(error) if !error.is(Code::NotFound) && began.elapsed() < PATIENCE => {
+            Err(error) if !error.is(Code::NotFound) && began.elapsed() < ERROR_TIMEOUT => {
                 sleep(POLL).await
             }
             answer => return answer,

@@ -18,7 +18,7 @@ use tokio::process::Command;
 /// File and directory names that are not treated as sources, at any depth.
 const NO_SOURCES: [&str; 5] = ["target", "tests", "node_modules", "__pycache__", "Cargo.lock"];
 /// Timeout for local calls. It is generous, so that a busy machine does not fail a fixture.
-const PATIENCE: Duration = Duration::from_secs(300);
+const CALL_TIMEOUT: Duration = Duration::from_secs(300);
 const GET_RUST: &str = "install Rust and run `rustup target add wasm32-unknown-unknown`";
 const GET_PYTHON: &str =
     "install it with `python3 -m venv .venv && .venv/bin/pip install -r requirements.txt`";
@@ -114,7 +114,7 @@ impl ProjectArgs {
             }
         };
         let limits = policy.limits(&package.manifest);
-        let program = Program::load(&compiled, Limits { time: PATIENCE, ..limits })?;
+        let program = Program::load(&compiled, Limits { time: CALL_TIMEOUT, ..limits })?;
         Ok(Loaded { manifest: package.manifest, program, time: limits.time })
     }
 

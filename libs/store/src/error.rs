@@ -1,6 +1,6 @@
 //! The error type of this crate.
 
-use crate::chain::BrokenChain;
+use crate::broken_chain::BrokenChain;
 use ax_model::{Code, CodedError, ContentHash, Epoch, ManifestVersion, ShardId};
 use ax_telemetry::Panicked;
 use std::{error::Error, io, path::PathBuf};

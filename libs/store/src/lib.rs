@@ -7,6 +7,7 @@
 mod archive;
 mod backends;
 mod blobs;
+mod broken_chain;
 pub mod chain;
 pub mod collector;
 mod error;

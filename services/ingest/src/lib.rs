@@ -14,6 +14,7 @@ pub mod connections;
 mod emit;
 mod error;
 mod filter;
+mod folders;
 pub mod history;
 #[cfg(feature = "test-support")]
 pub mod memory;

@@ -1,19 +1,17 @@
 //! Ingest's part of a purge: deletes local copies of the repository, and checks whether the source
 //! still has the content.
 
-use crate::{IngestError, IngestHandle, history, purged_blobs::parse_ids};
-use ax_ingest_git::{
-    SourceError,
-    source::{Mirror, Submodules},
+use crate::{
+    IngestError, IngestHandle,
+    folders::{delete_folder, disk_error},
+    history,
+    purged_blobs::parse_ids,
 };
+use ax_ingest_git::source::{Mirror, Submodules};
 use ax_model::{CodedError, RepoName, without_secrets};
 use ax_proto::cluster::{PurgeOrder, Registration};
 use ax_telemetry::blocking;
-use std::{
-    collections::BTreeSet,
-    io::{self, ErrorKind},
-    path::{Path, PathBuf},
-};
+use std::{collections::BTreeSet, io::ErrorKind, path::{Path, PathBuf}};
 
 /// Deletes the mirror of the purged repository, and any mirrors that have no registration. If this
 /// process holds the repository, clones it again. Returns a warning for the operator if the source
@@ -43,17 +41,6 @@ pub async fn clean(
     ingest.discard_copies(repository).await.map_err(|error| error.fault())?;
     let data_dir = data_dir.to_owned();
     Ok(Vec::from_iter(blocking(move || check_source(&data_dir, &registration, &order)).await?))
-}
-
-/// Deletes a directory if it exists, and logs any failure.
-pub(crate) async fn delete_folder(folder: &Path) -> Result<(), IngestError> {
-    match tokio::fs::remove_dir_all(folder).await {
-        Err(error) if error.kind() != ErrorKind::NotFound => {
-            tracing::warn!(folder = %folder.display(), %error, "cannot delete directory");
-            Err(disk_error(folder, &error))
-        }
-        _ => Ok(()),
-    }
 }
 
 async fn list_mirrors(data_dir: &Path) -> Result<BTreeSet<PathBuf>, IngestError> {
@@ -99,8 +86,4 @@ fn check_source(
         "The source {source} still has {found}. If the source is a remote, ingest's mirror has \
          it too. Remove it from the source's history, run `git gc --prune=now`, and purge again."
     ))
-}
-
-fn disk_error(path: &Path, error: &io::Error) -> IngestError {
-    IngestError::Source(SourceError::Disk(format!("{}: {error}", path.display())))
 }

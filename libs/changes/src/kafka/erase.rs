@@ -22,7 +22,7 @@ const CHECK_EVERY: Duration = Duration::from_secs(2);
 /// applied the settings.
 const MARK_ONCE_IN: u32 = 10;
 /// How long to wait for the log cleaner.
-const PATIENCE: Duration = Duration::from_secs(30 * 60);
+const CLEANER_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 /// Time allowed for followers to clean their replicas, which cannot be checked by reading. This is
 /// twice the default `log.cleaner.backoff.ms`.
 const FOLLOWERS: Duration = Duration::from_secs(30);
@@ -58,7 +58,7 @@ impl KafkaLog {
     }
 
     async fn wait_for_cleaner(&self, mut left: BTreeMap<ShardId, Offset>) -> Result<(), LogError> {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + CLEANER_TIMEOUT;
         for round in 0.. {
             sleep(CHECK_EVERY).await;
             for (partition, offset) in left.clone() {

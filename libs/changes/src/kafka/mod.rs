@@ -268,12 +268,13 @@ async fn blocking<T: Send + 'static>(
 /// librdkafka 2.12, `rd_kafka_broker_fail` and `rd_kafka_toppar_handle_OffsetForLeaderEpoch` take
 /// two locks in opposite order.
 fn drop_in_background<T: Send + 'static>(value: T) {
-    const PATIENCE: Duration = Duration::from_secs(30);
+    const DROP_TIMEOUT: Duration = Duration::from_secs(30);
     if let Ok(runtime) = tokio::runtime::Handle::try_current() {
         runtime.spawn_blocking(move || {
             let (done, finished) = std::sync::mpsc::channel::<()>();
             let dropping = std::thread::Builder::new().spawn(move || drop((value, done)));
-            if dropping.is_ok() && finished.recv_timeout(PATIENCE) == Err(RecvTimeoutError::Timeout)
+            if dropping.is_ok()
+                && finished.recv_timeout(DROP_TIMEOUT) == Err(RecvTimeoutError::Timeout)
             {
                 tracing::warn!("a Kafka client did not shut down in time; abandoning its threads");
             }

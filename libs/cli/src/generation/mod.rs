@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep};
 /// Maximum lag, in changes, at which a generation is considered to have caught up.
 const ON_THEIR_WAY: u64 = 1000;
 /// How long to tolerate a stalled generation or a rejected switch before giving up.
-const PATIENCE: Duration = Duration::from_secs(120);
+const STALL_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Arguments of `ax generation`.
 #[derive(Debug, Args)]
@@ -95,7 +95,7 @@ struct Candidate {
 
 /// Runs `ax generation`.
 pub async fn run(args: GenerationArgs) -> Result<ExitCode, ApiError> {
-    let api = &Client::with_timeout(&args.server.server, PATIENCE + Duration::from_secs(10))?;
+    let api = &Client::with_timeout(&args.server.server, STALL_TIMEOUT + Duration::from_secs(10))?;
     let answer = api.call(LIST_GENERATIONS, []).send().await?;
     let all = Listing(answer.body);
     let outcome = match args.action {
@@ -191,7 +191,7 @@ pub async fn wait_until_built(api: &Client, generation: u32) -> Result<(), ApiEr
         let Some(what) = listing::waits_for(entry, ON_THEIR_WAY) else { return Ok(()) };
         if !listing::is_stalled(entry) {
             well_at = Instant::now();
-        } else if well_at.elapsed() > PATIENCE {
+        } else if well_at.elapsed() > STALL_TIMEOUT {
             return Err(ApiError::Aborted(format!(
                 "generation {generation} is stalled: {}\nrun `ax generation switch` to resume \
                  waiting",
@@ -219,7 +219,8 @@ pub async fn switch_when_ready(
         .await
         {
             Err(ApiError::Refused(why))
-                if why.code == Code::GenerationNotReady.as_str() && began.elapsed() < PATIENCE =>
+                if why.code == Code::GenerationNotReady.as_str()
+                    && began.elapsed() < STALL_TIMEOUT =>
             {
                 if said != why.message {
                     eprintln!("{}", visible(&why.message));

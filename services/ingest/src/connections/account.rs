@@ -9,7 +9,7 @@ use tokio::runtime::Handle;
 
 /// Supplies each fetch with the connection's current token, and verifies the repository's identity.
 #[derive(Clone)]
-pub struct ConnectionAccount {
+pub(super) struct ConnectionAccount {
     connections: Arc<Connections>,
     name: String,
     registration: Box<Registration>,

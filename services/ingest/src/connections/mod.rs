@@ -20,14 +20,13 @@ mod registrations;
 mod supervisor;
 mod tasks;
 
-pub use account::ConnectionAccount;
-
-use crate::IngestHandle;
+use crate::{IngestHandle, service::connected::CodeHosts};
 use ax_changes::ChangeLog;
 use ax_cluster::{Cluster, replication::Replicator};
 use ax_hosts::{Client, Settings};
+use ax_ingest_git::source::HostAccount;
 use ax_model::{Code, CodedError};
-use ax_proto::connections::ConnectionSettings;
+use ax_proto::{cluster::Registration, connections::ConnectionSettings};
 use parking_lot::Mutex;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -67,6 +66,22 @@ pub struct Connections {
     /// Declared connections that no process follows. Other connections may adopt their
     /// repositories.
     abandoned: Mutex<BTreeSet<String>>,
+}
+
+#[async_trait::async_trait]
+impl CodeHosts for Connections {
+    fn account(self: Arc<Self>, registration: Registration) -> Arc<dyn HostAccount> {
+        Arc::new(account::ConnectionAccount::new(self, registration))
+    }
+
+    async fn apply_event(
+        &self,
+        route: &str,
+        event: &ax_hosts::Event,
+        ingest: &IngestHandle,
+    ) -> Result<(), CodedError> {
+        self.receive(route, event, ingest).await
+    }
 }
 
 impl Connections {

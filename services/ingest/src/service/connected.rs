@@ -1,17 +1,33 @@
 //! Service operations used by code host connections.
 
 use super::{CheckRequest, IngestHandle, Shared};
-use crate::connections::{ConnectionAccount, Connections};
+use ax_hosts::Event;
 use ax_ingest_git::source::HostAccount;
+use ax_model::CodedError;
 use ax_proto::cluster::Registration;
 use std::sync::Arc;
 
+/// The code host connections, as the service sees them.
+#[async_trait::async_trait]
+pub(crate) trait CodeHosts: Send + Sync {
+    /// Returns the account with which to fetch a repository that a connection registered.
+    fn account(self: Arc<Self>, registration: Registration) -> Arc<dyn HostAccount>;
+
+    /// Applies a webhook event.
+    async fn apply_event(
+        &self,
+        route: &str,
+        event: &Event,
+        ingest: &IngestHandle,
+    ) -> Result<(), CodedError>;
+}
+
 impl IngestHandle {
-    pub(crate) fn attach(&self, connections: Arc<Connections>) {
+    pub(crate) fn attach(&self, connections: Arc<dyn CodeHosts>) {
         self.shared.connections.get_or_init(|| connections);
     }
 
-    pub(crate) fn connections(&self) -> Option<&Arc<Connections>> {
+    pub(crate) fn connections(&self) -> Option<&Arc<dyn CodeHosts>> {
         self.shared.connections.get()
     }
 
@@ -50,6 +66,6 @@ impl Shared {
         registration: &Registration,
     ) -> Option<Arc<dyn HostAccount>> {
         let connections = self.connections.get().filter(|_| !registration.connection.is_empty())?;
-        Some(Arc::new(ConnectionAccount::new(connections.clone(), registration.clone())))
+        Some(connections.clone().account(registration.clone()))
     }
 }

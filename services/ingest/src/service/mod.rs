@@ -1,7 +1,7 @@
 //! Keeps the registered repositories in sync. The [`Scheduler`] decides when each step runs, and
 //! one [`Worker`] per repository runs it.
 
-mod connected;
+pub(crate) mod connected;
 mod ended;
 mod handle;
 mod log_outcome;
@@ -81,7 +81,7 @@ pub struct IngestService {
 
 #[derive(Default)]
 struct Shared {
-    connections: std::sync::OnceLock<Arc<crate::connections::Connections>>,
+    connections: std::sync::OnceLock<Arc<dyn connected::CodeHosts>>,
     registrations: Mutex<BTreeMap<String, Registration>>,
     progress: watch::Sender<BTreeMap<String, IngestProgress>>,
 }

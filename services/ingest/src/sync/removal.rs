@@ -163,7 +163,7 @@ pub(super) async fn drop_folders(
     let submodules = Submodules::folder(&config.data_dir, name, source);
     let mut result = Ok(());
     for folder in folder(config, name, source).into_iter().chain([submodules]) {
-        result = crate::purge::delete_folder(&folder).await.and(result);
+        result = crate::folders::delete_folder(&folder).await.and(result);
     }
     result
 }

@@ -131,7 +131,7 @@ async fn tell_connections(
         &serde_json::from_slice(&payload::extract_json(body)).unwrap_or_default(),
     );
     let late = |_| CodedError::new(Code::CoordinationUnavailable, "timed out saving the event");
-    tokio::time::timeout(HIDE_WITHIN, connections.receive(route, &event, ingest))
+    tokio::time::timeout(HIDE_WITHIN, connections.apply_event(route, &event, ingest))
         .await
         .map_err(late)?
 }
