@@ -11,7 +11,11 @@ use ax_ingest_git::source::{Mirror, Submodules};
 use ax_model::{CodedError, RepoName, without_secrets};
 use ax_proto::cluster::{PurgeOrder, Registration};
 use ax_telemetry::blocking;
-use std::{collections::BTreeSet, io::ErrorKind, path::{Path, PathBuf}};
+use std::{
+    collections::BTreeSet,
+    io::ErrorKind,
+    path::{Path, PathBuf},
+};
 
 /// Deletes the mirror of the purged repository, and any mirrors that have no registration. If this
 /// process holds the repository, clones it again. Returns a warning for the operator if the source
