@@ -84,6 +84,7 @@ mod tests {
             spread: 1,
             limits,
             facts: Default::default(),
+            defer_reads: false,
         };
         let chosen = choose(all, "main", &options).unwrap();
         let names: Vec<_> = chosen.taken.iter().map(|tip| tip.name.as_str()).collect();
@@ -120,6 +121,7 @@ mod tests {
             spread: 1,
             limits,
             facts: Default::default(),
+            defer_reads: false,
         };
         assert!(choose(Vec::new(), "main", &options).is_err());
     }

@@ -58,7 +58,8 @@ pub struct Snapshot {
     pub left_out: Vec<String>,
     /// Time of the newest commit on each branch of `target`, in milliseconds since 1970.
     pub committed_at_ms: Vec<i64>,
-    /// Totals for a plain directory. For git, the totals are computed during the emission.
+    /// Totals for a plain directory, without the contents of deferred files. For git, the totals
+    /// are computed during the emission.
     pub totals: Option<Totals>,
     /// Repository that contains the trees.
     pub trees: gix::ThreadSafeRepository,
@@ -179,6 +180,9 @@ pub struct SnapshotOptions<'a> {
     pub limits: Limits,
     /// Metadata from the registration, which overrides the repository's git configuration.
     pub facts: PartialFacts,
+    /// Whether the scan of a plain directory leaves new and changed files for the emission to read.
+    /// Such files are emitted even if the stream already has their contents.
+    pub defer_reads: bool,
 }
 
 impl GitSource {

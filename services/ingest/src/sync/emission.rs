@@ -18,7 +18,7 @@ use crate::{
 use ax_ingest_git::{
     SourceError,
     progress::Phase,
-    source::{Snapshot, directory},
+    source::Snapshot,
     state::{RepositoryState, Totals},
     tree_diff::{OdbTrees, WalkError},
 };
@@ -216,7 +216,10 @@ impl Emission<'_> {
         progress.enter(Phase::Emitting, "");
         let counted =
             emit::run(job.clone(), num_paths, &mut appender, share.memory, progress).await?;
-        let totals = self.snapshot.totals.unwrap_or_else(|| add(step.base, &counted));
+        let totals = match (&self.snapshot.files, self.snapshot.totals) {
+            (Some(files), Some(scanned)) => files.totals(scanned),
+            _ => add(step.base, &counted),
+        };
         let record = self.repository_record(&job.records, totals, history.clone());
         if step.rewrites && self.known != Known::default() {
             // Skipped on an initial import: most repositories were never in other shards, and every
@@ -320,20 +323,13 @@ impl Emission<'_> {
         step.everything || step.olds.iter().any(differ)
     }
 
-    /// Returns the target state, corrected for directory files that changed during the emission.
+    /// Returns the target state, with the IDs that a directory's files had when they were emitted.
     async fn emitted_state(&self) -> Result<RepositoryState, IngestError> {
         let mut state = self.snapshot.target.clone();
         let Some(files) = &self.snapshot.files else { return Ok(state) };
-        let changed = files.changed();
-        if changed.is_empty() {
-            return Ok(state);
-        }
         for branch in &mut state.branches {
-            let (trees, root) = (self.snapshot.trees.clone(), branch.tree);
-            let changed = changed.clone();
-            branch.tree =
-                ax_telemetry::blocking(move || directory::corrected(&trees, root, &changed))
-                    .await??;
+            let (files, trees, root) = (files.clone(), self.snapshot.trees.clone(), branch.tree);
+            branch.tree = ax_telemetry::blocking(move || files.finish(&trees, root)).await??;
         }
         Ok(state)
     }

@@ -10,6 +10,7 @@ mod cluster;
 mod emptied;
 mod facts;
 mod faults;
+mod folder_import;
 mod git;
 mod idle;
 mod kills;

@@ -1,6 +1,11 @@
 //! Reads the current contents of files in a plain directory.
 
-use crate::error::explain;
+use super::{
+    deferred::{DeferredFiles, placeholder_number},
+    listing::{ListedFile, Stamp},
+    tree_store,
+};
+use crate::{SourceError, content, error::explain, state::Totals};
 use gix::{
     ObjectId,
     bstr::{BStr, BString},
@@ -31,21 +36,67 @@ pub enum Read {
     Gone,
 }
 
+/// The properties of a file's contents that a listing stores.
+#[derive(Debug, Clone, Copy)]
+pub struct Summary {
+    /// Blob ID of the contents.
+    pub id: ObjectId,
+    /// Size of the file's text, in bytes.
+    pub text_bytes: u64,
+    /// Whether the file's text is omitted.
+    pub skipped: bool,
+}
+
+impl Summary {
+    /// Summarises a file. Returns `None` if it no longer exists.
+    pub fn new(found: Read) -> Option<Self> {
+        let skipped = |id| Self { id, text_bytes: 0, skipped: true };
+        Some(match found {
+            Read::Gone => return None,
+            Read::Unreadable => skipped(ObjectId::Sha1(UNREADABLE)),
+            Read::TooLarge(num_bytes) => skipped(id_of_size(num_bytes)),
+            Read::Bytes(bytes, id) => match content::classify(bytes, None) {
+                Ok(text) => Self { id, text_bytes: text.bytes.len() as u64, skipped: false },
+                Err(_) => skipped(id),
+            },
+        })
+    }
+
+    /// Builds the file's entry in a listing. `stamp` must have been taken before the file was read.
+    pub fn listed(&self, stamp: Stamp, reliable: bool) -> ListedFile {
+        let Self { id, text_bytes, skipped } = *self;
+        // Retry an unreadable file on the next scan, because it may become readable without its
+        // stamp changing.
+        let reliable = reliable && id != ObjectId::Sha1(UNREADABLE);
+        ListedFile { stamp, id, text_bytes, skipped, reliable }
+    }
+}
+
 /// Reads the files of a directory, and tracks which have changed since the scan.
 pub struct LiveFiles {
     root: PathBuf,
     changed: Mutex<BTreeMap<BString, Option<ObjectId>>>,
+    deferred: Option<DeferredFiles>,
 }
 
 impl LiveFiles {
     /// Creates a reader for the files under `root`.
-    pub fn new(root: PathBuf) -> Self {
-        Self { root, changed: Mutex::default() }
+    pub(super) fn new(root: PathBuf, deferred: Option<DeferredFiles>) -> Self {
+        Self { root, changed: Mutex::default(), deferred }
+    }
+
+    /// Checks whether the scan left files unread, so that its trees contain placeholder IDs.
+    pub fn has_deferred(&self) -> bool {
+        self.deferred.is_some()
     }
 
     /// Reads a file, and records it as changed if its ID is no longer `scanned`.
     pub fn read(&self, path: &BStr, scanned: ObjectId, max_bytes: u64) -> Read {
         let found = read_file(&self.root.join(OsStr::from_bytes(path)), max_bytes);
+        if let (Some(deferred), Some(number)) = (&self.deferred, placeholder_number(scanned)) {
+            deferred.record(number, Summary::new(found.clone()));
+            return found;
+        }
         let now = match &found {
             Read::Bytes(_, id) => Some(*id),
             Read::TooLarge(num_bytes) => Some(id_of_size(*num_bytes)),
@@ -64,10 +115,25 @@ impl LiveFiles {
         std::fs::symlink_metadata(path).ok().map(|meta| meta.len())
     }
 
-    /// Returns the files that changed after the scan, with the IDs of their emitted contents, or
-    /// `None` for deleted files.
-    pub fn changed(&self) -> BTreeMap<BString, Option<ObjectId>> {
-        self.changed.lock().clone()
+    /// Adds the deferred files that have been read to the totals of the scan.
+    pub fn totals(&self, scanned: Totals) -> Totals {
+        self.deferred.as_ref().map_or(scanned, |deferred| deferred.totals(scanned))
+    }
+
+    /// Returns the root tree that describes the files as they were read, given the `scanned` root
+    /// tree. Also saves the listing if reads were deferred. Call it once, after the emission.
+    /// Blocking.
+    pub fn finish(
+        &self,
+        trees: &gix::ThreadSafeRepository,
+        scanned: ObjectId,
+    ) -> Result<ObjectId, SourceError> {
+        let root = match &self.deferred {
+            Some(deferred) => deferred.finish(&trees.to_thread_local(), scanned)?,
+            None => scanned,
+        };
+        let changed = self.changed.lock();
+        if changed.is_empty() { Ok(root) } else { tree_store::corrected(trees, root, &changed) }
     }
 }
 

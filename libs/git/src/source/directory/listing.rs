@@ -101,6 +101,13 @@ impl ListingReader {
         self.next.as_ref().filter(|(at, _)| *at == path).map(|(_, listed)| *listed)
     }
 
+    /// Returns the next file, or `None` at the end of the listing.
+    pub fn next_file(&mut self) -> Option<(BString, ListedFile)> {
+        let file = self.next.take();
+        self.advance();
+        file
+    }
+
     fn advance(&mut self) {
         self.next = self.input.as_mut().and_then(|input| read_record(input).ok());
         if self.next.is_none() {
@@ -143,6 +150,15 @@ impl ListingWriter {
     pub fn finish(mut self, path: &Path) -> io::Result<()> {
         self.output.flush()?;
         std::fs::rename(&self.fresh, path)
+    }
+
+    /// Returns a reader for the files added so far. The temporary file is unlinked, so no later scan
+    /// can find it.
+    pub fn into_reader(mut self) -> io::Result<ListingReader> {
+        self.output.flush()?;
+        let reader = ListingReader::open(&self.fresh);
+        std::fs::remove_file(&self.fresh)?;
+        Ok(reader)
     }
 }
 

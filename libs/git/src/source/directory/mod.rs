@@ -4,17 +4,19 @@
 //!
 //! A directory therefore has states, trees and diffs like any repository. When a file is emitted,
 //! its content is compared with its ID in the tree. If the file has changed since the scan, it is
-//! emitted as read, and the tree is corrected ([`corrected`]). Everything is indexed except `.git`
-//! and the configured data directories. Sockets, pipes and unreadable files are listed as
-//! unreadable.
+//! emitted as read, and the tree is corrected ([`LiveFiles::finish`]). A first import uses the same
+//! step to avoid reading files during the scan (`deferred.rs`).
+//!
+//! Everything is indexed except `.git` and the configured data directories. Sockets, pipes and
+//! unreadable files are listed as unreadable.
 //!
 //! File system events only determine when to scan, because the OS drops events under load.
 
+mod deferred;
 mod files;
 mod listing;
 mod scan;
 
-pub use super::tree_store::corrected;
 pub use files::{LiveFiles, Read, UNREADABLE, id_of_size};
 
 use super::{
@@ -108,7 +110,7 @@ impl DirectorySource {
         }
     }
 
-    /// Returns true if no scan has finished yet, so the next scan will read every file.
+    /// Returns true if there is no listing yet, so every file has to be read.
     pub fn is_fresh(data_dir: &Path, name: &RepoName, root: &Path) -> bool {
         !Self::folder(data_dir, name, root).join(LISTING).exists()
     }
@@ -138,10 +140,10 @@ impl DirectorySource {
         let root = self.root.canonicalize().map_err(vanished)?;
         std::fs::read_dir(&root).map_err(vanished)?;
         if !self.listing.exists() {
-            // Reading every file is slow, so count the files first in order to report progress.
+            // The first scan is slow, so count the files first in order to report progress.
             self.walk(|_| !stop.load(Ordering::Relaxed), |num_files| progress.found(num_files));
         }
-        let scanned = Scanner::new(self, stop, progress)?.scan(&root)?;
+        let scanned = Scanner::new(self, options.defer_reads, stop, progress)?.scan(&root)?;
         let branch = BranchAt { name: String::new(), commit: String::new(), tree: scanned.tree };
         Ok(Snapshot {
             target: RepositoryState {
@@ -158,43 +160,10 @@ impl DirectorySource {
             repo: self.tree_store.handle(),
             lack: String::new(),
             missing: Vec::new(),
-            files: Some(Arc::new(LiveFiles::new(root))),
+            files: Some(Arc::new(LiveFiles::new(root, scanned.deferred))),
         })
     }
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::state::Limits;
-
-    /// What broke: a folder of 78,000 files said "0 of 0" until all of it was read.
-    #[test]
-    fn a_scan_says_how_far_it_is() {
-        let folder = tempfile::tempdir().unwrap();
-        let root = folder.path().join("root");
-        std::fs::create_dir_all(root.join("deep")).unwrap();
-        for path in ["a", "b", "deep/c"] {
-            std::fs::write(root.join(path), "four").unwrap();
-        }
-        let config = SourceConfig {
-            max_file_bytes: 64 << 20,
-            submodules: true,
-            data_dir: folder.path().join("data"),
-            ..SourceConfig::default()
-        };
-        let name = RepoName::new("r").unwrap();
-        let source = DirectorySource::open(&config, &name, &root).unwrap();
-        let options = SnapshotOptions {
-            patterns: &[],
-            max_branches: 1,
-            spread: 1,
-            limits: Limits::new(100),
-            facts: Default::default(),
-        };
-        let progress = Progress::new(name, 1);
-        source.snapshot(&options, &AtomicBool::new(false), &progress).unwrap();
-        let said = progress.publish();
-        assert_eq!((said.files_done, said.files_total), (3, 3));
-    }
-}
+mod tests;

@@ -2,12 +2,13 @@
 
 use super::{
     DirectorySource,
-    files::{self, Read, UNREADABLE},
+    deferred::{DeferredFiles, placeholder},
+    files::{self, Read, Summary, UNREADABLE},
     listing::{ListedFile, ListingReader, ListingWriter, Stamp},
     tree_store,
 };
 use crate::{
-    SourceError, content,
+    SourceError,
     progress::Progress,
     state::Totals,
     tree_diff::{TreeEntry, TreeMode},
@@ -33,6 +34,8 @@ pub struct Scanned {
     pub totals: Totals,
     /// Newest modification time, in milliseconds since 1970.
     pub newest_ms: i64,
+    /// The files that were not read, if any.
+    pub deferred: Option<DeferredFiles>,
 }
 
 /// A scan in progress.
@@ -47,12 +50,15 @@ pub struct Scanner<'a> {
     progress: &'a Progress,
     totals: Totals,
     newest_ms: i64,
+    defer_reads: bool,
+    num_deferred: usize,
 }
 
 impl<'a> Scanner<'a> {
     /// Prepares a scan of `source`.
     pub fn new(
         source: &'a DirectorySource,
+        defer_reads: bool,
         stop: &'a AtomicBool,
         progress: &'a Progress,
     ) -> Result<Self, SourceError> {
@@ -67,6 +73,8 @@ impl<'a> Scanner<'a> {
             progress,
             totals: Totals::default(),
             newest_ms: 0,
+            defer_reads,
+            num_deferred: 0,
         })
     }
 
@@ -77,8 +85,14 @@ impl<'a> Scanner<'a> {
             Some(tree) => tree,
             None => tree_store::write(&self.repo, &[])?,
         };
-        self.after.finish(self.listing).map_err(disk)?;
-        Ok(Scanned { tree, totals: self.totals, newest_ms: self.newest_ms })
+        let deferred = if self.num_deferred == 0 {
+            self.after.finish(self.listing).map_err(disk)?;
+            None
+        } else {
+            let draft = self.after.into_reader().map_err(disk)?;
+            Some(DeferredFiles::new(self.num_deferred, draft, self.listing.to_owned()))
+        };
+        Ok(Scanned { tree, totals: self.totals, newest_ms: self.newest_ms, deferred })
     }
 
     /// Scans one directory. Returns `None` if it is empty, because git has no empty trees below the
@@ -171,31 +185,22 @@ impl<'a> Scanner<'a> {
         was_too_large == (num_bytes > self.max_file_bytes)
     }
 
-    /// Reads a file that may have changed. Returns `None` if it has since been deleted.
-    fn read(&self, path: &Path, full: &BString, stamp: Stamp) -> Option<ListedFile> {
+    /// Reads a file that may have changed, or defers the read. Returns `None` if the file has since
+    /// been deleted.
+    fn read(&mut self, path: &Path, full: &BString, stamp: Stamp) -> Option<ListedFile> {
         let reliable = stamp.is_reliable(SystemTime::now());
-        let skipped = |id| ListedFile { stamp, id, text_bytes: 0, skipped: true, reliable };
-        Some(match files::read_file(path, self.max_file_bytes) {
-            Read::Gone => return None,
-            // Retry on the next scan, because the file may become readable without its stamp
-            // changing.
-            Read::Unreadable => {
-                ListedFile { reliable: false, ..skipped(ObjectId::Sha1(UNREADABLE)) }
-            }
-            Read::TooLarge(num_bytes) => skipped(files::id_of_size(num_bytes)),
-            Read::Bytes(bytes, id) => {
-                if full.ends_with_str(".gitattributes") {
-                    tree_store::write_blob(&self.repo, &bytes); // walks read it from the store
-                }
-                match content::classify(bytes, None) {
-                    Ok(text) => {
-                        let text_bytes = text.bytes.len() as u64;
-                        ListedFile { stamp, id, text_bytes, skipped: false, reliable }
-                    }
-                    Err(_) => skipped(id),
-                }
-            }
-        })
+        // Walks read attributes files from the store, so those cannot be deferred.
+        let is_attributes = full.ends_with_str(".gitattributes");
+        if self.defer_reads && !is_attributes {
+            let id = placeholder(self.num_deferred);
+            self.num_deferred += 1;
+            return Some(ListedFile { stamp, id, text_bytes: 0, skipped: false, reliable });
+        }
+        let found = files::read_file(path, self.max_file_bytes);
+        if is_attributes && let Read::Bytes(bytes, _) = &found {
+            tree_store::write_blob(&self.repo, bytes);
+        }
+        Summary::new(found).map(|summary| summary.listed(stamp, reliable))
     }
 }
 
@@ -217,6 +222,7 @@ fn children(dir: &Path) -> Vec<(BString, PathBuf, Metadata)> {
     children
 }
 
-fn disk(error: std::io::Error) -> SourceError {
+/// Converts an I/O error on the listing.
+pub fn disk(error: std::io::Error) -> SourceError {
     SourceError::Disk(error.to_string())
 }
