@@ -109,8 +109,8 @@ pub fn facts(repo: &KnownRepository) -> String {
 
 fn share(progress: &ProgressBody) -> String {
     let (done, total) = (progress.files_done, progress.files_total);
-    if progress.phase == "scanning" {
-        return describe_files("scanning", done, total);
+    if matches!(progress.phase.as_str(), "scanning" | "diffing") {
+        return describe_files(&progress.phase, done, total);
     }
     let percent = (done * 100).checked_div(total).map(|percent| format!("{percent}%"));
     let left = Some(progress.remaining_ms).filter(|left| *left > 0);

@@ -163,10 +163,15 @@ impl Job {
         })
     }
 
-    /// Counts the paths to emit, and detects unreadable trees before anything is emitted. Blocking.
-    pub fn count(&self) -> Result<NumPaths, WalkError> {
+    /// Counts the paths to emit, and detects unreadable trees before anything is emitted. Reports
+    /// each path to `progress` as it is found. Blocking.
+    pub fn count(&self, progress: Option<&Progress>) -> Result<NumPaths, WalkError> {
         let mut num_paths = NumPaths::default();
         self.walk(&mut |change| {
+            if let Some(progress) = progress {
+                progress.begin();
+                progress.found(1);
+            }
             num_paths.all += 1;
             num_paths.news += u64::from(change.is_news);
             !self.stop.load(Ordering::Relaxed)

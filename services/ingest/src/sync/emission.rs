@@ -17,7 +17,7 @@ use crate::{
 };
 use ax_ingest_git::{
     SourceError,
-    progress::Phase,
+    progress::{Phase, Progress},
     source::Snapshot,
     state::{RepositoryState, Totals},
     tree_diff::{OdbTrees, WalkError},
@@ -100,14 +100,16 @@ impl Emission<'_> {
     async fn prepare(&self, step: plan::Emission) -> Result<Prepared, IngestError> {
         let history = self.history(&step).await?;
         let job = Arc::new(self.job(&step, &history));
-        match count(&job).await? {
+        match count(&job, &self.control.progress).await? {
             Ok(num_paths) => Ok(Prepared { step, history, job, num_paths }),
             Err(reason) => {
                 tracing::warn!(repo = %self.name, reason, "re-emitting the whole repository");
                 let step = plan::emit_everything(&self.known, &self.snapshot.target, now_ms());
                 let history = BranchHistory::rewritten(step.as_of);
                 let job = Arc::new(self.job(&step, &history));
-                let num_paths = count(&job).await?.map_err(SourceError::Corrupt)?;
+                self.control.progress.enter(Phase::Diffing, ""); // resets the count
+                let counted = count(&job, &self.control.progress).await?;
+                let num_paths = counted.map_err(SourceError::Corrupt)?;
                 Ok(Prepared { step, history, job, num_paths })
             }
         }
@@ -336,9 +338,12 @@ impl Emission<'_> {
 }
 
 /// Counts a job's paths. The inner error means that a tree of an old state is missing.
-async fn count(job: &Arc<Job>) -> Result<Result<NumPaths, String>, IngestError> {
-    let job = job.clone();
-    try_blocking(move || match job.count() {
+async fn count(
+    job: &Arc<Job>,
+    progress: &Arc<Progress>,
+) -> Result<Result<NumPaths, String>, IngestError> {
+    let (job, progress) = (job.clone(), progress.clone());
+    try_blocking(move || match job.count(Some(&*progress)) {
         Ok(num_paths) => Ok(Ok(num_paths)),
         Err(WalkError::OldGone(error)) => Ok(Err(error.to_string())),
         Err(WalkError::Stopped) => Err(IngestError::Stopped),
