@@ -33,7 +33,7 @@ endif
 PLANTED := tests/planted/build.sh $(if $(RELEASE),--release) && $(TARGET)/planted/simulate
 
 .DEFAULT_GOAL := help
-.PHONY: help install build dist build-budget run test release-check advisories precheck check fuzz simulate planted faults lint deny installable deployable guides test-plugins image package reproducible test-kubernetes test-alerts test-rights watch watch-down pictures lighthouse bench bench-server bench-quorum loadtest cluster cluster-down cluster-status clean
+.PHONY: help install build dist build-budget run test release-check advisories precheck check fuzz simulate planted faults lint deny installable deployable guides test-plugins image package reproducible test-kubernetes test-alerts test-rights watch watch-down pictures lighthouse bench bench-server bench-scale bench-quorum loadtest cluster cluster-down cluster-status clean
 
 help: ## List the available targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## /{printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -151,6 +151,10 @@ bench: ## Benchmark the engine against ripgrep on the Linux 6.1 source: build, i
 bench-server: dist ## Benchmark a full server over HTTP on the Linux 6.1 source; writes reports to bench/
 	@tests/servers/install.sh tools
 	tests/bench/server.sh
+
+bench-scale: $(if $(AX_BIN),,dist) ## Benchmark 10 GB of source in 10,000 repositories (takes hours): ARGS=--help lists the options
+	@tests/servers/install.sh tools >&2
+	@tests/bench/scale.py $(or $(AX_BIN),$(DIST)) $(ARGS)
 
 bench-quorum: ## Measure quorum failover time when the leader is killed, paused or partitioned: FAULTS=200
 	@tests/servers/install.sh build
