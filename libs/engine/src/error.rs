@@ -1,7 +1,8 @@
 //! The error type for this crate.
 
-use ax_model::Code;
+use ax_model::{Code, CodedError};
 use std::{io, path::PathBuf};
+use tantivy::{TantivyError, directory::error::OpenReadError};
 
 /// An engine error. The engine never retries a failed operation itself.
 #[derive(Debug, thiserror::Error)]
@@ -22,6 +23,9 @@ pub enum EngineError {
         /// The underlying I/O error.
         source: io::Error,
     },
+    /// A part of a segment that is read on demand could not be loaded.
+    #[error("cannot load a part of a segment: {}", .0.message)]
+    NotLoaded(Box<CodedError>),
     /// A regex in the query exceeds the memory limit.
     #[error("regular expression is too large: {0}")]
     RegexTooLarge(String),
@@ -79,6 +83,7 @@ impl EngineError {
     pub fn code(&self) -> Code {
         match self {
             Self::Corrupt { .. } => Code::SegmentCorrupt,
+            Self::NotLoaded(cause) => cause.code,
             Self::Io { source, .. } if source.kind() == io::ErrorKind::StorageFull => {
                 Code::StoreFull
             }
@@ -90,8 +95,22 @@ impl EngineError {
     }
 }
 
-impl From<tantivy::TantivyError> for EngineError {
-    fn from(error: tantivy::TantivyError) -> Self {
+impl From<CodedError> for EngineError {
+    fn from(cause: CodedError) -> Self {
+        Self::NotLoaded(Box::new(cause))
+    }
+}
+
+impl From<TantivyError> for EngineError {
+    fn from(error: TantivyError) -> Self {
+        // Tantivy wraps the errors of the files that it reads on demand. Keep their codes.
+        if let TantivyError::IoError(io_error)
+        | TantivyError::OpenReadError(OpenReadError::IoError { io_error, .. }) = &error
+            && let Some(Self::NotLoaded(cause)) =
+                io_error.get_ref().and_then(|it| it.downcast_ref())
+        {
+            return Self::NotLoaded(cause.clone());
+        }
         Self::Index(error.to_string())
     }
 }

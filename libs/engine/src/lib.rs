@@ -4,7 +4,7 @@
 //! searches the segments in a manifest: the trigram index selects candidate documents, which are
 //! then verified against their text. [`merge()`] combines several segments into one. This crate
 //! does no network I/O: `ax-changes`, `ax-store` and the services read changes, transfer files and
-//! publish manifests.
+//! publish manifests. A segment that is only partly on disk is read through a [`Pager`].
 
 mod analysers;
 mod builder;
@@ -27,6 +27,7 @@ mod words;
 pub use analysers::{AnalysedFile, Analyser, Analysers};
 pub use builder::{SegmentBuilder, languages::check_names, reuse::KnownSegment};
 pub use error::EngineError;
+pub use layout::on_demand::Pager;
 pub use merge::{
     MergePolicy, convert, merge, merge_with_reuse, plan_expunging, plan_merges, plan_settling,
 };

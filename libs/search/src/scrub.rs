@@ -6,10 +6,11 @@
 //! use. Only pages that no query has used recently are read from disk.
 
 use crate::{
-    segment_cache::OpenSegment,
+    segment_cache::{OpenSegment, PartialFile},
     shards::{ShardView, Shards},
 };
 use ax_model::{ContentHash, ShardId};
+use ax_store::SMALL_FRAME_BYTES;
 use ax_telemetry::blocking;
 use std::{
     fs::File,
@@ -82,6 +83,9 @@ async fn scrub_all(shards: &Arc<Shards>, rules: ScrubRules) {
 type Damage = String;
 
 async fn verify(open: &OpenSegment, rate_limit: &mut RateLimit) -> Result<(), Damage> {
+    if let Some(file) = open.partial() {
+        return verify_frames(file, rate_limit).await;
+    }
     let mut file = match File::open(open.path()) {
         // The file was deleted. The mapping remains valid, and the file is downloaded again when it
         // is next opened.
@@ -107,6 +111,20 @@ async fn verify(open: &OpenSegment, rate_limit: &mut RateLimit) -> Result<(), Da
         true => Ok(()),
         false => Err("the file's size or checksum does not match the manifest".to_owned()),
     }
+}
+
+/// Verifies the frames that a partial file holds.
+async fn verify_frames(file: &Arc<PartialFile>, rate_limit: &mut RateLimit) -> Result<(), Damage> {
+    let step = CHUNK_BYTES / SMALL_FRAME_BYTES;
+    for start in (0..file.num_frames()).step_by(step) {
+        let (frames, file) = (start..file.num_frames().min(start + step), file.clone());
+        let read =
+            blocking(move || frames.map(|frame| file.verify(frame)).sum::<io::Result<u64>>());
+        let num_read = read.await.map_err(|it| it.to_string())?.map_err(|it| it.to_string())?;
+        metrics::counter!("ax_query_scrub_bytes_total").increment(num_read);
+        rate_limit.wait_after(num_read).await;
+    }
+    Ok(())
 }
 
 /// Reads and hashes the next chunk. Reads zero bytes at the end of the file.

@@ -41,11 +41,14 @@ pub use error::StoreError;
 pub use head_repair::HeadState;
 pub use layout::{ArchiveId, RecordId, epoch_of_segment, segment_id};
 pub use local_sources::{LocalSegmentSources, local_folder, matches_entry};
-pub use packing::Compression;
+pub use packing::{
+    Compression,
+    frame_table::{SMALL_FRAME_BYTES, may_have_frame_table},
+};
 pub use quarantine::Quarantined;
 pub use records::{RecordVersion, StoredRecord};
 pub use retry::RetryPolicy;
-pub use segments::ListedSegment;
+pub use segments::{FrameReader, ListedSegment};
 pub use shard::ShardStore;
 pub use snapshots::{Snapshot, Snapshots, is_snapshot_name};
 pub use store::{Store, other_stores::OpenStore};

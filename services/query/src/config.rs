@@ -50,7 +50,7 @@ pub struct QueryConfig {
     /// Directory for the latest manifest of each shard, which lets the node start while the object
     /// store is unavailable. `None` disables this. Each store needs its own directory.
     pub manifest_dir: Option<PathBuf>,
-    /// Maximum size of the segment cache, in bytes. Segments in use by queries may exceed it.
+    /// Maximum size of the segment cache, in bytes. Larger shards are read on demand.
     pub cache_bytes: u64,
     /// Directories of other roles on this machine. The cache links to their segments instead of
     /// downloading them.

@@ -67,7 +67,7 @@ impl KnownSegment {
         let docs = Docs::open(&sections, u32::MAX, content.len() as u64)?;
         let marks = SyntaxRanges::open(&sections, docs.num())?;
         let names = [section::SYMBOL_TEXT, section::SYMBOL_PLACES];
-        let names_bytes = names.iter().filter_map(|name| sections.find(name));
+        let names_bytes = names.iter().filter_map(|name| sections.get(name).ok());
         let names_bytes = names_bytes.map(|bytes| bytes.len() as u64).sum();
         let symbols = Symbols::open(&sections)?;
         let findings = Findings::open(&sections, docs.num())?;
@@ -125,7 +125,8 @@ impl KnownSegment {
     fn symbols_in(&self, docs: &BitSet) -> Result<FxHashMap<u32, Vec<symbols::SymbolWithKind>>> {
         let mut places: Vec<(DefinitionLocation, Vec<u8>)> = Vec::new();
         for unit in 0..self.symbols.num_units() {
-            let mut unit = self.symbols.unit(unit);
+            let run = self.symbols.run(unit)?;
+            let mut unit = run.names();
             while let Some(named) = unit.next_name()? {
                 named.each_place(|place| {
                     if docs.has(place.doc) {

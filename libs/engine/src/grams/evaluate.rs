@@ -28,6 +28,7 @@ impl GramIndex {
 
     /// Like `evaluate`, but may stop early once it has found more than `most` units.
     pub(crate) fn evaluate_up_to(&self, formula: &GramQuery, most: usize) -> Result<Units> {
+        self.request(formula);
         match formula {
             GramQuery::All => Ok(Units::All),
             GramQuery::None => Ok(Units::Some(Vec::new())),
@@ -46,6 +47,7 @@ impl GramIndex {
     ) -> Result<Units> {
         match among {
             Some(units) if *formula != GramQuery::All => {
+                self.request(formula);
                 self.narrow(formula, units).map(Units::Some)
             }
             _ => self.evaluate(formula),
@@ -59,13 +61,13 @@ impl GramIndex {
             other => std::slice::from_ref(other),
         };
         self.prefetch_data(members);
-        let mut bitmaps = Vec::new();
+        let mut lists = Vec::new();
         for member in members {
             let list = self.as_one_list(member)?.flatten();
-            let Some(bitmap) = list.and_then(|it| it.bitmap()) else { return Ok(None) };
-            bitmaps.push(bitmap);
+            let Some(list) = list.filter(|it| it.bitmap().is_some()) else { return Ok(None) };
+            lists.push(list);
         }
-        Ok(Some(BitSet::in_all(self.num_units, bitmaps)))
+        Ok(Some(BitSet::in_all(self.num_units, lists.iter().filter_map(PostingList::bitmap))))
     }
 
     /// Returns an upper bound on the number of matching units, using only posting list lengths.
@@ -74,7 +76,7 @@ impl GramIndex {
         Ok(match formula {
             GramQuery::All => all,
             GramQuery::None => 0,
-            GramQuery::Gram(gram) => self.find(*gram)?.map_or(0, |list| list.len() as u64),
+            GramQuery::Gram(gram) => self.count(*gram)?.into(),
             GramQuery::And(members) => members.iter().try_fold(all, |least, member| {
                 Ok::<_, crate::EngineError>(least.min(self.estimate(member)?))
             })?,

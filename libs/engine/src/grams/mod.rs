@@ -40,13 +40,14 @@ use crate::{
     EngineError, Result,
     layout::{
         format::u32_at,
+        on_demand::LazyBytes,
         sections::{SectionWriter, Sections},
     },
     util::{bit_set::BitSet, prefetch::prefetch},
 };
 use ax_query::grams::{Gram, GramQuery};
 use posting_list::PostingList;
-use std::iter::successors;
+use std::{iter::successors, ops::Range};
 use tantivy::directory::OwnedBytes;
 
 /// The size of one `keys` entry in bytes.
@@ -55,6 +56,8 @@ const KEY_BYTES: usize = 12;
 const KEYS_PER_SAMPLE: usize = 16;
 /// Number of trigrams to prefetch at once. If one is absent, the rest need no lookup.
 const MAX_ANNOUNCED: usize = 8;
+/// Maximum number of posting lists that are requested in advance for one formula.
+const MAX_REQUESTED: usize = 256;
 /// The bit that is set in a count if the list is a bitmap.
 const BITMAP: u32 = 1 << 31;
 
@@ -75,7 +78,7 @@ pub(crate) struct GramIndex {
     /// A search tree over `keys`: the first level samples the keys, and each later level samples
     /// the previous one. A plain binary search would miss the cache at every step.
     samples: Vec<Vec<u32>>,
-    lists: OwnedBytes,
+    lists: LazyBytes,
     num_units: u32,
     field: &'static str,
 }
@@ -84,7 +87,7 @@ impl GramIndex {
     /// Opens the index of `field`, and checks that its keys are in order.
     pub(crate) fn open(sections: &Sections, field: &'static str, num_units: u32) -> Result<Self> {
         let (keys, lists) = section_names(field);
-        let (keys, lists) = (sections.get(&keys)?, sections.get(&lists)?);
+        let (keys, lists) = (sections.get(&keys)?, sections.lazy(&lists)?);
         let of_keys = keys.chunks(KEYS_PER_SAMPLE * KEY_BYTES).map(|it| u32_at(it, 0).unwrap_or(0));
         let samples = successors(Some(of_keys.collect()), |below: &Vec<u32>| {
             let some = below.iter().copied().step_by(KEYS_PER_SAMPLE);
@@ -128,22 +131,49 @@ impl GramIndex {
         }
     }
 
-    /// Returns the posting list for `gram`, or `None` if no unit contains it.
-    fn find(&self, gram: Gram) -> Result<Option<PostingList<'_>>> {
+    /// Starts loading the posting lists of `formula` in parallel, if the segment is read on demand.
+    /// Returns true if any of them is not loaded yet.
+    pub(crate) fn request(&self, formula: &GramQuery) -> bool {
+        if !self.lists.is_on_demand() || matches!(self.estimate(formula), Ok(0)) {
+            return false;
+        }
+        let (mut keys, mut left) = (Vec::new(), vec![formula]);
+        while let Some(formula) = left.pop().filter(|_| keys.len() < MAX_REQUESTED) {
+            match formula {
+                GramQuery::Gram(gram) => keys.extend(self.find_key(*gram)),
+                GramQuery::And(members) | GramQuery::Or(members) => left.extend(members),
+                GramQuery::All | GramQuery::None => {}
+            }
+        }
+        self.lists.request(keys.into_iter().filter_map(|key| self.list_range(key).ok()))
+    }
+
+    /// Returns the index of the key for `gram`, or `None` if no unit contains it.
+    fn find_key(&self, gram: Gram) -> Option<usize> {
         let wanted = number(gram);
         let (first, near) = self.near(wanted);
-        let Some(low) = near.iter().position(|key| key[..4] == wanted.to_le_bytes()) else {
-            return Ok(None);
-        };
-        self.list_at(first + low).map(Some)
+        near.iter().position(|key| key[..4] == wanted.to_le_bytes()).map(|low| first + low)
+    }
+
+    /// Returns the posting list for `gram`, or `None` if no unit contains it.
+    fn find(&self, gram: Gram) -> Result<Option<PostingList<'_>>> {
+        self.find_key(gram).map(|key| self.list_at(key)).transpose()
+    }
+
+    /// Returns the number of units that contain `gram`, without loading its posting list.
+    fn count(&self, gram: Gram) -> Result<u32> {
+        let Some(key) = self.find_key(gram) else { return Ok(0) };
+        Ok(u32_at(&self.keys, key * KEY_BYTES + 4)? & !BITMAP)
+    }
+
+    fn list_range(&self, key: usize) -> Result<Range<usize>> {
+        let start = |key: usize| u32_at(&self.keys, key * KEY_BYTES + 8);
+        Ok(start(key)? as usize..start(key + 1)? as usize)
     }
 
     /// Returns the posting list of the key at index `key`.
     fn list_at(&self, key: usize) -> Result<PostingList<'_>> {
-        let start = u32_at(&self.keys, key * KEY_BYTES + 8)? as usize;
-        let end = u32_at(&self.keys, (key + 1) * KEY_BYTES + 8)? as usize;
-        let bytes =
-            self.lists.get(start..end).ok_or_else(|| self.corrupt("posting list is truncated"))?;
+        let bytes = self.lists.pin(self.list_range(key)?)?;
         let count = u32_at(&self.keys, key * KEY_BYTES + 4)?;
         let list = PostingList::new(bytes, count, self.num_units);
         list.ok_or_else(|| self.corrupt("posting list has an invalid length"))
@@ -155,7 +185,9 @@ impl GramIndex {
         let (mut units, mut num_postings) = (BitSet::none(self.num_units), 0);
         let keys = self.keys.as_chunks::<KEY_BYTES>().0;
         let keys = keys[..keys.len() - 1].iter().enumerate(); // excludes the sentinel
-        for (key, _) in keys.filter(|(_, key)| !key[..3].is_ascii()) {
+        let keys = keys.filter(|(_, key)| !key[..3].is_ascii()).map(|(index, _)| index);
+        self.lists.request(keys.clone().filter_map(|key| self.list_range(key).ok()));
+        for key in keys {
             let list = self.list_at(key)?;
             num_postings += list.len();
             if num_postings > max_postings {

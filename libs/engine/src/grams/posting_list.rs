@@ -20,7 +20,10 @@
 //! the group ends at 508, skips `16 * width` bytes, and decodes only the tail.
 
 use super::BITMAP;
-use crate::util::{bit_set::BitSet, leb128, prefetch::prefetch};
+use crate::{
+    layout::on_demand::Pinned,
+    util::{bit_set::BitSet, leb128, prefetch::prefetch},
+};
 use bitpacking::{BitPacker, BitPacker4x};
 
 /// Units per packed group.
@@ -75,9 +78,9 @@ fn encode_packed(units: &[u32], out: &mut Vec<u8>) {
 }
 
 /// A memory-mapped posting list. If it is corrupt, reads either fail or return in-range units.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug)]
 pub(super) struct PostingList<'a> {
-    bytes: &'a [u8],
+    bytes: Pinned<'a>,
     count: usize,
     num_units: u32,
     dense: bool,
@@ -85,7 +88,7 @@ pub(super) struct PostingList<'a> {
 
 impl<'a> PostingList<'a> {
     /// Wraps an encoded list. Returns `None` if its length is inconsistent with `count`.
-    pub(super) fn new(bytes: &'a [u8], count: u32, num_units: u32) -> Option<Self> {
+    pub(super) fn new(bytes: Pinned<'a>, count: u32, num_units: u32) -> Option<Self> {
         let dense = count & BITMAP != 0;
         let count = (count & !BITMAP) as usize;
         let least = if dense {
@@ -103,8 +106,8 @@ impl<'a> PostingList<'a> {
     }
 
     /// Returns the bitmap, if the list is stored as one.
-    pub(super) fn bitmap(&self) -> Option<&'a [u8]> {
-        self.dense.then_some(self.bytes)
+    pub(super) fn bitmap(&self) -> Option<&[u8]> {
+        self.dense.then_some(&self.bytes)
     }
 
     /// Prefetches the bytes that a lookup of `unit` reads first.
@@ -116,7 +119,7 @@ impl<'a> PostingList<'a> {
     /// Decodes all units, in ascending order.
     pub(super) fn decode(&self) -> Option<Vec<u32>> {
         if self.dense {
-            return Some(BitSet::in_all(self.num_units, [self.bytes]).to_vec());
+            return Some(BitSet::in_all(self.num_units, [&*self.bytes]).to_vec());
         }
         let mut units = Vec::with_capacity(self.count);
         let mut groups = Groups::new(self);
@@ -179,7 +182,7 @@ pub(super) fn intersection(mut lists: Vec<PostingList<'_>>, most: usize) -> Opti
         rarest.decode()?
     } else {
         let joined = rest[..num_joined].iter().chain([&*rarest]);
-        BitSet::in_all(rarest.num_units, joined.map(|list| list.bytes)).to_vec()
+        BitSet::in_all(rarest.num_units, joined.map(|list| &*list.bytes)).to_vec()
     };
     let rest = &rest[num_joined..];
     if units.len() <= most {
@@ -216,7 +219,7 @@ struct Groups<'a> {
 }
 
 impl<'a> Groups<'a> {
-    fn new(list: &PostingList<'a>) -> Self {
+    fn new(list: &'a PostingList<'_>) -> Self {
         let (skips, rest) = list.bytes.split_at(list.count / GROUP * SKIP_BYTES);
         Self { skips, rest, units: [0; GROUP], last: None, tail_len: list.count % GROUP }
     }
@@ -288,7 +291,7 @@ mod tests {
             let num_units = units.iter().chain(&others).max().map_or(1, |max| max + 1);
             let mut bytes = Vec::new();
             let count = encode(&units, num_units, &mut bytes);
-            let list = PostingList::new(&bytes, count, num_units).unwrap();
+            let list = PostingList::new(bytes[..].into(), count, num_units).unwrap();
             prop_assert_eq!(list.len(), units.len());
             prop_assert_eq!(&list.decode().unwrap(), &units);
             let mut both = others.clone();
@@ -317,7 +320,7 @@ mod tests {
             bytes in proptest::collection::vec(any::<u8>(), 0..400), count: u32, num_units in 1u32..5_000,
         ) {
             let count = (count & BITMAP) | (count % (num_units + 1));
-            if let Some(list) = PostingList::new(&bytes, count, num_units) {
+            if let Some(list) = PostingList::new(bytes[..].into(), count, num_units) {
                 let units = list.decode().unwrap_or_default();
                 prop_assert!(units.iter().all(|unit| *unit < num_units));
                 list.retain(&mut vec![0, 1, num_units, u32::MAX]);

@@ -31,7 +31,8 @@
 //! ```
 //!
 //! Opening a segment verifies every section except `content`. That section has no internal
-//! structure, so corruption in it cannot mislead a reader. `Segment::verify` checks it too.
+//! structure, so corruption in it cannot mislead a reader. `Segment::verify` checks it too. A
+//! segment that is read on demand relies on its pager's checksums instead.
 
 use crate::{EngineError, Result};
 use ax_model::{ContentHash, Offset, OffsetRange, SegmentEntry, SegmentId, Stored};
@@ -67,6 +68,14 @@ pub(crate) mod section {
     pub(crate) const MARK_STARTS: &str = "marks/starts";
     pub(crate) const MARK_DATA: &str = "marks/data";
     pub(crate) const FINDINGS: &str = "findings";
+}
+
+/// Checks whether a search reads only small parts of a section. In a partial file, these sections
+/// are loaded on demand, and all others are loaded when the segment is opened.
+pub(crate) fn is_read_in_parts(name: &str) -> bool {
+    use section::{CONTENT, MARK_DATA, SYMBOL_PLACES, SYMBOL_TEXT};
+    let is_postings = name.ends_with("/lists") || name.ends_with(".idx");
+    is_postings || [CONTENT, SYMBOL_TEXT, SYMBOL_PLACES, MARK_DATA].contains(&name)
 }
 
 /// Encodes the footer and trailer.

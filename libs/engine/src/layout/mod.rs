@@ -2,4 +2,5 @@
 //! read and write their sections through this module, and `segment` assembles them.
 
 pub(crate) mod format;
+pub(crate) mod on_demand;
 pub(crate) mod sections;

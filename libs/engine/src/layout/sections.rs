@@ -2,7 +2,10 @@
 
 use crate::{
     EngineError, Result,
-    layout::format::{decode_tail, encode_tail},
+    layout::{
+        format::{decode_tail, encode_tail},
+        on_demand::{LazyBytes, Pager},
+    },
 };
 use ax_model::ContentHash;
 use ax_proto::manifest::{Section, SegmentFooter};
@@ -11,12 +14,15 @@ use std::{
     io::{self, Write},
     ops::Range,
     path::{Path, PathBuf},
+    sync::Arc,
 };
 use tantivy::directory::OwnedBytes;
 
 /// Size of the write buffer: one huge page. If the page cache supports huge pages, a write that
 /// fills one is backed by one, so searches spend less time on address translation.
 const BUFFER_BYTES: usize = 2 << 20;
+/// Number of bytes at the end of a partial file that are loaded to read the footer.
+const TAIL_BYTES: usize = 64 << 10;
 
 /// Writes sections sequentially, and hashes the file.
 pub(crate) struct SectionWriter {
@@ -118,13 +124,27 @@ impl Write for SectionWriter {
 pub(crate) struct Sections {
     bytes: OwnedBytes,
     footer: SegmentFooter,
+    /// `None` if the file is complete.
+    pager: Option<Arc<dyn Pager>>,
 }
 
 impl Sections {
-    /// Reads the footer.
+    /// Reads the footer of a complete file.
     pub(crate) fn open(bytes: OwnedBytes) -> Result<Self> {
         let footer = decode_tail(&bytes)?;
-        Ok(Self { bytes, footer })
+        Ok(Self { bytes, footer, pager: None })
+    }
+
+    /// Reads the footer of a partial file, and starts loading the sections that `is_needed` selects.
+    pub(crate) fn open_on_demand(
+        bytes: OwnedBytes,
+        pager: Arc<dyn Pager>,
+        is_needed: impl Fn(&str) -> bool,
+    ) -> Result<Self> {
+        pager.keep(bytes.len().saturating_sub(TAIL_BYTES)..bytes.len())?;
+        let footer = decode_tail(&bytes)?;
+        pager.request(&mut footer.sections.iter().filter(|it| is_needed(&it.name)).map(range));
+        Ok(Self { bytes, footer, pager: Some(pager) })
     }
 
     /// Returns the footer.
@@ -132,30 +152,51 @@ impl Sections {
         &self.footer
     }
 
-    /// Returns the bytes of the whole file.
-    pub(crate) fn file(&self) -> &[u8] {
-        &self.bytes
+    /// Returns the whole file.
+    pub(crate) fn file(&self) -> LazyBytes {
+        LazyBytes::new(self.bytes.clone(), 0, self.pager.clone())
     }
 
-    /// Returns the bytes of a required section, without copying.
+    /// Returns the file size in bytes.
+    pub(crate) fn num_bytes(&self) -> usize {
+        self.bytes.len()
+    }
+
+    /// Checks whether an optional section exists.
+    pub(crate) fn has(&self, name: &str) -> bool {
+        self.footer.sections.iter().any(|section| section.name == name)
+    }
+
+    /// Returns the bytes of a section, without copying. In a partial file, the whole section is
+    /// loaded and never evicted, so use [`Self::lazy`] for large sections.
     pub(crate) fn get(&self, name: &str) -> Result<OwnedBytes> {
-        self.find(name).ok_or_else(|| EngineError::corrupt(name, "section is missing"))
+        let range = self.range(name)?;
+        if let Some(pager) = &self.pager {
+            pager.keep(range.clone())?;
+        }
+        Ok(self.bytes.slice(range))
     }
 
-    /// Returns the bytes of an optional section.
-    pub(crate) fn find(&self, name: &str) -> Option<OwnedBytes> {
-        let section = self.footer.sections.iter().find(|section| section.name == name)?;
-        Some(self.bytes.slice(range(section)))
+    /// Returns a section whose ranges are loaded when they are read.
+    pub(crate) fn lazy(&self, name: &str) -> Result<LazyBytes> {
+        let range = self.range(name)?;
+        Ok(LazyBytes::new(self.bytes.slice(range.clone()), range.start, self.pager.clone()))
     }
 
     /// Verifies the checksums of the sections that `wanted` selects.
     pub(crate) fn verify(&self, wanted: impl Fn(&str) -> bool) -> Result<()> {
+        let file = self.file();
         for section in self.footer.sections.iter().filter(|section| wanted(&section.name)) {
-            if crc32fast::hash(&self.bytes[range(section)]) != section.crc32 {
+            if crc32fast::hash(&file.pin(range(section))?) != section.crc32 {
                 return Err(EngineError::corrupt(&section.name, "checksum mismatch"));
             }
         }
         Ok(())
+    }
+
+    fn range(&self, name: &str) -> Result<Range<usize>> {
+        let section = self.footer.sections.iter().find(|section| section.name == name);
+        section.map(range).ok_or_else(|| EngineError::corrupt(name, "section is missing"))
     }
 }
 

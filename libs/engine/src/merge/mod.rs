@@ -177,7 +177,7 @@ fn read(
     let segment = &part.segment;
     let record = segment.docs.record(doc)?;
     let encoding = segment.docs.strings.encodings.get(record.encoding as usize);
-    let text = Bytes::from_owner(segment.content.slice(segment.docs.text(doc)));
+    let text = Bytes::from_owner(segment.content.owned(segment.docs.text(doc))?);
     let named = segment.docs.strings.branches(record.branches);
     let version = FileVersion {
         blob: record.blob,

@@ -1,10 +1,13 @@
 //! Sorts a list only as far as it is read, since a search may show 50 of 100,000 candidates.
 
+use crate::layout::on_demand::read_ahead;
 use std::cmp::Ordering;
 
 /// Number of items sorted initially, and the factor by which the sorted prefix grows.
 const FIRST: usize = 128;
 const GROWTH: usize = 4;
+/// The read-ahead window of `next_with_read_ahead`. It divides every length of the sorted prefix.
+const WINDOW: usize = 64;
 
 /// Yields items in ascending order.
 pub(super) struct LazySorted<T, F> {
@@ -24,9 +27,15 @@ impl<T, F: Fn(&T, &T) -> Ordering> LazySorted<T, F> {
 
     /// Returns the next item.
     pub(super) fn next(&mut self) -> Option<&T> {
+        self.next_with_read_ahead(|_| {})
+    }
+
+    /// Returns the next item. First calls `request` with the items whose data should start loading.
+    pub(super) fn next_with_read_ahead(&mut self, request: impl FnOnce(&[T])) -> Option<&T> {
         if self.at == self.sorted {
             self.sort_more();
         }
+        request(read_ahead(&self.items[..self.sorted], self.at, WINDOW));
         let next = self.items[..self.sorted].get(self.at);
         self.at += usize::from(next.is_some());
         next

@@ -171,7 +171,11 @@ impl NameScan<'_> {
         };
         let look = |units: &[u32]| self.filter.with_checker(|checker| look(units, checker));
         let jobs: Vec<_> = units.chunks(UNITS_PER_JOB).collect();
-        Ok(CORES.share(jobs.len(), |i| look(jobs[i]))?.concat())
+        let job = |i: usize| {
+            self.symbols.request_ahead(units, i * UNITS_PER_JOB);
+            look(jobs[i])
+        };
+        Ok(CORES.share(jobs.len(), job)?.concat())
     }
 
     /// Returns the rank of a name if it matches and its match class passes `is_of`.

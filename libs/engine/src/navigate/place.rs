@@ -43,11 +43,11 @@ impl Snapshot {
             return Ok(None);
         };
         let segment = &*part.segment;
-        let text = segment.text(doc);
+        let text = &*segment.text(doc)?;
         let record = segment.docs.record(doc)?;
         let mut place =
             NameAtPosition { blob: record.blob.to_string(), ..NameAtPosition::default() };
-        let Some(line) = position::line_range(segment, doc, query.line) else {
+        let Some(line) = position::line_range(segment, doc, text, query.line) else {
             return Ok(Some(place));
         };
         let bytes = &text[line.clone()];
@@ -62,7 +62,7 @@ impl Snapshot {
             path: query.key.path.clone(),
             branch: query.branch.unwrap_or_default().to_owned(),
             language: segment.docs.strings.language(record.language).to_owned(),
-            scopes: scopes(segment, doc, line.start + name.start)?,
+            scopes: scopes(segment, doc, text, line.start + name.start)?,
             imports: parse_imports(text),
         };
         Ok(Some(place))
@@ -72,13 +72,13 @@ impl Snapshot {
 /// Returns the names of the definitions that enclose a position, outermost first. Each is preceded
 /// by the name of its container, because a method may be written outside its type. If the position
 /// is on a definition's name, the result includes its container but not the definition itself.
-fn scopes(segment: &Segment, doc: u32, at: usize) -> Result<Vec<String>> {
+fn scopes(segment: &Segment, doc: u32, text: &[u8], at: usize) -> Result<Vec<String>> {
     let at = u32::try_from(at).unwrap_or(u32::MAX);
     let Some(marks) = segment.marks.of(doc)? else { return Ok(Vec::new()) };
     let mut scopes: Vec<String> = Vec::new();
     let around = marks.scopes_at(at).into_iter().chain(marks.definition_end(at).map(|_| at));
     for start in around {
-        let name = identifier::from(segment.text(doc), start as usize);
+        let name = identifier::from(text, start as usize);
         let container = container(segment, doc, start, name)?;
         for scope in container.into_iter().chain((start < at).then(|| name.to_vec())) {
             let scope = String::from_utf8_lossy(&scope).into_owned();

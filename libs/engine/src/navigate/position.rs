@@ -15,9 +15,8 @@ pub(super) struct LineAt {
     pub(super) range: Range<usize>,
 }
 
-/// Returns the line that contains byte offset `at`.
-pub(super) fn line_at(segment: &Segment, doc: u32, at: usize) -> LineAt {
-    let text = segment.text(doc);
+/// Returns the line that contains byte offset `at`. `text` is the document's text.
+pub(super) fn line_at(segment: &Segment, doc: u32, text: &[u8], at: usize) -> LineAt {
     let at = at.min(text.len());
     let start = memrchr(b'\n', &text[..at]).map_or(0, |feed| feed + 1);
     let end = memchr(b'\n', &text[at..]).map_or(text.len(), |len| at + len);
@@ -41,8 +40,13 @@ pub(super) fn line_at(segment: &Segment, doc: u32, at: usize) -> LineAt {
 }
 
 /// Returns the byte range of line `number`, or `None` if it is past the end of the text.
-pub(super) fn line_range(segment: &Segment, doc: u32, number: u64) -> Option<Range<usize>> {
-    let (text, blocks) = (segment.text(doc), segment.blocks_of(doc));
+pub(super) fn line_range(
+    segment: &Segment,
+    doc: u32,
+    text: &[u8],
+    number: u64,
+) -> Option<Range<usize>> {
+    let blocks = segment.blocks_of(doc);
     let text_start = segment.docs.text(doc).start;
     let wanted = number.checked_sub(1)?;
     let (mut low, mut high) = (blocks.start, blocks.end);

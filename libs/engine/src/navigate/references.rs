@@ -156,8 +156,11 @@ impl Snapshot {
         });
         let finder = memmem::Finder::new(query.name);
         let mut defined = vec![None; of_parts.len()];
+        let request = |batch: &[Candidate<'_>]| {
+            batch.iter().for_each(|it| it.part.segment.request_with_marks(it.doc));
+        };
         let (mut looked_at, mut held) = (0usize, 0usize);
-        while let Some(candidate) = candidates.next() {
+        while let Some(candidate) = candidates.next_with_read_ahead(request) {
             if looked_at.is_multiple_of(DOCS_PER_CHECK) && stop.is_due() {
                 found.timed_out = true;
                 break;
@@ -254,7 +257,7 @@ impl Candidate<'_> {
     /// Counts the references in the document and collects the first `options.max` of them.
     fn read(&self, options: &ReadOptions<'_>) -> Result<ReadResult> {
         let (segment, doc, len) = (&*self.part.segment, self.doc, options.finder.needle().len());
-        let text = segment.text(doc);
+        let text = &*segment.text(doc)?;
         let is_defined = |at: usize| options.defined.binary_search(&(doc, at as u32)).is_ok();
         let is_whole = |at: &usize| identifier::is_whole(text, &(*at..*at + len));
         // Load syntax ranges only on the first whole-word match: that costs more than the search.
@@ -290,7 +293,7 @@ impl Candidate<'_> {
         }
         let record = segment.docs.record(doc)?;
         let key = segment.keys.decode(record.key)?;
-        let mut lines = LineReader::new(segment, doc);
+        let mut lines = LineReader { segment, doc, text, line: None };
         let occurrence = |at: &usize| lines.occurrence(*at, len, is_defined(*at));
         Ok(ReadResult::File(Box::new(FileReferences {
             repo: key.repo.into(),
@@ -329,6 +332,7 @@ fn is_prose(marks: Option<&DocSyntaxRanges>, at: usize) -> bool {
 struct LineReader<'s> {
     segment: &'s Segment,
     doc: u32,
+    text: &'s [u8],
     line: Option<ReadLine>,
 }
 
@@ -340,14 +344,10 @@ struct ReadLine {
     counted: (usize, u32),
 }
 
-impl<'s> LineReader<'s> {
-    fn new(segment: &'s Segment, doc: u32) -> Self {
-        Self { segment, doc, line: None }
-    }
-
+impl LineReader<'_> {
     /// Returns the occurrence of `len` bytes at `at`. Offsets must be passed in ascending order.
     fn occurrence(&mut self, at: usize, len: usize, is_definition: bool) -> Occurrence {
-        let document = self.segment.text(self.doc);
+        let document = self.text;
         let line = match self.line.take().filter(|line| at < line.at.range.end) {
             Some(line) => line,
             None => self.read(at),
@@ -367,8 +367,8 @@ impl<'s> LineReader<'s> {
     }
 
     fn read(&self, at: usize) -> ReadLine {
-        let at = position::line_at(self.segment, self.doc, at);
-        let (text, indent) = position::shown(&self.segment.text(self.doc)[at.range.clone()]);
+        let at = position::line_at(self.segment, self.doc, self.text, at);
+        let (text, indent) = position::shown(&self.text[at.range.clone()]);
         ReadLine { counted: (at.range.start, 1), at, text, indent }
     }
 }

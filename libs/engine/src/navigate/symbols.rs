@@ -155,6 +155,7 @@ impl Snapshot {
         candidates.sort_by(|a, b| rank(a).cmp(&rank(b)).then_with(|| a.rank.cmp(&b.rank)));
         let more = candidates.len() > limit;
         candidates.truncate(limit);
+        candidates.iter().for_each(|it| it.part.segment.request_with_marks(it.place.doc));
         let symbols = candidates.into_iter().map(|of| of.symbol(&answers[of.name]));
         let mut symbols = symbols.collect::<Result<Vec<_>>>()?;
         symbols.sort_by(|a, b| Symbol::order(a, b, origin)); // the order in which the root merges shards
@@ -239,15 +240,15 @@ impl Candidate<'_> {
         let Self { part, place, rank, .. } = self;
         let segment = &*part.segment;
         let start = place.start as usize;
-        let line = position::line_at(segment, place.doc, start);
-        let text = segment.text(place.doc);
+        let text = &*segment.text(place.doc)?;
+        let line = position::line_at(segment, place.doc, text, start);
         let bytes = &text[line.range.clone()];
         let marks = segment.marks.of(place.doc)?;
         let end = marks.and_then(|marks| marks.definition_end(place.start));
         // Use the last byte of the definition, because its exclusive end may be on the next line.
         let last = end.map(|end| (end as usize).saturating_sub(1).max(start));
-        let end_line =
-            last.map_or(line.number, |last| position::line_at(segment, place.doc, last).number);
+        let end_line = last
+            .map_or(line.number, |last| position::line_at(segment, place.doc, text, last).number);
         let record = segment.docs.record(place.doc)?;
         let strings = &segment.docs.strings;
         Ok(Symbol {

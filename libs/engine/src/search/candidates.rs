@@ -365,11 +365,14 @@ impl CandidateSelector<'_> {
         let stop = || self.stop.is_due();
         let (mut cache, poller) = (FinderCache::default(), StopPoller::new(&stop));
         let mut hits = Vec::new();
-        for (looked_at, unit) in self.part.visible_runs(units)?.into_iter().enumerate() {
+        let units = self.part.visible_runs(units)?;
+        for (looked_at, unit) in units.iter().enumerate() {
             if looked_at.is_multiple_of(UNITS_PER_CHECK) && self.stop.is_due() {
                 break;
             }
-            let mut unit = symbols.unit(unit);
+            symbols.request_ahead(&units, looked_at);
+            let run = symbols.run(*unit)?;
+            let mut unit = run.names();
             while let Some(named) = unit.next_name()? {
                 let len = named.name.len();
                 if let Some((start, end)) =

@@ -29,7 +29,10 @@ impl Search<'_> {
                 Some((segment, first))
             });
         let firsts: Vec<_> = firsts.collect();
-        firsts.iter().map(|it| it.map_or(&[][..], |(of, first)| of.block_text(first))).collect()
+        firsts
+            .iter()
+            .map(|it| it.map_or(&[][..], |(of, first)| of.block_for_prefetch(first)))
+            .collect()
     }
 
     /// Prefetches the paths of the candidates.
@@ -58,12 +61,13 @@ impl Search<'_> {
         }
         let (part, doc) = (candidate.part as usize, candidate.doc);
         let segment = &*self.snapshot.parts[part].segment;
+        let text = segment.text(doc)?;
         let document = Document {
             search: self,
             segment,
             plan: &self.parts[part],
             doc,
-            text: segment.text(doc),
+            text: &text,
             following,
             bytes_before: scratch.tally.num_bytes,
             max_lines: match self.options.count_only {
@@ -205,8 +209,9 @@ impl Document<'_, '_> {
             if has_read && self.search.is_cut() || (limits.first_only && !found.lines.is_empty()) {
                 return;
             }
-            let following =
-                runs.peek().map_or(self.following, |next| self.segment.block_text(next.start));
+            let following = runs
+                .peek()
+                .map_or(self.following, |next| self.segment.block_for_prefetch(next.start));
             prefetch_pages(following);
             let start_of = |block: u32| self.segment.blocks.start(block) - text_start;
             let range = start_of(run.start)..start_of(run.end);

@@ -120,7 +120,7 @@ impl Search<'_> {
         if self.was_cut() {
             return Ok(None);
         }
-        let lines = snippets.show(segment, doc, best.as_ref().unwrap_or(all), self.options);
+        let lines = snippets.show(document, best.as_ref().unwrap_or(all), self.options);
         let mut file = self.file(&candidate, document, lines, num_lines, path_ranges)?;
         if self.options.explain || self.options.signals {
             file.signals = ranking.signals(segment, doc, inputs)?;
@@ -150,7 +150,7 @@ impl Search<'_> {
             score: f64::from(candidate.score),
             lines,
             num_matched_lines,
-            definition_line: definition.map_or(0, |at| line_at(document.segment, document.doc, at)),
+            definition_line: definition.map_or(0, |at| line_at(document, at)),
             num_bytes: document.segment.docs.num_bytes(document.doc),
             committed_at_ms: record.committed_at_ms,
             path_ranges: path_ranges.to_vec(),

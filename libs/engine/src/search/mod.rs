@@ -22,6 +22,7 @@ mod hit;
 mod inner_literal;
 mod interruptible_regex;
 mod lanes;
+mod loading;
 mod order;
 mod page;
 pub(crate) mod path_filter;
@@ -176,7 +177,12 @@ impl<'a> Search<'a> {
         let num = self.snapshot.parts.len();
         // Start with the newest segments. They are the smallest, and show whether the rest need
         // more threads.
-        let chosen = CORES.share(num, |i| self.choose_in(num - 1 - i))?;
+        let job = |i: usize| self.choose_in(num - 1 - i);
+        let chosen = if self.request_posting_lists() {
+            loading::run_waiting_jobs(num, job)?
+        } else {
+            CORES.share(num, job)?
+        };
         let scored;
         (self.parts, scored) = chosen.into_iter().rev().map_while(|chosen| chosen).unzip();
         Ok(match self.options {
@@ -289,13 +295,18 @@ impl<'a> Search<'a> {
 
     /// Verifies candidates until they are all done or the search has to yield.
     fn pass(&self, candidates: &[Candidate], turn: Option<&Turn<'_>>) -> Result<Vec<JobResult>> {
+        let job = |i: usize, job_size: usize| {
+            let at = i * job_size;
+            let num = job_size.min(candidates.len() - at);
+            self.request_texts(candidates, at, num);
+            self.job(&candidates[at..at + num], turn)
+        };
         if let Some(long) = turn {
-            let jobs = candidates.par_chunks(DOCS_PER_JOB);
-            return long.run(|| jobs.map(|candidates| self.job(candidates, turn)).collect());
+            let jobs = (0..candidates.len().div_ceil(DOCS_PER_JOB)).into_par_iter();
+            return long.run(|| jobs.map(|i| job(i, DOCS_PER_JOB)).collect());
         }
-        let jobs = candidates.chunks(candidates.len().div_ceil(LEAST_JOBS).clamp(2, DOCS_PER_JOB));
-        let jobs: Vec<_> = jobs.collect();
-        CORES.share(jobs.len(), |i| self.job(jobs[i], None))
+        let job_size = candidates.len().div_ceil(LEAST_JOBS).clamp(2, DOCS_PER_JOB);
+        CORES.share(candidates.len().div_ceil(job_size), |i| job(i, job_size))
     }
 
     fn job(&self, candidates: &[Candidate], turn: Option<&Turn<'_>>) -> Result<JobResult> {

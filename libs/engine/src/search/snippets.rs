@@ -1,6 +1,6 @@
 //! Builds the lines to display for a document: line numbers, text, match ranges and context.
 
-use super::collect::Collected;
+use super::{collect::Collected, document::Document};
 use crate::{
     Lines, SearchOptions, Segment,
     scan::probes::{Portable, Vectors},
@@ -28,12 +28,11 @@ impl Snippets {
     /// Builds the lines to display for a document from the first lines in `found`.
     pub(super) fn show(
         &mut self,
-        segment: &Segment,
-        doc: u32,
+        document: &Document<'_, '_>,
         found: &Collected,
         options: &SearchOptions,
     ) -> Lines {
-        let numbers = LineNumbers::new(segment, doc);
+        let numbers = LineNumbers::new(document);
         #[cfg(target_arch = "x86_64")]
         if let Some(avx2) = pulp::x86::V3::try_new() {
             return avx2.vectorize(
@@ -236,12 +235,12 @@ fn to_text(bytes: &[u8], ranges: &[(usize, usize)]) -> (String, Vec<[u32; 2]>) {
 }
 
 /// Returns the number of the line that contains offset `place`, or 0 if it is past the end.
-pub(super) fn line_at(segment: &Segment, doc: u32, place: u32) -> u64 {
-    let (text, place) = (segment.text(doc), place as usize);
+pub(super) fn line_at(document: &Document<'_, '_>, place: u32) -> u64 {
+    let (text, place) = (document.text, place as usize);
     if place > text.len() {
         0
     } else {
-        LineNumbers::new(segment, doc).line_ending_at(Portable, place).number
+        LineNumbers::new(document).line_ending_at(Portable, place).number
     }
 }
 
@@ -257,9 +256,9 @@ struct LineNumbers<'a> {
 }
 
 impl<'a> LineNumbers<'a> {
-    fn new(segment: &'a Segment, doc: u32) -> Self {
+    fn new(document: &Document<'a, '_>) -> Self {
+        let Document { segment, doc, text, .. } = *document;
         let text_start = segment.docs.text(doc).start;
-        let text = segment.text(doc);
         Self { segment, text, blocks: segment.blocks_of(doc), text_start, known: (0, 0) }
     }
 

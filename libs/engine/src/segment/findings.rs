@@ -47,7 +47,10 @@ pub(crate) struct Findings(wire::Findings);
 
 impl Findings {
     pub(crate) fn open(sections: &Sections, num_docs: u32) -> Result<Self> {
-        let Some(bytes) = sections.find(section::FINDINGS) else { return Ok(Self::default()) };
+        if !sections.has(section::FINDINGS) {
+            return Ok(Self::default());
+        }
+        let bytes = sections.get(section::FINDINGS)?;
         let corrupt = |what: String| EngineError::corrupt(section::FINDINGS, what);
         let all = wire::Findings::decode(&*bytes).map_err(|error| corrupt(error.to_string()))?;
         let is_known = |place: &u32| (*place as usize) < all.sets.len();

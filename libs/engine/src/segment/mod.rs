@@ -11,7 +11,8 @@ use crate::{
     Result,
     grams::{GramIndex, Units},
     layout::{
-        format::{manifest_entry, section},
+        format::{is_read_in_parts, manifest_entry, section},
+        on_demand::{LazyBytes, Pager, Pinned},
         sections::Sections,
     },
     segment::{
@@ -33,7 +34,6 @@ use std::{
     path::{Path, PathBuf},
     sync::{Arc, OnceLock, atomic::AtomicU64},
 };
-use tantivy::directory::OwnedBytes;
 
 /// Maximum number of postings to union. A search cannot check its deadline during that work.
 const MAX_POSTINGS_OUTSIDE_ASCII: usize = 4 << 20;
@@ -57,9 +57,8 @@ pub struct StoredText<'a> {
 pub struct Segment {
     path: PathBuf,
     sections: Sections,
-    checksum: OnceLock<ContentHash>,
     outside_ascii: OnceLock<Option<BitSet>>,
-    pub(crate) content: OwnedBytes,
+    pub(crate) content: LazyBytes,
     pub(crate) blocks: Blocks,
     pub(crate) docs: Docs,
     pub(crate) facts: KnownFacts,
@@ -86,7 +85,18 @@ impl Segment {
     pub fn open(path: &Path) -> Result<Arc<Self>> {
         let sections = Sections::open(map_file(path)?)?;
         sections.verify(|name| name != section::CONTENT)?;
-        let content = sections.get(section::CONTENT)?;
+        Self::read(path, sections)
+    }
+
+    /// Maps the partial file at `path`, which must already have the segment's length. Loads the
+    /// tables and dictionaries through `pager`. Searches load texts and postings as they need them.
+    pub fn open_on_demand(path: &Path, pager: Arc<dyn Pager>) -> Result<Arc<Self>> {
+        let is_needed = |name: &str| !is_read_in_parts(name);
+        Self::read(path, Sections::open_on_demand(map_file(path)?, pager, is_needed)?)
+    }
+
+    fn read(path: &Path, sections: Sections) -> Result<Arc<Self>> {
+        let content = sections.lazy(section::CONTENT)?;
         let text_len = content.len() as u64;
         let keys = Keys::open(&sections)?;
         let docs = Docs::open(&sections, keys.num(), text_len)?;
@@ -94,7 +104,6 @@ impl Segment {
         check_blocks(&docs, &blocks)?;
         Ok(Arc::new(Self {
             path: path.to_owned(),
-            checksum: OnceLock::new(),
             outside_ascii: OnceLock::new(),
             content,
             dead: read_dead(&sections)?,
@@ -119,15 +128,12 @@ impl Segment {
         self.sections.verify(|_| true)
     }
 
-    /// Builds the segment's manifest entry from the file alone. The first call hashes the whole
-    /// file.
-    pub fn entry(&self) -> SegmentEntry {
-        let checksum = *self.checksum.get_or_init(|| ContentHash::of(self.sections.file()));
-        SegmentEntry {
-            num_bytes: self.num_bytes(),
-            checksum,
-            ..manifest_entry(self.sections.footer())
-        }
+    /// Builds the segment's manifest entry from the file alone. Hashes the whole file.
+    pub fn entry(&self) -> Result<SegmentEntry> {
+        let file = self.sections.file();
+        let checksum = ContentHash::of(&file.pin(0..file.len())?);
+        let entry = manifest_entry(self.sections.footer());
+        Ok(SegmentEntry { num_bytes: self.num_bytes(), checksum, ..entry })
     }
 
     /// Returns the blocks that may contain a non-ASCII byte. The first call computes them as the
@@ -186,7 +192,7 @@ impl Segment {
 
     /// Returns the file size in bytes.
     pub fn num_bytes(&self) -> u64 {
-        self.sections.file().len() as u64
+        self.sections.num_bytes() as u64
     }
 
     /// Returns the number of documents, live or dead.
@@ -216,13 +222,31 @@ impl Segment {
         })
     }
 
-    /// Returns the stored text of a document.
-    pub(crate) fn text(&self, doc: u32) -> &[u8] {
-        &self.content[self.docs.text(doc)]
+    /// Checks whether the segment's file is partial, so that reads may wait for the object store.
+    pub(crate) fn is_on_demand(&self) -> bool {
+        self.content.is_on_demand()
     }
 
-    pub(crate) fn block_text(&self, block: u32) -> &[u8] {
-        &self.content[self.blocks.range(block)]
+    /// Returns the stored text of a document.
+    #[inline]
+    pub(crate) fn text(&self, doc: u32) -> Result<Pinned<'_>> {
+        self.content.pin(self.docs.text(doc))
+    }
+
+    /// Starts loading the texts of documents that will be read soon.
+    pub(crate) fn request_texts(&self, docs: impl Iterator<Item = u32>) {
+        self.content.request(docs.map(|doc| self.docs.text(doc)));
+    }
+
+    /// Starts loading the text and the marks of a document that will be read soon.
+    pub(crate) fn request_with_marks(&self, doc: u32) {
+        self.request_texts(std::iter::once(doc));
+        self.marks.request(std::iter::once(doc));
+    }
+
+    /// Returns the memory of a block for CPU prefetching. Do not read it.
+    pub(crate) fn block_for_prefetch(&self, block: u32) -> &[u8] {
+        self.content.for_prefetch(self.blocks.range(block))
     }
 
     /// Returns the range of blocks that belong to a document.

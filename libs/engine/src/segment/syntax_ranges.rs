@@ -21,6 +21,7 @@ use crate::{
     EngineError, Result,
     layout::{
         format::{section, u32_at},
+        on_demand::{LazyBytes, Pinned},
         sections::{SectionWriter, Sections},
     },
     util::leb128,
@@ -82,18 +83,17 @@ impl SyntaxRangesBuilder {
 /// The marks of a memory-mapped segment. `stored` is `None` for segments from older releases.
 #[derive(Debug)]
 pub(crate) struct SyntaxRanges {
-    stored: Option<(OwnedBytes, OwnedBytes)>,
+    stored: Option<(OwnedBytes, LazyBytes)>,
 }
 
 impl SyntaxRanges {
     /// Opens the sections and checks every document's offsets. The marks are validated when read.
     pub(crate) fn open(sections: &Sections, num_docs: u32) -> Result<Self> {
-        let (Some(starts), data) =
-            (sections.find(section::MARK_STARTS), sections.find(section::MARK_DATA))
-        else {
+        if !sections.has(section::MARK_STARTS) {
             return Ok(Self { stored: None });
-        };
-        let data = data.ok_or_else(|| corrupt("data section is missing"))?;
+        }
+        let starts = sections.get(section::MARK_STARTS)?;
+        let data = sections.lazy(section::MARK_DATA)?;
         let mut all = starts.chunks_exact(4).map(|start| u32_at(start, 0).unwrap_or(u32::MAX));
         if starts.len() != (num_docs as usize + 1) * 4
             || !all.clone().is_sorted()
@@ -105,23 +105,32 @@ impl SyntaxRanges {
     }
 
     /// Returns a document's encoded marks, which are empty if it was not parsed.
-    pub(crate) fn bytes(&self, doc: u32) -> Result<&[u8]> {
-        let Some((starts, data)) = &self.stored else { return Ok(&[]) };
-        let start = u32_at(starts, doc as usize * 4)?;
-        let end = u32_at(starts, doc as usize * 4 + 4)?;
-        data.get(start as usize..end as usize)
-            .ok_or_else(|| corrupt("document offsets are out of range"))
+    pub(crate) fn bytes(&self, doc: u32) -> Result<Pinned<'_>> {
+        let Some((starts, data)) = &self.stored else { return Ok(Pinned::default()) };
+        data.pin(data_range(starts, doc)?)
+    }
+
+    /// Starts loading the marks of documents that will be read soon.
+    pub(crate) fn request(&self, docs: impl Iterator<Item = u32>) {
+        if let Some((starts, data)) = &self.stored {
+            data.request(docs.filter_map(|doc| data_range(starts, doc).ok()));
+        }
     }
 
     /// Decodes a document's marks. Returns `None` if it was not parsed.
     pub(crate) fn of(&self, doc: u32) -> Result<Option<DocSyntaxRanges>> {
-        match self.bytes(doc)? {
+        match &*self.bytes(doc)? {
             [] => Ok(None),
             bytes => DocSyntaxRanges::read(bytes)
                 .map(Some)
                 .ok_or_else(|| corrupt("a document's ranges are truncated")),
         }
     }
+}
+
+fn data_range(starts: &[u8], doc: u32) -> Result<Range<usize>> {
+    let at = doc as usize * 4;
+    Ok(u32_at(starts, at)? as usize..u32_at(starts, at + 4)? as usize)
 }
 
 /// The marks of one document, as byte ranges in its text.

@@ -27,7 +27,8 @@ impl Snapshot {
             first += part.live.count() as usize;
             let symbols = &part.segment.symbols;
             for unit in 0..symbols.num_units() {
-                let mut unit = symbols.unit(unit);
+                let run = symbols.run(unit)?;
+                let mut unit = run.names();
                 while let Some(named) = unit.next_name()? {
                     let name = std::str::from_utf8(named.name).unwrap_or_default();
                     named.each_place(|place| {

@@ -290,7 +290,10 @@ impl LiveSegment {
         let encoding = strings.encodings.get(encoding as usize);
         Ok(FileView {
             key: self.segment.keys.decode(key)?,
-            text: skip.map_or_else(|| Ok(self.segment.text(doc).to_vec()), Err),
+            text: match skip {
+                None => Ok(self.segment.text(doc)?.to_vec()),
+                Some(reason) => Err(reason),
+            },
             num_bytes,
             branches: self.branches_to_show(doc),
             language: strings.language(language).to_owned(),

@@ -67,6 +67,7 @@ mod tests {
     use super::*;
     use crate::layout::{
         format::FORMAT,
+        on_demand::LazyBytes,
         sections::{SectionWriter, Sections},
     };
     use ax_proto::manifest::SegmentFooter;
@@ -118,7 +119,8 @@ mod tests {
             let mut run = NameRun::default();
             for unit in 0..read.num_units() {
                 run.read(&read, unit).unwrap();
-                let (mut names, mut index) = (read.unit(unit), 0);
+                let stored = read.run(unit).unwrap();
+                let (mut names, mut index) = (stored.names(), 0);
                 while let Some(name) = names.next_name().unwrap() {
                     let same = run.named(index);
                     prop_assert_eq!((same.number, same.name), (name.number, name.name));
@@ -143,9 +145,9 @@ mod tests {
             symbols in vec(symbol(), 40..120), changes in vec(any::<(prop::sample::Index, u8)>(), 1..4),
         ) {
             let mut read = written(&symbols);
-            let mut text = read.text.to_vec();
+            let mut text = read.text.pin(0..read.text.len()).unwrap().to_vec();
             changes.iter().for_each(|(at, byte)| *at.get_mut(&mut text) = *byte);
-            read.text = tantivy::directory::OwnedBytes::new(text);
+            read.text = LazyBytes::new(tantivy::directory::OwnedBytes::new(text), 0, None);
             for run in 0..read.num_units() {
                 let _ = read.sieve(&[run], &["ab"], |_, named| named.each_place(|_| {}).map(|()| true));
             }

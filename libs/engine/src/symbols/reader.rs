@@ -1,11 +1,14 @@
 //! Reads the symbol table. Corrupt data may yield wrong results or an error, but never a panic.
 
-use super::{DefinitionLocation, FIELD, MAX_NAME_BYTES, NewSymbol, SymbolWithKind, UNIT_BYTES};
+use super::{
+    DefinitionLocation, FIELD, MAX_NAME_BYTES, NewSymbol, SymbolWithKind, UNIT_BYTES, run::SHORT,
+};
 use crate::{
     EngineError, Result,
     grams::GramIndex,
     layout::{
         format::{NAMES_PER_UNIT, section, u32_at},
+        on_demand::{LazyBytes, Pinned, read_ahead},
         sections::Sections,
     },
     util::{
@@ -19,13 +22,15 @@ use tantivy::directory::OwnedBytes;
 
 /// Bytes of location data to prefetch per run. Covers the run unless it has many definitions.
 const PLACES_AHEAD: usize = 256;
+/// Read-ahead window for scans of a segment that is read on demand, in runs.
+const RUNS_PER_WINDOW: usize = 4096;
 
 /// The symbol table of a memory-mapped segment.
 #[derive(Debug)]
 pub(crate) struct Symbols {
     units: OwnedBytes,
-    pub(super) text: OwnedBytes,
-    places: OwnedBytes,
+    pub(super) text: LazyBytes,
+    places: LazyBytes,
     num_units: u32,
     num_docs: u64,
     /// The trigram index over runs of 32 names.
@@ -45,8 +50,8 @@ impl Symbols {
         let num_units = num_units.map_err(|_| corrupt("too many runs"))?;
         let symbols = Self {
             units,
-            text: sections.get(section::SYMBOL_TEXT)?,
-            places: sections.get(section::SYMBOL_PLACES)?,
+            text: sections.lazy(section::SYMBOL_TEXT)?,
+            places: sections.lazy(section::SYMBOL_PLACES)?,
             num_units,
             num_docs: sections.footer().num_docs,
             grams: GramIndex::open(sections, FIELD, num_units)?,
@@ -69,20 +74,27 @@ impl Symbols {
         self.num_units
     }
 
-    /// Returns a cursor over the names in a run.
-    pub(crate) fn unit(&self, unit: u32) -> Unit<'_> {
-        Unit { entries: self.entries(unit), name: Vec::with_capacity(MAX_NAME_BYTES) }
+    /// Returns a run, loading it first if necessary.
+    #[inline]
+    pub(crate) fn run(&self, unit: u32) -> Result<StoredRun<'_>> {
+        let names = self.range(unit, 0);
+        let padded = names.start.saturating_sub(SHORT)..self.text.len().min(names.end + SHORT);
+        Ok(StoredRun {
+            names: names.start - padded.start..names.end - padded.start,
+            text: self.text.pin(padded)?,
+            places: self.places.pin(self.range(unit, 4))?,
+            first: unit * NAMES_PER_UNIT as u32,
+            num_docs: self.num_docs,
+        })
     }
 
-    /// Returns a cursor over the front-coded entries in a run.
-    pub(super) fn entries(&self, unit: u32) -> Entries<'_> {
-        let range = |field| self.start(unit, field)..self.start(unit + 1, field);
-        Entries {
-            text: &self.text[range(0).start..],
-            num_behind: self.text.len() - range(0).end,
-            places: &self.places[range(4)],
-            next: unit * NAMES_PER_UNIT as u32,
-            num_docs: self.num_docs,
+    /// Starts loading the runs that a scan of `runs` will need soon. Call it before `runs[at]`.
+    #[inline]
+    pub(crate) fn request_ahead(&self, runs: &[u32], at: usize) {
+        let coming = read_ahead(runs, at, RUNS_PER_WINDOW);
+        if !coming.is_empty() {
+            self.text.request(coming.iter().map(|unit| self.range(*unit, 0)));
+            self.places.request(coming.iter().map(|unit| self.range(*unit, 4)));
         }
     }
 
@@ -93,14 +105,15 @@ impl Symbols {
 
     /// Prefetches a run's names and locations.
     pub(super) fn prefetch_data(&self, unit: u32) {
-        let Entries { text, num_behind, places, .. } = self.entries(unit);
-        prefetch(&text[..text.len() - num_behind]);
+        prefetch(self.text.for_prefetch(self.range(unit, 0)));
+        let places = self.places.for_prefetch(self.range(unit, 4));
         prefetch(&places[..places.len().min(PLACES_AHEAD)]);
     }
 
     /// Returns the name at sorted index `number`.
     pub(crate) fn name(&self, number: u32) -> Result<Vec<u8>> {
-        let mut unit = self.unit_containing(number)?;
+        let run = self.run_containing(number)?;
+        let mut unit = run.names();
         while let Some(found) = unit.next_name()? {
             if found.number == number {
                 return Ok(found.name.to_vec());
@@ -110,17 +123,18 @@ impl Symbols {
     }
 
     /// Returns the run that contains the name at sorted index `number`.
-    fn unit_containing(&self, number: u32) -> Result<Unit<'_>> {
+    fn run_containing(&self, number: u32) -> Result<StoredRun<'_>> {
         let unit = number / NAMES_PER_UNIT as u32;
         if unit >= self.num_units {
             return Err(corrupt("name index is out of range"));
         }
-        Ok(self.unit(unit))
+        self.run(unit)
     }
 
     /// Returns the definitions of the name at sorted index `number`.
     pub(crate) fn places(&self, number: u32) -> Result<Vec<DefinitionLocation>> {
-        let mut unit = self.unit_containing(number)?;
+        let run = self.run_containing(number)?;
+        let mut unit = run.names();
         while let Some(named) = unit.next_name()? {
             if named.number == number {
                 let mut places = Vec::new();
@@ -148,8 +162,9 @@ impl Symbols {
         let (mut low, mut high) = (0, self.num_units);
         while low < high {
             let middle = low + (high - low) / 2;
-            let mut unit = self.unit(middle);
-            if unit.next_name()?.is_some_and(|first| is_so(first.name)) {
+            // Pin only the names: each step may have to wait for the object store.
+            let names = self.text.pin(self.range(middle, 0))?;
+            if is_so(first_name(&names).ok_or_else(|| corrupt("name is truncated"))?) {
                 high = middle;
             } else {
                 low = middle + 1;
@@ -164,7 +179,8 @@ impl Symbols {
         if low == self.num_units {
             return Ok(None);
         }
-        let mut unit = self.unit(low);
+        let run = self.run(low)?;
+        let mut unit = run.names();
         while let Some(named) = unit.next_name()? {
             if named.name == name {
                 let mut places = Vec::new();
@@ -179,7 +195,8 @@ impl Symbols {
     pub(crate) fn by_doc(&self) -> Result<Vec<(u32, DefinitionLocation)>> {
         let mut all = Vec::new();
         for unit in 0..self.num_units {
-            let mut unit = self.unit(unit);
+            let run = self.run(unit)?;
+            let mut unit = run.names();
             while let Some(found) = unit.next_name()? {
                 let number = found.number;
                 found.each_place(|place| all.push((number, place)))?;
@@ -202,8 +219,50 @@ impl Symbols {
         Ok((symbol, kinds.get(place.kind as usize).cloned().unwrap_or_default()))
     }
 
+    /// Returns a run's byte range: in the names if `field` is 0, and in the locations if it is 4.
+    fn range(&self, unit: u32, field: usize) -> Range<usize> {
+        self.start(unit, field)..self.start(unit + 1, field)
+    }
+
     fn start(&self, unit: u32, field: usize) -> usize {
         u32_at(&self.units, unit as usize * UNIT_BYTES + field).unwrap_or(0) as usize
+    }
+}
+
+/// Returns the first name of a run, which is stored without a shared prefix.
+fn first_name(mut names: &[u8]) -> Option<&[u8]> {
+    let (_shared, len) = (leb128::read(&mut names)?, leb128::read(&mut names)?);
+    names.get(..len as usize)
+}
+
+/// The encoded names of a run and their locations.
+#[derive(Default)]
+pub(crate) struct StoredRun<'a> {
+    /// The names, with up to [`SHORT`] bytes on either side for fixed-size reads.
+    pub(super) text: Pinned<'a>,
+    /// The run's own part of `text`.
+    names: Range<usize>,
+    pub(super) places: Pinned<'a>,
+    /// The sorted index of the first name.
+    pub(super) first: u32,
+    pub(super) num_docs: u64,
+}
+
+impl StoredRun<'_> {
+    /// Returns a cursor over the names.
+    pub(crate) fn names(&self) -> Unit<'_> {
+        Unit { entries: self.entries(), name: Vec::with_capacity(MAX_NAME_BYTES) }
+    }
+
+    /// Returns a cursor over the front-coded entries.
+    pub(super) fn entries(&self) -> Entries<'_> {
+        Entries {
+            text: &self.text[self.names.start..],
+            num_behind: self.text.len() - self.names.end,
+            places: &self.places,
+            next: self.first,
+            num_docs: self.num_docs,
+        }
     }
 }
 
@@ -215,13 +274,13 @@ pub(crate) struct Unit<'a> {
 
 /// The unread, front-coded entries of a run.
 pub(super) struct Entries<'a> {
-    /// Extends to the end of the section. The last `num_behind` bytes belong to later runs.
+    /// Extends to the end of [`StoredRun::text`]. The last `num_behind` bytes belong to later runs.
     text: &'a [u8],
     num_behind: usize,
     places: &'a [u8],
     /// The sorted index of the next name.
-    pub(super) next: u32,
-    pub(super) num_docs: u64,
+    next: u32,
+    num_docs: u64,
 }
 
 /// A front-coded name.
@@ -230,7 +289,7 @@ pub(super) struct Entry<'a> {
     pub(super) shared: usize,
     /// The bytes after the shared prefix.
     pub(super) rest: &'a [u8],
-    /// The number of bytes from the start of `rest` to the end of the section.
+    /// The number of bytes from the start of `rest` to the end of [`StoredRun::text`].
     pub(super) num_from_rest: usize,
     pub(super) places: &'a [u8],
 }

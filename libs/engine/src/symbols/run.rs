@@ -1,6 +1,9 @@
 //! Decodes a run of names into one buffer, so that they can all be searched in a single pass.
 
-use super::{MAX_NAME_BYTES, StoredName, Symbols, reader::Entry};
+use super::{
+    MAX_NAME_BYTES, StoredName, Symbols,
+    reader::{Entry, StoredRun},
+};
 use crate::{
     Result,
     layout::format::NAMES_PER_UNIT,
@@ -10,7 +13,7 @@ use crate::{
 /// Names up to this length are assembled in registers, by blending the previous name with the
 /// stored bytes around the suffix. A variable-length copy would need a function call, and copying
 /// from the output would stall until the previous name had been written.
-const SHORT: usize = 64;
+pub(super) const SHORT: usize = 64;
 /// Blend masks: the slice that starts at `SHORT - n` has its first `n` bytes set to `0xff`.
 static MASKS: [[u8; SHORT]; 2] = [[0xff; SHORT], [0; SHORT]];
 /// Maximum number of bytes written for one name.
@@ -24,9 +27,9 @@ pub(crate) struct NameRun<'a> {
     text: Vec<u8>,
     /// The start offset of each name, followed by the end of the last line.
     starts: Vec<usize>,
-    places: Vec<&'a [u8]>,
-    first: u32,
-    num_docs: u64,
+    /// The start offset of each name's locations, followed by the end of the last.
+    places: Vec<usize>,
+    stored: StoredRun<'a>,
 }
 
 impl<'a> NameRun<'a> {
@@ -34,13 +37,14 @@ impl<'a> NameRun<'a> {
     pub(crate) fn read(&mut self, symbols: &'a Symbols, unit: u32) -> Result<()> {
         self.places.clear();
         self.starts.clear();
-        self.places.reserve(NAMES_PER_UNIT);
+        self.places.reserve(NAMES_PER_UNIT + 1);
         self.starts.reserve(NAMES_PER_UNIT + 1);
         self.starts.push(0);
-        let mut entries = symbols.entries(unit);
-        (self.first, self.num_docs) = (entries.next, entries.num_docs);
-        let (mut previous, mut previous_len, mut start) = (0, 0, 0);
-        let (section, mut short) = (symbols.text.as_slice(), [0; SHORT]);
+        self.places.push(0);
+        self.stored = symbols.run(unit)?;
+        let mut entries = self.stored.entries();
+        let (mut previous, mut previous_len, mut start, mut places_end) = (0, 0, 0, 0);
+        let (padded, mut short) = (&*self.stored.text, [0; SHORT]);
         while let Some(entry) = entries.next_entry(previous_len)? {
             let Entry { shared, rest, num_from_rest, places } = entry;
             if self.text.len() < start + ROOM {
@@ -49,7 +53,7 @@ impl<'a> NameRun<'a> {
             let text = &mut self.text[..start + ROOM];
             // Start `shared` bytes before the suffix, so that it lines up with its place in the name.
             // If that underflows, `get` fails and the slow path runs.
-            let around = section.get((section.len() - num_from_rest).wrapping_sub(shared)..);
+            let around = padded.get((padded.len() - num_from_rest).wrapping_sub(shared)..);
             if shared + rest.len() <= SHORT
                 && let Some(around) = around.and_then(<[u8]>::first_chunk::<SHORT>)
             {
@@ -67,14 +71,15 @@ impl<'a> NameRun<'a> {
             text[start + previous_len] = b'\n';
             start += previous_len + 1;
             self.starts.push(start);
-            self.places.push(places);
+            places_end += places.len();
+            self.places.push(places_end);
         }
         Ok(())
     }
 
     /// Returns the indexes of the names that `finder` matches, or of all names if it is `None`.
     pub(crate) fn with(&self, finder: Option<&LiteralFinder>) -> impl Iterator<Item = usize> {
-        let (num_names, mut next) = (self.places.len(), 0);
+        let (num_names, mut next) = (self.starts.len().saturating_sub(1), 0);
         std::iter::from_fn(move || {
             if let Some(finder) = finder {
                 let start = *self.starts.get(next)?;
@@ -90,7 +95,8 @@ impl<'a> NameRun<'a> {
     /// Returns the name at `index`, which must come from [`with`](Self::with).
     pub(crate) fn named(&self, index: usize) -> StoredName<'_> {
         let name = &self.text[self.starts[index]..self.starts[index + 1] - 1];
-        let (number, num_docs) = (self.first + index as u32, self.num_docs);
-        StoredName { number, name, places: self.places[index], num_docs }
+        let (number, num_docs) = (self.stored.first + index as u32, self.stored.num_docs);
+        let places = &self.stored.places[self.places[index]..self.places[index + 1]];
+        StoredName { number, name, places, num_docs }
     }
 }

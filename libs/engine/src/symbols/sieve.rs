@@ -23,6 +23,7 @@ impl Symbols {
         for (i, run) in runs.iter().enumerate() {
             runs.get(i + 2 * RUNS_AHEAD).inspect(|later| self.prefetch_start(**later));
             runs.get(i + RUNS_AHEAD).inspect(|later| self.prefetch_data(**later));
+            self.request_ahead(runs, i);
             names.read(self, *run)?;
             for named in names.with(finder.as_ref()).map(|index| names.named(index)) {
                 if words.iter().all(|word| has(named.name, word.as_bytes())) && !found(*run, named)?

@@ -8,7 +8,8 @@ use tantivy::directory::{Directory, MmapDirectory, OwnedBytes};
 ///
 /// Uses tantivy's directory for the mapping, so that this crate needs no unsafe code. This is sound
 /// because a segment is written under a temporary name, renamed when complete, and after that only
-/// ever unlinked, never modified.
+/// ever unlinked, never modified. The exception is a partial file, whose ranges change only while
+/// they are not pinned; see `layout::on_demand`.
 pub(crate) fn map_file(path: &Path) -> Result<OwnedBytes> {
     let fail = |error: io::Error| EngineError::Io { path: path.to_owned(), source: error };
     let (Some(folder), Some(name)) = (path.parent(), path.file_name()) else {

@@ -1,9 +1,15 @@
 //! A read-only tantivy directory whose files are sections of a segment.
 
-use crate::layout::{format::INDEX_PREFIX, sections::Sections};
+use crate::{
+    EngineError,
+    layout::{
+        format::{INDEX_PREFIX, is_read_in_parts},
+        sections::Sections,
+    },
+};
 use std::{io, path::Path, sync::Arc};
 use tantivy::directory::{
-    Directory, DirectoryLock, FileHandle, Lock, OwnedBytes, WatchCallback, WatchHandle, WritePtr,
+    Directory, DirectoryLock, FileHandle, Lock, WatchCallback, WatchHandle, WritePtr,
     error::{DeleteError, LockError, OpenReadError, OpenWriteError},
 };
 
@@ -16,11 +22,16 @@ impl SectionDirectory {
         Self(Arc::new(sections))
     }
 
-    fn file(&self, path: &Path) -> Result<OwnedBytes, OpenReadError> {
-        let missing = || OpenReadError::FileDoesNotExist(path.to_owned());
-        let name = path.to_str().ok_or_else(missing)?;
-        self.0.get(&format!("{INDEX_PREFIX}{name}")).map_err(|_| missing())
+    /// Returns the name of the section that holds a file.
+    fn section(&self, path: &Path) -> Result<String, OpenReadError> {
+        let name = path.to_str().map(|name| format!("{INDEX_PREFIX}{name}"));
+        let name = name.filter(|name| self.0.has(name));
+        name.ok_or_else(|| OpenReadError::FileDoesNotExist(path.to_owned()))
     }
+}
+
+fn unreadable(path: &Path) -> impl FnOnce(EngineError) -> OpenReadError {
+    move |error| OpenReadError::wrap_io_error(io::Error::other(error), path.to_owned())
 }
 
 fn read_only() -> io::Error {
@@ -29,15 +40,19 @@ fn read_only() -> io::Error {
 
 impl Directory for SectionDirectory {
     fn get_file_handle(&self, path: &Path) -> Result<Arc<dyn FileHandle>, OpenReadError> {
-        Ok(Arc::new(self.file(path)?))
+        let name = self.section(path)?;
+        if is_read_in_parts(&name) {
+            return Ok(Arc::new(self.0.lazy(&name).map_err(unreadable(path))?));
+        }
+        Ok(Arc::new(self.0.get(&name).map_err(unreadable(path))?))
     }
 
     fn exists(&self, path: &Path) -> Result<bool, OpenReadError> {
-        Ok(self.file(path).is_ok())
+        Ok(self.section(path).is_ok())
     }
 
     fn atomic_read(&self, path: &Path) -> Result<Vec<u8>, OpenReadError> {
-        Ok(self.file(path)?.to_vec())
+        Ok(self.0.get(&self.section(path)?).map_err(unreadable(path))?.to_vec())
     }
 
     fn delete(&self, path: &Path) -> Result<(), DeleteError> {

@@ -59,10 +59,10 @@ fn definitions_that_are_not_of_todays_rules_are_left_to_be_parsed() {
     let mut builder = SegmentBuilder::new(without).unwrap();
     builder.put(&key("r", "a.rs"), vec![doc("fn get() {}", &["main"])]).unwrap();
     let old = Segment::open(&finish(builder, folder.path(), "old").path).unwrap();
-    assert_eq!(old.entry().num_unparsed, 0);
+    assert_eq!(old.entry().unwrap().num_unparsed, 0);
     let old = Snapshot::new(vec![old]).unwrap();
     let new = converted(folder.path(), &old, ShardId(0), (ONE, Tokenizer::Code));
-    assert_eq!(new.segments().next().unwrap().entry().num_unparsed, 1);
+    assert_eq!(new.segments().next().unwrap().entry().unwrap().num_unparsed, 1);
 }
 
 #[test]

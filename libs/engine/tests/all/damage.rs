@@ -124,7 +124,7 @@ fn the_entry_is_rebuilt_from_the_file() {
     let folder = tempfile::tempdir().unwrap();
     let built = build(folder.path(), "s", fill);
     let segment = Segment::open(&built.path).unwrap();
-    assert_eq!(segment.entry(), built.entry);
+    assert_eq!(segment.entry().unwrap(), built.entry);
     assert_eq!(built.entry.num_docs, 4);
     assert_eq!(built.entry.num_tombstones, 2);
     let bytes = std::fs::read(&built.path).unwrap();

@@ -227,7 +227,7 @@ proptest! {
         let all = 0..snapshot.segments().len();
         snapshot = merged(folder.path(), &snapshot, all, "all.seg");
         check(&snapshot, &model);
-        let entry = snapshot.segments().next().unwrap().entry();
+        let entry = snapshot.segments().next().unwrap().entry().unwrap();
         prop_assert_eq!(entry.num_tombstones, 0);
         prop_assert_eq!(snapshot.stats().dead_docs, 0);
     }

@@ -13,6 +13,7 @@ mod fold;
 mod kept_inputs;
 mod mask;
 mod navigate;
+mod on_demand;
 mod oracle;
 mod random_regexes;
 mod ranking;

@@ -54,7 +54,11 @@ fn what_takes_too_long_is_left_and_its_text_is_found() {
     assert_eq!((left.extraction.left.num, left.extraction.parsed.num), (2, 0));
     let found = snapshot(&[&left]);
     assert_eq!((num_files(&found, "take"), num_files(&found, "sym:take")), (1, 0));
-    assert_eq!(found.segments().next().unwrap().entry(), left.entry, "the file alone says so too");
+    assert_eq!(
+        found.segments().next().unwrap().entry().unwrap(),
+        left.entry,
+        "the file alone says so too"
+    );
     let patient = build(folder.path(), "patient", &FILES, Duration::from_secs(3600));
     assert_eq!(waiting(&patient), (0, 0));
     assert_eq!(num_files(&snapshot(&[&patient]), "sym:take"), 1);

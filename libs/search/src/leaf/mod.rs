@@ -158,14 +158,28 @@ impl Leaf {
                     }
                     return Ok(self.with_origin(reply, &view, false));
                 }
-                Err(error) if is_damage(&error) && attempt == 0 => {
-                    tracing::warn!(%shard, %error, "a segment is corrupt; reopening the shard");
-                    self.shards.close_damaged(&view);
-                }
+                Err(error) if attempt == 0 && self.recover(&view, &error).await => {}
                 Err(error) => return Err(engine_fault(&error)),
             }
         }
         unreachable!("the loop only exits by returning")
+    }
+
+    /// Tries to replace a view in which the engine failed. Returns true if a retry may succeed.
+    async fn recover(&self, view: &Arc<ShardView>, error: &EngineError) -> bool {
+        let shard = view.shard();
+        match error {
+            EngineError::Corrupt { .. } => {
+                tracing::warn!(%shard, %error, "a segment is corrupt; reopening the shard");
+                self.shards.close_damaged(view);
+                true
+            }
+            // The segment may have been replaced and garbage collected since the view was opened.
+            EngineError::NotLoaded(cause) if cause.code == Code::SegmentCorrupt => {
+                self.shards.refresh(shard).await.is_ok_and(|newer| newer.id() != view.id())
+            }
+            _ => false,
+        }
     }
 
     /// Adds the shard version metadata to the reply.
@@ -382,10 +396,6 @@ fn engine_options(
         ranking: ranking.parameters.clone(),
         ..defaults
     }
-}
-
-fn is_damage(error: &EngineError) -> bool {
-    error.code() == Code::SegmentCorrupt
 }
 
 fn engine_fault(error: &EngineError) -> CodedError {

@@ -1,6 +1,6 @@
 //! Code navigation in one shard.
 
-use super::{DEFAULT_TIMEOUT, Leaf, engine_fault, is_damage};
+use super::{DEFAULT_TIMEOUT, Leaf, engine_fault};
 use crate::{
     navigate_proto::{origin_from_proto, place_to_wire, references_to_wire, symbols_to_wire},
     peers::ShardNavigateRequest,
@@ -56,10 +56,7 @@ impl Leaf {
                     let answer = Some(self.origin(&view, of_set));
                     return Ok(NavigateResponse { answer, ..response });
                 }
-                Err(error) if is_damage(&error) && attempt == 0 => {
-                    tracing::warn!(%shard, %error, "a segment is corrupt; reopening the shard");
-                    self.shards.close_damaged(&view);
-                }
+                Err(error) if attempt == 0 && self.recover(&view, &error).await => {}
                 Err(error) => return Err(engine_fault(&error)),
             }
         }

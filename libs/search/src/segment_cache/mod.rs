@@ -1,68 +1,41 @@
-//! Caches segments on the local disk. Segments are downloaded on demand and verified before use.
+//! Caches segments on the local disk: whole if they fit, and otherwise in parts. Everything is
+//! verified before use. `on_demand` decides between the two.
 
+mod directory;
+mod error;
 mod lru;
+mod on_demand;
+mod open_segment;
+mod partial;
+
+pub use error::CacheError;
+pub use open_segment::OpenSegment;
+pub(crate) use partial::PartialFile;
 
 use ax_engine::Segment;
-use ax_model::{Code, CodedError, Generation, SegmentEntry, SegmentId, ShardId};
-use ax_store::{LocalSegmentSources, ShardStore, StoreError, local_folder, matches_entry};
-use ax_telemetry::{Panicked, blocking};
+use ax_model::{Generation, SegmentEntry, SegmentId, ShardId};
+use ax_store::{
+    LocalSegmentSources, ShardStore, StoreError, local_folder, matches_entry, may_have_frame_table,
+};
+use ax_telemetry::blocking;
+use error::disk;
 use lru::{CacheEntry, to_evict};
 use parking_lot::Mutex;
+use partial::FrameBudget;
 use std::{
     collections::{HashMap, HashSet},
     fs, io,
     path::{Path, PathBuf},
-    sync::{Arc, Weak},
+    sync::{Arc, Weak, atomic::Ordering::Relaxed},
+    time::{Duration, Instant},
 };
+use tokio::sync::Semaphore;
 
-/// An error from opening a segment.
-#[derive(Debug, thiserror::Error)]
-pub enum CacheError {
-    /// The segment cannot be read from the object store.
-    #[error(transparent)]
-    Store(#[from] StoreError),
-    /// The file matches the manifest, but is not a valid segment.
-    #[error(transparent)]
-    Engine(#[from] ax_engine::EngineError),
-    /// The cache directory cannot be read or written.
-    #[error("cannot use the segment cache at {path:?}: {source}")]
-    Disk {
-        /// The path that could not be read or written.
-        path: PathBuf,
-        /// The underlying I/O error.
-        source: io::Error,
-    },
-    /// The task that was opening the segment panicked.
-    #[error(transparent)]
-    Panicked(#[from] CodedError),
-}
-
-impl From<Panicked> for CacheError {
-    fn from(panic: Panicked) -> Self {
-        Self::Panicked(panic.into())
-    }
-}
-
-impl CacheError {
-    /// Checks whether the segment was deleted from the store, which happens once newer manifests no
-    /// longer refer to it.
-    pub fn is_gone(&self) -> bool {
-        matches!(self, Self::Store(StoreError::NotFound { .. }))
-    }
-
-    /// Returns the stable error code.
-    pub fn code(&self) -> Code {
-        match self {
-            Self::Store(error) => error.code(),
-            Self::Engine(error) => error.code(),
-            Self::Disk { source, .. } => match source.kind() {
-                io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => Code::StoreFull,
-                _ => Code::Internal,
-            },
-            Self::Panicked(fault) => fault.code,
-        }
-    }
-}
+/// Maximum number of partial files that are completed at a time. At most half of the cores are used.
+const MAX_FILLS: usize = 8;
+/// How long after startup the default limit for closed shards is suspended. The files of the
+/// previous run must survive until their shards are opened.
+const STARTUP_GRACE: Duration = Duration::from_secs(600);
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 struct Key {
@@ -71,32 +44,7 @@ struct Key {
     id: SegmentId,
 }
 
-/// An open segment. Its file cannot be evicted until this value is dropped.
-#[derive(Debug)]
-pub struct OpenSegment {
-    segment: Arc<Segment>,
-    key: Key,
-    entry: SegmentEntry,
-    path: PathBuf,
-}
-
-impl OpenSegment {
-    /// Returns the segment.
-    pub fn segment(&self) -> &Arc<Segment> {
-        &self.segment
-    }
-
-    /// Returns the segment's manifest entry.
-    pub fn entry(&self) -> &SegmentEntry {
-        &self.entry
-    }
-
-    /// Returns the path of the segment's file.
-    pub fn path(&self) -> &Path {
-        &self.path
-    }
-}
-
+/// A whole segment on the disk.
 struct Cached {
     num_bytes: u64,
     last_used: u64,
@@ -106,67 +54,144 @@ struct Cached {
 #[derive(Default)]
 struct State {
     cached: HashMap<Key, Cached>,
+    /// The segments that are read on demand.
+    partial: Vec<Weak<OpenSegment>>,
     num_openings: u64,
+    /// The size of the large segments that are being downloaded.
+    reserved_bytes: u64,
+    /// The maximum size of the cache, as last measured.
+    limit: u64,
 }
 
-/// A size-bounded directory of segments. Segments in use are never evicted, even if the limit is
-/// exceeded. Replaced segments are deleted as soon as no search uses them, so the limit applies to
-/// shards that this node no longer has open.
+/// A size-bounded directory of segments. Replaced segments are deleted as soon as no search uses
+/// them. The limit can be exceeded only by data that cannot be evicted: open segments that must be
+/// whole, the tables of the other open segments, and the ranges that searches are reading.
 ///
 /// The segments of one shard must not be opened concurrently. [`crate::shards::Shards`] ensures
 /// this.
 pub struct SegmentCache {
     dir: PathBuf,
+    configured_bytes: Option<u64>,
+    /// The size above which segments of closed shards are evicted.
     max_bytes: u64,
+    started: Instant,
+    frames: Arc<FrameBudget>,
+    fills: Semaphore,
     local_sources: LocalSegmentSources,
     state: Mutex<State>,
 }
 
 impl SegmentCache {
     /// Opens the cache directory, reusing files from earlier runs. Segments that are available in
-    /// `local_sources` are linked instead of downloaded. If `max_bytes` is zero, the limit is half
-    /// of the disk space that is available to the cache. This call blocks.
+    /// `local_sources` are linked instead of downloaded. If `max_bytes` is zero, only the disk
+    /// limits open shards, and closed shards are retained up to half of the available space. This
+    /// call blocks.
     pub fn open(
         dir: impl Into<PathBuf>,
         max_bytes: u64,
         local_sources: LocalSegmentSources,
     ) -> Result<Self, CacheError> {
         let dir = dir.into();
-        let mut cache = Self { dir, max_bytes, local_sources, state: Mutex::default() };
-        fs::create_dir_all(&cache.dir).map_err(disk(&cache.dir))?;
-        cache.load_files()?;
+        fs::create_dir_all(&dir).map_err(disk(&dir))?;
+        let unopened =
+            |(key, num_bytes)| (key, Cached { num_bytes, last_used: 0, open: Weak::new() });
+        let cached = directory::scan(&dir)?.into_iter().map(unopened).collect();
+        let num_cores = std::thread::available_parallelism().map_or(1, usize::from);
+        let mut cache = Self {
+            dir,
+            configured_bytes: (max_bytes > 0).then_some(max_bytes),
+            max_bytes,
+            started: Instant::now(),
+            frames: Arc::new(FrameBudget::new()),
+            fills: Semaphore::new((num_cores / 2).clamp(1, MAX_FILLS)),
+            local_sources,
+            state: Mutex::new(State { cached, limit: u64::MAX, ..State::default() }),
+        };
         if max_bytes == 0 {
-            let facts = nix::sys::statvfs::statvfs(&cache.dir).map_err(io::Error::from);
-            let facts = facts.map_err(disk(&cache.dir))?;
-            let free = u128::from(facts.blocks_available()) * u128::from(facts.fragment_size());
-            cache.max_bytes =
-                u64::try_from(free / 2).unwrap_or(u64::MAX / 2) + cache.num_bytes() / 2;
+            cache.max_bytes = directory::free_bytes(&cache.dir)? / 2 + cache.num_bytes() / 2;
         }
         cache.evict();
         Ok(cache)
     }
 
-    /// Opens the segment for `entry`. Uses the cached file if it is intact, and downloads the
-    /// segment otherwise.
+    /// Opens the segment for `entry`, from the cached file if it is intact. `is_urgent` means that
+    /// the shard has no view to serve queries in the meantime.
     pub async fn get(
         &self,
         store: &ShardStore,
         entry: &SegmentEntry,
+        is_urgent: bool,
     ) -> Result<Arc<OpenSegment>, CacheError> {
         let key =
             Key { generation: store.generation(), shard: store.shard(), id: entry.id.clone() };
-        if let Some(open) = self.find_open(&key) {
+        let open = match self.find_open(&key) {
+            Some(open) if !open.needs_reopening() => return Ok(open),
+            Some(open) if open.partial.is_none() => self.open_in_parts(store, key, entry).await?,
+            _ => self.load(store, key, entry, is_urgent).await?,
+        };
+        self.evict();
+        Ok(open)
+    }
+
+    async fn load(
+        &self,
+        store: &ShardStore,
+        key: Key,
+        entry: &SegmentEntry,
+        is_urgent: bool,
+    ) -> Result<Arc<OpenSegment>, CacheError> {
+        let path = self.segment_path(&key);
+        if self.is_intact(&path, entry).await? {
+            return self.open_whole(key, entry, false).await;
+        }
+        if !may_have_frame_table(entry) {
+            self.fetch(store, entry, &path).await?;
+            return self.open_whole(key, entry, true).await;
+        }
+        let reservation = self.reserve(entry);
+        let is_local = || self.local_sources.find(key.generation, key.shard, entry).is_some();
+        if let Some(_reservation) = reservation.filter(|_| !is_urgent || is_local()) {
+            match self.fetch(store, entry, &path).await {
+                Ok(()) => return self.open_whole(key, entry, false).await,
+                Err(CacheError::Store(StoreError::Full { .. })) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        self.open_in_parts(store, key, entry).await
+    }
+
+    /// Opens a segment for reading on demand, and deletes its whole file. Falls back to the whole
+    /// file if the segment cannot be read in parts.
+    async fn open_in_parts(
+        &self,
+        store: &ShardStore,
+        key: Key,
+        entry: &SegmentEntry,
+    ) -> Result<Arc<OpenSegment>, CacheError> {
+        let path = self.segment_path(&key);
+        if let Some(open) = self.open_partial(store, &key, entry).await? {
+            self.remove(&key).await;
             return Ok(open);
         }
-        let path = self.segment_path(&key);
         if !self.is_intact(&path, entry).await? {
             self.fetch(store, entry, &path).await?;
         }
+        self.open_whole(key, entry, true).await
+    }
+
+    async fn open_whole(
+        &self,
+        key: Key,
+        entry: &SegmentEntry,
+        must_be_whole: bool,
+    ) -> Result<Arc<OpenSegment>, CacheError> {
+        let path = self.segment_path(&key);
         let file = path.clone();
         let segment = blocking(move || Segment::open(&file)).await??;
-        let open = Arc::new(OpenSegment { segment, key, entry: entry.clone(), path });
+        let mut open = OpenSegment::new(segment, key, entry.clone(), path);
+        open.must_be_whole |= must_be_whole;
+        let open = Arc::new(open);
         self.note(&open);
-        self.evict();
         Ok(open)
     }
 
@@ -186,6 +211,7 @@ impl SegmentCache {
 
     /// Marks `open` as corrupt, so that the next caller reopens and fully verifies the segment.
     pub fn mark_damaged(&self, open: &Arc<OpenSegment>) {
+        open.needs_reopening.fetch_or(open.partial.is_some(), Relaxed);
         if let Some(cached) = self.state.lock().cached.get_mut(&open.key)
             && std::ptr::eq(cached.open.as_ptr(), Arc::as_ptr(open))
         {
@@ -195,7 +221,7 @@ impl SegmentCache {
 
     /// Returns the cache size on disk, including segments in use.
     pub fn num_bytes(&self) -> u64 {
-        self.state.lock().cached.values().map(|cached| cached.num_bytes).sum()
+        self.state.lock().whole_bytes() + self.frames.num_bytes()
     }
 
     /// Deletes every cached segment that is not in use, and returns the remaining files. This call
@@ -212,46 +238,55 @@ impl SegmentCache {
                 _ => state.cached.remove(&key),
             };
         }
-        Ok(state.cached.keys().map(|key| self.segment_path(key)).collect())
+        let partial = state.partial_segments().map(|open| open.path.clone());
+        Ok(state.cached.keys().map(|key| self.segment_path(key)).chain(partial).collect())
     }
 
     /// Deletes the shard's segments that are neither in use nor among `current`, the segments of
     /// its newest manifest.
     pub async fn remove_replaced(&self, store: &ShardStore, current: &[SegmentEntry]) {
         let current: HashSet<_> = current.iter().map(|entry| &entry.id).collect();
-        let is_replaced = |(key, cached): &(&Key, &Cached)| {
-            (key.generation, key.shard) == (store.generation(), store.shard())
-                && !current.contains(&key.id)
-                && cached.open.strong_count() == 0
-        };
-        let replaced: Vec<Key> = self
-            .state
-            .lock()
-            .cached
-            .iter()
-            .filter(is_replaced)
-            .map(|(key, _)| key.clone())
-            .collect();
-        for key in replaced {
-            // Forget the file only once it is gone, so that a purge cannot overlook it.
-            let path = self.segment_path(&key);
-            match tokio::fs::remove_file(&path).await {
-                Err(error) if error.kind() != io::ErrorKind::NotFound => {
-                    tracing::warn!(?path, %error, "cannot remove a replaced segment");
-                }
-                _ => drop(self.state.lock().cached.remove(&key)),
+        let is_of_shard =
+            |key: &Key| (key.generation, key.shard) == (store.generation(), store.shard());
+        let replaced: Vec<Key> = {
+            let mut state = self.state.lock();
+            state.partial.retain(|open| open.strong_count() > 0);
+            let cached = || state.cached.iter().filter(|(key, _)| is_of_shard(key));
+            let whole = cached().filter_map(|(_, cached)| cached.open.upgrade());
+            for open in whole.chain(state.partial_segments().filter(|open| is_of_shard(&open.key)))
+            {
+                open.is_replaced.store(!current.contains(&open.key.id), Relaxed);
             }
-            metrics::gauge!("ax_query_cache_bytes").set(self.num_bytes() as f64);
+            let unused = cached().filter(|(_, cached)| cached.open.strong_count() == 0);
+            unused.map(|(key, _)| key.clone()).filter(|key| !current.contains(&key.id)).collect()
+        };
+        for key in replaced {
+            self.remove(&key).await;
         }
+    }
+
+    /// Deletes a whole segment. Searches that have mapped it can still read it.
+    async fn remove(&self, key: &Key) {
+        // Forget the file only once it is gone, so that a purge cannot overlook it.
+        let path = self.segment_path(key);
+        match tokio::fs::remove_file(&path).await {
+            Err(error) if error.kind() != io::ErrorKind::NotFound => {
+                tracing::warn!(?path, %error, "cannot remove a replaced segment");
+            }
+            _ => drop(self.state.lock().cached.remove(key)),
+        }
+        metrics::gauge!("ax_query_cache_bytes").set(self.num_bytes() as f64);
     }
 
     fn find_open(&self, key: &Key) -> Option<Arc<OpenSegment>> {
         let mut state = self.state.lock();
         state.num_openings += 1;
         let last_used = state.num_openings;
-        let cached = state.cached.get_mut(key)?;
-        cached.last_used = last_used;
-        cached.open.upgrade()
+        let whole = state.cached.get_mut(key).and_then(|cached| {
+            cached.last_used = last_used;
+            cached.open.upgrade()
+        });
+        whole.or_else(|| state.partial_segments().filter(|open| open.key == *key).last())
     }
 
     /// Checks whether the file exists and matches the manifest. A corrupt file is deleted, so that
@@ -279,9 +314,7 @@ impl SegmentCache {
         path: &Path,
     ) -> Result<(), CacheError> {
         metrics::counter!("ax_query_cache_misses_total").increment(1);
-        if let Some(dir) = path.parent() {
-            fs::create_dir_all(dir).map_err(disk(dir))?;
-        }
+        directory::create_parent(path)?;
         match store.obtain_segment(entry, path, &self.local_sources).await {
             Err(StoreError::Full { .. }) => {
                 tracing::warn!("the disk is full; emptying the segment cache");
@@ -301,9 +334,19 @@ impl SegmentCache {
         state.cached.insert(open.key.clone(), cached);
     }
 
-    /// Evicts unused segments until the cache fits its budget.
+    /// Evicts unused segments until the cache fits its budget, and gives the rest to partial files.
     fn evict(&self) {
-        self.evict_to(self.max_bytes);
+        let (limit, reserved, partial_bytes) = {
+            let state = self.state.lock();
+            let growing = state.partial_segments().filter(|open| !open.needs_reopening());
+            let partial_bytes: u64 = growing.map(|open| open.entry.num_bytes).sum();
+            (state.limit, state.reserved_bytes, partial_bytes)
+        };
+        let is_starting = self.configured_bytes.is_none() && self.started.elapsed() < STARTUP_GRACE;
+        let retained = if is_starting { limit } else { self.max_bytes.min(limit) };
+        self.evict_to(retained.saturating_sub(reserved + partial_bytes));
+        let whole_bytes = self.state.lock().whole_bytes();
+        self.frames.set_max_bytes(limit.saturating_sub(whole_bytes + reserved));
         metrics::gauge!("ax_query_cache_bytes").set(self.num_bytes() as f64);
     }
 
@@ -330,47 +373,10 @@ impl SegmentCache {
         let Key { generation, shard, id } = key;
         local_folder(&self.dir, *generation, *shard).join(format!("{id}.seg"))
     }
+}
 
-    /// Registers existing files and deletes incomplete ones. Contents are verified when a file is
-    /// opened.
-    fn load_files(&self) -> Result<(), CacheError> {
-        let mut state = self.state.lock();
-        for (generation, dir) in numbered(&self.dir, 'g')? {
-            for (shard, dir) in numbered(&dir, 's')? {
-                for file in entries(&dir)? {
-                    let Some(id) = segment_id(&file) else {
-                        fs::remove_file(&file).map_err(disk(&file))?; // an incomplete download
-                        continue;
-                    };
-                    let num_bytes = fs::metadata(&file).map_err(disk(&file))?.len();
-                    let key = Key { generation: Generation(generation), shard: ShardId(shard), id };
-                    state.cached.insert(key, Cached { num_bytes, last_used: 0, open: Weak::new() });
-                }
-            }
-        }
-        Ok(())
+impl State {
+    fn whole_bytes(&self) -> u64 {
+        self.cached.values().map(|cached| cached.num_bytes).sum()
     }
-}
-
-/// Lists the subdirectories whose names are `letter` followed by a number.
-fn numbered(dir: &Path, letter: char) -> Result<Vec<(u32, PathBuf)>, CacheError> {
-    let number = |path: &PathBuf| {
-        path.file_name()?.to_str()?.strip_prefix(letter)?.parse().ok().filter(|_| path.is_dir())
-    };
-    Ok(entries(dir)?.into_iter().filter_map(|path| Some((number(&path)?, path))).collect())
-}
-
-fn entries(dir: &Path) -> Result<Vec<PathBuf>, CacheError> {
-    let read = fs::read_dir(dir).map_err(disk(dir))?;
-    read.map(|entry| Ok(entry.map_err(disk(dir))?.path())).collect()
-}
-
-fn segment_id(path: &Path) -> Option<SegmentId> {
-    let id = path.file_name()?.to_str()?.strip_suffix(".seg")?;
-    Some(SegmentId(id.to_owned()))
-}
-
-fn disk(path: &Path) -> impl FnOnce(io::Error) -> CacheError {
-    let path = path.to_owned();
-    move |source| CacheError::Disk { path, source }
 }

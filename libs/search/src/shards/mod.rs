@@ -187,6 +187,7 @@ impl Shards {
                 if let Some(head) = view.head() {
                     self.cache.remove_replaced(&slot.store, &head.manifest.segments).await;
                 }
+                self.cache.rebalance().await;
             }
             Err(error) if error.is_lasting() => {
                 let fault = CodedError::new(error.code(), error.to_string());
@@ -403,8 +404,8 @@ impl Shards {
         current: Option<&ShardView>,
     ) -> Result<ShardView, ShardError> {
         let entries = head.as_ref().map_or(&[][..], |link| &link.manifest.segments);
-        let fetches: Vec<_> =
-            entries.iter().map(|entry| self.cache.get(&slot.store, entry).boxed()).collect();
+        let get = |entry| self.cache.get(&slot.store, entry, current.is_none()).boxed();
+        let fetches: Vec<_> = entries.iter().map(get).collect();
         let opened: Vec<_> = stream::iter(fetches).buffered(FETCHES).try_collect().await?;
         let previous = current.map(ShardView::reusable);
         let (generation, shard) = (slot.store.generation(), slot.store.shard());

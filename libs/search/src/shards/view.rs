@@ -205,7 +205,12 @@ impl ShardView {
         self.head().and_then(|link| link.manifest.rebuild.as_ref())
     }
 
+    /// Checks whether the view can stay in use, given the store's newest manifest.
     pub(super) fn is_at_least(&self, head: Option<&Link>) -> bool {
+        let is_same = head.is_some_and(|head| self.version() == head.manifest.version);
+        if is_same && self.segments.iter().any(|open| open.needs_reopening()) {
+            return false;
+        }
         !self.is_unconfirmed && head.is_none_or(|head| self.version() >= head.manifest.version)
     }
 

@@ -11,9 +11,14 @@
 //! allocated. Frames have no checksums, because the BLAKE3 hash of the decompressed bytes covers
 //! everything.
 //!
+//! Large segments have smaller frames and a table of checksums, so that query nodes can read them
+//! in parts; see [`frame_table`].
+//!
 //! The store is unaware of a segment's sections, so it compresses them all the same way. File
 //! contents make up 80% of a segment and compress to 0.14 of their size. Even the dense sections
 //! shrink: trigram lists to 0.68, words to 0.60 and 0.72, and symbol positions to 0.49.
+
+pub(crate) mod frame_table;
 
 use crate::StoreError;
 use bytes::Bytes;
@@ -50,12 +55,13 @@ impl Compression {
     /// CPU-intensive.
     pub(crate) fn pack(self, bytes: Bytes) -> Result<Bytes, StoreError> {
         let Self::Zstd { level } = self else { return Ok(bytes) };
-        let packed = zstd::bulk::compress(&bytes, level);
-        packed.map(Bytes::from).map_err(|e| StoreError::Unavailable {
-            path: String::new(), // no file is involved: this means out of memory
-            source: e.into(),
-        })
+        zstd::bulk::compress(&bytes, level).map(Bytes::from).map_err(compression_error)
     }
+}
+
+/// Converts an error from the compressor. No file is involved, so it means out of memory.
+pub(crate) fn compression_error(error: std::io::Error) -> StoreError {
+    StoreError::Unavailable { path: String::new(), source: error.into() }
 }
 
 /// A streaming decompressor that accepts chunks of any size and uses bounded memory.

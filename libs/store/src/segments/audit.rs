@@ -27,11 +27,17 @@ impl ShardStore {
     /// reading again, because the damage may have happened in transit.
     pub async fn is_intact(&self, entry: &SegmentEntry) -> Result<bool, StoreError> {
         for _ in self.objects.retry_policy.tries() {
-            match self.download(&self.layout.segment(&entry.id), entry, None).await {
+            match self.verify(entry).await {
                 Err(StoreError::SegmentCorrupt { .. } | StoreError::NotFound { .. }) => {}
                 read => return read.map(|()| true),
             }
         }
         Ok(false)
+    }
+
+    /// Verifies a stored segment and its frame table, which a download skips.
+    pub(super) async fn verify(&self, entry: &SegmentEntry) -> Result<(), StoreError> {
+        self.download(&self.layout.segment(&entry.id), entry, None).await?;
+        self.frame_reader(entry).await.map(drop)
     }
 }

@@ -47,7 +47,7 @@ impl ShardStore {
         entry: &SegmentEntry,
     ) -> Result<bool, StoreError> {
         self.check_id(&entry.id)?;
-        match self.download(&self.layout.segment(&entry.id), entry, None).await {
+        match self.verify(entry).await {
             Err(StoreError::SegmentCorrupt { .. } | StoreError::NotFound { .. }) => {
                 self.objects.with_retries(|| self.copy_once(from, entry)).await.map(|()| true)
             }

@@ -26,14 +26,9 @@ impl ShardStore {
         entry: &SegmentEntry,
         dest: Option<&FilePath>,
     ) -> Result<(), StoreError> {
-        let Some(found) = self.objects.stat(path).await? else {
-            return Err(StoreError::NotFound { path: path.to_string() });
-        };
-        if found.size != entry.stored_bytes() {
-            return Err(StoreError::wrong_size(path.as_ref(), entry.stored_bytes(), found.size));
-        }
+        self.check_size(path, entry).await?;
         let sink = Sink::open(path, entry, dest).await?;
-        let parts = stream::iter(ranges(found.size, PART_BYTES));
+        let parts = stream::iter(ranges(entry.stored_bytes(), PART_BYTES));
         let parts = parts.map(|range| self.read_range(path, range)).buffered(PARTS_IN_FLIGHT);
         let (sender, receiver) = mpsc::channel(1);
         let (passed, drained) =
@@ -41,7 +36,22 @@ impl ShardStore {
         // Report a transfer error first, because it also makes the sink fail with missing data.
         passed.and(drained)?;
         metrics::counter!("ax_store_downloaded_bytes_total").increment(entry.num_bytes);
-        metrics::counter!("ax_store_received_bytes_total").increment(found.size);
+        metrics::counter!("ax_store_received_bytes_total").increment(entry.stored_bytes());
+        Ok(())
+    }
+
+    /// Checks that the object exists, and has the size that `entry` records.
+    pub(super) async fn check_size(
+        &self,
+        path: &Path,
+        entry: &SegmentEntry,
+    ) -> Result<(), StoreError> {
+        let Some(found) = self.objects.stat(path).await? else {
+            return Err(StoreError::NotFound { path: path.to_string() });
+        };
+        if found.size != entry.stored_bytes() {
+            return Err(StoreError::wrong_size(path.as_ref(), entry.stored_bytes(), found.size));
+        }
         Ok(())
     }
 

@@ -8,10 +8,12 @@ mod audit;
 mod check;
 mod copy;
 mod download;
+mod frames;
 mod listing;
 mod repair;
 mod upload;
 
+pub use frames::FrameReader;
 pub use listing::ListedSegment;
 
 use crate::{Compression, ShardStore, StoreError, objects::exists_but_missing};
@@ -23,7 +25,7 @@ use std::{
     time::Duration,
 };
 use tokio::time::Instant;
-use upload::{Parts, send};
+use upload::{Framing, Parts, send};
 use uuid::Uuid;
 
 /// Minimum part size for uploads, and maximum part size for downloads. S3 requires at least 5 MiB
@@ -43,6 +45,15 @@ impl ShardStore {
         source: &FilePath,
         entry: &SegmentEntry,
     ) -> Result<SegmentEntry, StoreError> {
+        self.put_framed(source, entry, Framing::for_segment(entry)).await
+    }
+
+    async fn put_framed(
+        &self,
+        source: &FilePath,
+        entry: &SegmentEntry,
+        framing: Framing,
+    ) -> Result<SegmentEntry, StoreError> {
         self.check_id(&entry.id)?;
         let path = self.layout.segment(&entry.id);
         let stored = self
@@ -50,7 +61,7 @@ impl ShardStore {
             .with_retries(|| async {
                 match self.objects.stat(&path).await? {
                     Some(_) => self.check_stored(&path, entry).await,
-                    None => self.upload(&path, source, entry).await,
+                    None => self.upload(&path, source, entry, framing).await,
                 }
             })
             .await?;
@@ -124,8 +135,9 @@ impl ShardStore {
         path: &Path,
         source: &FilePath,
         entry: &SegmentEntry,
+        framing: Framing,
     ) -> Result<Stored, StoreError> {
-        let mut parts = Parts::open(source, entry, self.objects.compression).await?;
+        let mut parts = Parts::open(source, entry, self.objects.compression, framing).await?;
         let first = parts.next().await?.unwrap_or_default();
         let Some(second) = parts.next().await? else {
             return match self.objects.ensure(path, first).await? {

@@ -3,6 +3,7 @@
 //! Query nodes may not write segments, and indexers cannot call query nodes. A query node therefore uploads its copy to
 //! `repairs/`. The indexer verifies that copy against the manifest, and puts it in place.
 
+use super::upload::Framing;
 use crate::{Compression, ShardStore, StoreError, objects::Objects};
 use ax_model::{SegmentEntry, SegmentId, Stored};
 use std::path::Path;
@@ -13,7 +14,7 @@ impl ShardStore {
         self.check_id(&entry.id)?;
         let (path, raw) = (self.layout.repair(&entry.id), self.packing(Compression::None));
         if self.objects.stat(&path).await?.is_none() {
-            self.objects.with_retries(|| raw.upload(&path, source, entry)).await?;
+            self.objects.with_retries(|| raw.upload(&path, source, entry, Framing::Plain)).await?;
         }
         Ok(())
     }
@@ -63,9 +64,18 @@ impl ShardStore {
             (Stored::Zstd { .. }, Compression::None) => Compression::default(),
             (Stored::Zstd { .. }, configured) => configured,
         };
-        // Indexers have permission to delete and create segments, but not to overwrite them.
-        self.objects.delete(&self.layout.segment(&entry.id)).await?;
-        Ok(self.packing(compression).put_segment(source, entry).await?.stored == entry.stored)
+        let store = self.packing(compression);
+        // Older releases stored large segments without a frame table.
+        let mut framings = vec![Framing::for_segment(entry), Framing::Plain];
+        framings.dedup();
+        for framing in framings {
+            // Indexers have permission to delete and create segments, but not to overwrite them.
+            self.objects.delete(&self.layout.segment(&entry.id)).await?;
+            if store.put_framed(source, entry, framing).await?.stored == entry.stored {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     fn packing(&self, compression: Compression) -> Self {

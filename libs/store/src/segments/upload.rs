@@ -2,13 +2,16 @@
 //! threads.
 
 use super::{MAX_PARTS, PART_BYTES, PARTS_IN_FLIGHT, check::Check};
-use crate::{Compression, StoreError, packing::FRAME_BYTES};
-use ax_model::{SegmentEntry, Stored};
+use crate::{
+    Compression, StoreError,
+    packing::{FRAME_BYTES, compression_error, frame_table},
+};
+use ax_model::{ContentHash, SegmentEntry, Stored};
 use ax_telemetry::try_blocking;
 use bytes::{Bytes, BytesMut};
 use futures::{
     StreamExt, TryStreamExt,
-    stream::{self, BoxStream, FuturesUnordered},
+    stream::{self, BoxStream, Fuse, FuturesUnordered},
 };
 use object_store::{MultipartUpload, UploadPart, path::Path};
 use std::{
@@ -19,13 +22,38 @@ use std::{
     thread,
 };
 
-/// Maximum number of frames compressed in parallel, also limited by the number of cores. Each frame
+/// Maximum number of chunks compressed in parallel, also limited by the number of cores. Each chunk
 /// needs twice its size in memory.
-const MAX_FRAMES_AT_ONCE: usize = 4;
+const MAX_CHUNKS_AT_ONCE: usize = 4;
+
+/// How a compressed segment is split into frames.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Framing {
+    /// Large frames, which can only be read from the start.
+    Plain,
+    /// Small frames, followed by a [`frame_table`].
+    WithTable,
+}
+
+impl Framing {
+    pub(super) fn for_segment(entry: &SegmentEntry) -> Self {
+        if entry.num_bytes >= frame_table::MIN_SEGMENT_BYTES {
+            Self::WithTable
+        } else {
+            Self::Plain
+        }
+    }
+}
+
+/// The stored form of a chunk of the file, and its entries in the frame table, if there is one.
+type PackedChunk = (Bytes, Vec<u8>);
 
 /// The parts of an upload. All parts except the last have the same size.
 pub(super) struct Parts {
-    frames: BoxStream<'static, Result<Bytes, StoreError>>,
+    chunks: Fuse<BoxStream<'static, Result<PackedChunk, StoreError>>>,
+    /// The entries of the frame table that have not been written yet.
+    table: Vec<u8>,
+    checksum: ContentHash,
     waiting: BytesMut,
     part_bytes: usize,
     compression: Compression,
@@ -37,13 +65,16 @@ impl Parts {
         source: &FilePath,
         entry: &SegmentEntry,
         compression: Compression,
+        framing: Framing,
     ) -> Result<Self, StoreError> {
         let (path, check) = (source.to_owned(), Check::new(source.display(), entry));
         let reader = try_blocking(move || Reader::open(path, check)).await?;
         // Incompressible data grows by less than 0.1%, and `MAX_PARTS` leaves room for that.
         let part = PART_BYTES.max(entry.num_bytes.div_ceil(MAX_PARTS));
         Ok(Self {
-            frames: frames(reader, compression),
+            chunks: packed_chunks(reader, compression, framing).fuse(),
+            table: Vec::new(),
+            checksum: entry.checksum,
             waiting: BytesMut::new(),
             part_bytes: usize::try_from(part).unwrap_or(usize::MAX),
             compression,
@@ -54,8 +85,15 @@ impl Parts {
     /// Returns the next part, or `None` once the whole file has been read and verified.
     pub(super) async fn next(&mut self) -> Result<Option<Bytes>, StoreError> {
         while self.waiting.len() < self.part_bytes {
-            let Some(frame) = self.frames.try_next().await? else { break };
-            self.waiting.extend_from_slice(&frame);
+            let Some((frames, entries)) = self.chunks.try_next().await? else {
+                let table = std::mem::take(&mut self.table);
+                if !table.is_empty() {
+                    self.waiting.extend_from_slice(&frame_table::encode(&table, &self.checksum));
+                }
+                break;
+            };
+            self.waiting.extend_from_slice(&frames);
+            self.table.extend_from_slice(&entries);
         }
         let num_bytes = self.waiting.len().min(self.part_bytes);
         self.num_bytes += num_bytes as u64;
@@ -105,21 +143,29 @@ async fn finish_part(
     }
 }
 
-/// Streams the file's frames in order, compressing several in parallel.
-fn frames(
+/// Streams the file's chunks in order, compressing several in parallel.
+fn packed_chunks(
     reader: Reader,
     compression: Compression,
-) -> BoxStream<'static, Result<Bytes, StoreError>> {
+    framing: Framing,
+) -> BoxStream<'static, Result<PackedChunk, StoreError>> {
+    let pack = move |chunk: Bytes| match (compression, framing) {
+        (Compression::Zstd { level }, Framing::WithTable) => {
+            let (frames, entries) = frame_table::pack(&chunk, level).map_err(compression_error)?;
+            Ok((frames.into(), entries))
+        }
+        _ => Ok((compression.pack(chunk)?, Vec::new())),
+    };
     let chunks = stream::try_unfold(reader, |reader| try_blocking(move || reader.next()));
-    let packing = chunks.map_ok(move |chunk| try_blocking(move || compression.pack(chunk)));
-    packing.try_buffered(frames_at_once()).boxed()
+    let packing = chunks.map_ok(move |chunk| try_blocking(move || pack(chunk)));
+    packing.try_buffered(chunks_at_once()).boxed()
 }
 
-fn frames_at_once() -> usize {
-    thread::available_parallelism().map_or(1, NonZero::get).min(MAX_FRAMES_AT_ONCE)
+fn chunks_at_once() -> usize {
+    thread::available_parallelism().map_or(1, NonZero::get).min(MAX_CHUNKS_AT_ONCE)
 }
 
-/// A reader that splits a local file into frames and verifies it against its entry.
+/// A reader that splits a local file into chunks and verifies it against its entry.
 struct Reader {
     file: File,
     path: PathBuf,

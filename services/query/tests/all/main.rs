@@ -13,6 +13,7 @@ mod mcp;
 mod members;
 mod navigate;
 mod nodes;
+mod on_demand;
 mod page;
 mod permissions;
 mod ranking;

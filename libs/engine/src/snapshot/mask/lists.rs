@@ -158,8 +158,11 @@ impl LiveSegment {
         let Ok(mut so_far) = mask.runs.so_far.try_lock() else { return Ok(()) };
         let ((next, seen), symbols) = (&mut *so_far, &self.segment.symbols);
         let end = symbols.num_units().min(*next + RUNS_PER_SEARCH);
-        for number in *next..end {
-            let (mut run, mut is_seen) = (symbols.unit(number), false);
+        let numbers: Vec<u32> = (*next..end).collect();
+        symbols.request_ahead(&numbers, 0);
+        for number in numbers {
+            let stored = symbols.run(number)?;
+            let (mut run, mut is_seen) = (stored.names(), false);
             while !is_seen && let Some(named) = run.next_name()? {
                 named.each_place(|place| is_seen |= mask.docs.has(place.doc))?;
             }

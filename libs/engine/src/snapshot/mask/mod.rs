@@ -79,8 +79,9 @@ impl Segment {
             docs.iter().filter(|doc| self.docs.prior_facts(*doc).0 & flag::UNPARSED != 0);
         Ok(Mask {
             lengths: lengths.into(),
-            unparsed: unparsed
-                .fold((0, 0), |(num, bytes), doc| (num + 1, bytes + self.text(doc).len() as u64)),
+            unparsed: unparsed.fold((0, 0), |(num, bytes), doc| {
+                (num + 1, bytes + self.docs.text(doc).len() as u64)
+            }),
             num_docs: docs.count(),
             num_blocks: ranges.iter().map(|it| self.blocks_of_range(it).len() as u64).sum(),
             ranges,

@@ -5,6 +5,7 @@ mod answers;
 mod collecting;
 mod crashes;
 mod faults;
+mod frames;
 mod objects;
 mod outages;
 mod places;
@@ -52,6 +53,8 @@ on_every_back_end! {
     segments::only_a_sound_one_is_copied_and_only_once,
     segments::is_never_overwritten,
     segments::a_wrong_local_file_never_appears,
+    frames::frames_are_read_and_verified,
+    frames::segment_without_a_frame_table_is_read_and_repaired,
     objects::sets_changes_aside,
     objects::keeps_blobs_by_their_hash,
     objects::blobs_may_be_packed_or_not,

@@ -27,6 +27,14 @@ impl Place {
         inner.unwrap().put(&path, bytes.into()).await.unwrap();
     }
 
+    /// Returns an object as it is stored.
+    pub async fn read(&self, path: &str) -> Vec<u8> {
+        let mut inner = None;
+        self.store.decorated(|store| inner.insert(store).clone(), RetryPolicy::default());
+        let path = object_store::path::Path::from(path);
+        inner.unwrap().get(&path).await.unwrap().bytes().await.unwrap().into()
+    }
+
     /// Removes an object behind the store's back.
     pub async fn remove(&self, path: &str) {
         let mut inner = None;

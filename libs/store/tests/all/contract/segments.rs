@@ -14,7 +14,7 @@ fn file(dir: &Path, seed: u64, num_bytes: usize) -> (std::path::PathBuf, Segment
 }
 
 /// A file of lines, which packs well.
-fn text_file(dir: &Path, num_bytes: usize) -> (std::path::PathBuf, SegmentEntry) {
+pub(super) fn text_file(dir: &Path, num_bytes: usize) -> (std::path::PathBuf, SegmentEntry) {
     let (path, entry) = file(dir, num_bytes as u64, 0);
     let lines = (0..).flat_map(|n| format!("static int line_{n}(void);\n").into_bytes());
     let bytes: Vec<u8> = lines.take(num_bytes).collect();

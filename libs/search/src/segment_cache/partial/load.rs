@@ -1,0 +1,133 @@
+//! Downloads frames into a partial file.
+
+use super::{MAX_FRAMES_PER_REQUEST, PartialFile};
+use crate::segment_cache::{CacheError, error::disk};
+use ax_model::{Code, CodedError};
+use ax_telemetry::try_blocking;
+use futures::{StreamExt, TryStreamExt, stream};
+use std::{
+    io,
+    ops::Range,
+    os::unix::fs::FileExt as _,
+    sync::{Arc, atomic::Ordering::Relaxed},
+};
+
+/// Number of concurrent requests when a file is completed in the background.
+const FILL_REQUESTS: usize = 4;
+
+/// The duty to load adjacent frames. Dropping it wakes the readers, even if the task is cancelled.
+struct Claim {
+    file: Arc<PartialFile>,
+    frames: Range<usize>,
+    /// `None` until the load has ended.
+    outcome: Option<Result<(), CodedError>>,
+}
+
+impl PartialFile {
+    /// Starts loading those of `frames` that are absent, without waiting for them.
+    pub(super) fn start_loading(&self, frames: impl Iterator<Item = usize>) {
+        for claim in self.claim(frames) {
+            self.runtime.spawn(claim.load());
+        }
+    }
+
+    /// Loads every absent frame. Stops early once `is_wanted` returns false.
+    pub(in crate::segment_cache) async fn fill(
+        &self,
+        is_wanted: impl Fn() -> bool + Sync,
+    ) -> Result<(), CodedError> {
+        let num_frames = self.frames.len();
+        let starts = (0..num_frames).step_by(MAX_FRAMES_PER_REQUEST).take_while(|_| is_wanted());
+        let claims = starts
+            .flat_map(|start| self.claim(start..num_frames.min(start + MAX_FRAMES_PER_REQUEST)));
+        stream::iter(claims).map(Ok).try_for_each_concurrent(FILL_REQUESTS, Claim::load).await
+    }
+
+    /// Claims those of `frames` that are absent, grouped into requests.
+    fn claim(&self, frames: impl Iterator<Item = usize>) -> Vec<Claim> {
+        let Some(file) = self.this.upgrade() else { return Vec::new() };
+        let mut claimed: Vec<usize> = frames.filter(|frame| self.frames[*frame].claim()).collect();
+        claimed.sort_unstable();
+        self.budget.num_claimed.fetch_add(claimed.len(), Relaxed);
+        let adjacent = claimed.chunk_by(|a, b| a + 1 == *b);
+        let requests = adjacent.flat_map(|run| run.chunks(MAX_FRAMES_PER_REQUEST));
+        let claim = |run: &[usize]| Claim {
+            file: file.clone(),
+            frames: run[0]..run[0] + run.len(),
+            outcome: None,
+        };
+        requests.map(claim).collect()
+    }
+
+    /// Writes verified frames to the file, after making room for them. This call blocks.
+    fn write(&self, frames: &Range<usize>, bytes: &[u8]) -> Result<(), CacheError> {
+        let (start, num_bytes) = (self.reader.byte_range(frames).start as u64, bytes.len() as u64);
+        self.budget.reserve(num_bytes);
+        let mut written = self.file.write_all_at(bytes, start);
+        if written.as_ref().is_err_and(is_disk_full) {
+            self.budget.shrink(num_bytes);
+            written = self.file.write_all_at(bytes, start);
+        }
+        if written.is_ok() {
+            self.num_bytes.fetch_add(num_bytes, Relaxed);
+        } else {
+            self.punch(frames);
+            self.budget.release(num_bytes);
+        }
+        written.map_err(disk(&self.path))
+    }
+}
+
+impl Claim {
+    async fn load(mut self) -> Result<(), CodedError> {
+        let file = self.file.clone();
+        let _permit = file.budget.admit(self.frames.len()).await;
+        let bytes = match file.reader.read(self.frames.clone()).await {
+            Ok(bytes) => bytes,
+            Err(error) => return self.end(Err(error.into())),
+        };
+        // The thread owns the claim, so that a cancelled task cannot release frames in mid-write.
+        try_blocking(move || {
+            let written = self.file.write(&self.frames, &bytes);
+            self.end(written)
+        })
+        .await
+    }
+
+    fn end(&mut self, result: Result<(), CacheError>) -> Result<(), CodedError> {
+        let outcome = result.map_err(|error| {
+            let code = error.code();
+            metrics::counter!("ax_query_frame_failures_total", "code" => code.as_str())
+                .increment(1);
+            tracing::warn!(path = ?self.file.path, %error, "cannot load a part of a segment");
+            CodedError::new(code, error.to_string())
+        });
+        self.outcome.insert(outcome).clone()
+    }
+}
+
+impl Drop for Claim {
+    fn drop(&mut self) {
+        let Self { file, frames, outcome } = self;
+        file.budget.num_claimed.fetch_sub(frames.len(), Relaxed);
+        let cancelled = || Err(CodedError::new(Code::NotReady, "this node is shutting down"));
+        let mut failures = file.failures.lock();
+        match outcome.take().unwrap_or_else(cancelled) {
+            Ok(()) => {
+                file.frames[frames.clone()].iter().for_each(|frame| frame.finish_load());
+                file.budget.add(file, frames.clone());
+                file.budget.is_stalled.store(false, Relaxed);
+                metrics::counter!("ax_query_frame_loads_total").increment(frames.len() as u64);
+            }
+            Err(error) => {
+                file.frames[frames.clone()].iter().for_each(|frame| frame.release());
+                failures.record(error);
+            }
+        }
+        file.changed.notify_all();
+    }
+}
+
+fn is_disk_full(error: &io::Error) -> bool {
+    matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
+}
