@@ -14,6 +14,7 @@ mod permission_check;
 mod plugins;
 mod request;
 mod search_plugins;
+mod shortlists;
 mod stale;
 mod stream;
 mod suggestions;
@@ -44,7 +45,7 @@ use ax_cluster::{GenerationWatch, Generations};
 use ax_model::{Code, CodedError, ShardId, Sharding};
 use ax_plugins::Plugins;
 use ax_proto::search::{FileMatch, SearchOptions, SearchRequest, SearchResponse, Summary};
-use futures::{Stream, StreamExt, future::BoxFuture};
+use futures::{FutureExt, Stream, StreamExt, future::BoxFuture};
 use limits::ClusterLimits;
 use merge::{ShardResult, SummaryBuilder, best_files};
 use parking_lot::Mutex;
@@ -324,18 +325,29 @@ impl Root {
         })
     }
 
-    /// Searches every shard, and yields the results as they arrive.
+    /// Searches every shard, and yields each result once it is final.
     fn ask_shards<'a>(
         &'a self,
         resolved: &'a ResolvedSearch,
     ) -> impl Stream<Item = (ShardId, ShardResult)> + 'a {
-        let calls = (0..self.sharding().shards)
+        let (num_shards, limit) = (self.sharding().shards, resolved.num_candidates());
+        if let Some(length) = shortlists::length(resolved, num_shards) {
+            let results = Box::pin(self.ask_for_shortlists(resolved, length));
+            return results.map(futures::stream::iter).flatten_stream().left_stream();
+        }
+        let calls = (0..num_shards)
             .map(ShardId)
-            .map(move |shard| async move { (shard, self.ask_shard(resolved, shard).await) });
-        unordered::as_they_end(calls)
+            .map(move |shard| async move { (shard, self.ask_shard(resolved, shard, limit).await) });
+        unordered::as_they_end(calls).right_stream()
     }
 
-    async fn ask_shard(&self, resolved: &ResolvedSearch, shard: ShardId) -> ShardResult {
+    /// Searches one shard for at most `limit` files.
+    async fn ask_shard(
+        &self,
+        resolved: &ResolvedSearch,
+        shard: ShardId,
+        limit: u32,
+    ) -> ShardResult {
         let share = self.inner.limits.requests.max_answer_bytes / self.sharding().shards as usize;
         let asked = Instant::now();
         let deadline = resolved.deadline;
@@ -344,7 +356,7 @@ impl Root {
                 let search = ShardSearch {
                     query: resolved.query.clone(),
                     text: resolved.text.clone(),
-                    request: resolved.for_shard(shard),
+                    request: resolved.for_shard(shard, limit),
                 };
                 Box::pin(async move { leaves.search(&peer, search, deadline, share).await })
             })

@@ -81,12 +81,11 @@ impl ResolvedSearch {
 
     /// Builds the leaf request for `shard`, without the query. Its timeout is slightly shorter than
     /// the remaining time, to allow for network latency.
-    pub(super) fn for_shard(&self, shard: ShardId) -> LeafRequest {
+    pub(super) fn for_shard(&self, shard: ShardId, limit: u32) -> LeafRequest {
         let left = self.deadline.saturating_duration_since(Instant::now());
         let travel = (left / 10).min(Duration::from_millis(50));
         let timeout_ms = u32::try_from((left - travel).as_millis()).unwrap_or(u32::MAX).max(1);
-        let (limit, signals) =
-            (self.num_candidates(), self.options.signals || self.plugins.num_ranked() > 0);
+        let signals = self.options.signals || self.plugins.num_ranked() > 0;
         LeafRequest {
             query: String::new(),
             options: Some(SearchOptions { timeout_ms, limit, signals, ..self.options }),
@@ -116,7 +115,7 @@ impl ResolvedSearch {
 
     /// Returns the maximum number of files to request from a shard. Pasted locations and rankers
     /// need extra candidates, because the root picks the best ones.
-    fn num_candidates(&self) -> u32 {
+    pub(super) fn num_candidates(&self) -> u32 {
         let of_place = if self.place.is_some() { PLACE_CANDIDATES } else { 0 };
         self.options.limit.max(of_place).max(self.plugins.num_ranked())
     }
@@ -311,9 +310,12 @@ mod tests {
         assert_eq!(resolved.options.limit, 50);
         assert_eq!(resolved.options.timeout_ms, 10_000);
         assert!(!resolved.request_id.is_empty());
-        let leaf = resolved.for_shard(ShardId(3));
+        let leaf = resolved.for_shard(ShardId(3), resolved.num_candidates());
         assert_eq!((leaf.shard, leaf.min_position), (3, 0));
-        assert!(leaf.today > 20_000 && leaf.today == resolved.for_shard(ShardId(0)).today);
+        assert!(
+            leaf.today > 20_000
+                && leaf.today == resolved.for_shard(ShardId(0), resolved.num_candidates()).today
+        );
         assert!(leaf.options.unwrap().timeout_ms < 10_000);
     }
 
@@ -380,8 +382,8 @@ mod tests {
     #[test]
     fn a_token_reaches_its_shard_only() {
         let resolved = resolve(|r| r.wait_for = "g1.2:7".into()).unwrap();
-        assert_eq!(resolved.for_shard(ShardId(2)).min_position, 7);
-        assert_eq!(resolved.for_shard(ShardId(1)).min_position, 0);
+        assert_eq!(resolved.for_shard(ShardId(2), resolved.num_candidates()).min_position, 7);
+        assert_eq!(resolved.for_shard(ShardId(1), resolved.num_candidates()).min_position, 0);
     }
 
     #[test]

@@ -16,6 +16,11 @@ enum Behaviour {
     Well,
     /// Well, with so many files that no buffer takes them all.
     Rich,
+    /// Every shard has 100 files, and shard 0 has the best. The `slow` shard responds only after
+    /// shard 0 has been asked for a full page.
+    Skewed {
+        slow: Option<u32>,
+    },
     Dead,
     Silent,
     Busy,
@@ -25,6 +30,7 @@ enum Behaviour {
 /// Leaves with one file per shard, each at position 10 of its shard.
 struct FakeLeaves {
     behaviours: Vec<(&'static str, Behaviour)>,
+    second_round: tokio::sync::Notify,
 }
 
 impl FakeLeaves {
@@ -54,6 +60,14 @@ impl Leaves for FakeLeaves {
                 Ok(some_files(1, search.request.shard, &peer.id))
             }
             Behaviour::Rich => Ok(some_files(RICH, search.request.shard, &peer.id)),
+            Behaviour::Skewed { slow } => {
+                if slow == Some(search.request.shard) {
+                    self.second_round.notified().await;
+                } else if search.request.options.unwrap().limit == 50 {
+                    self.second_round.notify_one();
+                }
+                Ok(skewed_files(&search, &peer.id))
+            }
             Behaviour::Dead => {
                 Err(LeafError { fault: fault(Code::ShardUnavailable), unreachable: true })
             }
@@ -111,25 +125,45 @@ fn some_files(count: usize, shard: u32, node: &str) -> ShardReply {
     ShardReply::new(vec![file; count], summary)
 }
 
+/// Returns as many of a shard's 100 files as the search asks for.
+fn skewed_files(search: &ShardSearch, node: &str) -> ShardReply {
+    let (shard, limit) = (search.request.shard, search.request.options.unwrap().limit);
+    let file = |n: u32| {
+        let score = f64::from(if shard == 0 && n < 30 { 1000 - n } else { 100 - n });
+        FileMatch { path: format!("{shard:02}/{n:02}"), score, ..Default::default() }
+    };
+    let summary = LeafSummary { more: true, ..some_files(limit as usize, shard, node).summary };
+    ShardReply::new((0..limit).map(file).collect(), summary)
+}
+
 const SHARDS: u32 = 6;
 
 /// A root on node `me` with the given members, over leaves that behave so.
 fn root(members: &[&str], behaviours: &[(&'static str, Behaviour)]) -> Root {
+    root_with_shards(SHARDS, members, behaviours)
+}
+
+fn root_with_shards(
+    num_shards: u32,
+    members: &[&str],
+    behaviours: &[(&'static str, Behaviour)],
+) -> Root {
     let penalty = Duration::from_secs(60);
-    let peers = Peers::new("me", 1, SHARDS, PlacementRules::default(), penalty);
+    let peers = Peers::new("me", 1, num_shards, PlacementRules::default(), penalty);
     peers.set_members(
         members
             .iter()
             .map(|id| Peer { id: (*id).into(), grpc: (*id).into(), weight: 1, draining: false })
             .collect(),
     );
-    let leaves = Arc::new(FakeLeaves { behaviours: behaviours.to_vec() });
+    let leaves =
+        Arc::new(FakeLeaves { behaviours: behaviours.to_vec(), second_round: Default::default() });
     Root::new(RootParts {
         cluster: None,
         plugins: None,
         query_log: QueryLog::default(),
-        sharding: Sharding::first(SHARDS),
-        generations: GenerationWatch::fixed(Generations::first(SHARDS)),
+        sharding: Sharding::first(num_shards),
+        generations: GenerationWatch::fixed(Generations::first(num_shards)),
         limits: RequestLimits { max_requests: 2, max_queued: 1, ..Default::default() },
         hedge: HedgeRule::fixed(Duration::from_millis(50)),
         peers: Arc::new(peers),
@@ -326,4 +360,27 @@ async fn names_without_any_shard_are_an_error() {
     let asked = ax_proto::search::SymbolQuestion { name: "n".into(), ..Default::default() };
     let refused = root.symbols(asked, &ax_engine::Origin::default(), &options).await.unwrap_err();
     assert_eq!((refused.code, refused.field.as_str()), (Code::QueryBadValue, "limit"));
+}
+
+#[tokio::test]
+async fn shortlists_give_the_full_page_and_only_one_shard_is_asked_again() {
+    let root = root_with_shards(16, &[], &[("me", Behaviour::Skewed { slow: None })]);
+    let options = SearchOptions { limit: 50, ..Default::default() };
+    let answer = root.search(request(options)).await.unwrap();
+    let paths: Vec<_> = answer.files.iter().map(|file| file.path.clone()).collect();
+    let best = (0..30).map(|n| format!("00/{n:02}"));
+    let others = (0..2).flat_map(|n| (1..16).map(move |shard| format!("{shard:02}/{n:02}")));
+    assert_eq!(paths, best.chain(others).take(50).collect::<Vec<_>>());
+    let summary = answer.summary.unwrap();
+    assert!(summary.more && !summary.partial);
+    assert_eq!(summary.num_files, 50 + 15 * 11, "one full page, and 15 shortlists");
+}
+
+#[tokio::test]
+async fn slow_shard_does_not_hold_back_the_second_round() {
+    let root = root_with_shards(16, &[], &[("me", Behaviour::Skewed { slow: Some(5) })]);
+    let options = SearchOptions { limit: 50, ..Default::default() };
+    let answer = root.search(request(options)).await.unwrap();
+    assert_eq!(answer.files[29].path, "00/29");
+    assert!(!answer.summary.unwrap().partial);
 }
