@@ -203,7 +203,7 @@ query:
   replicas: 2
   persistence:
     enabled: true
-    # -- Segment cache, which uses 80% of the volume. Lost segments are downloaded again
+    # -- Segment cache, which uses 80% of the volume. Shards that do not fit are read from the object store on demand
     size: 50Gi
     storageClass: ""
   resources:

@@ -298,7 +298,8 @@ impl Drop for QueryNode {
 async fn open_cache(config: &QueryConfig) -> Result<Arc<SegmentCache>, CacheError> {
     let (dir, max_bytes) = (config.cache_dir.clone(), config.cache_bytes);
     let local_sources = config.local_sources.clone();
-    let opening = move || SegmentCache::open(dir, max_bytes, local_sources);
+    let poll = config.poll;
+    let opening = move || SegmentCache::open(dir, max_bytes, local_sources, poll);
     Ok(Arc::new(blocking(opening).await??))
 }
 

@@ -307,7 +307,7 @@ mod tests {
                 let (units, mut bytes): (Vec<_>, _) = ((0..num_units).filter(|it| it % step == 0 || it % 7 == 3 && *step < 9).collect(), Vec::new());
                 (encode(&units, num_units, &mut bytes), bytes, units)
             }).collect();
-            let lists = encoded.iter().map(|it| PostingList::new(&it.1, it.0, num_units).unwrap());
+            let lists = encoded.iter().map(|it| PostingList::new(it.1[..].into(), it.0, num_units).unwrap());
             let expected = (0..num_units).filter(|unit| encoded.iter().all(|it| it.2.binary_search(unit).is_ok()));
             let expected: Vec<_> = expected.collect();
             prop_assert_eq!(&intersection(lists.clone().collect(), usize::MAX).unwrap(), &expected);

@@ -118,6 +118,11 @@ impl<'q> Plan<'q> {
         }
     }
 
+    /// Checks whether the query needs the text of files, rather than only their metadata.
+    pub(super) fn reads_text(&self) -> bool {
+        !self.texts.is_empty() || !self.symbols.is_empty()
+    }
+
     /// Returns the text pattern that is searched for first in every file, if it is single-line.
     pub(super) fn first_text(&self) -> Option<usize> {
         let nodes = match &self.root {

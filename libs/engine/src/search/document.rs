@@ -9,6 +9,7 @@ pub(super) struct Document<'a, 's> {
     pub(super) segment: &'a Segment,
     pub(super) plan: &'a SegmentPlan,
     pub(super) doc: u32,
+    /// Empty if the query has only filters, because loading the text may be expensive.
     pub(super) text: &'a [u8],
     /// Maximum number of lines for which match ranges are recorded.
     pub(super) max_lines: usize,

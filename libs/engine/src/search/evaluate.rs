@@ -10,6 +10,7 @@ use super::{
 };
 use crate::{
     Result, Segment,
+    layout::on_demand::Pinned,
     scan::stop_poller::StopPoller,
     util::prefetch::{prefetch, prefetch_pages},
 };
@@ -61,7 +62,7 @@ impl Search<'_> {
         }
         let (part, doc) = (candidate.part as usize, candidate.doc);
         let segment = &*self.snapshot.parts[part].segment;
-        let text = segment.text(doc)?;
+        let text = if self.plan.reads_text() { segment.text(doc)? } else { Pinned::default() };
         let document = Document {
             search: self,
             segment,

@@ -26,7 +26,8 @@ impl Search<'_> {
     /// candidates and starts at `candidates[at]`.
     pub(super) fn request_texts(&self, candidates: &[Candidate], at: usize, num: usize) {
         let parts = (0..).zip(&self.snapshot.parts).filter(|(_, it)| it.segment.is_on_demand());
-        for (number, part) in parts.take_while(|_| !self.was_cut() && !self.is_full()) {
+        let is_needed = || self.plan.reads_text() && !self.was_cut() && !self.is_full();
+        for (number, part) in parts.take_while(|_| is_needed()) {
             let coming = match read_ahead(candidates, at, DOCS_AHEAD) {
                 [] => &candidates[at..at + num],
                 window => window,

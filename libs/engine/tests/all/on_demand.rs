@@ -174,6 +174,8 @@ fn failed_load_at_any_step_is_reported_with_its_code() {
     let folder = tempfile::tempdir().unwrap();
     let (whole, partial, pager) = snapshots(folder.path());
     let (num_kept, query) = (pager.num_pins(), "shared_helper file:f107");
+    pager.state.lock().unwrap().successes_left = Some(0);
+    assert!(search(&partial, "lang:rust", true).is_ok(), "filters alone load nothing");
     for successes in 0.. {
         pager.state.lock().unwrap().successes_left = Some(successes);
         let result = search(&partial, query, false);

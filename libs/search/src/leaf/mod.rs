@@ -235,16 +235,21 @@ impl Leaf {
     /// Reads one file from the shard that contains it.
     pub async fn get_file(&self, request: FileRequest) -> Result<FileResponse, CodedError> {
         let readable = self.masks.readable(request.readable.as_ref())?;
-        let view = self.shards.view(ShardId(request.shard)).await?;
         let key = RepoName::new(request.repo).and_then(|repo| DocKey::new(repo, request.path));
         let key = key.map_err(|error| CodedError::new(Code::BadRequest, error.to_string()))?;
-        let work = move |snapshot: &Snapshot, _: &Stop| {
-            let branch = Some(request.branch.as_str()).filter(|branch| !branch.is_empty());
-            snapshot.file(&key, branch)
-        };
-        let done = self.run_engine(&view, &readable, None, None, work).await?;
-        let (found, of_set) = done.map_err(|error| engine_fault(&error))?;
-        Ok(convert::file(found, self.origin(&view, of_set)))
+        for attempt in 0.. {
+            let view = self.shards.view(ShardId(request.shard)).await?;
+            let (key, branch) = (key.clone(), request.branch.clone());
+            let work = move |snapshot: &Snapshot, _: &Stop| {
+                snapshot.file(&key, Some(branch.as_str()).filter(|branch| !branch.is_empty()))
+            };
+            match self.run_engine(&view, &readable, None, None, work).await? {
+                Ok((found, of_set)) => return Ok(convert::file(found, self.origin(&view, of_set))),
+                Err(error) if attempt == 0 && self.recover(&view, &error).await => {}
+                Err(error) => return Err(engine_fault(&error)),
+            }
+        }
+        unreachable!("the loop only exits by returning")
     }
 }
 

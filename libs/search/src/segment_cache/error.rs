@@ -37,10 +37,17 @@ impl From<Panicked> for CacheError {
 }
 
 impl CacheError {
-    /// Checks whether the segment was deleted from the store, which happens once newer manifests no
+    /// Checks whether the segment may have been deleted from the store, which happens once newer manifests no
     /// longer refer to it.
     pub fn is_gone(&self) -> bool {
-        matches!(self, Self::Store(StoreError::NotFound { .. }))
+        match self {
+            Self::Store(error) => matches!(error, StoreError::NotFound { .. }),
+            // A missing object has the same code as a corrupt one.
+            Self::Engine(ax_engine::EngineError::NotLoaded(cause)) => {
+                cause.code == Code::SegmentCorrupt
+            }
+            _ => false,
+        }
     }
 
     /// Returns the stable error code.

@@ -61,6 +61,8 @@ struct State {
     reserved_bytes: u64,
     /// The maximum size of the cache, as last measured.
     limit: u64,
+    /// Since when the open shards have not fitted in `limit`.
+    over_limit_since: Option<Instant>,
 }
 
 /// A size-bounded directory of segments. Replaced segments are deleted as soon as no search uses
@@ -75,6 +77,8 @@ pub struct SegmentCache {
     /// The size above which segments of closed shards are evicted.
     max_bytes: u64,
     started: Instant,
+    /// The interval between refreshes of a shard.
+    poll: Duration,
     frames: Arc<FrameBudget>,
     fills: Semaphore,
     local_sources: LocalSegmentSources,
@@ -90,6 +94,7 @@ impl SegmentCache {
         dir: impl Into<PathBuf>,
         max_bytes: u64,
         local_sources: LocalSegmentSources,
+        poll: Duration,
     ) -> Result<Self, CacheError> {
         let dir = dir.into();
         fs::create_dir_all(&dir).map_err(disk(&dir))?;
@@ -102,6 +107,7 @@ impl SegmentCache {
             configured_bytes: (max_bytes > 0).then_some(max_bytes),
             max_bytes,
             started: Instant::now(),
+            poll,
             frames: Arc::new(FrameBudget::new()),
             fills: Semaphore::new((num_cores / 2).clamp(1, MAX_FILLS)),
             local_sources,
@@ -126,7 +132,14 @@ impl SegmentCache {
             Key { generation: store.generation(), shard: store.shard(), id: entry.id.clone() };
         let open = match self.find_open(&key) {
             Some(open) if !open.needs_reopening() => return Ok(open),
-            Some(open) if open.partial.is_none() => self.open_in_parts(store, key, entry).await?,
+            Some(open) if open.partial.is_none() => {
+                // The whole file still works, so a failure must not stop the shard's updates.
+                self.open_in_parts(store, key, entry).await.unwrap_or_else(|error| {
+                    tracing::warn!(path = ?open.path, %error, "cannot switch a segment to reading on demand");
+                    open.needs_reopening.store(false, Relaxed);
+                    open
+                })
+            }
             _ => self.load(store, key, entry, is_urgent).await?,
         };
         self.evict();
@@ -346,7 +359,8 @@ impl SegmentCache {
         let retained = if is_starting { limit } else { self.max_bytes.min(limit) };
         self.evict_to(retained.saturating_sub(reserved + partial_bytes));
         let whole_bytes = self.state.lock().whole_bytes();
-        self.frames.set_max_bytes(limit.saturating_sub(whole_bytes + reserved));
+        // Frames need some room even if whole segments that cannot be evicted take all of it.
+        self.frames.set_max_bytes(limit.saturating_sub(whole_bytes + reserved).max(limit / 4));
         metrics::gauge!("ax_query_cache_bytes").set(self.num_bytes() as f64);
     }
 

@@ -18,12 +18,17 @@ use std::{
     cmp::Reverse,
     collections::HashMap,
     sync::{Arc, Weak, atomic::Ordering::Relaxed},
+    time::Instant,
 };
 use tokio::runtime::Handle;
 use uuid::Uuid;
 
-/// Percentage of the available disk space that open shards may use.
-const DISK_PERCENT: u64 = 90;
+/// Percentage of the available disk space that open shards may use. It leaves more free than the
+/// `AxDiskFilling` alert requires.
+const DISK_PERCENT: u64 = 80;
+/// Number of polls for which the open shards must exceed the limit before whole segments are given
+/// up. A merge exceeds it briefly, while both its inputs and its output are open.
+const POLLS_OVER_LIMIT: u32 = 12;
 /// Partial files are completed only if all open shards fit in this percentage of the limit. The
 /// margin stops an index near the limit from being downloaded and evicted in turn.
 const FILL_PERCENT: u64 = 95;
@@ -75,8 +80,10 @@ impl SegmentCache {
             Ok(Some((Segment::open_on_demand(file.path(), file.clone())?, file)))
         });
         let Some((segment, file)) = opened.await? else { return Ok(None) };
-        let open = OpenSegment::new(segment, key.clone(), entry.clone(), file.path().to_owned());
-        let open = Arc::new(OpenSegment { partial: Some(file), ..open });
+        let mut open =
+            OpenSegment::new(segment, key.clone(), entry.clone(), file.path().to_owned());
+        open.partial = Some(file);
+        let open = Arc::new(open);
         self.state.lock().partial.push(Arc::downgrade(&open));
         Ok(Some(open))
     }
@@ -85,8 +92,8 @@ impl SegmentCache {
     pub async fn rebalance(self: &Arc<Self>) {
         let current = self.state.lock().current();
         if current.iter().any(|open| may_have_frame_table(&open.entry)) {
-            let (limit, wanted) = (self.measure_limit(), self.state.lock().wanted_bytes());
-            if wanted > limit {
+            let limit = self.measure_limit();
+            if self.has_long_been_over(limit) {
                 make_room_for_frames(&current, limit);
             } else if self.has_room_to_fill() {
                 current.iter().for_each(|open| self.start_filling(open));
@@ -110,6 +117,16 @@ impl SegmentCache {
         let limit = on_disk.min(self.configured_bytes.unwrap_or(u64::MAX));
         self.state.lock().limit = limit;
         limit
+    }
+
+    /// Checks whether the open shards have exceeded `limit` for long enough. If so, restarts the wait.
+    fn has_long_been_over(&self, limit: u64) -> bool {
+        let mut state = self.state.lock();
+        let since = state.over_limit_since.take().unwrap_or_else(Instant::now);
+        let is_over = state.wanted_bytes() > limit;
+        let is_due = is_over && since.elapsed() >= self.poll * POLLS_OVER_LIMIT;
+        state.over_limit_since = (is_over && !is_due).then_some(since);
+        is_due
     }
 
     fn has_room_to_fill(&self) -> bool {

@@ -75,3 +75,12 @@ impl OpenSegment {
         !self.is_replaced.load(Relaxed)
     }
 }
+
+impl Drop for OpenSegment {
+    fn drop(&mut self) {
+        // Downloads may hold the partial file for longer, but a purge only looks for open segments.
+        if self.partial.is_some() {
+            let _ = std::fs::remove_file(&self.path); // a completed file has another name
+        }
+    }
+}

@@ -183,7 +183,8 @@ impl Shards {
         let result = self.read_and_show(slot, &mut has_all_changes).await;
         match &result {
             Ok(view) => {
-                slot.freshness.update_load_fault(None, true);
+                let fault = view.segments().iter().find_map(|open| open.partial()?.lasting_fault());
+                slot.freshness.update_load_fault(fault, true);
                 if let Some(head) = view.head() {
                     self.cache.remove_replaced(&slot.store, &head.manifest.segments).await;
                 }

@@ -126,7 +126,11 @@ impl Worker {
             self.shard,
         ))?;
         let file = folder.path().join("copy");
-        if !store.fetch_offered_copy(entry, &file).await? {
+        // If only the frame table is damaged, the stored object is itself an intact copy.
+        let is_fetched = check_this_machine
+            && ax_store::may_have_frame_table(entry)
+            && store.fetch_segment(entry, &file).await.is_ok();
+        if !is_fetched && !store.fetch_offered_copy(entry, &file).await? {
             return Ok(None);
         }
         replace(store, &file, entry).await.map(Some)

@@ -117,8 +117,11 @@ async fn corrupt_frame_in_the_store_is_reported_until_it_is_repaired() {
     assert_eq!(answer["summary"]["partial"], true, "{answer}");
     assert!(answer.to_string().contains("frame 0 does not match its checksum"), "{answer}");
     assert!(finds(&node, "marker_a_50_", 1).await, "other frames are still served");
+    let is_faulty = || !node.shards().load_faults().is_empty();
+    eventually("the shard is reported as faulty", || async { is_faulty() }).await;
     fs::write(&object, intact).unwrap();
     eventually("the file is found", || finds(&node, "marker_a_0_", 1)).await;
+    eventually("the fault is cleared", || async { !is_faulty() }).await;
     node.shutdown().await;
 }
 

@@ -31,7 +31,7 @@ pub(in crate::segment_cache) struct FrameBudget {
     /// The present frames, in the order in which they are considered for eviction.
     clock: Mutex<VecDeque<(Weak<PartialFile>, usize)>>,
     in_flight: Semaphore,
-    /// Number of frames that are claimed but not loaded yet.
+    /// Number of frames that searches have claimed, but that are not loaded yet.
     pub(super) num_claimed: AtomicUsize,
     /// Whether a reader has timed out since the last successful load.
     pub(super) is_stalled: AtomicBool,

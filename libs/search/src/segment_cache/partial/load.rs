@@ -4,7 +4,7 @@ use super::{MAX_FRAMES_PER_REQUEST, PartialFile};
 use crate::segment_cache::{CacheError, error::disk};
 use ax_model::{Code, CodedError};
 use ax_telemetry::try_blocking;
-use futures::{StreamExt, TryStreamExt, stream};
+use futures::{StreamExt, stream::FuturesUnordered};
 use std::{
     io,
     ops::Range,
@@ -19,6 +19,8 @@ const FILL_REQUESTS: usize = 4;
 struct Claim {
     file: Arc<PartialFile>,
     frames: Range<usize>,
+    /// Whether the load only completes the file. It then leaves the shared requests to searches.
+    is_background: bool,
     /// `None` until the load has ended.
     outcome: Option<Result<(), CodedError>>,
 }
@@ -26,34 +28,51 @@ struct Claim {
 impl PartialFile {
     /// Starts loading those of `frames` that are absent, without waiting for them.
     pub(super) fn start_loading(&self, frames: impl Iterator<Item = usize>) {
-        for claim in self.claim(frames) {
+        for claim in self.claim(frames, false) {
             self.runtime.spawn(claim.load());
         }
     }
 
-    /// Loads every absent frame. Stops early once `is_wanted` returns false.
+    /// Loads every absent frame. Stops early once `is_wanted` returns false, or the store or the
+    /// disk fails. A corrupt frame is reported at the end, so that all other frames are loaded.
     pub(in crate::segment_cache) async fn fill(
         &self,
         is_wanted: impl Fn() -> bool + Sync,
     ) -> Result<(), CodedError> {
-        let num_frames = self.frames.len();
-        let starts = (0..num_frames).step_by(MAX_FRAMES_PER_REQUEST).take_while(|_| is_wanted());
-        let claims = starts
-            .flat_map(|start| self.claim(start..num_frames.min(start + MAX_FRAMES_PER_REQUEST)));
-        stream::iter(claims).map(Ok).try_for_each_concurrent(FILL_REQUESTS, Claim::load).await
+        let (num_frames, mut result) = (self.frames.len(), Ok(()));
+        let mut starts = (0..num_frames).step_by(MAX_FRAMES_PER_REQUEST);
+        let mut running = FuturesUnordered::new();
+        loop {
+            let may_continue = |error: &CodedError| error.code == Code::SegmentCorrupt;
+            while running.len() < FILL_REQUESTS
+                && result.as_ref().err().is_none_or(may_continue)
+                && let Some(start) = starts.next().filter(|_| is_wanted())
+            {
+                let frames = start..num_frames.min(start + MAX_FRAMES_PER_REQUEST);
+                running.extend(self.claim(frames, true).into_iter().map(Claim::load));
+            }
+            match running.next().await {
+                Some(Ok(())) => {}
+                Some(failed) => result = failed,
+                None => return result,
+            }
+        }
     }
 
     /// Claims those of `frames` that are absent, grouped into requests.
-    fn claim(&self, frames: impl Iterator<Item = usize>) -> Vec<Claim> {
+    fn claim(&self, frames: impl Iterator<Item = usize>, is_background: bool) -> Vec<Claim> {
         let Some(file) = self.this.upgrade() else { return Vec::new() };
         let mut claimed: Vec<usize> = frames.filter(|frame| self.frames[*frame].claim()).collect();
         claimed.sort_unstable();
-        self.budget.num_claimed.fetch_add(claimed.len(), Relaxed);
+        if !is_background {
+            self.budget.num_claimed.fetch_add(claimed.len(), Relaxed);
+        }
         let adjacent = claimed.chunk_by(|a, b| a + 1 == *b);
         let requests = adjacent.flat_map(|run| run.chunks(MAX_FRAMES_PER_REQUEST));
         let claim = |run: &[usize]| Claim {
             file: file.clone(),
             frames: run[0]..run[0] + run.len(),
+            is_background,
             outcome: None,
         };
         requests.map(claim).collect()
@@ -81,7 +100,8 @@ impl PartialFile {
 impl Claim {
     async fn load(mut self) -> Result<(), CodedError> {
         let file = self.file.clone();
-        let _permit = file.budget.admit(self.frames.len()).await;
+        let _permit =
+            if self.is_background { None } else { file.budget.admit(self.frames.len()).await };
         let bytes = match file.reader.read(self.frames.clone()).await {
             Ok(bytes) => bytes,
             Err(error) => return self.end(Err(error.into())),
@@ -108,8 +128,10 @@ impl Claim {
 
 impl Drop for Claim {
     fn drop(&mut self) {
-        let Self { file, frames, outcome } = self;
-        file.budget.num_claimed.fetch_sub(frames.len(), Relaxed);
+        let Self { file, frames, is_background, outcome } = self;
+        if !*is_background {
+            file.budget.num_claimed.fetch_sub(frames.len(), Relaxed);
+        }
         let cancelled = || Err(CodedError::new(Code::NotReady, "this node is shutting down"));
         let mut failures = file.failures.lock();
         match outcome.take().unwrap_or_else(cancelled) {
@@ -121,7 +143,7 @@ impl Drop for Claim {
             }
             Err(error) => {
                 file.frames[frames.clone()].iter().for_each(|frame| frame.release());
-                failures.record(error);
+                failures.record(frames.clone(), error);
             }
         }
         file.changed.notify_all();

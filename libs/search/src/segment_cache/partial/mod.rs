@@ -37,6 +37,8 @@ const MAX_WAIT: Duration = Duration::from_secs(5);
 /// How long a search waits while the store does not respond. Waiting searches hold admission
 /// permits, so longer waits would also block the searches whose data is cached.
 const MAX_WAIT_WHEN_STALLED: Duration = Duration::from_millis(250);
+/// How long a failed load is reported if nothing tries it again.
+const REPORT_FOR: Duration = Duration::from_secs(600);
 
 /// The local file of a segment that is read on demand. Dropping it deletes the file.
 #[derive(Debug)]
@@ -60,10 +62,15 @@ pub(crate) struct PartialFile {
 struct Failures {
     count: u64,
     latest: Option<CodedError>,
+    /// The time, frames and error of the latest failure that a retry is unlikely to fix.
+    lasting: Option<(Instant, Range<usize>, CodedError)>,
 }
 
 impl Failures {
-    fn record(&mut self, error: CodedError) {
+    fn record(&mut self, frames: Range<usize>, error: CodedError) {
+        if matches!(error.code, Code::SegmentCorrupt | Code::StoreFull) {
+            self.lasting = Some((Instant::now(), frames, error.clone()));
+        }
         (self.count, self.latest) = (self.count + 1, Some(error));
     }
 }
@@ -105,6 +112,16 @@ impl PartialFile {
     /// Returns the number of frames, present or not.
     pub(crate) fn num_frames(&self) -> usize {
         self.frames.len()
+    }
+
+    /// Returns the error if frames are corrupt in the store, or recently did not fit on the disk.
+    pub(crate) fn lasting_fault(&self) -> Option<CodedError> {
+        let mut failures = self.failures.lock();
+        failures.lasting.take_if(|(at, frames, _)| {
+            at.elapsed() > REPORT_FOR
+                || self.frames[frames.clone()].iter().all(FrameState::is_present)
+        });
+        failures.lasting.as_ref().map(|(_, _, error)| error.clone())
     }
 
     /// If every frame is present, renames the file to `dest` and returns true. From then on, the
