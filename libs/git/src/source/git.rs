@@ -24,6 +24,10 @@ const DETACHED: &str = "HEAD";
 /// untrusted repositories to 32 packs, which any repository exceeds unless it is repacked
 /// regularly.
 pub(super) const SLOTS: Slots = Slots::AsNeededByDiskState { multiplier: 2.0, minimum: 512 };
+/// Like [`SLOTS`], for a repository that is reopened for each snapshot. Closing a repository takes
+/// time proportional to its slots times the threads of the process. With 512 slots, that is most
+/// of the cost of checking a small repository. `git gc --auto` repacks at 50 packs.
+const SNAPSHOT_SLOTS: Slots = Slots::AsNeededByDiskState { multiplier: 2.0, minimum: 64 };
 
 /// An open repository.
 pub struct GitRepo {
@@ -55,9 +59,18 @@ impl GitRepo {
     /// Opens a repository, reading only its own configuration. Replacement objects are ignored,
     /// because they rewrite history and would not match their IDs.
     pub fn open(path: &Path, place: &str) -> Result<Self, SourceError> {
+        Self::open_with_slots(path, place, SLOTS)
+    }
+
+    /// Like [`Self::open`], but cheaper to close, and with less room for new packs.
+    pub(super) fn open_for_snapshot(path: &Path, place: &str) -> Result<Self, SourceError> {
+        Self::open_with_slots(path, place, SNAPSHOT_SLOTS)
+    }
+
+    fn open_with_slots(path: &Path, place: &str, slots: Slots) -> Result<Self, SourceError> {
         let options = gix::open::Options::isolated()
             .config_overrides(["core.useReplaceRefs=false"])
-            .object_store_slots(SLOTS);
+            .object_store_slots(slots);
         let repo = gix::ThreadSafeRepository::open_opts(path, options).map_err(|error| {
             if path.exists() {
                 SourceError::Corrupt(explain(&error))

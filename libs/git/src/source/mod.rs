@@ -43,6 +43,8 @@ pub enum Source {
 /// A git repository.
 pub struct GitSource {
     repo: GitRepo,
+    /// Whether `repo` has already served a snapshot.
+    is_used: bool,
     /// The mirror and connection settings, if the source is a remote.
     mirror: Option<Box<(Mirror, Access)>>,
     submodules: Box<Submodules>,
@@ -81,9 +83,9 @@ impl Source {
                 let submodules =
                     Box::new(Submodules::new(config, name, source, Some(*url.clone())));
                 let mirror = Mirror::open(&config.data_dir, name, source, url)?;
-                let repo = GitRepo::open(mirror.path(), &without_secrets(source))?;
+                let repo = GitRepo::open_for_snapshot(mirror.path(), &without_secrets(source))?;
                 let mirror = Some(Box::new((mirror, config.access.clone())));
-                Ok(Self::Git(GitSource { repo, mirror, submodules }))
+                Ok(Self::Git(GitSource { repo, is_used: false, mirror, submodules }))
             }
             SourceLocation::Local(path) => Self::open_local(config, name, &path),
         }
@@ -100,9 +102,9 @@ impl Source {
             reason: error.to_string(),
         })?;
         if GitRepo::looks_like_one(path) {
-            let repo = GitRepo::open(path, &place)?;
+            let repo = GitRepo::open_for_snapshot(path, &place)?;
             let submodules = Box::new(Submodules::new(config, name, &place, repo.origin()));
-            return Ok(Self::Git(GitSource { repo, mirror: None, submodules }));
+            return Ok(Self::Git(GitSource { repo, is_used: false, mirror: None, submodules }));
         }
         if !kind.is_dir() {
             return Err(SourceError::NotARepository(place));
@@ -186,6 +188,18 @@ pub struct SnapshotOptions<'a> {
 }
 
 impl GitSource {
+    /// Makes room for new packs, of which an open repository can hold only a limited number. If
+    /// reopening fails, the previous handle either still works, or reports the problem when used.
+    fn reopen(&mut self) {
+        let path = match self.mirror.as_deref() {
+            Some((mirror, _)) => mirror.path(),
+            None => Path::new(self.repo.place()),
+        };
+        if let Ok(repo) = GitRepo::open_for_snapshot(path, self.repo.place()) {
+            self.repo = repo;
+        }
+    }
+
     fn snapshot(
         &mut self,
         options: &SnapshotOptions<'_>,
@@ -194,8 +208,11 @@ impl GitSource {
         if let Some((mirror, access)) = self.mirror.as_deref()
             && mirror.fetch(access, stop)?
         {
-            self.repo = GitRepo::open(mirror.path(), self.repo.place())?;
+            self.repo = GitRepo::open_for_snapshot(mirror.path(), self.repo.place())?;
+        } else if self.is_used {
+            self.reopen();
         }
+        self.is_used = true;
         let own = match self.mirror {
             Some(_) => PartialFacts::default(), // ingest owns a mirror's configuration
             None => git_config_facts::from_git_config(&self.repo.config_path()),

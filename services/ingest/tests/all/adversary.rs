@@ -1,7 +1,7 @@
 //! Repositories made to be strange: every file is emitted or has a reason, and nothing panics or hangs.
 
 use crate::support::{Fixture, Repo, git_in};
-use ax_ingest::Outcome;
+use ax_ingest::{Control, Outcome, Worker};
 use ax_model::{Code, SkipReason};
 use std::{
     io::Write,
@@ -346,6 +346,24 @@ async fn more_packs_than_a_few() {
         repo.git(&["repack", "-q", "-d"]);
     }
     fixture.check(&repo).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn source_that_stays_open_reads_many_new_packs() {
+    let repo = Repo::new();
+    repo.write("a", "first").commit("one");
+    // A branch that is a symbolic ref keeps the source open between steps.
+    repo.git(&["symbolic-ref", "refs/heads/alias", "refs/heads/main"]);
+    let fixture = Fixture::new(repo.path());
+    let mut worker = Worker::new(fixture.registration.clone()).unwrap();
+    let control = Control::alone(&fixture.name(), &fixture.config);
+    worker.step(&fixture.deps, &fixture.config, &control).await.unwrap();
+    for n in 0..70 {
+        repo.write("a", format!("{n}")).commit("one more");
+        repo.git(&["repack", "-q", "-d"]);
+    }
+    worker.step(&fixture.deps, &fixture.config, &control).await.unwrap();
+    assert_eq!(fixture.fold().shown(&fixture.name()), repo.shown());
 }
 
 #[tokio::test(flavor = "multi_thread")]
