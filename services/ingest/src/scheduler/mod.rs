@@ -10,7 +10,8 @@
 //!   repositories of a code host do not all retry at once when it recovers.
 //! - G4 Hung remotes do not delay local repositories, because each kind has its own lane. Initial
 //!   imports also have their own lanes, so they never delay a push.
-//! - G5 A kick starts a step immediately. A kick during a step queues another step after it.
+//! - G5 A kick starts a step immediately. A kick during a step queues another step after it. In a
+//!   full lane, kicks and reported changes overtake routine checks, such as those after a restart.
 //! - G6 Where the OS reports file changes, a change triggers a check. The OS may miss changes, and
 //!   other processes may write the checkpoint, so each repository also gets a full check every
 //!   minute. With more than 1,000 repositories, the interval grows to at most ten minutes.
@@ -102,6 +103,8 @@ struct Entry {
     not_before: Moment,
     running: bool,
     kicked: bool,
+    /// Whether the next step follows a kick or a reported change, and so overtakes routine checks.
+    is_urgent: bool,
     /// Whether a change was reported while the step was running.
     has_changed: bool,
     failures: u32,
@@ -117,8 +120,10 @@ struct Entry {
 struct Queue {
     limit: usize,
     running: usize,
-    /// Repositories with no running step, ordered by due time.
-    waiting: BTreeSet<(Moment, String)>,
+    /// Repositories that wait for a routine check, ordered by due time.
+    routine: BTreeSet<(Moment, String)>,
+    /// Repositories that wait after a kick or a reported change, ordered by due time.
+    urgent: BTreeSet<(Moment, String)>,
     /// Total weight of the repositories in the lane.
     weight: f64,
 }
@@ -126,7 +131,13 @@ struct Queue {
 impl Scheduler {
     /// Creates an empty schedule.
     pub fn new(backoff: Backoff, lanes: Lanes) -> Self {
-        let queue = |limit| Queue { limit, running: 0, waiting: BTreeSet::new(), weight: 0.0 };
+        let queue = |limit| Queue {
+            limit,
+            running: 0,
+            routine: BTreeSet::new(),
+            urgent: BTreeSet::new(),
+            weight: 0.0,
+        };
         let queues = [lanes.local, lanes.remote, lanes.local, lanes.remote].map(queue);
         Self { backoff, repos: HashMap::new(), queues }
     }
@@ -141,6 +152,7 @@ impl Scheduler {
             not_before: now,
             running: false,
             kicked: false,
+            is_urgent: false,
             has_changed: false,
             failures: 0,
             changed_at: now,
@@ -174,6 +186,7 @@ impl Scheduler {
         let Some(mut entry) = self.remove(name) else { return false };
         entry.due = entry.due.min(now);
         entry.kicked |= entry.running;
+        entry.is_urgent = true;
         self.insert(name, entry);
         true
     }
@@ -182,6 +195,7 @@ impl Scheduler {
     pub fn changed(&mut self, name: &str, now: Moment) {
         let Some(mut entry) = self.remove(name) else { return };
         entry.has_changed |= entry.running;
+        entry.is_urgent = true;
         entry.due = entry.due.min(entry.not_before.max(now));
         self.insert(name, entry);
     }
@@ -192,8 +206,7 @@ impl Scheduler {
         let mut taken = Vec::new();
         for queue in &mut self.queues {
             while queue.running < queue.limit
-                && queue.waiting.first().is_some_and(|(due, _)| *due <= now)
-                && let Some(first) = queue.waiting.pop_first()
+                && let Some(first) = queue.pop_due(now)
             {
                 queue.running += 1;
                 taken.push(first);
@@ -235,6 +248,7 @@ impl Scheduler {
         let thorough = self.thorough_every();
         let kicked = std::mem::take(&mut entry.kicked) && ended != Ended::Failed;
         let has_changed = std::mem::take(&mut entry.has_changed);
+        entry.is_urgent = kicked || has_changed;
         entry.due = match ended {
             _ if kicked => now,
             Ended::Succeeded(check) if check.is_watched && !has_changed => {
@@ -269,8 +283,7 @@ impl Scheduler {
     /// Returns the next due time among the lanes that have room.
     pub fn next_due(&self) -> Option<Moment> {
         let has_room = |queue: &&Queue| queue.running < queue.limit;
-        let first = |queue: &Queue| queue.waiting.first().map(|(due, _)| *due);
-        self.queues.iter().filter(has_room).filter_map(first).min()
+        self.queues.iter().filter(has_room).filter_map(Queue::next_due).min()
     }
 
     fn insert(&mut self, name: &str, entry: Entry) {
@@ -279,7 +292,7 @@ impl Scheduler {
         if entry.running {
             queue.running += 1;
         } else {
-            queue.waiting.insert((entry.due, name.to_owned()));
+            queue.waiting(entry.is_urgent).insert((entry.due, name.to_owned()));
         }
         self.repos.insert(name.to_owned(), entry);
     }
@@ -291,9 +304,26 @@ impl Scheduler {
         if entry.running {
             queue.running -= 1;
         } else {
-            queue.waiting.remove(&(entry.due, name));
+            queue.waiting(entry.is_urgent).remove(&(entry.due, name));
         }
         Some(entry)
+    }
+}
+
+impl Queue {
+    fn waiting(&mut self, is_urgent: bool) -> &mut BTreeSet<(Moment, String)> {
+        if is_urgent { &mut self.urgent } else { &mut self.routine }
+    }
+
+    /// Removes the most overdue urgent repository, or else the most overdue routine one.
+    fn pop_due(&mut self, now: Moment) -> Option<(Moment, String)> {
+        let is_urgent = self.urgent.first().is_some_and(|(due, _)| *due <= now);
+        let waiting = self.waiting(is_urgent);
+        if waiting.first()?.0 <= now { waiting.pop_first() } else { None }
+    }
+
+    fn next_due(&self) -> Option<Moment> {
+        self.urgent.first().into_iter().chain(self.routine.first()).map(|(due, _)| *due).min()
     }
 }
 

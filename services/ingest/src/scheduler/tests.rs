@@ -208,3 +208,27 @@ fn forgotten_repositories_are_not_due() {
     assert_eq!(s.take_due(at(0)), ["b"]);
     s.finished("a", well(at(0)), at(0), 0.0);
 }
+
+#[test]
+fn kicks_and_changes_overtake_overdue_routine_checks() {
+    let mut s = scheduler(&["a", "b", "c", "d", "z"]);
+    assert_eq!(s.take_due(at(0)), ["a", "b"]);
+    s.kick("z", at(1));
+    s.finished("a", Ended::ClaimedElsewhere, at(1), 0.0);
+    assert_eq!(s.take_due(at(1)), ["z"]);
+    s.changed("a", at(5));
+    s.finished("b", Ended::ClaimedElsewhere, at(5), 0.0);
+    assert_eq!(s.take_due(at(5)), ["a"]);
+    s.finished("z", Ended::ClaimedElsewhere, at(5), 0.0);
+    assert_eq!(s.take_due(at(20)), ["c"], "a kick counts for only one step");
+}
+
+#[test]
+fn change_that_is_not_due_yet_does_not_block_routine_checks() {
+    let mut s = scheduler(&["a", "b", "c"]);
+    assert_eq!(s.take_due(at(0)), ["a", "b"]);
+    s.finished("a", Ended::Failed, at(0), 0.0);
+    s.changed("a", at(1));
+    assert_eq!(s.next_due(), Some(at(0)));
+    assert_eq!(s.take_due(at(1)), ["c"]);
+}
