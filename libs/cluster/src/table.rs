@@ -54,7 +54,8 @@ impl<R: Record> Table<R> {
         Self { rows, lost_at, stop: Arc::new(stop.drop_guard()) }
     }
 
-    /// Returns the current rows, which are empty until the first listing.
+    /// Returns the current rows, which are empty until the first listing. Drop them soon: a change
+    /// that arrives while they are held has to copy all rows.
     pub fn rows(&self) -> Rows<R> {
         self.rows.borrow().clone().unwrap_or_default()
     }
@@ -117,7 +118,7 @@ async fn follow_once<R: Record>(
     publish.send_if_modified(|known| {
         let differs = known.as_deref() != Some(&rows);
         if differs {
-            *known = Some(Arc::new(rows.clone()));
+            *known = Some(Arc::new(rows));
         }
         differs
     });
@@ -125,16 +126,31 @@ async fn follow_once<R: Record>(
     let mut changes =
         store.watch(prefix, ax_coordination::Revision(revision.0.saturating_add(1))).await?;
     loop {
-        for event in changes.next().await? {
+        apply(publish, changes.next().await?);
+    }
+}
+
+/// Applies events to the published rows. Copies the rows only if a reader still holds them.
+fn apply<R: Record>(publish: &watch::Sender<Option<Rows<R>>>, events: Vec<Event>) {
+    let current: Option<Rows<R>> = publish.borrow().clone();
+    // The channel and `current` hold two references. Copy before `send_modify`, which blocks
+    // readers. If a reader arrives in between, `make_mut` copies instead.
+    let held = current.filter(|rows| Arc::strong_count(rows) > 2);
+    let copy = held.map(|rows| Arc::new(BTreeMap::clone(&rows)));
+    publish.send_modify(|known| {
+        if copy.is_some() {
+            *known = copy;
+        }
+        let rows = Arc::make_mut(known.get_or_insert_default());
+        for event in events {
             match event {
-                Event::Put(entry) => set_row::<R>(&mut rows, entry.key, &entry.value),
+                Event::Put(entry) => set_row::<R>(rows, entry.key, &entry.value),
                 Event::Deleted { key, .. } => {
                     rows.remove(record_id::<R>(&key));
                 }
             }
         }
-        publish.send_replace(Some(Arc::new(rows.clone())));
-    }
+    });
 }
 
 /// Sets a row. A row that cannot be decoded is skipped with a warning, so that it does not block
@@ -153,4 +169,44 @@ fn set_row<R: Record>(rows: &mut BTreeMap<String, R>, key: String, value: &bytes
 
 fn record_id<R: Record>(key: &str) -> &str {
     key.split_once(R::PREFIX).map_or(key, |(_, id)| id)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Registration;
+    use ax_coordination::{Entry, Revision};
+    use prost::Message as _;
+
+    fn put(name: &str) -> Vec<Event> {
+        let row = Registration { name: name.to_owned(), ..Registration::default() };
+        let (at, value) = (Revision(1), row.encode_to_vec().into());
+        vec![Event::Put(Entry { key: row.key(), value, created: at, modified: at, lease: None })]
+    }
+
+    #[test]
+    fn rows_are_copied_only_while_a_reader_holds_them() {
+        let (publish, receiver) = watch::channel(None::<Rows<Registration>>);
+        let rows = || receiver.borrow().clone().unwrap();
+        apply(&publish, put("a"));
+        let address = rows()["a"].name.as_ptr();
+        apply(&publish, put("b"));
+        assert_eq!(rows()["a"].name.as_ptr(), address);
+
+        let held = rows();
+        apply(&publish, put("c"));
+        assert_eq!((held.len(), rows().len()), (2, 3));
+    }
+
+    /// Caches use a weak reference to detect changes without forcing a copy.
+    #[test]
+    fn weak_reference_does_not_match_changed_rows() {
+        let (publish, receiver) = watch::channel(None::<Rows<Registration>>);
+        let weak = || Arc::downgrade(&receiver.borrow().clone().unwrap());
+        apply(&publish, put("a"));
+        let before = weak();
+        assert!(before.ptr_eq(&weak()));
+        apply(&publish, put("b"));
+        assert!(!before.ptr_eq(&weak()));
+    }
 }

@@ -43,6 +43,7 @@ pub async fn follow(view: ClusterView, grace: Duration) {
         }
         sources.sort_by_key(|source| (!source.repo.is_empty(), source.since_ms));
         view.sources.stale.store(Arc::new(sources));
+        drop((registrations, progress)); // a table copies its rows if they change while held
         tokio::time::sleep(UPDATE_EVERY).await;
     }
 }
