@@ -5,6 +5,7 @@ use crate::{
     filter::UsedFilters,
     merge_host_facts::{HostReport, merge_host_facts},
     ports::{BlobSink, Claim, Orphan, Records, StoredCheckpoint},
+    registration_diff::compare_sorted,
 };
 use async_trait::async_trait;
 use ax_cluster::{
@@ -138,16 +139,20 @@ impl ClusterRecords {
     /// registration, as a sample.
     async fn check_lost(&self, now: &BTreeMap<String, Registration>) -> Result<(), IngestError> {
         let mut names = self.names.lock().await;
-        let missing = names.iter().find(|name| !now.contains_key(*name)).cloned();
-        if let Some(name) = missing
-            && self.replicator.has_registration_backup(&name).await?
+        let (added, missing) =
+            compare_sorted(names.iter().map(|name| (name, ())), now.keys().map(|name| (name, ())));
+        if let Some(name) = missing.first()
+            && self.replicator.has_registration_backup(name).await?
         {
             return Err(IngestError::Coordination {
                 code: Code::CoordinationUnavailable,
                 reason: "the store lost registrations, which are being restored".to_owned(),
             });
         }
-        *names = now.keys().cloned().collect();
+        for name in &missing {
+            names.remove(name);
+        }
+        names.extend(added.into_iter().map(|(name, ())| name));
         Ok(())
     }
 }
@@ -199,7 +204,7 @@ impl Drop for LockClaim {
 
 #[async_trait]
 impl Records for ClusterRecords {
-    async fn registrations(&self) -> Result<BTreeMap<String, Registration>, IngestError> {
+    async fn registrations(&self) -> Result<Arc<BTreeMap<String, Registration>>, IngestError> {
         // Fail instead of blocking if the coordination store is unavailable at startup. `changed`
         // returns once the registrations have loaded.
         let loaded = tokio::time::timeout(LOAD_FOR, self.registrations.loaded()).await;
@@ -208,7 +213,7 @@ impl Records for ClusterRecords {
             reason: "the registrations have not been loaded yet".to_owned(),
         })?;
         self.check_lost(&loaded).await?;
-        Ok((*loaded).clone())
+        Ok(loaded)
     }
 
     async fn changed(&self) {

@@ -25,6 +25,7 @@ mod published_offsets;
 pub mod purge;
 mod purged_blobs;
 mod registration;
+mod registration_diff;
 mod scheduler;
 mod service;
 pub mod sharing;

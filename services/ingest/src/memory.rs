@@ -82,8 +82,8 @@ impl Claim for CountingClaim {
 
 #[async_trait]
 impl Records for MemoryRecords {
-    async fn registrations(&self) -> Result<BTreeMap<String, Registration>, IngestError> {
-        Ok(self.0.state.lock().registrations.clone())
+    async fn registrations(&self) -> Result<Arc<BTreeMap<String, Registration>>, IngestError> {
+        Ok(Arc::new(self.0.state.lock().registrations.clone()))
     }
 
     async fn changed(&self) {

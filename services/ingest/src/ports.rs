@@ -82,7 +82,7 @@ pub type PublishedOffsets = BTreeMap<ShardId, u64>;
 #[async_trait]
 pub trait Records: Send + Sync + 'static {
     /// Returns all registrations, by name.
-    async fn registrations(&self) -> Result<BTreeMap<String, Registration>, IngestError>;
+    async fn registrations(&self) -> Result<Arc<BTreeMap<String, Registration>>, IngestError>;
 
     /// Waits until the registrations may have changed since the last call. Cancel-safe.
     async fn changed(&self);

@@ -37,7 +37,7 @@ impl IngestHandle {
     pub(crate) async fn read_registrations(
         &self,
     ) -> Result<BTreeMap<String, Registration>, IngestError> {
-        self.records.registrations().await
+        self.records.registrations().await.map(Arc::unwrap_or_clone)
     }
 
     /// Checks whether this process is responsible for a repository.

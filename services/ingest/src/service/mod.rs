@@ -16,6 +16,7 @@ pub use handle::IngestHandle;
 use crate::{
     Deps, Filter, IngestConfig, IngestError,
     ports::Claim,
+    registration_diff::RegistrationDiff,
     scheduler::{Ended, Lane, Lanes, Scheduler},
     sync::{Capacity, Worker},
 };
@@ -171,6 +172,7 @@ impl IngestService {
                 _ = orphans.tick() => {
                     self.find_orphans().await;
                     self.refresh().await;
+                    self.drop_unregistered(); // a cancelled step may have left progress or a watch
                     let now = self.begun.elapsed();
                     let names = not_shown(&self.deps, &self.shared);
                     names.iter().for_each(|name| self.scheduler.changed(name, now));
@@ -224,51 +226,58 @@ impl IngestService {
 
     /// Reloads the registrations. Uses the cached ones while the coordination store is unavailable.
     async fn refresh(&mut self) {
-        let registrations = match self.wanted().await {
-            Ok(registrations) => registrations,
+        let diff = match self.deps.records.registrations().await {
+            Ok(current) => {
+                let known = self.shared.registrations.lock();
+                RegistrationDiff::new(&known, &current, &self.orphans)
+            }
             Err(error) => {
                 return tracing::warn!(%error, "cannot read the registrations; using the cached ones");
             }
         };
-        metrics::gauge!("ax_ingest_repositories").set(registrations.len() as f64);
-        if *self.shared.registrations.lock() == registrations {
-            return; // the usual case
+        if !diff.is_empty() {
+            if self.imported.is_none() {
+                self.imported = self.imported_before().await;
+            }
+            self.apply(diff);
         }
-        if self.imported.is_none() {
-            self.imported = self.imported_before().await;
+        let num_registrations = self.shared.registrations.lock().len();
+        metrics::gauge!("ax_ingest_repositories").set(num_registrations as f64);
+    }
+
+    /// Updates the schedule and the slots of the repositories whose registrations have changed.
+    fn apply(&mut self, RegistrationDiff { changed, gone }: RegistrationDiff) {
+        if !gone.is_empty() {
+            self.shared.registrations.lock().retain(|name, _| !gone.contains(name));
+            self.drop_unregistered();
         }
         let now = self.begun.elapsed();
-        self.scheduler.retain(|name| registrations.contains_key(name));
+        for (name, registration) in &changed {
+            let (lane, every) = self.lane_and_interval(registration);
+            self.scheduler.set(name, lane, every, now);
+            self.update_slot(registration, now);
+        }
+        self.shared.registrations.lock().extend(changed);
+    }
+
+    /// Cancels the steps and drops the state of repositories that are no longer registered.
+    fn drop_unregistered(&mut self) {
+        // Copy the names, so that this lock is not held while the others are taken.
+        let names: BTreeSet<String> = self.shared.registrations.lock().keys().cloned().collect();
+        self.scheduler.retain(|name| names.contains(name));
         if let Some(watcher) = &self.watcher {
-            watcher.retain(|name| registrations.contains_key(name));
+            watcher.retain(|name| names.contains(name));
         }
         self.slots.retain(|name, slot| {
-            let keep = registrations.contains_key(name);
+            let keep = names.contains(name);
             slot.stop.fetch_or(!keep, Ordering::Relaxed);
             keep
         });
         self.shared.progress.send_if_modified(|all| {
             let before = all.len();
-            all.retain(|name, _| registrations.contains_key(name));
+            all.retain(|name, _| names.contains(name));
             all.len() < before
         });
-        for (name, registration) in &registrations {
-            let (lane, every) = self.lane_and_interval(registration);
-            self.scheduler.set(name, lane, every, now);
-            self.update_slot(registration, now);
-        }
-        *self.shared.registrations.lock() = registrations;
-    }
-
-    /// Returns the registrations, plus a removal for each orphan.
-    async fn wanted(&self) -> Result<BTreeMap<String, Registration>, IngestError> {
-        let mut registrations = self.deps.records.registrations().await?;
-        for name in &self.orphans {
-            let orphan =
-                || Registration { name: name.clone(), removed: true, ..Default::default() };
-            registrations.entry(name.clone()).or_insert_with(orphan);
-        }
-        Ok(registrations)
     }
 
     /// Searches for checkpoints that have no registration. This lists every checkpoint, so with

@@ -89,7 +89,7 @@ impl<H: Hook<LogError>> ChangeLog for HookedLog<H> {
 
 #[async_trait::async_trait]
 impl<H: Hook<IngestError>> Records for HookedRecords<H> {
-    async fn registrations(&self) -> Result<BTreeMap<String, Registration>, IngestError> {
+    async fn registrations(&self) -> Result<Arc<BTreeMap<String, Registration>>, IngestError> {
         self.hook.around(Call::Other, self.inner.registrations()).await
     }
 
