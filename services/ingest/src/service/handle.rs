@@ -75,6 +75,13 @@ impl IngestHandle {
         self.shared.registrations.lock().clone()
     }
 
+    /// Returns the names of the cached registrations that match `is_wanted`.
+    pub(crate) fn matching_names(&self, is_wanted: impl Fn(&Registration) -> bool) -> Vec<String> {
+        let registrations = self.shared.registrations.lock();
+        let matching = registrations.values().filter(|registration| is_wanted(registration));
+        matching.map(|registration| registration.name.clone()).collect()
+    }
+
     /// Subscribes to the latest progress of each repository that this process holds.
     pub fn progress(&self) -> watch::Receiver<BTreeMap<String, IngestProgress>> {
         self.shared.progress.subscribe()

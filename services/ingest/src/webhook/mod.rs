@@ -102,9 +102,7 @@ async fn receive(
     // Pings and group events have no repository. Rejecting them would make the host disable the
     // webhook.
     let Some(repository) = payload::repository(host, &body)? else { return Ok(Vec::new()) };
-    let registrations = webhooks.ingest.registrations();
-    let matching = registrations.values().filter(|registration| repository.is(registration));
-    let mut kicked: Vec<String> = matching.map(|registration| registration.name.clone()).collect();
+    let mut kicked = webhooks.ingest.matching_names(|registration| repository.is(registration));
     for name in &kicked {
         webhooks.ingest.save_host_facts(name, &repository.report).await;
         webhooks.ingest.forward(name, propagation::current()).await;
