@@ -8,6 +8,7 @@ mod log_outcome;
 mod losses;
 mod orphans;
 mod progress_report;
+mod recent_pushes;
 mod step;
 mod trace;
 
@@ -32,6 +33,7 @@ use progress_report::not_shown;
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     hash::{BuildHasher, Hasher, RandomState},
+    path::PathBuf,
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
@@ -62,6 +64,8 @@ pub struct IngestService {
     config: IngestConfig,
     shared: Arc<Shared>,
     kicks: mpsc::Receiver<CheckRequest>,
+    /// Sender for [`recent_pushes`], until the first registrations have been applied.
+    startup_kicks: Option<mpsc::Sender<CheckRequest>>,
     scheduler: Scheduler,
     slots: BTreeMap<String, Slot>,
     steps: JoinSet<Finished>,
@@ -85,6 +89,8 @@ struct Shared {
     connections: std::sync::OnceLock<Arc<dyn connected::CodeHosts>>,
     registrations: Mutex<BTreeMap<String, Registration>>,
     progress: watch::Sender<BTreeMap<String, IngestProgress>>,
+    /// Paths of the local repositories that wait for their first check since the process started.
+    unchecked: Mutex<BTreeMap<String, PathBuf>>,
 }
 
 /// A request to check a repository immediately.
@@ -122,6 +128,7 @@ impl IngestService {
         let backoff = ax_common::Backoff::new(config.retry_first, config.retry_max);
         let capacity = Arc::new(Capacity::new(&config, deps.records.published_offsets()));
         let records = deps.records.clone();
+        let startup_kicks = Some(kicks_tx.clone());
         let handle = IngestHandle { kicks: kicks_tx, shared: shared.clone(), records };
         let service = Self {
             filters: watch::channel(Some(config.filter.clone())).1,
@@ -129,6 +136,7 @@ impl IngestService {
             config,
             shared,
             kicks,
+            startup_kicks,
             scheduler: Scheduler::new(backoff, LANES),
             slots: BTreeMap::new(),
             steps: JoinSet::new(),
@@ -257,6 +265,9 @@ impl IngestService {
             self.scheduler.set(name, lane, every, now);
             self.update_slot(registration, now);
         }
+        if let Some(kicks) = self.startup_kicks.take() {
+            self.look_for_recent_pushes(&changed, kicks);
+        }
         self.shared.registrations.lock().extend(changed);
     }
 
@@ -268,6 +279,7 @@ impl IngestService {
         if let Some(watcher) = &self.watcher {
             watcher.retain(|name| names.contains(name));
         }
+        self.shared.unchecked.lock().retain(|name, _| names.contains(name));
         self.slots.retain(|name, slot| {
             let keep = names.contains(name);
             slot.stop.fetch_or(!keep, Ordering::Relaxed);
@@ -372,6 +384,7 @@ impl IngestService {
     fn start_due(&mut self) {
         let now = self.begun.elapsed();
         for name in self.scheduler.take_due(now) {
+            self.shared.unchecked.lock().remove(&name);
             if !self.start(&name) {
                 self.scheduler.finished(&name, Ended::Failed, now, chance());
             }

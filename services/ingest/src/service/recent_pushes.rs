@@ -1,0 +1,105 @@
+//! Finds pushes to local git repositories that still wait for their first check after a restart.
+//!
+//! The OS reports changes only after a repository's first check, and thousands of checks take a
+//! while. Until then, this module repeatedly kicks the waiting repositories whose branches were
+//! modified last. That only changes the order of the checks, so missing a push here is harmless.
+
+use super::{CheckRequest, IngestService, LANES, Shared};
+use crate::IngestError;
+use ax_ingest_git::source::SourceLocation;
+use ax_proto::cluster::Registration;
+use ax_telemetry::try_blocking;
+use std::{
+    collections::BTreeMap,
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::{Duration, Instant, SystemTime},
+};
+use tokio::sync::mpsc;
+
+/// Minimum pause between two passes.
+const PAUSE: Duration = Duration::from_millis(250);
+/// The pause is at least this many times as long as the previous pass.
+const PAUSE_PER_PASS: u32 = 9;
+/// Number of repositories to kick in each pass.
+const KICKS_PER_PASS: usize = 8;
+
+impl IngestService {
+    /// Starts the background task, unless the local lane has room for all first checks at once.
+    pub(super) fn look_for_recent_pushes(
+        &self,
+        registrations: &BTreeMap<String, Registration>,
+        kicks: mpsc::Sender<CheckRequest>,
+    ) {
+        let mut unchecked = BTreeMap::new();
+        for (name, registration) in registrations {
+            if let Ok(SourceLocation::Local(path)) = SourceLocation::parse(&registration.source)
+                && !registration.removed
+                && !self.is_new(registration)
+            {
+                unchecked.insert(name.clone(), path);
+            }
+        }
+        if unchecked.len() > LANES.local {
+            *self.shared.unchecked.lock() = unchecked;
+            tokio::spawn(kick_until_checked(self.shared.clone(), kicks));
+        }
+    }
+}
+
+/// Runs until every repository has started its first check, or the service has stopped.
+async fn kick_until_checked(shared: Arc<Shared>, kicks: mpsc::Sender<CheckRequest>) {
+    while !kicks.is_closed() {
+        let started = Instant::now();
+        let waiting = Vec::from_iter(shared.unchecked.lock().clone());
+        if waiting.is_empty() {
+            return;
+        }
+        let pass = try_blocking(move || Ok::<_, IngestError>(newest(waiting, KICKS_PER_PASS)));
+        for name in pass.await.unwrap_or_default() {
+            // If the queue is full, the next pass tries again.
+            _ = kicks.try_send(CheckRequest { name, cause: None, discard: None });
+        }
+        tokio::time::sleep(PAUSE.max(started.elapsed() * PAUSE_PER_PASS)).await;
+    }
+}
+
+/// Returns the `limit` repositories whose branches were modified last, newest first. Blocking.
+fn newest(repositories: Vec<(String, PathBuf)>, limit: usize) -> Vec<String> {
+    let mut dated: Vec<(SystemTime, String)> = repositories
+        .into_iter()
+        .filter_map(|(name, path)| Some((branches_modified_at(&path)?, name)))
+        .collect();
+    dated.sort_unstable();
+    dated.into_iter().rev().take(limit).map(|(_, name)| name).collect()
+}
+
+/// Git updates a branch by renaming a file, which modifies the directory that contains it.
+fn branches_modified_at(path: &Path) -> Option<SystemTime> {
+    let modified_at = |heads: &str| path.join(heads).metadata().ok()?.modified().ok();
+    modified_at("refs/heads").or_else(|| modified_at(".git/refs/heads"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn repositories_with_the_newest_branches_come_first() {
+        let root = tempfile::tempdir().unwrap();
+        let mut repositories = Vec::new();
+        for (name, below, seconds) in [
+            ("bare", "refs/heads", 200),
+            ("old", "refs/heads", 100),
+            ("plain", "src", 400),
+            ("worktree", ".git/refs/heads", 300),
+        ] {
+            let path = root.path().join(name);
+            std::fs::create_dir_all(path.join(below)).unwrap();
+            let at = SystemTime::UNIX_EPOCH + Duration::from_secs(seconds);
+            std::fs::File::open(path.join(below)).unwrap().set_modified(at).unwrap();
+            repositories.push((name.to_owned(), path));
+        }
+        assert_eq!(newest(repositories, 2), ["worktree", "bare"]);
+    }
+}
