@@ -97,6 +97,7 @@ struct Inner {
     response_budget: Arc<ResponseBudget>,
     query_log: QueryLog,
     cluster: Option<Arc<ClusterView>>,
+    imports: imports::ImportCache,
     plugins: Option<Plugins>,
 }
 
@@ -130,6 +131,7 @@ impl Root {
             response_budget: ResponseBudget::new(limits.held_answer_bytes, MIN_IDLE),
             query_log,
             cluster,
+            imports: imports::ImportCache::default(),
             plugins,
         };
         Self { inner: Arc::new(inner), visibility: Visibility::nothing() }
