@@ -5,8 +5,12 @@ use ax_cluster::{Cluster, IngestProgress};
 use ax_common::{format_age, format_bytes};
 use ax_terminal::import_progress::describe_files;
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
-use std::{collections::BTreeMap, io::IsTerminal};
+use std::{collections::BTreeMap, io::IsTerminal, time::Duration};
 use tokio_util::sync::CancellationToken;
+
+/// Pause after an update, per repository. An update visits every repository, so updating after
+/// each change would make importing many repositories take quadratic time.
+const PAUSE_PER_ROW: Duration = Duration::from_micros(50);
 
 /// Shows import progress until `shutdown` is cancelled.
 pub async fn show(cluster: Cluster, shutdown: CancellationToken) {
@@ -16,12 +20,18 @@ pub async fn show(cluster: Cluster, shutdown: CancellationToken) {
         false => Box::new(Lines::default()),
     };
     loop {
+        let mut pause = Duration::ZERO;
         for progress in table.rows().values() {
             screen.update(progress);
+            pause += PAUSE_PER_ROW;
         }
+        let next_update = async {
+            tokio::time::sleep(pause).await;
+            table.changed().await;
+        };
         tokio::select! {
             () = shutdown.cancelled() => return,
-            () = table.changed() => {}
+            () = next_update => {}
         }
     }
 }
