@@ -298,8 +298,14 @@ impl<'a> Search<'a> {
         let job = |i: usize, job_size: usize| {
             let at = i * job_size;
             let num = job_size.min(candidates.len() - at);
+            let own = &candidates[at..at + num];
+            // Once the turn is over, only the first job still reads a file. If every job did, a
+            // search on demand would download all texts again in each turn.
+            if i > 0 && turn.is_some_and(Turn::is_over) {
+                return Ok(JobResult { left: own.to_vec(), ..JobResult::default() });
+            }
             self.request_texts(candidates, at, num);
-            self.job(&candidates[at..at + num], turn)
+            self.job(own, turn)
         };
         if let Some(long) = turn {
             let jobs = (0..candidates.len().div_ceil(DOCS_PER_JOB)).into_par_iter();

@@ -18,7 +18,7 @@ use std::{
     cmp::Reverse,
     collections::HashMap,
     sync::{Arc, Weak, atomic::Ordering::Relaxed},
-    time::Instant,
+    time::{Duration, Instant},
 };
 use tokio::runtime::Handle;
 use uuid::Uuid;
@@ -32,6 +32,8 @@ const POLLS_OVER_LIMIT: u32 = 12;
 /// Partial files are completed only if all open shards fit in this percentage of the limit. The
 /// margin stops an index near the limit from being downloaded and evicted in turn.
 const FILL_PERCENT: u64 = 95;
+/// How long the first searches have the network and the CPU to themselves before a fill starts.
+const FILL_DELAY: Duration = Duration::from_secs(3);
 
 /// Disk space that is set aside for a download until this value is dropped.
 pub(super) struct Reservation<'a>(&'a SegmentCache, u64);
@@ -141,6 +143,7 @@ impl SegmentCache {
         }
         let (cache, weak) = (self.clone(), Arc::downgrade(open));
         tokio::spawn(async move {
+            tokio::time::sleep(FILL_DELAY.min(cache.poll)).await;
             let _turn = cache.fills.acquire().await;
             if let Err(error) = cache.fill(&weak).await {
                 tracing::warn!(%error, "cannot finish downloading a segment; will retry");
