@@ -83,9 +83,11 @@ class Client:
 Requests = Callable[[str, str], tuple[Request, Request]]
 
 
-def requests_to(ours: str, theirs: str) -> Requests:
+def requests_to(ours: str, theirs: str, shard_limit: int | None = None) -> Requests:
     def requests(measure: str, query: str) -> tuple[Request, Request]:
         parameters, options, _ = MEASURES[measure]
+        if shard_limit is not None and measure == "first-page":
+            options = {**options, "ShardMaxMatchCount": shard_limit}
         encoded = urllib.parse.urlencode({"q": query, "cache": "false", "timeout": "60s", **parameters})
         body = json.dumps({"Q": query, "Opts": {**options, "MaxWallTime": 60 * 10**9}}).encode()
         return Request(ours, "GET", f"/api/v1/search?{encoded}"), Request(theirs, "POST", "/api/search", body)
@@ -156,11 +158,12 @@ def main() -> None:
     parser.add_argument("servers", nargs=2, metavar="URL", help="ours, then Zoekt's")
     parser.add_argument("--only", nargs="+", choices=[*MEASURES, "clients"], default=[*MEASURES, "clients"])
     parser.add_argument("--verbose", action="store_true", help="print the times of each query")
+    parser.add_argument("--shard-limit", type=int, metavar="N", help="limit Zoekt's first pages to N matches per shard")
     arguments = parser.parse_args()
     addresses = [urllib.parse.urlsplit(url) for url in arguments.servers]
     if any(it.hostname not in ("127.0.0.1", "localhost") for it in addresses):
         parser.error("both servers must be on this machine, as in http://127.0.0.1:7080")
-    requests = requests_to(addresses[0].netloc, addresses[1].netloc)
+    requests = requests_to(addresses[0].netloc, addresses[1].netloc, arguments.shard_limit)
     lines = comparable(all_queries(), requests)
     print("| measure | AutomatosX: p50 / p95 / max | Zoekt | share, geometric mean | at worst |\n|---|---|---|---|---|")
     for measure in arguments.only:

@@ -17,7 +17,7 @@ use ax_model::DocKey;
 use bytes::Bytes;
 
 /// Bytes of text to buffer before indexing: enough to keep all cores busy, yet fit in memory.
-const CHUNK_BYTES: usize = 32 << 20;
+const CHUNK_BYTES: usize = 16 << 20;
 /// Maximum number of documents to buffer before indexing, regardless of their size.
 const CHUNK_DOCS: usize = 1 << 15;
 /// Maximum number of documents per segment. Leaves room for sentinel values in 32 bits.
