@@ -50,6 +50,7 @@ NODE_DEADLINE_SECONDS = 300
 # Below the 60 s after which `get` gives up, so that a slow search is reported as partial.
 QUERY_TIMEOUT = "55s"
 POLL_SECONDS = 0.01
+QUICK_STRIDE = 40
 ROUNDS = 9
 RECEIVED = "ax_store_received_bytes_total"
 COLD_QUERIES = ["tv_nsec", "struct", "spin_lock irqsave", "lang:c probe remove", r"/mutex_(un)?lock_\w+/"]
@@ -312,7 +313,7 @@ def sample_disk(folder: Path, samples: list[int]) -> Iterator[None]:
 
 
 def largest_cached_prefix(node: Node, queries: list[str]) -> int:
-    """Finds, by bisection, the longest prefix of the queries that can be repeated without reading from the store."""
+    """Finds a long prefix of the queries that can be repeated without reading from the store."""
 
     def fits(length: int) -> bool:
         # The first pass fills the cache. The third allows for late prefetches, and for eviction that is not exactly LRU.
@@ -325,13 +326,11 @@ def largest_cached_prefix(node: Node, queries: list[str]) -> int:
         log(f"  repeating {length} queries receives {received / 1e6:.2f} MB")
         return not received
 
-    if fits(len(queries)):
-        return len(queries)
-    low, high = 0, len(queries)
-    while high - low > 1:
-        middle = (low + high) // 2
-        low, high = (middle, high) if fits(middle) else (low, middle)
-    # Later attempts have evicted parts of this workload, so load it again.
+    # A workload that does not fit is slow, so approach the limit from below.
+    low = 0
+    while low < len(queries) and fits(longer := min(low + 1 + low // 2, len(queries))):
+        low = longer
+    # The last attempt has evicted parts of this workload, so load it again.
     while low and not fits(low):
         low -= 1
     return low
@@ -358,9 +357,9 @@ def measure_latency(small: Node, loaded: Node, queries: list[str]) -> Figures:
     }
 
 
-def measure_small_cache(setup: Setup, loaded: Node, cache_bytes: int, differences: list[str]) -> Figures:
+def measure_small_cache(setup: Setup, loaded: Node, cache_bytes: int, stride: int, differences: list[str]) -> Figures:
     queries = zoekt.all_queries()
-    paths = comparison_paths(loaded, queries)
+    paths = {kind: group[::stride] for kind, group in comparison_paths(loaded, queries).items()}
     samples: list[int] = []
     log(f"starting a node with a cache of {cache_bytes / 1e6:.0f} MB")
     with setup.query_node(cache_bytes) as small:
@@ -429,7 +428,7 @@ def run(options: argparse.Namespace, stack: contextlib.ExitStack) -> dict[str, A
     small_cache = options.cache_bytes or max(index["index_bytes"] // 4, MIN_CACHE_BYTES)
     if small_cache >= index["index_bytes"]:
         log("warning: the whole index fits the small cache, so eviction is not tested")
-    figures |= measure_small_cache(setup, loaded, small_cache, differences)
+    figures |= measure_small_cache(setup, loaded, small_cache, QUICK_STRIDE if options.quick else 1, differences)
     figures["responses that differ"] = len(differences)
     cold_figures = {query: row for query, (row, _) in cold_starts.items()}
     return {"cold starts": cold_figures, "figures": figures, "differences": differences}
@@ -455,6 +454,7 @@ def main() -> None:
     parser.add_argument("--work", type=Path, help="keep the bucket in this directory, and reuse it on later runs")
     parser.add_argument("--latency-ms", type=float, default=20, help="latency to add to each S3 request (default: 20)")
     parser.add_argument("--cache-bytes", type=int, help="size of the small cache (default: a quarter of the index)")
+    parser.add_argument("--quick", action="store_true", help=f"compare only one in {QUICK_STRIDE} responses")
     parser.add_argument("--json", action="store_true", help="print JSON instead of tables")
     options = parser.parse_args()
     if not shutil.which(options.binary):
