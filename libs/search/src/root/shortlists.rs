@@ -11,7 +11,8 @@ use super::{
 };
 use crate::peers::ShardReply;
 use ax_model::ShardId;
-use ax_query::{Select, Sort};
+use ax_proto::search::Missing;
+use ax_query::{Atom, PatternSyntax, Select, Sort};
 use futures::{StreamExt, stream::FuturesUnordered};
 use std::{collections::BTreeMap, time::Duration};
 
@@ -23,14 +24,24 @@ const MAX_FIRST_ROUND: Duration = Duration::from_millis(250);
 
 /// Returns the length of each shard's shortlist, or `None` if shards should return full pages.
 pub(super) fn length(resolved: &ResolvedSearch, num_shards: u32) -> Option<u32> {
+    if num_shards < MIN_SHARDS {
+        return None;
+    }
     let is_page = !resolved.options.all
         && !resolved.options.count_only
         && matches!(resolved.query.shape.select, Select::Match | Select::File);
+    // A repository is in only a few shards, which would all be searched twice. A regex may spend
+    // most of its time before its first match, so a second search could miss the deadline.
+    let is_risky = resolved.query.atoms().iter().any(|(atom, is_negated)| match atom {
+        Atom::Repo(_) => !is_negated,
+        Atom::Text { pattern, .. } => pattern.syntax() == PatternSyntax::Regex,
+        _ => false,
+    });
     let page = resolved.num_candidates();
     // If matches are spread evenly, three standard deviations make a second round rare.
     let share = f64::from(page) / f64::from(num_shards);
     let length = (share + 3.0 * share.sqrt()).ceil() as u32 + 2;
-    (is_page && num_shards >= MIN_SHARDS && length <= page / 2).then_some(length)
+    (is_page && !is_risky && length <= page / 2).then_some(length)
 }
 
 impl Root {
@@ -105,6 +116,12 @@ fn replace(first: &mut ShardResult, second: ShardResult) {
         Ok(reply) if !reply.summary.timed_out || reply.files.len() > shortlist.files.len() => {
             *shortlist = reply;
         }
-        _ => shortlist.summary.timed_out = true,
+        Ok(_) => shortlist.summary.timed_out = true,
+        Err(fault) => {
+            let answer = shortlist.summary.answer.get_or_insert_default();
+            let reason = format!("only the shard's best files were returned: {}", fault.message);
+            answer.stale =
+                Some(Missing { shard: answer.shard, code: fault.code.to_string(), reason });
+        }
     }
 }

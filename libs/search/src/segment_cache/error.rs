@@ -37,8 +37,8 @@ impl From<Panicked> for CacheError {
 }
 
 impl CacheError {
-    /// Checks whether the segment may have been deleted from the store, which happens once newer manifests no
-    /// longer refer to it.
+    /// Checks whether the segment may have been deleted from the store, which happens once newer
+    /// manifests no longer refer to it.
     pub fn is_gone(&self) -> bool {
         match self {
             Self::Store(error) => matches!(error, StoreError::NotFound { .. }),

@@ -25,6 +25,8 @@ use std::{
 /// Time since the scheduler started.
 pub type Moment = Duration;
 
+/// Maximum number of urgent steps in a row that overtake a routine check.
+const MAX_OVERTAKING: usize = 3;
 /// Checks of one repository may take at most `1 / DUTY` of the time.
 const DUTY: u32 = 10;
 /// Checks of all local repositories together may take at most `1 / DUTY_OF_ALL` of the time.
@@ -124,6 +126,8 @@ struct Queue {
     routine: BTreeSet<(Moment, String)>,
     /// Repositories that wait after a kick or a reported change, ordered by due time.
     urgent: BTreeSet<(Moment, String)>,
+    /// Number of urgent steps that have overtaken a routine check since the last one started.
+    num_overtaking: usize,
     /// Total weight of the repositories in the lane.
     weight: f64,
 }
@@ -136,6 +140,7 @@ impl Scheduler {
             running: 0,
             routine: BTreeSet::new(),
             urgent: BTreeSet::new(),
+            num_overtaking: 0,
             weight: 0.0,
         };
         let queues = [lanes.local, lanes.remote, lanes.local, lanes.remote].map(queue);
@@ -183,24 +188,40 @@ impl Scheduler {
 
     /// Makes a repository due immediately. Returns false if the repository is unknown.
     pub fn kick(&mut self, name: &str, now: Moment) -> bool {
-        let Some(mut entry) = self.remove(name) else { return false };
+        self.recheck(name, now);
+        self.make_urgent(name)
+    }
+
+    /// Like [`Self::kick`], but does not overtake other checks. Use it for many repositories at once.
+    pub fn recheck(&mut self, name: &str, now: Moment) {
+        let Some(mut entry) = self.remove(name) else { return };
         entry.due = entry.due.min(now);
         entry.kicked |= entry.running;
+        self.insert(name, entry);
+    }
+
+    /// Makes a repository due after a change, but no earlier than goal G2 allows.
+    pub fn changed(&mut self, name: &str, now: Moment) {
+        self.recheck_soon(name, now);
+        self.make_urgent(name);
+    }
+
+    /// Like [`Self::changed`], but does not overtake other checks.
+    pub fn recheck_soon(&mut self, name: &str, now: Moment) {
+        let Some(mut entry) = self.remove(name) else { return };
+        entry.has_changed |= entry.running;
+        entry.due = entry.due.min(entry.not_before.max(now));
+        self.insert(name, entry);
+    }
+
+    fn make_urgent(&mut self, name: &str) -> bool {
+        let Some(mut entry) = self.remove(name) else { return false };
         entry.is_urgent = true;
         self.insert(name, entry);
         true
     }
 
-    /// Makes a repository due after a change, but no earlier than goal G2 allows.
-    pub fn changed(&mut self, name: &str, now: Moment) {
-        let Some(mut entry) = self.remove(name) else { return };
-        entry.has_changed |= entry.running;
-        entry.is_urgent = true;
-        entry.due = entry.due.min(entry.not_before.max(now));
-        self.insert(name, entry);
-    }
-
-    /// Returns the repositories that are due and have room in their lane, most overdue first, and
+    /// Returns the repositories that are due and have room in their lane, urgent ones first, and
     /// marks them as running.
     pub fn take_due(&mut self, now: Moment) -> Vec<String> {
         let mut taken = Vec::new();
@@ -315,11 +336,18 @@ impl Queue {
         if is_urgent { &mut self.urgent } else { &mut self.routine }
     }
 
-    /// Removes the most overdue urgent repository, or else the most overdue routine one.
+    /// Removes the most overdue urgent repository, or else the most overdue routine one. A stream of
+    /// pushes must not starve routine checks, so they get at least every fourth slot.
     fn pop_due(&mut self, now: Moment) -> Option<(Moment, String)> {
-        let is_urgent = self.urgent.first().is_some_and(|(due, _)| *due <= now);
-        let waiting = self.waiting(is_urgent);
-        if waiting.first()?.0 <= now { waiting.pop_first() } else { None }
+        let has_due =
+            |it: &BTreeSet<(Moment, String)>| it.first().is_some_and(|(due, _)| *due <= now);
+        let has_routine = has_due(&self.routine);
+        if has_due(&self.urgent) && (!has_routine || self.num_overtaking < MAX_OVERTAKING) {
+            self.num_overtaking += usize::from(has_routine);
+            return self.urgent.pop_first();
+        }
+        self.num_overtaking = 0;
+        if has_routine { self.routine.pop_first() } else { None }
     }
 
     fn next_due(&self) -> Option<Moment> {

@@ -224,6 +224,17 @@ fn kicks_and_changes_overtake_overdue_routine_checks() {
 }
 
 #[test]
+fn constant_kicks_do_not_starve_routine_checks() {
+    let mut s = scheduler(&["a", "b", "c"]);
+    assert_eq!(s.take_due(at(0)), ["a", "b"]);
+    for expected in ["a", "a", "a", "c"] {
+        s.finished("a", Ended::ClaimedElsewhere, at(1), 0.0);
+        s.kick("a", at(1));
+        assert_eq!(s.take_due(at(1)), [expected]);
+    }
+}
+
+#[test]
 fn change_that_is_not_due_yet_does_not_block_routine_checks() {
     let mut s = scheduler(&["a", "b", "c"]);
     assert_eq!(s.take_due(at(0)), ["a", "b"]);

@@ -183,7 +183,7 @@ impl IngestService {
                     self.drop_unregistered(); // a cancelled step may have left progress or a watch
                     let now = self.begun.elapsed();
                     let names = not_shown(&self.deps, &self.shared);
-                    names.iter().for_each(|name| self.scheduler.changed(name, now));
+                    names.iter().for_each(|name| self.scheduler.recheck_soon(name, now));
                 }
                 Some(kick) = self.kicks.recv() => self.kicked(kick),
                 names = changed(&watcher) => {
@@ -204,7 +204,7 @@ impl IngestService {
         self.config.filter = filter;
         for (name, slot) in &self.slots {
             slot.stop.store(true, Ordering::Relaxed);
-            self.scheduler.kick(name, self.begun.elapsed());
+            self.scheduler.recheck(name, self.begun.elapsed());
         }
     }
 
