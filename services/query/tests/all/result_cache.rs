@@ -147,7 +147,10 @@ async fn what_ended_at_the_deadline_is_not_kept() {
     let line = "some words that a regex has to be run over, one after another 0123456789\n";
     let large = line.repeat((16 << 20) / line.len());
     corpus.write(0, &[("r", "large.txt", &large), ("r", "small.txt", "aqz\n")]).await;
-    let node = corpus.node().await;
+    // A refresh would reopen the large segment once it is fully loaded, which empties the cache.
+    let mut config = corpus.config("solo");
+    config.poll = std::time::Duration::from_secs(3600);
+    let node = corpus.start(config).await;
     let hard = "q=/[a-z]q[a-z]|[0-9]z/";
     for _ in 0..3 {
         let hurried = ask(&node, &format!("{hard}&timeout=3ms")).await;
