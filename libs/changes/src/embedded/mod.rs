@@ -38,6 +38,9 @@ use writer::Writer;
 
 pub use compaction::Compacted;
 
+/// Disk space that is set aside in a file beside the log, so that the log can open on a full disk.
+const RESERVE_BYTES: usize = 1 << 20;
+
 /// Configuration of the embedded log.
 #[derive(Debug, Clone)]
 pub struct EmbeddedConfig {
@@ -104,9 +107,13 @@ impl EmbeddedLog {
         if config.partitions == 0 {
             return Err(LogError::Misconfigured("the log must have at least one partition".into()));
         }
+        // Opening the log writes to it. Give it the reserved space, in case the disk is full.
+        let reserve = config.path.with_extension("reserve");
+        let _ = std::fs::remove_file(&reserve);
         let disk = Disk::open(&config.path, config.cache_bytes)?;
         let log_id = disk.write(|txn| format::identify(txn, config.partitions))??;
         let epochs = disk.write(|txn| LogEpochs::begin(txn, config.partitions, now_ms))?;
+        let _ = std::fs::write(&reserve, vec![0; RESERVE_BYTES]); // a full disk takes what fits
         let ends = epochs.ends().iter().map(|&end| watch::channel(end).0).collect();
         let (compacting, freed_bytes) = Default::default();
         let shared =
